@@ -5,7 +5,7 @@
 mod child_test;
 mod contracts;
 mod end_to_end;
-mod faces;
+mod frontends;
 mod fuzz;
 mod generated;
 mod leases;

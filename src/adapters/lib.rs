@@ -4,19 +4,19 @@ pub mod alertmanager;
 pub mod bmc;
 pub mod ceph;
 mod child;
-pub mod customer_list;
+pub mod customers;
 pub mod helper;
 pub mod notify;
 pub mod pve;
 pub mod sensors;
 pub mod smtp;
-pub mod status_page_copy;
+pub mod status_page;
 pub mod store;
 mod template;
 mod text;
 pub mod tickets;
 
-use pitlane_model::call_catalog::ExternalCall;
+use pitlane_model::api::call_catalog::ExternalCall;
 
 /// Returns every call that pitlane can make to an outside system.
 pub fn list_calls() -> Vec<ExternalCall> {
@@ -29,8 +29,8 @@ pub fn list_calls() -> Vec<ExternalCall> {
         alertmanager::AlertmanagerCall::list_calls(),
         tickets::list_calls(),
         notify::list_calls(),
-        status_page_copy::list_calls(),
-        customer_list::list_calls(),
+        status_page::list_calls(),
+        customers::list_calls(),
     ]
     .concat();
     all.sort();

@@ -22,10 +22,10 @@ use lettre::message::{Attachment, Mailbox, MessageBuilder, MultiPart, SinglePart
 use lettre::transport::smtp::authentication::{Credentials, Mechanism};
 use lettre::transport::smtp::client::AsyncSmtpConnection;
 use lettre::transport::smtp::commands::{Auth, Data, Mail, Rcpt};
-use pitlane_model::hex;
 use pitlane_model::locks::MutexExt;
-use pitlane_model::mail::{MailLogin, MailTls};
 use pitlane_model::seen::PortError;
+use pitlane_model::settings::mail::{MailLogin, MailTls};
+use pitlane_model::text::hex;
 use pitlane_model::time::Time;
 use pitlane_net::format_error_chain;
 use pitlane_net::tls::TlsTrust;

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use minijinja::value::Value as TemplateValue;
 use minijinja::{AutoEscape, Environment, Output, State, UndefinedBehavior};
-use pitlane_model::ticket_template::JsonPointer;
+use pitlane_model::settings::ticket_template::JsonPointer;
 use pitlane_net::http::percent_encode;
 use serde_json::Value;
 

@@ -17,9 +17,9 @@ use super::customers::CustomersCommand;
 use super::exit::HELP_FOOTER;
 use super::files::FilesArgs;
 use super::recovery::RecoveryArgs;
-use super::round::RoundCommand;
+use super::recovery::vendor::VendorArgs;
+use super::rounds::RoundCommand;
 use super::schedule::{DateArgs, ProceedArgs};
-use super::vendor::VendorArgs;
 
 #[derive(Debug, Parser)]
 #[command(
@@ -229,7 +229,7 @@ pub enum CliCommand {
     /// Release the kill switch.
     Resume,
     #[command(flatten)]
-    News(super::news::NewsCommand),
+    News(super::status_page::NewsCommand),
     /// What is taken from the cluster, and the plain shell that gives it back without pitlane.
     Owed {
         /// Read the database of the configuration instead of asking the service.

@@ -7,16 +7,16 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use pitlane_config::{ClusterConfig, StoreLocation};
-use pitlane_model::call_catalog::ExternalCall;
-use pitlane_model::certificate_pin::PinState;
-use pitlane_model::coverage::SensorCoverage;
+use pitlane_model::api::call_catalog::ExternalCall;
+use pitlane_model::api::certificate_pin::PinState;
+use pitlane_model::api::coverage::SensorCoverage;
+use pitlane_model::api::rights::{CephRights, TokenRights};
+use pitlane_model::api::views::VerdictWithPlan;
 use pitlane_model::ids::{CaseId, NodeName};
 use pitlane_model::notice::ChannelName;
 use pitlane_model::observed::{HelperVersion, TokenPrivileges};
 use pitlane_model::recovery::{RecoveryQuery, RecoveryView};
-use pitlane_model::rights::{CephRights, TokenRights};
 use pitlane_model::seen::PortError;
-use pitlane_model::views::VerdictWithPlan;
 use pitlane_ports::ArchivePort;
 use serde::Serialize;
 

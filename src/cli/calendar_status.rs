@@ -6,8 +6,8 @@ use std::fmt;
 use pitlane_model::calendar::{Calendar, FAR_DAYS, LocalMoment};
 use pitlane_model::ids::CalendarName;
 use pitlane_model::rules::Policy;
+use pitlane_model::text::words::format_list;
 use pitlane_model::time::{Period, Time, age_at};
-use pitlane_model::words::format_list;
 use serde::Serialize;
 
 #[derive(Clone, Debug, PartialEq, Serialize)]

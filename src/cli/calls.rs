@@ -1,6 +1,6 @@
 //! `pitlane calls`: lists the calls that this program can make to other systems, for audits and for defining its roles.
 
-use pitlane_model::call_catalog::ExternalCall;
+use pitlane_model::api::call_catalog::ExternalCall;
 
 use super::Printer;
 use super::screen::{render_table, table_with_header};

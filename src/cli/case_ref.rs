@@ -2,9 +2,9 @@
 
 use std::str::FromStr;
 
+use pitlane_model::api::views::CaseListEntry;
 use pitlane_model::case::PhaseName;
 use pitlane_model::ids::{CaseId, NodeName};
-use pitlane_model::views::CaseListEntry;
 
 use super::client::ServiceClient;
 use super::exit::{CliError, CliExit};

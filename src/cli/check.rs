@@ -1,10 +1,10 @@
 //! `pitlane check`: whether one node, or each node, may leave now. The verdict comes from the service or is computed in
 //! this process.
 
+use pitlane_model::api::views::{ServiceStatus, VerdictWithPlan};
 use pitlane_model::ids::NodeName;
+use pitlane_model::text::words::format_count;
 use pitlane_model::verdict::Verdict;
-use pitlane_model::views::{ServiceStatus, VerdictWithPlan};
-use pitlane_model::words::format_count;
 
 use super::client::ServiceClient;
 use super::exit::{CliError, CliExit, CliResult};

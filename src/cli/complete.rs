@@ -8,8 +8,8 @@ use clap::{Arg, Command, CommandFactory, FromArgMatches};
 use clap_complete::CompleteEnv;
 use clap_complete::engine::CompletionCandidate;
 use clap_complete::env::Shells;
+use pitlane_model::api::views::{CaseListEntry, ServiceStatus};
 use pitlane_model::json::FromJson;
-use pitlane_model::views::{CaseListEntry, ServiceStatus};
 
 use super::args::{CliArgs, GlobalArgs};
 use super::client::ServiceClient;

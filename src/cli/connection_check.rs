@@ -1,11 +1,11 @@
 //! `config check --send`: checks that the systems named in the configuration are reachable and grant the permissions
 //! that pitlane needs. Each notification channel gets a test notice; all other systems are only queried.
 
-use pitlane_model::coverage::SensorCoverage;
+use pitlane_model::api::coverage::SensorCoverage;
+use pitlane_model::api::rights::{CephRights, TokenRights};
 use pitlane_model::ids::NodeName;
 use pitlane_model::notice::ChannelName;
 use pitlane_model::observed::HelperVersion;
-use pitlane_model::rights::{CephRights, TokenRights};
 use pitlane_model::seen::PortError;
 use serde::Serialize;
 use serde_json::{Value, json};

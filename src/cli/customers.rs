@@ -7,8 +7,8 @@ use pitlane_model::customers::{
     ContactStatus, CustomerData, CustomerId, CustomerLedger, CustomerLedgerRow, CustomerRoute, LetterPreview,
     RecordedAnswer, ReportedAnswer,
 };
-use pitlane_model::sanitize::one_line;
-use pitlane_model::words::{format_count, format_list};
+use pitlane_model::text::sanitize::one_line;
+use pitlane_model::text::words::{format_count, format_list};
 use pitlane_ports::random_hex;
 use serde_json::json;
 

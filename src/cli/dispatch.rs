@@ -3,23 +3,24 @@
 use std::path::PathBuf;
 
 use pitlane_config::StoreLocation;
+use pitlane_model::api::views::{
+    ActiveConfig, CaseListEntry, CaseView, ClusterSummary, RecordedTurn, ServiceStatus, UnreadableDeliveries,
+    VerdictWithPlan,
+};
 use pitlane_model::ids::{CaseId, GuestId};
 use pitlane_model::report::{CaseReport, CaseReportList, PostMortem};
 use pitlane_model::request::RequestKind;
 use pitlane_model::time::Time;
-use pitlane_model::views::{
-    ActiveConfig, CaseListEntry, CaseView, ClusterSummary, RecordedTurn, ServiceStatus, UnreadableDeliveries,
-    VerdictWithPlan,
-};
 use serde_json::json;
 
 use super::args::{AuditCommand, CliCommand, ConfigCommand, DrainArgs, GlobalArgs, PolicyCommand, StoreCommand};
 use super::client::ServiceClient;
 use super::exit::{CliError, CliExit, CliResult};
+use super::recovery::{self, vendor};
 use super::{
     CASES_MAX, LocalBackend, Printer, calls, check, cluster_config_file, complete, connection_check, customers,
-    discover, doctor, explain, files, init, journal_lines, local, news, owed, parse_node_name, planner, recovery,
-    request, resolve, round, schedule, store_location, text, vendor,
+    discover, doctor, explain, files, init, journal_lines, local, owed, parse_node_name, planner, request, resolve,
+    rounds, schedule, status_page, store_location, text,
 };
 
 /// The most deliveries that `alerts --unreadable` shows.
@@ -53,7 +54,7 @@ pub async fn dispatch_command(
         CliCommand::Proceed(args) => schedule::request_proceed(&client()?, args, printer).await,
         CliCommand::Recovery(args) => recovery::run_recovery_command(global, args, local, printer).await,
         CliCommand::Vendor(args) => vendor::run_vendor_command(&client()?, args, printer).await,
-        CliCommand::Round(command) => round::run_round_command(client, command, printer).await,
+        CliCommand::Round(command) => rounds::run_round_command(client, command, printer).await,
         CliCommand::Customers(command) => customers::run_customers_command(&client()?, command, printer).await,
         CliCommand::Status => {
             let status: ServiceStatus = client()?.get_json("/api/v1/status").await?;
@@ -158,7 +159,7 @@ pub async fn dispatch_command(
             request::request_and_await_reply(&client()?, &RequestKind::Resume, None, printer).await?;
             Ok(CliExit::Done)
         }
-        CliCommand::News(command) => news::run_news_command(global, command, local, printer).await,
+        CliCommand::News(command) => status_page::run_news_command(global, command, local, printer).await,
         CliCommand::Owed { offline } => owed::run_owed(global, *offline, local, printer).await,
         CliCommand::Policy(PolicyCommand::Test { alert: Some(file), members, .. }) => {
             resolve::run_resolve(file, &load_resolve_context(global, members.as_deref()).await?, printer)

@@ -7,10 +7,10 @@ mod privileges;
 use std::path::Path;
 
 use pitlane_config::{ClusterConfig, shipped};
+use pitlane_model::api::views::ServiceStatus;
 use pitlane_model::impl_to_json;
+use pitlane_model::text::words::format_list;
 use pitlane_model::time::Time;
-use pitlane_model::views::ServiceStatus;
-use pitlane_model::words::format_list;
 use serde::Serialize;
 
 use super::client::ServiceClient;

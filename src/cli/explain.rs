@@ -5,12 +5,12 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use pitlane_decide::{decide, judge_node};
+use pitlane_model::api::views::{RecordedTurn, VerdictWithPlan};
 use pitlane_model::ids::NodeName;
 use pitlane_model::json::ToJson;
 use pitlane_model::plan::Plan;
 use pitlane_model::state::TurnDecision;
 use pitlane_model::step::{OnOff, Step, StepAction};
-use pitlane_model::views::{RecordedTurn, VerdictWithPlan};
 use serde_json::json;
 
 use super::Printer;

@@ -3,14 +3,14 @@
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
+use pitlane_model::api::views::CaseView;
 use pitlane_model::case::{Case, CaseEnding, Phase};
 use pitlane_model::ids::CaseId;
 use pitlane_model::json::ToJson;
 use pitlane_model::locks::MutexExt;
 use pitlane_model::owed::GuestLocation;
-use pitlane_model::sanitize::one_line;
+use pitlane_model::text::sanitize::one_line;
 use pitlane_model::time::Period;
-use pitlane_model::views::CaseView;
 use pitlane_model::wait::Wait;
 use serde_json::json;
 

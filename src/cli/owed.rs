@@ -2,10 +2,10 @@
 //! most.
 
 use pitlane_config::StoreLocation;
+use pitlane_model::api::views::OwedView;
 use pitlane_model::ids::ClusterName;
 use pitlane_model::impl_to_json;
 use pitlane_model::seen::PortError;
-use pitlane_model::views::OwedView;
 use serde::Serialize;
 
 use super::client::ServiceClient;

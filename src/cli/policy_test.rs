@@ -16,7 +16,7 @@ use pitlane_decide::{ResolverCluster, check_calendar, decide, fault_confirmation
 use pitlane_model::alert::AlertEpisode;
 use pitlane_model::calendar::{Calendar, NamedTimeZone};
 use pitlane_model::ids::Fingerprint;
-use pitlane_model::note::Noted;
+use pitlane_model::journal::Noted;
 use pitlane_model::observed::{ClusterSnapshot, NodeStatus, Observed, PveView};
 use pitlane_model::rules::{FaultResponse, Rules};
 use pitlane_model::seen::Seen;

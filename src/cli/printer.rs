@@ -3,7 +3,7 @@
 use std::io::Write as _;
 
 use pitlane_model::json::{ToJson, indent_json};
-use pitlane_model::sanitize::{is_deceptive_char, sanitize_for_terminal};
+use pitlane_model::text::sanitize::{is_deceptive_char, sanitize_for_terminal};
 
 use super::screen;
 

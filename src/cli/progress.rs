@@ -3,9 +3,9 @@
 use std::io::IsTerminal;
 
 use indicatif::{ProgressBar, ProgressStyle};
+use pitlane_model::api::views::CaseView;
 use pitlane_model::case::PhaseName;
-use pitlane_model::sanitize::{one_line, sanitize_for_terminal};
-use pitlane_model::views::CaseView;
+use pitlane_model::text::sanitize::{one_line, sanitize_for_terminal};
 
 use super::Printer;
 

@@ -2,14 +2,14 @@
 
 use std::time::Duration;
 
+use pitlane_model::api::views::{CaseView, RequestReceipt, RequestStatus, ServiceStatus, VerdictWithPlan};
 use pitlane_model::case::{Case, Phase, PhaseName};
 use pitlane_model::ids::{CaseId, NodeName, PlanHash};
 use pitlane_model::request::{REQUEST_VALID_FOR, RequestKind, RequestReply};
 use pitlane_model::rules::AutomationMode;
-use pitlane_model::sanitize::one_line;
+use pitlane_model::text::sanitize::one_line;
 use pitlane_model::time::Period;
 use pitlane_model::verdict::{CheckAnswer, Verdict};
-use pitlane_model::views::{CaseView, RequestReceipt, RequestStatus, ServiceStatus, VerdictWithPlan};
 use pitlane_model::wait::Wait;
 use pitlane_ports::random_hex;
 use serde_json::json;

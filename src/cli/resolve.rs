@@ -5,13 +5,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use pitlane_decide::{ResolveStep, ResolverCluster, explain_resolution, map_alert_to_fault};
-use pitlane_model::address;
+use pitlane_model::alert::matcher::Labels;
 use pitlane_model::fault::UnmappedReason;
 use pitlane_model::ids::NodeName;
 use pitlane_model::impl_to_json;
-use pitlane_model::matcher::Labels;
 use pitlane_model::observed::{CephView, ClusterSnapshot, NodeStatus};
 use pitlane_model::rules::{Rules, is_datasource_error};
+use pitlane_model::text::address;
 use serde::Serialize;
 use serde_json::Value;
 

@@ -2,10 +2,10 @@
 
 use clap::Args;
 use jiff::tz::TimeZone;
+use pitlane_model::api::views::CaseView;
+use pitlane_model::case::schedule::parse_typed_time;
 use pitlane_model::request::RequestKind;
-use pitlane_model::schedule::parse_typed_time;
 use pitlane_model::time::{Period, Time};
-use pitlane_model::views::CaseView;
 
 use super::case_ref::CaseRef;
 use super::client::ServiceClient;

@@ -1,14 +1,14 @@
 //! Formats the service's responses for people: numbers with units, times with their age, and refusals with a reason and
 //! a remedy.
 
-use pitlane_model::plan::Plan;
-use pitlane_model::sanitize::one_line;
-use pitlane_model::time::{Period, Time, age_at, format_timestamp};
-use pitlane_model::verdict::{CheckAnswer, CheckName, Verdict};
-use pitlane_model::views::{
+use pitlane_model::api::views::{
     ActiveConfig, CaseListEntry, CaseView, ClusterSummary, OwedView, ServiceStatus, UnreadableDeliveries,
     VerdictWithPlan,
 };
+use pitlane_model::plan::Plan;
+use pitlane_model::text::sanitize::one_line;
+use pitlane_model::time::{Period, Time, age_at, format_timestamp};
+use pitlane_model::verdict::{CheckAnswer, CheckName, Verdict};
 
 use super::screen::{render_table, table_with_header};
 

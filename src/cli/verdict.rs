@@ -3,9 +3,9 @@
 
 use pitlane_model::ids::NodeName;
 use pitlane_model::recovery::RecoverabilityCard;
+use pitlane_model::text::words::format_list;
 use pitlane_model::verdict::{CheckAnswer, Verdict, VerdictCheck};
 use pitlane_model::wait::{Source, Wait};
-use pitlane_model::words::format_list;
 
 use super::screen::{plain_table, render_table, table_with_header};
 

@@ -2,9 +2,9 @@
 
 use std::collections::HashMap;
 
-use pitlane_model::labels::LabelName;
+use pitlane_model::alert::labels::LabelName;
+use pitlane_model::alert::silence::{ALERTNAMES_MAX, LEASE_MAX, LEASE_MIN, SilenceRules};
 use pitlane_model::rules::NodeMapping;
-use pitlane_model::silence::{ALERTNAMES_MAX, LEASE_MAX, LEASE_MIN, SilenceRules};
 use pitlane_model::time::Period;
 use schemars::JsonSchema;
 use serde::Deserialize;

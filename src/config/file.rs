@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use pitlane_model::ids::{BudgetName, ClusterName, NodeName};
 use pitlane_model::recovery::RecoveryRules;
 use pitlane_model::rules::{AutomationMode, Budgets, LoopLimits, PackingRules};
-use pitlane_model::tickets::is_valid_in_correlation_id;
+use pitlane_model::settings::tickets::is_valid_in_correlation_id;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -20,9 +20,9 @@ use super::mapping::MappingSettings;
 use super::mistakes::Mistakes;
 use super::notify::NotifySettings;
 use super::own_location::OwnLocationSettings;
-use super::public::{self, PublicSettings};
 use super::reader::CheckedDocument;
 use super::section::SectionChecker;
+use super::status_page::{self, PublicSettings};
 use super::store::{StoreSettings, default_state_dir};
 use super::tickets::TicketSettings;
 use super::{alarms, bmc, cluster, http, notify, own_location, store, tickets};
@@ -150,7 +150,7 @@ pub fn check_config_file(document: &CheckedDocument, mistakes: &mut Mistakes) {
         ("tickets", tickets::check_tickets_section),
         ("bmc", bmc::check_bmc_section),
         ("http", http::check_http_section),
-        ("public", public::check_public_section),
+        ("public", status_page::check_public_section),
     ] {
         if let Some(mut section) = file.subsection(key) {
             check(&mut section);

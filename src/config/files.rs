@@ -5,8 +5,8 @@ use std::fs::File;
 use std::io::Read;
 use std::path::{Path, PathBuf};
 
-use pitlane_model::encoding::{self, EncodingError};
-use pitlane_model::sanitize::is_deceptive_char;
+use pitlane_model::text::encoding::{self, EncodingError};
+use pitlane_model::text::sanitize::is_deceptive_char;
 use schemars::JsonSchema;
 use serde::Deserialize;
 

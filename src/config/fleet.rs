@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 
 use pitlane_model::alert::site::AlertSite;
 use pitlane_model::ids::ClusterName;
-use pitlane_model::shared_budget::{CountedNodes, SharedBudget, SharedBudgetRules};
+use pitlane_model::rules::shared_budget::{CountedNodes, SharedBudget, SharedBudgetRules};
 
 use super::file::{ConfigFile, SharedBudgetSettings};
 use super::files;
@@ -70,7 +70,7 @@ impl ServiceConfig {
 
     fn format_cluster_names(&self) -> String {
         let names = self.clusters().iter().filter_map(|config| config.cluster.as_deref());
-        pitlane_model::words::format_list(names)
+        pitlane_model::text::words::format_list(names)
     }
 }
 

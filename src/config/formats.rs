@@ -2,8 +2,8 @@
 
 use std::net::{IpAddr, SocketAddr};
 
+use pitlane_model::alert::matcher::LabelMatcher;
 use pitlane_model::calendar::{CalendarDate, ClockTime, NamedTimeZone};
-use pitlane_model::matcher::LabelMatcher;
 use pitlane_model::text_format;
 use pitlane_model::time::Period;
 use serde_json::Value;

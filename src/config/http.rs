@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
-use pitlane_model::access::{KnownClient, Role};
+use pitlane_model::api::access::{KnownClient, Role};
 use schemars::JsonSchema;
 use serde::Deserialize;
 

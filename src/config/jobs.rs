@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
+use pitlane_model::api::job_sheet::{JobSheetSettings, MachineDetails};
 use pitlane_model::ids::NodeName;
-use pitlane_model::jobs::{JobSheetSettings, MachineDetails};
 use schemars::JsonSchema;
 use serde::Deserialize;
 

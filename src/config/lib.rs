@@ -25,7 +25,7 @@ pub mod planning;
 pub mod policy;
 pub mod policy_test;
 mod promql_lint;
-pub mod round;
+pub mod rounds;
 pub mod shipped;
 mod template_text;
 pub mod texts;
@@ -48,7 +48,7 @@ mod mapping;
 mod notice_template;
 mod notify;
 mod own_location;
-mod public;
+mod status_page;
 mod store;
 mod tickets;
 
@@ -73,8 +73,8 @@ pub use locations::{
 pub use mail::MailSettings;
 pub use mistakes::{Mistake, Mistakes, SourcePosition};
 pub use notify::ChannelSettings;
-pub use public::{CopySettings, PublicSettings};
 pub use reader::{parse_document, schema_of};
+pub use status_page::{CopySettings, PublicSettings};
 pub use store::{PostgresSettings, RetentionSettings, StoreBackupSettings};
 pub use tickets::{TicketKind, TicketSettings};
 pub use tokens::{TokensFile, parse_tokens_file};

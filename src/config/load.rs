@@ -4,12 +4,12 @@ use std::ops::Deref;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use pitlane_model::access::KnownToken;
+use pitlane_model::api::access::KnownToken;
 use pitlane_model::calendar::Calendar;
 use pitlane_model::recovery::RecoveryRules;
-use pitlane_model::round::RoundRules;
+use pitlane_model::rounds::RoundRules;
 use pitlane_model::rules::{AlarmsSetup, BackupRequired, HelperSetup, Policy, RecoveryLimits, Rules};
-use pitlane_model::translations::Translations;
+use pitlane_model::text::translations::Translations;
 
 use super::customers::CustomerListReader;
 use super::file::{self, ConfigFile};

@@ -4,8 +4,8 @@
 use std::collections::BTreeMap;
 
 use csv::StringRecord;
+use pitlane_model::api::job_sheet::MachineDetails;
 use pitlane_model::ids::NodeName;
-use pitlane_model::jobs::MachineDetails;
 
 use super::mistakes::{Mistakes, SourcePosition};
 use super::table::CsvTable;

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use pitlane_model::mail::{MailLogin, MailTls};
+use pitlane_model::settings::mail::{MailLogin, MailTls};
 use schemars::JsonSchema;
 use serde::Deserialize;
 

@@ -4,11 +4,11 @@
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 
-use pitlane_model::address;
+use pitlane_model::alert::labels::LabelName;
 use pitlane_model::alert::site::AlertSite;
 use pitlane_model::ids::NodeName;
-use pitlane_model::labels::LabelName;
 use pitlane_model::rules::NodeMapping;
+use pitlane_model::text::address;
 use schemars::JsonSchema;
 use serde::Deserialize;
 

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use minijinja::Value;
-use pitlane_model::notice_template::NoticeTemplate;
+use pitlane_model::settings::notice_template::NoticeTemplate;
 
 use super::section::SectionChecker;
 use super::template_text::{RenderFormat, TemplateVariables, check_renders, shipped, try_render, used_variables};

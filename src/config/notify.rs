@@ -5,8 +5,8 @@ use std::path::PathBuf;
 
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::notice::{ChannelHost, ChannelName, NotifyRules};
-use pitlane_model::notice_template::NoticeTemplate;
 use pitlane_model::rules::Policy;
+use pitlane_model::settings::notice_template::NoticeTemplate;
 use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::Value;

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use pitlane_model::database_address::DatabaseAddress;
+use pitlane_model::settings::database_address::DatabaseAddress;
 use pitlane_model::time::Period;
 use schemars::JsonSchema;
 use serde::Deserialize;

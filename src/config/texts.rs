@@ -5,10 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, LazyLock};
 
-use pitlane_model::translations::{
+use pitlane_model::text::translations::{
     LanguageTexts, SERVICE_NAME_PREFIX, Translations, is_language_code, placeholder_names,
 };
-use pitlane_model::words::format_list;
+use pitlane_model::text::words::format_list;
 
 use super::files;
 use super::mistakes::{Mistakes, SourcePosition, closest_match};

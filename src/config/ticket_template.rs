@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use minijinja::Value;
-use pitlane_model::ticket_template::{MethodName, RequestTemplate, TicketTemplate};
+use pitlane_model::settings::ticket_template::{MethodName, RequestTemplate, TicketTemplate};
 
 use super::section::SectionChecker;
 use super::template_text::{RenderFormat, check_renders, shipped};

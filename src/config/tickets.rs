@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use pitlane_model::ticket_template::TicketTemplate;
-use pitlane_model::tickets::TicketStatusNames;
+use pitlane_model::settings::ticket_template::TicketTemplate;
+use pitlane_model::settings::tickets::TicketStatusNames;
 use pitlane_model::time::Period;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use pitlane_model::access::{KnownToken, Role};
+use pitlane_model::api::access::{KnownToken, Role};
 use pitlane_model::ids::ClusterName;
 use schemars::JsonSchema;
 use serde::Deserialize;

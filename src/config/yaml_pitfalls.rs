@@ -1,7 +1,7 @@
 //! Detects input that looks right but is not: no-break spaces, curly quotes, and unquoted text that YAML reads as
 //! structure. The parser reports these late and obscurely; this module finds the real cause and its position.
 
-use pitlane_model::sanitize::is_deceptive_char;
+use pitlane_model::text::sanitize::is_deceptive_char;
 
 use super::mistakes::SourcePosition;
 

@@ -8,8 +8,8 @@ use std::time::Duration;
 
 use pitlane_model::case::{Case, CaseOrigin};
 use pitlane_model::fault::FaultKey;
+use pitlane_model::fault::recurring::RecurringFault;
 use pitlane_model::ids::CaseId;
-use pitlane_model::recurring_fault::RecurringFault;
 use pitlane_model::state::ArchivedCase;
 use pitlane_model::time::age_at;
 

@@ -2,8 +2,8 @@
 //! decision gets it ([`pitlane_model::clock`]).
 
 use pitlane_model::case::Case;
-use pitlane_model::maintenance::MaintenanceStage;
-use pitlane_model::schedule::WorkDate;
+use pitlane_model::case::schedule::WorkDate;
+use pitlane_model::status_page::maintenance::MaintenanceStage;
 use pitlane_model::wait::Wait;
 
 use super::time_box::is_clock_trusted;

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use pitlane_model::case::{Case, CaseEnding, CaseOrigin, Phase};
 use pitlane_model::fault::Fault;
 use pitlane_model::ids::CaseId;
-use pitlane_model::note::Noted;
+use pitlane_model::journal::Noted;
 use pitlane_model::state::{StoredState, TurnDecision};
 use pitlane_model::time::Period;
 use pitlane_model::wait::Wait;
@@ -206,7 +206,7 @@ fn advance_case(turn: &mut CaseContext) {
 fn collect_case_changes(turn: CaseContext, state: &StoredState, out: &mut TurnDecision) {
     notices::add_case_notices(&turn, out);
     if let Some(entry) = recovery::vendor::current_vendor_entry(&turn) {
-        notices::recovery::add_vendor_notices(entry, &turn, out);
+        crate::recovery::notices::add_vendor_notices(entry, &turn, out);
     }
     let CaseContext { case, journal, steps, .. } = turn;
     let before: Option<&Case> = state.cases.iter().find(|old| old.id == case.id);

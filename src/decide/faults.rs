@@ -4,19 +4,19 @@
 use std::collections::BTreeMap;
 
 use pitlane_model::alert::AlertEpisode;
+use pitlane_model::alert::matcher::Labels;
 use pitlane_model::fault::{Fault, FaultKey, UnmappedAlert, UnmappedReason};
 use pitlane_model::ids::PolicyName;
-use pitlane_model::matcher::Labels;
-use pitlane_model::note::Noted;
+use pitlane_model::journal::Noted;
 use pitlane_model::observed::Observed;
 use pitlane_model::rules::{Policy, Rules};
-use pitlane_model::sanitize::sanitize_name;
 use pitlane_model::seen::{Seen, UnseenReason};
 use pitlane_model::state::ClosedCase;
+use pitlane_model::text::sanitize::sanitize_name;
 use pitlane_model::time::{Period, Time, age_at};
 use pitlane_model::wait::{Source, Wait};
 
-use super::resolve::namesakes::AmbiguousHostNames;
+use super::resolve::ambiguous_hosts::AmbiguousHostNames;
 use super::resolve::{self, ResolverCluster};
 
 /// The faults that follow from the alerts.
@@ -187,7 +187,7 @@ pub fn whole_seconds(span: std::time::Duration) -> Period {
 #[cfg(test)]
 mod tests {
     use pitlane_model::alert::AlertEpisode;
-    use pitlane_model::labels::Labels;
+    use pitlane_model::alert::labels::Labels;
     use pitlane_model::observed::Observed;
     use pitlane_model::rules::{CephSetup, Rules};
     use pitlane_model::seen::{PortError, Seen};

@@ -9,8 +9,8 @@ use std::collections::BTreeSet;
 pub use forecast::{HaForecast, forecast_ha_moves};
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{AffinityKind, ClusterSnapshot, GuestKind, HaNodeState, HaRules, HaView};
+use pitlane_model::text::words::format_list;
 use pitlane_model::wait::Wait;
-use pitlane_model::words::format_list;
 pub use scheduler::BasicScheduler;
 
 /// Whether HA moves this guest when its node enters maintenance. It moves only guests whose requested state is

@@ -13,7 +13,7 @@ use std::collections::BTreeSet;
 use pitlane_model::case::{Case, Handover, InPlaceRepair, Phase};
 use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::OsdId;
-use pitlane_model::note::Noted;
+use pitlane_model::journal::Noted;
 use pitlane_model::rules::{FaultResponse, Policy};
 use pitlane_model::wait::Wait;
 

@@ -7,14 +7,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use pitlane_model::case::parts::{AcceptedDifference, CaseHardware, InventoryBaseline};
 use pitlane_model::case::{Case, Phase};
-use pitlane_model::note::Noted;
+use pitlane_model::journal::Noted;
 use pitlane_model::observed::{HardwarePart, NodeInventories, PartInventory, PartKey, PartKind, PartSource};
-use pitlane_model::parts::{AcceptedDifference, CaseHardware, InventoryBaseline};
 use pitlane_model::seen::{PortError, Seen, UnseenReason};
+use pitlane_model::text::words::format_list;
 use pitlane_model::time::{Period, Time, age_at};
 use pitlane_model::wait::{Source, Wait};
-use pitlane_model::words::format_list;
 
 use super::turn::CaseContext;
 use super::view::DecisionView;

@@ -3,10 +3,8 @@
 //!
 //! Each event causes one notice. An event that repeats within a case is sent again, up to [`REPEATS_MAX`] times in all.
 
-mod case_texts;
+pub(crate) mod case_texts;
 mod planned;
-pub(super) mod recovery;
-mod rounds;
 
 use std::time::Duration;
 
@@ -14,18 +12,18 @@ use case_texts::{NoticeText, notice_for_event, notice_text};
 use pitlane_model::case::{Phase, Worker};
 use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::{CaseId, NodeName};
-use pitlane_model::note::{Note, Noted};
+use pitlane_model::journal::{Note, Noted};
 use pitlane_model::notice::NoticeUrgency::{Page, Tell};
 use pitlane_model::notice::{ChannelName, Notice, NoticeId, NoticeRecipients};
 use pitlane_model::observed::StoreBackupFailure;
 use pitlane_model::record::Record as _;
-use pitlane_model::round::{Round, WorkStage};
+use pitlane_model::rounds::{Round, WorkStage};
 use pitlane_model::rules::{AutomationMode, FaultResponse};
 use pitlane_model::state::TurnDecision;
 use pitlane_model::step::{StepOutcome, attempts_of_case};
+use pitlane_model::text::words::format_list;
 use pitlane_model::time::{Period, age_at};
 use pitlane_model::wait::Wait;
-use pitlane_model::words::format_list;
 
 use super::correlate::{AlarmStorm, latest_period_start};
 use super::faults::fault_confirmation;
@@ -56,7 +54,7 @@ pub(super) fn add_case_notices(turn: &CaseContext, out: &mut TurnDecision) {
         let usual = planned::planned_work_notice(&entry.what, case).or_else(|| notice_for_event(&entry.what, case));
         let text = match case.worker() {
             Worker::Technician => usual,
-            Worker::Helper(work) => rounds::round_case_notice(&entry.what, case, work, usual),
+            Worker::Helper(work) => crate::rounds::notices::round_case_notice(&entry.what, case, work, usual),
         };
         if let Some(text) = text {
             // A verdict's first reason changes every few minutes, so only one notice says that the node may not leave.
@@ -113,7 +111,7 @@ pub(super) fn add_case_notices(turn: &CaseContext, out: &mut TurnDecision) {
 
 /// Adds the notice for an entry of a round's journal, if the entry has one.
 pub(super) fn add_round_notice(round: &Round, what: &Noted, view: &DecisionView, out: &mut TurnDecision) {
-    let Some(text) = rounds::round_notice(what) else { return };
+    let Some(text) = crate::rounds::notices::round_notice(what) else { return };
     let (id, recipients) = (NoticeId(format!("round/{}/{}", round.key(), text.subject)), NoticeRecipients::default());
     let again = matches!(what, Noted::RoundHalted { .. });
     add_notice(
@@ -146,15 +144,15 @@ fn is_with_the_technician(node: &NodeName, view: &DecisionView) -> bool {
 }
 
 /// A notice without its recipients.
-struct NoticeDraft {
-    id: NoticeId,
-    text: NoticeText,
-    node: Option<NodeName>,
-    case: Option<CaseId>,
-    recipients: NoticeRecipients,
-    mode: AutomationMode,
+pub(crate) struct NoticeDraft {
+    pub id: NoticeId,
+    pub text: NoticeText,
+    pub node: Option<NodeName>,
+    pub case: Option<CaseId>,
+    pub recipients: NoticeRecipients,
+    pub mode: AutomationMode,
     /// Whether the notice announces the end of its case or outage.
-    over: bool,
+    pub over: bool,
 }
 
 /// The ids of all notices sent about the same case or outage. They differ only in their last segment.
@@ -164,7 +162,7 @@ fn related_notice_ids(id: &NoticeId, view: &DecisionView, out: &TurnDecision) ->
     told.chain(out.notices.iter().map(|notice| &notice.id).filter(|id| id.0.starts_with(&all.0))).cloned().collect()
 }
 
-fn draft_case_notice(turn: &CaseContext, text: NoticeText) -> NoticeDraft {
+pub(crate) fn draft_case_notice(turn: &CaseContext, text: NoticeText) -> NoticeDraft {
     let policy = turn.view.case_policy(&turn.case).ok();
     let mode = policy.map_or(turn.view.rules.mode, |policy| turn.view.rules.effective_mode(policy));
     // Even if the mode has changed to `observe`, a case that still owes something must reach people.
@@ -301,7 +299,7 @@ pub(super) fn add_self_health_notices(view: &DecisionView, out: &mut TurnDecisio
             let text = notice_text(
                 Tell,
                 "",
-                format!("the clock of pitlane's machine is {}", pitlane_model::note::clock_error(secs)),
+                format!("the clock of pitlane's machine is {}", pitlane_model::journal::clock_error(secs)),
                 "keeps the members' time. Work that has a date or a calendar does not begin until the clocks agree.",
                 "set the clock, here or on the members (timedatectl, chronyc tracking)".to_owned(),
             );
@@ -346,13 +344,18 @@ pub(super) fn add_self_health_notices(view: &DecisionView, out: &mut TurnDecisio
     }
 }
 
-fn add_journal_entry(view: &DecisionView, out: &mut TurnDecision, what: Noted) {
+pub(crate) fn add_journal_entry(view: &DecisionView, out: &mut TurnDecision, what: Noted) {
     out.notes.push(Note { at: view.now, case: None, what });
 }
 
 /// Addresses the notice and adds it to the decision, unless it was sent before. With `again`, a repeated event is sent
 /// again with a number in its id.
-fn add_notice(draft: NoticeDraft, again: bool, view: &DecisionView, out: &mut TurnDecision) -> NoticeOutcome {
+pub(crate) fn add_notice(
+    draft: NoticeDraft,
+    again: bool,
+    view: &DecisionView,
+    out: &mut TurnDecision,
+) -> NoticeOutcome {
     let NoticeDraft { id, text, node, case, recipients, mode, over } = draft;
     let mut ends = if over { related_notice_ids(&id, view, out) } else { Vec::new() };
     let is_sent = |id: &NoticeId| view.state.told.contains(id) || out.notices.iter().any(|n| &n.id == id);
@@ -385,7 +388,7 @@ fn add_notice(draft: NoticeDraft, again: bool, view: &DecisionView, out: &mut Tu
 
 /// What [`add_notice`] did with a draft.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum NoticeOutcome {
+pub(crate) enum NoticeOutcome {
     /// Nothing was added, because the notice was sent before.
     SentBefore,
     Sent,

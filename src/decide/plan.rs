@@ -13,10 +13,10 @@ use pitlane_model::seen::{PortError, UnseenReason};
 use pitlane_model::wait::{Source, Wait};
 
 use super::ha;
-use super::live::{self, GuestDeparture, PlacedMove, PlacementRequest};
 use super::migratability::{Migratability, MigrationObstacle, MigrationTargets, guest_migratability};
 use super::own_guest;
-use super::promised::promised_targets;
+use super::pending_moves::promised_targets;
+use super::planner_input::{self, GuestDeparture, PlacedMove, PlacementRequest};
 use super::residents;
 use super::view::DecisionView;
 
@@ -159,7 +159,7 @@ fn build_plan(
         request.promised = promised_targets(node, view);
         request.residents = residents::movable_residents(node, policy, agreed, view)?;
     }
-    let placement = live::place_guests(&request, view)?;
+    let placement = planner_input::place_guests(&request, view)?;
     let guests_to_read = residents::residents_to_read(node, &placement, view)?;
     let mut unplaced = Vec::new();
     for (guest, blockers) in placement.left {

@@ -4,15 +4,15 @@ mod dates;
 mod expiry;
 mod retry;
 
+use pitlane_model::case::parts::AcceptedDifference;
 use pitlane_model::case::{
     Case, CaseCancellation, CaseEnding, CaseOrigin, ClaimSource, DoneClaim, Handover, Phase, PlanApproval, Worker,
 };
 use pitlane_model::ids::{CaseId, NodeName, PolicyName};
-use pitlane_model::note::{Note, Noted};
+use pitlane_model::journal::{Note, Noted};
 use pitlane_model::owed::Owed;
-use pitlane_model::parts::AcceptedDifference;
 use pitlane_model::request::{OperatorRequest, RequestKind, RequestReply};
-use pitlane_model::round::NodeWork;
+use pitlane_model::rounds::NodeWork;
 use pitlane_model::state::{OperatorPause, TurnDecision};
 use pitlane_model::wait::Wait;
 
@@ -133,7 +133,7 @@ fn request_drain<'a>(
 ) -> Result<Option<CaseId>, String> {
     let cluster = view.cluster().map_err(|wait| format!("{wait}; try again when the cluster can be seen"))?;
     if !cluster.nodes.contains_key(node) {
-        let members = pitlane_model::words::format_list(cluster.nodes.keys());
+        let members = pitlane_model::text::words::format_list(cluster.nodes.keys());
         return Err(format!("{node} is not a member of the cluster; members are {members}"));
     }
     let asked = |reason: &str| CaseOrigin::Person { by: request.by.clone(), reason: reason.to_owned(), yes };

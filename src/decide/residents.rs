@@ -11,8 +11,8 @@ use pitlane_model::plan::MoveMethod;
 use pitlane_model::rules::{NPlusOne, Policy};
 use pitlane_model::wait::Wait;
 
-use super::live::{GuestPlacement, target_rooms};
 use super::migratability::{Migratability, guest_migratability};
+use super::planner_input::{GuestPlacement, target_rooms};
 use super::view::DecisionView;
 
 /// Limits on the residents whose details are read, per node and in total, because each costs several API calls.

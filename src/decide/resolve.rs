@@ -5,20 +5,20 @@
 //! serials; an instance that is a member's address or name; the host of the named Ceph daemon. If two methods disagree,
 //! that is a conflict and is never acted on. [`explain_resolution`] lists every method that was tried.
 
+pub mod ambiguous_hosts;
 mod exporters;
-pub mod namesakes;
 pub mod unknown_domain;
 
 use std::collections::BTreeMap;
 
-use pitlane_model::address;
+use pitlane_model::alert::matcher::Labels;
 use pitlane_model::alert::site::{AlertSite, CLUSTER_LABEL};
 use pitlane_model::fault::UnmappedReason;
 use pitlane_model::ids::{NodeName, OsdId};
-use pitlane_model::matcher::Labels;
 use pitlane_model::observed::{CephView, ClusterSnapshot};
 use pitlane_model::rules::{CephSetup, NodeMapping, Rules};
-use pitlane_model::sanitize::is_deceptive_char;
+use pitlane_model::text::address;
+use pitlane_model::text::sanitize::is_deceptive_char;
 use serde::Serialize;
 
 /// The members that labels may name.

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 
 use pitlane_model::case::{Case, CaseOrigin, Phase, PlanApproval};
 use pitlane_model::ids::Person;
-use pitlane_model::note::Noted;
+use pitlane_model::journal::Noted;
 use pitlane_model::plan::Plan;
 use pitlane_model::rules::Policy;
 use pitlane_model::wait::Wait;

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 
 use pitlane_model::case::Case;
 use pitlane_model::ids::{ClusterName, NodeName};
-use pitlane_model::shared_budget::{BudgetSlot, SharedBudget};
+use pitlane_model::rules::shared_budget::{BudgetSlot, SharedBudget};
 use pitlane_model::state::TurnDecision;
 use pitlane_model::wait::{Source, Wait};
 

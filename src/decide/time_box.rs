@@ -6,16 +6,16 @@
 
 use std::time::Duration;
 
+use pitlane_model::case::schedule::WorkDate;
+use pitlane_model::case::time_box::TimeBox;
 use pitlane_model::case::{Case, CaseEnding, Handover, Phase};
 use pitlane_model::ids::{GuestId, NodeName, Person};
-use pitlane_model::note::Noted;
+use pitlane_model::journal::Noted;
 use pitlane_model::observed::{GuestKind, PowerState};
 use pitlane_model::owed::GuestLocation;
 use pitlane_model::plan::Plan;
 use pitlane_model::rules::OnOverrun;
-use pitlane_model::schedule::WorkDate;
 use pitlane_model::time::{Period, Time, age_at, time_after};
-use pitlane_model::time_box::TimeBox;
 use pitlane_model::wait::Wait;
 
 use super::turn::CaseContext;

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use pitlane_model::case::{Case, CaseCancellation, CaseEnding, Handover, Phase};
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::note::{Note, Noted};
+use pitlane_model::journal::{Note, Noted};
 use pitlane_model::notice::retry_at;
 use pitlane_model::plan::Plan;
 use pitlane_model::rules::AutomationMode;

@@ -10,17 +10,17 @@ use std::time::Duration;
 
 pub use ceph::HostFlagOwner;
 pub(super) use ceph::unknown_daemon_host;
+use pitlane_model::alert::silence::SilencesView;
 use pitlane_model::case::Case;
 use pitlane_model::fault::{Fault, FaultKey};
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::observed::software::NodeSoftware;
 use pitlane_model::observed::{
     AlarmsView, ClusterSnapshot, GuestDetail, HaRules, HaView, NodeDetail, NodeSurvey, Observed,
 };
 use pitlane_model::rates::MigrationRates;
+use pitlane_model::rounds::software::NodeSoftware;
 use pitlane_model::rules::{AlarmsSetup, Policy, Rules};
 use pitlane_model::seen::{PortError, Seen, UnseenReason};
-use pitlane_model::silence::SilencesView;
 use pitlane_model::state::StoredState;
 use pitlane_model::time::{Period, Time, age_at};
 use pitlane_model::wait::{Source, Wait};

@@ -22,7 +22,7 @@ use people::DemoActors;
 use pitlane_adapters::alertmanager::{self, WebhookIntake, WebhookState};
 use pitlane_adapters::pve::{self, ApiToken, ProxmoxAdapter, TlsTrust};
 use pitlane_adapters::store::{self, SqliteStore};
-use pitlane_model::access::{KnownToken, Role};
+use pitlane_model::api::access::{KnownToken, Role};
 use pitlane_model::case::{Case, PhaseName};
 use pitlane_ports::{ArchivePort, Clock};
 use pitlane_reconcile::Reconciler;

@@ -5,12 +5,12 @@ use std::io::Write as _;
 use std::net::SocketAddr;
 use std::path::Path;
 
+use pitlane_model::api::views::{MoveProgress, TurnSnapshot};
 use pitlane_model::case::{Case, PhaseName};
+use pitlane_model::journal::{Note, Noted};
 use pitlane_model::json::ToJson;
-use pitlane_model::note::{Note, Noted};
 use pitlane_model::time::{Time, age_at};
 use pitlane_model::verdict::Verdict;
-use pitlane_model::views::{MoveProgress, TurnSnapshot};
 use pitlane_sim::SimCluster;
 use pitlane_sim::world::SimActor;
 use serde_json::json;

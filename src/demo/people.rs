@@ -7,10 +7,10 @@ use std::collections::BTreeMap;
 
 use anyhow::{Context, ensure};
 use http::Method;
+use pitlane_model::api::views::TurnSnapshot;
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::ids::NodeName;
 use pitlane_model::time::{Time, age_at};
-use pitlane_model::views::TurnSnapshot;
 use pitlane_net::http::{HttpClient, HttpClientSettings};
 use pitlane_net::tls::TlsTrust;
 use pitlane_sim::world::SimSensorState;

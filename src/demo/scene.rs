@@ -5,11 +5,11 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context;
 use pitlane_config::{Mistakes, policy};
+use pitlane_model::api::job_sheet::{JobSheetSettings, MachineDetails};
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::jobs::{JobSheetSettings, MachineDetails};
 use pitlane_model::observed::GuestKind;
 use pitlane_model::recovery::RecoveryRules;
-use pitlane_model::round::RoundRules;
+use pitlane_model::rounds::RoundRules;
 use pitlane_model::rules::{AutomationMode, Budgets, CephSetup, ContainerPolicy, HelperSetup, ImmovablePolicy, Rules};
 use pitlane_model::time::Period;
 use pitlane_sim::SimCluster;

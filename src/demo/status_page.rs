@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 
 use pitlane_config::texts;
 use pitlane_model::calendar::NamedTimeZone;
-use pitlane_model::provider::HostingProvider;
+use pitlane_model::settings::provider::HostingProvider;
 use pitlane_model::status_page::StatusPageSettings;
 use pitlane_web::public::{self, PublicWebState};
 use pitlane_web::{BoundListener, WebContext};

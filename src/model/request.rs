@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::ids::{CaseId, GuestId, NodeName, Person, PlanHash, RequestId};
 use super::recovery::{RecoveryRequest, VendorEntry};
-use super::round::RoundRequest;
+use super::rounds::RoundRequest;
 use super::time::{Period, Time};
 
 /// How long a request that [expires](RequestKind::has_expiry) may wait for a turn. This is enough for a restart or for

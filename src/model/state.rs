@@ -5,23 +5,23 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 
 use super::case::Case;
+use super::case::time_box::TimeBox;
 use super::customers::{AnswerHistory, CustomerLetter, CustomerOutlook};
 use super::fault::{Fault, FaultKey, UnmappedAlert};
 use super::ids::{CaseId, GuestId, NodeName, Person, RequestId};
-use super::maintenance::PublicMaintenance;
-use super::note::Note;
+use super::journal::Note;
 use super::notice::{ChannelName, FailingChannel, Notice, NoticeId};
 use super::plan::Plan;
 use super::rates::MigrationRates;
 use super::record::RecordWrite;
 use super::recovery::{CardCounts, Outage, RestoreTest, VendorCase, VendorEntry};
 use super::request::{OperatorRequest, RequestReply};
-use super::round::Round;
+use super::rounds::Round;
 use super::rules::ProofCheck;
-use super::shared_budget::BudgetSlot;
+use super::rules::shared_budget::BudgetSlot;
+use super::status_page::maintenance::PublicMaintenance;
 use super::step::{AttemptLog, Step};
 use super::time::{Period, Time};
-use super::time_box::TimeBox;
 use super::verdict::Verdict;
 
 /// All stored data that a decision needs.

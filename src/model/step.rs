@@ -9,12 +9,12 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
+use super::alert::silence::DesiredSilence;
 use super::ids::{CaseId, GuestId, HostName, NodeName, TicketRef, Upid};
 use super::observed::{GuestKind, LocateTarget};
 use super::plan::MoveMethod;
-use super::round::HelperJob;
+use super::rounds::HelperJob;
 use super::seen::PortError;
-use super::silence::DesiredSilence;
 use super::step_key::StepKey;
 use super::time::Time;
 

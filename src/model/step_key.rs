@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use super::ids::{GuestId, NodeName};
 use super::observed::{LocateTarget, PartKey, PartKind};
-use super::round::HelperJobKind;
+use super::rounds::HelperJobKind;
 use super::step::OnOff;
 
 /// Identifies a step within its case. `Display` and serde give the stored text.

@@ -2,9 +2,9 @@
 
 use async_trait::async_trait;
 use pitlane_model::alert::AlertEpisode;
+use pitlane_model::alert::silence::{DesiredSilence, SilenceMark, SilencesView};
 use pitlane_model::observed::AlarmsView;
 use pitlane_model::seen::{PortError, Seen};
-use pitlane_model::silence::{DesiredSilence, SilenceMark, SilencesView};
 use pitlane_model::time::Time;
 
 use crate::StorePort;

@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use async_trait::async_trait;
 use pitlane_model::ids::{HostName, NodeName};
 use pitlane_model::observed::HelperView;
-use pitlane_model::observed::software::NodeSoftware;
-use pitlane_model::round::HelperJob;
+use pitlane_model::rounds::HelperJob;
+use pitlane_model::rounds::software::NodeSoftware;
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::step::OnOff;
 

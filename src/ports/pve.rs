@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use pitlane_model::certificate_pin::PinState;
+use pitlane_model::api::certificate_pin::PinState;
 use pitlane_model::ids::{GuestId, NodeName, Upid};
 use pitlane_model::observed::layout::{AddressSet, ClusterLayout};
 use pitlane_model::observed::{

@@ -1,6 +1,6 @@
 //! Randomness from the operating system.
 
-use pitlane_model::hex;
+use pitlane_model::text::hex;
 
 /// Returns `BYTES` random bytes as hexadecimal digits, for unique IDs and unguessable tokens.
 pub fn random_hex<const BYTES: usize>() -> String {

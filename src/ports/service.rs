@@ -1,11 +1,11 @@
 //! What the front ends may ask of the running service: a reload of its configuration, and live queries.
 
 use async_trait::async_trait;
+use pitlane_model::api::views::{ActiveConfig, VerdictWithPlan};
 use pitlane_model::ids::NodeName;
 use pitlane_model::recovery::{RecoveryQuery, RecoveryView};
-use pitlane_model::round::{Round, RoundFile};
+use pitlane_model::rounds::{Round, RoundFile};
 use pitlane_model::seen::PortError;
-use pitlane_model::views::{ActiveConfig, VerdictWithPlan};
 
 /// The configuration of a running service. Front ends can request a reload but never read the files themselves.
 #[async_trait]

@@ -1,8 +1,8 @@
 //! The port to the budgets that several clusters share.
 
 use async_trait::async_trait;
+use pitlane_model::rules::shared_budget::BudgetSlot;
 use pitlane_model::seen::PortError;
-use pitlane_model::shared_budget::BudgetSlot;
 
 /// The slots of the budgets that several clusters share.
 #[async_trait]

@@ -4,16 +4,16 @@ use std::collections::BTreeMap;
 
 use async_trait::async_trait;
 use pitlane_model::alert::{AlertEpisode, AlertEpisodes, EpisodeKey, ListedAlert};
+use pitlane_model::api::views::UnreadableDeliveries;
 use pitlane_model::case::Case;
 use pitlane_model::ids::{CaseId, RequestId};
-use pitlane_model::note::Note;
+use pitlane_model::journal::Note;
 use pitlane_model::rates::MeasuredMigration;
 use pitlane_model::request::{OperatorRequest, RequestReply};
 use pitlane_model::seen::PortError;
 use pitlane_model::state::{StoredState, TurnDecision};
 use pitlane_model::step::{StepAttempt, StepId, StepOutcome};
 use pitlane_model::time::Time;
-use pitlane_model::views::UnreadableDeliveries;
 
 use crate::IngestCounts;
 

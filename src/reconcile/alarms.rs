@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use pitlane_model::alert::matcher::Labels;
 use pitlane_model::alert::{AlertEpisode, AlertEpisodes, EpisodeKey, ListedAlert, firings};
-use pitlane_model::matcher::Labels;
 use pitlane_model::observed::{AlarmsView, Observed};
 use pitlane_model::rules::Rules;
 use pitlane_model::seen::{PortError, Seen};

@@ -7,8 +7,8 @@
 use pitlane_model::case::Case;
 use pitlane_model::observed::Observed;
 use pitlane_model::rules::Rules;
+use pitlane_model::rules::shared_budget::BudgetSlot;
 use pitlane_model::seen::Seen;
-use pitlane_model::shared_budget::BudgetSlot;
 use pitlane_model::state::{StoredState, TurnDecision};
 use pitlane_ports::SlotClaimResult;
 use tracing::{info, warn};

@@ -8,19 +8,19 @@ mod act;
 mod alarms;
 mod budget_slots;
 mod clock_check;
+mod customers;
 pub mod delivery;
 mod drain_requests;
 mod failure_reasons;
 mod heartbeat;
 mod lease;
-mod letters;
 mod machines;
 mod measure;
 mod migration_watch;
 mod observe;
 mod on_request;
 mod read_only;
-mod recovery_catalog;
+mod recovery;
 mod rounds;
 mod silences;
 mod sleep;
@@ -41,20 +41,20 @@ use async_trait::async_trait;
 use backoff::backoff::Backoff;
 use heartbeat::Heartbeat;
 use migration_watch::MigrationWatch;
+use pitlane_model::api::views::{TurnSnapshot, VerdictWithPlan};
 use pitlane_model::ids::NodeName;
 use pitlane_model::locks::MutexExt;
 use pitlane_model::observed::StoreBackupFailure;
 use pitlane_model::recovery::{RecoveryQuery, RecoveryView};
-use pitlane_model::round::{Round, RoundFile};
+use pitlane_model::rounds::{Round, RoundFile};
 use pitlane_model::rules::Rules;
 use pitlane_model::seen::PortError;
 use pitlane_model::time::Time;
-use pitlane_model::views::{TurnSnapshot, VerdictWithPlan};
 use pitlane_ports::{
     AlarmPort, BmcPort, CephPort, Clock, HelperPort, LeaseCheck, LetterPorts, LiveQueries, LoopMetrics, PvePort,
     RecordPort, SensorPort, SharedBudgetPort, StorePort, TicketPort,
 };
-pub use recovery_catalog::load_recovery_catalog;
+pub use recovery::load_recovery_catalog;
 pub use stagger::TurnOffset;
 use store_cache::StoreCache;
 use tokio::sync::{Notify, watch};
@@ -108,9 +108,9 @@ pub struct Reconciler {
     /// Locked while task logs are read. A turn never takes this lock.
     log_reader: tokio::sync::Mutex<measure::LogReader>,
     /// Locked while letters are sent. A turn never takes this lock.
-    letters: tokio::sync::Mutex<letters::LetterSender>,
+    letters: tokio::sync::Mutex<customers::LetterSender>,
     /// Locked while the recovery info is refreshed. A turn never takes this lock.
-    recovery_refresh: tokio::sync::Mutex<recovery_catalog::LastRenewal>,
+    recovery_refresh: tokio::sync::Mutex<recovery::LastRenewal>,
     /// The reasons why Proxmox tasks failed.
     reasons: tokio::sync::Mutex<failure_reasons::FailureReasons>,
     /// The cheap poll that runs between turns.

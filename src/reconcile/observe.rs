@@ -20,9 +20,7 @@ use pitlane_model::step_key::StepKey;
 use pitlane_model::time::{Period, Time, age_at};
 use pitlane_model::wait::Source;
 
-use super::{
-    Ports, alarms, budget_slots, clock_check, machines, recovery_catalog, rounds, silences, storage_readings, survey,
-};
+use super::{Ports, alarms, budget_slots, clock_check, machines, recovery, rounds, silences, storage_readings, survey};
 
 /// The timeout of each source. All readings must still be fresh when the slowest arrives, and `check` must answer
 /// within 15 s.
@@ -149,7 +147,7 @@ pub async fn observe_all(
     if observed.cluster_read_error().is_some() {
         observed.blind_since = before.blind_since.or(Some(at));
     }
-    recovery_catalog::add_recovery_catalog(ports, rules, state, before, &mut observed).await;
+    recovery::add_recovery_catalog(ports, rules, state, before, &mut observed).await;
     record_read_metrics(ports, &observed);
     Ok(observed)
 }

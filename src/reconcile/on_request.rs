@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
+use pitlane_model::api::views::VerdictWithPlan;
 use pitlane_model::ids::NodeName;
 use pitlane_model::seen::PortError;
 use pitlane_model::state::StoredState;
-use pitlane_model::views::VerdictWithPlan;
 
 use super::{Reconciler, TurnInputs, observe};
 

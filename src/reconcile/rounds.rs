@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use futures::future::join_all;
 use pitlane_model::ids::NodeName;
-use pitlane_model::observed::software::NodeSoftware;
 use pitlane_model::observed::{Observed, PveTask, ReadPlan};
-use pitlane_model::round::{Round, RoundFile};
+use pitlane_model::rounds::software::NodeSoftware;
+use pitlane_model::rounds::{Round, RoundFile};
 use pitlane_model::rules::Rules;
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::state::StoredState;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use async_trait::async_trait;
-use pitlane_adapters::customer_list::CustomerListClient;
+use pitlane_adapters::customers::CustomerListClient;
 use pitlane_cli::CliError;
 use pitlane_config::customers::{CustomerListReader, LIST_MAX};
 use pitlane_config::{ClusterConfig, Mistake, Mistakes};

@@ -9,16 +9,16 @@ use pitlane_adapters::alertmanager::{
 };
 use pitlane_cli::CliError;
 use pitlane_config::{ClusterConfig, ServiceConfig};
-use pitlane_model::access::Role;
+use pitlane_model::alert::matcher::Labels;
+use pitlane_model::api::access::Role;
+use pitlane_model::api::views::TurnSnapshot;
 use pitlane_model::ids::ClusterName;
-use pitlane_model::matcher::Labels;
-use pitlane_model::views::TurnSnapshot;
 use pitlane_web::{AcceptedTokens, FleetMember, FleetWebContext};
 use tokio::sync::Notify;
 
 use super::cluster_service::ClusterService;
 use super::running::FleetParts;
-use super::{count_alert_delivery, unserved, usage_error};
+use super::{count_alert_delivery, unavailable_clusters, usage_error};
 
 /// Builds the complete router from this configuration. `hooks` are the ticket webhooks, in the same order as
 /// `cluster_services`.
@@ -54,7 +54,7 @@ pub fn build_service_router(
     for (name, why) in fleet_parts.broken.iter() {
         let mode = service.find_cluster(Some(name)).map(|config| config.rules.mode).unwrap_or_default();
         let name = ClusterName(name.clone());
-        members.insert(name.clone(), unserved::placeholder_member(&name, mode, why)?);
+        members.insert(name.clone(), unavailable_clusters::placeholder_member(&name, mode, why)?);
     }
     let config = service.process_config();
     let any = cluster_services.first().map(|cluster_service| &cluster_service.context);

@@ -11,15 +11,15 @@ use pitlane_cli::{
     LocalBackend, SiteCopy, StoreCommand,
 };
 use pitlane_config::{ClusterConfig, StoreLocation};
-use pitlane_model::call_catalog::ExternalCall;
-use pitlane_model::certificate_pin::PinState;
+use pitlane_model::api::call_catalog::ExternalCall;
+use pitlane_model::api::certificate_pin::PinState;
+use pitlane_model::api::views::VerdictWithPlan;
 use pitlane_model::ids::{CaseId, NodeName};
 use pitlane_model::recovery::{RecoveryQuery, RecoveryView};
 use pitlane_model::seen::PortError;
-use pitlane_model::views::VerdictWithPlan;
 use pitlane_ports::ArchivePort;
 
-use super::{SystemClock, checks, discover, offline_recovery, standalone, status_page, store_command, store_handles};
+use super::{SystemClock, checks, discover, recovery, standalone, status_page, store_command, store_handles};
 
 pub struct InProcessBackend;
 
@@ -111,7 +111,7 @@ impl LocalBackend for InProcessBackend {
         config: Option<&ClusterConfig>,
         query: &RecoveryQuery,
     ) -> Result<RecoveryView, CliError> {
-        offline_recovery::offline_recovery_view(state, config, query).await
+        recovery::offline_recovery_view(state, config, query).await
     }
 
     fn open_status_page_copy(&self, dir: &Path) -> Box<dyn SiteCopy> {

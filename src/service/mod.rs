@@ -13,8 +13,8 @@ mod lease_loop;
 mod lease_watch;
 mod local_backend;
 mod notify;
-mod offline_recovery;
 mod program;
+mod recovery;
 mod reload;
 mod rights;
 mod running;
@@ -25,7 +25,7 @@ mod store_handles;
 mod systemd;
 pub mod telemetry;
 mod tickets;
-mod unserved;
+mod unavailable_clusters;
 mod wakes;
 mod wiring;
 
@@ -42,9 +42,9 @@ use notify::build_channels;
 use pitlane_adapters::alertmanager::{self, IntakeOutcome, WebhookIntake, WebhookState};
 use pitlane_cli::{CliCommand, CliError, CliExit, CliResult, DrainArgs, GlobalArgs};
 use pitlane_config::{ClusterConfig, LogFormat, ServiceConfig};
-use pitlane_model::access::{KnownToken, Role};
+use pitlane_model::api::access::{KnownToken, Role};
+use pitlane_model::api::job_sheet::JobSheetSettings;
 use pitlane_model::ids::ClusterName;
-use pitlane_model::jobs::JobSheetSettings;
 use pitlane_model::time::Time;
 use pitlane_ports::{Clock, ConfigPort, random_hex};
 use pitlane_web::{AcceptedTokens, CertificateClients, WebContext};
@@ -193,7 +193,7 @@ pub struct ClusterContext {
     /// Set when Alertmanager truncated a delivery, so that the next poll runs at once.
     pub alerts_missed: Arc<AtomicBool>,
     pub rate_limiter: Arc<pitlane_web::RateLimiter>,
-    pub status_page: Arc<pitlane_web::public::StatusPageState>,
+    pub status_page: Arc<pitlane_web::status_page::StatusPageState>,
     pub configuration: Option<Arc<dyn ConfigPort>>,
 }
 

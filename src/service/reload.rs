@@ -22,10 +22,10 @@ use pitlane_cli::CliError;
 use pitlane_config::{
     ClusterConfig, LogFormat, PostgresSettings, RetentionSettings, ServiceConfig, StoreBackupSettings,
 };
+use pitlane_model::api::views::{ActiveConfig, RefusedConfig};
 use pitlane_model::ids::ClusterName;
+use pitlane_model::text::words::format_list;
 use pitlane_model::time::Time;
-use pitlane_model::views::{ActiveConfig, RefusedConfig};
-use pitlane_model::words::format_list;
 use pitlane_ports::{Clock, ConfigPort};
 use pitlane_reconcile::delivery::NoticeChannels;
 use pitlane_web::{CertificateClients, RouterReplacer, TlsRenewer};

@@ -4,8 +4,8 @@
 use std::sync::Arc;
 
 use pitlane_decide::REQUIRED_PRIVILEGES;
-use pitlane_model::rights::TokenRights;
-use pitlane_model::views::TurnSnapshot;
+use pitlane_model::api::rights::TokenRights;
+use pitlane_model::api::views::TurnSnapshot;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 

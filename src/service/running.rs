@@ -18,7 +18,9 @@ use tokio_util::sync::CancellationToken;
 use super::cluster_service::{ClusterService, ProcessContext};
 use super::lease_watch::LeaseWatch;
 use super::store_handles::{self, StoreHandles};
-use super::{SystemClock, build_server_tls, failure_error, fleet, status_page, unserved, usage_error, wakes};
+use super::{
+    SystemClock, build_server_tls, failure_error, fleet, status_page, unavailable_clusters, usage_error, wakes,
+};
 use crate::service::reload::{self, FixedSettings, Reloader};
 use crate::service::telemetry::ServiceMetrics;
 
@@ -92,7 +94,7 @@ impl RunningService {
                     }
                 };
                 let (cluster_services, mut broken) = open_cluster_services(clusters, &process)?;
-                broken.extend(unserved::find_orphaned_states(&front.state, clusters));
+                broken.extend(unavailable_clusters::find_orphaned_states(&front.state, clusters));
                 opened = cluster_services;
                 Some(FleetParts { refused, metrics, broken: Arc::new(broken) })
             }
@@ -112,9 +114,15 @@ impl RunningService {
             fleet_parts.as_ref(),
         )?);
         if let Some(fleet_parts) = &fleet_parts {
-            unserved::page_for_unserved_clusters(&service, fleet_parts, &stop)?;
+            unavailable_clusters::page_for_unserved_clusters(&service, fleet_parts, &stop)?;
             if let Some(budgets) = &fleet_parts.refused.fleet {
-                unserved::release_orphaned_slots(&service, fleet_parts, &**budgets, process.database.is_none()).await;
+                unavailable_clusters::release_orphaned_slots(
+                    &service,
+                    fleet_parts,
+                    &**budgets,
+                    process.database.is_none(),
+                )
+                .await;
             }
         }
         // `drain --standalone` has no file to reload, and serves no public pages.

@@ -10,12 +10,12 @@ use pitlane_adapters::pve::{DetectedCeph, ProxmoxAdapter};
 use pitlane_adapters::store::{self, MemoryStore};
 use pitlane_cli::{CliError, CliExit};
 use pitlane_config::{ClusterConfig, StoreLocation};
+use pitlane_model::api::views::VerdictWithPlan;
 use pitlane_model::ids::NodeName;
 use pitlane_model::rules::CephSetup;
 use pitlane_model::seen::Seen;
 use pitlane_model::state::StoredState;
-use pitlane_model::views::VerdictWithPlan;
-use pitlane_model::words::format_list;
+use pitlane_model::text::words::format_list;
 use pitlane_ports::{Clock, StorePort};
 use pitlane_reconcile::{Ports, Reconciler};
 

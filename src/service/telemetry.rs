@@ -15,10 +15,10 @@ use std::time::Duration;
 
 pub use backups::BackupMetrics;
 pub use logging::{LogLineFormat, init_logging};
+use pitlane_model::api::views::{ActiveConfig, TurnSnapshot};
 use pitlane_model::case::PhaseName;
 use pitlane_model::seen::PortError;
 use pitlane_model::step::{StepAction, StepOutcome};
-use pitlane_model::views::{ActiveConfig, TurnSnapshot};
 use pitlane_model::wait::Source;
 use pitlane_ports::{IngestCounts, LoopMetrics};
 use prometheus::{

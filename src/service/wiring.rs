@@ -13,8 +13,8 @@ use pitlane_adapters::sensors::{PrometheusClient, PrometheusConfig};
 use pitlane_adapters::tickets::{JobLinkTickets, TeamTickets};
 use pitlane_cli::CliError;
 use pitlane_config::{BmcNode, ClusterConfig, HelperMemberSettings, ProxmoxSettings};
+use pitlane_model::api::job_sheet::JobSheetSettings;
 use pitlane_model::ids::NodeName;
-use pitlane_model::jobs::JobSheetSettings;
 use pitlane_ports::{AlarmPort, BmcPort, CephPort, Clock, HelperPort, LetterPorts, SensorPort};
 use pitlane_reconcile::Ports;
 

@@ -9,7 +9,7 @@ use axum::extract::{MatchedPath, Request, State};
 use axum::http::{HeaderMap, Method};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Redirect, Response};
-use pitlane_model::access::{AccessRight, KnownClient};
+use pitlane_model::api::access::{AccessRight, KnownClient};
 use pitlane_model::ids::ClusterName;
 
 use super::auth::{AcceptedTokens, Caller, bearer_token, cookie_token};

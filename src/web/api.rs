@@ -5,21 +5,21 @@ use std::time::Duration;
 use axum::extract::State;
 use axum::http::header;
 use axum::response::IntoResponse;
-use pitlane_model::case::{Case, Phase};
-use pitlane_model::fault::Fault;
-use pitlane_model::ids::{CaseId, NodeName};
-use pitlane_model::labels::Labels;
-use pitlane_model::note::Note;
-use pitlane_model::plan::PlanEffect;
-use pitlane_model::recovery::CardColour;
-use pitlane_model::seen::PortError;
-use pitlane_model::time::Time;
-use pitlane_model::views::{
+use pitlane_model::alert::labels::Labels;
+use pitlane_model::api::views::{
     ActiveConfig, CaseListEntry, CaseView, JournalLine, MoveProgress, NodeSummary, OwedView, PartHistory, RecordedTurn,
     RefusedConfig, ServiceStatus, TurnSnapshot, UnreadableDeliveries, VerdictWithPlan, collect_guest_moves,
 };
+use pitlane_model::case::{Case, Phase};
+use pitlane_model::fault::Fault;
+use pitlane_model::ids::{CaseId, NodeName};
+use pitlane_model::journal::Note;
+use pitlane_model::plan::PlanEffect;
+use pitlane_model::recovery::CardColour;
+use pitlane_model::seen::PortError;
+use pitlane_model::text::words::format_list;
+use pitlane_model::time::Time;
 use pitlane_model::wait::Wait;
-use pitlane_model::words::format_list;
 use serde::Deserialize;
 
 use super::WebState;
@@ -89,7 +89,7 @@ pub async fn build_status(shared: &WebState, who: &Caller) -> ServiceStatus {
         pace: snapshot.turn_interval,
         paused: snapshot.state.paused.clone(),
         kill_file: snapshot.observed.kill_file,
-        round: super::rounds::current_round_view(shared).map(|round| round.line),
+        round: super::rounds::api::current_round_view(shared).map(|round| round.line),
         outages: snapshot.state.outage_headlines(),
         red_cards: snapshot.state.card_counts.count_of(CardColour::Red),
         cases: snapshot

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, header};
-use pitlane_model::access::{AccessRight, KnownClient, KnownToken, Role};
+use pitlane_model::api::access::{AccessRight, KnownClient, KnownToken, Role};
 use pitlane_model::ids::{ClusterName, Person};
 use sha2::{Digest, Sha256};
 use subtle::{ConditionallySelectable, ConstantTimeEq};

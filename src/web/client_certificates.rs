@@ -5,7 +5,7 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use pitlane_model::access::KnownClient;
+use pitlane_model::api::access::KnownClient;
 use rustls::RootCertStore;
 use rustls::client::verify_server_name;
 use rustls::pki_types::{CertificateDer, ServerName};

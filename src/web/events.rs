@@ -11,7 +11,7 @@ use axum::response::Sse;
 use axum::response::sse::{Event, KeepAlive};
 use futures::Stream;
 use futures::stream::unfold;
-use pitlane_model::views::{JournalLine, TurnSnapshot};
+use pitlane_model::api::views::{JournalLine, TurnSnapshot};
 use pitlane_ports::ArchivePort;
 use serde::Deserialize;
 use tokio::sync::watch;

@@ -15,7 +15,6 @@ mod extract;
 mod fleet;
 mod health;
 mod json;
-mod news;
 mod photos;
 pub mod public;
 mod rate_limit;
@@ -26,6 +25,7 @@ mod reports;
 mod requests;
 mod rounds;
 mod serve;
+pub mod status_page;
 mod write_timeout;
 
 use std::sync::Arc;
@@ -42,10 +42,10 @@ use axum::response::Response;
 use axum::routing::{get, post};
 pub use client_certificates::CertificateClients;
 pub use fleet::{FLEET_ROUTE_ACCESS, FleetMember, FleetWebContext, fleet_router};
+use pitlane_model::api::job_sheet::JobSheetSettings;
+use pitlane_model::api::views::TurnSnapshot;
 use pitlane_model::ids::ClusterName;
-use pitlane_model::jobs::JobSheetSettings;
 use pitlane_model::rules::Rules;
-use pitlane_model::views::TurnSnapshot;
 use pitlane_ports::{ArchivePort, Clock, ConfigPort, LetterPorts, LiveQueries, RecordPort, StorePort};
 pub use rate_limit::RateLimiter;
 pub use replaceable_router::{RouterReplacer, replaceable_router};
@@ -84,7 +84,7 @@ pub struct WebContext {
     pub configuration: Option<Arc<dyn ConfigPort>>,
     /// The settings for the technicians' job sheets.
     pub jobs: Arc<JobSheetSettings>,
-    pub status_page: Arc<public::StatusPageState>,
+    pub status_page: Arc<status_page::StatusPageState>,
     /// The Proxmox privileges, each with its path, that the checks of the verdict need.
     pub needed_rights: &'static [(&'static str, &'static str)],
 }
@@ -140,7 +140,7 @@ pub fn cluster_router(app: WebContext, extra_routes: Router) -> Router {
         .route("/api/v1/cases", get(api::get_cases))
         .route("/api/v1/cases/{case}", get(api::get_case))
         .route("/api/v1/cases/{case}/report", get(reports::get_case_report))
-        .route("/api/v1/recovery", get(recovery::get_recovery))
+        .route("/api/v1/recovery", get(recovery::api::get_recovery))
         .route("/api/v1/reports", get(reports::get_reports))
         .route("/api/v1/journal", get(api::get_journal))
         .route("/api/v1/events", get(events::stream_journal_events))
@@ -148,24 +148,24 @@ pub fn cluster_router(app: WebContext, extra_routes: Router) -> Router {
         .route("/api/v1/owed", get(api::get_owed))
         .route("/api/v1/observed", get(api::get_observed))
         .route("/api/v1/alerts/unreadable", get(api::get_unreadable_deliveries))
-        .route("/api/v1/news", get(news::get_status_page))
-        .route("/api/v1/news/posts", post(news::post_status_update))
-        .route("/api/v1/news/shifts", post(news::post_shift))
-        .route("/api/v1/news/merge", post(news::post_merged_posts))
+        .route("/api/v1/news", get(status_page::api::get_status_page))
+        .route("/api/v1/news/posts", post(status_page::api::post_status_update))
+        .route("/api/v1/news/shifts", post(status_page::api::post_shift))
+        .route("/api/v1/news/merge", post(status_page::api::post_merged_posts))
         .route("/api/v1/reload", post(requests::post_reload))
         .route("/api/v1/requests", post(requests::post_request))
         .route("/api/v1/requests/{request}", get(requests::get_request_reply))
         .route("/metrics", get(health::get_metrics))
         .route("/livez", get(health::get_liveness))
         .route("/readyz", get(health::get_readiness))
-        .merge(customers::customer_api_routes())
+        .merge(customers::api::customer_api_routes())
         .merge(console::console_routes());
     own.fallback(error::route_not_found)
         .method_not_allowed_fallback(error::method_not_allowed)
         .layer(DefaultBodyLimit::max(BODY_MAX))
         .layer(TimeoutLayer::with_status_code(StatusCode::GATEWAY_TIMEOUT, RESPONSE_TIMEOUT))
         .merge(console::upload_routes())
-        .merge(rounds::round_api_routes())
+        .merge(rounds::api::round_api_routes())
         .layer(guard())
         .with_state(shared.clone())
         .merge(extra_routes.layer(guard()))
@@ -199,6 +199,6 @@ mod tests_access;
 #[cfg(test)]
 mod tests_job;
 #[cfg(test)]
-mod tests_news;
-#[cfg(test)]
 mod tests_pages;
+#[cfg(test)]
+mod tests_status_page;

@@ -13,7 +13,7 @@ use std::net::{IpAddr, Ipv4Addr};
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
-use pitlane_model::access::Role;
+use pitlane_model::api::access::Role;
 use pitlane_model::locks::MutexExt;
 use tokio::sync::{Semaphore, SemaphorePermit};
 
@@ -218,7 +218,7 @@ impl RateLimiter {
 
 #[cfg(test)]
 mod tests {
-    use pitlane_model::access::KnownToken;
+    use pitlane_model::api::access::KnownToken;
     use sha2::{Digest, Sha256};
 
     use super::*;

@@ -6,11 +6,11 @@ use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use pitlane_model::api::views::{LastVerdict, NodeDisplayState, NodeSummary};
 use pitlane_model::ids::NodeName;
 use pitlane_model::locks::MutexExt;
 use pitlane_model::time::age_at;
 use pitlane_model::verdict::Verdict;
-use pitlane_model::views::{LastVerdict, NodeDisplayState, NodeSummary};
 
 use super::WebState;
 

@@ -4,7 +4,7 @@
 use axum::extract::State;
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::ids::CaseId;
-use pitlane_model::note::Note;
+use pitlane_model::journal::Note;
 use pitlane_model::report::{CaseReport, CaseReportList, CaseSummary};
 use pitlane_model::time::{Period, age_at};
 use serde::Deserialize;

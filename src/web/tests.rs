@@ -10,7 +10,7 @@ use axum::http::{Request, Response, StatusCode, header};
 use axum::routing::post;
 use fakes::{NOON, WebFixture, after_noon, web_fixture};
 use http_body_util::BodyExt;
-use pitlane_model::access::{KnownToken, Role};
+use pitlane_model::api::access::{KnownToken, Role};
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 use tower::ServiceExt;
@@ -404,7 +404,8 @@ async fn a_certificate_that_may_deliver_alerts_does_nothing_else() {
     let with = |request: Request<Body>| {
         let (mut head, body) = request.into_parts();
         let name = "am1.example.org".to_owned();
-        head.extensions.insert(pitlane_model::access::KnownClient { name, role: pitlane_model::access::Role::Alerts });
+        head.extensions
+            .insert(pitlane_model::api::access::KnownClient { name, role: pitlane_model::api::access::Role::Alerts });
         Request::from_parts(head, body)
     };
     let deliver = || Request::post("/alerts/alertmanager").body(Body::empty()).expect("a valid request");

@@ -2,7 +2,7 @@
 
 use axum::body::Body;
 use axum::http::{Request, StatusCode, header};
-use pitlane_model::access::{AccessRight, KnownClient, Role};
+use pitlane_model::api::access::{AccessRight, KnownClient, Role};
 use pitlane_model::request::RequestKind;
 use serde_json::json;
 use tower::ServiceExt;
@@ -111,11 +111,11 @@ fn every_route_is_in_the_access_table() {
     let sources = [
         include_str!("lib.rs"),
         include_str!("console/mod.rs"),
-        include_str!("customers.rs"),
-        include_str!("rounds.rs"),
-        include_str!("console/rounds.rs"),
-        include_str!("console/recovery.rs"),
-        include_str!("console/customers.rs"),
+        include_str!("customers/api.rs"),
+        include_str!("rounds/api.rs"),
+        include_str!("rounds/pages.rs"),
+        include_str!("recovery/pages.rs"),
+        include_str!("customers/pages.rs"),
         include_str!("../adapters/alertmanager/route.rs"),
         include_str!("../adapters/tickets/hook.rs"),
     ];

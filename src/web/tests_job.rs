@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use axum::body::Body;
 use axum::http::{Request, StatusCode, header};
+use pitlane_model::api::job_sheet::{JobSheetSettings, MachineDetails};
 use pitlane_model::ids::CaseId;
-use pitlane_model::jobs::{JobSheetSettings, MachineDetails};
 use pitlane_model::request::RequestKind;
 
 use super::tests::fakes::{WebFixture, web_fixture};

@@ -3,13 +3,13 @@
 
 use axum::body::Body;
 use axum::http::{Request, StatusCode, header};
+use pitlane_model::api::views::ClusterSummary;
 use pitlane_model::case::{CaseEnding, ClaimSource, DoneClaim, Handover, Phase};
 use pitlane_model::ids::{CaseId, PlanHash};
 use pitlane_model::recovery::RecoveryRequest;
 use pitlane_model::request::RequestKind;
-use pitlane_model::round::RoundRequest;
+use pitlane_model::rounds::RoundRequest;
 use pitlane_model::rules::AutomationMode;
-use pitlane_model::views::ClusterSummary;
 use pitlane_model::wait::Wait;
 
 use super::access_table::ROUTE_ACCESS;

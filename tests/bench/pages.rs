@@ -16,7 +16,7 @@ use axum::body::Body;
 use axum::http::{Request, StatusCode, header};
 use http_body_util::BodyExt as _;
 use pitlane::adapters::store::{self, SqliteStore};
-use pitlane::model::access::{KnownToken, Role};
+use pitlane::model::api::access::{KnownToken, Role};
 use pitlane::model::case::{Case, CaseEnding, CaseOrigin, Phase};
 use pitlane::model::fault::FaultKey;
 use pitlane::model::ids::{CaseId, NodeName};

@@ -8,12 +8,12 @@ use std::time::Duration;
 use pitlane::adapters::alertmanager::{compute_fingerprint, parse_delivery};
 use pitlane::adapters::store;
 use pitlane::model::alert::AlertEpisodes;
-use pitlane::model::matcher::Labels;
+use pitlane::model::alert::matcher::Labels;
 use pitlane::model::time::{Time, time_after};
 use pitlane::ports::StorePort;
 use serde_json::Value;
 
-use crate::contracts::served::TestWallClock;
+use super::webhook_server::TestWallClock;
 
 /// For each recording: its name, and its numbers of deliveries, episodes, and episodes still firing at the end. They
 /// were counted without pitlane's code.

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use pitlane::adapters::alertmanager::{IntakeLimits, WebhookIntake, WebhookState, WebhookTokens, webhook_router};
 use pitlane::adapters::store;
-use pitlane::model::access::{KnownClient, Role};
+use pitlane::model::api::access::{KnownClient, Role};
 use pitlane::net::http::{HttpClient, HttpClientSettings};
 use pitlane::net::tls::{ClientCertificate, TlsTrust};
 use pitlane::web::{BoundListener, CertificateClients, load_tls_config, serve_http};
@@ -14,7 +14,7 @@ use rcgen::{BasicConstraints, CertificateParams, ExtendedKeyUsagePurpose, IsCa, 
 use reqwest::Method;
 use tokio_util::sync::CancellationToken;
 
-use crate::contracts::served::TestWallClock;
+use super::webhook_server::TestWallClock;
 
 struct TestCertAuthority {
     issuer: Issuer<'static, KeyPair>,

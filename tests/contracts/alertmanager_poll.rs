@@ -17,7 +17,7 @@ use pitlane::ports::AlarmPort;
 use reqwest::Url;
 use serde_json::Value;
 
-use crate::contracts::served::{TestWallClock, serve_on_loopback};
+use super::webhook_server::{TestWallClock, serve_on_loopback};
 
 /// Longer than any response here takes, even on a busy machine.
 const GENEROUS_TIMEOUT: Duration = Duration::from_secs(60);

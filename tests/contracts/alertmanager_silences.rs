@@ -10,16 +10,16 @@ use axum::extract::{Request, State};
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use pitlane::adapters::alertmanager::{Alertmanagers, AlertmanagersConfig};
+use pitlane::model::alert::silence::{DesiredSilence, SilenceMark, SilencesView};
 use pitlane::model::ids::CaseId;
 use pitlane::model::seen::{PortError, Seen};
-use pitlane::model::silence::{DesiredSilence, SilenceMark, SilencesView};
 use pitlane::model::time::{Time, time_after};
 use pitlane::net::http::HttpAuth;
 use pitlane::ports::{AlarmPort, SilenceSelector};
 use reqwest::Url;
 use serde_json::{Value, json};
 
-use crate::contracts::served::TestWallClock;
+use super::webhook_server::TestWallClock;
 
 /// Longer than any response here takes, even on a busy machine.
 const GENEROUS_TIMEOUT: Duration = Duration::from_secs(60);

@@ -19,8 +19,8 @@ use pitlane::net::tls::TlsTrust;
 use pitlane::ports::BmcPort;
 use serde_json::{Value, json};
 
+use super::webhook_server::{TestWallClock, serve_on_loopback};
 use crate::contracts::pve_server::{self, RawServerAction, RawTlsServer};
-use crate::contracts::served::{TestWallClock, serve_on_loopback};
 
 const NEW_TREE: &str = include_str!("../data/redfish/new.json");
 const OLD_TREE: &str = include_str!("../data/redfish/old.json");

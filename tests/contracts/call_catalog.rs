@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use pitlane::adapters::ceph::CephCommand;
 use pitlane::adapters::list_calls;
 use pitlane::adapters::pve::call_list::{PveMajorVersion, example_calls};
-use pitlane::model::call_catalog::{CallEffect, ExternalCall, ExternalSystem};
+use pitlane::model::api::call_catalog::{CallEffect, ExternalCall, ExternalSystem};
 
 fn repo_root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR"))
@@ -175,7 +175,7 @@ fn only_listed_files_run_programs() {
         "src/adapters/child.rs",
         "src/adapters/helper/error.rs", // only reads a program's output
         "src/adapters/helper/ssh.rs",
-        "src/adapters/status_page_copy/mod.rs",
+        "src/adapters/status_page/mod.rs",
         "src/cli/init/mod.rs", // once during setup, with the operator's own login
     ];
     let strange: Vec<_> = runners.difference(&string_set(&wanted)).cloned().collect();

@@ -5,9 +5,9 @@ use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
 use std::time::Duration;
 
 use pitlane::adapters::store::{self, PostgresStore};
+use pitlane::model::alert::labels::Labels;
 use pitlane::model::alert::{AlertEpisode, ListedAlert};
 use pitlane::model::ids::ClusterName;
-use pitlane::model::labels::Labels;
 use pitlane::model::time::{Time, time_after};
 use pitlane::ports::{Clock, NoLease, StorePort, random_hex};
 use rand::rngs::StdRng;

@@ -8,15 +8,15 @@ use pitlane::adapters::pve::{ApiToken, ProxmoxAdapter, ProxmoxMember, ProxmoxOpt
 use pitlane::adapters::store::MemoryStore;
 use pitlane::config::policy::{load_policies, minimal_rules};
 use pitlane::decide::learning;
+use pitlane::model::api::views::TurnSnapshot;
 use pitlane::model::ids::{GuestId, RequestId};
-use pitlane::model::note::Noted;
+use pitlane::model::journal::Noted;
 use pitlane::model::observed::TaskLog;
 use pitlane::model::request::{OperatorRequest, RequestKind};
 use pitlane::model::rules::{AutomationMode, HelperSetup, Rules};
 use pitlane::model::seen::PortError;
 use pitlane::model::step::{StepAction, StepOutcome};
 use pitlane::model::time::Time;
-use pitlane::model::views::TurnSnapshot;
 use pitlane::model::wait::{Source, Wait};
 use pitlane::ports::{ArchivePort, Clock, LoopMetrics, StorePort};
 use pitlane::reconcile::{Ports, Reconciler};

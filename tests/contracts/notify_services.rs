@@ -18,8 +18,8 @@ use pitlane::net::tls::TlsTrust;
 use pitlane::ports::Notifier;
 use serde_json::Value;
 
+use super::webhook_server::serve_on_loopback;
 use crate::contracts::notify_forms::{SERVICES, ServiceContract};
-use crate::contracts::served::serve_on_loopback;
 
 /// One request that a fake service received.
 #[derive(Clone, Debug)]

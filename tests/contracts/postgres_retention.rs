@@ -5,7 +5,7 @@ use std::time::Duration;
 use pitlane::adapters::store::RetentionPeriods;
 use pitlane::model::case::{Case, CaseOrigin, Phase};
 use pitlane::model::ids::CaseId;
-use pitlane::model::note::Note;
+use pitlane::model::journal::Note;
 use pitlane::model::state::TurnDecision;
 use pitlane::model::time::Time;
 use pitlane::ports::{Clock as _, StorePort as _};

@@ -6,13 +6,13 @@ use std::time::{Duration, Instant};
 
 use pitlane::adapters::store::{PostgresFleet, PostgresStore, StoreError};
 use pitlane::model::alert::AlertEpisode;
+use pitlane::model::alert::labels::Labels;
 use pitlane::model::ids::{CaseId, ClusterName, Fingerprint, Person, RequestId};
-use pitlane::model::labels::Labels;
-use pitlane::model::note::{Note, Noted};
+use pitlane::model::journal::{Note, Noted};
 use pitlane::model::notice::{ChannelName, Notice, NoticeId, NoticeUrgency};
 use pitlane::model::request::{OperatorRequest, RequestKind};
+use pitlane::model::rules::shared_budget::BudgetSlot;
 use pitlane::model::seen::PortError;
-use pitlane::model::shared_budget::BudgetSlot;
 use pitlane::model::state::TurnDecision;
 use pitlane::model::step::{StepId, WorkOrder};
 use pitlane::model::time::Time;

@@ -10,8 +10,8 @@ use pitlane::model::ids::NodeName;
 use pitlane::model::seen::Seen;
 use pitlane::ports::PvePort;
 
+use super::webhook_server::TestWallClock;
 use crate::contracts::pve_server::{RawRequest, RawServerAction, RawTlsServer, pveproxy_response};
-use crate::contracts::served::TestWallClock;
 use crate::contracts::sim_world::{ApiLab, SECRET, recorded_cluster};
 
 /// Returns the server script for member `name` of a two-node cluster.

@@ -16,7 +16,7 @@ use pitlane::adapters::tickets::{
     CaseLink, ExternalTicket, NewTicket, RequestTracker, RtConfig, SearchScope, TargetStatus, TicketSystem,
 };
 use pitlane::model::seen::PortError;
-use pitlane::model::tickets::TicketStatusNames;
+use pitlane::model::settings::tickets::TicketStatusNames;
 use reqwest::Url;
 use serde_json::{Value, json};
 use tower::ServiceExt;

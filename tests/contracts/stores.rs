@@ -7,11 +7,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use pitlane::adapters::store::{self, PostgresFleet};
+use pitlane::model::alert::labels::Labels;
 use pitlane::model::alert::{AlertEpisode, ListedAlert};
 use pitlane::model::case::{Case, CaseEnding, CaseOrigin, Phase};
 use pitlane::model::ids::{CaseId, Fingerprint, GuestId, Person, RequestId, Upid};
-use pitlane::model::labels::Labels;
-use pitlane::model::note::{Note, Noted};
+use pitlane::model::journal::{Note, Noted};
 use pitlane::model::notice::{ChannelName, Notice, NoticeId, NoticeUrgency};
 use pitlane::model::observed::GuestKind;
 use pitlane::model::owed::Owed;

@@ -13,7 +13,7 @@ use pitlane::model::step::{StepId, WorkOrder};
 use pitlane::ports::TicketPort;
 use serde_json::Value;
 
-use crate::contracts::served::{TestWallClock, serve_on_loopback};
+use super::webhook_server::{TestWallClock, serve_on_loopback};
 
 /// A request that the mock ticket system received.
 #[derive(Clone, Debug)]

@@ -2,7 +2,7 @@
 //! nothing.
 
 use pitlane::adapters::tickets::{RequestTracker, RtConfig, TicketSetupReport};
-use pitlane::model::tickets::TicketStatusNames;
+use pitlane::model::settings::tickets::TicketStatusNames;
 use serde_json::{Value, json};
 
 use crate::contracts::tickets_server::{TicketRequest, new_ticket_adapter, start_ticket_server};

@@ -13,7 +13,7 @@ use pitlane::model::seen::PortError;
 use pitlane::ports::TicketPort;
 use serde_json::Value;
 
-use crate::contracts::tickets_desks::{mock_freshservice, mock_otobo, mock_znuny};
+use super::tickets_helpdesks::{mock_freshservice, mock_otobo, mock_znuny};
 use crate::contracts::tickets_server::{
     CASE, MockTicketResponse, TicketRequest, new_ticket_adapter, open_work_order, read_work_order, sample_work_order,
     start_ticket_server, step_id, work_order_status,

@@ -11,7 +11,7 @@ use pitlane::adapters::store;
 use pitlane::model::time::Time;
 use pitlane::ports::{ArchivePort, IngestCounts, StorePort};
 
-use crate::contracts::served::{
+use super::webhook_server::{
     ChildWebhook, OPERATOR_TOKEN, RawHttpClient, TOKEN, TestWallClock, deliver_alerts, serve_if_child, serve_in_process,
 };
 

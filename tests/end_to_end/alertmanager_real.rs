@@ -9,10 +9,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use pitlane::adapters::alertmanager::{Alertmanagers, AlertmanagersConfig};
+use pitlane::model::alert::silence::{DesiredSilence, ListedSilence, SilenceMark};
 use pitlane::model::ids::CaseId;
 use pitlane::model::observed::AlarmsView;
 use pitlane::model::seen::{PortError, Seen};
-use pitlane::model::silence::{DesiredSilence, ListedSilence, SilenceMark};
 use pitlane::model::time::{Time, time_after};
 use pitlane::net::http::HttpAuth;
 use pitlane::ports::{AlarmPort, SilenceSelector};

@@ -8,7 +8,7 @@ use std::process::Command;
 use std::sync::Arc;
 
 use pitlane::adapters::ceph::{CephClient, CephProgram, CephTimeouts};
-use pitlane::model::rights::CEPH_CAPABILITIES;
+use pitlane::model::api::rights::CEPH_CAPABILITIES;
 use pitlane::model::time::Time;
 use pitlane::sim::SimCluster;
 use serde_json::{Value, json};

@@ -8,9 +8,9 @@ use std::collections::BTreeSet;
 use std::net::TcpListener;
 use std::time::Duration;
 
+use pitlane::model::api::views::VerdictWithPlan;
 use pitlane::model::ids::{HostName, NodeName, OsdId};
 use pitlane::model::verdict::{CheckAnswer, CheckName, Verdict, VerdictCheck};
-use pitlane::model::views::VerdictWithPlan;
 use pitlane::model::wait::{Source, Wait};
 use pitlane::sim::SimCluster;
 use serde_json::{Value, json};

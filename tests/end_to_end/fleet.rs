@@ -8,7 +8,7 @@ use std::time::Duration;
 use pitlane::adapters::store::SqliteFleet;
 use pitlane::model::ids::{CaseId, NodeName};
 use pitlane::model::observed::GuestKind;
-use pitlane::model::shared_budget::BudgetSlot;
+use pitlane::model::rules::shared_budget::BudgetSlot;
 use pitlane::model::time::Time;
 use pitlane::ports::{SharedBudgetPort as _, SlotClaimResult};
 use pitlane::sim::SimCluster;

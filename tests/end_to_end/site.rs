@@ -10,9 +10,9 @@ use std::sync::atomic::{AtomicU16, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use pitlane::model::hex;
 use pitlane::model::ids::GuestId;
 use pitlane::model::observed::GuestKind;
+use pitlane::model::text::hex;
 use pitlane::model::time::Time;
 use pitlane::sim::SimCluster;
 use pitlane::sim::http::{SimApiOptions, SimApiServer, SimApiToken, serve_sim_api};

@@ -9,12 +9,12 @@ use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 
 use async_trait::async_trait;
+use pitlane::model::alert::silence::{DesiredSilence, SilencesView};
 use pitlane::model::alert::{AlertEpisode, AlertEpisodes, EpisodeKey, ListedAlert};
 use pitlane::model::fault::FaultKey;
 use pitlane::model::ids::{CaseId, GuestId, HostName, NodeName, RequestId, TicketRef, Upid};
 use pitlane::model::notice::Notice;
 use pitlane::model::observed::layout::{AddressSet, ClusterLayout};
-use pitlane::model::observed::software::NodeSoftware;
 use pitlane::model::observed::{
     AlarmsView, BackupJob, BmcView, CephView, Guest, GuestKind, GuestSetup, HelperView, LocateTarget, NodeSurvey,
     OkToStop, PartInventory, PveTask, PveView, ReplicationJob, SensorReading, TaskLog, WorkOrderView,
@@ -22,10 +22,10 @@ use pitlane::model::observed::{
 use pitlane::model::rates::MeasuredMigration;
 use pitlane::model::record::{RecordFilter, RecordWrite};
 use pitlane::model::request::{OperatorRequest, RequestReply};
-use pitlane::model::round::HelperJob;
+use pitlane::model::rounds::HelperJob;
+use pitlane::model::rounds::software::NodeSoftware;
 use pitlane::model::rules::SensorQuery;
 use pitlane::model::seen::{PortError, Seen};
-use pitlane::model::silence::{DesiredSilence, SilencesView};
 use pitlane::model::state::{StoredState, TurnDecision};
 use pitlane::model::step::{OnOff, StepId, StepOutcome, WorkOrder};
 use pitlane::model::time::Time;

@@ -15,11 +15,11 @@ use pitlane::model::customers::{
     CustomerRoute, EffectRule, EffectRules, LetterMessage, Letterhead, RouteOutcome,
 };
 use pitlane::model::ids::{CaseId, GuestId};
-use pitlane::model::maintenance::{MaintenanceUpdate, PublicMaintenance};
-use pitlane::model::provider::HostingProvider;
 use pitlane::model::record::{Record, RecordFilter};
 use pitlane::model::rules::Rules;
 use pitlane::model::seen::PortError;
+use pitlane::model::settings::provider::HostingProvider;
+use pitlane::model::status_page::maintenance::{MaintenanceUpdate, PublicMaintenance};
 use pitlane::model::time::Period;
 use pitlane::ports::{CustomerChannel, CustomerSource, LetterPorts, RecordPort};
 use pitlane::sim::world::SimClusterBuilder;

@@ -1,6 +1,6 @@
 //! The measurements of one drain improve the forecast of the next, and affect nothing else.
 
-use pitlane::model::note::Noted;
+use pitlane::model::journal::Noted;
 use pitlane::model::rates::{DrainTimes, ForecastBasis};
 use pitlane::model::time::age_at;
 use pitlane::sim::world::{InjectedFailure, PortCall};

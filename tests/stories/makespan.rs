@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use std::time::Duration;
 
 use pitlane::model::case::Phase;
-use pitlane::model::note::Noted;
+use pitlane::model::journal::Noted;
 use pitlane::model::plan::Plan;
 use pitlane::model::rates::MigrationRates;
 use pitlane::model::time::{Time, age_at};

@@ -18,7 +18,6 @@ mod customers;
 mod events;
 mod expired_steps;
 mod external_events;
-mod fire;
 mod giving_back;
 mod guest_programs;
 mod ha_commands;
@@ -37,6 +36,7 @@ mod root_shell;
 mod rounds;
 pub mod script;
 pub mod setup;
+mod status_page_fire;
 pub mod story_store;
 mod watchdog;
 

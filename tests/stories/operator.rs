@@ -7,11 +7,11 @@ use std::cell::RefCell;
 
 use clap::{CommandFactory as _, FromArgMatches as _};
 use pitlane::cli::{CaseRef, CliArgs, CliCommand, RoundCommand};
+use pitlane::model::api::views::VerdictWithPlan;
 use pitlane::model::ids::{CaseId, GuestId, NodeName, PlanHash, RequestId};
 use pitlane::model::request::{OperatorRequest, RequestKind};
-use pitlane::model::round::RoundRequest;
+use pitlane::model::rounds::RoundRequest;
 use pitlane::model::verdict::Verdict;
-use pitlane::model::views::VerdictWithPlan;
 use pitlane::model::wait::Wait;
 use pitlane::ports::LiveQueries as _;
 

@@ -21,8 +21,8 @@ use pitlane::model::recovery::{
 use pitlane::model::report::CaseReport;
 use pitlane::model::request::{OperatorRequest, RequestKind};
 use pitlane::model::status_page::StatusPost;
+use pitlane::model::text::words::format_list;
 use pitlane::model::time::{Period, time_after};
-use pitlane::model::words::format_list;
 use pitlane::ports::{LiveQueries as _, RecordPort};
 use pitlane::sim::SimCluster;
 use pitlane::sim::world::GIB;

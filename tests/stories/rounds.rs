@@ -11,7 +11,7 @@ use pitlane::model::ids::{NodeName, RequestId};
 use pitlane::model::record::RecordFilter;
 use pitlane::model::report::CaseReport;
 use pitlane::model::request::{OperatorRequest, RequestKind};
-use pitlane::model::round::{Round, RoundFile, RoundReport, RoundRequest, RoundView};
+use pitlane::model::rounds::{Round, RoundFile, RoundReport, RoundRequest, RoundView};
 use pitlane::model::rules::Rules;
 use pitlane::ports::{LiveQueries as _, RecordPort};
 use pitlane::sim::SimCluster;
@@ -78,7 +78,7 @@ fn build_round_file(keys: &[&str]) -> Result<RoundFile, String> {
     let key = |line: &str| line.split(':').next().map(str::to_owned);
     let defaults = DEFAULT_ROUND_KEYS.iter().filter(|default| keys.iter().all(|line| key(line) != key(default)));
     let lines: Vec<&str> = defaults.chain(keys).copied().collect();
-    pitlane::config::round::parse_round_file("round", &lines.join("\n")).map_err(|mistakes| mistakes.to_string())
+    pitlane::config::rounds::parse_round_file("round", &lines.join("\n")).map_err(|mistakes| mistakes.to_string())
 }
 
 impl StoryRunner {

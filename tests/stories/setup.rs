@@ -1,6 +1,7 @@
 //! Builds the simulated cluster and pitlane's rules from a script's setup lines.
 
 use pitlane::config::policy::minimal_rules;
+use pitlane::model::alert::silence::SilenceRules;
 use pitlane::model::ids::GuestId;
 use pitlane::model::notice::ChannelHost;
 use pitlane::model::observed::AffinityKind;
@@ -8,7 +9,6 @@ use pitlane::model::rules::{
     AlarmsSetup, AttemptLimit, AutomationMode, CephSetup, ContainerPolicy, CorrelationRule, CorrelationScope,
     FaultResponse, HelperSetup, ImmovablePolicy, NPlusOne, OnOverrun, Policy, RecurrenceRule, Rules,
 };
-use pitlane::model::silence::SilenceRules;
 use pitlane::sim::SimCluster;
 use pitlane::sim::world::{GIB, SimClusterBuilder};
 

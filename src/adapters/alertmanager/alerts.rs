@@ -6,8 +6,8 @@ use std::fmt;
 use std::marker::PhantomData;
 
 use pitlane_model::alert::AlertEpisode;
+use pitlane_model::alert::labels::Labels;
 use pitlane_model::ids::Fingerprint;
-use pitlane_model::labels::Labels;
 use pitlane_model::time::Time;
 use serde::Deserialize;
 use serde::de::{self, DeserializeSeed, SeqAccess, Visitor};

@@ -1,6 +1,6 @@
 //! The complete list of calls that pitlane makes to Alertmanager's API.
 
-use pitlane_model::call_catalog::{CallEffect, ExternalCall, ExternalSystem};
+use pitlane_model::api::call_catalog::{CallEffect, ExternalCall, ExternalSystem};
 use reqwest::{Method, Url};
 
 /// One call below `/api/v2/`.

@@ -8,14 +8,14 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, RwLock};
 
 use async_trait::async_trait;
+use pitlane_model::alert::matcher::Labels;
+use pitlane_model::alert::silence::{DesiredSilence, SilencesView};
 use pitlane_model::ids::ClusterName;
 use pitlane_model::locks::RwLockExt;
-use pitlane_model::matcher::Labels;
 use pitlane_model::observed::AlarmsView;
 use pitlane_model::seen::{PortError, Seen};
-use pitlane_model::silence::{DesiredSilence, SilencesView};
+use pitlane_model::text::words::format_list;
 use pitlane_model::time::Time;
-use pitlane_model::words::format_list;
 use pitlane_ports::{AlarmPort, SilenceSelector};
 
 /// Returns whether a cluster has the node that the labels name, or `None` if its members are not known yet.

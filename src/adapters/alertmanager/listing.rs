@@ -5,7 +5,7 @@
 use std::io::Read;
 
 use pitlane_model::alert::ListedAlert;
-use pitlane_model::matcher::Labels;
+use pitlane_model::alert::matcher::Labels;
 use pitlane_model::time::Time;
 use serde::de::DeserializeSeed;
 use serde_json::value::RawValue;

@@ -7,8 +7,8 @@ use std::collections::HashMap;
 use std::fmt;
 
 use pitlane_model::alert::AlertEpisode;
-use pitlane_model::encoding;
 use pitlane_model::ids::Fingerprint;
+use pitlane_model::text::encoding;
 use pitlane_model::time::Time;
 use serde::de::{self, DeserializeSeed, IgnoredAny, MapAccess, Visitor};
 use serde_json::Value;

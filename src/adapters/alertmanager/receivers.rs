@@ -1,8 +1,8 @@
 //! Checks that the configured receiver exists. Alertmanager answers a query for an unknown receiver with an empty list,
 //! which looks as if nothing fires.
 
-use pitlane_model::sanitize::sanitize_name;
-use pitlane_model::words::format_list;
+use pitlane_model::text::sanitize::sanitize_name;
+use pitlane_model::text::words::format_list;
 use reqwest::StatusCode;
 use serde::Deserialize;
 

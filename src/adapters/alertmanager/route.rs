@@ -8,7 +8,7 @@ use axum::extract::{Request, State};
 use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::post;
-use pitlane_model::access::{KnownClient, KnownToken, Role};
+use pitlane_model::api::access::{KnownClient, KnownToken, Role};
 use pitlane_ports::{AlertInbox, Clock};
 use sha2::{Digest, Sha256};
 use subtle::{Choice, ConstantTimeEq};

@@ -9,8 +9,10 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use futures::future::join_all;
+use pitlane_model::alert::silence::{
+    CREATED_BY, DesiredSilence, ListedSilence, SilenceMark, SilenceMatcher, SilencesView,
+};
 use pitlane_model::seen::{PortError, Seen};
-use pitlane_model::silence::{CREATED_BY, DesiredSilence, ListedSilence, SilenceMark, SilenceMatcher, SilencesView};
 use pitlane_model::time::Time;
 use pitlane_net::http::HttpCallError;
 use pitlane_ports::SilenceSelector;

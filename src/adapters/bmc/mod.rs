@@ -18,7 +18,7 @@ use async_trait::async_trait;
 use background::BackgroundReader;
 pub use error::BmcError;
 pub use ipmi::IpmiConfig;
-use pitlane_model::call_catalog::ExternalCall;
+use pitlane_model::api::call_catalog::ExternalCall;
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::{BmcView, LocateTarget, PartInventory};
 use pitlane_model::seen::{PortError, Seen};

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use pitlane_model::call_catalog::{CallEffect, ExternalCall, ExternalSystem};
+use pitlane_model::api::call_catalog::{CallEffect, ExternalCall, ExternalSystem};
 use pitlane_model::ids::{HostName, OsdId};
 use pitlane_model::step::OnOff;
 

@@ -4,7 +4,7 @@
 //! Ceph can have: "access denied" means that the capability is missing, and any other answer that it is present. The
 //! only traces are an entry in Ceph's audit log and, for `mgr fail`, a new epoch of the unchanged manager map.
 
-use pitlane_model::rights::CephRights;
+use pitlane_model::api::rights::CephRights;
 use pitlane_model::seen::PortError;
 use pitlane_model::step::OnOff;
 use tokio::time::Instant;

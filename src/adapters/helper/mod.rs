@@ -7,9 +7,9 @@
 //! The script itself is `src/adapters/helper/pitlane-hand`; its header lists the verbs and the exit codes.
 
 mod error;
+mod rounds;
 mod ssh;
 mod verb;
-mod work;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -18,9 +18,9 @@ use async_trait::async_trait;
 pub use error::HelperError;
 use futures::stream::{self, StreamExt as _};
 use pitlane_model::ids::{HostName, NodeName};
-use pitlane_model::observed::software::NodeSoftware;
 use pitlane_model::observed::{HelperVersion, HelperView};
-use pitlane_model::round::HelperJob;
+use pitlane_model::rounds::HelperJob;
+use pitlane_model::rounds::software::NodeSoftware;
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::step::OnOff;
 use pitlane_ports::{Clock, HelperPort};
@@ -196,11 +196,11 @@ impl HelperPort for SshHelper {
     }
 
     async fn read_software(&self, node: &NodeName) -> Result<NodeSoftware, PortError> {
-        work::read_software(&self.config, node).await
+        rounds::read_software(&self.config, node).await
     }
 
     async fn begin_job(&self, node: &NodeName, id: &str, job: &HelperJob) -> Result<(), PortError> {
-        work::start_job(&self.config, node, id, job).await
+        rounds::start_job(&self.config, node, id, job).await
     }
 
     async fn set_maintenance(&self, node: &NodeName, to: OnOff) -> Result<(), PortError> {

@@ -1,6 +1,6 @@
 //! The complete list of requests that pitlane sends to the helper. The helper enforces its own list as well.
 
-use pitlane_model::call_catalog::{CallEffect, ExternalCall, ExternalSystem};
+use pitlane_model::api::call_catalog::{CallEffect, ExternalCall, ExternalSystem};
 use pitlane_model::step::OnOff;
 
 /// One request to the helper. The caller must validate the names in it.

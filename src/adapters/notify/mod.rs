@@ -5,7 +5,7 @@ mod service;
 mod smtp;
 mod webhook;
 
-use pitlane_model::call_catalog::{CallEffect, ExternalCall, ExternalSystem};
+use pitlane_model::api::call_catalog::{CallEffect, ExternalCall, ExternalSystem};
 pub use service::{ServiceChannel, ServiceChannelConfig};
 pub use smtp::MailChannel;
 pub use webhook::{WebhookChannel, WebhookConfig, WebhookError};

@@ -3,7 +3,7 @@
 //!
 //! It must contain every call; `tests/contracts/call_catalog.rs` compares the names.
 
-use pitlane_model::call_catalog::{self, CallEffect, ExternalSystem};
+use pitlane_model::api::call_catalog::{self, CallEffect, ExternalSystem};
 use pitlane_model::observed::GuestKind;
 
 use super::calls::{self, GuestOnNode, LxcMigrationOptions, QemuMigrationOptions, TaskFilter};

@@ -5,7 +5,7 @@
 
 use std::{collections::BTreeMap, fmt, time::Duration};
 
-use pitlane_model::words::format_list;
+use pitlane_model::text::words::format_list;
 
 use super::transport::TransportError;
 

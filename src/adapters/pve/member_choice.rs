@@ -6,8 +6,8 @@
 use futures::{StreamExt, stream::FuturesUnordered};
 use pitlane_model::ids::NodeName;
 use pitlane_model::seen::PortError;
+use pitlane_model::text::words::format_list;
 use pitlane_model::time::Time;
-use pitlane_model::words::format_list;
 use tokio::time::timeout;
 
 use super::{

@@ -7,7 +7,7 @@ use std::{
 };
 
 use async_trait::async_trait;
-use pitlane_model::certificate_pin::PinState;
+use pitlane_model::api::certificate_pin::PinState;
 use pitlane_model::ids::{GuestId, NodeName, Upid};
 use pitlane_model::observed::layout::{AddressSet, ClusterLayout};
 use pitlane_model::observed::{

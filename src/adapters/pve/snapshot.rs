@@ -5,10 +5,10 @@
 
 use std::collections::BTreeMap;
 
-use pitlane_model::address;
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{ClusterSnapshot, Guest, GuestKind, NodeCapacity, NodeStatus, StorageStatus};
 use pitlane_model::seen::PortError;
+use pitlane_model::text::address;
 
 use super::views::{guest_id, int_as_secs, is_flag_set, parse_power, stat_as_cores, stat_as_u64};
 use super::wire::{self, ResourceRow};

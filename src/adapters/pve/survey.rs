@@ -12,8 +12,8 @@ use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{
     GuestBackup, NodeCapabilities, NodeSurvey, ReplicationJob, StorageDefinition, storage_of,
 };
-use pitlane_model::sanitize::sanitize_name;
 use pitlane_model::seen::{PortError, Seen};
+use pitlane_model::text::sanitize::sanitize_name;
 use pitlane_model::time::Time;
 use serde::de::DeserializeOwned;
 use tokio::sync::OnceCell;

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use futures::{StreamExt, TryStreamExt, stream};
-use pitlane_model::coverage::{CoverageGap, SensorCoverage};
+use pitlane_model::api::coverage::{CoverageGap, SensorCoverage};
 use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::NodeName;
 use pitlane_model::rules::Policy;

@@ -14,7 +14,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use node_matching::NodeMatchers;
-use pitlane_model::call_catalog::{CallEffect, ExternalCall, ExternalSystem};
+use pitlane_model::api::call_catalog::{CallEffect, ExternalCall, ExternalSystem};
 use pitlane_model::fault::FaultKey;
 use pitlane_model::observed::SensorReading;
 use pitlane_model::rules::{NodeMapping, SensorQuery};

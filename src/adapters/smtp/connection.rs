@@ -11,7 +11,7 @@ use std::time::Duration;
 use lettre::transport::smtp::client::{AsyncSmtpConnection, AsyncTokioStream};
 use lettre::transport::smtp::commands::Starttls;
 use lettre::transport::smtp::extension::ClientId;
-use pitlane_model::mail::MailTls;
+use pitlane_model::settings::mail::MailTls;
 use pitlane_net::tls::describe_tls_error;
 use rustls::pki_types::ServerName;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};

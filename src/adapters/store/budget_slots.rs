@@ -2,7 +2,7 @@
 //! slot.
 
 use pitlane_model::ids::{BudgetName, CaseId, ClusterName, NodeName};
-use pitlane_model::shared_budget::BudgetSlot;
+use pitlane_model::rules::shared_budget::BudgetSlot;
 use pitlane_ports::SlotClaimResult;
 
 use super::documents::{format_timestamp, parse_timestamp};

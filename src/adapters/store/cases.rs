@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::ids::CaseId;
-use pitlane_model::note::{Note, Noted};
+use pitlane_model::journal::{Note, Noted};
 use pitlane_model::state::TurnDecision;
 use pitlane_model::time::Time;
 

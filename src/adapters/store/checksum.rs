@@ -7,7 +7,7 @@
 //! Cases, steps, requests, alerts, records and the `meta` table have checksums. Notices, work orders and measurements
 //! do not.
 
-use pitlane_model::hex;
+use pitlane_model::text::hex;
 use sha2::{Digest, Sha256};
 
 /// The SHA-256 hash that is stored with a row.

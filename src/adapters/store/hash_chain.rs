@@ -6,7 +6,7 @@
 //! If a retention period is configured, entries are deleted from the oldest on. The hash of the last deleted entry is
 //! kept, so that the rest can still be verified.
 
-use pitlane_model::note::Note;
+use pitlane_model::journal::Note;
 use pitlane_model::{impl_from_json, impl_to_json};
 use serde::de::IgnoredAny;
 use serde::{Deserialize, Serialize};

@@ -4,8 +4,8 @@
 //! It never repairs anything: the store records what is owed to the cluster, and guessing that would do harm. Checking
 //! pages and indexes is left to the database.
 
+use pitlane_model::journal::Note;
 use pitlane_model::json::FromJson;
-use pitlane_model::note::Note;
 use pitlane_model::notice::Notice;
 use pitlane_model::request::{OperatorRequest, RequestReply};
 use pitlane_model::step::StepOutcome;

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use pitlane_model::ids::CaseId;
-use pitlane_model::note::Note;
+use pitlane_model::journal::Note;
 
 use super::checksum::to_hex;
 use super::documents::{from_json, to_json};

@@ -6,10 +6,11 @@ use std::sync::{Arc, Mutex};
 
 use async_trait::async_trait;
 use pitlane_model::alert::{AlertEpisode, AlertEpisodes, EpisodeKey, ListedAlert};
+use pitlane_model::api::views::UnreadableDeliveries;
 use pitlane_model::case::Case;
 use pitlane_model::ids::{CaseId, RequestId};
+use pitlane_model::journal::Note;
 use pitlane_model::locks::MutexExt;
-use pitlane_model::note::Note;
 use pitlane_model::notice::{ChannelName, NoticeId, UndeliveredNotice};
 use pitlane_model::rates::{MeasuredMigration, MigrationRates};
 use pitlane_model::record::{RecordFilter, RecordWrite};
@@ -18,7 +19,6 @@ use pitlane_model::seen::PortError;
 use pitlane_model::state::{StoredState, TurnDecision};
 use pitlane_model::step::{StepAttempt, StepId, StepOutcome};
 use pitlane_model::time::Time;
-use pitlane_model::views::UnreadableDeliveries;
 use pitlane_ports::{ArchivePort, Clock, CommitError, IngestCounts, NoticeOutbox, RecordPort, StorePort};
 
 use super::episode_cache::EpisodeCache;

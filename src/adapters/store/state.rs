@@ -10,7 +10,7 @@ use pitlane_model::impl_from_json;
 use pitlane_model::rates::MigrationRates;
 use pitlane_model::record::Record as _;
 use pitlane_model::recovery::{CardCounts, Outage, RestoreTest};
-use pitlane_model::round::Round;
+use pitlane_model::rounds::Round;
 use pitlane_model::state::{ARCHIVED_AGE_MAX, ARCHIVED_COUNT_MAX, ArchivedCase, ClosedCase, StoredState, TurnDecision};
 use pitlane_model::time::Time;
 use serde::Deserialize;

@@ -1,7 +1,7 @@
 //! Alert deliveries that could not be parsed. The beginnings of the newest ones are kept for operators to inspect.
 
+use pitlane_model::api::views::{UnreadableDeliveries, UnreadableDelivery};
 use pitlane_model::time::Time;
-use pitlane_model::views::{UnreadableDeliveries, UnreadableDelivery};
 
 use super::documents::{format_timestamp, parse_timestamp};
 use super::error::StoreError;

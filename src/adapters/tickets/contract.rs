@@ -19,8 +19,8 @@ use pitlane_model::ids::{CaseId, TicketRef};
 use pitlane_model::locks::MutexExt;
 use pitlane_model::observed::{WorkOrderStatus, WorkOrderView};
 use pitlane_model::seen::{PortError, Seen};
+use pitlane_model::settings::tickets::correlation_id;
 use pitlane_model::step::{StepId, WorkOrder};
-use pitlane_model::tickets::correlation_id;
 use pitlane_model::time::{Time, age_at};
 use pitlane_ports::{Clock, TicketPort};
 

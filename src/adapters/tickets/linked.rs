@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use async_trait::async_trait;
+use pitlane_model::api::job_sheet::JobSheetSettings;
 use pitlane_model::ids::{CaseId, TicketRef};
-use pitlane_model::jobs::JobSheetSettings;
 use pitlane_model::observed::WorkOrderView;
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::step::{StepId, WorkOrder};

@@ -10,9 +10,9 @@ use async_trait::async_trait;
 use pitlane_model::ids::{CaseId, TicketRef};
 use pitlane_model::observed::WorkOrderView;
 use pitlane_model::seen::{PortError, Seen};
+use pitlane_model::settings::tickets::correlation_id;
 use pitlane_model::step::{StepId, WorkOrder};
 use pitlane_model::step_key::StepKey;
-use pitlane_model::tickets::correlation_id;
 use pitlane_ports::{Clock, TicketPort};
 
 use crate::smtp::{OutgoingMail, RefusedRecipient, SmtpClient, SmtpConfig, SmtpError};

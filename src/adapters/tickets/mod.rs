@@ -23,7 +23,7 @@ pub use http::{HttpTicketConfig, HttpTickets};
 pub use linked::JobLinkTickets;
 pub use mail::MailTickets;
 pub use mirrored::MirroredTickets;
-use pitlane_model::call_catalog::{CallEffect, ExternalCall, ExternalSystem};
+use pitlane_model::api::call_catalog::{CallEffect, ExternalCall, ExternalSystem};
 pub use rt::{RequestTracker, RtConfig};
 
 /// Lists the calls that pitlane can make to ticket systems. A template's paths are the operator's own; the

@@ -2,9 +2,9 @@
 //! silently.
 
 use pitlane_config::ClusterConfig;
+use pitlane_model::api::rights::missing_optional_privileges;
 use pitlane_model::customers::OwnerSource;
 use pitlane_model::observed::TokenPrivileges;
-use pitlane_model::rights::missing_optional_privileges;
 use pitlane_model::rules::{BackupRequired, ImmovablePolicy};
 
 const INIT_REMEDY: &str = "pitlane init MEMBER gives it";

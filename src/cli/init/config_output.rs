@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use pitlane_model::words::format_list;
+use pitlane_model::text::words::format_list;
 
 use super::config_dir::ConfigDir;
 use super::{GlobalArgs, config_diff};

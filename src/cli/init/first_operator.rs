@@ -4,7 +4,7 @@
 use std::path::{Path, PathBuf};
 
 use pitlane_config::read_secret;
-use pitlane_model::hex;
+use pitlane_model::text::hex;
 use pitlane_ports::random_hex;
 use sha2::{Digest as _, Sha256};
 

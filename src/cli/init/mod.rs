@@ -18,8 +18,8 @@ use std::process::Stdio;
 
 use config_dir::ConfigDir;
 use pitlane_config::shipped;
-use pitlane_model::certificate_pin::PinState;
-use pitlane_model::hex;
+use pitlane_model::api::certificate_pin::PinState;
+use pitlane_model::text::hex;
 use sha2::{Digest as _, Sha256};
 use tokio::io::AsyncWriteExt as _;
 use tokio::process::Command;
@@ -329,8 +329,8 @@ fn parse_section_pairs(sections: &BTreeMap<String, String>, name: &str) -> BTree
 #[cfg(test)]
 mod tests {
     use pitlane_decide::REQUIRED_PRIVILEGES;
+    use pitlane_model::api::rights::{CEPH_CAPABILITIES, TokenRights};
     use pitlane_model::observed::TokenPrivileges;
-    use pitlane_model::rights::{CEPH_CAPABILITIES, TokenRights};
 
     use super::{MEMBER_SCRIPT, validate_root_login};
 

@@ -5,7 +5,7 @@ use std::io::{IsTerminal as _, Write as _};
 
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::rules::DeclaredLocation;
-use pitlane_model::words::format_list;
+use pitlane_model::text::words::format_list;
 
 use super::{GlobalArgs, InitArgs, usage_error};
 use crate::exit::CliError;

@@ -4,7 +4,7 @@
 use std::io::Write as _;
 
 use pitlane_config::StoreLocation;
-use pitlane_model::views::OwedView;
+use pitlane_model::api::views::OwedView;
 
 use super::config_dir::ConfigDir;
 use super::{ask_for_confirmation, assemble_script, run_script_on_member, usage_error};

@@ -12,10 +12,10 @@ use pitlane_model::calendar::NamedTimeZone;
 use pitlane_model::customers::{Customer, CustomerId, CustomerList, CustomerRoute, CustomerRules, has_holidays};
 use pitlane_model::ids::GuestId;
 use pitlane_model::notice::ChannelName;
-use pitlane_model::sanitize::sanitize_name;
+use pitlane_model::text::sanitize::sanitize_name;
+use pitlane_model::text::translations::Translations;
+use pitlane_model::text::words::format_list;
 use pitlane_model::time::Period;
-use pitlane_model::translations::Translations;
-use pitlane_model::words::format_list;
 use serde_json::{Map, Value};
 
 use crate::file::ConfigFile;

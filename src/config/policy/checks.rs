@@ -1,7 +1,7 @@
 //! Checks the rules that span several keys of a policy file, and the placeholders in its texts and queries.
 
+use pitlane_model::text::words::format_list;
 use pitlane_model::time::Period;
-use pitlane_model::words::format_list;
 
 use crate::calendars::CALENDAR_SUFFIX;
 use crate::mistakes::closest_match;

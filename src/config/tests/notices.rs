@@ -1,8 +1,8 @@
 //! Tests channels with a template, and mail without a password.
 
 use pitlane_model::ids::GuestId;
-use pitlane_model::mail::{MailLogin, MailTls};
 use pitlane_model::notice::ChannelHost;
+use pitlane_model::settings::mail::{MailLogin, MailTls};
 
 use super::{assert_each_reported_once, load_with_files, mistakes_with_files};
 use crate::notice_template::SHIPPED_NOTICE_TEMPLATES;

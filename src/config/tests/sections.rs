@@ -1,7 +1,7 @@
 //! Tests every section except `tickets`.
 
-use pitlane_model::mail::{MailLogin, MailTls};
 use pitlane_model::rules::{AlarmsSetup, AutomationMode, Budgets, HelperSetup, LoopLimits, PackingRules};
+use pitlane_model::settings::mail::{MailLogin, MailTls};
 use pitlane_model::time::Period;
 
 use super::{assert_each_reported_once, load_with_files, mistakes_with_files};

@@ -1,7 +1,7 @@
 //! Tests the section `tickets` and its templates.
 
-use pitlane_model::mail::MailTls;
-use pitlane_model::tickets::TicketStatusNames;
+use pitlane_model::settings::mail::MailTls;
+use pitlane_model::settings::tickets::TicketStatusNames;
 use pitlane_model::time::Period;
 
 use super::{assert_each_reported_once, load_with_files, mistakes_with_files};

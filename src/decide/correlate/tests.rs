@@ -1,7 +1,7 @@
 use std::time::Duration;
 
 use pitlane_model::alert::AlertEpisode;
-use pitlane_model::labels::Labels;
+use pitlane_model::alert::labels::Labels;
 use pitlane_model::time::time_after;
 
 use super::*;

@@ -7,8 +7,8 @@ use pitlane_model::customers::{
     Customer, CustomerId, CustomerList, CustomerRules, EffectRule, GuestEffect, GuestEffects, worst_harm,
 };
 use pitlane_model::ids::GuestId;
-use pitlane_model::maintenance::GuestHarm;
 use pitlane_model::plan::{Plan, PlanEffect};
+use pitlane_model::status_page::maintenance::GuestHarm;
 use pitlane_model::time::Period;
 use pitlane_model::wait::{Source, Wait};
 

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 
 use pitlane_model::case::Case;
 use pitlane_model::customers::{ContactStatus, Correspondence, CustomerId, NoAnswerRule, has_worse_harm, worst_harm};
-use pitlane_model::maintenance::GuestHarm;
 use pitlane_model::plan::Plan;
+use pitlane_model::status_page::maintenance::GuestHarm;
 use pitlane_model::time::{Period, time_after};
 use pitlane_model::wait::Wait;
 

@@ -8,11 +8,11 @@ use pitlane_model::customers::{
     BusinessHours, ContactStatus, Correspondence, CustomerLetter, CustomerRules, GuestEffect, GuestEffects,
     LetterDelivery, LetterOccasion, has_worse_harm, worst_harm,
 };
-use pitlane_model::maintenance::{EtaStatus, GuestHarm, MaintenanceStage, MaintenanceUpdate};
-use pitlane_model::note::Noted;
+use pitlane_model::journal::Noted;
 use pitlane_model::notice::ChannelName;
 use pitlane_model::record::Record as _;
 use pitlane_model::state::TurnDecision;
+use pitlane_model::status_page::maintenance::{EtaStatus, GuestHarm, MaintenanceStage, MaintenanceUpdate};
 use pitlane_model::time::{Period, time_after};
 
 use super::audience::{self, AffectedCustomers};

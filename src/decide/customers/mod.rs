@@ -6,7 +6,6 @@
 mod audience;
 mod gate;
 mod letters;
-mod status_updates;
 
 use std::time::Duration;
 
@@ -14,7 +13,7 @@ use audience::AffectedCustomers;
 pub(super) use gate::check_customer_consent;
 use pitlane_model::case::{Case, CaseOrigin, Phase};
 use pitlane_model::customers::CustomerOutlook;
-use pitlane_model::note::Noted;
+use pitlane_model::journal::Noted;
 use pitlane_model::plan::Plan;
 use pitlane_model::record::Record as _;
 use pitlane_model::state::TurnDecision;
@@ -35,7 +34,7 @@ pub(super) fn inform_customers(turn: &mut CaseContext, out: &mut TurnDecision) {
     }
     let plan = approved_plan(turn).cloned();
     let before = turn.view.state.maintenances.iter().find(|known| known.case == turn.case.id);
-    if let Some(maintenance) = status_updates::updated_maintenance(before, plan.as_ref(), &turn.case, turn.view) {
+    if let Some(maintenance) = crate::status_page::updated_maintenance(before, plan.as_ref(), &turn.case, turn.view) {
         if before != Some(&maintenance) {
             out.records.push(maintenance.to_write());
         }
@@ -50,7 +49,7 @@ pub(super) fn inform_customers(turn: &mut CaseContext, out: &mut TurnDecision) {
 }
 
 /// Emergency work, and work caused by an alarm, does not wait for customers' answers.
-fn is_emergency(case: &Case) -> bool {
+pub(crate) fn is_emergency(case: &Case) -> bool {
     case.schedule.emergency || matches!(case.origin, CaseOrigin::Alarm { .. })
 }
 
@@ -67,7 +66,7 @@ fn customer_outlook(turn: &CaseContext) -> Option<CustomerOutlook> {
     let plan = turn.verdict_with_plan.as_ref()?.1.as_ref().filter(|_| matches!(case.phase, Phase::Preparing { .. }))?;
     let audience = AffectedCustomers::from_plan(plan, case, view)?.ok()?;
     Some(CustomerOutlook {
-        drafts: letters::draft_first_letters(&status_updates::first_update(case, view), &audience, case, view),
+        drafts: letters::draft_first_letters(&crate::status_page::first_update(case, view), &audience, case, view),
         awaited: gate::awaited_customers(&audience, case, view).into_keys().cloned().collect(),
         undisturbed: audience.owners.len() - audience.recipients().count(),
         unowned: audience.unowned,

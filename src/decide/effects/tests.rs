@@ -1,16 +1,17 @@
+use pitlane_model::alert::silence::{ListedSilence, SilenceMark, SilenceRules, SilencesView};
 use pitlane_model::ids::{CaseId, GuestId};
 use pitlane_model::observed::{GuestDetail, GuestKind, HaService, HaView, Observed, PowerState, PveTask};
 use pitlane_model::owed::{FailedMigrations, GuestDebt, GuestLocation};
 use pitlane_model::plan::{MoveMethod, PlannedMigration};
 use pitlane_model::rules::{HelperSetup, Rules};
 use pitlane_model::seen::Seen;
-use pitlane_model::silence::{ListedSilence, SilenceMark, SilenceRules, SilencesView};
 use pitlane_model::state::StoredState;
 use pitlane_model::time::Period;
 use pitlane_model::wait::Wait;
 
-use super::guest::migration_tasks;
-use super::slots::MigrationSlots;
+use super::moves::guest::migration_tasks;
+use super::moves::move_retries;
+use super::moves::slots::MigrationSlots;
 use super::*;
 use crate::fixture::{
     NOW, case_in_phase, change_snapshots, draining_phase, empty_test_plan, migration_task, node_detail_with,

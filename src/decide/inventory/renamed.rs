@@ -3,8 +3,8 @@
 
 use std::collections::BTreeMap;
 
+use pitlane_model::case::parts::CaseHardware;
 use pitlane_model::observed::{HardwarePart, PartInventory, PartKey, PartKind, PartSource};
-use pitlane_model::parts::CaseHardware;
 use pitlane_model::seen::Seen;
 
 use crate::turn::CaseContext;

@@ -16,8 +16,8 @@ use pitlane_model::ids::GuestId;
 use pitlane_model::observed::{ClusterSnapshot, Guest, GuestDetail, GuestKind, PowerState};
 use pitlane_model::plan::MoveMethod;
 use pitlane_model::rules::{ContainerPolicy, ImmovablePolicy, Policy};
+use pitlane_model::text::words::format_list;
 use pitlane_model::wait::Wait;
-use pitlane_model::words::format_list;
 pub use targets::MigrationTargets;
 
 use super::view::DecisionView;

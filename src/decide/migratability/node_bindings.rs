@@ -6,8 +6,8 @@ use std::collections::BTreeSet;
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::{GuestDetail, GuestKind};
 use pitlane_model::seen::{Seen, UnseenReason};
+use pitlane_model::text::words::format_list;
 use pitlane_model::wait::{Source, Wait};
-use pitlane_model::words::format_list;
 
 use super::obstacle::MigrationObstacle;
 use super::replicas;

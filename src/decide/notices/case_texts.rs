@@ -3,20 +3,20 @@
 //! This module decides nothing: the journal records what has already happened.
 
 use pitlane_model::case::Case;
-use pitlane_model::hex;
 use pitlane_model::ids::HostName;
-use pitlane_model::note::Noted;
+use pitlane_model::journal::Noted;
 use pitlane_model::notice::NoticeUrgency::{self, Page, Tell};
+use pitlane_model::owed::undo_commands;
+use pitlane_model::text::hex;
+use pitlane_model::text::words::format_count;
 use pitlane_model::time::format_timestamp;
-use pitlane_model::undo_commands;
 use pitlane_model::wait::{GuestDownCause, Wait};
-use pitlane_model::words::format_count;
 use sha2::{Digest as _, Sha256};
 
 use crate::preflight::is_only_window_closed;
 
 /// What a notice says, before it has an id and recipients.
-pub(super) struct NoticeText {
+pub(crate) struct NoticeText {
     pub urgency: NoticeUrgency,
     pub subject: String,
     pub title: String,
@@ -24,7 +24,7 @@ pub(super) struct NoticeText {
     pub todo: String,
 }
 
-pub(super) fn notice_text(
+pub(crate) fn notice_text(
     urgency: NoticeUrgency,
     subject: &str,
     title: String,
@@ -35,7 +35,7 @@ pub(super) fn notice_text(
 }
 
 /// A short hash for a notice's id, so that different texts get separate notices and a repeated text does not.
-pub(super) fn short_hash(text: &str) -> String {
+pub(crate) fn short_hash(text: &str) -> String {
     hex::encode(&Sha256::digest(text)[..4])
 }
 

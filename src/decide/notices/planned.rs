@@ -2,7 +2,7 @@
 
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::customers::{AnswerChoice, Correspondence};
-use pitlane_model::note::Noted;
+use pitlane_model::journal::Noted;
 use pitlane_model::notice::NoticeUrgency::{Page, Tell};
 use pitlane_model::wait::{Source, Wait};
 

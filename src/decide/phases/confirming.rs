@@ -3,7 +3,7 @@
 //! proves nothing, because a hung BMC is quiet too.
 
 use pitlane_model::case::{CaseEnding, Phase};
-use pitlane_model::note::Noted;
+use pitlane_model::journal::Noted;
 use pitlane_model::rules::{FaultResponse, ProofCheck};
 use pitlane_model::time::age_at;
 use pitlane_model::wait::Wait;

@@ -2,7 +2,7 @@
 //! guests leave. It ends when the node has been observed empty twice.
 
 use pitlane_model::case::{Handover, Phase};
-use pitlane_model::note::Noted;
+use pitlane_model::journal::Noted;
 use pitlane_model::proof::{DrainedProof, EmptyObservation};
 use pitlane_model::rates::DrainTimes;
 use pitlane_model::time::age_at;

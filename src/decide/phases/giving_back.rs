@@ -2,7 +2,7 @@
 //! ends, the guests return and the work order is closed. Success, abort and false alarm all end through this phase.
 
 use pitlane_model::case::{CaseEnding, Handover, Phase};
-use pitlane_model::note::Noted;
+use pitlane_model::journal::Noted;
 use pitlane_model::owed::{GuestDebt, GuestLocation};
 use pitlane_model::proof::SettledProof;
 use pitlane_model::rules::FaultResponse;

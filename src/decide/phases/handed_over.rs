@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 
 use pitlane_model::case::{Case, ClaimSource, DoneClaim, Handover, Phase};
 use pitlane_model::ids::{OsdId, Person, TicketRef};
-use pitlane_model::note::Noted;
+use pitlane_model::journal::Noted;
 use pitlane_model::observed::WorkOrderStatus;
 use pitlane_model::time::Time;
 use pitlane_model::wait::Wait;
@@ -137,7 +137,7 @@ fn wait_or_led_error(wait: Wait, led_result: Result<(), Wait>) -> Wait {
 
 /// The wait for guests that arrived on the node while the technician has it. pitlane reports them but does not move
 /// them.
-pub(super) fn unexpected_guests_wait(turn: &CaseContext) -> Result<Option<Wait>, Wait> {
+pub(crate) fn unexpected_guests_wait(turn: &CaseContext) -> Result<Option<Wait>, Wait> {
     let cluster = turn.view.cluster()?;
     if !cluster.is_online(&turn.case.node) {
         return Ok(None);

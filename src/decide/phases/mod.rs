@@ -3,15 +3,13 @@
 mod confirming;
 mod draining;
 mod giving_back;
-mod handed_over;
-mod overdue;
+pub(crate) mod handed_over;
 mod preparing;
-mod presence;
+pub(crate) mod presence;
 mod proving;
-mod second_failure;
+pub(crate) mod second_failure;
 mod storages_back;
 mod stranded;
-mod working;
 
 use pitlane_model::case::Phase;
 use pitlane_model::wait::Wait;
@@ -30,7 +28,7 @@ pub(super) fn run_phase(turn: &mut CaseContext) -> Result<Phase, Wait> {
         restart_evacuated_guests(turn);
     }
     if let Some(work) = turn.case.active_helper_work().cloned() {
-        return working::run_helper_work(turn, work);
+        return crate::rounds::working::run_helper_work(turn, work);
     }
     match &turn.case.phase {
         Phase::Confirming { .. } => confirming::run_confirming(turn),

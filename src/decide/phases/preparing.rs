@@ -6,10 +6,10 @@ use std::time::Duration;
 
 use pitlane_model::case::{Case, CaseOrigin, Phase, PlanApproval};
 use pitlane_model::fault::Fault;
-use pitlane_model::note::Noted;
+use pitlane_model::fault::recurring::RecurringFault;
+use pitlane_model::journal::Noted;
 use pitlane_model::plan::Plan;
 use pitlane_model::proof::DrainClearance;
-use pitlane_model::recurring_fault::RecurringFault;
 use pitlane_model::rules::{AutomationMode, Policy};
 use pitlane_model::seen::UnseenReason;
 use pitlane_model::verdict::Verdict;

@@ -2,7 +2,7 @@
 
 use pitlane_model::case::Phase;
 use pitlane_model::ids::NodeName;
-use pitlane_model::note::Noted;
+use pitlane_model::journal::Noted;
 use pitlane_model::wait::Wait;
 
 use crate::emptiness;
@@ -19,7 +19,7 @@ pub(super) fn check_node_back(turn: &CaseContext) -> Result<(), Wait> {
 }
 
 /// Checks that the case's node is still a member of the cluster.
-pub(super) fn check_still_member(turn: &CaseContext) -> Result<(), Wait> {
+pub(crate) fn check_still_member(turn: &CaseContext) -> Result<(), Wait> {
     check_is_member(&turn.case.node, turn.view)
 }
 

@@ -7,13 +7,13 @@ use std::time::Duration;
 use pitlane_model::case::{Case, CaseEnding, ClaimSource, Handover, Phase};
 use pitlane_model::fault::Fault;
 use pitlane_model::ids::OsdId;
-use pitlane_model::note::Noted;
+use pitlane_model::journal::Noted;
 use pitlane_model::rules::{AlarmsSetup, ProofCheck};
 use pitlane_model::seen::{PortError, UnseenReason};
 use pitlane_model::state::ProofCheckStatus;
+use pitlane_model::text::words::{format_list, format_osds_with_verb};
 use pitlane_model::time::{Time, age_at, time_after};
 use pitlane_model::wait::Wait;
-use pitlane_model::words::{format_list, format_osds_with_verb};
 
 use super::presence::{self, detect_node_death};
 use crate::effects::{hold_flags, is_ticket_open_again, release_noout, release_silence};

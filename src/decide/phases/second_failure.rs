@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use pitlane_model::case::Case;
 use pitlane_model::ids::OsdId;
 use pitlane_model::observed::Osd;
+use pitlane_model::text::words::{format_list, format_osds_with_verb};
 use pitlane_model::wait::{Second, Wait};
-use pitlane_model::words::{format_list, format_osds_with_verb};
 
 use crate::cluster_needs::spare_nodes::is_off_on_purpose;
 use crate::in_place;

@@ -3,7 +3,7 @@
 //! to the technician.
 
 use pitlane_model::case::{Handover, Phase};
-use pitlane_model::note::Noted;
+use pitlane_model::journal::Noted;
 use pitlane_model::wait::Wait;
 
 use crate::effects::{open_work_order, release_noout, release_silence};

@@ -1,6 +1,6 @@
 //! Devices, paths and settings that tie a guest to its node, each with a remedy.
 
-use pitlane_model::words::format_list;
+use pitlane_model::text::words::format_list;
 
 use super::{GuestNeeds, UnmetRequirement};
 

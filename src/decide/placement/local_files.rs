@@ -1,7 +1,7 @@
 //! Files on storage that the nodes do not share: CD images, hook scripts and the cloud-init files of `cicustom`.
 
 use pitlane_model::observed::FileRole;
-use pitlane_model::words::format_list;
+use pitlane_model::text::words::format_list;
 
 use super::{ArrivalMethod, GuestNeeds, NodeOffer, UnmetRequirement};
 

@@ -7,7 +7,7 @@
 
 use pitlane_model::observed::{Guest, GuestKind, MemoryUse, NodeCapacity};
 use pitlane_model::rules::PackingRules;
-use pitlane_model::words::format_size;
+use pitlane_model::text::words::format_size;
 
 /// One part in this many of a node's memory stays free, for the page cache and for growth between two readings.
 const HEADROOM_PARTS: u64 = 100;

@@ -6,10 +6,10 @@ use std::time::Duration;
 
 use pitlane_model::case::Case;
 use pitlane_model::ids::NodeName;
+use pitlane_model::text::words::format_count;
 use pitlane_model::time::{Time, age_at};
 use pitlane_model::verdict::{CheckName, VerdictCheck};
 use pitlane_model::wait::Wait;
-use pitlane_model::words::format_count;
 
 use super::context::{CheckContext, CheckResult};
 use crate::nodes_out::other_nodes_out;

@@ -1,8 +1,8 @@
 //! Checks that every guest has room on another node, at every instant of the drain. Proxmox itself never checks that.
 
+use pitlane_model::text::words::format_count;
 use pitlane_model::verdict::{CheckName, VerdictCheck};
 use pitlane_model::wait::Wait;
-use pitlane_model::words::format_count;
 
 use super::context::{CheckContext, CheckResult};
 

@@ -3,9 +3,9 @@
 
 use std::collections::BTreeSet;
 
+use pitlane_model::text::words::format_count;
 use pitlane_model::verdict::{CheckName, VerdictCheck};
 use pitlane_model::wait::Wait;
-use pitlane_model::words::format_count;
 
 use super::context::{CheckContext, CheckResult};
 use crate::view::HostFlagOwner;

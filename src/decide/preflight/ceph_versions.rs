@@ -7,9 +7,9 @@
 use std::collections::BTreeSet;
 
 use pitlane_model::seen::{PortError, UnseenReason};
+use pitlane_model::text::words::format_list;
 use pitlane_model::verdict::{CheckName, VerdictCheck};
 use pitlane_model::wait::{Source, Wait};
-use pitlane_model::words::format_list;
 
 use super::context::{CheckContext, CheckResult};
 

@@ -2,9 +2,9 @@
 
 use pitlane_model::ids::NodeName;
 use pitlane_model::notice::{ChannelHost, ChannelName};
+use pitlane_model::text::words::{format_count, format_list};
 use pitlane_model::verdict::{CheckName, VerdictCheck};
 use pitlane_model::wait::Wait;
-use pitlane_model::words::{format_count, format_list};
 
 use super::context::{CheckContext, CheckResult};
 use crate::view::DecisionView;

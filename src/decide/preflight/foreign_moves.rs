@@ -5,9 +5,9 @@
 //! block every drain. Capacity is checked again before each of pitlane's moves.
 
 use pitlane_model::ids::GuestId;
+use pitlane_model::text::words::format_count;
 use pitlane_model::verdict::{CheckName, VerdictCheck};
 use pitlane_model::wait::Wait;
-use pitlane_model::words::format_count;
 
 use super::context::{CheckContext, CheckResult};
 

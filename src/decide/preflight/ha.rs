@@ -6,10 +6,10 @@ use std::collections::BTreeSet;
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{HaNodeState, PowerState, ReplicationJob};
 use pitlane_model::rules::HelperSetup;
+use pitlane_model::text::words::format_count;
 use pitlane_model::time::age_at;
 use pitlane_model::verdict::{CheckName, VerdictCheck};
 use pitlane_model::wait::{Source, Wait};
-use pitlane_model::words::format_count;
 
 use super::context::{CheckContext, CheckResult};
 use crate::ha::is_failback_disabled;

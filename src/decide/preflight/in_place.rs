@@ -9,9 +9,9 @@ use pitlane_model::ids::OsdId;
 use pitlane_model::observed::ShutdownState;
 use pitlane_model::plan::Plan;
 use pitlane_model::seen::UnseenReason;
+use pitlane_model::text::words::{format_count, format_list};
 use pitlane_model::verdict::{CheckName, Verdict};
 use pitlane_model::wait::{Source, Wait};
-use pitlane_model::words::{format_count, format_list};
 
 use super::budgets;
 use super::ceph_health::evaluate_health_codes;

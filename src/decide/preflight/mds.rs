@@ -1,8 +1,8 @@
 //! Checks that every CephFS filesystem keeps a metadata server. An active one on the node needs a standby elsewhere.
 
+use pitlane_model::text::words::format_count;
 use pitlane_model::verdict::{CheckName, VerdictCheck};
 use pitlane_model::wait::Wait;
-use pitlane_model::words::format_count;
 
 use super::context::{CheckContext, CheckResult};
 use crate::view::unknown_daemon_host;

@@ -2,9 +2,9 @@
 //! so by default this is only a warning.
 
 use pitlane_model::rules::NPlusOne;
+use pitlane_model::text::words::format_count;
 use pitlane_model::verdict::{CheckName, VerdictCheck};
 use pitlane_model::wait::Wait;
-use pitlane_model::words::format_count;
 
 use super::context::{CheckContext, CheckResult};
 
@@ -18,7 +18,7 @@ pub(super) fn check_n_plus_one(q: &CheckContext) -> VerdictCheck {
 /// Reports the planner's N+1 result. Only HA guests count, because only HA restarts guests automatically.
 fn evaluate_n_plus_one(q: &CheckContext) -> Result<CheckResult, Wait> {
     let planned = q.plan_result()?;
-    let (open, _) = crate::live::target_rooms(q.node, q.view)?;
+    let (open, _) = crate::planner_input::target_rooms(q.node, q.view)?;
     let mut result =
         CheckResult::new(format!("the loss of each of {} looked at", format_count(open.len(), "other node")));
     for (lost, guests) in &planned.fragile {

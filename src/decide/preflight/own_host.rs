@@ -7,8 +7,8 @@
 use pitlane_model::case::{Case, Worker};
 use pitlane_model::ids::GuestId;
 use pitlane_model::observed::{Guest, GuestKind};
+use pitlane_model::owed::undo_commands;
 use pitlane_model::rules::{AutomationMode, DeclaredLocation, Policy};
-use pitlane_model::undo_commands;
 use pitlane_model::verdict::{CheckName, VerdictCheck};
 use pitlane_model::wait::Wait;
 

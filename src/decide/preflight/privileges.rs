@@ -1,8 +1,8 @@
 //! Checks that the API token may see and do what the drain needs. Missing privileges silently shorten lists, which can
 //! make a node look empty.
 
+use pitlane_model::api::rights;
 use pitlane_model::ids::GuestId;
-use pitlane_model::rights;
 use pitlane_model::verdict::{CheckName, VerdictCheck};
 use pitlane_model::wait::{Source, Wait};
 

@@ -7,9 +7,9 @@ use pitlane_model::case::{Case, Worker};
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{GuestKind, NodeCapabilities};
 use pitlane_model::plan::{MoveMethod, Plan};
+use pitlane_model::text::words::format_count;
 use pitlane_model::verdict::{CheckName, VerdictCheck};
 use pitlane_model::wait::Wait;
-use pitlane_model::words::format_count;
 
 use super::context::{CheckContext, CheckResult};
 use crate::migratability::MigrationTargets;

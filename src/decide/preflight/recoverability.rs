@@ -6,9 +6,9 @@ use std::collections::BTreeMap;
 use pitlane_model::ids::GuestId;
 use pitlane_model::recovery::{LastBackup, RecoverabilityCard, ReplicaState};
 use pitlane_model::rules::BackupRequired;
+use pitlane_model::text::words::format_count;
 use pitlane_model::verdict::{CheckName, VerdictCheck};
 use pitlane_model::wait::{BackupLack, ReplicationIllness, Wait};
-use pitlane_model::words::format_count;
 
 use super::context::{CheckContext, CheckResult};
 use crate::recovery::verdict::verdict_cards;

@@ -2,9 +2,9 @@
 //! left; this check warns about that.
 
 use pitlane_model::observed::CephPool;
+use pitlane_model::text::words::format_list;
 use pitlane_model::verdict::{CheckName, VerdictCheck};
 use pitlane_model::wait::Wait;
-use pitlane_model::words::format_list;
 
 use super::context::{CheckContext, CheckResult};
 use crate::cluster_needs::ceph::{copies_after_leaving, min_copies_for_data};

@@ -4,7 +4,7 @@
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::{GuestDisk, GuestKind, storage_of};
 use pitlane_model::recovery::{GuestRecoveryInfo, GuestRestore, Outage, RestoreMethod};
-use pitlane_model::sanitize::shell_word;
+use pitlane_model::text::sanitize::shell_word;
 
 use super::backups::LostResources;
 use super::commands;

@@ -7,7 +7,7 @@ use std::rc::Rc;
 
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::recovery::{GuestRecoveryInfo, GuestRestore, RestoreMethod, RestorePlan};
-use pitlane_model::words::format_size;
+use pitlane_model::text::words::format_size;
 
 use super::facts::RecoveryFacts;
 use super::ha_restarts::HaRestarts;

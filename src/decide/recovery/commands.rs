@@ -5,7 +5,7 @@
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::GuestKind;
 use pitlane_model::recovery::{GuestRecoveryInfo, GuestRestore, Outage, RestoreMethod};
-use pitlane_model::sanitize::shell_word;
+use pitlane_model::text::sanitize::shell_word;
 
 use super::adjustments;
 use super::facts::RecoveryFacts;

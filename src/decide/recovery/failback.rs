@@ -9,8 +9,8 @@ pub use old_volumes::old_cloudinit_warnings;
 use pitlane_model::fault::Fault;
 use pitlane_model::observed::{ClusterSnapshot, Guest};
 use pitlane_model::recovery::{DataState, GuestRestore, Outage, RecoveryInstruction, RestoreMethod, RestoreResult};
-use pitlane_model::sanitize::shell_word;
-use pitlane_model::words::format_list;
+use pitlane_model::text::sanitize::shell_word;
+use pitlane_model::text::words::format_list;
 
 use super::commands;
 use super::facts::RecoveryFacts;

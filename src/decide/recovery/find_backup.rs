@@ -2,7 +2,7 @@
 
 use pitlane_model::observed::GuestKind;
 use pitlane_model::recovery::GuestRecoveryInfo;
-use pitlane_model::sanitize::shell_word;
+use pitlane_model::text::sanitize::shell_word;
 use pitlane_model::time::{Time, format_timestamp};
 
 /// Returns commands that set `$backup`. They fail if the storage does not list the backup, or if its configuration

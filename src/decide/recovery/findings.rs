@@ -4,8 +4,8 @@
 use pitlane_model::recovery::{
     DataState, FindingKind, LastBackup, RecoveryFinding, ReplicaState, RestoreMethod, RestorePlan,
 };
+use pitlane_model::text::words::format_list;
 use pitlane_model::time::Period;
-use pitlane_model::words::format_list;
 
 use super::backups::{BackupChoice, BackupFlaw, why_storages_hidden};
 use super::restore_planner::RestorePlanner;

@@ -6,8 +6,8 @@ use pitlane_model::recovery::{
     DataState, GuestRestore, GuestRestoreState, GuestRestoreView, Outage, RecoveryInstruction, RecoveryPlan,
     RestoreMethod, RestoreResult,
 };
+use pitlane_model::text::words::{capitalize_first, format_count, format_list};
 use pitlane_model::time::{age_at, format_timestamp};
-use pitlane_model::words::{capitalize_first, format_count, format_list};
 
 use super::capacity::RecoveryCapacity;
 use super::facts::RecoveryFacts;

@@ -8,9 +8,9 @@ use pitlane_model::ids::NodeName;
 use pitlane_model::observed::ClusterSnapshot;
 use pitlane_model::recovery::{Outage, RecoveryInstruction};
 use pitlane_model::step::OnOff;
+use pitlane_model::text::words::format_list;
 use pitlane_model::time::age_at;
 use pitlane_model::wait::Source;
-use pitlane_model::words::format_list;
 
 use super::capacity::RecoveryCapacity;
 use super::facts::RecoveryFacts;

@@ -24,6 +24,7 @@ mod instructions;
 mod lost_quorum;
 mod node_loss;
 mod node_loss_texts;
+pub(super) mod notices;
 mod outages;
 mod ownership;
 mod plan;

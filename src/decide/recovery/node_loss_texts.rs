@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use pitlane_model::ids::NodeName;
 use pitlane_model::recovery::{FindingKind, GuestRecoveryInfo, RecoveryFinding, RecoveryInstruction};
-use pitlane_model::words::{format_guest_ids, format_list};
+use pitlane_model::text::words::{format_guest_ids, format_list};
 
 use super::backups::LostResources;
 use super::facts::RecoveryFacts;

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use pitlane_model::case::Phase;
 use pitlane_model::ids::NodeName;
-use pitlane_model::note::{Note, Noted};
+use pitlane_model::journal::{Note, Noted};
 use pitlane_model::observed::ClusterSnapshot;
 use pitlane_model::record::Record as _;
 use pitlane_model::recovery::{NodeAvailability, Outage, RestoreResult};
@@ -18,8 +18,8 @@ use pitlane_model::wait::Wait;
 use super::capacity::RecoveryCapacity;
 use super::catalog::inactive_storages;
 use super::facts::RecoveryFacts;
+use super::notices;
 use super::{announcements, backup_reading, failback, plan, power_off_evidence, progress};
-use crate::notices;
 use crate::turn::CaseContext;
 use crate::view::DecisionView;
 
@@ -127,7 +127,7 @@ impl<'a> OutageTracker<'a> {
             for restore in outage.lines.iter().filter(|restore| {
                 outage.is_shown() && outage.is_cause_present() && failback::has_active_replication(restore, facts)
             }) {
-                notices::recovery::notify_replication_reversal(outage, restore, self.view, out);
+                notices::notify_replication_reversal(outage, restore, self.view, out);
             }
         }
         self.all.retain(|outage| !is_outage_finished(outage, cluster, facts));
@@ -156,7 +156,7 @@ impl<'a> OutageTracker<'a> {
 }
 
 pub(super) fn record_outage_event(outage: &Outage, what: Noted, view: &DecisionView, out: &mut TurnDecision) {
-    notices::recovery::add_outage_notice(outage, &what, view, out);
+    notices::add_outage_notice(outage, &what, view, out);
     out.notes.push(Note { at: view.now, case: outage.case, what });
 }
 

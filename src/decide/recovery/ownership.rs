@@ -6,8 +6,8 @@ use std::collections::BTreeSet;
 
 use pitlane_model::observed::{GuestBackup, GuestKind, StorageDefinition};
 use pitlane_model::recovery::{GuestRecoveryInfo, KnownGuest};
+use pitlane_model::text::words::format_size;
 use pitlane_model::time::format_timestamp;
-use pitlane_model::words::format_size;
 
 use super::backup_notes::{NotesSubject, subject_of_notes};
 

@@ -6,8 +6,8 @@ use pitlane_model::ids::NodeName;
 use pitlane_model::observed::LrmMode;
 use pitlane_model::recovery::{NodeOffEvidence, Outage};
 use pitlane_model::step::OnOff;
+use pitlane_model::text::words::format_list;
 use pitlane_model::time::age_at;
-use pitlane_model::words::format_list;
 
 use crate::view::DecisionView;
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use pitlane_model::case::{Handover, Phase};
 use pitlane_model::ids::GuestId;
-use pitlane_model::note::{Note, Noted};
+use pitlane_model::journal::{Note, Noted};
 use pitlane_model::observed::{ClusterSnapshot, Guest, PowerState};
 use pitlane_model::owed::GuestLocation;
 use pitlane_model::recovery::{

@@ -4,8 +4,8 @@ use std::cmp::Reverse;
 
 use pitlane_model::observed::storage_of;
 use pitlane_model::recovery::RestoreTime;
+use pitlane_model::text::words::format_size;
 use pitlane_model::time::Period;
-use pitlane_model::words::format_size;
 
 use crate::view::DecisionView;
 

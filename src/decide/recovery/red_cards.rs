@@ -12,7 +12,7 @@ use pitlane_model::time::{Time, age_at};
 
 use super::card_cache::{CardCache, CardSummary};
 use super::facts::RecoveryFacts;
-use crate::notices;
+use super::notices;
 use crate::view::DecisionView;
 
 /// How long a finding must stay fixed before it can alert again. It is longer than any daily or weekly schedule that
@@ -62,7 +62,7 @@ pub fn alert_on_red_cards(
         retain_new_findings(&mut card, recovery_info, view.now);
         turned_red.extend((!card.red_findings.is_empty()).then_some(card));
     }
-    notices::recovery::notify_red_cards(&turned_red, view, out);
+    notices::notify_red_cards(&turned_red, view, out);
 }
 
 /// Whether a node is out of service or recently was. Operators learn of that by other means.

@@ -2,15 +2,15 @@
 
 use pitlane_model::case::{CaseOrigin, Phase};
 use pitlane_model::ids::{CaseId, GuestId, NodeName, Person};
-use pitlane_model::note::{Note, Noted};
+use pitlane_model::journal::{Note, Noted};
 use pitlane_model::observed::PowerState;
 use pitlane_model::record::Record as _;
 use pitlane_model::recovery::{Outage, OutageResponse, RecoveryRequest, RestoreProgress, RestoreResult, RestoreTest};
-use pitlane_model::sanitize::sanitize_name;
 use pitlane_model::state::TurnDecision;
 use pitlane_model::step::OnOff;
+use pitlane_model::text::sanitize::sanitize_name;
+use pitlane_model::text::words::format_list;
 use pitlane_model::time::{Period, age_at};
-use pitlane_model::words::format_list;
 
 use super::facts::RecoveryFacts;
 use super::outages::{OutageTracker, record_outage_event};

@@ -8,8 +8,8 @@ pub use lost_disks::firmware_state_finding;
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::storage_of;
 use pitlane_model::recovery::{DataState, GuestRecoveryInfo, RestoreMethod, RestorePlan, RestoreTime, StartDoubt};
+use pitlane_model::text::words::{format_list, format_size};
 use pitlane_model::time::{Period, Time};
-use pitlane_model::words::{format_list, format_size};
 
 use super::backups::{BackupChoice, LostResources, why_storages_hidden};
 use super::capacity::RecoveryCapacity;

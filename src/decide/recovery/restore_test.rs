@@ -6,16 +6,16 @@ use pitlane_model::observed::GuestKind;
 use pitlane_model::recovery::{
     GuestRecoveryInfo, RecoveryCatalog, RecoveryInstruction, RestoreMethod, RestoreTestPlan,
 };
-use pitlane_model::sanitize::shell_word;
 use pitlane_model::state::TurnDecision;
+use pitlane_model::text::sanitize::shell_word;
 use pitlane_model::time::age_at;
 
 use super::capacity::RecoveryCapacity;
 use super::facts::RecoveryFacts;
 use super::find_backup::find_backup_commands;
+use super::notices;
 use super::restore_planner::RestorePlanner;
 use super::{adjustments, commands};
-use crate::notices;
 use crate::view::DecisionView;
 
 /// Added to the guest's ID to get the copy's ID. The IDs that Proxmox assigns automatically are below a million.
@@ -109,6 +109,6 @@ pub fn remind_of_restore_test(catalog: &mut RecoveryCatalog, view: &DecisionView
     }
     catalog.cluster.reminded_at = Some(view.now);
     if let Some(trial) = next_restore_test(None, &RecoveryFacts::new(catalog, view)) {
-        notices::recovery::notify_restore_test_due(&trial, view, out);
+        notices::notify_restore_test_due(&trial, view, out);
     }
 }

@@ -1,7 +1,7 @@
 //! Tracks the hardware vendor's support case that belongs to a case: its number and its promised times.
 
 use pitlane_model::ids::Person;
-use pitlane_model::note::Noted;
+use pitlane_model::journal::Noted;
 use pitlane_model::record::Record as _;
 use pitlane_model::recovery::{VendorCase, VendorEntry};
 use pitlane_model::state::TurnDecision;

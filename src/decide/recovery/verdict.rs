@@ -11,8 +11,8 @@ use pitlane_model::recovery::{
     BackupCopy, GuestHistory, KnownGuest, LastBackup, RecoverabilityCard, ReplicaState, ReplicaSummary, RestoreTime,
 };
 use pitlane_model::rules::RecoveryLimits;
-use pitlane_model::sanitize::sanitize_name;
 use pitlane_model::seen::{PortError, Seen};
+use pitlane_model::text::sanitize::sanitize_name;
 use pitlane_model::time::{Period, Time, age_at, is_within_last};
 use pitlane_model::wait::{Source, Wait};
 

@@ -1,9 +1,9 @@
 //! Requests about when work begins: on a date, without waiting for customers' answers, or immediately in an emergency.
 
+use pitlane_model::case::schedule::WorkDate;
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::ids::{Person, PolicyName};
-use pitlane_model::note::Noted;
-use pitlane_model::schedule::WorkDate;
+use pitlane_model::journal::Noted;
 use pitlane_model::time::{Period, Time, age_at, format_in_days, format_timestamp, time_after};
 use pitlane_model::wait::Wait;
 

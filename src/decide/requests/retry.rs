@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use pitlane_model::ids::{GuestId, Person};
-use pitlane_model::note::Noted;
+use pitlane_model::journal::Noted;
 use pitlane_model::owed::{GuestLocation, GuestProblem};
 use pitlane_model::step::{StepAttempt, StepId, StepOutcome, attempts_of_case};
 use pitlane_model::step_key::StepKey;

@@ -1,7 +1,7 @@
 use pitlane_model::alert::AlertEpisode;
+use pitlane_model::alert::labels::Labels;
 use pitlane_model::fault::{Fault, FaultKey};
 use pitlane_model::ids::RequestId;
-use pitlane_model::labels::Labels;
 use pitlane_model::observed::Observed;
 
 use super::*;

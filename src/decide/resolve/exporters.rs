@@ -1,10 +1,10 @@
 //! Exporters that report on the whole cluster: Proxmox's exporter and Ceph's manager. The labels of their scrape target name
 //! the machine that they run on, which says nothing about the subject of an alert.
 
-use pitlane_model::address;
+use pitlane_model::alert::matcher::Labels;
 use pitlane_model::ceph_codes;
 use pitlane_model::ids::{NodeName, OsdId};
-use pitlane_model::matcher::Labels;
+use pitlane_model::text::address;
 
 use super::{MemberMatch, ResolverCluster, find_member};
 

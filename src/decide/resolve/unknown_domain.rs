@@ -4,13 +4,13 @@
 
 use std::time::Duration;
 
-use pitlane_model::address;
+use pitlane_model::alert::matcher::Labels;
 use pitlane_model::alert::site::{domain_of_host, is_related_domain};
 use pitlane_model::case::{Case, CaseOrigin};
 use pitlane_model::fault::Fault;
-use pitlane_model::matcher::Labels;
 use pitlane_model::rules::AutomationMode;
-use pitlane_model::sanitize::{is_deceptive_char, sanitize_name};
+use pitlane_model::text::address;
+use pitlane_model::text::sanitize::{is_deceptive_char, sanitize_name};
 use pitlane_model::time::age_at;
 use pitlane_model::wait::Wait;
 

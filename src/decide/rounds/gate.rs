@@ -3,15 +3,15 @@
 
 use pitlane_model::case::{Case, PlanApproval};
 use pitlane_model::ids::NodeName;
-use pitlane_model::note::Noted;
-use pitlane_model::observed::software::NodeSoftware;
+use pitlane_model::journal::Noted;
 use pitlane_model::plan::Plan;
-use pitlane_model::round::{PlannedDowntime, Round, StopOn};
+use pitlane_model::rounds::software::NodeSoftware;
+use pitlane_model::rounds::{PlannedDowntime, Round, StopOn};
 use pitlane_model::rules::AutomationMode;
 use pitlane_model::wait::{Source, Wait};
 
 use super::round_turn::RoundContext;
-use super::{fitness, versions};
+use super::{software_checks, versions};
 use crate::preflight::next_window_wait;
 use crate::requests::MANUAL_POLICY;
 use crate::schedule::time_until_date;
@@ -103,10 +103,11 @@ pub fn check_node_software<'a>(turn: &mut RoundContext<'a>, node: &NodeName) -> 
     let Some(approved) = turn.round.plan.approved().map(|approved| &approved.plan) else {
         return Ok(software);
     };
-    let mut refusals = fitness::reasons_to_refuse(&turn.round.file, software);
-    refusals.extend(fitness::describe_script_mismatch(&turn.round.file, approved, software));
+    let mut refusals = software_checks::reasons_to_refuse(&turn.round.file, software);
+    refusals.extend(software_checks::describe_script_mismatch(&turn.round.file, approved, software));
     refusals.extend(versions::version_refusal(&turn.round, approved, node, software, view)?);
-    let other = fitness::find_package_mismatch(&turn.round.file, approved, software).filter(|_| refusals.is_empty());
+    let other =
+        software_checks::find_package_mismatch(&turn.round.file, approved, software).filter(|_| refusals.is_empty());
     let (offer, differences) = other.unzip();
     match offer {
         Some(plan) => turn.round.plan.make_offer(plan),

@@ -4,32 +4,35 @@
 //! A round opens one case at a time. That case is checked, drained, proved and given back like any other;
 //! `phases::working` installs and reboots.
 
-mod fitness;
 mod gate;
+pub(crate) mod notices;
 mod obstacles;
 mod outcome;
+mod overdue;
 mod own_case;
 mod planning;
 mod read_plan;
 mod requests;
 mod restarts;
 mod round_turn;
+mod software_checks;
 mod versions;
+pub(crate) mod working;
 
-pub(super) use fitness::outdated_osds_reason;
 pub(super) use gate::{approval_from_round, ensure_no_service_restart};
 pub(super) use outcome::update_round_from_case;
 use pitlane_model::case::{CaseOrigin, Phase};
 use pitlane_model::ids::{CaseId, NodeName};
-use pitlane_model::note::Noted;
-use pitlane_model::observed::software::NodeSoftware;
-use pitlane_model::round::{NodeWork, Round, RoundEnding, RoundNode, WorkResult, WorkStage};
+use pitlane_model::journal::Noted;
+use pitlane_model::rounds::software::NodeSoftware;
+use pitlane_model::rounds::{NodeWork, Round, RoundEnding, RoundNode, WorkResult, WorkStage};
 use pitlane_model::time::Time;
 use pitlane_model::wait::{Source, Wait};
 pub use planning::{continue_planning, draft_round};
 pub(super) use read_plan::plan_round_reads;
 pub(super) use requests::apply_round_request;
 pub(super) use round_turn::RoundContext;
+pub(super) use software_checks::outdated_osds_reason;
 
 use super::requests::{MANUAL_POLICY, new_case};
 use super::turn::CaseContext;
@@ -79,7 +82,7 @@ fn open_next_case<'a>(
         };
         gate::ensure_no_other_case_first(turn, &node, cases)?;
         let software = gate::check_node_software(turn, &node)?;
-        if !fitness::has_work(&turn.round.file, software, &done, turn.view) {
+        if !software_checks::has_work(&turn.round.file, software, &done, turn.view) {
             let earlier = done.job_done || done.rebooted_at.is_some();
             turn.mark_node_skipped(
                 &node,

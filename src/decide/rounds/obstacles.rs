@@ -4,10 +4,10 @@
 use pitlane_model::case::{Case, CaseOrigin, Phase};
 use pitlane_model::ids::CaseId;
 use pitlane_model::plan::Plan;
-use pitlane_model::round::Round;
+use pitlane_model::rounds::Round;
+use pitlane_model::text::words::format_list;
 use pitlane_model::time::format_timestamp;
 use pitlane_model::wait::Wait;
-use pitlane_model::words::format_list;
 
 use crate::customers;
 use crate::requests::{MANUAL_POLICY, new_case};

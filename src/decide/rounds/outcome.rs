@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use pitlane_model::case::{CaseEnding, Phase};
 use pitlane_model::fault::{Fault, FaultKey};
-use pitlane_model::note::Noted;
-use pitlane_model::round::{NodeWork, RoundNodeState, StopOn, WorkStage};
+use pitlane_model::journal::Noted;
+use pitlane_model::rounds::{NodeWork, RoundNodeState, StopOn, WorkStage};
 use pitlane_model::step_key::StepKey;
 use pitlane_model::time::age_at;
 use pitlane_model::wait::Wait;

@@ -1,9 +1,9 @@
 //! Controls a round's own case before that case is decided: holds it back, aborts it, or hands it over to an alarm.
 
 use pitlane_model::case::{CaseEnding, CaseOrigin, Phase};
-use pitlane_model::note::Noted;
-use pitlane_model::observed::software::NodeSoftware;
-use pitlane_model::round::WorkStage;
+use pitlane_model::journal::Noted;
+use pitlane_model::rounds::WorkStage;
+use pitlane_model::rounds::software::NodeSoftware;
 use pitlane_model::rules::{AutomationMode, FaultResponse};
 use pitlane_model::wait::Wait;
 

@@ -5,18 +5,18 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::ids::{GuestId, NodeName, Person};
 use pitlane_model::observed::Observed;
-use pitlane_model::observed::software::{NodeSoftware, PROXMOX_PACKAGE};
-use pitlane_model::round::{
+use pitlane_model::rounds::software::{NodeSoftware, PROXMOX_PACKAGE};
+use pitlane_model::rounds::{
     PlannedDowntime, Round, RoundEnding, RoundFile, RoundNode, RoundNodePlan, RoundNodeState, RoundPlan,
     RoundPlanState, RoundStatus, RoundWork, WorkResult,
 };
 use pitlane_model::rules::{DeclaredLocation, Rules};
 use pitlane_model::state::StoredState;
+use pitlane_model::text::words::{format_guest_ids, format_list};
 use pitlane_model::wait::Wait;
-use pitlane_model::words::{format_guest_ids, format_list};
 
 use super::round_turn::RoundContext;
-use super::{fitness, obstacles, versions};
+use super::{obstacles, software_checks, versions};
 use crate::cluster_needs::spare_nodes::is_off_on_purpose;
 use crate::own_guest::{find_own_guest, may_move_itself};
 use crate::placement::proxmox_version::is_older_release;
@@ -125,14 +125,16 @@ pub fn plan_round(turn: &mut RoundContext) -> Result<(), Wait> {
     let (file, mut warnings, mut refusals) = (round.file.clone(), NodesByMessage::default(), NodesByMessage::default());
     for (node, software) in &all {
         let Some(RoundNode { plan: Some(own), result, .. }) = round.node_mut(node) else { continue };
-        let upgrade = fitness::pending_upgrade(&file, software);
+        let upgrade = software_checks::pending_upgrade(&file, software);
         own.packages = upgrade.map_or(0, |upgrade| upgrade.installs.len() + upgrade.removals.len());
         result.hypervisor = software.hypervisor_versions().unwrap_or_default();
-        (own.reboot, own.idle) =
-            (fitness::reboot_reason(&file, software, view), !fitness::has_work(&file, software, result, view));
-        refusals.add_messages(node, fitness::reasons_to_refuse(&file, software));
+        (own.reboot, own.idle) = (
+            software_checks::reboot_reason(&file, software, view),
+            !software_checks::has_work(&file, software, result, view),
+        );
+        refusals.add_messages(node, software_checks::reasons_to_refuse(&file, software));
         refusals.add_messages(node, differences_from_first(&file, &plan, software, &all[0]));
-        warnings.add_messages(node, fitness::software_warnings(&file, software, own.reboot.is_some()));
+        warnings.add_messages(node, software_checks::software_warnings(&file, software, own.reboot.is_some()));
         if own.reboot.is_some() && !own.start_at_boot.is_empty() {
             warnings.add_messages(
                 node,
@@ -210,7 +212,7 @@ fn plan_shared_work(
     for (_, software) in all.iter().rev() {
         plan.versions.extend(versions::product_versions(|package| software.packages.get(package)));
         plan.script = file.script.as_ref().and_then(|name| software.scripts.get(name).cloned()).or(plan.script);
-        if let Some(upgrade) = fitness::pending_upgrade(file, software) {
+        if let Some(upgrade) = software_checks::pending_upgrade(file, software) {
             plan.packages.extend(upgrade.installs.clone());
             plan.removals.extend(upgrade.removals.clone());
         }
@@ -239,7 +241,8 @@ fn differences_from_first(
 ) -> Vec<String> {
     if file.work != RoundWork::Upgrade {
         return Vec::from_iter(
-            fitness::describe_script_mismatch(file, plan, software).map(|why| format!("{why}, which {first} has")),
+            software_checks::describe_script_mismatch(file, plan, software)
+                .map(|why| format!("{why}, which {first} has")),
         );
     }
     let other: Vec<&String> = software.repositories.symmetric_difference(&of_first.repositories).collect();
@@ -251,7 +254,7 @@ fn differences_from_first(
     } else if !other.is_empty() {
         vec![format!("its repositories differ from those of {first} in {}; make them the same", format_list(other))]
     } else {
-        let other = fitness::find_package_mismatch(file, plan, software);
+        let other = software_checks::find_package_mismatch(file, plan, software);
         Vec::from_iter(
             other.map(|(_, mismatch)| format!("it would end with {mismatch}; run apt-get update on every node")),
         )

@@ -3,7 +3,7 @@
 
 use pitlane_model::case::Phase;
 use pitlane_model::observed::ReadPlan;
-use pitlane_model::round::WorkStage;
+use pitlane_model::rounds::WorkStage;
 use pitlane_model::state::StoredState;
 use pitlane_model::time::Period;
 use pitlane_model::wait::Wait;
@@ -48,7 +48,7 @@ pub fn plan_round_reads(state: &StoredState, read_plan: &mut ReadPlan) {
 
 #[cfg(test)]
 mod tests {
-    use pitlane_model::round::{RoundNodeState, WorkResult};
+    use pitlane_model::rounds::{RoundNodeState, WorkResult};
     use pitlane_model::seen::UnseenReason;
     use pitlane_model::wait::Source;
     use serde_json::json;

@@ -2,11 +2,11 @@
 
 use pitlane_model::case::{CaseCancellation, Phase};
 use pitlane_model::ids::{NodeName, Person, PlanHash};
-use pitlane_model::note::Noted;
-use pitlane_model::round::{Round, RoundFile, RoundNodeState, RoundRequest, WorkStage};
+use pitlane_model::journal::Noted;
+use pitlane_model::rounds::{Round, RoundFile, RoundNodeState, RoundRequest, WorkStage};
 use pitlane_model::rules::AutomationMode;
+use pitlane_model::text::words::{format_list, reason_suffix};
 use pitlane_model::wait::Wait;
-use pitlane_model::words::{format_list, reason_suffix};
 
 use super::planning::draft_round;
 use super::round_turn::RoundContext;

@@ -3,10 +3,10 @@
 use pitlane_model::case::PlanApproval;
 use pitlane_model::fault::Fault;
 use pitlane_model::ids::{NodeName, Person};
-use pitlane_model::note::{Note, Noted};
+use pitlane_model::journal::{Note, Noted};
 use pitlane_model::record::Record as _;
 use pitlane_model::report::{LINES_MAX, TimelineEntry};
-use pitlane_model::round::{Round, RoundEnd, RoundEnding, RoundNodeState};
+use pitlane_model::rounds::{Round, RoundEnd, RoundEnding, RoundNodeState};
 use pitlane_model::state::TurnDecision;
 use pitlane_model::wait::Wait;
 

@@ -4,12 +4,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::ids::NodeName;
-use pitlane_model::observed::software::{CEPH_PACKAGE, NodeSoftware, PROXMOX_PACKAGE, upstream_version};
-use pitlane_model::round::{Round, RoundFile, RoundNode, RoundPlan, RoundWork};
+use pitlane_model::rounds::software::{CEPH_PACKAGE, NodeSoftware, PROXMOX_PACKAGE, upstream_version};
+use pitlane_model::rounds::{Round, RoundFile, RoundNode, RoundPlan, RoundWork};
+use pitlane_model::text::words::format_list;
 use pitlane_model::wait::Wait;
-use pitlane_model::words::format_list;
 
-use super::fitness;
+use super::software_checks;
 use crate::view::DecisionView;
 
 /// Maps each running version, such as `Proxmox 9.2.11` or `Ceph 19.2.3`, to one host that runs it. Proxmox versions are
@@ -63,7 +63,7 @@ pub fn three_ceph_versions_refusal<'a>(
 ) -> Result<Option<String>, Wait> {
     let mut hosts = osd_versions_by_host(view)?;
     for (node, software) in
-        nodes.into_iter().filter(|(_, software)| fitness::reboot_reason(file, software, view).is_some())
+        nodes.into_iter().filter(|(_, software)| software_checks::reboot_reason(file, software, view).is_some())
     {
         let version = if file.work == RoundWork::Upgrade {
             software.version_after_upgrade(CEPH_PACKAGE)

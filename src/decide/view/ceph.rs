@@ -10,9 +10,9 @@ use pitlane_model::ids::{HostName, NodeName, OsdId};
 use pitlane_model::observed::{CephView, OkToStop};
 use pitlane_model::rules::CephSetup;
 use pitlane_model::seen::{PortError, UnseenReason};
+use pitlane_model::text::words::format_list;
 use pitlane_model::time::age_at;
 use pitlane_model::wait::{Source, Wait};
-use pitlane_model::words::format_list;
 
 use super::{DecisionView, not_read_yet};
 

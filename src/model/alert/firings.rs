@@ -137,7 +137,7 @@ fn changed_episodes(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::matcher::Labels;
+    use crate::alert::matcher::Labels;
 
     fn at_second(second: i64) -> Time {
         Time::from_second(1_800_000_000 + second).expect("in range")

@@ -5,7 +5,7 @@ use std::net::IpAddr;
 
 use serde::{Deserialize, Serialize};
 
-use crate::labels::Labels;
+use super::labels::Labels;
 
 /// The label that names the cluster when only one cluster is configured.
 pub const CLUSTER_LABEL: &str = "cluster";

@@ -5,10 +5,10 @@ use sha2::{Digest, Sha256};
 
 use super::directory::CustomerId;
 use super::letter::CustomerLetter;
-use crate::hex;
 use crate::ids::{CaseId, Person};
 use crate::record::Record;
-use crate::sanitize::one_line;
+use crate::text::hex;
+use crate::text::sanitize::one_line;
 use crate::time::Time;
 
 /// The number of answers kept per customer and case, so that a link cannot be used to fill the store.

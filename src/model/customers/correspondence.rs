@@ -9,9 +9,9 @@ use super::answer::{AnswerChoice, AnswerHistory, CustomerAnswer};
 use super::directory::CustomerId;
 use super::letter::CustomerLetter;
 use super::rules::NoAnswerRule;
+use crate::case::schedule::WorkDate;
 use crate::ids::CaseId;
-use crate::maintenance::{GuestHarm, MaintenanceStage};
-use crate::schedule::WorkDate;
+use crate::status_page::maintenance::{GuestHarm, MaintenanceStage};
 use crate::time::Time;
 
 #[derive(Clone, Debug)]

@@ -8,8 +8,8 @@ use super::delivery::RouteOutcome;
 use super::directory::{Customer, CustomerId, CustomerList, CustomerRoute};
 use super::letter::{CustomerLetter, CustomerOutlook};
 use crate::ids::{CaseId, GuestId};
-use crate::maintenance::GuestHarm;
-use crate::words::{format_count, format_guest_ids, format_list};
+use crate::status_page::maintenance::GuestHarm;
+use crate::text::words::{format_count, format_guest_ids, format_list};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CustomerLedger {

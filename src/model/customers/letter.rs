@@ -8,9 +8,9 @@ use super::delivery::LetterDelivery;
 use super::directory::CustomerId;
 use super::rules::NoAnswerRule;
 use crate::ids::{CaseId, GuestId};
-use crate::maintenance::{GuestHarm, MaintenanceUpdate};
 use crate::record::Record;
 use crate::recovery::{DataState, RecoveryLosses};
+use crate::status_page::maintenance::{GuestHarm, MaintenanceUpdate};
 use crate::time::{Period, Time};
 
 /// A letter to a customer. `decide` creates it; afterwards only its `delivery` changes.

@@ -8,13 +8,13 @@ use super::answer::AnswerLink;
 use super::directory::{Customer, CustomerId};
 use super::letter::{CustomerLetter, GuestEffect, LetterOccasion};
 use super::rules::NoAnswerRule;
-use crate::icalendar::{CalendarEvent, render_icalendar};
-use crate::maintenance::{EtaStatus, GuestHarm, MaintenanceStage};
-use crate::provider::HostingProvider;
 use crate::recovery::{DataState, RecoveryLosses};
-use crate::sanitize::sanitize_name;
+use crate::settings::provider::HostingProvider;
+use crate::status_page::maintenance::{EtaStatus, GuestHarm, MaintenanceStage};
+use crate::text::icalendar::{CalendarEvent, render_icalendar};
+use crate::text::sanitize::sanitize_name;
+use crate::text::translations::{LanguageTexts, Translations};
 use crate::time::Time;
-use crate::translations::{LanguageTexts, Translations};
 
 /// The length of a token or ID in hexadecimal digits (128 bits).
 const TOKEN_LEN: usize = 32;
@@ -154,7 +154,7 @@ impl LetterWording<'_> {
         };
         let mut sentences = vec![self.language.raw_text(state).to_owned()];
         sentences.extend(losses.disks.iter().map(|disk| {
-            let size = crate::words::format_size(disk.bytes);
+            let size = crate::text::words::format_size(disk.bytes);
             self.language.render_text("letter.data.disk_lost", &[("disk", &sanitize_name(&disk.key)), ("size", &size)])
         }));
         sentences.push(data);

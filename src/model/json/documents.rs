@@ -2,15 +2,18 @@
 
 use serde_json::Value;
 
-use crate::call_catalog::ExternalCall;
+use crate::alert::labels::Labels;
+use crate::api::call_catalog::ExternalCall;
+use crate::api::views::{
+    ActiveConfig, CaseListEntry, CaseView, ClusterSummary, JournalLine, NodeSummary, OwedView, PartHistory,
+    RecordedTurn, RequestReceipt, RequestStatus, ServiceStatus, UnreadableDeliveries, VerdictWithPlan,
+};
 use crate::case::Case;
 use crate::customers::{
     AnswerHistory, AnswerLink, CustomerData, CustomerLedger, CustomerLedgerRow, CustomerLetter, CustomerRoute,
     LetterPreview, LinkOpened, RecordedAnswer,
 };
-use crate::labels::Labels;
-use crate::maintenance::PublicMaintenance;
-use crate::note::{Note, Noted};
+use crate::journal::{Note, Noted};
 use crate::notice::Notice;
 use crate::rates::MeasuredMigration;
 use crate::recovery::{
@@ -18,18 +21,15 @@ use crate::recovery::{
 };
 use crate::report::{CaseReport, CaseReportList};
 use crate::request::{OperatorRequest, RequestKind, RequestReply};
-use crate::round::{Round, RoundFile, RoundReport, RoundView};
+use crate::rounds::{Round, RoundFile, RoundReport, RoundView};
 use crate::rules::Policy;
 use crate::state::{OperatorPause, TurnDecision};
+use crate::status_page::maintenance::PublicMaintenance;
 use crate::status_page::{
     OperatorShift, PostDraft, SentReminder, ShiftDraft, StatusPageData, StatusPageView, StatusPost,
 };
 use crate::step::{StepOutcome, WorkOrder};
 use crate::verdict::Verdict;
-use crate::views::{
-    ActiveConfig, CaseListEntry, CaseView, ClusterSummary, JournalLine, NodeSummary, OwedView, PartHistory,
-    RecordedTurn, RequestReceipt, RequestStatus, ServiceStatus, UnreadableDeliveries, VerdictWithPlan,
-};
 use crate::{impl_from_json, impl_to_json};
 
 macro_rules! impl_from_and_to_json {

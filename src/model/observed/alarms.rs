@@ -87,7 +87,7 @@ impl AlarmsView {
 mod tests {
     use super::*;
     use crate::alert::AlertEpisode;
-    use crate::labels::Labels;
+    use crate::alert::labels::Labels;
     use crate::time::time_after;
 
     const HOUR: Duration = Duration::from_secs(3600);

@@ -11,7 +11,6 @@ pub mod memory_use;
 pub mod pve;
 pub mod requirements;
 pub mod setup;
-pub mod software;
 pub mod survey;
 pub mod votes;
 
@@ -41,14 +40,14 @@ pub use survey::{GuestBackup, NodeCapabilities, NodeSurvey, ReplicationJob, Stor
 pub use votes::CorosyncVotes;
 
 use super::alert::AlertEpisodes;
+use super::alert::silence::SilencesView;
 use super::clock::ClockStatus;
 use super::customers::CustomerList;
 use super::fault::FaultKey;
 use super::ids::{CaseId, GuestId, HostName, NodeName, OsdId, TicketRef};
 use super::recovery::RecoveryCatalog;
+use super::rules::shared_budget::BudgetSlot;
 use super::seen::{PortError, Seen};
-use super::shared_budget::BudgetSlot;
-use super::silence::SilencesView;
 use super::status_page::StatusPost;
 use super::time::{Period, Time};
 
@@ -101,7 +100,7 @@ pub struct Observed {
     pub customers: Seen<Arc<CustomerList>>,
     /// The installed software of the nodes that a round asks about, no older than the round allows.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub software: BTreeMap<NodeName, Seen<software::NodeSoftware>>,
+    pub software: BTreeMap<NodeName, Seen<crate::rounds::software::NodeSoftware>>,
     /// The running tasks of all members, read while a round has a case.
     #[serde(default)]
     pub running_tasks: Seen<Vec<PveTask>>,

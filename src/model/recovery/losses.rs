@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{DataState, GuestRecoveryInfo, GuestRestore, RestoreResult};
 use crate::observed::GuestDisk;
-use crate::words::{format_list, format_size};
+use crate::text::words::{format_list, format_size};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]

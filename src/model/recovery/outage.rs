@@ -11,10 +11,10 @@ use super::{
     RestoreProgress,
 };
 use crate::ids::{CaseId, GuestId, NodeName};
-use crate::maintenance::EtaStatus;
 use crate::record::Record;
+use crate::status_page::maintenance::EtaStatus;
+use crate::text::words::{format_count, format_list};
 use crate::time::{Period, Time, age_at, format_timestamp};
-use crate::words::{format_count, format_list};
 
 /// An outage of one node or its storage. `decide` keeps it from the first observation until the failback is done; the
 /// journal keeps the guests' outcomes.

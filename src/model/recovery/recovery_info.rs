@@ -13,7 +13,7 @@ use crate::observed::{
     NodeCapabilities, NodeStatus, PowerState, ReplicationJob, StorageDefinition, TokenPrivileges,
 };
 use crate::record::Record;
-use crate::sanitize::sanitize_name;
+use crate::text::sanitize::sanitize_name;
 use crate::time::{Period, Time};
 
 /// The recovery info of all guests. It is too large for the state of each turn and is read on demand.

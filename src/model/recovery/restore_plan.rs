@@ -5,8 +5,8 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 use crate::ids::NodeName;
+use crate::text::words::format_list;
 use crate::time::{Period, Time, age_at};
-use crate::words::format_list;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RestorePlan {

@@ -6,8 +6,8 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::GuestRecoveryInfo;
+use crate::api::job_sheet::MachineDetails;
 use crate::ids::{GuestId, NodeName};
-use crate::jobs::MachineDetails;
 use crate::rules::SizeText;
 use crate::time::Period;
 

@@ -10,7 +10,7 @@ use super::{
     RestoreResult,
 };
 use crate::ids::{CaseId, NodeName, Person};
-use crate::maintenance::EtaStatus;
+use crate::status_page::maintenance::EtaStatus;
 use crate::time::{Period, Time};
 
 /// `seen_off_by` and `proved` are set only with `offline_since`; `begun_by` and `closed` only with `announced`.

@@ -3,9 +3,9 @@
 use std::fmt;
 
 use super::{GuestRestoreView, RecoveryInstruction, RecoveryPlan, RestoreTest, RestoreTestPlan};
-use crate::sanitize::one_line;
+use crate::text::sanitize::one_line;
+use crate::text::words::{capitalize_first, format_size};
 use crate::time::format_timestamp;
-use crate::words::{capitalize_first, format_size};
 
 impl fmt::Display for RecoveryPlan {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::ids::CaseId;
 use crate::record::Record;
-use crate::sanitize::sanitize_name;
+use crate::text::sanitize::sanitize_name;
 use crate::time::{Time, format_timestamp};
 
 /// The vendor's support case for one of pitlane's cases. Only `decide` writes it.

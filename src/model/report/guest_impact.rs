@@ -9,9 +9,9 @@ use serde::{Deserialize, Serialize};
 
 use super::period_between;
 use crate::ids::GuestId;
-use crate::note::{Note, Noted};
+use crate::journal::{Note, Noted};
 use crate::plan::MoveMethod;
-use crate::sanitize::sanitize_name;
+use crate::text::sanitize::sanitize_name;
 use crate::time::{Period, Time};
 use crate::wait::Wait;
 

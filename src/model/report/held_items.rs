@@ -4,7 +4,7 @@ use std::fmt;
 
 use super::HeldItem;
 use crate::ids::HostName;
-use crate::note::{Note, Noted};
+use crate::journal::{Note, Noted};
 use crate::observed::LocateTarget;
 
 pub(super) fn collect_held_items(entries: &[Note]) -> Vec<HeldItem> {

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::CaseReport;
 use crate::ids::{CaseId, NodeName};
-use crate::sanitize::escape_markdown;
+use crate::text::sanitize::escape_markdown;
 use crate::time::{Period, Time, age_at, format_timestamp};
 
 /// The cases of a period: open ones first, then the newest.

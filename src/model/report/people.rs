@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 
 use super::{LINES_MAX, TimelineEntry};
 use crate::job_note::JobNote;
-use crate::note::{Note, Noted};
-use crate::sanitize::one_line;
-use crate::words;
+use crate::journal::{Note, Noted};
+use crate::text::sanitize::one_line;
+use crate::text::words;
 
 /// The failed parts (`fan FAN3 and fan FAN4`), or the reason that the operator gave.
 pub(super) fn describe_reason(entries: &[Note]) -> String {

@@ -4,7 +4,7 @@
 use std::fmt;
 
 use super::CaseReport;
-use crate::sanitize::escape_markdown;
+use crate::text::sanitize::escape_markdown;
 use crate::time::format_timestamp;
 
 /// Renders a post-mortem as Markdown. People complete the lines that begin with `TO ANSWER`.

@@ -1,7 +1,7 @@
 //! The parts of a report that cover an outage and the vendor: the promised and the actual durations.
 
 use super::{PromisedDuration, TimelineEntry, period_between};
-use crate::note::{Note, Noted};
+use crate::journal::{Note, Noted};
 use crate::recovery::GuestOutcome;
 use crate::time::Time;
 

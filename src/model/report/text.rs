@@ -3,7 +3,7 @@
 use std::fmt;
 
 use super::{CaseReport, PromisedDuration, TimelineEntry};
-use crate::sanitize::escape_markdown;
+use crate::text::sanitize::escape_markdown;
 use crate::time::format_timestamp;
 
 impl fmt::Display for CaseReport {

@@ -7,11 +7,11 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::AutomationMode;
+use crate::alert::labels::LabelName;
+use crate::alert::matcher::{LabelMatcher, Labels};
 use crate::calendar::Calendar;
 use crate::customers::EffectRules;
 use crate::ids::{CalendarName, PolicyName};
-use crate::labels::LabelName;
-use crate::matcher::{LabelMatcher, Labels};
 use crate::notice::NoticeRecipients;
 use crate::time::Period;
 

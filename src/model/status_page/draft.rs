@@ -8,9 +8,9 @@ use serde::{Deserialize, Serialize};
 use super::post::length_error;
 use super::{Impact, NAME_MAX, OperatorShift, Progress, Sentence, StatusPageData, StatusPost, TEXT_MAX};
 use crate::ids::Person;
-use crate::sanitize::one_line;
+use crate::text::sanitize::one_line;
+use crate::text::words::format_list;
 use crate::time::{Period, Time, time_after};
-use crate::words::format_list;
 
 const NEXT_WITHIN: Duration = Duration::from_secs(15 * 60);
 /// A time of day further ahead than this is rejected, because it has more likely just passed.

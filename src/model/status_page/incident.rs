@@ -1,7 +1,7 @@
 //! Incidents of the status page. They are not stored but derived from their posts.
 
+use super::maintenance::EtaStatus;
 use super::{Impact, PromisedUpdate, StatusPost};
-use crate::maintenance::EtaStatus;
 use crate::time::Time;
 
 #[derive(Clone, Debug)]

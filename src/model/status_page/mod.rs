@@ -2,6 +2,7 @@
 
 mod draft;
 mod incident;
+pub mod maintenance;
 mod names;
 mod post;
 mod reminder;
@@ -18,10 +19,10 @@ pub use reminder::{SentReminder, StaticCopyStatus, decide_reminders};
 use serde::{Deserialize, Serialize};
 pub use wording::StatusWording;
 
-use super::maintenance::{GuestHarm, PublicMaintenance};
-use super::provider::HostingProvider;
+use super::settings::provider::HostingProvider;
+use super::text::translations::{LanguageTexts, Translations};
 use super::time::{Time, age_at, time_after};
-use super::translations::{LanguageTexts, Translations};
+use maintenance::{GuestHarm, PublicMaintenance};
 
 /// How long a resolved incident stays on the page. Maintenances stay for the same time.
 const SHOWN_FOR: Duration = Duration::from_secs(400 * 24 * 3600);

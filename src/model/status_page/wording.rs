@@ -2,12 +2,12 @@
 
 use jiff::tz::TimeZone;
 
-use super::{Level, Progress, PromisedUpdate, Sentence, StatusPageSettings, StatusPost};
-use crate::maintenance::{
+use super::maintenance::{
     EtaStatus, GuestHarm, MaintenanceChange, MaintenanceStage, MaintenanceUpdate, PublicMaintenance,
 };
+use super::{Level, Progress, PromisedUpdate, Sentence, StatusPageSettings, StatusPost};
+use crate::text::translations::{LanguageTexts, SERVICE_NAME_PREFIX, format_time_of_day};
 use crate::time::Time;
-use crate::translations::{LanguageTexts, SERVICE_NAME_PREFIX, format_time_of_day};
 
 #[derive(Clone, Copy)]
 pub struct StatusWording<'a> {

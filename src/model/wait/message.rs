@@ -7,10 +7,10 @@ use super::message_parts::{
     describe_affected_customers, describe_blockers, describe_customer_requests, describe_own_location,
     describe_storage_contents, format_votes_with_verb, summarize_reasons,
 };
-use crate::time::{format_in_days, format_timestamp};
-use crate::words::{
+use crate::text::words::{
     format_count, format_guest_ids, format_list, format_osd_ids, format_osds_with_verb, it_or_them, reason_suffix,
 };
+use crate::time::{format_in_days, format_timestamp};
 
 impl fmt::Display for Wait {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

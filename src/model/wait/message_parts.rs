@@ -2,7 +2,7 @@
 
 use super::Wait;
 use crate::ids::{GuestId, NodeName};
-use crate::words::{format_count, format_guest_ids, format_list};
+use crate::text::words::{format_count, format_guest_ids, format_list};
 
 /// Further reasons are only counted, because most of them follow from the first.
 const REASONS_SHOWN: usize = 3;

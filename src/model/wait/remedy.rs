@@ -7,7 +7,7 @@ use super::remedy_parts::{
 use super::{BackupLack, Wait};
 use crate::ceph_codes::health_code_advice;
 use crate::ids::CaseId;
-use crate::words::format_list;
+use crate::text::words::format_list;
 
 impl Wait {
     /// What a person can do. Commands have the placeholder `CASE` where they need a case number.

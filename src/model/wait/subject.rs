@@ -2,7 +2,7 @@
 
 use super::Wait;
 use crate::ids::GuestId;
-use crate::words::format_list;
+use crate::text::words::format_list;
 
 impl Wait {
     /// Identifies the wait without the measurements that change from turn to turn. Two waits with the same subject

@@ -15,8 +15,8 @@ use std::time::{Duration, Instant};
 
 pub use expiry::fetch_pin_state;
 pub use pins::{BadFingerprint, CertificateFingerprint, NotPinned};
-use pitlane_model::encoding::strip_byte_order_mark;
 use pitlane_model::locks::MutexExt;
+use pitlane_model::text::encoding::strip_byte_order_mark;
 pub use reason::describe_tls_error;
 use rustls::crypto::ring;
 use rustls::pki_types::pem::PemObject;

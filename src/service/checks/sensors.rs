@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use pitlane_config::{ClusterConfig, exporters};
-use pitlane_model::coverage::SensorCoverage;
+use pitlane_model::api::coverage::SensorCoverage;
 use pitlane_model::ids::NodeName;
 use pitlane_model::rules::Policy;
 use pitlane_model::seen::PortError;

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use pitlane_config::ClusterConfig;
 use pitlane_model::case::Case;
 use pitlane_model::ids::NodeName;
-use pitlane_model::words::format_list;
+use pitlane_model::text::words::format_list;
 
 /// What identifies a cluster in its configuration, without contacting any member.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -7,10 +7,10 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use pitlane_adapters::status_page_copy;
+use pitlane_adapters::status_page;
 use pitlane_config::CopySettings;
 use pitlane_model::status_page::StaticCopyStatus;
-use pitlane_web::public::{StatusPageSnapshot, render_site_files};
+use pitlane_web::status_page::{StatusPageSnapshot, render_site_files};
 use prometheus::Gauge;
 use tokio::sync::watch;
 use tokio::task::spawn_blocking;
@@ -82,14 +82,13 @@ impl StatusPageCopier {
         let (site, pulled, limit) = (self.dir.join("site"), self.dir.join("pulled"), settings.timeout.0);
         let unwritable = |why: std::io::Error| format!("writing to {}: {why}", self.dir.display());
         tokio::fs::create_dir_all(&pulled).await.map_err(unwritable)?;
-        status_page_copy::run_shell_command(&settings.pull, &pulled, &self.dir, limit)
+        status_page::run_shell_command(&settings.pull, &pulled, &self.dir, limit)
             .await
             .map_err(|why| format!("public.copy.pull: {why}"))?;
         // Also read the local directory: somebody on this machine may have posted into it.
         let dirs = [pulled, site.clone()];
-        let [theirs, ours] = spawn_blocking(|| dirs.map(|dir| status_page_copy::read_copy(&dir)))
-            .await
-            .map_err(|why| why.to_string())?;
+        let [theirs, ours] =
+            spawn_blocking(|| dirs.map(|dir| status_page::read_copy(&dir))).await.map_err(|why| why.to_string())?;
         for why in theirs.skipped.iter().filter(|why| !self.skipped.contains(why)) {
             tracing::warn!("a post in the copy of the status page is left out: {why}");
         }
@@ -113,13 +112,13 @@ impl StatusPageCopier {
         self.pushed = None;
         let (link, written) = (site.clone(), edition.clone());
         let write = spawn_blocking(move || {
-            status_page_copy::replace_directory(&link, &render_site_files(&written.site, written.rendered_at))
+            status_page::replace_directory(&link, &render_site_files(&written.site, written.rendered_at))
         });
         write.await.map_err(|why| why.to_string())?.map_err(unwritable)?;
         if (self.publisher.leader)().is_none() {
             return Err("this instance no longer leads the cluster".to_owned());
         }
-        status_page_copy::run_shell_command(&settings.push, &site, &self.dir, limit)
+        status_page::run_shell_command(&settings.push, &site, &self.dir, limit)
             .await
             .map_err(|why| format!("public.copy.push: {why}"))?;
         self.pushed = Some(edition);

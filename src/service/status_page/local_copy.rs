@@ -3,12 +3,12 @@
 use std::fs::File;
 use std::path::{Path, PathBuf};
 
-use pitlane_adapters::status_page_copy::{self, CopyContents};
+use pitlane_adapters::status_page::{self, CopyContents};
 use pitlane_cli::{CliError, SiteCopy};
 use pitlane_config::texts;
 use pitlane_model::status_page::StatusPageData;
 use pitlane_model::time::Time;
-use pitlane_web::public::render_site_files;
+use pitlane_web::status_page::render_site_files;
 
 use crate::service::{failure_error, usage_error};
 
@@ -20,13 +20,13 @@ pub struct LocalStatusPageCopy {
 impl LocalStatusPageCopy {
     /// Locks the directory, waiting while another command has it locked.
     pub fn open_and_lock(dir: &Path) -> Self {
-        Self { dir: dir.to_owned(), _lock: status_page_copy::lock_directory(dir) }
+        Self { dir: dir.to_owned(), _lock: status_page::lock_directory(dir) }
     }
 }
 
 impl SiteCopy for LocalStatusPageCopy {
     fn read_site(&self) -> Result<(StatusPageData, Vec<String>), CliError> {
-        let CopyContents { site, posts, skipped } = status_page_copy::read_copy(&self.dir);
+        let CopyContents { site, posts, skipped } = status_page::read_copy(&self.dir);
         let mut site = site.map_err(|why| {
             usage_error(format!("{why}; fetch the copy of the status page into this directory first"))
         })?;
@@ -44,7 +44,7 @@ impl SiteCopy for LocalStatusPageCopy {
     }
 
     fn write_site(&self, site: &StatusPageData, now: Time) -> Result<(), CliError> {
-        status_page_copy::write_changed_files(&self.dir, &render_site_files(site, now))
+        status_page::write_changed_files(&self.dir, &render_site_files(site, now))
             .map_err(|why| failure_error(&format!("writing to {}", self.dir.display()), why))
     }
 }

@@ -9,7 +9,7 @@ use pitlane_model::record::RecordFilter;
 use pitlane_model::seen::PortError;
 use pitlane_model::status_page::{SentReminder, StaticCopyStatus, decide_reminders};
 use pitlane_ports::{Clock, RecordPort, StorePort};
-use pitlane_web::public::{StatusPageSnapshot, StatusPageState};
+use pitlane_web::status_page::{StatusPageSnapshot, StatusPageState};
 use tokio::sync::{Mutex, Notify};
 
 /// How often the store is read for changes by turns and other instances. Posts made on this instance appear at once.

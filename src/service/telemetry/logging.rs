@@ -4,7 +4,7 @@
 
 use std::io::{IsTerminal, Write, stderr};
 
-use pitlane_model::sanitize::is_deceptive_char;
+use pitlane_model::text::sanitize::is_deceptive_char;
 use tracing_subscriber::filter::{LevelFilter, Targets};
 use tracing_subscriber::layer::SubscriberExt as _;
 use tracing_subscriber::util::SubscriberInitExt as _;

@@ -1,7 +1,7 @@
 //! A metric of when the members' pinned certificates expire.
 
-use pitlane_model::certificate_pin::PinState;
-use pitlane_model::views::TurnSnapshot;
+use pitlane_model::api::certificate_pin::PinState;
+use pitlane_model::api::views::TurnSnapshot;
 use prometheus::{IntGaugeVec, Opts, Registry};
 
 use super::{MetricResult, replace_series};

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 
 use pitlane_model::ids::{HostName, NodeName, OsdId};
 use pitlane_model::observed::CephView;
-use pitlane_model::round::HelperJob;
+use pitlane_model::rounds::HelperJob;
 use pitlane_model::seen::PortError;
 use pitlane_model::step::OnOff;
 use serde_json::json;

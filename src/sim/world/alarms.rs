@@ -3,13 +3,13 @@
 
 use std::collections::BTreeMap;
 
-use pitlane_model::alert::{AlertEpisode, EpisodeKey, ListedAlert};
-use pitlane_model::matcher::Labels;
-use pitlane_model::observed::AlarmsView;
-use pitlane_model::seen::PortError;
-use pitlane_model::silence::{
+use pitlane_model::alert::matcher::Labels;
+use pitlane_model::alert::silence::{
     CREATED_BY, DesiredSilence, LEASE_MAX, ListedSilence, SilenceMark, SilenceMatcher, SilencesView,
 };
+use pitlane_model::alert::{AlertEpisode, EpisodeKey, ListedAlert};
+use pitlane_model::observed::AlarmsView;
+use pitlane_model::seen::PortError;
 use pitlane_model::time::{Time, age_at};
 use serde::{Deserialize, Serialize};
 

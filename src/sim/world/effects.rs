@@ -6,7 +6,7 @@ use pitlane_model::time::Time;
 use serde::{Deserialize, Serialize};
 
 use super::SimCluster;
-use crate::world::word::StaticStr;
+use super::static_str::StaticStr;
 
 /// Who performs an action. The simulation tracks this, although a real cluster does not record who set a flag.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -24,7 +24,7 @@ pub struct SimEffect {
     pub by: SimActor,
     /// The kind of action, as `StepAction::name` spells it: `migrate`, `maintenance_on`, `noout_off`,
     /// `open_work_order`, …
-    #[serde(deserialize_with = "crate::world::word::known")]
+    #[serde(deserialize_with = "super::static_str::known")]
     pub kind: StaticStr,
     /// The guest, node or host that was acted on, or the step id for a work order.
     pub subject: String,

@@ -5,7 +5,7 @@ use pitlane_model::ids::{GuestId, NodeName, Upid};
 use pitlane_model::observed::GuestKind;
 use serde::{Deserialize, Serialize};
 
-use super::moving::{PREPARE_SECS, SimMigration, SimMigrationStage};
+use super::migration_progress::{PREPARE_SECS, SimMigration, SimMigrationStage};
 use super::task::{SimTaskWork, TaskEndAction, TimedTask};
 use super::{SimActor, SimCluster, SimRefusal, SimRunState};
 

@@ -5,7 +5,7 @@ use pitlane_model::observed::GuestKind;
 
 use super::guest::{ListedStatus, POSTMIGRATE_SECS};
 use super::migrate::SimMigrateCall;
-use super::moving::{MigrationFault, SimMigration, SimMigrationStage};
+use super::migration_progress::{MigrationFault, SimMigration, SimMigrationStage};
 use super::task::SimTaskWork;
 use super::{SimCluster, SimGuest, SimRunState};
 

@@ -7,7 +7,7 @@ use pitlane_model::observed::GuestKind;
 use pitlane_model::time::{Time, age_at};
 
 use super::SimCluster;
-use super::moving::SimMigration;
+use super::migration_progress::SimMigration;
 
 /// Limits a task's log, so that a task that hangs for days does not fill memory.
 const LINES_MAX: usize = 2_000;

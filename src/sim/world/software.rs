@@ -2,14 +2,14 @@
 
 use std::collections::BTreeSet;
 
-use pitlane_model::hex;
 use pitlane_model::ids::NodeName;
-use pitlane_model::observed::software::{
+use pitlane_model::rounds::HelperJob;
+use pitlane_model::rounds::software::{
     CEPH_PACKAGE, JobReport, JobState, NodeSoftware, PROXMOX_PACKAGE, PackageVersions, PendingUpgrade, kernel_release,
     upstream_version,
 };
-use pitlane_model::round::HelperJob;
 use pitlane_model::seen::PortError;
+use pitlane_model::text::hex;
 use pitlane_model::time::Time;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};

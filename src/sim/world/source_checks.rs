@@ -4,7 +4,7 @@
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::GuestKind;
 
-use super::moving::SimMigration;
+use super::migration_progress::SimMigration;
 use super::{SimCluster, SimGuest};
 
 /// The first machine version that carries the VNC clipboard through a live migration.

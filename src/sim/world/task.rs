@@ -5,15 +5,15 @@ use pitlane_model::ids::{GuestId, NodeName, Upid};
 use pitlane_model::time::Time;
 use serde::{Deserialize, Serialize};
 
-use super::moving::SimMigration;
+use super::migration_progress::SimMigration;
+use super::static_str::StaticStr;
 use super::{SimActor, SimCluster, SimNodeState, SimRefusal};
-use crate::world::word::StaticStr;
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct SimTask {
     pub upid: Upid,
     pub node: NodeName,
-    #[serde(deserialize_with = "crate::world::word::known")]
+    #[serde(deserialize_with = "super::static_str::known")]
     pub kind: StaticStr,
     pub guest: Option<GuestId>,
     pub by: SimActor,
@@ -45,7 +45,7 @@ pub(crate) enum SimTaskWork {
 /// A task that only waits for `secs` seconds and then ends.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct TimedTask<'a> {
-    #[serde(deserialize_with = "crate::world::word::known")]
+    #[serde(deserialize_with = "super::static_str::known")]
     pub kind: StaticStr,
     pub secs: u64,
     /// The exit status that the task ends with.

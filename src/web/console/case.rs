@@ -3,23 +3,23 @@
 use axum::extract::State;
 use axum::response::{IntoResponse, Response};
 use maud::{Markup, html};
+use pitlane_model::api::views::TurnSnapshot;
 use pitlane_model::case::{Case, CaseOrigin};
 use pitlane_model::ids::CaseId;
 use pitlane_model::plan::Plan;
 use pitlane_model::time::Time;
-use pitlane_model::views::TurnSnapshot;
 
 use super::case_timeline::render_case_timeline;
 use super::layout::{NavTab, PageMeta, render_page};
 use super::login::ConsoleUser;
 use super::request_result::{RequestQuery, render_request_result};
 use super::{
-    case_actions, case_banner, case_work, customers, date, error_page, fault_evidence, formatting, node, paused, plan,
-    words,
+    case_actions, case_banner, case_work, date, error_page, fault_evidence, formatting, node, paused, plan, words,
 };
 use crate::WebState;
 use crate::api::load_case_view;
 use crate::auth::Caller;
+use crate::customers;
 use crate::error::HttpRefusal;
 use crate::extract::{Path, Query};
 use crate::photos;
@@ -68,14 +68,14 @@ async fn render_case_page(
             div {
                 @if case.is_open() { (fault_evidence::render_fault_evidence(case, &seen.story, &last.part_histories(), now)) }
                 (date::render_date_card(shared, who, case, now))
-                (customers::render_customers_card(shared, who, id).await)
+                (customers::pages::render_customers_card(shared, who, id).await)
                 @if approval { (case_actions::render_decline_card(&base, who, case)) }
                 @else if paused.is_some() && case_actions::may_call_off(who, case) {
                     details.fold.card { summary { "Call it off" } (case_actions::render_call_off_form(&base, case, "")) }
                 }
                 @if approval { (the_run) }
                 (case_work::render_technician_card(shared, who, &seen, now))
-                (super::vendor::render_vendor_card(shared, who, case))
+                (crate::recovery::vendor::render_vendor_card(shared, who, case))
                 (render_photo_card(&base, id, &photos::list_case_photos(shared, id)))
                 @if !case.is_open() { section.card { h2 { "Report" } p { a href={ (base) "/cases/" (id) "/report" } { "What was done, and what anybody could notice" } } } }
                 @else if !case.owed.is_settled() { section.card {

@@ -1,10 +1,10 @@
 //! The forms for the secondary actions on a case, such as calling it off, retrying moves or adding a note.
 
 use maud::{Markup, html};
-use pitlane_model::access::AccessRight;
+use pitlane_model::api::access::AccessRight;
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::ids::CaseId;
-use pitlane_model::words::format_count;
+use pitlane_model::text::words::format_count;
 use pitlane_ports::random_hex;
 
 use crate::auth::Caller;

@@ -2,13 +2,13 @@
 //! forms.
 
 use maud::{Markup, html};
-use pitlane_model::access::AccessRight;
+use pitlane_model::api::access::AccessRight;
+use pitlane_model::api::views::CaseView;
 use pitlane_model::case::{Case, CaseEnding, Phase, Worker};
 use pitlane_model::plan::Plan;
+use pitlane_model::text::words::format_count;
 use pitlane_model::time::Time;
-use pitlane_model::views::CaseView;
 use pitlane_model::wait::Wait;
-use pitlane_model::words::format_count;
 
 use super::case_actions::{may_call_off, render_call_off_form, render_case_form};
 use super::cases::{case_duration_secs, ending_label};

@@ -1,11 +1,11 @@
 //! The timeline of one case: its phases, how long each took, and the journal entries of each.
 
 use maud::{Markup, html};
+use pitlane_model::api::views::{self, CaseView, JournalLine};
 use pitlane_model::case::{Case, PhaseName};
 use pitlane_model::report::phase_started_by;
+use pitlane_model::text::words::format_count;
 use pitlane_model::time::{Time, age_at};
-use pitlane_model::views::{self, CaseView, JournalLine};
-use pitlane_model::words::format_count;
 
 use super::lane::case_phase_label;
 use super::marks::StatusMark;

@@ -2,11 +2,11 @@
 //! the time left.
 
 use maud::{Markup, html};
-use pitlane_model::access::AccessRight;
+use pitlane_model::api::access::AccessRight;
+use pitlane_model::api::views::CaseView;
+use pitlane_model::case::time_box::TimeBox;
 use pitlane_model::case::{Case, DoneClaim, Phase, Worker};
 use pitlane_model::time::{Time, age_at};
-use pitlane_model::time_box::TimeBox;
-use pitlane_model::views::CaseView;
 
 use super::case_actions::render_case_form;
 use super::job_journal::{checklist_steps, work_order_title};
@@ -32,7 +32,7 @@ pub fn render_technician_card(shared: &WebState, who: &Caller, seen: &CaseView, 
         @if let Worker::Helper(work) = case.worker() { section.card data-live="round" {
             h2 { a href={ (shared.base_path()) "/rounds/" (work.round) } { "Round " (work.round) } }
             p { "The node's helper does the work. Kernel before: " (work.old_kernel) "." }
-            (super::rounds::render_job_output(&work.result.lines))
+            (crate::rounds::pages::render_job_output(&work.result.lines))
         } }
         @if (with_technician && case.worker() == Worker::Technician) || ordered { section.card {
             h2 { (title.as_deref().unwrap_or("The technician")) }

@@ -2,9 +2,9 @@
 
 use axum::extract::State;
 use maud::{Markup, html};
+use pitlane_model::api::views::TurnSnapshot;
 use pitlane_model::case::{Case, CaseEnding, Phase};
 use pitlane_model::time::{Time, age_at};
-use pitlane_model::views::TurnSnapshot;
 use serde::Deserialize;
 
 use super::lane::{case_mark, case_phase_label};

@@ -1,10 +1,10 @@
 //! The card that shows the active configuration, with the reload button.
 
 use maud::{Markup, html};
-use pitlane_model::access::AccessRight;
+use pitlane_model::api::access::AccessRight;
+use pitlane_model::api::views::ActiveConfig;
+use pitlane_model::text::words::format_list;
 use pitlane_model::time::Time;
-use pitlane_model::views::ActiveConfig;
-use pitlane_model::words::format_list;
 
 use super::formatting;
 use super::marks::StatusMark;

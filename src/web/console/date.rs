@@ -2,7 +2,7 @@
 
 use jiff::tz::TimeZone;
 use maud::{Markup, html};
-use pitlane_model::access::AccessRight;
+use pitlane_model::api::access::AccessRight;
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::time::Time;
 use pitlane_ports::random_hex;

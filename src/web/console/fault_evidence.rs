@@ -1,11 +1,11 @@
 //! The card that shows the evidence for a fault: each time the part failed, and how the fault was confirmed.
 
 use maud::{Markup, html};
+use pitlane_model::api::views::{JournalLine, PartHistory};
 use pitlane_model::case::Case;
-use pitlane_model::note::Noted;
+use pitlane_model::journal::Noted;
+use pitlane_model::text::words::format_count;
 use pitlane_model::time::{Time, age_at};
-use pitlane_model::views::{JournalLine, PartHistory};
-use pitlane_model::words::format_count;
 
 use super::{formatting, words};
 

@@ -7,12 +7,12 @@ use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use maud::{Markup, html};
+use pitlane_model::api::job_sheet::MachineDetails;
+use pitlane_model::api::views::CaseView;
 use pitlane_model::case::{CaseOrigin, Phase};
 use pitlane_model::job_note::JobNote;
-use pitlane_model::jobs::MachineDetails;
-use pitlane_model::note::Noted;
+use pitlane_model::journal::Noted;
 use pitlane_model::time::Time;
-use pitlane_model::views::CaseView;
 use serde::Deserialize;
 
 use super::job_journal::{TECHNICIAN, checklist_steps, completed_steps, is_at_right_machine};
@@ -131,7 +131,7 @@ async fn render_job_sheet(shared: &WebState, code: &str, seen: &CaseView, asked:
         @if case.pending_cancellation().is_none() { (job_board::render_proof_checks(&seen.proof)) }
         (sheet.render_machine_card())
         (sheet.render_subject_card())
-        (super::vendor::render_vendor_clock(shared, case.id))
+        (crate::recovery::vendor::render_vendor_clock(shared, case.id))
         @if !work_in_progress { (sheet.render_idle_card()) } @else if !cancelled { (sheet.render_checklist_form(&steps)) }
         @if work_in_progress && shared.jobs.photos.is_some() { (sheet.render_photo_form(photos)) }
         (sheet.render_earlier_notes())

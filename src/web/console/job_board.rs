@@ -1,15 +1,15 @@
 //! The large banner on a job sheet, which says what may be done to the machine right now.
 
 use maud::{Markup, html};
+use pitlane_model::api::views::{CaseView, JournalLine};
 use pitlane_model::case::{CaseEnding, Handover, Phase};
-use pitlane_model::note::Noted;
+use pitlane_model::journal::Noted;
 use pitlane_model::observed::ClusterSnapshot;
 use pitlane_model::rules::ProofCheck;
 use pitlane_model::state::ProofCheckStatus;
+use pitlane_model::text::words::format_list;
 use pitlane_model::time::{Period, Time, time_after};
-use pitlane_model::views::{CaseView, JournalLine};
 use pitlane_model::wait::Wait;
-use pitlane_model::words::format_list;
 
 use super::marks::StatusMark;
 use super::{formatting, words};

@@ -6,12 +6,12 @@ use axum::extract::{Multipart, State};
 use axum::http::HeaderMap;
 use axum::response::{IntoResponse, Redirect, Response};
 use maud::{Markup, html};
-use pitlane_model::access::Role;
+use pitlane_model::api::access::Role;
+use pitlane_model::api::views::RequestReceipt;
 use pitlane_model::case::Phase;
 use pitlane_model::ids::{CaseId, Person};
 use pitlane_model::job_note::JobNote;
 use pitlane_model::request::{RequestKind, RequestReply};
-use pitlane_model::views::RequestReceipt;
 
 use super::job::{find_case_by_code, render_job_refusal, render_job_unavailable};
 use super::job_journal::{TECHNICIAN, checklist_steps, completed_steps};

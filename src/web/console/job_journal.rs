@@ -3,11 +3,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use pitlane_model::api::views::{CaseView, JournalLine};
 use pitlane_model::case::{Handover, Phase};
+use pitlane_model::fault::recurring::{RecurringFault, fill_work_order_text};
 use pitlane_model::job_note::JobNote;
-use pitlane_model::note::Noted;
-use pitlane_model::recurring_fault::{RecurringFault, fill_work_order_text};
-use pitlane_model::views::{CaseView, JournalLine};
+use pitlane_model::journal::Noted;
 
 use super::words;
 use crate::WebState;

@@ -1,11 +1,11 @@
 //! The layout around every page: navigation, pitlane's own status, and the pause button.
 
 use maud::{DOCTYPE, Markup, PreEscaped, html};
-use pitlane_model::access::AccessRight;
+use pitlane_model::api::access::AccessRight;
+use pitlane_model::api::views::TurnSnapshot;
 use pitlane_model::rules::AutomationMode;
-use pitlane_model::sanitize::is_deceptive_char;
+use pitlane_model::text::sanitize::is_deceptive_char;
 use pitlane_model::time::Time;
-use pitlane_model::views::TurnSnapshot;
 use pitlane_ports::random_hex;
 
 use super::formatting;
@@ -50,7 +50,7 @@ pub fn render_page(shared: &WebState, who: &Caller, page: &PageMeta<'_>, main: M
                 @if shared.rules.rounds.allowed { (tab(NavTab::Rounds, "/rounds", "Rounds")) }
                 @if shared.status_page.settings.borrow().is_some() { (tab(NavTab::News, "/news", "Status page")) }
             }
-            div.gauge data-live="gauge" { (render_service_status(shared, &snapshot, now)) @if page.tab != NavTab::News { (super::news::render_update_reminder(shared, now)) } }
+            div.gauge data-live="gauge" { (render_service_status(shared, &snapshot, now)) @if page.tab != NavTab::News { (crate::status_page::pages::render_update_reminder(shared, now)) } }
             @if who.role.has_right(AccessRight::Operate) && snapshot.state.paused.is_none() { (render_pause_button(&base)) }
         } }
         p.stale role="status" { "pitlane does not answer. What you see may be old." }

@@ -6,7 +6,7 @@ use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Redirect, Response};
 use axum::{Extension, Form};
 use maud::{Markup, html};
-use pitlane_model::access::AccessRight;
+use pitlane_model::api::access::AccessRight;
 use serde::Deserialize;
 
 use super::layout::render_bare_page;

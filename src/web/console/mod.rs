@@ -10,39 +10,30 @@ mod case_timeline;
 mod case_work;
 mod cases;
 mod configuration;
-mod customers;
 mod date;
 mod day_timeline;
 mod error_page;
 mod fault_evidence;
-mod formatting;
-mod forms;
+pub(crate) mod formatting;
+pub(crate) mod forms;
 mod job;
 mod job_board;
 mod job_forms;
 mod job_journal;
 mod job_paper;
 mod lane;
-mod layout;
-mod login;
-mod marks;
+pub(crate) mod layout;
+pub(crate) mod login;
+pub(crate) mod marks;
 mod moves;
-mod news;
-mod news_forms;
 mod node;
 mod overview;
-mod paused;
+pub(crate) mod paused;
 mod plan;
-mod recovery;
-mod recovery_forms;
-mod recovery_plan;
 mod report;
-mod request_result;
-mod round_forms;
-mod rounds;
+pub(crate) mod request_result;
 mod tiles;
-mod vendor;
-mod words;
+pub(crate) mod words;
 
 use std::time::Duration;
 
@@ -78,18 +69,18 @@ pub fn console_routes() -> Router<WebState> {
         .route("/cases/{case}/report", get(report::show_case_report))
         .route("/cases/{case}/photos/{photo}", get(photos::serve_photo))
         .route("/cases/{case}/{ask}", post(forms::submit_case_form))
-        .merge(customers::customer_page_routes())
-        .merge(rounds::round_page_routes())
-        .merge(recovery::recovery_page_routes())
-        .route("/cases/{case}/vendor", post(vendor::submit_vendor_form))
+        .merge(crate::customers::pages::customer_page_routes())
+        .merge(crate::rounds::pages::round_page_routes())
+        .merge(crate::recovery::pages::recovery_page_routes())
+        .route("/cases/{case}/vendor", post(crate::recovery::vendor::submit_vendor_form))
         .route("/reports", get(report::show_report_list))
         .route("/drain", post(forms::submit_drain_form))
         .route("/pause", post(forms::submit_pause_form))
         .route("/resume", post(forms::submit_resume_form))
         .route("/reload", post(forms::submit_reload_form))
-        .route("/news", get(news::show_status_page_editor))
-        .route("/news/post", post(news::submit_post_form))
-        .route("/news/shift", post(news::submit_shift_form))
+        .route("/news", get(crate::status_page::pages::show_status_page_editor))
+        .route("/news/post", post(crate::status_page::pages::submit_post_form))
+        .route("/news/shift", post(crate::status_page::pages::submit_shift_form))
         .route("/job/{code}", get(job::show_job_sheet))
         .route("/job/{code}/{what}", post(job_forms::submit_job_form))
 }

@@ -1,8 +1,8 @@
 //! The Gantt chart of a case's guest moves: dashed bars for the forecast, filled bars for what happened.
 
 use maud::{Markup, html};
+use pitlane_model::api::views::GuestMove;
 use pitlane_model::time::{Time, age_at};
-use pitlane_model::views::GuestMove;
 
 use super::formatting;
 

@@ -3,15 +3,15 @@
 use axum::extract::State;
 use axum::response::{IntoResponse, Response};
 use maud::{Markup, html};
-use pitlane_model::access::AccessRight;
+use pitlane_model::api::access::AccessRight;
+use pitlane_model::api::job_sheet::MachineDetails;
+use pitlane_model::api::views::{LastVerdict, NodeSummary, TurnSnapshot, VerdictOutcome, VerdictWithPlan};
 use pitlane_model::case::{Case, Phase, Worker};
-use pitlane_model::jobs::MachineDetails;
 use pitlane_model::recovery::{LastBackup, RecoverabilityCard};
+use pitlane_model::text::words::{format_count, format_list};
 use pitlane_model::time::Time;
 use pitlane_model::verdict::{CheckAnswer, Verdict, VerdictCheck};
-use pitlane_model::views::{LastVerdict, NodeSummary, TurnSnapshot, VerdictOutcome, VerdictWithPlan};
 use pitlane_model::wait::Wait;
-use pitlane_model::words::{format_count, format_list};
 use pitlane_ports::random_hex;
 use serde::Deserialize;
 

@@ -2,12 +2,12 @@
 
 use axum::extract::State;
 use maud::{Markup, html};
+use pitlane_model::api::views::{JournalLine, NodeDisplayState, NodeSummary, ServiceStatus, TurnSnapshot};
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::ids::CaseId;
-use pitlane_model::round::RoundView;
+use pitlane_model::rounds::RoundView;
+use pitlane_model::text::words::{format_count, format_list};
 use pitlane_model::time::Time;
-use pitlane_model::views::{JournalLine, NodeDisplayState, NodeSummary, ServiceStatus, TurnSnapshot};
-use pitlane_model::words::{format_count, format_list};
 
 use super::configuration::render_configuration_card;
 use super::job_journal::unanswered_call;
@@ -17,13 +17,14 @@ use super::login::ConsoleUser;
 use super::marks::StatusMark;
 use super::request_result::{RequestQuery, render_request_result};
 use super::tiles::render_node_tiles;
-use super::{case_banner, day_timeline, formatting, paused, rounds, words};
+use super::{case_banner, day_timeline, formatting, paused, words};
 use crate::WebState;
 use crate::api::{build_status, load_case_journal};
 use crate::auth::Caller;
 use crate::error::HttpRefusal;
 use crate::extract::Query;
 use crate::recent_verdicts::refresh_old_verdicts;
+use crate::rounds;
 
 /// How many of the newest cases are read for the 24-hour chart and the list of closed cases.
 const CASES_READ: usize = 60;
@@ -46,12 +47,12 @@ pub async fn show_overview(
     let status = build_status(&shared, &who).await;
     let asks = find_technician_question(&shared, &open).await;
     let call = choose_overview_banner(&shared, &who, &snapshot, &open, &nodes, asks, now);
-    let round = crate::rounds::current_round_view(&shared);
+    let round = crate::rounds::api::current_round_view(&shared);
     let main = html! {
         (render_request_result(&shared, asked.request).await?)
         (call.markup)
         (render_service_warnings(&status))
-        @if let Some(round) = &round { (rounds::render_round_card(&base, round, now)) }
+        @if let Some(round) = &round { (rounds::pages::render_round_card(&base, round, now)) }
         @if !open.is_empty() {
             section.card data-live="lane" {
                 div.head { h2 { "In the pit lane" } small { (format_count(open.len(), "open case")) } }
@@ -188,7 +189,7 @@ fn choose_overview_banner(
     }
     if let Some(round) = &snapshot.state.round
         && let RoundView { needs_a_person: true, waits_for: Some(wait), .. } =
-            crate::rounds::build_round_view(shared, round)
+            crate::rounds::api::build_round_view(shared, round)
     {
         let text = html! { (words::humanize_message(&wait, None, now)) "." };
         let link = Some((format!("{base}/rounds/{}", round.name()), "Look at the round"));

@@ -4,13 +4,13 @@
 use std::collections::BTreeMap;
 
 use maud::{Markup, html};
+use pitlane_model::api::views::TurnSnapshot;
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::ClusterSnapshot;
 use pitlane_model::plan::{AffectedGuest, GuestFate, MoveMethod, NodeMemoryChange, Plan, PlanEffect, PlannedMigration};
+use pitlane_model::text::words::format_list;
 use pitlane_model::time::Time;
-use pitlane_model::views::TurnSnapshot;
 use pitlane_model::wait::Wait;
-use pitlane_model::words::format_list;
 
 use super::marks::{StatusMark, render_arrow};
 use super::tiles::render_stacked_bar;

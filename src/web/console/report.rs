@@ -10,8 +10,8 @@ use pitlane_model::ids::CaseId;
 use pitlane_model::report::{
     CaseReport, CaseReportList, CaseSummary, GuestImpact, PhaseSpan, PostMortem, PromisedDuration,
 };
+use pitlane_model::text::words::format_count;
 use pitlane_model::time::Time;
-use pitlane_model::words::format_count;
 use serde::Deserialize;
 
 use super::lane::phase_label;

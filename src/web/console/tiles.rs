@@ -1,10 +1,10 @@
 //! The node tiles on the overview.
 
 use maud::{Markup, html};
+use pitlane_model::api::views::{LastVerdict, NodeDisplayState, NodeLoad, NodeSummary, VerdictOutcome};
 use pitlane_model::case::PhaseName;
+use pitlane_model::text::words::format_count;
 use pitlane_model::time::Time;
-use pitlane_model::views::{LastVerdict, NodeDisplayState, NodeLoad, NodeSummary, VerdictOutcome};
-use pitlane_model::words::format_count;
 
 use super::formatting;
 use super::marks::StatusMark;

@@ -1,16 +1,16 @@
 //! Text helpers for the console: what a case is about, what it waits for, and what it holds.
 
 use maud::{Markup, html};
+use pitlane_model::api::views::{JournalLine, OwedView};
 use pitlane_model::case::{Case, CaseOrigin};
 use pitlane_model::ids::GuestId;
-use pitlane_model::note::Noted;
+use pitlane_model::journal::Noted;
 use pitlane_model::observed::ClusterSnapshot;
 use pitlane_model::owed::GuestLocation;
-use pitlane_model::sanitize::one_line;
+use pitlane_model::text::sanitize::one_line;
+use pitlane_model::text::words::{format_count, format_list};
 use pitlane_model::time::Time;
-use pitlane_model::views::{JournalLine, OwedView};
 use pitlane_model::wait::Wait;
-use pitlane_model::words::{format_count, format_list};
 
 use super::formatting;
 

@@ -2,10 +2,10 @@
 
 use jiff::tz::TimeZone;
 use maud::{DOCTYPE, Markup, PreEscaped, html};
-use pitlane_model::provider::HostingProvider;
-use pitlane_model::sanitize::is_deceptive_char;
+use pitlane_model::settings::provider::HostingProvider;
+use pitlane_model::text::sanitize::is_deceptive_char;
+use pitlane_model::text::translations::LanguageTexts;
 use pitlane_model::time::{Time, format_timestamp};
-use pitlane_model::translations::LanguageTexts;
 
 #[derive(Clone, Copy)]
 pub struct PublicLayout<'a> {

@@ -1,11 +1,7 @@
 //! The pages for customers, served on a separate listener. They use no login, cookies or scripts.
 
-mod answer_page;
-mod customer_links;
 mod layout;
 mod listener;
-mod rendered;
-mod site;
 
 use std::sync::Arc;
 
@@ -18,10 +14,8 @@ use axum::routing::get;
 pub use layout::PublicLayout;
 pub use listener::spawn_public_listener;
 use maud::html;
-use pitlane_model::provider::HostingProvider;
-use pitlane_model::translations::Translations;
-pub use rendered::{StatusPageSnapshot, StatusPageState};
-pub use site::render_site_files;
+use pitlane_model::settings::provider::HostingProvider;
+use pitlane_model::text::translations::Translations;
 use tower_http::catch_panic::CatchPanicLayer;
 
 use super::{WebContext, error};
@@ -35,7 +29,7 @@ pub struct PublicWebState {
 
 /// Must be called on the service's main runtime, which it captures for the handlers that use the store.
 pub fn public_router(public: PublicWebState) -> Router {
-    customer_links::customer_link_routes()
+    crate::customers::links::customer_link_routes()
         .layer(from_fn_with_state(listener::MainRuntime::capture_current(), listener::run_on_main_runtime))
         .fallback(get(serve_status_page))
         .layer(CatchPanicLayer::custom(error::panic_response))

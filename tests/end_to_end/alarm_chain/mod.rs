@@ -7,11 +7,11 @@
 mod alertmanagers;
 mod disks;
 mod every_class;
+mod hot_room;
 mod memory;
 mod pager;
 mod power_supplies;
 mod prometheus;
-mod room;
 mod shipped_files;
 mod silences;
 mod two_nodes;

@@ -8,8 +8,8 @@ use libfuzzer_sys::fuzz_target;
 use pitlane::config::customers::CustomerListReader;
 use pitlane::config::{Mistakes, load_cluster_config};
 use pitlane::model::calendar::NamedTimeZone;
+use pitlane::model::case::schedule::parse_typed_time;
 use pitlane::model::customers::{Holiday, customer_in_notes};
-use pitlane::model::schedule::parse_typed_time;
 use pitlane::model::time::Time;
 
 const CONFIG: &str = "public: {provider: A, url: 'https://a.example', mail: a@a.example}

@@ -4,7 +4,7 @@
 #[cfg(not(test))]
 use libfuzzer_sys::fuzz_target;
 use pitlane::config::{Mistakes, calendars, policy};
-use pitlane::model::matcher::{LabelMatcher, Labels};
+use pitlane::model::alert::matcher::{LabelMatcher, Labels};
 
 fuzz_target!(|text: &str| {
     let mut mistakes = Mistakes::for_file("x.calendar.yaml");

@@ -10,9 +10,9 @@
 //! seed and a minimized story script.
 
 mod cluster;
-mod death;
 mod drain;
 mod features;
+mod node_failure;
 mod obstacles;
 mod trial;
 
@@ -37,7 +37,7 @@ fn yes_comes_true_and_no_names_a_real_obstacle() {
 
 #[test]
 fn a_guest_with_a_green_card_comes_back() {
-    let outcomes = try_seeds(death::try_node_death);
+    let outcomes = try_seeds(node_failure::try_node_death);
     assert_share(&outcomes, TrialOutcome::Recovered, 40);
     assert_share(&outcomes, TrialOutcome::NoGreenCard, 5);
 }

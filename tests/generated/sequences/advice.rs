@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use pitlane::decide::decide;
+use pitlane::model::api::views::VerdictWithPlan;
 use pitlane::model::ids::{CaseId, NodeName, RequestId};
-use pitlane::model::note::Noted;
+use pitlane::model::journal::Noted;
 use pitlane::model::request::{OperatorRequest, RequestKind, RequestReply};
 use pitlane::model::state::StoredState;
 use pitlane::model::time::{format_timestamp, time_after};
-use pitlane::model::views::VerdictWithPlan;
 
 use super::SequenceProperty;
 use super::run::SequenceRun;

@@ -3,11 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use pitlane::model::api::views::{VerdictOutcome, VerdictWithPlan};
 use pitlane::model::case::{Case, CaseOrigin, Phase};
 use pitlane::model::ids::{HostName, NodeName};
 use pitlane::model::seen::{PortError, UnseenReason};
 use pitlane::model::verdict::Verdict;
-use pitlane::model::views::{VerdictOutcome, VerdictWithPlan};
 use pitlane::model::wait::Wait;
 use pitlane::ports::LiveQueries as _;
 use pitlane::reconcile::Reconciler;
@@ -133,7 +133,7 @@ async fn check_round_plan(run: &mut SequenceRun<'_>) -> Result<(), String> {
     if !has_owed_flags(run) {
         return Ok(());
     }
-    let file = pitlane::config::round::parse_round_file("round", "round: trial\nwork: reboot")
+    let file = pitlane::config::rounds::parse_round_file("round", "round: trial\nwork: reboot")
         .map_err(|why| why.to_string())?;
     // Planning a round is refused while a node is offline.
     let Ok(Ok(round)) = run.teller.reconciler.plan_round(&file).await else { return Ok(()) };

@@ -1,7 +1,7 @@
 //! A forecast must not end before a known blocker does, and there must be none if the end depends on a person.
 
 use pitlane::model::case::Case;
-use pitlane::model::round::Round;
+use pitlane::model::rounds::Round;
 use pitlane::model::time::Time;
 use pitlane::model::wait::Wait;
 

@@ -13,7 +13,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use pitlane_model::call_catalog::{CallEffect, ExternalCall, ExternalSystem};
+use pitlane_model::api::call_catalog::{CallEffect, ExternalCall, ExternalSystem};
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::{BmcView, LocateTarget, PartInventory};
 use pitlane_model::step::OnOff;

@@ -16,7 +16,7 @@ use std::time::Duration;
 use http::{RedfishHttp, RequestBatch};
 use locator_led::LocatorLed;
 use parts::InventoryBuilder;
-use pitlane_model::call_catalog::{CallEffect, ExternalCall, ExternalSystem};
+use pitlane_model::api::call_catalog::{CallEffect, ExternalCall, ExternalSystem};
 use pitlane_model::locks::MutexExt;
 use pitlane_model::observed::{BmcView, HardwarePart, LocateTarget, PartInventory, PartKey, PartKind};
 use pitlane_model::step::OnOff;

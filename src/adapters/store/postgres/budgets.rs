@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use pitlane_model::ids::ClusterName;
+use pitlane_model::rules::shared_budget::BudgetSlot;
 use pitlane_model::seen::PortError;
-use pitlane_model::shared_budget::BudgetSlot;
 use pitlane_ports::{LeaseCheck, SharedBudgetPort, SlotClaimResult};
 
 use super::cluster::ClusterDatabase;

@@ -6,7 +6,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use pitlane_model::database_address::{DatabaseAddress, RootCert, SslMode as UrlSslMode};
+use pitlane_model::settings::database_address::{DatabaseAddress, RootCert, SslMode as UrlSslMode};
 use pitlane_net::tls::{ClientCertificate, TlsTrust};
 use rustls::ClientConfig;
 use tokio_postgres::Config;

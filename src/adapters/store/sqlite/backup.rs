@@ -14,7 +14,7 @@ use std::path::{Path, PathBuf};
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use pitlane_model::ids::Person;
-use pitlane_model::note::{Note, Noted};
+use pitlane_model::journal::{Note, Noted};
 use pitlane_model::state::{OperatorPause, TurnDecision};
 use pitlane_model::time::Time;
 use rusqlite::Connection;

@@ -8,8 +8,8 @@ use std::time::Duration;
 use async_trait::async_trait;
 use pitlane_model::ids::ClusterName;
 use pitlane_model::locks::MutexExt;
+use pitlane_model::rules::shared_budget::BudgetSlot;
 use pitlane_model::seen::PortError;
-use pitlane_model::shared_budget::BudgetSlot;
 use pitlane_ports::{SharedBudgetPort, SlotClaimResult};
 use rusqlite::{Connection, TransactionBehavior};
 

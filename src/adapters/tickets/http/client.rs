@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use minijinja::Value as TemplateValue;
-use pitlane_model::ticket_template::{LookupTemplate, MethodName, RequestTemplate, TicketTemplate};
+use pitlane_model::settings::ticket_template::{LookupTemplate, MethodName, RequestTemplate, TicketTemplate};
 use pitlane_net::http::HttpCallError;
 use reqwest::header::{ACCEPT, CONTENT_TYPE, HeaderMap, HeaderName, HeaderValue};
 use reqwest::{Method, Url};

@@ -12,7 +12,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use client::TemplatedClient;
 use minijinja::Value as TemplateValue;
-use pitlane_model::ticket_template::{JsonPointer, TicketTemplate, TicketTemplateParts};
+use pitlane_model::settings::ticket_template::{JsonPointer, TicketTemplate, TicketTemplateParts};
 use pitlane_net::tls::{ClientCertificate, TlsTrust};
 use reqwest::{StatusCode, Url};
 use serde_json::{Map, Value};

@@ -1,6 +1,6 @@
 //! The complete list of calls that pitlane makes to Request Tracker's REST 2.0 API.
 
-use pitlane_model::call_catalog::{CallEffect, ExternalCall, ExternalSystem};
+use pitlane_model::api::call_catalog::{CallEffect, ExternalCall, ExternalSystem};
 use pitlane_net::http::percent_encode;
 use reqwest::Method;
 

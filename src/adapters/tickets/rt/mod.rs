@@ -19,7 +19,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 pub use calls::RtCall;
 use pitlane_model::observed::WorkOrderStatus;
-use pitlane_model::tickets::TicketStatusNames;
+use pitlane_model::settings::tickets::TicketStatusNames;
 use pitlane_net::tls::{ClientCertificate, TlsTrust};
 use reqwest::header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, HeaderMap, HeaderValue, IF_MATCH};
 use reqwest::{StatusCode, Url};

@@ -6,7 +6,7 @@
 
 use std::collections::BTreeSet;
 
-use pitlane_model::tickets::TicketStatusNames;
+use pitlane_model::settings::tickets::TicketStatusNames;
 
 use super::{RequestTracker, RtCall, TicketError, wire};
 use crate::tickets::contract::TicketSetupReport;

@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::{Guest, GuestKind, PowerState, storage_of};
 use pitlane_model::recovery::{DataState, GuestRecoveryInfo, GuestRestore, RecoveryInstruction};
-use pitlane_model::sanitize::shell_word;
-use pitlane_model::words::format_list;
+use pitlane_model::text::sanitize::shell_word;
+use pitlane_model::text::words::format_list;
 
 use super::old_cloudinit_drive;
 use crate::recovery::facts::RecoveryFacts;

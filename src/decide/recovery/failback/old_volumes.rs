@@ -9,9 +9,9 @@ use pitlane_model::ids::NodeName;
 use pitlane_model::observed::{Guest, GuestDisk, storage_of};
 use pitlane_model::plan::Plan;
 use pitlane_model::recovery::{GuestRecoveryInfo, GuestRestore, Outage, RecoveryInstruction, RestoreMethod};
-use pitlane_model::sanitize::shell_word;
+use pitlane_model::text::sanitize::shell_word;
+use pitlane_model::text::words::{format_list, format_size};
 use pitlane_model::wait::Wait;
-use pitlane_model::words::{format_list, format_size};
 
 use super::{has_left_data_behind, has_left_home_node};
 use crate::recovery::facts::RecoveryFacts;

@@ -4,8 +4,8 @@
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::GuestDisk;
 use pitlane_model::recovery::{DataState, FindingKind, GuestRecoveryInfo, RecoveryFinding, RestoreMethod, RestorePlan};
+use pitlane_model::text::words::{format_list, it_or_them};
 use pitlane_model::time::{age_at, format_timestamp};
-use pitlane_model::words::{format_list, it_or_them};
 
 use super::{MANUAL_START_TIME, RestorePlanner};
 use crate::placement::ArrivalMethod;

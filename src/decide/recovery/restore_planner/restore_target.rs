@@ -3,7 +3,7 @@
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::{GuestDisk, GuestKind, storage_of};
 use pitlane_model::recovery::{DataState, RestorePlan};
-use pitlane_model::words::{format_list, format_size};
+use pitlane_model::text::words::{format_list, format_size};
 
 use super::RestorePlanner;
 use crate::recovery::adjustments::has_storage;

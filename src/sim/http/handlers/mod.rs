@@ -16,7 +16,7 @@ mod storage;
 mod task;
 
 pub(super) use ha::render_manager_status;
-use pitlane_model::hex;
+use pitlane_model::text::hex;
 use serde_json::Value;
 
 /// Builds a JSON object without the absent values, because Proxmox omits unknown fields instead of writing `null`.

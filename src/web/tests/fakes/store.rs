@@ -5,10 +5,11 @@ use std::sync::Mutex;
 
 use async_trait::async_trait;
 use pitlane_model::alert::{AlertEpisode, AlertEpisodes};
+use pitlane_model::api::views::{UnreadableDeliveries, UnreadableDelivery};
 use pitlane_model::case::{Case, CaseOrigin, Handover, Phase};
 use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::{CaseId, RequestId};
-use pitlane_model::note::{Note, Noted};
+use pitlane_model::journal::{Note, Noted};
 use pitlane_model::owed::{Debt, Owed, WorkOrderDebt};
 use pitlane_model::rates::{DrainForecast, DrainTimes, ForecastBasis};
 use pitlane_model::request::{OperatorRequest, RequestReply};
@@ -16,7 +17,6 @@ use pitlane_model::seen::PortError;
 use pitlane_model::state::{StoredState, TurnDecision};
 use pitlane_model::step::{StepAttempt, StepId, StepOutcome};
 use pitlane_model::time::Time;
-use pitlane_model::views::{UnreadableDeliveries, UnreadableDelivery};
 use pitlane_model::wait::Wait;
 use pitlane_ports::{ArchivePort, CommitError, IngestCounts, StorePort};
 

@@ -15,12 +15,12 @@ use std::path::Path;
 use std::sync::Mutex;
 use std::time::Duration;
 
+use pitlane_model::alert::labels::Labels;
 use pitlane_model::alert::{AlertEpisode, AlertEpisodes};
 use pitlane_model::case::{Case, CaseEnding, CaseOrigin, Phase};
 use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::{CaseId, Fingerprint, NodeName, Person, RequestId, TicketRef};
-use pitlane_model::labels::Labels;
-use pitlane_model::note::{Note, Noted};
+use pitlane_model::journal::{Note, Noted};
 use pitlane_model::notice::{ChannelName, NoticeId};
 use pitlane_model::observed::WorkOrderStatus;
 use pitlane_model::owed::{Debt, Owed};

@@ -1,0 +1,55 @@
+//! Reads the list of customers from another system's URL, such as a billing system's.
+
+use std::time::Duration;
+
+use pitlane_model::api::call_catalog::{CallEffect, ExternalCall, ExternalSystem};
+use pitlane_model::seen::PortError;
+use pitlane_model::text::encoding;
+use pitlane_net::http::{HttpAuth, HttpClient, HttpClientSettings, HttpSetupError};
+use pitlane_net::tls::TlsTrust;
+use reqwest::Method;
+
+/// Shorter than the deadline of an observation.
+const DEADLINE: Duration = Duration::from_secs(8);
+
+pub struct CustomerListClient {
+    client: HttpClient,
+    url: String,
+}
+
+impl CustomerListClient {
+    /// # Errors
+    /// The token or the certificates are configured wrongly.
+    pub fn new(url: String, token: Option<String>, trust: TlsTrust, body_max: usize) -> Result<Self, HttpSetupError> {
+        let settings = HttpClientSettings {
+            trust,
+            login: HttpAuth::from_token(token),
+            deadline: DEADLINE,
+            body_max,
+            ..HttpClientSettings::default()
+        };
+        Ok(Self { client: HttpClient::new(settings)?, url })
+    }
+
+    /// # Errors
+    /// The server does not answer, returns an error, or sends something that is not text.
+    pub async fn fetch_list(&self) -> Result<String, PortError> {
+        let answer = self.client.send(self.client.build_request(Method::GET, &self.url)).await;
+        let answer = answer.map_err(|failure| PortError::Unreachable(format!("customers.url: {failure}")))?;
+        if !answer.status().is_success() {
+            return Err(PortError::Refused(format!("customers.url answered {}", answer.status())));
+        }
+        encoding::decode_text(answer.into_body().into())
+            .map_err(|why| PortError::BadResponse(format!("customers.url: {why}")))
+    }
+}
+
+pub fn list_calls() -> Vec<ExternalCall> {
+    vec![ExternalCall::new(
+        ExternalSystem::CustomerList,
+        Method::GET,
+        "customers.url",
+        CallEffect::Read,
+        "its token, if it has one",
+    )]
+}

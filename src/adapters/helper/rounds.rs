@@ -1,0 +1,56 @@
+//! Calls `pitlane-work` with its own key. It runs on the affected node itself, so no other member can stand in.
+
+use pitlane_model::ids::NodeName;
+use pitlane_model::rounds::HelperJob;
+use pitlane_model::rounds::software::NodeSoftware;
+use pitlane_model::seen::PortError;
+
+use super::verb::HelperVerb;
+use super::{HelperConfig, HelperError, validate_name};
+
+pub async fn read_software(config: &HelperConfig, node: &NodeName) -> Result<NodeSoftware, PortError> {
+    let garbled = |why: String| HelperError::BadResponse { member: node.clone(), why };
+    let printed = run_work_verb(config, node, HelperVerb::ReadSoftware).await?;
+    let software: NodeSoftware = serde_json::from_str(&printed).map_err(|why| garbled(why.to_string()))?;
+    match software.node.as_deref() {
+        Some(name) if name == node.as_str() => Ok(software),
+        other => {
+            Err(garbled(format!("it calls itself {}; are the addresses mixed up?", other.unwrap_or("nothing"))).into())
+        }
+    }
+}
+
+pub async fn start_job(config: &HelperConfig, node: &NodeName, id: &str, job: &HelperJob) -> Result<(), PortError> {
+    let verb = match job {
+        HelperJob::Upgrade { hash } => HelperVerb::Upgrade { id: validate_name(id)?, hash: validate_hash(hash)? },
+        HelperJob::Script { name, hash } => {
+            HelperVerb::Script { id: validate_name(id)?, name: validate_name(name)?, hash: validate_hash(hash)? }
+        }
+        HelperJob::Reboot => HelperVerb::Reboot { id: validate_name(id)? },
+    };
+    run_work_verb(config, node, verb).await.map(drop)
+}
+
+fn validate_hash(hash: &str) -> Result<&str, HelperError> {
+    let good = hash.len() == 64 && hash.chars().all(|c| c.is_ascii_hexdigit());
+    if good { Ok(hash) } else { Err(HelperError::NotAName(hash.to_owned())) }
+}
+
+async fn run_work_verb(config: &HelperConfig, node: &NodeName, verb: HelperVerb<'_>) -> Result<String, PortError> {
+    let not_configured = PortError::NotConfigured;
+    let key = config.work_key.clone().ok_or_else(|| not_configured("hand.work_key is not configured".to_owned()))?;
+    let member = config.members.iter().find(|member| &member.node == node);
+    let member = member.ok_or_else(|| not_configured(format!("hand.members lacks {node}")))?;
+    let command = verb.to_args();
+    let output = HelperConfig { key, ..config.clone() }.run_over_ssh(member, &command, config.call_timeout).await?;
+    if output.rc == 0 {
+        return Ok(output.stdout);
+    }
+    Err(match HelperError::from_output(node, &command.join(" "), &output) {
+        HelperError::NotInstalled { .. } => not_configured(format!("pitlane-work is not installed on {node}")),
+        HelperError::Usage { .. } => {
+            not_configured(format!("on {node} the forced command of hand.work_key is not this version's pitlane-work"))
+        }
+        other => other.into(),
+    })
+}

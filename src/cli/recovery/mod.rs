@@ -1,0 +1,203 @@
+//! `pitlane recovery`: shows the recovery cards before an outage, and the restore plan during one.
+
+mod source;
+pub(crate) mod vendor;
+
+use clap::{Args, Subcommand};
+use clap_complete::ArgValueCandidates;
+use pitlane_model::ids::GuestId;
+use pitlane_model::recovery::{CardColour, RecoveryQuery, RecoveryRequest, RecoveryView};
+use pitlane_model::request::RequestKind;
+use pitlane_model::text::sanitize::one_line;
+use pitlane_model::text::words::{capitalize_first, format_guest_ids};
+use pitlane_model::time::{Period, format_timestamp};
+
+use super::client::ServiceClient;
+use super::exit::{CliError, CliExit, CliResult};
+use super::request::request_and_await_reply;
+use super::screen::{render_table, table_with_header};
+use super::{GlobalArgs, LocalBackend, Printer, complete};
+use source::RecoverySource;
+
+#[derive(Clone, Debug, Args)]
+pub struct RecoveryArgs {
+    /// Only this node: its plan while its guests are down, and else its cards.
+    #[arg(add = ArgValueCandidates::new(complete::node_candidates))]
+    node: Option<String>,
+    /// Read the store instead of asking the service.
+    #[arg(long)]
+    offline: bool,
+    #[command(subcommand)]
+    command: Option<RecoveryCommand>,
+}
+
+#[derive(Clone, Debug, Subcommand)]
+enum RecoveryCommand {
+    /// The plan with its commands, also while the node is well: to be printed.
+    Plan {
+        #[arg(add = ArgValueCandidates::new(complete::node_candidates))]
+        node: String,
+        /// Read the store instead of asking the service.
+        #[arg(long)]
+        offline: bool,
+    },
+    /// Take an outage on: open its case, and tell customers and the status page.
+    Begin {
+        #[arg(add = ArgValueCandidates::new(complete::node_candidates))]
+        node: String,
+        /// This storage is lost, whatever Proxmox lists.
+        #[arg(long, value_name = "NAME")]
+        storage: Vec<String>,
+    },
+    /// You have seen that the machine is off.
+    Off {
+        #[arg(add = ArgValueCandidates::new(complete::node_candidates))]
+        node: String,
+        /// As you read it on the machine.
+        #[arg(long)]
+        serial: String,
+    },
+    /// Mark a guest as back.
+    Done { guest: u32 },
+    /// A guest's replica or backup is no good: plan with the next one.
+    Failed {
+        guest: u32,
+        #[arg(long, value_name = "TEXT")]
+        reason: String,
+    },
+    /// Go on without this guest.
+    Skip {
+        guest: u32,
+        #[arg(long, value_name = "TEXT")]
+        reason: String,
+    },
+    /// End the plan and its way home. Also takes back a storage that you gave up.
+    Close {
+        #[arg(add = ArgValueCandidates::new(complete::node_candidates))]
+        node: String,
+    },
+    /// The commands for a trial restore: of this guest, or of the one that is longest untested.
+    Trial { guest: Option<u32> },
+    /// Note a trial restore. Its rate counts from then on.
+    Tried {
+        guest: u32,
+        /// The storage that held the backup.
+        #[arg(long, value_name = "NAME")]
+        from: String,
+        /// The storage that got the disks.
+        #[arg(long, value_name = "NAME")]
+        to: String,
+        /// How long the restore took: 12m30s, or as the shell prints it: 12m29.512s.
+        #[arg(long, value_name = "TIME", value_parser = Period::from_measurement, required_unless_present = "failed")]
+        took: Option<Period>,
+        /// It did not end, or the copy did not boot.
+        #[arg(long, conflicts_with = "took")]
+        failed: bool,
+    },
+}
+
+pub async fn run_recovery_command(
+    global: &GlobalArgs,
+    args: &RecoveryArgs,
+    local: &dyn LocalBackend,
+    printer: Printer,
+) -> CliResult {
+    let offline = args.offline || matches!(args.command, Some(RecoveryCommand::Plan { offline: true, .. }));
+    let source = &RecoverySource { global, local, offline };
+    let Some(command) = args.command.clone() else {
+        return show_plan_or_cards(source, args.node.as_deref(), false, printer).await;
+    };
+    let request = match command {
+        RecoveryCommand::Plan { node, .. } => return show_plan_or_cards(source, Some(&node), true, printer).await,
+        RecoveryCommand::Trial { guest } => return show_restore_test(source, guest, printer).await,
+        RecoveryCommand::Begin { node, storage } => {
+            RecoveryRequest::Begin { node: super::parse_node_name(&node)?, storages: storage }
+        }
+        RecoveryCommand::Off { node, serial } => RecoveryRequest::Off { node: super::parse_node_name(&node)?, serial },
+        RecoveryCommand::Done { guest } => RecoveryRequest::Done { guest: GuestId(guest) },
+        RecoveryCommand::Failed { guest, reason } => RecoveryRequest::Failed { guest: GuestId(guest), reason },
+        RecoveryCommand::Skip { guest, reason } => RecoveryRequest::Skip { guest: GuestId(guest), reason },
+        RecoveryCommand::Close { node } => RecoveryRequest::Close { node: super::parse_node_name(&node)? },
+        RecoveryCommand::Tried { guest, from, to, took, .. } => {
+            RecoveryRequest::Tried { guest: GuestId(guest), from, to, took }
+        }
+    };
+    if offline {
+        return Err(CliError::new(CliExit::Usage, "--offline only reads; this command needs the service"));
+    }
+    request_and_await_reply(&ServiceClient::new(global)?, &RequestKind::Recovery(request.clone()), None, printer)
+        .await?;
+    if let RecoveryRequest::Begin { node, .. } | RecoveryRequest::Off { node, .. } = request {
+        printer.print_hint(&format!("Go on with: pitlane recovery {node}"));
+    }
+    Ok(CliExit::Done)
+}
+
+async fn show_plan_or_cards(
+    source: &RecoverySource<'_>,
+    node: Option<&str>,
+    always_plan: bool,
+    printer: Printer,
+) -> CliResult {
+    let query = RecoveryQuery { node: node.map(super::parse_node_name).transpose()?, trial: None };
+    let view = source.read_view(&query, printer).await?;
+    match view.plan.as_ref().filter(|plan| always_plan || plan.offline || plan.since.is_some()) {
+        Some(plan) => printer.print_result(&view, || plan.to_string()),
+        None if view.read_at.is_none() => {
+            return Err(CliError::new(
+                CliExit::Unseen,
+                "the guests are not read yet; try again in a minute, or see `pitlane status`",
+            ));
+        }
+        None => {
+            printer.print_result(&view, || format_cards(&view));
+            printer.print_hint(&format!(
+                "The plan to print: pitlane recovery plan {}. Try a restore: pitlane recovery trial",
+                node.unwrap_or("NODE")
+            ));
+        }
+    }
+    Ok(CliExit::Done)
+}
+
+async fn show_restore_test(source: &RecoverySource<'_>, guest: Option<u32>, printer: Printer) -> CliResult {
+    let query = RecoveryQuery { node: None, trial: guest.map(GuestId) };
+    let view = source.read_view(&query, printer).await?;
+    let none = "no trial is possible: it needs a guest with a backup, and another node on which it can start; see `pitlane recovery`";
+    let trial = view.trial.ok_or_else(|| CliError::new(CliExit::Refused, none))?;
+    printer.print_result(&trial, || trial.to_string());
+    Ok(CliExit::Done)
+}
+
+/// Formats the recovery cards. The remedies come last, so that they do not scroll out of the terminal.
+fn format_cards(view: &RecoveryView) -> String {
+    let mut rows = table_with_header(["CARD", "GUEST", "NAME", "NODE", "WAY BACK", "BACK IN", "LOST"]);
+    for card in &view.cards {
+        let back_in = card.back_in.map_or("unknown".to_owned(), |span| span.to_string());
+        rows.add_row([
+            card.colour.name().to_owned(),
+            card.guest.to_string(),
+            card.name.clone(),
+            card.node.to_string(),
+            card.way_back.to_string(),
+            back_in,
+            card.lost.clone(),
+        ]);
+    }
+    let counts = CardColour::ALL.map(|colour| format!("{} {}", view.count_cards(colour), colour.name())).join(", ");
+    let mut text =
+        format!("{}\n{counts}; read {}.\n", render_table(rows), view.read_at.map(format_timestamp).unwrap_or_default());
+    for (colour, finding, ids) in view.grouped_findings() {
+        text += &format!(
+            "{:<7} {}: {}.\n        {}.\n",
+            colour.name(),
+            format_guest_ids(&ids),
+            one_line(&finding.text),
+            capitalize_first(&finding.remedy)
+        );
+    }
+    text.extend(
+        view.outages.iter().map(|(node, headline)| format!("\n{headline}. The plan: pitlane recovery {node}\n")),
+    );
+    text
+}

@@ -1,0 +1,68 @@
+//! Reads recovery cards and plans from the service or, with `--offline`, from its store.
+
+use pitlane_model::recovery::{RecoveryInstruction, RecoveryQuery, RecoveryView};
+
+use crate::client::ServiceClient;
+use crate::exit::{CliError, CliExit};
+use crate::{GlobalArgs, LocalBackend, Printer, store_location};
+
+const WITHOUT_SERVICE: &str = "This plan was read without the service, so it does not follow what you do, and `pitlane recovery \
+    begin`, `off`, `done` and `skip` need the service. Where the commands are comments, remove the # only when the cluster has quorum \
+    and you have seen that the node is off. Leave out guests that you have brought back already.";
+
+pub struct RecoverySource<'a> {
+    pub global: &'a GlobalArgs,
+    pub local: &'a dyn LocalBackend,
+    pub offline: bool,
+}
+
+impl RecoverySource<'_> {
+    pub async fn read_view(&self, query: &RecoveryQuery, printer: Printer) -> Result<RecoveryView, CliError> {
+        if self.offline {
+            return self.read_view_from_store(query, printer).await;
+        }
+        let parameter = match query {
+            RecoveryQuery { node: Some(node), .. } => format!("?node={node}"),
+            RecoveryQuery { trial: Some(guest), .. } => format!("?trial={guest}"),
+            RecoveryQuery { .. } => String::new(),
+        };
+        let answer = ServiceClient::new(self.global)?.get_json(&format!("/api/v1/recovery{parameter}")).await;
+        answer.map_err(|stop| match stop.exit {
+            CliExit::Unseen => CliError::new(stop.exit, format!("{stop}. With --offline this is read from the store")),
+            _ => stop,
+        })
+    }
+
+    async fn read_view_from_store(&self, query: &RecoveryQuery, printer: Printer) -> Result<RecoveryView, CliError> {
+        let (state, service) = (store_location(self.global)?, pitlane_config::load_service_config(&self.global.config));
+        let config = match &service {
+            Ok(service) => Some(
+                service
+                    .find_cluster(self.global.cluster.as_deref())
+                    .map_err(|why| CliError::new(CliExit::Usage, why))?,
+            ),
+            // On a laptop, the configuration may refer to secret files that exist only on the dead machine.
+            Err(_) => {
+                printer.print_hint(
+                    "The configuration cannot be used (pitlane config check says why): the cluster is not asked, and the \
+                     settings under `recovery` are left out.",
+                );
+                None
+            }
+        };
+        if config.is_some_and(|config| !config.rules.recovery.enabled) {
+            return Err(CliError::new(CliExit::Failed, "there is no recovery plan, because recovery.enabled is false"));
+        }
+        let mut view = self.local.offline_recovery_view(&state, config, query).await?;
+        if view.read_at.is_none() {
+            let text = "the store has no saved guest configurations; the service saves them while it sees the cluster";
+            return Err(CliError::new(CliExit::Unseen, text));
+        }
+        match (&query.node, &mut view.plan) {
+            (Some(node), None) => return Err(CliError::new(CliExit::Failed, format!("there is no node {node}"))),
+            (_, Some(plan)) => plan.first.insert(0, RecoveryInstruction::new(WITHOUT_SERVICE, [])),
+            (None, None) => {}
+        }
+        Ok(view)
+    }
+}

@@ -1,0 +1,47 @@
+//! `pitlane vendor`: records the vendor's ticket, promises and deadlines for a case.
+
+use clap::{ArgGroup, Args};
+use pitlane_model::recovery::VendorEntry;
+use pitlane_model::request::RequestKind;
+use pitlane_model::time::Time;
+
+use crate::case_ref::CaseRef;
+use crate::client::ServiceClient;
+use crate::exit::CliResult;
+use crate::schedule::parse_time_arg;
+use crate::{Printer, request};
+
+#[derive(Clone, Debug, Args)]
+#[command(group(ArgGroup::new("news").required(true).multiple(true)))]
+pub struct VendorArgs {
+    #[arg(value_name = "CASE|NODE")]
+    case: CaseRef,
+    /// The vendor's own case number.
+    #[arg(long, value_name = "TEXT", group = "news")]
+    number: Option<String>,
+    /// When it was opened: "2027-01-12 22:00". The time of the first note if not given.
+    #[arg(long, value_name = "TIME", value_parser = parse_time_arg, group = "news")]
+    opened: Option<Time>,
+    /// What the vendor has promised.
+    #[arg(long, value_name = "TEXT", group = "news")]
+    promised: Option<String>,
+    /// By when: a time, or +4h.
+    #[arg(long, value_name = "TIME", value_parser = parse_time_arg, group = "news")]
+    by: Option<Time>,
+    /// Who is asked next.
+    #[arg(long, value_name = "WHO", group = "news")]
+    ask: Option<String>,
+    /// When; you get a notice then.
+    #[arg(long, value_name = "TIME", value_parser = parse_time_arg, group = "news")]
+    at: Option<Time>,
+    /// Stop the clock.
+    #[arg(long, group = "news")]
+    delivered: bool,
+}
+
+pub async fn run_vendor_command(client: &ServiceClient, args: &VendorArgs, printer: Printer) -> CliResult {
+    let VendorArgs { case, number, opened, promised, by, ask: next, at, delivered } = args.clone();
+    let entry =
+        Box::new(VendorEntry { number, opened_at: opened, promised, promised_by: by, next, next_at: at, delivered });
+    request::request_for_case(client, &case, |case| RequestKind::Vendor { case, entry }, None, printer).await
+}

@@ -1,0 +1,211 @@
+//! `pitlane round`: rolling updates, which do the same work on every node, one node at a time.
+
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
+
+use clap::Subcommand;
+use clap_complete::ArgValueCandidates;
+use pitlane_model::ids::PlanHash;
+use pitlane_model::json::ToJson;
+use pitlane_model::request::RequestKind;
+use pitlane_model::rounds::{RoundEnding, RoundFile, RoundReport, RoundRequest, RoundView, check_round_name};
+use pitlane_model::text::sanitize::one_line;
+use pitlane_model::time::{Period, Time};
+use serde_json::json;
+
+use super::client::ServiceClient;
+use super::exit::{CliError, CliExit, CliResult};
+use super::follow::{UNREACHABLE_MAX, WaitDeadline};
+use super::request::request_and_await_reply;
+use super::{Printer, complete, input, text};
+
+/// Planning a round can be slow, because it examines every guest of every node.
+const PLANNING_TIMEOUT: Period = Period::mins(5);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+
+#[derive(Clone, Debug, Subcommand)]
+pub enum RoundCommand {
+    /// Show what a round would do. Nothing is stored or touched.
+    Plan {
+        /// The round's file; `pitlane files` has round.example.yaml.
+        file: PathBuf,
+    },
+    /// Start a round. It shows its plan and waits for an approval.
+    Start {
+        /// The round's file.
+        file: PathBuf,
+        /// Approve its plan unread.
+        #[arg(long)]
+        yes: bool,
+        /// Stay and show how it goes, to the end.
+        #[arg(long)]
+        wait: bool,
+        /// Wait no longer than this.
+        #[arg(long, value_name = "TIME", default_value = "30d")]
+        timeout: Period,
+    },
+    /// Agree to the round's plan, for all its nodes.
+    Approve {
+        round: String,
+        /// The plan's hash, or its first 12 characters.
+        #[arg(long, value_name = "HASH")]
+        plan: String,
+    },
+    /// Let no further node leave. A node that is out is brought to its end.
+    Pause {
+        round: String,
+        #[arg(long, value_name = "TEXT")]
+        reason: String,
+    },
+    /// Let a paused or halted round go on.
+    Resume {
+        round: String,
+        #[arg(long, value_name = "TEXT", default_value = "")]
+        reason: String,
+    },
+    /// End the round. Work that has begun on a node is finished first.
+    Stop {
+        round: String,
+        #[arg(long, value_name = "TEXT")]
+        reason: String,
+    },
+    /// Leave a node out. If it is drained, it gets its guests back as it is.
+    Skip {
+        round: String,
+        #[arg(add = ArgValueCandidates::new(complete::node_candidates))]
+        node: String,
+        #[arg(long, value_name = "TEXT", default_value = "")]
+        reason: String,
+    },
+    /// Try a node again whose work failed, or that is done or skipped.
+    Again {
+        round: String,
+        #[arg(add = ArgValueCandidates::new(complete::node_candidates))]
+        node: String,
+    },
+    /// How a round stands. Without a name: the newest, and a list of the earlier ones.
+    Show { round: Option<String> },
+    /// Nodes, packages, what each guest went through, and what was refused; as Markdown.
+    Report { round: String },
+}
+
+pub async fn run_round_command(
+    client: impl Fn() -> Result<ServiceClient, CliError>,
+    command: &RoundCommand,
+    printer: Printer,
+) -> CliResult {
+    let request = match command.clone() {
+        RoundCommand::Plan { file } => {
+            let file = read_round_file(&file)?;
+            let view: RoundView =
+                client()?.with_deadline(PLANNING_TIMEOUT.0).post_json("/api/v1/round-plan", &file, "plan").await?;
+            printer.print_result(&view, || view.to_string());
+            return Ok(if view.is_refused() { CliExit::Refused } else { CliExit::Done });
+        }
+        RoundCommand::Start { file, yes, wait, timeout } => {
+            let file = read_round_file(&file)?;
+            return start_round(&client()?, file, yes, wait.then_some(timeout), printer).await;
+        }
+        RoundCommand::Show { round } => return show_round(&client()?, round.as_deref(), printer).await,
+        RoundCommand::Report { round } => {
+            let report: RoundReport = client()?.get_json(&format!("{}/report", round_api_path(&round)?)).await?;
+            printer.print_result(&report, || report.to_string());
+            return Ok(CliExit::Done);
+        }
+        RoundCommand::Approve { round, plan } => RoundRequest::Approve { round, hash: PlanHash(plan) },
+        RoundCommand::Pause { round, reason } => RoundRequest::Pause { round, reason },
+        RoundCommand::Resume { round, reason } => RoundRequest::Resume { round, reason },
+        RoundCommand::Stop { round, reason } => RoundRequest::Stop { round, reason },
+        RoundCommand::Skip { round, node, reason } => RoundRequest::Skip { round, node: node.as_str().into(), reason },
+        RoundCommand::Again { round, node } => RoundRequest::Again { round, node: node.as_str().into() },
+    };
+    request_and_await_reply(&client()?, &RequestKind::Round(request), None, printer).await?;
+    Ok(CliExit::Done)
+}
+
+async fn show_round(client: &ServiceClient, round: Option<&str>, printer: Printer) -> CliResult {
+    if let Some(round) = round {
+        let view: RoundView = client.get_json(&round_api_path(round)?).await?;
+        printer.print_result(&view, || view.to_string());
+        return Ok(CliExit::Done);
+    }
+    let all: Vec<RoundView> = client.get_json("/api/v1/rounds").await?;
+    printer.print_result(&all, || match all.split_first() {
+        None => "There was no round yet. pitlane round start FILE begins one.\n".to_owned(),
+        Some((newest, earlier)) => earlier
+            .iter()
+            .fold(newest.to_string(), |text, round| format!("{text}Earlier: {} ({})\n", round.line, round.id)),
+    });
+    Ok(CliExit::Done)
+}
+
+/// Starts a round and follows it: with `wait`, until it ends or that time has passed; otherwise until it has a plan.
+async fn start_round(
+    client: &ServiceClient,
+    file: RoundFile,
+    yes: bool,
+    wait: Option<Period>,
+    printer: Printer,
+) -> CliResult {
+    let (path, until) = (round_api_path(&file.round)?, WaitDeadline::from_timeout(wait.unwrap_or(PLANNING_TIMEOUT)));
+    let goes_on = format!("the round goes on; look: pitlane round show {}", file.round);
+    request_and_await_reply(
+        client,
+        &RequestKind::Round(RoundRequest::Start { file: Box::new(file), yes }),
+        Some(&until),
+        printer,
+    )
+    .await?;
+    tokio::select! {
+        ended = follow_round(client, &path, wait.is_some(), printer) => ended,
+        () = tokio::time::sleep(until.time_left()) => Err(CliError::new(CliExit::Waiting, goes_on)),
+        Ok(()) = tokio::signal::ctrl_c() => Err(CliError::new(CliExit::Interrupted, goes_on)),
+    }
+}
+
+async fn follow_round(client: &ServiceClient, path: &str, to_the_end: bool, printer: Printer) -> CliResult {
+    let (mut last, mut seen_at) = (None, Instant::now());
+    loop {
+        tokio::time::sleep(POLL_INTERVAL).await;
+        let view: RoundView = match client.get_json(path).await {
+            Err(stop) if stop.exit == CliExit::Unseen && seen_at.elapsed() < UNREACHABLE_MAX => continue,
+            other => other?,
+        };
+        seen_at = Instant::now();
+        if view.plan.is_none() && view.end.is_none() && !view.needs_a_person {
+            continue;
+        }
+        if let Some(changes) = describe_round_changes(&view, last.as_ref()) {
+            printer.print_event(changes.trim_end(), || json!({"event": "round", "round": view.to_json_value()}));
+        }
+        match view.end.as_ref().map(|end| end.how) {
+            Some(RoundEnding::Finished) => return Ok(CliExit::Done),
+            Some(RoundEnding::Refused) => return Ok(CliExit::Refused),
+            Some(RoundEnding::Stopped) => return Ok(CliExit::Failed),
+            None if to_the_end => last = Some(view),
+            None => return Ok(if view.plan.is_some() { CliExit::Done } else { CliExit::Unseen }),
+        }
+    }
+}
+
+/// Returns the whole view when the round begins, ends or starts to wait; otherwise one line for each node whose state
+/// changed.
+fn describe_round_changes(view: &RoundView, last: Option<&RoundView>) -> Option<String> {
+    let same = |last: &&RoundView| view.end.is_none() && (view.waits_for.is_none() || view.waits_for == last.waits_for);
+    let Some(last) = last.filter(same) else { return Some(view.to_string()) };
+    let changed = view.nodes.iter().zip(&last.nodes).filter(|(new, old)| new.state != old.state);
+    let lines = changed.map(|(new, _)| {
+        format!("{}  {} {}: {}\n", text::format_time_for_people(Time::now()), new.node, new.state, one_line(&new.text))
+    });
+    Some(lines.collect::<String>()).filter(|lines| !lines.is_empty())
+}
+
+fn read_round_file(file: &Path) -> Result<RoundFile, CliError> {
+    pitlane_config::rounds::parse_round_file(&input::display_name(file), &input::read_text(file)?)
+        .map_err(|mistakes| CliError::new(CliExit::Usage, mistakes.to_string()))
+}
+
+fn round_api_path(round: &str) -> Result<String, CliError> {
+    check_round_name(round).map_err(|why| CliError::new(CliExit::Usage, why))?;
+    Ok(format!("/api/v1/rounds/{round}"))
+}

@@ -1,0 +1,44 @@
+//! Parses the file that describes a round.
+
+use pitlane_model::rounds::RoundFile;
+
+use super::mistakes::Mistakes;
+use super::reader::parse_document;
+use super::section::SectionChecker;
+
+/// # Errors
+/// Every mistake, with its position in the file `name`.
+pub fn parse_round_file(name: &str, text: &str) -> Result<RoundFile, Mistakes> {
+    let mut mistakes = Mistakes::for_file(name);
+    let file = parse_document::<RoundFile>(text, &mut mistakes).and_then(|document| {
+        // Check the valid keys even if others are invalid, so that all mistakes are reported at once.
+        let right: Option<RoundFile> = serde_json::from_value(document.json.clone()).ok();
+        for (key, text) in right.iter().flat_map(RoundFile::validation_errors) {
+            SectionChecker::for_document(&document, &mut mistakes).report_mistake(key, text);
+        }
+        document.deserialize_if_valid(&mut mistakes)
+    });
+    mistakes.into_result(file)
+}
+
+#[cfg(test)]
+mod tests {
+    use pitlane_model::rounds::RoundWork;
+
+    use super::*;
+
+    #[test]
+    fn the_example_shows_the_defaults() {
+        let example = parse_round_file("example", include_str!("../../docs/round.example.yaml")).expect("it is right");
+        assert_eq!(example, RoundFile::new("monthly", RoundWork::Upgrade));
+    }
+
+    #[test]
+    fn all_mistakes_are_reported_with_their_lines() {
+        let text =
+            "round: in december\nwork: script\nnodes: [pve1]\norder: [pve2]\nsoke: 5m\nreboot: yes\nat_once: 2\n";
+        let mistakes = parse_round_file("r.yaml", text).expect_err("it is wrong");
+        let lines: Vec<usize> = mistakes.as_slice().iter().map(|mistake| mistake.place.line).collect();
+        assert_eq!(lines, [1, 2, 4, 5, 6, 7], "{mistakes}");
+    }
+}

@@ -1,0 +1,134 @@
+//! The plan while it is carried out: which guest goes next, and which may start. The planner sets the order and the
+//! number of parallel moves; whether the target accepts a guest is checked again before each start.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use pitlane_model::case::Phase;
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::Guest;
+use pitlane_model::owed::GuestLocation;
+use pitlane_model::plan::{Plan, PlannedMigration};
+use pitlane_model::wait::Wait;
+
+use crate::effects::moves::slots::MigrationSlots;
+use crate::planner_input::{ClosedNodes, NodeRooms, ResourceNeed, moves_in_progress, target_rooms};
+use crate::turn::CaseContext;
+
+/// The state of a drain's moves during one turn.
+pub struct DrainProgress {
+    /// The approved plan.
+    pub plan: Plan,
+    /// The current moves: the approved ones, or the result of the last replanning.
+    pub moves: Vec<PlannedMigration>,
+    pub rooms: NodeRooms,
+    /// Nodes that take no guests, and why.
+    pub closed: ClosedNodes,
+    pub slots: MigrationSlots,
+    /// Guests that cannot move yet for a reason of their own. No other guest waits for them.
+    pub not_ready: BTreeSet<GuestId>,
+    /// Guests whose target refuses them although no move to it is running, with the reason.
+    pub lost: BTreeMap<GuestId, String>,
+    /// For each guest, the targets at which its moves have failed.
+    pub failed_at: BTreeMap<GuestId, BTreeSet<NodeName>>,
+    /// Guests whose planned target has already failed. Another target is sought before they start.
+    pub seek_other_target: BTreeSet<GuestId>,
+    /// Guests for which no other target is available in this turn.
+    pub no_other_target: BTreeSet<GuestId>,
+    moves_under_way: BTreeMap<GuestId, NodeName>,
+}
+
+impl DrainProgress {
+    pub fn from_turn(turn: &CaseContext) -> Result<Option<Self>, Wait> {
+        let Phase::Draining { clearance, course, failed_at, .. } = &turn.case.phase else { return Ok(None) };
+        let plan = clearance.plan().clone();
+        let moves = if course.is_empty() { plan.moves.clone() } else { course.clone() };
+        let view = turn.view_with_new_moves();
+        let (rooms, closed) = target_rooms(&turn.case.node, &view)?;
+        let slots = MigrationSlots::count_running(turn, &moves)?;
+        Ok(Some(Self {
+            plan,
+            moves,
+            rooms,
+            closed,
+            slots,
+            not_ready: BTreeSet::new(),
+            lost: BTreeMap::new(),
+            failed_at: failed_at.clone(),
+            seek_other_target: BTreeSet::new(),
+            no_other_target: BTreeSet::new(),
+            moves_under_way: moves_in_progress(&view),
+        }))
+    }
+
+    pub fn planned_move(&self, id: GuestId) -> Option<&PlannedMigration> {
+        self.moves.iter().find(|m| m.guest == id)
+    }
+
+    /// The node on which the plan expects the guest before its move.
+    pub fn home_node(&self, id: GuestId) -> &NodeName {
+        self.planned_move(id).and_then(|m| m.from.as_ref()).unwrap_or(&self.plan.node)
+    }
+
+    /// The guests that have not moved yet, in the order of the moves. Guests that are not in the plan come last.
+    pub fn remaining_guests(&self, turn: &CaseContext) -> Result<Vec<(GuestId, Guest)>, Wait> {
+        let place = |id: &GuestId| self.moves.iter().position(|m| m.guest == *id).unwrap_or(usize::MAX);
+        let cluster = turn.view.cluster()?;
+        let here = cluster.guests.iter().filter(|(id, guest)| &guest.node == self.home_node(**id));
+        let mut all: Vec<(GuestId, Guest)> = here.map(|(id, guest)| (*id, guest.clone())).collect();
+        all.sort_by_key(|(id, _)| (place(id), *id));
+        Ok(all)
+    }
+
+    /// Whether the guest moves before HA maintenance begins. The canary and guests that make room do, because HA waits
+    /// for no other move.
+    pub fn moves_before_maintenance(&self, id: GuestId) -> bool {
+        self.plan.canary == Some(id) || self.planned_move(id).is_some_and(|m| m.from.is_some())
+    }
+
+    /// Whether a move that has to end before this guest's is running or about to start. If no move is running at all,
+    /// no guest waits, because the plan's forecast may be wrong.
+    pub fn has_pending_predecessor(&self, turn: &CaseContext, id: GuestId) -> bool {
+        let Some(planned) = self.planned_move(id) else { return false };
+        if self.slots.is_idle() {
+            return false;
+        }
+        planned.after.iter().any(|other| match turn.case.owed.guests.get(other).map(|debt| &debt.at) {
+            Some(GuestLocation::Leaving { .. }) => true,
+            Some(GuestLocation::OnNode) => !self.not_ready.contains(other),
+            _ => false,
+        })
+    }
+
+    /// Why the target does not accept a guest, and whether that may resolve itself.
+    pub fn target_refusal(&self, to: &NodeName, need: &ResourceNeed) -> Option<MoveRefusal> {
+        let why = match self.rooms.get(to) {
+            Some(room) => room.refusal_reason(need)?,
+            None => self.closed.get(to).cloned().unwrap_or_else(|| "no member".to_owned()),
+        };
+        let busy = self.moves_under_way.values().any(|target| target == to) || self.slots.has_new_move_to(to);
+        Some(if busy { MoveRefusal::Temporary } else { MoveRefusal::Permanent(why) })
+    }
+
+    /// Whether the guest's move to its target has failed and the approved plan has an untried target. The canary keeps
+    /// its target, because it tests the path that the other guests will take.
+    pub fn may_try_other_target(&self, id: GuestId) -> bool {
+        let (Some(failed), Some(planned)) = (self.failed_at.get(&id), self.planned_move(id)) else { return false };
+        let untried = self.plan.target_nodes().into_iter().any(|node| !failed.contains(node));
+        let canary = self.plan.canary == Some(id);
+        failed.contains(&planned.to) && untried && !canary && !self.no_other_target.contains(&id)
+    }
+
+    /// Takes a slot and reserves capacity on the target for a move that starts in this turn.
+    pub fn record_started_move(&mut self, from: &NodeName, to: &NodeName, need: &ResourceNeed) {
+        self.slots.record_started_move(from, to);
+        if let Some(room) = self.rooms.get_mut(to) {
+            room.reserve_capacity(need);
+        }
+    }
+}
+
+pub enum MoveRefusal {
+    /// A move to the target is running, so its free capacity may still change.
+    Temporary,
+    Permanent(String),
+}

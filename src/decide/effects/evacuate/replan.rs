@@ -1,0 +1,84 @@
+//! Replans when a target becomes unavailable during a drain, keeping finished, running and promised moves.
+//!
+//! The approval covers moving each guest, by the same method, to any target of the plan, so those are tried first. A
+//! person is asked again only if none of them fits and another node would.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use pitlane_model::case::Phase;
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::journal::Noted;
+use pitlane_model::plan::PlannedMigration;
+use pitlane_model::wait::Wait;
+
+use super::drain_progress::DrainProgress;
+use crate::plan::{MOVE_FAILED, PriorPlan, TargetScope, replan_drain};
+use crate::turn::CaseContext;
+
+/// Finds new targets for guests that lost theirs. Returns the guests whose target changed, and why the others have
+/// none.
+///
+/// # Errors
+/// Something that the planner needs is not observed.
+pub fn replan_lost_targets(
+    turn: &mut CaseContext,
+    course: &mut DrainProgress,
+) -> Result<(BTreeSet<GuestId>, Vec<Wait>), Wait> {
+    let (policy, view) = (turn.view.case_policy(&turn.case)?, turn.view_with_new_moves());
+    let (approved, moves, lost, nowhere) = (&course.plan, &course.moves, &course.lost, BTreeMap::new());
+    let prior = |within, failed_at| PriorPlan { approved, moves, lost, failed_at, within };
+    let mut inside = replan_drain(&turn.case, policy, &view, &prior(TargetScope::Approved, &course.failed_at))?;
+    if !course.failed_at.is_empty() && lost.keys().any(|id| planned_target(&inside.plan.moves, *id).is_none()) {
+        // A target at which a move has failed is still better than none.
+        inside = replan_drain(&turn.case, policy, &view, &prior(TargetScope::Approved, &nowhere))?;
+    }
+    let mut waits = Vec::new();
+    let without: Vec<GuestId> =
+        lost.keys().copied().filter(|id| planned_target(&inside.plan.moves, *id).is_none()).collect();
+    if !without.is_empty() {
+        let anywhere = replan_drain(&turn.case, policy, &view, &prior(TargetScope::Anywhere, &nowhere))?;
+        for id in without {
+            let left = |wait: &&Wait| matches!(wait, Wait::NoTarget { guest, .. } if *guest == id);
+            waits.push(match (planned_target(&anywhere.plan.moves, id), anywhere.unplaced.iter().find(left)) {
+                (Some(_), _) => Wait::OutsideApproval { guest: id },
+                (None, Some(why)) => why.clone(),
+                (None, None) => Wait::NoTarget { guest: id, blockers: Vec::new(), help: None },
+            });
+        }
+    }
+    let changed = adopt_moves(turn, course, inside.plan.moves);
+    course.lost.clear();
+    Ok((changed, waits))
+}
+
+/// Makes `moves` the drain's current moves, and journals each changed target with its reason. Returns the guests whose
+/// target changed.
+pub fn adopt_moves(
+    turn: &mut CaseContext,
+    course: &mut DrainProgress,
+    moves: Vec<PlannedMigration>,
+) -> BTreeSet<GuestId> {
+    let mut changed = BTreeSet::new();
+    for new in &moves {
+        let Some(old) = course.planned_move(new.guest).filter(|old| old.to != new.to) else { continue };
+        changed.insert(new.guest);
+        let failed = course.failed_at.get(&new.guest).is_some_and(|nodes| nodes.contains(&old.to));
+        let why = course.lost.get(&new.guest).or(course.closed.get(&old.to)).cloned();
+        let why = why.or(failed.then(|| MOVE_FAILED.to_owned()));
+        let (guest, name, from, to) = (new.guest, new.name.clone(), old.to.clone(), new.to.clone());
+        turn.record_event(Noted::Replanned { guest, name, from, to, why });
+    }
+    if !changed.is_empty() {
+        // Finished and running moves stay in the list, because other moves name them as predecessors.
+        course.moves.retain(|old| planned_target(&moves, old.guest).is_none());
+        course.moves.extend(moves);
+        if let Phase::Draining { course: stored, .. } = &mut turn.case.phase {
+            stored.clone_from(&course.moves);
+        }
+    }
+    changed
+}
+
+fn planned_target(moves: &[PlannedMigration], id: GuestId) -> Option<NodeName> {
+    moves.iter().find(|m| m.guest == id).map(|m| m.to.clone())
+}

@@ -1,0 +1,100 @@
+//! Guests that pitlane does not migrate itself: HA's guests are watched, and guests that cannot move are shut down.
+
+use std::time::Duration;
+
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::journal::Noted;
+use pitlane_model::observed::{Guest, PowerState};
+use pitlane_model::owed::GuestLocation;
+use pitlane_model::plan::Plan;
+use pitlane_model::step::StepAction;
+use pitlane_model::step_key::StepKey;
+use pitlane_model::time::age_at;
+use pitlane_model::wait::{Wait, retry_command};
+
+use crate::effects::guest_health::owner_stops;
+use crate::effects::moves::guest::{migration_tasks, record_guest_debt, set_location};
+use crate::turn::CaseContext;
+
+/// Journals when HA moves the guest. Returns a wait if HA silently does nothing or keeps retrying.
+pub(super) fn watch_ha_guest(turn: &mut CaseContext, id: GuestId, home: &NodeName) -> Option<Wait> {
+    let ha = turn.view.ha_status().ok()?;
+    let service = ha.services.get(&id)?;
+    let now = turn.view.now;
+    let debt = turn.case.owed.guests.get(&id)?.clone();
+    let on_its_way = service.target.is_some() || matches!(service.state.as_str(), "migrate" | "relocate");
+    if on_its_way && debt.at == GuestLocation::OnNode {
+        turn.record_event(Noted::HaMoves { guest: id, name: debt.name, to: service.target.clone() });
+        set_location(turn, id, GuestLocation::Leaving { to: service.target.clone(), since: now });
+        return None;
+    }
+    if matches!(service.state.as_str(), "error" | "fence") {
+        return Some(Wait::HaGuestInError { guest: id, state: service.state.clone() });
+    }
+    let since = match debt.at {
+        GuestLocation::Leaving { since, .. } => since,
+        // Count from the start of this phase at the earliest: maintenance may be older, while the guest has only just
+        // come back.
+        _ => {
+            let since = turn.case.phase.since();
+            turn.case.owed.maintenance.as_ref().map_or(since, |debt| debt.since.max(since))
+        }
+    };
+    // Moves were bound to fail while the guest was frozen, so count from when it was resumed.
+    let woken = turn.last_attempt(&StepKey::Resume(id)).map(|attempt| attempt.at);
+    let since = woken.map_or(since, |at| at.max(since));
+    // HA retries a stuck guest again and again, so another try does not end the wait.
+    let known = matches!(&turn.case.wait, Some(Wait::HaStuck { guest, .. }) if *guest == id);
+    let still = !on_its_way && !service.command;
+    // Failed tasks show a stuck guest sooner than the time-out does, and give the reason.
+    let begun = woken.map_or(turn.case.phase.since(), |at| at.max(turn.case.phase.since()));
+    let moving = migration_tasks(id, home, begun, turn.view).ok();
+    let failed = moving.as_ref().and_then(|moving| Some((moving.failed, moving.last_failure?.1)));
+    let often = failed.is_some_and(|(times, _)| times >= turn.view.rules.limits.migration_tries_max);
+    let stuck = often || (still || known) && age_at(now, since) > turn.view.rules.limits.ha_stuck_after.0;
+    let why = failed.map(|(times, error)| {
+        let tries = if times == 1 { "one try".to_owned() } else { format!("{times} tries") };
+        format!("{tries} failed, the last one with: {error}")
+    });
+    stuck.then_some(Wait::HaStuck { guest: id, why })
+}
+
+/// Shuts down a guest that cannot move and that the plan allows to stop.
+pub(super) fn shut_down_guest(turn: &mut CaseContext, plan: &Plan, id: GuestId, guest: &Guest) -> Result<(), Wait> {
+    let detail = turn.view.guest_detail(id)?;
+    let power = detail.live.as_ref().map_or(guest.power, |live| live.power);
+    if power == PowerState::Stopped {
+        if turn.case.owed.guests.get(&id).is_some_and(|debt| debt.at != GuestLocation::ShutDown) {
+            turn.record_event(Noted::IsDown { guest: id, name: guest.name.clone() });
+            set_location(turn, id, GuestLocation::ShutDown);
+        }
+        return Ok(());
+    }
+    let node = turn.case.node.clone();
+    let key = StepKey::Shutdown(id);
+    let tries = turn.attempt_count(&key);
+    if tries >= turn.view.rules.limits.migration_tries_max
+        && let Some(error) = owner_stops::last_shutdown_error(turn, id, &node)
+    {
+        let program = guest.kind.cli_command();
+        let help = format!(
+            "shut it down from inside, or with {program} stop {id} as root on {node}; {} asks it again",
+            retry_command(id)
+        );
+        let why = format!("it did not shut down when asked {tries} times: {error}");
+        return Err(Wait::Unmovable { guest: id, why, help: Some(help) });
+    }
+    record_guest_debt(turn, id, guest, &node);
+    // Proxmox gives a guest 180 s to shut down, and would refuse an earlier second request.
+    let planned =
+        turn.plan_step(&key, StepAction::Shutdown { guest: id, kind: guest.kind, on: node }, Duration::from_secs(200));
+    if planned && tries == 0 {
+        let why = plan.stops.get(&id).cloned().unwrap_or_default();
+        turn.record_event(Noted::ShutsDown { guest: id, name: guest.name.clone(), why });
+    }
+    if planned {
+        let since = turn.view.now;
+        set_location(turn, id, GuestLocation::Leaving { to: None, since });
+    }
+    Err(turn.step_failure(&key).unwrap_or(Wait::GuestsAboard { guests: vec![id] }))
+}

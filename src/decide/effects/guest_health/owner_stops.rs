@@ -1,0 +1,186 @@
+//! A guest that its owner stops while the case is open stays stopped: it returns stopped and is not restarted.
+//!
+//! Only a stop with a Proxmox task counts; a guest that is off because its host or its own system went down is
+//! restarted. An orderly node shutdown stops each guest with a task that looks like the owner's, and has to be told
+//! apart. HA guests are not checked here, because HA's requested state says what is wanted.
+
+use std::time::Duration;
+
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::journal::Noted;
+use pitlane_model::observed::{Guest, NodeDetail, PowerState, PveTask};
+use pitlane_model::owed::{GuestDebt, GuestLocation};
+use pitlane_model::step_key::StepKey;
+use pitlane_model::time::age_at;
+use pitlane_model::wait::Wait;
+
+use crate::turn::CaseContext;
+
+const STOP_TASK_KINDS: [&str; 4] = ["qmstop", "qmshutdown", "vzstop", "vzshutdown"];
+const START_TASK_KINDS: [&str; 2] = ["qmstart", "vzstart"];
+
+/// If a node is still up this long after stopping all its guests, a person stopped them on purpose.
+const NODE_SHUTDOWN_MAX: Duration = Duration::from_secs(300);
+
+/// Records once that the owner stopped the guest, while it is still on the node where that happened. pitlane itself
+/// stops guests only on their home node.
+pub(crate) fn record_owner_stop(
+    turn: &mut CaseContext,
+    id: GuestId,
+    guest: &Guest,
+    debt: &GuestDebt,
+) -> Result<(), Wait> {
+    if debt.was != PowerState::Running || guest.power != PowerState::Stopped || guest.node == debt.home {
+        return Ok(());
+    }
+    turn.view.node_detail(&guest.node)?;
+    match was_stopped_by_person(turn, id, &guest.node) {
+        Some(true) => keep_guest_stopped(turn, id, debt, &guest.node),
+        Some(false) => {}
+        None => return Err(Wait::GuestsNotHome { guests: vec![id] }),
+    }
+    Ok(())
+}
+
+/// If the owner starts or stops a guest that has not left yet, records that as the power state to restore.
+pub(super) fn track_power_on_node(turn: &mut CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) {
+    // If pitlane has requested a shutdown, the guest's last stop may not be the owner's.
+    let shutdown_tried = turn.last_attempt(&StepKey::Shutdown(id)).is_some();
+    if debt.at != GuestLocation::OnNode || debt.ha || guest.node != debt.home || shutdown_tried {
+        return;
+    }
+    let live = turn.view.guest_detail(id).ok().and_then(|detail| detail.live.as_ref()).map(|live| live.power);
+    match (debt.was, live) {
+        (PowerState::Running, Some(PowerState::Stopped))
+            if was_stopped_by_person(turn, id, &guest.node) == Some(true) =>
+        {
+            keep_guest_stopped(turn, id, debt, &guest.node);
+        }
+        (PowerState::Stopped, Some(PowerState::Running)) => set_power_to_restore(turn, id, PowerState::Running),
+        _ => {}
+    }
+}
+
+fn keep_guest_stopped(turn: &mut CaseContext, id: GuestId, debt: &GuestDebt, node: &NodeName) {
+    set_power_to_restore(turn, id, PowerState::Stopped);
+    turn.record_event(Noted::StoppedByOwner { guest: id, name: debt.name.clone(), node: node.clone() });
+}
+
+fn set_power_to_restore(turn: &mut CaseContext, id: GuestId, power: PowerState) {
+    if let Some(owed) = turn.case.owed.guests.get_mut(&id) {
+        owed.was = power;
+    }
+}
+
+/// Whether a person stopped the guest, judged by its last start or stop task on the node. `Some(false)` if the node was
+/// not read. `None` if all guests of the node were just stopped, and it is not yet clear whether the node is shutting
+/// down.
+pub(super) fn was_stopped_by_person(turn: &CaseContext, id: GuestId, node: &NodeName) -> Option<bool> {
+    let Ok(detail) = turn.view.node_detail(node) else { return Some(false) };
+    let Some(stop) = last_start_or_stop(turn, detail, id).filter(|task| !is_start_task(task) && has_succeeded(task))
+    else {
+        return Some(false);
+    };
+    let around = |all: &PveTask| {
+        all.kind == "stopall"
+            && all.started <= stop.started
+            && all.ended.as_ref().is_none_or(|end| end.at >= stop.started)
+    };
+    let Some(all) = detail.tasks.iter().find(|task| around(task)) else { return Some(true) };
+    match (node_uptime_secs(turn, node), &all.ended) {
+        (Some(up), _) if up < age_at(turn.view.now, stop.started).as_secs() => Some(false),
+        (None, _) | (_, None) => None,
+        (_, Some(end)) if age_at(turn.view.now, end.at) < NODE_SHUTDOWN_MAX => None,
+        _ => Some(true),
+    }
+}
+
+pub(super) fn node_uptime_secs(turn: &CaseContext, node: &NodeName) -> Option<u64> {
+    let row = turn.view.cluster().ok().and_then(|cluster| cluster.nodes.get(node))?;
+    row.capacity.map(|capacity| capacity.uptime)
+}
+
+/// Whether the guest was started after its node's last boot, so that the reboot is not why it is off. `false` if the
+/// node was not read.
+pub(super) fn was_started_since_boot(turn: &CaseContext, id: GuestId, node: &NodeName) -> bool {
+    let (Ok(detail), Some(up)) = (turn.view.node_detail(node), node_uptime_secs(turn, node)) else { return false };
+    let good = |task: &&PveTask| task.guest == Some(id) && is_start_task(task) && has_succeeded(task);
+    detail.tasks.iter().filter(good).any(|task| age_at(turn.view.now, task.started).as_secs() <= up)
+}
+
+/// The error of the guest's last shutdown task, if it failed.
+pub(crate) fn last_shutdown_error(turn: &CaseContext, id: GuestId, node: &NodeName) -> Option<String> {
+    let task = last_start_or_stop(turn, turn.view.node_detail(node).ok()?, id).filter(|task| !is_start_task(task))?;
+    task.ended.as_ref().filter(|end| !end.is_success()).map(|end| end.status.clone())
+}
+
+fn last_start_or_stop<'a>(turn: &CaseContext, detail: &'a NodeDetail, id: GuestId) -> Option<&'a PveTask> {
+    let is_start_or_stop = |task: &&PveTask| STOP_TASK_KINDS.contains(&task.kind.as_str()) || is_start_task(task);
+    let ours = detail.tasks.iter().filter(|task| task.guest == Some(id) && task.started >= turn.case.active_since());
+    ours.filter(is_start_or_stop).max_by_key(|task| task.started)
+}
+
+fn has_succeeded(task: &PveTask) -> bool {
+    task.ended.as_ref().is_some_and(|end| end.is_success())
+}
+
+pub(super) fn is_start_task(task: &PveTask) -> bool {
+    START_TASK_KINDS.contains(&task.kind.as_str())
+}
+
+#[cfg(test)]
+mod tests {
+    use pitlane_model::ids::Upid;
+    use pitlane_model::observed::{NodeCapacity, TaskEnd};
+    use pitlane_model::seen::Seen;
+    use pitlane_model::state::StoredState;
+
+    use super::*;
+    use crate::fixture::{
+        NOW, case_in_phase, change_snapshots, draining_phase, empty_test_plan, node_detail_with, observed_cluster,
+        secs_after_noon, test_rules,
+    };
+    use crate::view::DecisionView;
+
+    const GUEST: GuestId = GuestId(7);
+
+    fn task_secs_ago(kind: &str, guest: Option<GuestId>, started: u64, ended: Option<u64>) -> PveTask {
+        let ended = ended.map(|ended| TaskEnd { at: secs_after_noon(NOW - ended), status: "OK".to_owned() });
+        let upid = Upid(format!("{kind}-{started}"));
+        PveTask {
+            upid,
+            node: "pve2".into(),
+            kind: kind.to_owned(),
+            guest,
+            started: secs_after_noon(NOW - started),
+            ended,
+        }
+    }
+
+    /// Whether a shutdown 400 s ago counts as a person's, given the node's uptime in seconds and its other tasks.
+    fn is_stop_intended(up: u64, others: Vec<PveTask>) -> Option<bool> {
+        let mut seen = observed_cluster();
+        change_snapshots(&mut seen, |snapshot| {
+            let figures = NodeCapacity { cores: 8, memory: 1 << 36, memory_used: 0, uptime: up };
+            snapshot.nodes.get_mut(&NodeName::from("pve2")).expect("a member").capacity = Some(figures);
+        });
+        let tasks = [vec![task_secs_ago("qmshutdown", Some(GUEST), 400, Some(395))], others].concat();
+        seen.pve.nodes.insert("pve2".into(), Seen::known(node_detail_with(tasks), secs_after_noon(NOW)));
+        let (state, rules) = (StoredState::default(), test_rules());
+        let view = DecisionView::new(&state, &seen, &rules);
+        let turn = CaseContext::new(&view, case_in_phase(draining_phase(NOW - 3600, empty_test_plan())));
+        was_stopped_by_person(&turn, GUEST, &"pve2".into())
+    }
+
+    #[test]
+    fn a_node_shutdown_does_not_count_as_an_owner_stop() {
+        let all = |ended| vec![task_secs_ago("stopall", None, 401, ended)];
+        assert_eq!(is_stop_intended(9_000, Vec::new()), Some(true), "one guest alone");
+        assert_eq!(is_stop_intended(9_000, all(None)), None, "others still take their time");
+        assert_eq!(is_stop_intended(9_000, all(Some(20))), None, "it is about to go off");
+        assert_eq!(is_stop_intended(9_000, all(Some(350))), Some(true), "it stays on: somebody stopped them all");
+        assert_eq!(is_stop_intended(100, all(Some(350))), Some(false), "it was started since");
+        let again = vec![task_secs_ago("qmstart", Some(GUEST), 50, Some(49))];
+        assert_eq!(is_stop_intended(100, again), Some(false), "its last word is a start");
+    }
+}

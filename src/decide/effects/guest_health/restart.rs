@@ -1,0 +1,180 @@
+//! Restarts guests that were running and were left stopped by a move or a node failure. A guest that cannot start on
+//! its target is moved back: running on the draining node is better than not running.
+
+use std::time::Duration;
+
+use pitlane_model::case::Phase;
+use pitlane_model::ids::GuestId;
+use pitlane_model::journal::Noted;
+use pitlane_model::observed::{Guest, PowerState};
+use pitlane_model::owed::{GuestDebt, GuestLocation};
+use pitlane_model::plan::MoveMethod;
+use pitlane_model::step::StepAction;
+use pitlane_model::step_key::StepKey;
+use pitlane_model::time::{age_at, is_within_last};
+use pitlane_model::wait::Wait;
+
+use super::stop_cause::{
+    guest_down_wait, has_node_rebooted, has_running_task, is_on_evacuation_target, is_stop_caused_by_case,
+    should_be_running,
+};
+use crate::effects::moves::guest::{MOVE_SETTLE_TIME, is_unlocked, set_location};
+use crate::effects::moves::move_retries;
+use crate::turn::CaseContext;
+
+const START_SETTLE_TIME: Duration = Duration::from_secs(30);
+
+/// Starts a guest that arrived stopped. After a few failed starts, moves it back to its home node.
+pub(crate) fn restart_on_target(turn: &mut CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) {
+    // Only the node's tasks tell whether the owner stopped the guest. If they are unread, the next turn reads them.
+    if turn.view.node_detail(&guest.node).is_err()
+        || !needs_restart(turn, id, guest, debt)
+        || request_start(turn, id, guest)
+    {
+        return;
+    }
+    let is_home_online = turn.view.cluster().is_ok_and(|cluster| cluster.is_online(&debt.home));
+    let key = StepKey::MoveBack(id);
+    let enough = turn.attempt_count(&key) >= turn.view.rules.limits.migration_tries_max;
+    if enough || !is_home_online || !matches!(turn.case.phase, Phase::Draining { .. }) {
+        return;
+    }
+    let Wait::GuestDown { why, .. } = guest_down_wait(turn, id, guest) else { return };
+    let (name, from, to) = (debt.name.clone(), guest.node.clone(), debt.home.clone());
+    let action = StepAction::Migrate {
+        guest: id,
+        name: name.clone(),
+        kind: guest.kind,
+        from: from.clone(),
+        to: to.clone(),
+        how: MoveMethod::Offline,
+    };
+    if turn.plan_step(&key, action, MOVE_SETTLE_TIME) {
+        move_retries::forbid_further_moves(turn, id, format!("it does not start on {from}: {why}"));
+        turn.record_event(Noted::BroughtBack { guest: id, name, from: from.clone(), to, why: why.to_string() });
+        let since = turn.view.now;
+        set_location(turn, id, GuestLocation::Returning { from, since });
+    }
+}
+
+/// Restarts guests that are known to be down on their target, for phases without moves in which that node went down.
+pub fn restart_evacuated_guests(turn: &mut CaseContext) {
+    let Ok(cluster) = turn.view.cluster() else { return };
+    let down: Vec<GuestId> = turn.case.owed.unhealthy.keys().copied().collect();
+    for id in down {
+        if let (Some(debt), Some(guest)) = (turn.case.owed.guests.get(&id).cloned(), cluster.guests.get(&id))
+            && is_on_evacuation_target(turn, guest, &debt)
+            && turn.ensure_not_observe_only().is_ok()
+        {
+            restart_on_target(turn, id, guest, &debt);
+        }
+    }
+}
+
+/// Restarts a guest that is off on its home node, because the node went down or the guest was moved back. Returns
+/// `true` while it is being started; the caller must then leave it alone.
+pub(crate) fn restart_on_home_node(turn: &mut CaseContext, id: GuestId, guest: &Guest) -> bool {
+    let Some(debt) = turn.case.owed.guests.get(&id).cloned() else { return false };
+    let here = match &debt.at {
+        GuestLocation::OnNode => true,
+        // A failed move left the guest down. Wait for the move to end, because a container is also down while it moves.
+        GuestLocation::Leaving { to: Some(_), since } => {
+            guest.node == debt.home
+                && age_at(turn.view.now, *since) >= MOVE_SETTLE_TIME
+                && !has_running_task(turn.view, id, &guest.node)
+        }
+        _ => false,
+    };
+    here && needs_restart(turn, id, guest, &debt) && request_start(turn, id, guest)
+}
+
+/// Restarts all such guests before the node's verdict, because a stopped guest would get a different plan.
+///
+/// # Errors
+/// Some guests are still being started.
+pub fn restart_guests_on_home_node(turn: &mut CaseContext) -> Result<(), Wait> {
+    // If the cluster is not observed, the verdict reports that.
+    let Ok(cluster) = turn.view.cluster() else { return Ok(()) };
+    let here = cluster.guests.iter().filter(|(id, _)| turn.case.owed.guests.contains_key(id));
+    let here: Vec<(GuestId, Guest)> = here.map(|(id, guest)| (*id, guest.clone())).collect();
+    here.iter().for_each(|(id, guest)| reset_move_after_crash(turn, *id, guest));
+    let guests: Vec<GuestId> =
+        here.iter().filter(|(id, guest)| restart_on_home_node(turn, *id, guest)).map(|(id, _)| *id).collect();
+    if !guests.is_empty() {
+        return Err(Wait::FirstMoves { guests });
+    }
+    // A guest whose node died during its move stays locked. It is started after a person has unlocked it.
+    let locked = here.iter().find(|(id, guest)| guest.lock.is_some() && was_left_locked(turn, *id, guest));
+    locked.map_or(Ok(()), |(id, guest)| Err(guest_down_wait(turn, *id, guest)))
+}
+
+/// If the guest's move was ended by its node's crash, records it as on the node again, so that the next plan includes
+/// it.
+fn reset_move_after_crash(turn: &mut CaseContext, id: GuestId, guest: &Guest) {
+    let Some(debt) = turn.case.owed.guests.get(&id) else { return };
+    let leaves = matches!(debt.at, GuestLocation::Leaving { to: Some(_), .. }) && guest.node == debt.home;
+    if leaves && has_node_rebooted(turn, &guest.node) && !has_running_task(turn.view, id, &guest.node) {
+        set_location(turn, id, GuestLocation::OnNode);
+    }
+}
+
+fn was_left_locked(turn: &CaseContext, id: GuestId, guest: &Guest) -> bool {
+    let Some(debt) = turn.case.owed.guests.get(&id) else { return false };
+    let stopped = turn.view.guest_detail(id).is_ok_and(|detail| {
+        detail
+            .live
+            .as_ref()
+            .is_some_and(|live| live.power == PowerState::Stopped && live.lock.as_deref() == Some("migrate"))
+    });
+    stopped && !debt.ha && is_stop_caused_by_case(turn, id, guest, debt) && should_be_running(turn, id, guest, debt)
+}
+
+/// Prevents the hand-over while an owed guest is down and either unreported or still to be restarted or moved back.
+///
+/// # Errors
+/// There is such a guest.
+pub fn check_down_guests_reported(turn: &CaseContext) -> Result<(), Wait> {
+    let cluster = turn.view.cluster()?;
+    for (id, debt) in turn.case.owed.guests_to_return() {
+        let reported = turn.case.owed.unhealthy.get(&id).is_some_and(|ill| ill.told);
+        if let Some(guest) = cluster.guests.get(&id)
+            && (!reported || has_tries_left(turn, id, guest, debt))
+            && (needs_restart(turn, id, guest, debt) || was_left_locked(turn, id, guest))
+        {
+            return Err(guest_down_wait(turn, id, guest));
+        }
+    }
+    Ok(())
+}
+
+/// Whether the guest's own node reports it stopped and unlocked, and pitlane is responsible for starting it.
+fn needs_restart(turn: &CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) -> bool {
+    let stopped = turn.view.guest_detail(id).is_ok_and(|detail| {
+        detail.live.as_ref().is_some_and(|live| live.power == PowerState::Stopped && live.lock.is_none())
+    });
+    stopped
+        && is_unlocked(guest)
+        && !debt.ha
+        && is_stop_caused_by_case(turn, id, guest, debt)
+        && should_be_running(turn, id, guest, debt)
+}
+
+/// Requests a start. Returns `true` if one was just requested or will be retried.
+fn request_start(turn: &mut CaseContext, id: GuestId, guest: &Guest) -> bool {
+    let on = guest.node.clone();
+    let key = StepKey::Restart(id, on.clone());
+    if turn.attempt_count(&key) >= turn.view.rules.limits.migration_tries_max {
+        return turn.last_attempt(&key).is_some_and(|last| is_within_last(turn.view.now, last.at, START_SETTLE_TIME));
+    }
+    if turn.plan_step(&key, StepAction::Start { guest: id, kind: guest.kind, on }, START_SETTLE_TIME) {
+        turn.record_event(Noted::StartedAgain { guest: id, name: guest.name.clone() });
+    }
+    true
+}
+
+fn has_tries_left(turn: &CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) -> bool {
+    let left = |key: &StepKey| turn.attempt_count(key) < turn.view.rules.limits.migration_tries_max;
+    let starts = left(&StepKey::Restart(id, guest.node.clone()));
+    let is_home_online = turn.view.cluster().is_ok_and(|cluster| cluster.is_online(&debt.home));
+    starts || guest.node != debt.home && is_home_online && left(&StepKey::MoveBack(id))
+}

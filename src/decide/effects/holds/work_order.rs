@@ -1,0 +1,258 @@
+//! The technician's work order: opened once, reopened when the proof fails, closed at the end. Every call carries the
+//! step's id, so that a repeated call changes nothing.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use pitlane_model::case::{Case, CaseOrigin, Handover, Phase, Worker};
+use pitlane_model::fault::recurring::{fill_work_order_text, ordinal_word};
+use pitlane_model::ids::OsdId;
+use pitlane_model::journal::Noted;
+use pitlane_model::observed::WorkOrderStatus;
+use pitlane_model::owed::WorkOrderDebt;
+use pitlane_model::seen::{Seen, UnseenReason};
+use pitlane_model::step::{StepAction, StepOutcome, WorkOrder};
+use pitlane_model::step_key::{StepKey, WorkOrderStep};
+use pitlane_model::text::words::format_list;
+use pitlane_model::time::{Time, age_at, format_in_days};
+use pitlane_model::wait::{Source, Wait};
+
+use crate::case_history::recurring_faults;
+use crate::turn::CaseContext;
+
+/// As a step's settle time, this means that the step is never repeated once it has succeeded.
+const NEVER_AGAIN: Duration = Duration::MAX;
+
+/// After this time a ticket that cannot be closed is left to a person, because an open case would absorb its node's new
+/// alarms.
+const CLOSING_TIMEOUT: Duration = Duration::from_secs(3 * 3600);
+const CLOSING_TRIES: u32 = 5;
+
+const TITLE_CHARS_MAX: usize = 150;
+
+/// Opens the work order, or reopens it for another repair attempt.
+pub fn open_work_order(turn: &mut CaseContext) -> Result<(), Wait> {
+    if turn.completed_outcome(&StepKey::OPEN_WORK_ORDER).is_none() {
+        turn.ensure_not_observe_only()?;
+    }
+    if turn.case.owed.work_order.is_none() {
+        turn.case.owed.work_order = Some(WorkOrderDebt {
+            since: turn.view.now,
+            round: 1,
+            ticket: None,
+            why: String::new(),
+            warning: None,
+            warned: 0,
+            names: turn.case.faults.clone(),
+        });
+        let title = compose_work_order(turn)?.title;
+        turn.record_event(Noted::WorkOrderAsked { title });
+    }
+    if turn.completed_outcome(&StepKey::OPEN_WORK_ORDER).is_none() {
+        let order = compose_work_order(turn)?;
+        turn.plan_step(&StepKey::OPEN_WORK_ORDER, StepAction::OpenWorkOrder { order }, NEVER_AGAIN);
+        return Err(turn.step_failure(&StepKey::OPEN_WORK_ORDER).unwrap_or(Wait::WorkOrderPending));
+    }
+    let opened = turn.completed_outcome(&StepKey::OPEN_WORK_ORDER).cloned();
+    if let (Some(debt), Some(StepOutcome::Done { ticket: Some(ticket) })) = (&mut turn.case.owed.work_order, opened)
+        && debt.ticket.is_none()
+    {
+        debt.ticket = Some(ticket.clone());
+        turn.record_event(Noted::WorkOrderWritten { ticket });
+    }
+    if !is_open_for_this_attempt(turn) {
+        turn.ensure_not_observe_only()?;
+        let (key, round) = reopen_step_and_attempt(turn);
+        let why = turn.case.owed.work_order.as_ref().map_or_else(String::new, |debt| debt.why.clone());
+        if !turn.was_tried_in_phase(&key) {
+            turn.record_event(Noted::WorkOrderReopened { round, why: why.clone() });
+        }
+        let text = format!("Not done yet: {why}.");
+        turn.plan_step(&key, StepAction::ReopenWorkOrder { round, text }, NEVER_AGAIN);
+        return Err(turn.step_failure(&key).unwrap_or(Wait::WorkOrderPending));
+    }
+    comment_joined_faults(turn)
+}
+
+/// Adds a comment for each fault that joined the case after the work order was written, so that the technician fixes it
+/// in the same visit.
+fn comment_joined_faults(turn: &mut CaseContext) -> Result<(), Wait> {
+    let Some(debt) = &turn.case.owed.work_order else { return Ok(()) };
+    let Some(fault) = turn.case.faults.difference(&debt.names).next().cloned() else { return Ok(()) };
+    let key = StepKey::WorkOrder(WorkOrderStep::FaultJoined {
+        class: fault.class.clone(),
+        component: fault.component.clone(),
+    });
+    if turn.completed_outcome(&key).is_some() {
+        if let Some(debt) = &mut turn.case.owed.work_order {
+            debt.names.insert(fault.clone());
+        }
+        turn.record_event(Noted::WorkOrderAlso { fault });
+        return comment_joined_faults(turn);
+    }
+    turn.ensure_not_observe_only()?;
+    turn.plan_step(&key, StepAction::Comment { text: format!("Also: {fault}.") }, NEVER_AGAIN);
+    Err(turn.step_failure(&key).unwrap_or(Wait::WorkOrderPending))
+}
+
+/// Comments on the ticket that the work was cancelled, and how to confirm that nobody works on the machine. Some
+/// technicians read nothing but the ticket.
+pub fn comment_cancellation(turn: &mut CaseContext) -> Result<(), Wait> {
+    let key = StepKey::WorkOrder(WorkOrderStep::Cancelled);
+    let Phase::HandedOver { cancelled: Some(cancelled), .. } = &turn.case.phase else { return Ok(()) };
+    if turn.completed_outcome(&StepKey::OPEN_WORK_ORDER).is_none() || turn.completed_outcome(&key).is_some() {
+        return Ok(());
+    }
+    let text = format!(
+        "Called off by {}: {}. When nobody works on the machine any more: pitlane done {} --hands-off",
+        cancelled.by, cancelled.reason, turn.case.id
+    );
+    turn.plan_step(&key, StepAction::Comment { text }, NEVER_AGAIN);
+    Err(turn.step_failure(&key).unwrap_or(Wait::WorkOrderPending))
+}
+
+/// The ticket's status for the current repair attempt. `None` if the ticket is not opened or reopened yet, or if the
+/// last reading is older than that and could show an earlier attempt's "done".
+///
+/// # Errors
+/// The ticket cannot be read, so a technician's "done" there would go unnoticed.
+pub fn work_order_status(turn: &CaseContext) -> Result<Option<WorkOrderStatus>, Wait> {
+    let (reopen, round) = reopen_step_and_attempt(turn);
+    let key = if round <= 1 { StepKey::OPEN_WORK_ORDER } else { reopen };
+    let Some(began) = turn.completed_outcome(&key).and_then(|_| turn.last_attempt(&key)).map(|step| step.at) else {
+        return Ok(None);
+    };
+    match turn.view.seen.work_orders.get(&turn.case.id) {
+        Some(Seen::Known { value, at }) => Ok((*at >= began).then_some(value.status)),
+        Some(Seen::Unknown { why }) => {
+            Err(Wait::CannotSee { source: Source::WorkOrder, why: UnseenReason::Unknown(why.clone()) })
+        }
+        Some(Seen::NotAsked) | None => Ok(None),
+    }
+}
+
+/// Whether a reading later than `since` shows the ticket as open or in progress.
+pub fn is_ticket_open_again(turn: &CaseContext, since: Time) -> bool {
+    matches!(
+        turn.view.seen.work_orders.get(&turn.case.id),
+        Some(Seen::Known { value, at })
+            if *at > since && matches!(value.status, WorkOrderStatus::Open | WorkOrderStatus::InProgress)
+    )
+}
+
+fn reopen_step_and_attempt(turn: &CaseContext) -> (StepKey, u32) {
+    let round = turn.case.owed.work_order.as_ref().map_or(1, |debt| debt.round);
+    (StepKey::WorkOrder(WorkOrderStep::Reopen { repair_attempt: round }), round)
+}
+
+fn is_open_for_this_attempt(turn: &CaseContext) -> bool {
+    let (key, round) = reopen_step_and_attempt(turn);
+    round <= 1 || turn.completed_outcome(&key).is_some()
+}
+
+/// Closes the work order, and drops the debt once the ticket system has confirmed that.
+pub fn close_work_order(turn: &mut CaseContext, text: &str) -> Result<(), Wait> {
+    if turn.case.owed.work_order.is_none() {
+        return Ok(());
+    }
+    // A reopened ticket has to be closed again, so each repair attempt has its own step.
+    let round = turn.case.owed.work_order.as_ref().map_or(1, |debt| debt.round);
+    let key = StepKey::WorkOrder(WorkOrderStep::Close { repair_attempt: round });
+    if turn.completed_outcome(&key).is_some() {
+        turn.case.owed.work_order = None;
+        turn.record_event(Noted::WorkOrderClosed);
+        return Ok(());
+    }
+    if turn.failed_attempt_count(&key) >= CLOSING_TRIES
+        && age_at(turn.view.now, turn.case.phase.since()) >= CLOSING_TIMEOUT
+    {
+        let why = turn.step_failure(&key).map_or_else(String::new, |wait| wait.to_string());
+        let ticket = turn.case.owed.work_order.take().and_then(|debt| debt.ticket);
+        turn.record_event(Noted::WorkOrderLeft { ticket, why });
+        return Ok(());
+    }
+    turn.plan_step(&key, StepAction::CloseWorkOrder { text: text.to_owned() }, NEVER_AGAIN);
+    Err(turn.step_failure(&key).unwrap_or(Wait::WorkOrderPending))
+}
+
+fn compose_work_order(turn: &CaseContext) -> Result<WorkOrder, Wait> {
+    let policy = turn.view.case_policy(&turn.case)?;
+    let case = &turn.case;
+    let returns = recurring_faults(case, turn.view);
+    let fill = |text: &str| fill_work_order_text(text, case, &policy.class, &returns);
+    let enough: Vec<_> = returns.iter().filter(|returned| returned.needs_replacement).collect();
+    let replace: Vec<String> = enough.iter().map(|returned| returned.replacement_instruction()).collect();
+    let why = match &case.origin {
+        CaseOrigin::Alarm { .. } => format_list(&case.faults),
+        CaseOrigin::Person { reason, .. }
+            if let Worker::Helper(work) = case.worker()
+                && let Some(why) = &work.result.failure =>
+        {
+            format!("after {reason}: {why}")
+        }
+        CaseOrigin::Person { by, reason, .. } => format!("asked for by {by}: {reason}"),
+    };
+    // The text never says "safe": whether the machine may be switched off is valid only at the moment of asking.
+    let body = format!(
+        "{why}\n{again}\n{state}: pitlane show {case}\n\
+         When you are done: pitlane done {case}\n\n\
+         If pitlane is gone, this gives everything back:\n{shell}",
+        again = replace.iter().map(|line| format!("{line}\n")).collect::<String>(),
+        state = match &case.phase {
+            Phase::Stranded { .. } if turn.view.cluster()?.is_online(&case.node) => format!(
+                "{} has lost a storage, and other guests may run on it. Before you switch it off, ask",
+                case.node
+            ),
+            Phase::Stranded { .. } => format!(
+                "{} died with guests aboard; they are being recovered. Before you switch it off, ask",
+                case.node
+            ),
+            Phase::HandedOver { handover: Handover::InPlace { osds, .. }, .. } => in_place_instructions(case, osds),
+            _ => format!("The guests have left {}. Before you switch it off, ask", case.node),
+        },
+        case = case.id,
+        shell = pitlane_model::owed::undo_commands::commands_to_undo(&case.node, &case.owed).join("\n"),
+    );
+    Ok(WorkOrder {
+        node: case.node.clone(),
+        title: match enough.first() {
+            None if let (CaseOrigin::Person { reason, .. }, false) = (&case.origin, case.schedule.has_begun())
+                && turn.down_guests.is_some() =>
+            {
+                sanitize_title(reason)
+            }
+            None => sanitize_title(&fill(&policy.work_order.title)),
+            // The title carries the advice to replace, because a list of tickets shows only titles.
+            Some(most) => sanitize_title(&format!(
+                "{} (replace, {} time in {})",
+                fill(&policy.work_order.title),
+                ordinal_word(most.times),
+                format_in_days(most.within)
+            )),
+        },
+        body,
+        checklist: replace.into_iter().chain(policy.work_order.checklist.iter().map(|line| fill(line))).collect(),
+    })
+}
+
+/// Ticket systems accept one line of about 250 characters as a title. The body has the full text.
+fn sanitize_title(text: &str) -> String {
+    let line: String = text.chars().map(|c| if c.is_control() { ' ' } else { c }).collect();
+    match line.char_indices().nth(TITLE_CHARS_MAX) {
+        Some((end, _)) => format!("{}…", line[..end].trim_end()),
+        None => line,
+    }
+}
+
+/// Tells the technician which disk to replace, and that guests are still running on the machine.
+fn in_place_instructions(case: &Case, osds: &BTreeSet<OsdId>) -> String {
+    let disks = case.in_place.iter().flat_map(|parts| &parts.disks);
+    let osds = osds.iter().map(|osd| format!("OSD {osd}"));
+    format!(
+        "{node} works on with its guests aboard: do NOT switch it off.\n\
+         To be served: {disks}, with {osds}. Before you take a disk out, ask",
+        node = case.node,
+        disks = format_list(disks),
+        osds = format_list(osds),
+    )
+}

@@ -1,0 +1,170 @@
+//! The move of a single guest: what Proxmox's tasks show of it, and what is recorded in its debt.
+
+use std::time::Duration;
+
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::journal::Noted;
+use pitlane_model::observed::{Guest, PowerState, PveTask, is_dated_since};
+use pitlane_model::owed::{GuestDebt, GuestLocation};
+use pitlane_model::step::StepAction;
+use pitlane_model::step_key::StepKey;
+use pitlane_model::time::{Time, age_at, is_within_last};
+use pitlane_model::wait::Wait;
+
+use crate::faults::whole_seconds;
+use crate::placement::host_processor::sees_host_processor;
+use crate::turn::CaseContext;
+use crate::view::DecisionView;
+
+/// The time for a requested migration to appear in the task list. Repeating the step sooner could start a second
+/// migration.
+pub(crate) const MOVE_SETTLE_TIME: Duration = Duration::from_secs(15);
+/// The time before a cancellation is repeated. Cancelling is best effort, and later turns observe the result.
+const CANCEL_SETTLE_TIME: Duration = Duration::from_secs(60);
+/// The time allowed to every migration, however small the guest. A backup may hold its lock, or a storage may hang for
+/// a while.
+const MOVE_TIMEOUT_MIN: Duration = Duration::from_secs(600);
+/// How long a returning guest waits for its home node. Longer than a server takes to reboot.
+pub(crate) const HOME_NODE_TIMEOUT: Duration = Duration::from_secs(1800);
+
+/// What one node's task list shows of a guest's migrations.
+pub(crate) struct MigrationTasks<'a> {
+    /// The migration task that is running.
+    pub running: Option<&'a PveTask>,
+    /// The number of failed tasks since the move began.
+    pub failed: u32,
+    pub last_failure: Option<(Time, &'a str)>,
+    /// When the last successful task ended.
+    arrived: Option<Time>,
+}
+
+impl<'a> MigrationTasks<'a> {
+    /// When and why the move requested at `since` failed. `counted` is the time of the previous failure, which is
+    /// ignored.
+    pub fn failure_since(&self, since: Time, counted: Option<Time>) -> Option<(Time, &'a str)> {
+        let old = |at| counted.is_some_and(|counted| is_dated_since(counted, at));
+        self.last_failure.filter(|(at, _)| is_dated_since(*at, since) && !old(*at))
+    }
+
+    /// Whether the migration is running, or was requested or finished so recently that the cluster may not show it yet.
+    pub fn is_in_progress(&self, since: Time, counted: Option<Time>, now: Time) -> bool {
+        let arrived =
+            self.arrived.is_some_and(|at| is_dated_since(at, since) && is_within_last(now, at, MOVE_SETTLE_TIME));
+        self.running.is_some()
+            || (self.failure_since(since, counted).is_none()
+                && (arrived || is_within_last(now, since, MOVE_SETTLE_TIME)))
+    }
+}
+
+/// Reads a guest's moves from the task list of `node`, where migrations off it run.
+pub(crate) fn migration_tasks<'a>(
+    guest: GuestId,
+    node: &NodeName,
+    since: Time,
+    view: &'a DecisionView,
+) -> Result<MigrationTasks<'a>, Wait> {
+    let tasks = view.node_detail(node)?.tasks.iter().filter(|task| task.is_migration_of(guest));
+    let mut moving = MigrationTasks { running: None, failed: 0, last_failure: None, arrived: None };
+    for task in tasks {
+        match &task.ended {
+            None => moving.running = Some(task),
+            Some(end) if !end.is_success() && is_dated_since(task.started, since) => {
+                moving.failed += 1;
+                if moving.last_failure.is_none_or(|(at, _)| end.at > at) {
+                    moving.last_failure = Some((end.at, &end.status));
+                }
+            }
+            Some(end) if end.is_success() => moving.arrived = moving.arrived.max(Some(end.at)),
+            Some(_) => {}
+        }
+    }
+    Ok(moving)
+}
+
+/// Cancels a migration that takes too long, at most once a minute. Later turns observe what it left behind, and then
+/// retry or report it.
+pub(crate) fn cancel_if_overdue(turn: &mut CaseContext, id: GuestId, guest: &Guest, task: &PveTask) {
+    let elapsed = age_at(turn.view.now, task.started);
+    if elapsed <= migration_time_limit(turn, id, guest) {
+        return;
+    }
+    let cancel = StepAction::CancelTask { upid: task.upid.clone(), on: task.node.clone(), guest: id };
+    let planned = turn.plan_step(&StepKey::CancelMigration(id), cancel, CANCEL_SETTLE_TIME);
+    if planned {
+        turn.record_event(Noted::MoveCancelled { guest: id, after: whole_seconds(elapsed) });
+    }
+}
+
+/// How long this guest's migration may take: the policy's limit, or several times what its size needs. The computed
+/// limit is never less than twice that need, or a large guest would never finish.
+fn migration_time_limit(turn: &CaseContext, id: GuestId, guest: &Guest) -> Duration {
+    if let Ok(policy) = turn.view.case_policy(&turn.case)
+        && let Some(within) = policy.respond.move_within
+    {
+        return within.0;
+    }
+    let (packing, rates) = (&turn.view.rules.packing, turn.view.migration_rates());
+    let share = rates.network_bandwidth(&guest.node, packing.configured_bandwidth(&guest.node))
+        / u64::from(packing.slots_out.max(1));
+    let rate = rates.stream.value.min(share).max(1);
+    let disks: u64 = turn.view.guest_detail(id).map_or(0, |detail| detail.bytes_to_copy());
+    let needs = Duration::from_secs(guest.memory_used / rate + disks / rate.min(rates.disk.value).max(1));
+    let generous = MOVE_TIMEOUT_MIN + needs.saturating_mul(4);
+    generous.min(turn.view.rules.limits.migration_max.0.max(needs.saturating_mul(2)))
+}
+
+/// The wait for a guest that is locked without a running task, which a person has to investigate.
+pub(crate) fn guest_locked_wait(id: GuestId, guest: &Guest, lock: &str) -> Wait {
+    let (kind, node) = (Some(guest.kind), Some(guest.node.clone()));
+    Wait::GuestLocked { guest: id, lock: lock.to_owned(), kind, node }
+}
+
+/// An unlocked guest is not in the middle of a migration, so it is on the node where the cluster lists it.
+pub(crate) fn is_unlocked(guest: &Guest) -> bool {
+    guest.lock.is_none()
+}
+
+pub(crate) fn set_location(turn: &mut CaseContext, id: GuestId, at: GuestLocation) {
+    if let Some(debt) = turn.case.owed.guests.get_mut(&id) {
+        debt.at = at;
+    }
+}
+
+/// Records the guest as owed. Must be called before the guest moves.
+pub(crate) fn record_guest_debt(turn: &mut CaseContext, id: GuestId, guest: &Guest, home: &NodeName) {
+    // Prefer the guest's own status to the cluster's list, which lags: a guest that a person has just shut down must
+    // stay down.
+    let live = turn.view.guest_detail(id).ok().and_then(|detail| detail.live.as_ref()).map_or(guest.power, |l| l.power);
+    let was = if live == PowerState::Stopped { PowerState::Stopped } else { PowerState::Running };
+    let native = turn.view.guest_detail(id).is_ok_and(|detail| sees_host_processor(&detail.requirements));
+    turn.case.owed.guests.entry(id).or_insert_with(|| GuestDebt {
+        name: guest.name.clone(),
+        kind: guest.kind,
+        home: home.clone(),
+        was,
+        ha: guest.ha,
+        native,
+        no_failback: false,
+        first_home: None,
+        at: GuestLocation::OnNode,
+        missing: None,
+    });
+}
+
+pub(crate) fn is_recorded_on(debt: &GuestDebt, node: &NodeName) -> bool {
+    match &debt.at {
+        GuestLocation::Away { node: at } | GuestLocation::Returning { from: at, .. } => at == node,
+        _ => false,
+    }
+}
+
+/// Leaves the guest on `node` without asking for a person's attention.
+pub(crate) fn leave_guest_on_node(turn: &mut CaseContext, id: GuestId, debt: &GuestDebt, node: &NodeName, why: &str) {
+    turn.record_event(Noted::LeftThere { guest: id, name: debt.name.clone(), why: why.to_owned() });
+    set_location(turn, id, GuestLocation::Stays { node: Some(node.clone()), why: why.to_owned() });
+}
+
+pub(crate) fn give_up_return(turn: &mut CaseContext, id: GuestId, debt: &GuestDebt, node: &NodeName, why: &str) {
+    turn.record_event(Noted::StaysAway { guest: id, name: debt.name.clone(), why: why.to_owned() });
+    set_location(turn, id, GuestLocation::Stays { node: Some(node.clone()), why: why.to_owned() });
+}

@@ -1,0 +1,144 @@
+//! Checks whether a guest may return live to its home node. A guest with `cpu: host` needs a processor with every
+//! feature that it currently sees. The planner applies the same rule when the guest leaves, but the board may have been
+//! replaced since. In a round, no guest migrates live to a node with older packages.
+//!
+//! A processor that cannot be observed must never count as compatible for such a guest.
+
+use pitlane_model::case::Worker;
+use pitlane_model::ids::GuestId;
+use pitlane_model::observed::{Guest, GuestKind, PowerState};
+use pitlane_model::owed::GuestDebt;
+use pitlane_model::seen::{PortError, Seen, UnseenReason};
+use pitlane_model::time::age_at;
+use pitlane_model::wait::{Source, Wait};
+
+use crate::effects::moves::first_home::original_home;
+use crate::effects::moves::guest::HOME_NODE_TIMEOUT;
+use crate::ha::is_failback_disabled;
+use crate::placement::host_processor::{describe_features, missing_features, sees_host_processor};
+use crate::placement::proxmox_version;
+use crate::turn::CaseContext;
+
+/// Records what the guest's return depends on, as soon as it is observed: whether it uses the host's processor, whether
+/// HA leaves it away from its home node, and whether another case had already moved it.
+pub fn record_return_conditions(turn: &mut CaseContext, id: GuestId) {
+    let first = turn.case.owed.guests.get(&id).and_then(|debt| original_home(turn, id, debt));
+    if let Some(debt) = turn.case.owed.guests.get_mut(&id) {
+        debt.first_home = first;
+        if let Ok(rules) = turn.view.ha_rules() {
+            debt.no_failback = debt.ha && is_failback_disabled(id, rules);
+        }
+    }
+    if turn.view.guest_detail(id).is_ok_and(|detail| sees_host_processor(&detail.requirements))
+        && let Some(debt) = turn.case.owed.guests.get_mut(&id)
+    {
+        debt.native = true;
+    }
+}
+
+fn home_has_older_packages(turn: &CaseContext, guest: &Guest, debt: &GuestDebt) -> bool {
+    match turn.case.worker() {
+        Worker::Technician => false,
+        Worker::Helper(work) => guest.kind == GuestKind::Qemu && work.is_downgrade(&debt.home, &guest.node),
+    }
+}
+
+/// Why the running guest must not migrate to its home node. A stopped guest may go anywhere.
+///
+/// # Errors
+/// The processors are not known yet. After half an hour that is returned as an ordinary reason.
+pub fn home_incompatibility(
+    turn: &CaseContext,
+    id: GuestId,
+    guest: &Guest,
+    debt: &GuestDebt,
+) -> Result<Option<String>, Wait> {
+    let live = turn.view.guest_detail(id).ok().and_then(|detail| detail.live.as_ref());
+    if live.map_or(guest.power, |live| live.power) == PowerState::Stopped {
+        return Ok(None);
+    }
+    live_incompatibility(turn, id, guest, debt)
+}
+
+fn live_incompatibility(
+    turn: &CaseContext,
+    id: GuestId,
+    guest: &Guest,
+    debt: &GuestDebt,
+) -> Result<Option<String>, Wait> {
+    if guest.kind != GuestKind::Qemu {
+        return Ok(None);
+    }
+    let (view, home) = (turn.view, &debt.home);
+    if home_has_older_packages(turn, guest, debt) {
+        return Ok(Some(format!("{home} has older packages than {}, where it runs", guest.node)));
+    }
+    // The recorded value counts too, because a changed configuration does not affect a guest that is already running.
+    let native = debt.native || view.guest_detail(id).is_ok_and(|detail| sees_host_processor(&detail.requirements));
+    let processor = |node| view.node_survey(&turn.case.node).ok()?.known_processor(node);
+    let why = match processor(&guest.node).zip(processor(home)) {
+        Some((source, target)) => {
+            let missing = if native { missing_features(source, target) } else { Vec::new() };
+            let lacks = || (!missing.is_empty()).then(|| format!("lacks {}", describe_features(&missing)));
+            let Some(reason) = proxmox_version::version_conflict(source, target).or_else(lacks) else {
+                return Ok(None);
+            };
+            format!("it {reason}")
+        }
+        // For any other guest QEMU itself refuses an incompatible target, and the guest stays where it is.
+        None if !native => return Ok(None),
+        None if age_at(view.now, turn.case.phase.since()) < HOME_NODE_TIMEOUT => {
+            return Err(unknown_processor_wait(turn, debt));
+        }
+        None => "its processor cannot be seen".to_owned(),
+    };
+    Ok(Some(format!("{home} is unlike the node where it runs: {why}")))
+}
+
+fn unknown_processor_wait(turn: &CaseContext, debt: &GuestDebt) -> Wait {
+    let survey = match turn.view.node_survey(&turn.case.node) {
+        Ok(survey) => survey,
+        Err(wait) => return wait,
+    };
+    let why = match survey.machines.get(&debt.home) {
+        Some(Seen::Unknown { why }) => why.clone(),
+        _ => PortError::NotFound(format!("nobody shows the processor of {}", debt.home)),
+    };
+    Wait::CannotSee { source: Source::Survey, why: UnseenReason::Unknown(why) }
+}
+
+/// Checks that HA maintenance may end, because HA then migrates its guests back live without asking. If one would meet
+/// an incompatible node, maintenance is kept until a person has HA stop that guest or ends the maintenance by hand. A
+/// guest that is merely down still counts, because HA restarts guests that should run.
+///
+/// # Errors
+/// A guest would meet an incompatible node, or that is not known.
+pub fn check_ha_failback(turn: &CaseContext) -> Result<(), Wait> {
+    let node = &turn.case.node;
+    if turn.case.owed.maintenance.is_none() || !turn.view.ha_status()?.is_maintenance_requested(node) {
+        return Ok(());
+    }
+    let cluster = turn.view.cluster()?;
+    let may_be_incompatible = |debt: &GuestDebt| match turn.case.worker() {
+        Worker::Technician => debt.native,
+        // During a round the home node may have older packages than the guest's present node.
+        Worker::Helper(_) => true,
+    };
+    for (id, debt) in
+        turn.case.owed.guests_to_return().filter(|(_, debt)| debt.ha && may_be_incompatible(debt) && &debt.home == node)
+    {
+        let Some(guest) = cluster.guests.get(&id).filter(|guest| guest.ha && &guest.node != node) else {
+            continue;
+        };
+        let rules = turn.view.ha_rules()?;
+        let brings = rules.resources.get(&id).is_some_and(|resource| resource.requested == "started")
+            && !is_failback_disabled(id, rules);
+        if brings && home_has_older_packages(turn, guest, debt) {
+            return Err(Wait::HaBringsToOlder { guest: id, node: node.clone() });
+        }
+        if brings && let Some(why) = live_incompatibility(turn, id, guest, debt)? {
+            return Err(Wait::HaBringsHome { guest: id, node: node.clone(), why });
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,198 @@
+//! The order in which guests return to their home nodes, and whether one may start. The planner's order is computed
+//! once and stored; the home nodes' free capacity is computed in each turn.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use pitlane_model::case::Phase;
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::journal::Noted;
+use pitlane_model::observed::Guest;
+use pitlane_model::owed::{GuestDebt, GuestLocation};
+use pitlane_model::plan::{MoveMethod, PlannedMigration};
+use pitlane_model::step::StepAction;
+use pitlane_model::step_key::StepKey;
+use pitlane_model::wait::Wait;
+
+use super::cpu_compatibility;
+use super::deadlocks::BlockedGuests;
+use crate::effects::moves::guest::{give_up_return, is_recorded_on, set_location};
+use crate::effects::moves::slots::MigrationSlots;
+use crate::migratability;
+use crate::planner_input::{self, GuestDeparture, NodeRoom, PlacementRequest, ResourceNeed, room_at_home};
+use crate::turn::CaseContext;
+
+pub const MANUAL_MAINTENANCE: &str = "a person keeps its node in HA maintenance";
+
+pub struct FailbackProgress {
+    moves: Vec<PlannedMigration>,
+    /// For each home node, its free capacity or why it accepts no guests.
+    pub rooms: BTreeMap<NodeName, Result<NodeRoom, String>>,
+    /// Guests that cannot move yet for a reason of their own. No other guest waits for them.
+    pub not_ready: BTreeSet<GuestId>,
+    /// Guests that have no room until others have left, and those other guests.
+    pub blocked: BlockedGuests,
+    /// Counts only this case's migrations.
+    pub slots: MigrationSlots,
+}
+
+impl FailbackProgress {
+    /// # Errors
+    /// Something that the plan needs is not observed.
+    pub fn from_turn(turn: &mut CaseContext) -> Result<Self, Wait> {
+        let homes: BTreeSet<NodeName> = turn.case.owed.guests_to_return().map(|(_, debt)| debt.home.clone()).collect();
+        let (view, mut rooms) = (turn.view_with_new_moves(), BTreeMap::new());
+        for home in homes {
+            let in_maintenance = turn.view.nodes_held_by_other_cases(&turn.case.node).contains(&home);
+            let left =
+                if in_maintenance { Err("it is in maintenance".to_owned()) } else { room_at_home(&home, &view)? };
+            rooms.insert(home, left);
+        }
+        let moves = plan_failback(turn, &rooms)?;
+        let mut slots = MigrationSlots::default();
+        for (_, debt) in turn.case.owed.guests_to_return().filter(|(_, debt)| !debt.ha) {
+            if let GuestLocation::Returning { from, .. } = &debt.at {
+                slots.record_started_move(from, &debt.home);
+            }
+        }
+        Ok(Self { moves, rooms, not_ready: BTreeSet::new(), blocked: BlockedGuests::new(), slots })
+    }
+
+    /// The guest's position in the plan's order. Guests that are not in the plan come last.
+    pub fn position_in_plan(&self, id: GuestId) -> usize {
+        self.moves.iter().position(|m| m.guest == id).unwrap_or(usize::MAX)
+    }
+
+    /// Whether a move that has to end before this guest's is running or about to start. If no move is running at all,
+    /// no guest waits.
+    pub fn has_pending_predecessor(&self, turn: &CaseContext, id: GuestId) -> bool {
+        let Some(planned) = self.moves.iter().find(|m| m.guest == id).filter(|_| !self.slots.is_idle()) else {
+            return false;
+        };
+        planned.after.iter().any(|other| match turn.case.owed.guests.get(other).map(|debt| &debt.at) {
+            Some(GuestLocation::Returning { .. }) => true,
+            Some(GuestLocation::Away { .. }) => {
+                !self.not_ready.contains(other) && self.position_in_plan(*other) != usize::MAX
+            }
+            _ => false,
+        })
+    }
+
+    /// Takes a slot and reserves capacity on the home node for a move that starts in this turn.
+    pub fn record_started_move(&mut self, from: &NodeName, to: &NodeName, need: &ResourceNeed) {
+        self.slots.record_started_move(from, to);
+        if let Some(Ok(room)) = self.rooms.get_mut(to) {
+            room.reserve_capacity(need);
+        }
+    }
+}
+
+/// Reuses the stored plan if it covers every guest that has to return, and otherwise makes a new one. A guest for which
+/// there is no room stays, with a notice.
+fn plan_failback(
+    turn: &mut CaseContext,
+    rooms: &BTreeMap<NodeName, Result<NodeRoom, String>>,
+) -> Result<Vec<PlannedMigration>, Wait> {
+    let Phase::GivingBack { course, .. } = &turn.case.phase else { return Ok(Vec::new()) };
+    let known_plan = course.clone();
+    let cluster = turn.view.cluster()?;
+    let mut request = PlacementRequest::default();
+    let mut missing = false;
+    for (id, debt) in turn.case.owed.guests_to_return() {
+        let Some(guest) = cluster.guests.get(&id) else { continue };
+        let open = rooms.get(&debt.home).is_some_and(Result::is_ok);
+        let there = guest.node != debt.home && is_recorded_on(debt, &guest.node);
+        if (debt.ha && guest.ha) || !open || !there {
+            continue;
+        }
+        // Skip a guest that cannot be observed, so that it does not hold up the others.
+        let Ok(detail) = turn.view.guest_detail(id) else { continue };
+        // Skip a guest whose home node is incompatible, or not known to be compatible.
+        if !matches!(cpu_compatibility::home_incompatibility(turn, id, guest, debt), Ok(None)) {
+            continue;
+        }
+        // Skip a guest that is tied to its current node. It is reported when its own return is handled.
+        let Ok(Ok(how)) = migratability::failback_method(id, guest, detail, &debt.home, &turn.case.node, turn.view)
+        else {
+            continue;
+        };
+        missing |= matches!(debt.at, GuestLocation::Away { .. }) && !known_plan.iter().any(|m| m.guest == id);
+        request.going.insert(id, GuestDeparture::Ours(how));
+        request.homes.insert(id, debt.home.clone());
+    }
+    if !missing {
+        return Ok(known_plan);
+    }
+    let placement = match planner_input::place_guests(&request, &turn.view_with_new_moves()) {
+        Ok(placement) => placement,
+        // A planner error never blocks the return: the guests then return one by one, in the order of their ids.
+        Err(Wait::NoPlan { .. }) => return Ok(known_plan),
+        Err(wait) => return Err(wait),
+    };
+    let debts: BTreeMap<GuestId, GuestDebt> = turn.case.owed.guests.clone();
+    for (id, blockers) in &placement.left {
+        let (Some(debt), Some(guest)) = (debts.get(id), cluster.guests.get(id)) else { continue };
+        let at_once = guest.lock.is_none() && guests_yet_to_leave(turn, &debt.home).is_empty();
+        if matches!(debt.at, GuestLocation::Away { .. }) && at_once {
+            let why =
+                blockers.iter().find(|(node, _)| *node == debt.home).map_or("no room", |(_, refusal)| &refusal.why);
+            give_up_return(turn, *id, debt, &guest.node, why);
+        }
+    }
+    let moves = placement.hops.into_iter().filter_map(|hop| {
+        let guest = cluster.guests.get(&hop.guest)?;
+        let Some(GuestDeparture::Ours(how)) = request.going.get(&hop.guest) else { return None };
+        let (name, kind, from) = (guest.name.clone(), guest.kind, Some(guest.node.clone()));
+        Some(PlannedMigration {
+            guest: hop.guest,
+            name,
+            kind,
+            to: hop.to,
+            how: *how,
+            from,
+            after: hop.after,
+            expected: None,
+        })
+    });
+    let moves: Vec<PlannedMigration> = moves.collect();
+    if let Phase::GivingBack { course, .. } = &mut turn.case.phase {
+        course.clone_from(&moves);
+    }
+    Ok(moves)
+}
+
+/// Adds the step that migrates the guest to its home node. Returns `true` if the migration starts in this turn.
+pub fn start_return_migration(
+    turn: &mut CaseContext,
+    id: GuestId,
+    guest: &Guest,
+    debt: &GuestDebt,
+    how: MoveMethod,
+    settle: Duration,
+) -> bool {
+    let action = StepAction::Migrate {
+        guest: id,
+        name: guest.name.clone(),
+        kind: guest.kind,
+        from: guest.node.clone(),
+        to: debt.home.clone(),
+        how,
+    };
+    let planned = turn.plan_step(&StepKey::Return(id), action, settle);
+    if !planned {
+        return false;
+    }
+    turn.record_event(Noted::GoesHome { guest: id, name: debt.name.clone(), how });
+    let since = turn.view.now;
+    set_location(turn, id, GuestLocation::Returning { from: guest.node.clone(), since });
+    true
+}
+
+/// The owed guests on this node that will leave it for their own home node, such as an HA guest for which room was
+/// made. Until they have left, a lack of room is expected.
+pub fn guests_yet_to_leave(turn: &CaseContext, home: &NodeName) -> BTreeSet<GuestId> {
+    let Ok(cluster) = turn.view.cluster() else { return BTreeSet::new() };
+    let there = |id: &GuestId| cluster.guests.get(id).is_some_and(|guest| &guest.node == home);
+    let others = turn.case.owed.guests_to_return().filter(|(id, debt)| &debt.home != home && there(id));
+    others.map(|(id, _)| id).collect()
+}

@@ -1,0 +1,389 @@
+//! Builds the planner's instance from the observed cluster: nodes, storages, guests, rules and running moves.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::{AffinityKind, Guest, GuestKind, HaRules, PowerState};
+use pitlane_model::plan::MoveMethod;
+use pitlane_model::rates::{STREAM_DEFAULT, WIRE_DEFAULT};
+use pitlane_model::rules::NPlusOne;
+use pitlane_model::wait::Wait;
+use pitlane_planner::instance::{
+    GuestIndex, NodeIndex, PlanKind, PlannerAffinityKind, PlannerAffinityRule, PlannerGuest, PlannerInstance,
+    PlannerMoveMethod, PlannerNPlusOne, PlannerNode, PlannerNodeRole, PlannerParams, PlannerStorage, StorageIndex,
+};
+use pitlane_planner::{HaMoveModel, PlannerOptions, SearchEffort};
+
+use super::capacity::{arrival_memory_demand, disk_bytes_by_storage};
+use super::real_memory_use::{max_arriving_memory, residents_worth_moving};
+use super::{
+    ClosedNodes, GuestDeparture, LivePlanInput, NodeRoom, NodeRooms, PlacementRequest, moves_in_progress, problem_kind,
+    room_at_home, target_rooms,
+};
+use crate::migratability::{MigrationObstacle, MigrationTargets};
+use crate::placement::{self, memory};
+use crate::view::DecisionView;
+
+const MIB: u64 = 1 << 20;
+/// Converts bytes per second to Mbit/s.
+const MBIT: f64 = 8e-6;
+/// HA's workers per node if the datacenter configuration sets none.
+const WORKERS_DEFAULT: u32 = 4;
+/// The time from the maintenance command to HA's first migration. HA's worker polls every 5 s and its manager every 10
+/// s, one after the other.
+const HA_START_DELAY_SECS: f64 = 25.0;
+/// How often HA's worker checks whether a migration has ended. Only then does it start the next one.
+const HA_POLL_SECS: f64 = 5.0;
+/// The time from the end of HA's migration until pitlane sees HA confirm it: half of the worker's 5 s, the manager's 10
+/// s and pitlane's 10 s.
+const HA_CONFIRM_SECS: f64 = 12.5;
+/// The time from a migration's end until the next is requested. Migrations are polled once a second, and a turn
+/// follows.
+const TURN_SECS: f64 = 1.0;
+
+impl LivePlanInput {
+    pub(super) fn from_request(request: &PlacementRequest, view: &DecisionView) -> Result<Self, Wait> {
+        let cluster = view.cluster()?;
+        let nodes: Vec<NodeName> = cluster.nodes.keys().cloned().collect();
+        let moving = moves_in_progress(view);
+        let guests: Vec<GuestId> = cluster
+            .guests
+            .iter()
+            .filter(|(id, guest)| {
+                !guest.template && (Some(&guest.node) != request.leaving.as_ref() || request.going.contains_key(id))
+            })
+            .filter(|(_, guest)| cluster.nodes.contains_key(&guest.node))
+            .map(|(id, _)| *id)
+            .collect();
+        let mut live = Self {
+            placing: empty_instance(request, view),
+            timing: empty_instance(request, view),
+            wishes: PlannerOptions::default(),
+            nodes,
+            guests,
+            closed: ClosedNodes::new(),
+            rooms: NodeRooms::new(),
+            refused: BTreeMap::new(),
+        };
+        let (open, closed) = open_and_closed_nodes(request, view)?;
+        live.closed = closed;
+        let most_arriving =
+            request.leaving.as_ref().map(|_| max_arriving_memory(request, cluster, &view.rules.packing));
+        for name in live.nodes.clone() {
+            live.add_node(&name, request, open.get(&name), most_arriving, view)?;
+        }
+        let request = &PlacementRequest { residents: residents_worth_moving(request, &open, view)?, ..request.clone() };
+        live.rooms = open;
+        for id in live.guests.clone() {
+            live.add_guest(id, &cluster.guests[&id], request, moving.contains_key(&id), view)?;
+        }
+        live.add_affinity_rules(view.ha_rules()?);
+        live.fill_timing(view);
+        live.set_planner_options(request, &moving, view);
+        Ok(live)
+    }
+
+    fn node_index(&self, name: &NodeName) -> Option<NodeIndex> {
+        self.nodes.binary_search(name).ok()
+    }
+
+    fn guest_index(&self, id: GuestId) -> Option<GuestIndex> {
+        self.guests.binary_search(&id).ok()
+    }
+
+    fn sorted_node_indices<'a>(&self, names: impl Iterator<Item = &'a NodeName>) -> Vec<NodeIndex> {
+        let mut all: Vec<NodeIndex> = names.filter_map(|name| self.node_index(name)).collect();
+        all.sort_unstable();
+        all
+    }
+
+    fn add_node(
+        &mut self,
+        name: &NodeName,
+        request: &PlacementRequest,
+        room: Option<&NodeRoom>,
+        most_arriving: Option<u64>,
+        view: &DecisionView,
+    ) -> Result<(), Wait> {
+        let row = &view.cluster()?.nodes[name];
+        let packing = &view.rules.packing;
+        let role = match room {
+            _ if request.leaving.as_ref() == Some(name) => PlannerNodeRole::Leaving,
+            Some(_) => PlannerNodeRole::Open,
+            None => PlannerNodeRole::Closed,
+        };
+        // A node that accepts no guests only needs a capacity for the guests that it already has.
+        let of_closed = row.capacity.map_or(0, |c| c.memory.saturating_sub(packing.node_reserve));
+        // The planner supports one memory limit. For a return, real use is checked before each move instead, because it
+        // changes as guests leave.
+        let memory = match (room, most_arriving) {
+            (None, _) => i128::from(of_closed),
+            (Some(room), Some(most)) => room.memory.limit_for_plan(most),
+            (Some(room), None) => room.memory.size_limit(),
+        };
+        let cores = row.capacity.map_or(0.0, |c| f64::from(c.cores));
+        let cores_at_home = room.map_or(0.0, |room| room.cpus_max as f64 / 100.0 / packing.cpu_overcommit);
+        let coming = request.promised.iter().filter(|(_, to)| *to == name);
+        let coming: Vec<_> =
+            coming.filter_map(|(id, _)| Some(disk_bytes_by_storage(view.guest_detail(*id).ok()?))).collect();
+        let promised = |on: &String| coming.iter().filter_map(|disks| disks.get(on)).sum::<u64>();
+        let left = |on: &String, storage: &pitlane_model::observed::StorageStatus| {
+            storage.free.map(|free| (free.saturating_sub(promised(on)) / MIB) as i64)
+        };
+        let storages: Vec<(String, i64)> = row
+            .storages
+            .iter()
+            .filter(|(_, storage)| !storage.shared)
+            .filter_map(|(on, storage)| Some((on.clone(), left(on, storage)?)))
+            .collect();
+        let storages = storages.into_iter().map(|(name, free)| (self.intern_storage(&name), Some(free))).collect();
+        self.placing.nodes.push(PlannerNode {
+            id: name.to_string(),
+            cores: cores.max(cores_at_home),
+            memory: (memory.max(0) / i128::from(MIB)) as i64,
+            nic: packing.configured_bandwidth(name).unwrap_or(WIRE_DEFAULT) as f64 * MBIT,
+            role,
+            storages,
+            devices: Vec::new(),
+        });
+        Ok(())
+    }
+
+    /// The storage's index, adding it if it is new. Only local storages matter: a shared one needs no copy and no extra
+    /// space.
+    fn intern_storage(&mut self, name: &str) -> StorageIndex {
+        let all = &mut self.placing.storages;
+        all.iter().position(|storage| storage.name == name).unwrap_or_else(|| {
+            all.push(PlannerStorage { name: name.to_owned(), shared: false });
+            all.len() - 1
+        })
+    }
+
+    fn add_guest(
+        &mut self,
+        id: GuestId,
+        row: &Guest,
+        request: &PlacementRequest,
+        moving: bool,
+        view: &DecisionView,
+    ) -> Result<(), Wait> {
+        let going = request.going.get(&id).cloned();
+        let going = going.or_else(|| request.residents.get(&id).map(|how| GuestDeparture::Ours(*how)));
+        let running = match &going {
+            Some(GuestDeparture::Ours(how)) => *how != MoveMethod::Offline,
+            Some(_) => true,
+            None => row.power != PowerState::Stopped,
+        };
+        // A staying guest's real use is already in its node's figure. Counting it here would change the plan with every
+        // reading.
+        let is_owed =
+            view.state.cases.iter().any(|case| case.owed.guests.get(&id).is_some_and(|debt| debt.home != row.node));
+        let memory = match going.is_some() || moving || is_owed || request.promised.contains_key(&id) {
+            true => arrival_memory_demand(row, &view.rules.packing).by_size,
+            false => memory::share_of_size_limit(row.kind, row.memory, &view.rules.packing),
+        };
+        let mut guest = PlannerGuest {
+            // Zero-padded, so that the ids sort numerically.
+            id: format!("{:010}", id.0),
+            node: self.node_index(request.promised.get(&id).unwrap_or(&row.node)).unwrap_or_default(),
+            running,
+            cpus: row.cpus,
+            memory: memory.div_ceil(MIB) as i64,
+            used: 0.0,
+            dirty: 0.0,
+            way: planner_move_method(going.as_ref(), row, moving),
+            may_stop: going == Some(GuestDeparture::Down),
+            ha: row.ha,
+            disks: Vec::new(),
+            devices: Vec::new(),
+            allowed: None,
+            restarts: self.ha_restart_nodes(id, row, view.ha_rules()?),
+            prefer: Vec::new(),
+            home: request.homes.get(&id).and_then(|home| self.node_index(home)),
+        };
+        // A guest that is already moving counts on its target, where the storage figures already include its disks.
+        if let Some(GuestDeparture::Ours(_)) = going
+            && !moving
+        {
+            let detail = view.guest_detail(id)?;
+            for (storage, bytes) in disk_bytes_by_storage(detail) {
+                guest.disks.push((self.intern_storage(&storage), bytes.div_ceil(MIB) as i64));
+            }
+            let mut refused = match &request.leaving {
+                Some(leaving) => MigrationTargets::for_drain(id, row, detail, leaving, view)?.refusing_nodes(),
+                None => MigrationTargets::for_failback(id, row, detail, None, view)?.refusing_nodes(),
+            };
+            let lost = request.lost.get(&id).into_iter().flatten();
+            refused.extend(lost.map(|(node, why)| (node.clone(), MigrationObstacle::new(why, ""))));
+            let within = |node: &&NodeName| request.targets.as_ref().is_none_or(|targets| targets.contains(*node));
+            if !refused.is_empty() || request.targets.is_some() {
+                let open = self.nodes.iter().filter(|node| !refused.contains_key(*node)).filter(within);
+                guest.allowed = Some(self.sorted_node_indices(open));
+                self.refused.insert(id, refused);
+            }
+        }
+        if let Some(GuestDeparture::Ha(nodes)) = &going {
+            guest.allowed = Some(self.sorted_node_indices(nodes.iter()));
+            if let Ok(detail) = view.guest_detail(id) {
+                let targets = MigrationTargets::for_drain(id, row, detail, &row.node, view)?.with_ha_restart();
+                self.restrict_restarts(&mut guest, &targets);
+            }
+        }
+        self.placing.guests.push(guest);
+        Ok(())
+    }
+
+    /// The nodes on which HA could restart the guest after a node failure. `None` means all, as with a rule that is not
+    /// strict.
+    fn ha_restart_nodes(&self, id: GuestId, row: &Guest, rules: &HaRules) -> Option<Vec<NodeIndex>> {
+        let strict = |rule: &&pitlane_model::observed::NodeAffinity| {
+            rule.strict && rule.guests.contains(&id) && !rules.broken.contains_key(&rule.rule)
+        };
+        let rule = rules.nodes.iter().find(strict).filter(|_| row.ha)?;
+        Some(self.sorted_node_indices(rule.nodes.keys()))
+    }
+
+    /// Removes the nodes that cannot run the guest from those on which HA could restart it.
+    fn restrict_restarts(&self, guest: &mut PlannerGuest, targets: &MigrationTargets) {
+        let can_run = |at: &NodeIndex| {
+            targets
+                .node_offer(&self.nodes[*at])
+                .is_none_or(|node| placement::find_obstacle(targets.guest_needs(), &node).is_none())
+        };
+        let mut able: Vec<NodeIndex> = (0..self.nodes.len()).filter(can_run).collect();
+        if able.len() < self.nodes.len() {
+            able.retain(|at| guest.restarts.as_ref().is_none_or(|allowed| allowed.contains(at)));
+            guest.restarts = Some(able);
+        }
+    }
+
+    fn add_affinity_rules(&mut self, rules: &HaRules) {
+        for rule in rules.guests.iter().filter(|rule| !rules.broken.contains_key(&rule.rule)) {
+            let guests: Vec<GuestIndex> = rule.guests.iter().filter_map(|id| self.guest_index(*id)).collect();
+            let kind = match rule.kind {
+                AffinityKind::Together => PlannerAffinityKind::Together,
+                AffinityKind::Apart => PlannerAffinityKind::Apart,
+            };
+            self.placing.rules.push(PlannerAffinityRule { id: rule.rule.clone(), kind, guests, strict: true });
+        }
+    }
+
+    /// Builds the timing instance from current readings. The placing instance assumes that all memory is sent and no
+    /// guest writes to it.
+    fn fill_timing(&mut self, view: &DecisionView) {
+        self.timing = self.placing.clone();
+        let (rates, rules) = (view.migration_rates(), view.ha_rules().ok());
+        let limit = rules.and_then(|rules| rules.datacenter.bwlimit);
+        let p = &mut self.timing.params;
+        p.stream = rates.stream.value.min(limit.unwrap_or(u64::MAX)) as f64 * MBIT;
+        p.disk_slower = (rates.stream.value as f64 / rates.disk.value.max(1) as f64).max(1.0);
+        let secs = |millis: u64| millis as f64 / 1000.0 + TURN_SECS;
+        (p.setup, p.restart) = (secs(rates.setup_ms.value), secs(rates.restart_ms.value));
+        (p.offline, p.cold) = (secs(rates.offline_ms.value), secs(rates.restart_ms.value));
+        for (node, name) in self.timing.nodes.iter_mut().zip(&self.nodes) {
+            node.nic = rates.network_bandwidth(name, view.rules.packing.configured_bandwidth(name)) as f64 * MBIT;
+        }
+        for (guest, id) in self.timing.guests.iter_mut().zip(&self.guests) {
+            let used = view.cluster().ok().and_then(|c| c.guests.get(id)).map_or(0, |row| row.memory_used);
+            guest.used = used as f64 / MIB as f64;
+            guest.dirty = if guest.way == PlannerMoveMethod::Live { rates.dirty_rate(*id) as f64 * MBIT } else { 0.0 };
+        }
+        for guest in &mut self.placing.guests {
+            guest.used = guest.memory as f64;
+        }
+    }
+
+    fn set_planner_options(
+        &mut self,
+        request: &PlacementRequest,
+        moving: &BTreeMap<GuestId, NodeName>,
+        view: &DecisionView,
+    ) {
+        let pair = |(id, to): (&GuestId, &NodeName)| Some((self.guest_index(*id)?, self.node_index(to)?));
+        let waits = |id: &GuestId| !moving.contains_key(id);
+        let ha = request.going.iter().filter(|(id, going)| matches!(going, GuestDeparture::Ha(_)) && waits(id));
+        let workers = view.ha_rules().ok().and_then(|rules| rules.datacenter.workers);
+        self.wishes = PlannerOptions {
+            effort: SearchEffort::Quick,
+            canary: request.canary,
+            done: request.done.iter().filter_map(|id| self.guest_index(*id)).collect(),
+            running: moving.iter().filter_map(pair).collect(),
+            keep: request.keep.iter().filter(|(id, _)| waits(id)).filter_map(pair).collect(),
+            ha_moves: HaMoveModel {
+                guests: ha.filter_map(|(id, _)| self.guest_index(*id)).collect(),
+                workers: workers.unwrap_or(WORKERS_DEFAULT).max(1) as usize,
+                delay: HA_START_DELAY_SECS,
+                pause: HA_POLL_SECS / 2.0 - TURN_SECS,
+                confirm_secs: HA_CONFIRM_SECS,
+            },
+        };
+    }
+
+    /// Relaxes N+1 from required to preferred.
+    pub(super) fn prefer_n_plus_one(&mut self) {
+        for inst in [&mut self.placing, &mut self.timing] {
+            inst.params.n_plus_one = PlannerNPlusOne::Preferred;
+        }
+    }
+}
+
+fn planner_move_method(going: Option<&GuestDeparture>, row: &Guest, moving: bool) -> PlannerMoveMethod {
+    let live = if row.kind == GuestKind::Lxc { PlannerMoveMethod::Restart } else { PlannerMoveMethod::Live };
+    match going {
+        // A move that is already running will arrive, whoever started it and by whatever method.
+        _ if moving => live,
+        Some(GuestDeparture::Ours(MoveMethod::Offline)) => PlannerMoveMethod::Offline,
+        Some(GuestDeparture::Ours(MoveMethod::Restart | MoveMethod::RestartWithDisks)) => PlannerMoveMethod::Restart,
+        Some(GuestDeparture::Ours(MoveMethod::Live | MoveMethod::LiveWithDisks | MoveMethod::ToReplica)) => {
+            PlannerMoveMethod::Live
+        }
+        Some(GuestDeparture::Ha(_)) => live,
+        Some(GuestDeparture::Down | GuestDeparture::Stuck) | None => PlannerMoveMethod::No,
+    }
+}
+
+/// The nodes that can accept guests, and the others with the reason.
+fn open_and_closed_nodes(request: &PlacementRequest, view: &DecisionView) -> Result<(NodeRooms, ClosedNodes), Wait> {
+    if let Some(leaving) = &request.leaving {
+        return target_rooms(leaving, view);
+    }
+    let homes: BTreeSet<&NodeName> = request.homes.values().collect();
+    let (mut open, mut closed) = (NodeRooms::new(), ClosedNodes::new());
+    for name in view.cluster()?.nodes.keys() {
+        match if homes.contains(name) { room_at_home(name, view)? } else { Err("nobody goes there".to_owned()) } {
+            Ok(room) => drop(open.insert(name.clone(), room)),
+            Err(why) => drop(closed.insert(name.clone(), why)),
+        }
+    }
+    Ok((open, closed))
+}
+
+fn empty_instance(request: &PlacementRequest, view: &DecisionView) -> PlannerInstance {
+    let packing = &view.rules.packing;
+    PlannerInstance {
+        id: "live".to_owned(),
+        kind: problem_kind(request),
+        params: PlannerParams {
+            cpu_overcommit: packing.cpu_overcommit,
+            n_plus_one: match (packing.n_plus_one, problem_kind(request)) {
+                (_, PlanKind::Return) | (NPlusOne::Off, _) => PlannerNPlusOne::Off,
+                (NPlusOne::Required, _) => PlannerNPlusOne::Required,
+                (NPlusOne::Preferred, _) => PlannerNPlusOne::Preferred,
+            },
+            slots_out: packing.slots_out.max(1) as usize,
+            slots_in: packing.slots_in.max(1) as usize,
+            max_parallel: None,
+            stream: STREAM_DEFAULT as f64 * MBIT,
+            setup: 0.0,
+            restart: 0.0,
+            cold: 0.0,
+            offline: 0.0,
+            disk_slower: 1.0,
+        },
+        storages: Vec::new(),
+        devices: Vec::new(),
+        nodes: Vec::new(),
+        guests: Vec::new(),
+        rules: Vec::new(),
+    }
+}

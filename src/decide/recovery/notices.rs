@@ -1,0 +1,210 @@
+//! Notices about red cards, outages and the vendor.
+
+use pitlane_model::ids::NodeName;
+use pitlane_model::journal::Noted;
+use pitlane_model::notice::NoticeUrgency::{Page, Tell};
+use pitlane_model::notice::{NoticeId, NoticeRecipients};
+use pitlane_model::record::Record as _;
+use pitlane_model::recovery::{GuestRestore, Outage, RestoreMethod, RestoreTestPlan, VendorEntry, group_findings};
+use pitlane_model::state::TurnDecision;
+use pitlane_model::text::sanitize::one_line;
+use pitlane_model::text::words::{self, capitalize_first, format_count, format_list};
+use pitlane_model::time::format_timestamp;
+
+use crate::notices::case_texts::{NoticeText, notice_text};
+use crate::notices::{NoticeDraft, add_journal_entry, add_notice, draft_case_notice};
+use crate::recovery::CardSummary;
+use crate::turn::CaseContext;
+use crate::view::DecisionView;
+
+/// The most findings listed in one notice and in the journal.
+const FINDINGS_MAX: usize = 20;
+/// The subject of the notice that resolves the incidents opened by an outage's pages.
+const OVER_SUBJECT: &str = "over";
+
+fn add_recovery_notice(
+    text: NoticeText,
+    node: Option<&NodeName>,
+    again: bool,
+    view: &DecisionView,
+    out: &mut TurnDecision,
+) {
+    let (id, recipients) = (NoticeId(text.subject.clone()), NoticeRecipients::default());
+    let over = text.subject.rsplit('/').next() == Some(OVER_SUBJECT);
+    add_notice(
+        NoticeDraft { id, text, node: node.cloned(), case: None, recipients, mode: view.rules.mode, over },
+        again,
+        view,
+        out,
+    );
+}
+
+/// `new_cards` holds the cards with only their new findings.
+pub(crate) fn notify_red_cards(new_cards: &[CardSummary], view: &DecisionView, out: &mut TurnDecision) {
+    let grouped = group_findings(new_cards.iter().map(|card| (card.guest, card.colour, card.red_findings.as_slice())));
+    let mut todo = "pitlane recovery shows all cards.".to_owned();
+    for (_, finding, guests) in grouped.iter().take(FINDINGS_MAX).cloned() {
+        todo += &format!(
+            "\n- {}: {}. {}.",
+            capitalize_first(&words::format_guest_ids(&guests)),
+            one_line(&finding.text),
+            capitalize_first(&finding.remedy)
+        );
+        add_journal_entry(view, out, Noted::RedCard { guests, finding: one_line(&finding.text) });
+    }
+    if let Some(worst) = grouped.first() {
+        let title = format!("{}; the worst: {}", format_count(new_cards.len(), "new red card"), worst.1.text);
+        let does = "tells you this once. Nothing is broken yet, but these guests would come back late or not at all.";
+        add_recovery_notice(
+            notice_text(Page, &format!("red-cards/{}", view.now), title, does, todo),
+            None,
+            true,
+            view,
+            out,
+        );
+    }
+}
+
+pub fn notify_restore_test_due(trial: &RestoreTestPlan, view: &DecisionView, out: &mut TurnDecision) {
+    let title = format!("time to try a restore: {} ({})", trial.guest, trial.name);
+    let does = "counts with the rate that you measure. recovery.trial_every sets how often it reminds you.";
+    add_recovery_notice(
+        notice_text(Tell, &format!("trial/{}", view.now), title, does, trial.to_string()),
+        None,
+        false,
+        view,
+        out,
+    );
+}
+
+pub fn add_outage_notice(outage: &Outage, what: &Noted, view: &DecisionView, out: &mut TurnDecision) {
+    let node = &outage.node;
+    let plan = format!("pitlane recovery {node}");
+    let at_work = outage.guests_still_down().next().is_some()
+        && (outage.response.was_begun() || outage.lines.iter().any(|restore| restore.progress.started_at().is_some()));
+    let (urgency, subject, does, todo) = match what {
+        Noted::OutageCauseGone { .. } if outage.response.is_closed() => return,
+        Noted::OutageSeen { .. } => (Page, "seen", describe_down_guests(outage), format!("follow the plan: {plan}")),
+        Noted::OffUnproved { .. } if at_work => {
+            (Page, "unproved", "holds the commands back.".to_owned(), format!("paste nothing more; see {plan}"))
+        }
+        Noted::OutageCauseGone { .. } => (
+            if at_work { Page } else { Tell },
+            "back",
+            "starts nothing.".to_owned(),
+            format!("paste nothing from an older plan; {plan} shows what is left"),
+        ),
+        Noted::OutageOver { .. } => (
+            Tell,
+            OVER_SUBJECT,
+            "moves none of these guests.".to_owned(),
+            format!("read the way home before {node} or its storage returns: {plan}"),
+        ),
+        _ => return,
+    };
+    let title = what.to_string().trim_end_matches('.').to_owned();
+    add_recovery_notice(
+        notice_text(urgency, &format!("outage/{}/{subject}", outage.key()), title, &does, todo),
+        Some(node),
+        true,
+        view,
+        out,
+    );
+}
+
+fn describe_down_guests(outage: &Outage) -> String {
+    let guests = |by_ha: bool| {
+        format_list(
+            outage
+                .guests_still_down()
+                .filter(|restore| (restore.restore_plan.way == RestoreMethod::Ha) == by_ha)
+                .map(|restore| restore.recovery_info.id_and_name()),
+        )
+    };
+    let owners: std::collections::BTreeSet<_> =
+        outage.guests_still_down().filter_map(|restore| restore.recovery_info.owner.as_ref()).collect();
+    let customers = if owners.is_empty() {
+        String::new()
+    } else {
+        format!(" They belong to {}.", format_count(owners.len(), "customer"))
+    };
+    format!("starts nothing. Left to HA: {}. Waiting for you: {}.{customers}", guests(true), guests(false))
+}
+
+/// Sent once per outage, because the recovery plan lists all such replication jobs.
+pub fn notify_replication_reversal(
+    outage: &Outage,
+    restore: &GuestRestore,
+    view: &DecisionView,
+    out: &mut TurnDecision,
+) {
+    let node = &outage.node;
+    let title = format!("{node}: replication will overwrite the old disks of {}", restore.recovery_info.id_and_name());
+    let todo = format!("if you need their last minutes, hold the jobs before {node} returns: pitlane recovery {node}");
+    add_recovery_notice(
+        notice_text(Page, &format!("old-disks/{}", outage.key()), title, "may not hold a job.", todo),
+        Some(node),
+        false,
+        view,
+        out,
+    );
+}
+
+/// Adds reminders about the vendor's case. They page a person only while guests are down.
+pub fn add_vendor_notices(entry: &VendorEntry, turn: &CaseContext, out: &mut TurnDecision) {
+    if crate::clock::is_time_unknown(turn.view) {
+        return;
+    }
+    let urgency = if turn.down_guests.as_ref().is_some_and(|down| !down.is_empty()) { Page } else { Tell };
+    let (number, next) = (entry.number.as_deref().unwrap_or_default(), entry.next.as_deref().unwrap_or("the vendor"));
+    for (subject, at, title) in [
+        ("late", entry.promised_by, format!("the vendor is late with case {number}")),
+        ("ask", entry.next_at, format!("time to ask {next} about case {number}")),
+    ] {
+        let Some(at) = at.filter(|at| *at <= turn.view.now && !entry.delivered && turn.case.is_open()) else {
+            continue;
+        };
+        let todo = format!("ask {next}, and note the answer with pitlane vendor {}", turn.case.id);
+        let subject = format!("vendor/{subject}/{}", format_timestamp(at));
+        let text = notice_text(
+            urgency,
+            &subject,
+            format!("{}: {title}", turn.case.node),
+            &format!("waits. {}.", capitalize_first(&entry.to_string())),
+            todo,
+        );
+        add_notice(draft_case_notice(turn, text), false, turn.view, out);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use pitlane_model::state::StoredState;
+
+    use super::*;
+    use crate::fixture::{observed_cluster, secs_after_noon, test_rules};
+
+    #[test]
+    fn the_end_of_an_outage_ends_the_incident_of_its_page() {
+        let (state, seen, mut rules) = (StoredState::default(), observed_cluster(), test_rules());
+        (rules.notify.page, rules.notify.incidents) = (vec!["pager".into()], ["pager".into()].into());
+        let (view, mut out) = (DecisionView::new(&state, &seen, &rules), TurnDecision::default());
+        let [first, second] = ["pve1", "pve2"].map(|node| Outage::new(node.into(), secs_after_noon(0)));
+        for outage in [&first, &second] {
+            add_outage_notice(
+                outage,
+                &Noted::OutageSeen { node: outage.node.clone(), headline: outage.headline() },
+                &view,
+                &mut out,
+            );
+        }
+        add_outage_notice(
+            &second,
+            &Noted::OutageOver { node: second.node.clone(), guests: Vec::new() },
+            &view,
+            &mut out,
+        );
+        let [_, page, over] = &out.notices[..] else { panic!("{:?}", out.notices) };
+        assert_eq!((&over.to, &over.ends), (&page.to, &vec![page.id.clone(), over.id.clone()]));
+    }
+}

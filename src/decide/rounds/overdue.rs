@@ -1,0 +1,113 @@
+//! Detects a round's work that takes too long: a node that stays down, does not reboot, or makes no progress. A person
+//! is then called; pitlane never switches power and never ends a job.
+
+use pitlane_model::rounds::software::NodeSoftware;
+use pitlane_model::rounds::{NodeWork, WorkStage};
+use pitlane_model::seen::{PortError, Seen};
+use pitlane_model::step::OnOff;
+use pitlane_model::time::age_at;
+use pitlane_model::wait::Wait;
+
+use crate::turn::CaseContext;
+
+/// sshd may start later than corosync.
+const JUST_BOOTED_SECS: u64 = 300;
+
+/// The node's software state. `None` if the node does not answer, which is not yet a failure, because the work may
+/// restart sshd and corosync.
+///
+/// # Errors
+/// The node is overdue, or the cluster is not observed.
+pub(super) fn await_node_answer<'a>(
+    turn: &CaseContext<'a>,
+    work: &mut NodeWork,
+) -> Result<Option<&'a NodeSoftware>, Wait> {
+    let (view, node) = (turn.view, &turn.case.node);
+    let member = view.cluster()?.nodes.get(node).filter(|row| row.online);
+    let over_ssh = match view.node_software(node) {
+        Ok(software) if member.is_some() => {
+            work.silent_since = None;
+            return Ok(Some(software));
+        }
+        Err(wait) if wait.wants_a_deeper_look() => return Err(wait),
+        other => other.is_ok(),
+    };
+    let settled = member.is_some_and(|row| row.capacity.is_some_and(|capacity| capacity.uptime > JUST_BOOTED_SECS));
+    let nothing_runs = matches!(work.stage, WorkStage::NotBegun | WorkStage::Installed);
+    if settled && turn.case.pending_cancellation().is_some() && (nothing_runs || work.is_stuck()) {
+        work.stage = WorkStage::Over;
+        return Ok(None);
+    }
+    let since = *work.silent_since.get_or_insert(view.now);
+    if age_at(view.now, since) < work.back_within.0 || (member.is_some() && !settled && work.reported) {
+        return turn.case.wait.clone().filter(|_| work.is_stuck()).map_or(Ok(None), Err);
+    }
+    let seen = match member {
+        Some(_) => "it is online, but pitlane-work does not answer",
+        None if over_ssh => "it answers over SSH, but is not in the cluster",
+        None => describe_power_state(turn),
+    };
+    let (node, old_kernel) = (node.clone(), work.old_kernel.clone());
+    let kernel = match &work.stage {
+        WorkStage::Rebooting { kernel: Some(kernel), .. } => kernel.clone(),
+        _ => old_kernel.clone(),
+    };
+    Err(record_work_failure(work, Wait::NodeStaysAway { node, since, kernel, old_kernel, seen: seen.to_owned() }))
+}
+
+/// Checks that the requested reboot starts in time.
+///
+/// # Errors
+/// The time is up and the node has not rebooted.
+pub(super) fn check_reboot_starts(turn: &CaseContext, work: &mut NodeWork) -> Result<(), Wait> {
+    let since = work.since;
+    if age_at(turn.view.now, since) < work.back_within.0 {
+        return Ok(());
+    }
+    if turn.case.pending_cancellation().is_some() && work.reported {
+        work.stage = WorkStage::Over;
+        return Ok(());
+    }
+    Err(record_work_failure(
+        work,
+        Wait::RebootIgnored { round: work.round.clone(), node: turn.case.node.clone(), since },
+    ))
+}
+
+/// A job may take twice the time allowed for a reboot, and so may the wait before it.
+pub(super) fn is_work_overdue(turn: &CaseContext, work: &NodeWork) -> bool {
+    age_at(turn.view.now, work.since.max(turn.case.phase.since())) >= work.back_within.0.saturating_mul(2)
+}
+
+/// Turns a wait that calls nobody by itself into a hang report once it has lasted too long.
+pub(super) fn escalate_if_overdue(wait: Wait, turn: &CaseContext, work: &NodeWork) -> Wait {
+    let has_called = matches!(
+        wait,
+        Wait::CameAboard { .. }
+            | Wait::SecondFailure { .. }
+            | Wait::RoundApproval { .. }
+            | Wait::RoundHalted { .. }
+            | Wait::NodeUnfit { .. }
+    );
+    match has_called || work.is_stuck() || wait.wants_a_deeper_look() || !is_work_overdue(turn, work) {
+        true => wait,
+        false => Wait::WorkHangs { node: turn.case.node.clone(), at: wait.to_string() },
+    }
+}
+
+pub(super) fn record_work_failure(work: &mut NodeWork, wait: Wait) -> Wait {
+    (work.reported, work.result.failure) = (true, Some(wait.to_string()));
+    wait
+}
+
+fn describe_power_state(turn: &CaseContext) -> &'static str {
+    match turn.view.seen.bmc.get(&turn.case.node) {
+        Some(Seen::Known { value, .. }) => match value.power {
+            Some(OnOff::On) => "its BMC says that it is on",
+            Some(OnOff::Off) => "its BMC says that it is off",
+            None => "its BMC does not say whether it is on",
+        },
+        None | Some(Seen::Unknown { why: PortError::NotConfigured(_) }) => "no BMC is configured",
+        Some(_) => "its BMC does not answer",
+    }
+}

@@ -1,0 +1,147 @@
+//! Checks a node's software for a round: what there is to do, and what forbids the work or deserves a warning.
+
+use pitlane_model::rounds::software::{
+    CEPH_PACKAGE, NodeSoftware, PROXMOX_PACKAGE, PackageVersions, PendingUpgrade, upstream_version,
+};
+use pitlane_model::rounds::{RebootMode, RoundFile, RoundPlan, RoundWork, WorkResult};
+use pitlane_model::text::words::format_list;
+
+use crate::view::DecisionView;
+
+/// The maximum age of apt's package lists, in seconds. Proxmox's `pveupgrade` has the same limit.
+const MAX_PACKAGE_LIST_AGE: u64 = 3 * 24 * 3600;
+/// The number of packages that a message names; the rest are only counted.
+const MAX_PACKAGES_NAMED: usize = 3;
+
+/// What this round would install on the node.
+pub fn pending_upgrade<'s>(file: &RoundFile, software: &'s NodeSoftware) -> Option<&'s PendingUpgrade> {
+    software.upgrade.as_ref().filter(|_| file.work == RoundWork::Upgrade)
+}
+
+/// Returns why the round would reboot the node, or `None` if it would not.
+pub fn reboot_reason(file: &RoundFile, software: &NodeSoftware, view: &DecisionView) -> Option<String> {
+    let due = software.reboot_reason_after(
+        pending_upgrade(file, software).map_or(&PackageVersions::new(), |upgrade| &upgrade.installs),
+    );
+    let due = due.or_else(|| outdated_osds_reason(software, view));
+    match file.reboot_mode() {
+        RebootMode::Never => None,
+        RebootMode::IfNeeded => due,
+        RebootMode::Always => due.or_else(|| Some("as asked".to_owned())),
+    }
+}
+
+/// Returns a reboot reason if the node's OSDs run another Ceph version than the installed one.
+pub fn outdated_osds_reason(software: &NodeSoftware, view: &DecisionView) -> Option<String> {
+    let host = view.crush_host(&software.node.as_deref()?.into()).ok()??;
+    let installed = upstream_version(software.packages.get(CEPH_PACKAGE)?);
+    let mut running = view
+        .ceph_status()
+        .ok()?
+        .osds_on_host(host)
+        .filter(|(_, osd)| osd.up)
+        .filter_map(|(_, osd)| osd.version.as_deref());
+    running.any(|version| upstream_version(version) != installed).then(|| format!("Ceph {installed}"))
+}
+
+/// `done` is what an earlier case of this round already did on the node.
+pub fn has_work(file: &RoundFile, software: &NodeSoftware, done: &WorkResult, view: &DecisionView) -> bool {
+    (file.work == RoundWork::Script && !done.job_done)
+        || pending_upgrade(file, software).is_some_and(|upgrade| !upgrade.is_empty())
+        || (reboot_reason(file, software, view).is_some() && done.rebooted_at.is_none())
+}
+
+/// Returns the reasons why the work must not begin on the node.
+pub fn reasons_to_refuse(file: &RoundFile, software: &NodeSoftware) -> Vec<String> {
+    if software.upgrade.is_none() {
+        return vec!["other work runs on it".to_owned()];
+    }
+    if !software.broken.is_empty() {
+        return vec![format!(
+            "half installed: {}; run dpkg --configure -a",
+            abbreviated_list(software.broken.iter().cloned())
+        )];
+    }
+    let missing = file.script.iter().filter(|name| !software.scripts.contains_key(*name));
+    let mut all: Vec<String> = missing
+        .map(|name| format!("it has no script {name} that only root can write (docs/ROUNDS-ACCESS.md)"))
+        .collect();
+    let Some(upgrade) = pending_upgrade(file, software) else { return all };
+    all.extend(upgrade.refusal.iter().chain(&software.repository_problems).cloned());
+    if software.lists_age.is_none_or(|age| age > MAX_PACKAGE_LIST_AGE) {
+        all.push("its lists of packages were not fetched in the last 3 days; run apt-get update".to_owned());
+    }
+    for (product, package) in [("Proxmox", PROXMOX_PACKAGE), ("Ceph", CEPH_PACKAGE)] {
+        let major = |version: &String| upstream_version(version).split('.').next().unwrap_or_default().to_owned();
+        if let Some((from, to)) =
+            software.packages.get(package).map(major).zip(software.version_after_upgrade(package).map(major))
+            && from != to
+        {
+            all.push(format!(
+                "{product} would go from {from} to {to}; follow Proxmox's guide for that upgrade by hand"
+            ));
+        }
+    }
+    all
+}
+
+pub fn software_warnings(file: &RoundFile, software: &NodeSoftware, reboots: bool) -> Vec<String> {
+    let mut all = Vec::new();
+    if let Some(kernel) = &software.pinned_kernel {
+        all.push(format!("kernel {kernel} is pinned, so no other one boots"));
+    }
+    if file.work == RoundWork::Upgrade && !software.held.is_empty() {
+        all.push(format!("held packages stay behind: {}", abbreviated_list(software.held.iter().cloned())));
+    }
+    if reboots {
+        let rules = [
+            (software.next_kernel.is_none(), "it is unknown which kernel boots next".to_owned()),
+            (
+                !software.dkms.is_empty(),
+                format!("DKMS modules may not fit a new kernel: {}", format_list(&software.dkms)),
+            ),
+            (!software.names_pinned, "names of network cards are not pinned, and may change with a kernel".to_owned()),
+        ];
+        all.extend(rules.into_iter().filter(|(applies, _)| *applies).map(|(_, text)| text));
+    }
+    all
+}
+
+pub fn describe_script_mismatch(file: &RoundFile, plan: &RoundPlan, software: &NodeSoftware) -> Option<String> {
+    let (name, hash) = software.scripts.get_key_value(file.script.as_ref()?)?;
+    (plan.script.as_ref() != Some(hash)).then(|| format!("its script {name} differs from that of the plan"))
+}
+
+/// If the node would end up with other packages than planned, returns an adjusted plan and a description of the
+/// differences.
+pub fn find_package_mismatch(
+    file: &RoundFile,
+    plan: &RoundPlan,
+    software: &NodeSoftware,
+) -> Option<(RoundPlan, String)> {
+    let upgrade = pending_upgrade(file, software)?;
+    let names = plan.packages.keys().filter(|name| !software.held.contains(*name) && !upgrade.removals.contains(*name));
+    let ends_with = names
+        .chain(upgrade.installs.keys())
+        .filter_map(|name| Some((name.clone(), software.version_after_upgrade(name)?.clone())));
+    let other: PackageVersions = ends_with.filter(|(name, version)| plan.packages.get(name) != Some(version)).collect();
+    let removals: Vec<String> = upgrade.removals.difference(&plan.removals).cloned().collect();
+    if other.is_empty() && removals.is_empty() {
+        return None;
+    }
+    let versions = other.iter().map(|(name, version)| match plan.packages.get(name) {
+        Some(planned) => format!("{name} {version} instead of {planned}"),
+        None => format!("{name} {version}"),
+    });
+    let differences = abbreviated_list(removals.iter().map(|name| format!("{name} removed")).chain(versions));
+    let mut fitting = plan.clone();
+    fitting.packages.extend(other);
+    fitting.removals.extend(removals);
+    Some((fitting, differences))
+}
+
+fn abbreviated_list(all: impl Iterator<Item = String>) -> String {
+    let all: Vec<String> = all.collect();
+    let more = (all.len() > MAX_PACKAGES_NAMED).then(|| format!("{} more", all.len() - MAX_PACKAGES_NAMED));
+    format_list(all.into_iter().take(MAX_PACKAGES_NAMED).chain(more))
+}

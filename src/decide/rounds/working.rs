@@ -1,0 +1,264 @@
+//! In a round, the node's helper does the technician's part: it installs packages or runs a script, and then reboots.
+//!
+//! A job's id is derived from the case, and a node runs each id only once. So a job that was not seen to start can
+//! safely be requested again.
+
+use std::time::Duration;
+
+use pitlane_model::case::{ClaimSource, DoneClaim, Phase};
+use pitlane_model::journal::Noted;
+use pitlane_model::rounds::software::{JobReport, JobState, NodeSoftware, PackageVersions, ceph_restart_reason};
+use pitlane_model::rounds::{HelperJob, NodeWork, RebootMode, RoundWork, WorkStage};
+use pitlane_model::step::StepAction;
+use pitlane_model::step_key::StepKey;
+use pitlane_model::time::{age_at, is_within_last};
+use pitlane_model::wait::Wait;
+
+use super::overdue;
+use crate::effects::{hold_flags, hold_silence, release_noout, release_silence};
+use crate::faults::whole_seconds;
+use crate::phases::handed_over::{check_safe_to_power_off, unexpected_guests_wait};
+use crate::phases::{presence, second_failure};
+use crate::rounds::{ensure_no_service_restart, outdated_osds_reason};
+use crate::turn::CaseContext;
+
+/// The wait before a job is requested again. A node lists a job as soon as it has accepted it.
+const JOB_SETTLE_TIME: Duration = Duration::from_secs(30);
+/// How long a call whose answer was lost may still reach the node.
+const CALL_DELAY_MAX: Duration = Duration::from_secs(120);
+/// These tries to start a job take about ten minutes.
+const TRIES_MAX: u32 = 8;
+/// Network links and bonds need a few seconds to come up after a boot.
+const BRIDGES_WITHIN: Duration = Duration::from_secs(120);
+
+pub(crate) fn run_helper_work(turn: &mut CaseContext, mut work: NodeWork) -> Result<Phase, Wait> {
+    let flags_held = match turn.case.heal {
+        true => release_noout(turn),
+        false => presence::check_still_member(turn).and_then(|()| hold_flags(turn)),
+    };
+    let was_stuck = work.is_stuck();
+    let progress = advance_work_stage(turn, &mut work, flags_held);
+    // Drop an earlier cancellation: whoever requested it did not know of this new failure.
+    if let (false, true, Phase::HandedOver { cancelled, .. }) = (was_stuck, work.is_stuck(), &mut turn.case.phase) {
+        *cancelled = None;
+    }
+    match work.is_stuck() {
+        true => drop(release_silence(turn)),
+        false => hold_silence(turn),
+    }
+    let (node, note) = (turn.case.node.clone(), work.result.describe_result());
+    let busy = Wait::Working { node: node.clone(), doing: work.describe_activity() };
+    turn.case.work = Some(Box::new(work.clone()));
+    if work.stage != WorkStage::Over {
+        // The node's own failure is reported first, once. After that, a second failure takes priority.
+        let second = second_failure::find_second_failure(&turn.case, turn.view)
+            .ok()
+            .flatten()
+            .filter(|_| was_stuck || progress.is_ok());
+        return Err(overdue::escalate_if_overdue(second.or(progress.err()).unwrap_or(busy), turn, &work));
+    }
+    let Phase::HandedOver { handover, cancelled, .. } = turn.case.phase.clone() else { return Err(busy) };
+    let claim = DoneClaim { by: "pitlane".into(), at: turn.view.now, note, source: ClaimSource::Here };
+    turn.record_event(Noted::NodeBack { node });
+    Ok(Phase::Proving { since: turn.view.now, handover, claim, good_since: None, cancelled })
+}
+
+/// Advances the work by at most one stage, so that each stage is decided on an observation that began after the
+/// previous one.
+fn advance_work_stage(turn: &mut CaseContext, work: &mut NodeWork, flags_held: Result<(), Wait>) -> Result<(), Wait> {
+    let Some(software) = overdue::await_node_answer(turn, work)? else { return Ok(()) };
+    let called_off = turn.case.pending_cancellation().is_some();
+    let mut node = NodeWorker { turn, work, software, flags_held };
+    match node.work.stage.clone() {
+        WorkStage::Running { job, installs } => node.watch_job(&job, installs),
+        WorkStage::Rebooting { boot_id, kernel } if software.boot_id != boot_id => node.record_reboot(kernel),
+        WorkStage::Rebooting { .. } => {
+            node.watch_job(&HelperJob::Reboot, PackageVersions::new())?;
+            overdue::check_reboot_starts(node.turn, node.work)
+        }
+        WorkStage::Back if !(called_off && node.work.reported) => node.check_bridges(),
+        _ if called_off => node.enter_stage(WorkStage::Over),
+        WorkStage::NotBegun => node.start_work(),
+        WorkStage::Installed => node.reboot_if_needed(),
+        WorkStage::Failed { why, .. } => Err(node.work_failed_wait(why)),
+        WorkStage::Back | WorkStage::Over => Ok(()),
+    }
+}
+
+/// The work on a node whose helper answers.
+struct NodeWorker<'t, 'a> {
+    turn: &'t mut CaseContext<'a>,
+    work: &'t mut NodeWork,
+    software: &'a NodeSoftware,
+    flags_held: Result<(), Wait>,
+}
+
+impl NodeWorker<'_, '_> {
+    fn start_work(&mut self) -> Result<(), Wait> {
+        self.turn.held_back.clone().map_or(Ok(()), Err)?;
+        let upgrade =
+            self.software.upgrade.clone().filter(|upgrade| self.work.work == RoundWork::Upgrade && !upgrade.is_empty());
+        let script = self.work.script.as_ref().and_then(|name| self.software.scripts.get_key_value(name));
+        let (job, installs) = match (upgrade, script) {
+            (Some(upgrade), _) => (HelperJob::Upgrade { hash: upgrade.hash }, upgrade.installs),
+            (_, Some((name, hash))) if !self.work.result.job_done => {
+                (HelperJob::Script { name: name.clone(), hash: hash.clone() }, PackageVersions::new())
+            }
+            _ => return self.enter_stage(WorkStage::Installed),
+        };
+        self.start_job(&job.clone(), WorkStage::Running { job, installs }, String::new())
+    }
+
+    fn reboot_if_needed(&mut self) -> Result<(), Wait> {
+        let software = self.software;
+        let installed = &self.work.result.installed;
+        let due = match software.next_kernel {
+            Some(_) => software.reboot_reason().or_else(|| ceph_restart_reason(installed)),
+            None => software.reboot_reason_after(installed),
+        };
+        let due = due.or_else(|| outdated_osds_reason(software, self.turn.view));
+        let wanted =
+            self.work.reboot == RebootMode::Always || (self.work.reboot == RebootMode::IfNeeded && due.is_some());
+        if !wanted || self.work.result.rebooted_at.is_some() {
+            return self.enter_stage(WorkStage::Back);
+        }
+        self.turn.held_back.clone().map_or(Ok(()), Err)?;
+        let stage = WorkStage::Rebooting { boot_id: software.boot_id.clone(), kernel: software.next_kernel.clone() };
+        self.start_job(&HelperJob::Reboot, stage, due.unwrap_or_default())
+    }
+
+    fn start_job(&mut self, job: &HelperJob, stage: WorkStage, why: String) -> Result<(), Wait> {
+        self.request_job(job)?;
+        self.enter_stage(stage)?;
+        self.turn.record_event(Noted::JobAsked {
+            node: self.turn.case.node.clone(),
+            doing: self.work.describe_activity(),
+            why,
+        });
+        Ok(())
+    }
+
+    /// Requests a job. An installation restarts corosync, so it has the same preconditions as switching the node off.
+    fn request_job(&mut self, job: &HelperJob) -> Result<(), Wait> {
+        let (id, key) = (self.job_id(job), self.job_step_key(job));
+        let turn = &mut *self.turn;
+        turn.ensure_not_observe_only()?;
+        self.flags_held.clone()?;
+        let guests = self.software.guests.clone().filter(|guests| !guests.is_empty());
+        unexpected_guests_wait(turn)?.or(guests.map(|guests| Wait::CameAboard { guests })).map_or(Ok(()), Err)?;
+        check_safe_to_power_off(&turn.case, turn.view)?;
+        ensure_no_service_restart(turn.view)?;
+        turn.plan_step(
+            &key,
+            StepAction::BeginJob { node: turn.case.node.clone(), id, job: job.clone() },
+            JOB_SETTLE_TIME,
+        );
+        Ok(())
+    }
+
+    fn watch_job(&mut self, job: &HelperJob, installs: PackageVersions) -> Result<(), Wait> {
+        let Some(JobReport { state, code, lines }) = self.software.jobs.get(&self.job_id(job)) else {
+            return self.retry_unlisted_job(job);
+        };
+        let how = match (state, code) {
+            (JobState::Running, _) => {
+                if self.work.result.lines.is_empty() && overdue::is_work_overdue(self.turn, self.work) {
+                    self.work.result.lines.clone_from(lines);
+                }
+                self.work.reported &= *job == HelperJob::Reboot;
+                return Ok(());
+            }
+            (JobState::Ended, Some(0)) | (JobState::Lost, _) if *job == HelperJob::Reboot => return Ok(()),
+            (JobState::Ended, Some(0)) => {
+                let result = &mut self.work.result;
+                result.installed.extend(installs);
+                (result.job_done, result.rebooted_at, result.lines) = (true, None, Vec::new());
+                self.turn.record_event(Noted::JobEnded { job: job.name().to_owned() });
+                return self.enter_stage(WorkStage::Installed);
+            }
+            (JobState::Ended, Some(code)) => format!("ended with code {code}"),
+            _ => "was cut off".to_owned(),
+        };
+        // The packages that the failed job did install count towards the reboot after the next try.
+        let arrived = installs.into_iter().filter(|(name, version)| self.software.packages.get(name) == Some(version));
+        self.work.result.installed.extend(arrived);
+        self.work.result.lines.clone_from(lines);
+        self.fail_job(job, format!("the {} {how}", job.name()))
+    }
+
+    /// Handles a job that the node does not list.
+    fn retry_unlisted_job(&mut self, job: &HelperJob) -> Result<(), Wait> {
+        let (key, now) = (self.job_step_key(job), self.turn.view.now);
+        let may_arrive =
+            self.turn.last_attempt(&key).is_some_and(|attempt| is_within_last(now, attempt.at, CALL_DELAY_MAX));
+        let failing = self.turn.step_failure(&key);
+        if self.turn.case.pending_cancellation().is_some() {
+            return if may_arrive { Ok(()) } else { self.enter_stage(WorkStage::Over) };
+        }
+        // Proxmox has fetched new package lists meanwhile, so the upgrade is evaluated again.
+        if let (HelperJob::Upgrade { hash }, Some(now)) = (job, &self.software.upgrade)
+            && now.hash != *hash
+        {
+            return self.enter_stage(WorkStage::NotBegun);
+        }
+        match &failing {
+            Some(wait) if self.turn.attempt_count(&key) >= TRIES_MAX && !may_arrive => {
+                return self.fail_job(job, wait.to_string());
+            }
+            _ => self.request_job(job)?,
+        }
+        // The job's time limit counts from the call that reaches the node.
+        self.work.since = now;
+        failing
+            .map_or(Err(Wait::Working { node: self.turn.case.node.clone(), doing: self.work.describe_activity() }), Err)
+    }
+
+    /// A node that booted an unexpected kernel is still usable: it gets its guests back, and the round halts.
+    fn record_reboot(&mut self, expected: Option<String>) -> Result<(), Wait> {
+        let took = age_at(self.turn.view.now, self.work.since);
+        let (node, runs, took) = (self.turn.case.node.clone(), self.software.kernel.clone(), whole_seconds(took));
+        self.turn.record_event(Noted::Rebooted { node: node.clone(), kernel: runs.clone(), took });
+        if let Some(expected) = expected.filter(|expected| *expected != runs) {
+            self.turn.record_event(Noted::OtherKernel { node, runs, expected });
+        }
+        (self.work.result.back_after, self.work.result.rebooted_at) = (Some(took), Some(self.work.since));
+        self.enter_stage(WorkStage::Back)
+    }
+
+    fn check_bridges(&mut self) -> Result<(), Wait> {
+        let bridges: Vec<String> = self.work.bridges.difference(&self.software.bridges).cloned().collect();
+        match bridges.is_empty() {
+            true => self.enter_stage(WorkStage::Over),
+            false if age_at(self.turn.view.now, self.work.since) < BRIDGES_WITHIN => Ok(()),
+            false => {
+                let (round, node) = (self.work.round.clone(), self.turn.case.node.clone());
+                Err(overdue::record_work_failure(self.work, Wait::BridgesMissing { round, node, bridges }))
+            }
+        }
+    }
+
+    fn enter_stage(&mut self, stage: WorkStage) -> Result<(), Wait> {
+        self.work.result.kernel = Some(self.software.kernel.clone());
+        (self.work.stage, self.work.since, self.work.reported) = (stage, self.turn.view.now, false);
+        Ok(())
+    }
+
+    fn fail_job(&mut self, job: &HelperJob, why: String) -> Result<(), Wait> {
+        self.work.result.failure = Some(why.clone());
+        self.work.stage = WorkStage::Failed { why: why.clone(), at_reboot: *job == HelperJob::Reboot };
+        Err(self.work_failed_wait(why))
+    }
+
+    fn work_failed_wait(&self, why: String) -> Wait {
+        Wait::WorkFailed { round: self.work.round.clone(), node: self.turn.case.node.clone(), why }
+    }
+
+    fn job_step_key(&self, job: &HelperJob) -> StepKey {
+        StepKey::Job { kind: job.kind(), attempt: self.work.attempt }
+    }
+
+    /// The id includes the case's opening time, because a new store numbers its cases from 1 again.
+    fn job_id(&self, job: &HelperJob) -> String {
+        format!("case-{}-{}-{}", self.turn.case.id, self.turn.case.opened_at.as_second(), self.job_step_key(job))
+    }
+}

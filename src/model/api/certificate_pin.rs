@@ -1,0 +1,52 @@
+//! Warns about pinned certificates. A pin is valid only until the server presents another certificate, so a renewal
+//! cuts off pitlane's access. The expiry date predicts when that will happen.
+
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+
+use crate::time::{Time, time_after};
+
+/// Proxmox renews a certificate from ACME 30 days before it expires; this leaves two weeks to act.
+const WARN_BEFORE: Duration = Duration::from_secs(45 * 24 * 3600);
+
+/// The result of comparing a server's certificate with its pin.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case", tag = "state")]
+pub enum PinState {
+    /// The server presented a pinned certificate.
+    Matches { expires_at: Time, self_signed: bool },
+    /// The server presented a different certificate, with this fingerprint.
+    Replaced { sha256: String },
+}
+
+impl PinState {
+    /// Whether the certificate was replaced or may be renewed soon.
+    pub fn needs_attention(&self, now: Time) -> bool {
+        match self {
+            Self::Matches { expires_at, .. } => *expires_at <= time_after(now, WARN_BEFORE),
+            Self::Replaced { .. } => true,
+        }
+    }
+
+    /// Whether access is or will soon be lost without anybody's action. Self-signed certificates are exempt: no
+    /// authority renews them, and a pin ignores their dates.
+    pub fn is_access_ending(&self, now: Time) -> bool {
+        self.needs_attention(now) && !matches!(self, Self::Matches { self_signed: true, .. })
+    }
+
+    /// Describes the problem and its remedy. `server` is a member's name or a configuration key.
+    pub fn describe(&self, server: &str) -> String {
+        let see = "see docs/ACCESS.md#certificates-of-the-members";
+        match self {
+            Self::Matches { expires_at, .. } => format!(
+                "the pinned certificate of {server} expires on {}, and pitlane loses access when it is renewed (with ACME 30 days \
+                 earlier); trust its authority instead, or pin the new one in time: {see}",
+                expires_at.strftime("%Y-%m-%d")
+            ),
+            Self::Replaced { sha256 } => format!(
+                "{server} shows a certificate that is not pinned, SHA-256 {sha256}; if it was renewed, pin this fingerprint: {see}"
+            ),
+        }
+    }
+}

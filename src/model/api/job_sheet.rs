@@ -1,0 +1,121 @@
+//! The technician's job sheet: the link that opens it, and the machine details that it shows.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
+
+use crate::ids::{CaseId, NodeName};
+use crate::text::hex;
+
+/// The length of a link's secret part in hexadecimal digits (128 bits).
+const CODE_LEN: usize = 32;
+/// How many trailing characters of the serial number the technician must type.
+const SERIAL_TYPED: usize = 4;
+
+/// Where a machine stands, and what its label says.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+#[schemars(rename = "Machine")]
+pub struct MachineDetails {
+    /// `hall B, rack 14, unit 22`.
+    #[serde(default)]
+    #[schemars(length(max = 200))]
+    pub place: String,
+    /// As it stands on the machine. The technician types its end, so that no other machine is opened.
+    #[serde(default)]
+    #[schemars(length(max = 100))]
+    pub serial: Option<String>,
+}
+
+/// Everything that job sheets need in addition to the case.
+#[derive(Clone, Default)]
+pub struct JobSheetSettings {
+    secret: [u8; 32],
+    /// The base URL of the cluster's web pages, if one is configured.
+    pub base_url: Option<String>,
+    /// The phone number that a technician calls for help.
+    pub phone: Option<String>,
+    pub machines: BTreeMap<NodeName, MachineDetails>,
+    /// The directory for photos; `None` disables photos.
+    pub photos: Option<PathBuf>,
+}
+
+impl JobSheetSettings {
+    /// `secret` must be shared by all instances that serve the cluster, and by nobody else.
+    pub fn new(secret: &str, base_url: Option<String>) -> Self {
+        let secret = Sha256::digest(format!("pitlane job sheets\n{secret}")).into();
+        Self { secret, base_url, ..Self::default() }
+    }
+
+    /// The access code that opens the job sheet of this case and nothing else.
+    pub fn access_code(&self, case: CaseId) -> String {
+        let hash = Sha256::new().chain_update(self.secret).chain_update(case.0.to_be_bytes()).finalize();
+        let digits = hex::encode(&hash[..CODE_LEN / 2]);
+        format!("{case}-{digits}")
+    }
+
+    /// The case whose job sheet `code` opens, or `None` if the code is invalid.
+    pub fn case_for_code(&self, code: &str) -> Option<CaseId> {
+        let case = CaseId(code.split_once('-')?.0.parse().ok()?);
+        // Compare hashes, so that the timing reveals nothing about the code.
+        (Sha256::digest(code) == Sha256::digest(self.access_code(case))).then_some(case)
+    }
+
+    /// The full URL of the job sheet, if a base URL is configured.
+    pub fn sheet_url(&self, case: CaseId) -> Option<String> {
+        Some(format!("{}/job/{}", self.base_url.as_ref()?, self.access_code(case)))
+    }
+}
+
+impl MachineDetails {
+    /// Splits the serial number into the part shown on the sheet and the end that the technician must read from the
+    /// machine.
+    pub fn split_serial(&self) -> Option<(&str, &str)> {
+        let serial = self.serial.as_deref()?.trim();
+        let (at, _) = serial.char_indices().rev().nth(SERIAL_TYPED - 1)?;
+        Some(serial.split_at(at))
+    }
+
+    /// Whether `typed` matches the end of the serial number; `None` if no usable serial number is configured.
+    pub fn matches_serial(&self, typed: &str) -> Option<bool> {
+        let plain = |text: &str| -> String {
+            text.chars().filter(char::is_ascii_alphanumeric).map(|c| c.to_ascii_uppercase()).collect()
+        };
+        let (_, end) = self.split_serial()?;
+        Some(plain(typed).ends_with(&plain(end)))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_code_opens_its_own_case_alone() {
+        let (ours, theirs) = (JobSheetSettings::new("a", None), JobSheetSettings::new("b", None));
+        let code = ours.access_code(CaseId(7));
+        assert_eq!((ours.case_for_code(&code), theirs.case_for_code(&code)), (Some(CaseId(7)), None));
+        let other = code.replacen("7-", "8-", 1);
+        for wrong in [other.as_str(), "7-", "7", "", "-", &code[..code.len() - 1], "x-1"] {
+            assert_eq!(ours.case_for_code(wrong), None, "{wrong}");
+        }
+    }
+
+    #[test]
+    fn the_end_of_the_serial_says_which_machine_it_is() {
+        let machine = MachineDetails { serial: Some("5N81-4D0W".into()), ..MachineDetails::default() };
+        assert_eq!(machine.split_serial(), Some(("5N81-", "4D0W")));
+        assert_eq!(
+            (machine.matches_serial("4d0w "), machine.matches_serial("5n814d0w"), machine.matches_serial("4D0X")),
+            (Some(true), Some(true), Some(false))
+        );
+        assert_eq!(machine.matches_serial(""), Some(false));
+        assert_eq!(
+            MachineDetails { serial: Some("ab".into()), ..MachineDetails::default() }.matches_serial("ab"),
+            None
+        );
+    }
+}

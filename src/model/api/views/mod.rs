@@ -1,0 +1,466 @@
+//! What the front ends display: a snapshot of the last turn, and the responses of the operators' API.
+//!
+//! Nothing here is an input to a decision. Everything is a copy that records when it was true.
+
+mod clusters;
+mod history;
+mod moves;
+mod nodes;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+pub use clusters::ClusterSummary;
+pub use history::{FailurePeriod, PartHistory};
+pub use moves::{GuestMove, collect_guest_moves};
+pub use nodes::{
+    LastFault, LastKnownCluster, LastVerdict, NodeDisplayState, NodeLoad, NodeSummary, OsdCount, VerdictOutcome,
+};
+use serde::{Deserialize, Serialize};
+
+use super::certificate_pin::PinState;
+use super::rights::TokenRights;
+use crate::case::time_box::TimeBox;
+use crate::case::{Case, PhaseName};
+use crate::fault::{Fault, UnmappedAlert};
+use crate::ids::{CaseId, NodeName, RequestId};
+use crate::journal::Note;
+use crate::observed::Observed;
+use crate::owed::Owed;
+use crate::owed::undo_commands;
+use crate::plan::{Plan, PlanEffect};
+use crate::rates::DrainTimes;
+use crate::request::RequestReply;
+use crate::rules::{AutomationMode, Rules};
+use crate::seen::PortError;
+use crate::state::{DisplayState, OperatorPause, ProofCheckStatus, StoredState};
+use crate::text::sanitize::one_line;
+use crate::time::{Period, Time, age_at};
+use crate::verdict::Verdict;
+
+/// An assessment older than this is not shown as "safe to power off".
+pub const SAFE_FOR: Duration = Duration::from_secs(15);
+
+/// The minimum turn interval that the readiness check assumes. Even a turn that follows immediately needs time to
+/// observe.
+const TURN_INTERVAL_MIN: Duration = Duration::from_secs(10);
+
+/// The stored state, the observation and the results of the last turn.
+#[derive(Clone, Debug, PartialEq)]
+pub struct TurnSnapshot {
+    pub state: Arc<StoredState>,
+    pub observed: Observed,
+    pub display: DisplayState,
+    /// When the turn ended.
+    pub turn_at: Time,
+    /// The maximum time until the next turn.
+    pub turn_interval: Period,
+    /// Why the last attempted turn ended without a decision, usually because the store failed.
+    pub failing: Option<String>,
+    /// Known members that are not queried, with the reason.
+    pub skipped_members: BTreeMap<NodeName, String>,
+    /// The last certificate check of each member with a pinned certificate.
+    pub pins: BTreeMap<NodeName, PinState>,
+    /// The instance that leads the cluster, if it is not this one. In that case no turn ran here, and only stored state
+    /// is shown.
+    pub led_by: Option<String>,
+    /// The last known state of the cluster, set while it cannot be observed.
+    pub last_seen: Option<Arc<LastKnownCluster>>,
+}
+
+impl TurnSnapshot {
+    /// A snapshot of only the stored state, for a cluster that another instance leads.
+    pub fn from_stored_state(holder: String, state: StoredState, at: Time, turn_interval: Period) -> Self {
+        Self { state: Arc::new(state), turn_at: at, turn_interval, led_by: Some(holder), ..Self::before_first_turn() }
+    }
+
+    /// The cluster's members according to the last observation.
+    pub fn member_names(&self) -> Vec<NodeName> {
+        self.observed.pve.first.last_value().map(|seen| seen.nodes.keys().cloned().collect()).unwrap_or_default()
+    }
+
+    /// The check of the token's privileges, if they have been read.
+    pub fn token_rights(&self, needed: &[(&str, &str)]) -> Option<TokenRights> {
+        self.observed.pve.privileges.last_value().map(|privileges| TokenRights::from_privileges(privileges, needed))
+    }
+
+    /// A warning for each member whose pinned certificate was replaced or will be soon.
+    pub fn pin_warnings(&self) -> Vec<String> {
+        let ending = self.pins.iter().filter(|(_, pin)| pin.needs_attention(self.turn_at));
+        ending.map(|(node, pin)| pin.describe(node.as_str())).collect()
+    }
+
+    /// The snapshot before the first turn: nothing is known, and the service is not ready.
+    pub fn before_first_turn() -> Self {
+        Self {
+            state: Arc::default(),
+            observed: Observed::empty_at(Time::MIN),
+            display: DisplayState::default(),
+            turn_at: Time::MIN,
+            turn_interval: Period::secs(0),
+            failing: None,
+            skipped_members: BTreeMap::new(),
+            pins: BTreeMap::new(),
+            led_by: None,
+            last_seen: None,
+        }
+    }
+
+    /// Why the last turn could not observe the cluster, if it could not.
+    pub fn cluster_read_error(&self) -> Option<PortError> {
+        // An instance that does not lead never reads the cluster, so that is not an error.
+        if self.led_by.is_some() {
+            return None;
+        }
+        self.observed.cluster_read_error()
+    }
+
+    /// Whether the loop is alive: a turn ended within three turn intervals.
+    pub fn is_loop_alive(&self, now: Time) -> bool {
+        age_at(now, self.turn_at) <= self.turn_interval.0.max(TURN_INTERVAL_MIN) * 3
+    }
+
+    /// Returns the time of a fresh assessment that this case's machine may be switched off.
+    ///
+    /// # Errors
+    /// Fails with the reason of the last assessment, or because there is no fresh one.
+    pub fn check_safe_to_power_off(&self, case: CaseId, now: Time) -> Result<Time, String> {
+        match self.display.safe_to_power_off.get(&case) {
+            Some(Ok(at)) if age_at(now, *at) <= SAFE_FOR && *at <= now => Ok(*at),
+            Some(Ok(at)) => Err(format!("the last judgement is {} old", Period(age_at(now, *at)))),
+            Some(Err(why)) => Err(why.clone()),
+            None => Err(match &self.led_by {
+                Some(holder) => format!("not judged here: instance {holder} looks after the cluster; ask it"),
+                None => "not judged: the node is not handed over".to_owned(),
+            }),
+        }
+    }
+}
+
+impl TurnSnapshot {
+    /// Like the check for powering off, but for removing this case's disks. Returns `None` if no disk is repaired in
+    /// place.
+    pub fn check_safe_to_pull(&self, case: CaseId, now: Time) -> Option<Result<Time, String>> {
+        Some(match self.display.safe_to_pull.get(&case)? {
+            Ok(at) if age_at(now, *at) <= SAFE_FOR && *at <= now => Ok(*at),
+            Ok(at) => Err(format!("the last judgement is {} old", Period(age_at(now, *at)))),
+            Err(why) => Err(why.clone()),
+        })
+    }
+}
+
+/// The verdict and the plan for one node, computed on request.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct VerdictWithPlan {
+    pub verdict: Verdict,
+    /// What pitlane would do; `None` if no plan can be made.
+    pub plan: Option<Plan>,
+    /// The verdict and plan for the in-place repair, if the node's case has one that has not begun.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub in_place: Option<Box<VerdictWithPlan>>,
+    /// What the plan does to guests and nodes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub effect: Option<PlanEffect>,
+    /// The verdict and plan for a manual drain, if they differ from those of the alarm's case in `verdict`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub manual_drain: Option<Box<VerdictWithPlan>>,
+}
+
+impl VerdictWithPlan {
+    pub fn new(verdict: Verdict, plan: Option<Plan>) -> Self {
+        Self { verdict, plan, in_place: None, effect: None, manual_drain: None }
+    }
+
+    /// The verdict and plan that apply to `pitlane drain`.
+    pub fn for_manual_drain(&self) -> &Self {
+        self.manual_drain.as_deref().unwrap_or(self)
+    }
+}
+
+/// The response of `GET /api/v1/status`.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct ServiceStatus {
+    pub version: String,
+    /// The service's current time. All ages are computed from it, never from the client's clock.
+    pub now: Time,
+    pub mode: AutomationMode,
+    /// The loop is running, the store works, and the last turn observed the cluster.
+    pub ready: bool,
+    /// The loop is running, whether or not it can observe the cluster.
+    pub turns: bool,
+    /// Why the last turn could not observe the cluster. Without this, a service that sees nothing would look like one
+    /// with nothing to do.
+    pub blind: Option<String>,
+    /// Why the last attempted turn ended without a decision.
+    pub failing: Option<String>,
+    /// The instance that leads the cluster, if it is not this one. This one then accepts requests and alerts, and shows
+    /// the stored state.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub led_by: Option<String>,
+    /// The members that the last turn saw; empty if it could not observe the cluster.
+    #[serde(default)]
+    pub members: Vec<NodeName>,
+    /// Known members that are not queried, with the reason.
+    pub not_asked: BTreeMap<NodeName, String>,
+    /// Pinned certificates of members that were replaced or will be soon, each with what to do.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub pin_warnings: Vec<String>,
+    /// The missing and the dangerous privileges of the Proxmox token; `None` if they have not been read yet.
+    pub token: Option<TokenRights>,
+    /// The number of stored unreadable deliveries; `None` if the store could not be read.
+    pub unreadable: Option<u64>,
+    /// The active configuration; `None` for an instance without a configuration file.
+    pub config: Option<ActiveConfig>,
+    /// When the last turn ended; `None` before the first turn.
+    pub turn_at: Option<Time>,
+    pub pace: Period,
+    pub paused: Option<OperatorPause>,
+    pub kill_file: bool,
+    /// The summary line of the unfinished round.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub round: Option<String>,
+    /// The headline of each node's outage.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub outages: BTreeMap<NodeName, String>,
+    #[serde(default)]
+    pub red_cards: usize,
+    pub cases: Vec<CaseListEntry>,
+    pub faults: Vec<Fault>,
+    pub unplaced: Vec<UnmappedAlert>,
+    /// The number of further unmapped alerts that are not listed.
+    #[serde(default)]
+    pub unplaced_more: usize,
+    /// The reasons why alerts may be missing or unmapped, each with its remedy.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub alerts_unseen: Vec<String>,
+}
+
+/// The active configuration, and the result of the last attempt to reload it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ActiveConfig {
+    /// Since when this configuration has been active.
+    pub since: Time,
+    /// Keys that were changed validly but take effect only after a restart.
+    pub needs_restart: Vec<String>,
+    /// What the ticket system lacked when this configuration was activated, each with its remedy. Until that is fixed,
+    /// work orders appear on the built-in board.
+    #[serde(default)]
+    pub tickets_lack: Vec<String>,
+    /// Set if the last reload found mistakes, so the previous configuration stays active.
+    pub refused: Option<RefusedConfig>,
+}
+
+/// A configuration that was rejected on reload.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RefusedConfig {
+    pub at: Time,
+    /// All mistakes, each as `file:line:column: what to write instead`.
+    pub mistakes: Vec<String>,
+}
+
+/// The response of `GET /api/v1/alerts/unreadable`: webhook deliveries that could not be parsed and are kept for
+/// inspection.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct UnreadableDeliveries {
+    /// The total number of stored deliveries.
+    pub count: u64,
+    pub newest: Vec<UnreadableDelivery>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct UnreadableDelivery {
+    pub at: Time,
+    pub why: String,
+    /// The size of the whole body in bytes.
+    pub size: u64,
+    /// The start of the body, with invalid text shown as replacement characters.
+    pub beginning: String,
+}
+
+/// A case summarized for a list.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct CaseListEntry {
+    pub id: CaseId,
+    pub node: NodeName,
+    pub phase: PhaseName,
+    pub since: Time,
+    /// How long the case has been in its phase, by the service's clock.
+    pub age: Period,
+    pub opened_at: Time,
+    /// What the case is waiting for, or how it ended.
+    pub text: String,
+    /// The planned and the actual duration of the drain.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub took: Option<DrainTimes>,
+    /// The time box and the latest safe abort, set while something is owed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub time_box: Option<TimeBox>,
+}
+
+impl CaseListEntry {
+    pub fn from_case(case: &Case, now: Time) -> Self {
+        let text = match (&case.phase, &case.wait) {
+            (crate::case::Phase::Closed { ending, .. }, _) => one_line(&ending.to_string()),
+            (_, Some(wait)) => one_line(&wait.to_string()),
+            (_, None) => String::new(),
+        };
+        Self {
+            id: case.id,
+            node: case.node.clone(),
+            phase: case.phase.name(),
+            since: case.phase.since(),
+            age: Period::secs(age_at(now, case.phase.since()).as_secs()),
+            opened_at: case.opened_at,
+            text,
+            took: case.took,
+            time_box: None,
+        }
+    }
+
+    /// Adds the time box as computed by the last turn.
+    #[must_use]
+    pub fn with_time_box(self, display: &DisplayState) -> Self {
+        Self { time_box: display.time_boxes.get(&self.id).copied(), ..self }
+    }
+}
+
+/// The response of `GET /api/v1/cases/ID`.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct CaseView {
+    /// The service's current time, so that the age of the assessments does not depend on the client's clock.
+    pub now: Time,
+    pub case: Case,
+    pub story: Vec<JournalLine>,
+    /// The time of an assessment within the last 15 s that the machine may be switched off, or the reason why it may
+    /// not.
+    pub safe_to_power_off: Result<Time, String>,
+    /// Like `safe_to_power_off`, for disks that are repaired in place; `None` if there are none.
+    #[serde(default)]
+    pub safe_to_pull: Option<Result<Time, String>>,
+    /// How many of the guests have left or returned, during a drain or a failback.
+    pub progress: Option<MoveProgress>,
+    /// The time box as computed by the last turn, set while something is owed.
+    #[serde(default)]
+    pub time_box: Option<TimeBox>,
+    /// The state of each check while the repair is being proved.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub proof: Vec<ProofCheckStatus>,
+    /// The guests' migrations in order, during a drain or a failback.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub moves: Vec<GuestMove>,
+}
+
+/// The progress of a drain or a failback, counted in guests.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct MoveProgress {
+    pub done: usize,
+    pub all: usize,
+}
+
+impl MoveProgress {
+    /// Counts the guests that have left during `Draining`, or returned during `GivingBack`. Returns `None` in other
+    /// phases.
+    pub fn from_case(case: &Case) -> Option<Self> {
+        use crate::owed::GuestLocation;
+        let done: fn(&GuestLocation) -> bool = match case.phase.name() {
+            PhaseName::Draining => |at| !matches!(at, GuestLocation::OnNode | GuestLocation::Leaving { .. }),
+            PhaseName::GivingBack => |at| matches!(at, GuestLocation::Home | GuestLocation::Stays { .. }),
+            _ => return None,
+        };
+        let guests = &case.owed.guests;
+        Some(Self { done: guests.values().filter(|debt| done(&debt.at)).count(), all: guests.len() })
+    }
+}
+
+/// A journal entry with its rendered text.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct JournalLine {
+    /// The journal's sequence number.
+    pub seq: u64,
+    pub at: Time,
+    pub text: String,
+    pub note: Note,
+}
+
+impl From<(u64, Note)> for JournalLine {
+    fn from((seq, entry): (u64, Note)) -> Self {
+        Self { seq, at: entry.at, text: one_line(&entry.what.to_string()), note: entry }
+    }
+}
+
+/// The body of `202 Accepted`: the request is stored, and the next turn answers it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RequestReceipt {
+    pub request: RequestId,
+}
+
+/// The response of `GET /api/v1/requests/ID`. `reply` is `None` until the request is decided.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RequestStatus {
+    pub request: RequestId,
+    pub reply: Option<RequestReply>,
+}
+
+/// What one case owes, and the shell commands that undo it.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct OwedView {
+    pub case: CaseId,
+    pub node: NodeName,
+    pub owed: Owed,
+    pub shell: Vec<String>,
+}
+
+impl OwedView {
+    /// Returns `None` if the case owes nothing.
+    pub fn from_case(case: &Case) -> Option<Self> {
+        (!case.owed.is_settled()).then(|| Self {
+            case: case.id,
+            node: case.node.clone(),
+            owed: case.owed.clone(),
+            shell: undo_commands::commands_to_undo(&case.node, &case.owed),
+        })
+    }
+}
+
+/// The inputs of one turn, with which its decision can be repeated. This is the bug report that `GET /api/v1/observed`
+/// returns and `pitlane explain` reads.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct RecordedTurn {
+    pub state: StoredState,
+    pub observed: Observed,
+    pub rules: Rules,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::time::time_after;
+
+    fn test_noon() -> Time {
+        "2026-01-01T12:00:00Z".parse().expect("a valid instant")
+    }
+
+    #[test]
+    fn safe_to_power_off_needs_a_fresh_assessment() {
+        let mut snapshot = TurnSnapshot::before_first_turn();
+        let case = CaseId(1);
+        assert!(snapshot.check_safe_to_power_off(case, test_noon()).is_err(), "never judged");
+        snapshot.display.safe_to_power_off.insert(case, Ok(test_noon()));
+        assert_eq!(snapshot.check_safe_to_power_off(case, time_after(test_noon(), SAFE_FOR)), Ok(test_noon()));
+        let late = time_after(test_noon(), SAFE_FOR + Duration::from_secs(1));
+        assert_eq!(snapshot.check_safe_to_power_off(case, late), Err("the last judgement is 16s old".into()));
+        let before = test_noon() - jiff::SignedDuration::from_secs(5);
+        assert!(snapshot.check_safe_to_power_off(case, before).is_err(), "a judgement still to come is none");
+    }
+
+    #[test]
+    fn ready_means_that_the_loop_turns() {
+        let mut snapshot = TurnSnapshot::before_first_turn();
+        assert!(!snapshot.is_loop_alive(test_noon()), "before the first turn");
+        snapshot.turn_at = test_noon();
+        snapshot.turn_interval = Period::secs(60);
+        assert!(snapshot.is_loop_alive(time_after(test_noon(), Duration::from_secs(180))));
+        assert!(!snapshot.is_loop_alive(time_after(test_noon(), Duration::from_secs(181))));
+    }
+}

@@ -1,0 +1,113 @@
+//! The migrations of a case's guests, with their expected and actual times.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+
+use super::JournalLine;
+use crate::case::{Case, Phase};
+use crate::ids::{GuestId, NodeName};
+use crate::journal::Noted;
+use crate::owed::{GuestDebt, GuestLocation};
+use crate::plan::PlannedMigration;
+use crate::time::{Time, time_after};
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct GuestMove {
+    pub guest: GuestId,
+    pub name: String,
+    /// The target node. `None` for a return to the home node, or if HA chooses and the guest has not arrived yet.
+    pub to: Option<NodeName>,
+    /// The planned start and end.
+    pub expected: Option<(Time, Time)>,
+    /// `None` if the migration has not started, or only its end was observed.
+    pub began: Option<Time>,
+    /// `None` until the migration has ended.
+    pub ended: Option<Time>,
+    /// The migration failed and will be retried.
+    pub failed: bool,
+}
+
+impl GuestMove {
+    fn new(guest: GuestId, name: &str, to: Option<&NodeName>) -> Self {
+        let (name, to) = (name.to_owned(), to.cloned());
+        Self { guest, name, to, expected: None, began: None, ended: None, failed: false }
+    }
+}
+
+/// The migrations planned for the case's current phase, by pitlane and by HA.
+fn planned_moves(case: &Case) -> Vec<GuestMove> {
+    let ours = |step: &PlannedMigration| GuestMove::new(step.guest, &step.name, Some(&step.to));
+    let by_ha = |(id, debt): (&GuestId, &GuestDebt)| GuestMove::new(*id, &debt.name, None);
+    match &case.phase {
+        Phase::Draining { since, clearance, course, .. } => {
+            let plan = clearance.plan();
+            let of_ha = case.owed.guests.iter().filter(|(id, _)| plan.ha.contains_key(id)).map(by_ha);
+            // After replanning, the expected start times are unknown.
+            if !course.is_empty() {
+                return course.iter().map(ours).chain(of_ha).collect();
+            }
+            let began = case.took.map_or(*since, |took| took.since.max(*since));
+            let at = |secs| time_after(began, Duration::from_secs(secs));
+            let expected = |guest| plan.expected_timing(guest).map(|span| (at(span.begins), at(span.ends)));
+            let all = plan.moves.iter().map(ours).chain(of_ha);
+            all.map(|one| GuestMove { expected: expected(one.guest), ..one }).collect()
+        }
+        Phase::GivingBack { course, .. } => {
+            let away =
+                |debt: &GuestDebt| matches!(debt.at, GuestLocation::Away { .. } | GuestLocation::Returning { .. });
+            let of_ha = case.owed.guests.iter().filter(|(_, debt)| debt.ha && away(debt)).map(by_ha);
+            of_ha.chain(course.iter().map(ours)).collect()
+        }
+        _ => Vec::new(),
+    }
+}
+
+/// Collects the migrations that these journal lines record. If `here` is set, the lines belong to the current phase,
+/// and migrations that are still to come are included.
+pub fn collect_guest_moves<'a>(
+    case: &Case,
+    journal: impl Iterator<Item = &'a JournalLine>,
+    here: bool,
+) -> Vec<GuestMove> {
+    let planned = if here { planned_moves(case) } else { Vec::new() };
+    let mut all: BTreeMap<GuestId, GuestMove> = planned.into_iter().map(|one| (one.guest, one)).collect();
+    for line in journal {
+        let mut begins = |guest: GuestId, name: &str, to: Option<&NodeName>| {
+            let known = all.entry(guest).or_insert_with(|| GuestMove::new(guest, name, to));
+            (known.began, known.ended, known.failed) = (Some(line.at), None, false);
+            known.to = to.cloned();
+        };
+        match &line.note.what {
+            Noted::Leaves { guest, name, to, .. } | Noted::MakesRoom { guest, name, to, .. } => {
+                begins(*guest, name, Some(to));
+            }
+            Noted::HaMoves { guest, name, to } => begins(*guest, name, to.as_ref()),
+            Noted::GoesHome { guest, name, .. } | Noted::HaBringsHome { guest, name } => {
+                begins(*guest, name, None);
+            }
+            // HA may start and finish a migration between two observations. Then the journal has only the arrival.
+            Noted::Arrived { guest, name, node, .. } | Noted::MovedByOthers { guest, name, node } => {
+                let known = all.entry(*guest).or_insert_with(|| GuestMove::new(*guest, name, None));
+                (known.to, known.ended, known.failed) = (Some(node.clone()), Some(line.at), false);
+            }
+            Noted::Home { guest, name, .. }
+                if all.contains_key(guest) || case.owed.guests.get(guest).is_some_and(|debt| debt.ha) =>
+            {
+                all.entry(*guest).or_insert_with(|| GuestMove::new(*guest, name, None)).ended = Some(line.at);
+            }
+            Noted::MoveFailed { guest, .. } | Noted::MoveCancelled { guest, .. } => {
+                if let Some(known) = all.get_mut(guest) {
+                    (known.ended, known.failed) = (Some(line.at), true);
+                }
+            }
+            _ => {}
+        }
+    }
+    let mut all: Vec<GuestMove> = all.into_values().collect();
+    let begins =
+        |one: &GuestMove| one.began.or(one.ended).or(one.expected.map(|(begins, _)| begins)).unwrap_or(Time::MAX);
+    all.sort_by_key(begins);
+    all
+}

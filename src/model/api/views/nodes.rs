@@ -1,0 +1,234 @@
+//! A summary of each member, for `GET /api/v1/nodes` and the overview.
+
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+
+use super::{PartHistory, TurnSnapshot};
+use crate::case::{Case, Phase, PhaseName};
+use crate::ids::{CaseId, NodeName};
+use crate::observed::{ClusterSnapshot, Observed, PowerState};
+use crate::text::sanitize::one_line;
+use crate::text::words::format_list;
+use crate::time::Time;
+use crate::verdict::{CheckAnswer, Verdict};
+use crate::wait::Wait;
+
+/// The last successful snapshot of the cluster.
+#[derive(Clone, Debug, PartialEq)]
+pub struct LastKnownCluster {
+    pub at: Time,
+    pub cluster: ClusterSnapshot,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct NodeSummary {
+    pub name: NodeName,
+    pub state: NodeDisplayState,
+    /// The node's case has taken it out of service. This is also set if `state` is `NeedsPerson`.
+    #[serde(default)]
+    pub out: bool,
+    /// The node's open case.
+    pub case: Option<CaseId>,
+    /// The phase of that case.
+    #[serde(default)]
+    pub phase: Option<PhaseName>,
+    /// `None` if the cluster does not report the node's capacity.
+    pub load: Option<NodeLoad>,
+    /// `None` if the node has no OSDs or Ceph cannot be read.
+    pub osds: Option<OsdCount>,
+    /// The node's most recent fault within the last days.
+    pub last_fault: Option<LastFault>,
+    /// The latest verdict; `None` if there has been none since the service started or since another node left or
+    /// returned.
+    pub verdict: Option<LastVerdict>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum NodeDisplayState {
+    /// A person has to act.
+    NeedsPerson,
+    /// The node is, or may soon be, out of service because of its case.
+    Out,
+    /// The node stays in service while a disk is replaced.
+    DiskChange,
+    NotSeen,
+    /// The node's case is waiting until the node may be drained.
+    Waits,
+    /// The node has a fault that is not confirmed yet.
+    Watched,
+    InService,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NodeLoad {
+    pub guests: usize,
+    pub stopped: usize,
+    /// Total memory in bytes, as Proxmox reports it.
+    pub memory: u64,
+    pub memory_used: u64,
+    /// Seconds since boot.
+    pub uptime: u64,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct OsdCount {
+    pub up: usize,
+    pub all: usize,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LastFault {
+    /// The failed part, such as `fan FAN3`.
+    pub what: String,
+    /// When the latest failure began.
+    pub at: Time,
+    pub fires: bool,
+}
+
+/// The latest answer to whether a node may be drained.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LastVerdict {
+    pub at: Time,
+    pub answer: VerdictOutcome,
+    /// The first reason against a drain; empty if the verdict is clear.
+    pub why: String,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum VerdictOutcome {
+    Yes,
+    No,
+    /// The drain is blocked while another node is out.
+    NotNow,
+    /// The drain is blocked because something could not be read.
+    Unseen,
+}
+
+impl VerdictOutcome {
+    pub fn from_verdict(verdict: &Verdict) -> Self {
+        let reasons = verdict.blocking_reasons();
+        let unseen = |wait: &Wait| matches!(wait, Wait::CannotSee { .. });
+        if verdict.is_clear() {
+            Self::Yes
+        } else if reasons.iter().any(|wait| matches!(wait, Wait::NodesOut { .. } | Wait::DomainOut { .. })) {
+            Self::NotNow
+        } else if !reasons.is_empty() && reasons.iter().all(unseen)
+            || verdict.checks.iter().all(|check| check.answer != CheckAnswer::Block)
+        {
+            Self::Unseen
+        } else {
+            Self::No
+        }
+    }
+}
+
+impl From<&Verdict> for LastVerdict {
+    fn from(verdict: &Verdict) -> Self {
+        let reasons = verdict.blocking_reasons();
+        let is_out = |wait: &Wait| match wait {
+            Wait::NodesOut { out, .. } if out.len() > 1 => Some(format!("{} are out", format_list(out))),
+            Wait::NodesOut { out, .. } => Some(format!("{} is out", format_list(out))),
+            Wait::DomainOut { out, .. } => Some(format!("{out} is out")),
+            _ => None,
+        };
+        let first = || reasons.first().map(|wait| one_line(&wait.to_string()));
+        let why = reasons.iter().find_map(is_out).or_else(first).unwrap_or_default();
+        Self { at: verdict.at, answer: VerdictOutcome::from_verdict(verdict), why }
+    }
+}
+
+impl TurnSnapshot {
+    /// The cluster state to display if the next turn's observation, `observed`, could not read the cluster.
+    pub fn last_known_cluster(&self, observed: &Observed) -> Option<Arc<LastKnownCluster>> {
+        if observed.pve.first.last_value().is_some() {
+            return None;
+        }
+        match (self.observed.pve.first.last_value(), self.observed.pve.first.observed_at()) {
+            (Some(cluster), Some(at)) => Some(Arc::new(LastKnownCluster { at, cluster: cluster.clone() })),
+            _ => self.last_seen.clone(),
+        }
+    }
+
+    /// A summary of each member, sorted by name.
+    pub fn node_summaries(&self, last_verdict_of: impl Fn(&NodeName) -> Option<LastVerdict>) -> Vec<NodeSummary> {
+        let now_seen = self.observed.pve.first.last_value();
+        let Some(cluster) = now_seen.or(self.last_seen.as_ref().map(|last| &last.cluster)) else {
+            return Vec::new();
+        };
+        let parts = self.part_histories();
+        let changed = self.last_availability_change();
+        let line = |name: &NodeName| {
+            let case = self.state.cases.iter().find(|case| &case.node == name);
+            let seen = now_seen.is_some() && cluster.is_online(name);
+            NodeSummary {
+                name: name.clone(),
+                state: node_display_state(case, seen),
+                out: case.is_some_and(|case| case.is_holding_node() && case.in_place.is_none()),
+                case: case.map(|case| case.id),
+                phase: case.map(|case| case.phase.name()),
+                load: node_load(cluster, name),
+                osds: self.count_osds(name),
+                last_fault: find_last_fault(&parts, name),
+                verdict: self
+                    .display
+                    .verdicts
+                    .get(name)
+                    // The verdict on an in-place disk repair says nothing about draining the node.
+                    .filter(|_| case.is_none_or(|case| case.in_place.is_none()))
+                    .map(LastVerdict::from)
+                    .or_else(|| last_verdict_of(name))
+                    .filter(|verdict| Some(verdict.at) >= changed),
+            }
+        };
+        cluster.nodes.keys().map(line).collect()
+    }
+
+    /// When a node last left, changed its phase while out, or returned. Earlier verdicts on other nodes are outdated.
+    fn last_availability_change(&self) -> Option<Time> {
+        let out = self.state.cases.iter().filter(|case| case.is_holding_node()).map(|case| case.phase.since());
+        out.chain(self.state.past.iter().map(|closed| closed.closed_at)).max()
+    }
+
+    fn count_osds(&self, node: &NodeName) -> Option<OsdCount> {
+        let ceph = self.observed.ceph.last_value()?;
+        let osds: Vec<_> = ceph.buckets_of_node(node).flat_map(|host| ceph.osds_on_host(host)).collect();
+        let up = osds.iter().filter(|(_, osd)| osd.up).count();
+        (!osds.is_empty()).then_some(OsdCount { up, all: osds.len() })
+    }
+}
+
+fn node_display_state(case: Option<&Case>, seen: bool) -> NodeDisplayState {
+    match case {
+        Some(case) if case.needs_a_person() => NodeDisplayState::NeedsPerson,
+        Some(case) if case.is_holding_node() && case.in_place.is_some() => NodeDisplayState::DiskChange,
+        Some(case) if case.is_holding_node() => NodeDisplayState::Out,
+        _ if !seen => NodeDisplayState::NotSeen,
+        Some(Case { phase: Phase::Preparing { .. }, .. }) => NodeDisplayState::Waits,
+        Some(Case { phase: Phase::Confirming { .. }, .. }) => NodeDisplayState::Watched,
+        _ => NodeDisplayState::InService,
+    }
+}
+
+fn node_load(cluster: &ClusterSnapshot, node: &NodeName) -> Option<NodeLoad> {
+    let capacity = cluster.nodes.get(node)?.capacity?;
+    let guests: Vec<_> = cluster.guests_on(node).filter(|(_, guest)| !guest.template).collect();
+    let stopped = guests.iter().filter(|(_, guest)| guest.power == PowerState::Stopped).count();
+    Some(NodeLoad {
+        guests: guests.len(),
+        stopped,
+        memory: capacity.memory,
+        memory_used: capacity.memory_used,
+        uptime: capacity.uptime,
+    })
+}
+
+fn find_last_fault(parts: &[PartHistory], node: &NodeName) -> Option<LastFault> {
+    let of_node = parts.iter().filter(|history| &history.part.node == node);
+    let (at, history) =
+        of_node.filter_map(|history| Some((history.failed.last()?.from, history))).max_by_key(|(at, _)| *at)?;
+    let what = one_line(&format!("{} {}", history.part.class, history.part.component));
+    Some(LastFault { what, at, fires: history.fires })
+}

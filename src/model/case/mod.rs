@@ -1,0 +1,434 @@
+//! A case is one maintenance of one node. It is in a phase, and a phase is a desired state of the cluster.
+
+pub mod parts;
+pub mod schedule;
+pub mod time_box;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use super::fault::FaultKey;
+use super::ids::{CaseId, GuestId, NodeName, OsdId, Person, PlanHash, PolicyName};
+use super::owed::Owed;
+use super::plan::PlannedMigration;
+use super::proof::{DrainClearance, DrainedProof, EmptyObservation, SettledProof};
+use super::rates::DrainTimes;
+use super::rounds::{NodeWork, WorkStage};
+use super::rules::Policy;
+use super::time::{Period, Time};
+use super::wait::Wait;
+use parts::CaseHardware;
+use schedule::WorkSchedule;
+
+/// One maintenance of one node, from the first alarm until nothing is owed.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Case {
+    pub id: CaseId,
+    pub node: NodeName,
+    pub policy: PolicyName,
+    pub origin: CaseOrigin,
+    pub opened_at: Time,
+    /// The faults that the alarms report. A further alarm for the same node is added here.
+    pub faults: BTreeSet<FaultKey>,
+    pub phase: Phase,
+    /// Set if the node stays in service while some of its disks are replaced. `None` if the whole node is drained.
+    #[serde(default)]
+    pub in_place: Option<InPlaceRepair>,
+    pub owed: Owed,
+    /// What currently blocks the case.
+    pub wait: Option<Wait>,
+    /// The journal already records that the time box was exceeded.
+    pub overran: bool,
+    /// The journal already records that it is too late to cancel the work in time.
+    #[serde(default)]
+    pub late: bool,
+    /// A person chose to let Ceph heal: noout is released although OSDs are down.
+    pub heal: bool,
+    /// The planned and the actual duration of the drain.
+    #[serde(default)]
+    pub took: Option<DrainTimes>,
+    /// The machine's inventory of parts before the work.
+    #[serde(default)]
+    pub parts: CaseHardware,
+    #[serde(default, skip_serializing_if = "WorkSchedule::is_empty")]
+    pub schedule: WorkSchedule,
+    /// Set if the case belongs to a round. To tell the two kinds of case apart, use [`Case::worker`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub work: Option<Box<NodeWork>>,
+    /// Increases with each commit. A commit based on an older revision is refused.
+    pub revision: u64,
+}
+
+/// Who is meant to work on a case's node once it is drained.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Worker<'a> {
+    /// A person, who gets a work order.
+    Technician,
+    /// The node's helper, because the case belongs to a round. If the helper's work fails, a technician may still get a
+    /// work order; [`Case::active_helper_work`] tells whether the helper has the node at present.
+    Helper(&'a NodeWork),
+}
+
+/// The disks that are replaced while their node stays in service.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct InPlaceRepair {
+    /// The OSDs on the failed disks; empty until they are known. The set only grows, because a removed disk cannot be
+    /// queried.
+    pub osds: BTreeSet<OsdId>,
+    /// The disks as shown to people: `sdb (bay 2, serial S1)`.
+    pub disks: BTreeSet<String>,
+}
+
+/// Why a case was opened.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case", tag = "origin")]
+pub enum CaseOrigin {
+    Alarm {
+        fault: FaultKey,
+    },
+    /// Requested by a person. `yes` means that they approve any plan in advance.
+    Person {
+        by: Person,
+        reason: String,
+        yes: bool,
+    },
+}
+
+/// The stage that a case has reached. Each phase holds exactly the data it needs.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case", tag = "phase")]
+pub enum Phase {
+    /// The fault is not yet confirmed. The cluster is not changed.
+    Confirming {
+        since: Time,
+    },
+    /// The fault is confirmed. The case waits until the node may be drained and the plan is approved.
+    Preparing {
+        since: Time,
+        approval: Option<PlanApproval>,
+        shown: Option<PlanHash>,
+        /// Guests on other nodes that are read in detail because they might be moved to make room.
+        #[serde(default)]
+        room: BTreeSet<GuestId>,
+    },
+    /// The node is being drained: the Ceph manager is moved, HA maintenance and noout are set, and the guests are
+    /// migrated.
+    Draining {
+        since: Time,
+        clearance: DrainClearance,
+        empty: Option<EmptyObservation>,
+        /// The moves as replanned during the drain. Empty if the approved plan still applies.
+        #[serde(default)]
+        course: Vec<PlannedMigration>,
+        /// The targets to which a guest's migration failed. Other targets are tried first.
+        #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+        failed_at: BTreeMap<GuestId, BTreeSet<NodeName>>,
+    },
+    /// The node is handed over to the technician.
+    HandedOver {
+        since: Time,
+        handover: Handover,
+        claim: Option<DoneClaim>,
+        cancelled: Option<CaseCancellation>,
+    },
+    /// The work is reported as done. Nothing is released until the checks have passed for the whole soak.
+    Proving {
+        since: Time,
+        handover: Handover,
+        claim: DoneClaim,
+        good_since: Option<Time>,
+        cancelled: Option<CaseCancellation>,
+    },
+    /// Everything that is owed is restored. Successful, aborted and false-alarm cases all pass through this phase.
+    GivingBack {
+        since: Time,
+        why: CaseEnding,
+        clean_since: Option<Time>,
+        handover: Option<Handover>,
+        /// The moves that return the guests which pitlane migrates itself. Empty until they are planned.
+        #[serde(default)]
+        course: Vec<PlannedMigration>,
+    },
+    /// The node failed while guests were on it. No new debts are taken.
+    Stranded {
+        since: Time,
+        /// Set if the case was cancelled before the node failed. The node is then not drained again when it returns.
+        #[serde(default)]
+        cancelled: Option<CaseCancellation>,
+    },
+    Closed {
+        at: Time,
+        ending: CaseEnding,
+        paid: SettledProof,
+    },
+}
+
+/// How the node came to be handed over to the technician.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case", tag = "came")]
+pub enum Handover {
+    Drained {
+        proof: DrainedProof,
+    },
+    /// The node failed before it was drained; HA and operators recovered its guests.
+    Died {
+        at: Time,
+    },
+    /// Only the disks of these OSDs are handed over. The node keeps running its guests and must not be switched off.
+    InPlace {
+        osds: BTreeSet<OsdId>,
+        /// All OSDs of the host at the handover. The same number must exist afterwards, though their IDs may differ.
+        beside: BTreeSet<OsdId>,
+    },
+    /// The drain was cancelled while a technician had a work order and may be working on the machine. Guests may still
+    /// be on the node. No new debts are taken, and existing ones are kept until the work is over.
+    Halfway,
+}
+
+impl Handover {
+    /// Whether the node still runs guests. If so, it must not be switched off, and its failure strands them.
+    pub fn is_node_in_service(&self) -> bool {
+        matches!(self, Self::InPlace { .. } | Self::Halfway)
+    }
+}
+
+/// A person's approval of one plan.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PlanApproval {
+    pub by: Person,
+    pub at: Time,
+    pub hash: PlanHash,
+    /// The second approver, if the policy requires two.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub second: Option<Person>,
+}
+
+/// A technician's report that the work is done.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DoneClaim {
+    pub by: Person,
+    pub at: Time,
+    pub note: String,
+    #[serde(rename = "said", default)]
+    pub source: ClaimSource,
+}
+
+/// Where the technician reported the work as done.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum ClaimSource {
+    /// Directly to pitlane.
+    #[default]
+    Here,
+    /// In the ticket system. A later change to the ticket can then withdraw the claim.
+    InTheTicket,
+}
+
+/// A person's cancellation of a case after the node was handed over.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CaseCancellation {
+    pub by: Person,
+    pub at: Time,
+    pub reason: String,
+}
+
+/// How a case ends. This is known as soon as the case enters `GivingBack`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case", tag = "ending")]
+pub enum CaseEnding {
+    Returned,
+    /// The disks were replaced while the node stayed in service.
+    #[serde(rename = "served")]
+    RepairedInPlace,
+    FalseAlarm,
+    Aborted {
+        by: Person,
+        reason: String,
+    },
+    /// Closed by a person although the node did not return.
+    Retired {
+        by: Person,
+        reason: String,
+    },
+}
+
+impl Case {
+    pub fn is_open(&self) -> bool {
+        !matches!(self.phase, Phase::Closed { .. })
+    }
+
+    /// The time from which tasks and reboots are attributed to this case. Planned work is opened weeks ahead, so its
+    /// actual start counts, less one minute for clock skew between the members.
+    pub fn active_since(&self) -> Time {
+        let begun = self.schedule.begun_at.and_then(|at| at.checked_sub(jiff::SignedDuration::from_mins(1)).ok());
+        begun.map_or(self.opened_at, |at| at.max(self.opened_at))
+    }
+
+    pub fn worker(&self) -> Worker<'_> {
+        match &self.work {
+            Some(work) => Worker::Helper(work),
+            None => Worker::Technician,
+        }
+    }
+
+    /// For finding a round's case among others. Where the two kinds of case behave differently, match on
+    /// [`Case::worker`].
+    pub fn belongs_to_round(&self) -> bool {
+        matches!(self.worker(), Worker::Helper(_))
+    }
+
+    /// Whether the case's drain counts against the daily limit. That limit is reserved for faulty nodes; the drains of a
+    /// round were approved together.
+    pub fn counts_against_daily_limit(&self) -> bool {
+        match self.worker() {
+            Worker::Technician => true,
+            Worker::Helper(_) => false,
+        }
+    }
+
+    /// The round's work, if the node's helper rather than a technician is currently doing it.
+    pub fn active_helper_work(&self) -> Option<&NodeWork> {
+        let drained = matches!(self.phase, Phase::HandedOver { handover: Handover::Drained { .. }, .. });
+        match self.worker() {
+            Worker::Technician => None,
+            Worker::Helper(work) => {
+                (drained && work.stage != WorkStage::Over && self.owed.work_order.is_none()).then_some(work)
+            }
+        }
+    }
+
+    /// How long the checks must keep passing in `Proving`.
+    pub fn soak_period(&self, policy: &Policy) -> Period {
+        match self.worker() {
+            Worker::Technician => policy.prove.soak,
+            Worker::Helper(work) => work.soak,
+        }
+    }
+
+    /// The plan that can currently be approved, by a first or a second person.
+    pub fn approvable_plan(&self) -> Option<&PlanHash> {
+        match (&self.phase, &self.wait) {
+            (Phase::Preparing { shown: Some(plan), approval: None, .. }, _) => Some(plan),
+            (Phase::Preparing { shown: Some(plan), .. }, Some(Wait::SecondPerson { .. })) => Some(plan),
+            _ => None,
+        }
+    }
+
+    /// Whether the case is blocked on an approval. A case that waits for its time or for another node can be approved,
+    /// but does not ask for it.
+    pub fn needs_approval(&self) -> bool {
+        let asks = matches!(self.wait, Some(Wait::Approval { .. } | Wait::SecondPerson { .. }));
+        asks && self.approvable_plan().is_some()
+    }
+
+    /// The cancellation, if the case was cancelled while somebody may be working on the machine and has not reached
+    /// `GivingBack`.
+    pub fn pending_cancellation(&self) -> Option<&CaseCancellation> {
+        match &self.phase {
+            Phase::HandedOver { cancelled, .. } | Phase::Proving { cancelled, .. } => cancelled.as_ref(),
+            Phase::Stranded { cancelled, .. } => cancelled.as_ref(),
+            _ => None,
+        }
+    }
+
+    /// The node is, or may soon be, out of service because of this case.
+    pub fn is_holding_node(&self) -> bool {
+        match self.phase {
+            Phase::Confirming { .. } | Phase::Preparing { .. } | Phase::Closed { .. } => false,
+            // An unreachable ticket system keeps the case open, but the node is already available for guests.
+            Phase::GivingBack { .. } => !self.owed.is_settled_except_order(),
+            _ => true,
+        }
+    }
+}
+
+impl Phase {
+    /// A new `Preparing` phase without an approval.
+    pub fn new_preparing(since: Time) -> Self {
+        Self::Preparing { since, approval: None, shown: None, room: BTreeSet::new() }
+    }
+
+    /// The phase without its data.
+    pub fn name(&self) -> PhaseName {
+        match self {
+            Self::Confirming { .. } => PhaseName::Confirming,
+            Self::Preparing { .. } => PhaseName::Preparing,
+            Self::Draining { .. } => PhaseName::Draining,
+            Self::HandedOver { .. } => PhaseName::HandedOver,
+            Self::Proving { .. } => PhaseName::Proving,
+            Self::GivingBack { .. } => PhaseName::GivingBack,
+            Self::Stranded { .. } => PhaseName::Stranded,
+            Self::Closed { .. } => PhaseName::Closed,
+        }
+    }
+
+    pub fn since(&self) -> Time {
+        match self {
+            Self::Confirming { since }
+            | Self::Preparing { since, .. }
+            | Self::Draining { since, .. }
+            | Self::HandedOver { since, .. }
+            | Self::Proving { since, .. }
+            | Self::GivingBack { since, .. }
+            | Self::Stranded { since, .. }
+            | Self::Closed { at: since, .. } => *since,
+        }
+    }
+}
+
+/// A phase without its data, for labels, lists and the journal.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum PhaseName {
+    Confirming,
+    Preparing,
+    Draining,
+    HandedOver,
+    Proving,
+    GivingBack,
+    Stranded,
+    Closed,
+}
+
+impl PhaseName {
+    pub const ALL: [Self; 8] = [
+        Self::Confirming,
+        Self::Preparing,
+        Self::Draining,
+        Self::HandedOver,
+        Self::Proving,
+        Self::GivingBack,
+        Self::Stranded,
+        Self::Closed,
+    ];
+}
+
+impl fmt::Display for PhaseName {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.pad(match self {
+            Self::Confirming => "confirming",
+            Self::Preparing => "preparing",
+            Self::Draining => "draining",
+            Self::HandedOver => "handed-over",
+            Self::Proving => "proving",
+            Self::GivingBack => "giving-back",
+            Self::Stranded => "stranded",
+            Self::Closed => "closed",
+        })
+    }
+}
+
+impl fmt::Display for CaseEnding {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Returned => f.write_str("the node is back in service"),
+            Self::RepairedInPlace => f.write_str("the disks are served"),
+            Self::FalseAlarm => f.write_str("a false alarm"),
+            Self::Aborted { by, reason } if reason.is_empty() => write!(f, "called off by {by}"),
+            Self::Aborted { by, reason } => write!(f, "called off by {by}: {reason}"),
+            Self::Retired { by, reason } => write!(f, "retired by {by}: {reason}"),
+        }
+    }
+}

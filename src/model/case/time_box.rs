@@ -1,0 +1,60 @@
+//! A case's time box: until when it can be cancelled with everything restored in time. It is recomputed in each turn
+//! for display and notices, and never says that anything is safe.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use crate::rates::ForecastBasis;
+use crate::time::{Period, Time, format_timestamp};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TimeBox {
+    /// How long the node may be out.
+    pub within: Period,
+    /// When the first debt was taken.
+    pub since: Time,
+    pub ends: Time,
+    /// The estimated time from a cancellation until everything is restored.
+    pub way_back: Period,
+    /// The latest cancellation after which everything is still restored within the time box.
+    pub abort_by: Time,
+    /// While a technician has the node: the latest "done" after which the soak still ends within the time box.
+    pub done_by: Option<Time>,
+    /// When everything is expected to be restored; `None` if that depends on people.
+    pub home: Option<Time>,
+    /// During the drain: when the node is expected to be empty.
+    pub empty: Option<Time>,
+    /// The basis of the estimated migration times.
+    pub basis: ForecastBasis,
+}
+
+impl TimeBox {
+    pub fn is_exceeded(&self, now: Time) -> bool {
+        now > self.ends
+    }
+
+    pub fn is_past_safe_abort(&self, now: Time) -> bool {
+        now >= self.abort_by
+    }
+}
+
+impl fmt::Display for TimeBox {
+    /// For example: `4h until 2026-01-01T16:00:00Z; the way back takes about 5m: latest safe abort
+    /// 2026-01-01T15:55:00Z`.
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { within, ends, way_back, abort_by, .. } = self;
+        let (ends, abort_by) = (format_timestamp(*ends), format_timestamp(*abort_by));
+        write!(f, "{within} until {ends}; the way back takes about {way_back}: latest safe abort {abort_by}")?;
+        if let Some(at) = self.done_by {
+            write!(f, ", latest \"done\" {}", format_timestamp(at))?;
+        }
+        if let Some(at) = self.empty {
+            write!(f, "; empty about {}", format_timestamp(at))?;
+        }
+        if let Some(at) = self.home {
+            write!(f, "; everything home about {}", format_timestamp(at))?;
+        }
+        Ok(())
+    }
+}

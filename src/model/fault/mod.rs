@@ -1,0 +1,245 @@
+//! A fault is what is broken, identified by node, class and component. Alerts are only evidence of it.
+//!
+//! Two exporters that see one broken fan raise two alerts, and a rule that puts the health into a label changes the
+//! fingerprint between warning and critical. A fault is therefore keyed on the broken part, with its alert episodes
+//! attached.
+
+pub mod recurring;
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use super::alert::AlertEpisode;
+use super::ids::{Fingerprint, NodeName, PolicyName};
+use super::text::sanitize::sanitize_name;
+use super::time::Time;
+
+/// Identifies a broken part.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct FaultKey {
+    pub node: NodeName,
+    /// The alarm class, as the policy names it: `fan`, `psu`, `ecc`, …
+    pub class: String,
+    /// The part, as the alert names it: `FAN3`. Empty where the alert names none.
+    pub component: String,
+}
+
+impl fmt::Display for FaultKey {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.component.as_str() {
+            "" => write!(f, "{} of {}", self.class, self.node),
+            part => write!(f, "{} {part} of {}", self.class, self.node),
+        }
+    }
+}
+
+/// A fault with all its alerts.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Fault {
+    pub key: FaultKey,
+    pub policy: PolicyName,
+    /// Oldest first.
+    pub episodes: Vec<AlertEpisode>,
+}
+
+impl Fault {
+    pub fn is_firing(&self) -> bool {
+        self.episodes.iter().any(AlertEpisode::is_firing)
+    }
+
+    /// The earliest start among the episodes that are still firing.
+    pub fn firing_since(&self, now: Time) -> Option<Time> {
+        self.episodes.iter().filter(|e| e.is_firing()).map(|e| e.effective_start(now)).min()
+    }
+
+    /// When the last episode ended; `None` while one fires.
+    pub fn quiet_since(&self) -> Option<Time> {
+        if self.is_firing() { None } else { self.episodes.iter().filter_map(|e| e.ends_at).max() }
+    }
+
+    /// How many times the part failed since `since`. This is a lower bound, because Alertmanager hides alerts that come
+    /// and go between two flushes. The count is per fingerprint, so two alerts about one failure count once.
+    pub fn count_episodes_since(&self, since: Time) -> usize {
+        let mut starts: BTreeMap<&Fingerprint, Vec<Time>> = BTreeMap::new();
+        for episode in self.episodes.iter().filter(|e| e.starts_at >= since) {
+            starts.entry(&episode.fingerprint).or_default().push(episode.starts_at);
+        }
+        starts
+            .into_values()
+            .map(|mut times| {
+                times.sort_unstable();
+                times.dedup();
+                times.len()
+            })
+            .max()
+            .unwrap_or(0)
+    }
+}
+
+/// An alert that cannot be mapped to a node or that no policy matches. It is counted and shown, but never acted on.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct UnmappedAlert {
+    pub fingerprint: Fingerprint,
+    /// The alert rule's name and the scrape target: `FanFailed of 192.0.2.7:9290`.
+    #[serde(default)]
+    pub name: String,
+    pub why: UnmappedReason,
+}
+
+impl UnmappedAlert {
+    pub fn from_episode(episode: &AlertEpisode, why: UnmappedReason) -> Self {
+        let label = |name| episode.labels.get(name).map(sanitize_name).filter(|text| !text.is_empty());
+        let name = label("alertname").unwrap_or_else(|| format!("without a name ({})", episode.fingerprint));
+        let name = label("instance").map_or_else(|| name.clone(), |from| format!("{name} of {from}"));
+        Self { fingerprint: episode.fingerprint.clone(), name, why: why.sanitized() }
+    }
+}
+
+impl fmt::Display for UnmappedAlert {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let is_temporary = matches!(self.why, UnmappedReason::ClusterUnseen | UnmappedReason::CephUnseen { .. });
+        let outcome = if is_temporary { "cannot be placed yet" } else { "leads nowhere" };
+        write!(f, "Alert {} {outcome}: {}", self.name, self.why)
+    }
+}
+
+/// Why an alert leads to no fault.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case", tag = "misfit")]
+pub enum UnmappedReason {
+    /// No policy matches the alert's labels.
+    NoPolicy,
+    /// Nothing in the labels names a member of the cluster.
+    NoNode,
+    /// A label that should name a member names another machine, and no label of higher priority names a member.
+    #[serde(rename = "stranger")]
+    NotAMember { label: String, value: String },
+    /// A label names another cluster, or a machine in a domain that is not known as ours.
+    #[serde(rename = "elsewhere")]
+    OtherSite { label: String, value: String },
+    /// A label's value matches more than one member.
+    Ambiguous { label: String, value: String },
+    /// The cluster's members could not be read.
+    ClusterUnseen,
+    /// The alert names only a Ceph daemon, and Ceph could not be read.
+    CephUnseen { daemon: String },
+    /// A health check of the whole Ceph cluster, which names no host.
+    CephWide { check: String },
+    /// Two mapping methods yield different nodes.
+    Conflict { first: NodeName, first_by: String, second: NodeName, second_by: String },
+}
+
+impl UnmappedReason {
+    /// Reduces label values to one short line each.
+    #[must_use]
+    fn sanitized(mut self) -> Self {
+        match &mut self {
+            Self::NotAMember { value, .. }
+            | Self::OtherSite { value, .. }
+            | Self::Ambiguous { value, .. }
+            | Self::CephWide { check: value }
+            | Self::CephUnseen { daemon: value } => *value = sanitize_name(value),
+            Self::NoPolicy | Self::NoNode | Self::ClusterUnseen | Self::Conflict { .. } => {}
+        }
+        self
+    }
+
+    /// The category under which the alert is counted.
+    pub fn counter_label(&self) -> &'static str {
+        match self {
+            Self::NoPolicy => "no_policy",
+            Self::NoNode | Self::NotAMember { .. } | Self::OtherSite { .. } | Self::CephWide { .. } => "no_node",
+            Self::Conflict { .. } | Self::Ambiguous { .. } => "conflict",
+            Self::ClusterUnseen | Self::CephUnseen { .. } => "unseen",
+        }
+    }
+}
+
+impl fmt::Display for UnmappedReason {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::NoPolicy => f.write_str("no policy matches it"),
+            Self::NoNode => f.write_str("no label names a member of the cluster; add a node label to the target"),
+            Self::NotAMember { label, value } => {
+                write!(f, "label {label} says {value}, which is no member; correct it, or add it to mapping.map")
+            }
+            Self::OtherSite { label, value } => {
+                let key = if label == super::alert::site::CLUSTER_LABEL { "clusters" } else { "domains" };
+                write!(
+                    f,
+                    "label {label} says {value}, which may be another site's; if it is ours, add it to mapping.{key}"
+                )
+            }
+            Self::Ambiguous { label, value } => {
+                write!(f, "label {label} says {value}, which fits more than one member")
+            }
+            Self::ClusterUnseen => f.write_str("the cluster cannot be seen"),
+            Self::CephUnseen { daemon } => {
+                write!(f, "only {daemon} is named, and Ceph cannot be seen; nobody can tell whose it is")
+            }
+            Self::CephWide { check } => {
+                write!(f, "Ceph reports {check} for the whole cluster; ceph health detail names the hosts")
+            }
+            Self::Conflict { first, first_by, second, second_by } => {
+                write!(f, "{first_by} says {first}, {second_by} says {second}")
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::alert::labels::Labels;
+
+    fn at_second(second: i64) -> Time {
+        Time::from_second(1_800_000_000 + second).expect("in range")
+    }
+
+    fn test_episode(print: &str, start: i64, end: Option<i64>) -> AlertEpisode {
+        AlertEpisode {
+            fingerprint: print.into(),
+            labels: Labels::new(),
+            starts_at: at_second(start),
+            received_at: at_second(start + 1),
+            ends_at: end.map(at_second),
+        }
+    }
+
+    fn fan_fault(episodes: Vec<AlertEpisode>) -> Fault {
+        let key = FaultKey { node: "pve2".into(), class: "fan".into(), component: "FAN3".into() };
+        Fault { key, policy: "fan".into(), episodes }
+    }
+
+    #[test]
+    fn an_unmapped_alert_is_shown_as_one_short_line() {
+        let labels = Labels::from_pairs(vec![("alertname", "Fan\nFails: psu of pve1"), ("instance", "192.0.2.7:9290")]);
+        let why = UnmappedReason::NotAMember { label: "node".into(), value: "pve9\n".repeat(1 << 20) };
+        let shown =
+            UnmappedAlert::from_episode(&AlertEpisode { labels, ..test_episode("a", 0, None) }, why).to_string();
+        let start = "Alert Fan Fails: psu of pve1 of 192.0.2.7:9290 leads nowhere: label node says pve9 pve9";
+        assert!(shown.starts_with(start), "{shown}");
+        assert!(!shown.contains('\n') && shown.len() < 1000, "{}", shown.len());
+    }
+
+    #[test]
+    fn two_alerts_for_one_failure_count_once() {
+        let fault = fan_fault(vec![
+            test_episode("ipmi", 0, Some(4)),
+            test_episode("hwmon", 1, Some(4)),
+            test_episode("ipmi", 8, None),
+        ]);
+        assert_eq!(fault.count_episodes_since(at_second(-1)), 2);
+        assert_eq!(fault.firing_since(at_second(100)), Some(at_second(8)));
+        assert_eq!(fault.quiet_since(), None);
+    }
+
+    #[test]
+    fn a_repeated_delivery_is_no_new_episode() {
+        let fault = fan_fault(vec![test_episode("ipmi", 0, Some(4)), test_episode("ipmi", 0, Some(4))]);
+        assert_eq!(fault.count_episodes_since(at_second(-1)), 1);
+        assert_eq!(fault.quiet_since(), Some(at_second(4)));
+    }
+}

@@ -1,0 +1,443 @@
+//! The sentence that the journal shows for each event.
+
+use std::fmt;
+
+use super::Noted;
+use super::message_parts::{
+    clock_error, describe_occasion, describe_paging, describe_remaining_debt, describe_replacement,
+    describe_unread_sources,
+};
+use crate::notice::NoticeUrgency;
+use crate::text::words::{
+    capitalize_first, format_count, format_guest_ids, format_list, format_osd_ids, reason_suffix,
+};
+use crate::time::{Period, format_in_days, format_timestamp};
+
+impl fmt::Display for Noted {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            // Opening a case
+            Self::AlarmOpened { node, fault } => write!(f, "An alarm opens a case for {node}: {fault}."),
+            Self::PersonOpened { node, by, reason } => {
+                write!(f, "{by} opens a case for {node}{}.", reason_suffix(reason))
+            }
+            Self::PersonJoined { by, reason } => write!(f, "{by} asks for the drain too{}.", reason_suffix(reason)),
+            Self::FaultJoined { fault } => write!(f, "Another alarm joins the case: {fault}."),
+            Self::Steady { fault, spell } => write!(f, "Believed: {fault} has been failing for {spell}."),
+            Self::Flapping { fault, episodes, within } => {
+                write!(f, "Believed: {fault} failed {episodes} times within {within}.")
+            }
+            Self::FalseAlarm { reading } => write!(f, "A false alarm: quiet, and the sensor reads good ({reading})."),
+            Self::CameAgain { fault, times, within, cases, enough } => write!(
+                f,
+                "{fault} fails again: {times} times within {}, and was served in {}{}.",
+                format_in_days(*within),
+                format_list(cases.iter().map(|case| format!("case {case}"))),
+                if *enough { "; the work order asks for replacement" } else { "" }
+            ),
+
+            // Plans, approvals and disk service in place
+            Self::Planned { moves, ha, stays, stops, hash } => write!(
+                f,
+                "Plan {}: {} to move, {} that HA moves, {}{} left aboard stopped.",
+                hash.short_form(),
+                format_count(*moves, "guest"),
+                format_count(*ha, "guest"),
+                stops
+                    .filter(|n| *n > 0)
+                    .map_or_else(String::new, |n| format!("{} to shut down, ", format_count(n, "guest"))),
+                format_count(*stays, "guest")
+            ),
+            Self::WouldDrain { moves, ha } => write!(
+                f,
+                "Would drain the node now ({} to move, {} that HA moves); mode observe touches nothing.",
+                format_count(*moves, "guest"),
+                format_count(*ha, "guest")
+            ),
+            Self::Warned { wait } => write!(f, "Warning: {wait}."),
+            Self::Approved { by, hash } => write!(f, "{by} approves plan {}.", hash.short_form()),
+            Self::ApprovedToo { by, first, hash } => {
+                write!(f, "{by} approves plan {} as the second person, after {first}.", hash.short_form())
+            }
+            Self::ApprovalVoid { hash } => {
+                write!(f, "The world changed; the approval of plan {} no longer holds.", hash.short_form())
+            }
+            Self::Waits { wait } => write!(f, "Waits: {wait}."),
+            Self::Phase { to } => write!(f, "Now {to}."),
+            Self::PlannedInPlace { node, osds, hash } => write!(
+                f,
+                "Plan {}: {} to be served in place, noout held on {node}; no guest moves.",
+                hash.short_form(),
+                format_osd_ids(osds)
+            ),
+            Self::WouldServe { osds } => {
+                write!(f, "Would have {} served in place now; mode observe touches nothing.", format_osd_ids(osds))
+            }
+            Self::ServiceBegins { node, osds } => {
+                write!(f, "{node} works on while {} is served; the service begins.", format_osd_ids(osds))
+            }
+            Self::HandedOverInPlace { node, osds } => write!(
+                f,
+                "{} of {node}: the disk is the technician's now. The node works on and must not be switched off.",
+                format_osd_ids(osds)
+            ),
+            Self::AlsoInPlace { disks } => write!(f, "To be served as well: {}.", format_list(disks)),
+            Self::CalledOffInPlace { by, reason } => {
+                write!(f, "{by} calls it off{}; noout stays until nobody works on the machine.", reason_suffix(reason))
+            }
+            Self::WantsWholeNode { fault } => {
+                write!(f, "{fault} wants the whole node: the service in place becomes a drain, judged anew.")
+            }
+            Self::ServedByPerson { by } => {
+                write!(f, "{by} wants the whole node: the service in place becomes a drain, judged anew.")
+            }
+            Self::OsdReplaced { gone, new } => {
+                write!(f, "{} came in place of {}.", format_osd_ids(new), format_osd_ids(gone))
+            }
+
+            // Planned work and customers
+            Self::Scheduled { by, begins, ends, reason } => write!(
+                f,
+                "{by} plans the work from {} to {}{}.",
+                format_timestamp(*begins),
+                format_timestamp(*ends),
+                reason_suffix(reason)
+            ),
+            Self::ApprovalCarried { by, from, to } => write!(
+                f,
+                "Planned anew: plan {} does no more harm than plan {}, which {by} approved.",
+                to.short_form(),
+                from.short_form()
+            ),
+            Self::LettersWritten { occasion, customers } => write!(
+                f,
+                "A letter is written to {}: {}.",
+                format_count(*customers, "customer"),
+                describe_occasion(*occasion)
+            ),
+            Self::AnswersWaived { by, reason } => {
+                write!(f, "{by} lets the work go on without the missing answers{}.", reason_suffix(reason))
+            }
+            Self::Emergency { by, reason } => write!(
+                f,
+                "{by} declares an emergency{}. The work waits for no date and no customer.",
+                reason_suffix(reason)
+            ),
+            Self::FaultBeforeTheDate { fault, emergency } => write!(
+                f,
+                "{fault} fails before the planned work. {}",
+                if *emergency {
+                    "This is an emergency: it waits for no date and no customer."
+                } else {
+                    "A person decides whether it can wait."
+                }
+            ),
+            Self::CustomersUnknown { why } => write!(f, "The work begins, and no new letter can be written: {why}."),
+
+            // Draining
+            Self::PartsListed { sources, blind } => write!(
+                f,
+                "On record before the work: {}{}.",
+                format_list(sources.iter().map(|(source, n)| format!("{} from {source}", format_count(*n, "part")))),
+                describe_unread_sources(blind, sources)
+            ),
+            Self::BeginsSooner { policy } => {
+                write!(f, "The policy {policy} believes an alarm of this case, too, and lets it begin at this hour.")
+            }
+            Self::DrainBegins { node } => write!(f, "{node} may leave; the drain begins."),
+            Self::MgrFails { mgr } => write!(f, "Ceph's manager {mgr} hands over to another node."),
+            Self::MaintenanceAsked { node } => write!(f, "HA is asked to empty {node}."),
+            Self::NooutAsked { host } => write!(f, "Ceph is asked for noout on {host}, to wait instead of copying."),
+            Self::Leaves { guest, name, to, how } => write!(f, "Guest {guest} ({name}) leaves for {to}, {how}."),
+            Self::MakesRoom { guest, name, from, to } => {
+                write!(f, "Guest {guest} ({name}) leaves {from} for {to}, live, to make room.")
+            }
+            Self::Replanned { guest, name, from, to, why } => write!(
+                f,
+                "Guest {guest} ({name}) will go to {to} instead of {from}{}.",
+                why.as_ref().map_or_else(|| ", for the sake of another".to_owned(), |why| format!(": {why}"))
+            ),
+            Self::HaMoves { guest, name, to } => write!(
+                f,
+                "HA moves guest {guest} ({name}){}.",
+                to.as_ref().map_or_else(String::new, |to| format!(" to {to}"))
+            ),
+            Self::ShutsDown { guest, name, why } => {
+                write!(f, "Guest {guest} ({name}) is shut down, it cannot move: {why}.")
+            }
+            Self::IsDown { guest, name } => write!(f, "Guest {guest} ({name}) is down."),
+            Self::Arrived { guest, name, node, took } => {
+                write!(f, "Guest {guest} ({name}) has arrived on {node} within {took}.")
+            }
+            Self::MoveFailed { guest, error } => write!(f, "Guest {guest} did not move: {error}."),
+            Self::MoveGivenUp { guest, name, tries, error } => {
+                write!(f, "Guest {guest} ({name}) is not moved again by itself after {tries} tries: {error}.")
+            }
+            Self::Ill { wait } => write!(f, "{}.", capitalize_first(&wait.to_string())),
+            Self::Woken { guest, name, node } => {
+                write!(f, "Guest {guest} ({name}) stands still on {node} and is not locked; it is woken.")
+            }
+            Self::RunsAgain { guest, name } => write!(f, "Guest {guest} ({name}) runs again."),
+            Self::BroughtBack { guest, name, from, to, why } => {
+                write!(f, "Guest {guest} ({name}) does not start on {from} and goes back to {to}: {why}.")
+            }
+            Self::Retried { by, guests } => {
+                write!(f, "{by} has {} tried again now.", format_list(guests.iter().map(|id| format!("guest {id}"))))
+            }
+            Self::MoveCancelled { guest, after } => write!(f, "The move of guest {guest} is cancelled after {after}."),
+            Self::CameBack { guest, name } => {
+                write!(f, "Guest {guest} ({name}) is on the node again; it has to leave.")
+            }
+            Self::MovedByOthers { guest, name, node } => write!(
+                f,
+                "Guest {guest} ({name}) was moved to {node} by somebody else; at the end it goes home with the others."
+            ),
+            Self::GuestGone { guest, name } => {
+                write!(f, "Guest {guest} ({name}) no longer exists; nobody waits for it.")
+            }
+            Self::MaintenanceTaken { node } => {
+                write!(f, "Somebody ended our HA maintenance of {node}; it is asked for again.")
+            }
+            Self::NooutTaken { host } => write!(f, "Somebody cleared our noout on {host}; it is set again."),
+            Self::MaintenanceTheirs { node } => {
+                write!(f, "Somebody else put {node} under HA maintenance, which was refused to us; it stays theirs.")
+            }
+            Self::NooutTheirs { host } => {
+                write!(f, "Somebody else set noout on {host}, which was refused to us; it stays theirs.")
+            }
+            Self::NooutSetAgain { host } => {
+                write!(f, "Somebody else set noout on {host} after ours was cleared; it stays theirs.")
+            }
+            Self::Outgrown { guest } => write!(f, "The plan does not hold for guest {guest}; the node is judged anew."),
+            Self::Empty { node } => write!(f, "{node} is empty, seen twice."),
+            Self::Took { node, took } => write!(f, "The drain of {node} {took}."),
+
+            // Repair and proof
+            Self::HandedOver { node } => write!(f, "{node} is the technician's now."),
+            Self::WorkOrderAsked { title } => write!(f, "A work order is written: {title}."),
+            Self::WorkOrderWritten { ticket } => write!(f, "Work order {ticket} is open."),
+            Self::WorkOrderReopened { round, why } => write!(f, "The work order is reopened (round {round}): {why}."),
+            Self::WorkOrderAlso { fault } => write!(f, "The work order also names {fault} now."),
+            Self::WorkOrderWarned { what } => write!(f, "The work order says so, too: stop, {what}."),
+            Self::LocateAsked { node, target } => {
+                write!(f, "The BMC is asked to light the locate LED of {node} ({target}).")
+            }
+            Self::SilenceAsked { node, alertnames, lease } => {
+                write!(f, "Alertmanager is to hold back {} of {node}, for {lease} at a time.", format_list(alertnames))
+            }
+            Self::SilenceNotSet { node, error } => write!(
+                f,
+                "The silence for {node} in Alertmanager cannot be set: {error}. Nothing waits for it; it is tried \
+                 again."
+            ),
+            Self::SilenceLeft { node, changed } => write!(
+                f,
+                "Somebody {} the silence for {node} in Alertmanager; {}.",
+                if *changed { "changed" } else { "ended" },
+                if *changed { "it is theirs now" } else { "it is not set again" }
+            ),
+            Self::SilenceLapsed { node } => write!(f, "The silence for {node} in Alertmanager has run out by itself."),
+            Self::SilenceOutlives { node, until } => write!(
+                f,
+                "The silence for {node} cannot be ended, and somebody lengthened it to {}. Nothing waits for it any \
+                 more; it is ended when Alertmanager answers again.",
+                format_timestamp(*until)
+            ),
+            Self::ClaimedDone { by, note } => write!(f, "{by} says that the work is done{}.", reason_suffix(note)),
+            Self::HandsOff { by } => write!(f, "{by} says that nobody works on the machine any more."),
+            Self::TakenUpAgain => {
+                f.write_str("The work order was opened again in the ticket system: the technician has the node.")
+            }
+            Self::Cancelled { by, reason } => {
+                write!(f, "{by} calls it off{}; guests wait until nobody works on the machine.", reason_suffix(reason))
+            }
+            Self::CalledOffHalfway { by, reason } => write!(
+                f,
+                "{by} calls it off{}; the technician has a work order, so everything stays as it is until nobody \
+                 works on the machine.",
+                reason_suffix(reason)
+            ),
+            Self::CalledOffProving { by, reason } => write!(
+                f,
+                "{by} calls it off{}; the machine's own return is watched for a moment, then everything goes back.",
+                reason_suffix(reason)
+            ),
+            Self::Overrun { time_box } => write!(f, "The time box of {time_box} is over and the case is still open."),
+            Self::LastSafeAbort { within, ends, way_back, .. } => write!(
+                f,
+                "The latest safe abort: the way back takes about {way_back}, and the time box of {within} ends at {}.",
+                format_timestamp(*ends)
+            ),
+            Self::NodeBack { node } => write!(f, "{node} is online again."),
+            Self::PartReplaced { part, old, new } => {
+                write!(f, "{} {}.", capitalize_first(&part.to_string()), describe_replacement(old, new))
+            }
+            Self::PartAccepted { part, by, reason } => {
+                write!(f, "{by} explains {part}{}; the proof goes on without it.", reason_suffix(reason))
+            }
+            Self::SourceGivenUp { source, by, reason } => {
+                write!(f, "{by} goes on without {source}'s list of parts{}.", reason_suffix(reason))
+            }
+            Self::OsdsGivenUp { osds, by, reason } => write!(
+                f,
+                "{by} explains that not all of {} come back{}; the proof goes on without them.",
+                format_osd_ids(osds),
+                reason_suffix(reason)
+            ),
+            Self::ProofBegins { soak } => write!(f, "All checks are good; they have to stay so for {soak}."),
+            Self::ProofBroken { why, .. } => write!(f, "Not proved: {why}."),
+            Self::Proved { soak } => write!(f, "Proved: all checks stayed good for {soak}."),
+
+            // Giving back and closing
+            Self::ReturnBegins { why } => write!(f, "Everything goes back: {why}."),
+            Self::ReturnStopped { fault } => write!(f, "The return stops: {fault} fails again."),
+            Self::Heals { by, host } => {
+                write!(f, "{by} lets Ceph heal: noout on {host} goes back although OSDs are down.")
+            }
+            Self::NooutReturned { host } => write!(f, "Ceph is asked to clear noout on {host}."),
+            Self::NooutGone { host } => write!(f, "noout on {host} is gone."),
+            Self::MaintenanceReturned { node } => write!(f, "HA is asked to take {node} back."),
+            Self::MaintenanceGone { node } => write!(f, "HA maintenance of {node} is over."),
+            Self::SilenceReturned { node } => write!(f, "The silence for {node} in Alertmanager is to end now."),
+            Self::SilenceGone { node } => write!(f, "The silence for {node} in Alertmanager is over."),
+            Self::LocateReturned { node, target } => write!(f, "The locate LED of {node} is put out ({target})."),
+            Self::LocateGone { node, target } => write!(f, "The locate LED of {node} is dark ({target})."),
+            Self::LocateLeft { node, target, why } => {
+                write!(f, "The locate LED of {node} stays as it is ({target}): {why}.")
+            }
+            Self::GoesHome { guest, name, how } => write!(f, "Guest {guest} ({name}) goes home, {how}."),
+            Self::HaBringsHome { guest, name } => write!(f, "HA brings guest {guest} ({name}) home."),
+            Self::Home { guest, name, took } => write!(
+                f,
+                "Guest {guest} ({name}) is home{}.",
+                took.map_or_else(|| ", as it was".to_owned(), |took| format!(" within {took}"))
+            ),
+            Self::StartedAgain { guest, name } => {
+                write!(f, "Guest {guest} ({name}) was left stopped; it is started again.")
+            }
+            Self::StaysAway { guest, name, why } => write!(f, "Guest {guest} ({name}) stays where it is: {why}."),
+            Self::LeftThere { guest, name, why } => write!(f, "Guest {guest} ({name}) is left where it is: {why}."),
+            Self::StoppedByOwner { guest, name, node } => {
+                write!(f, "Guest {guest} ({name}) was stopped on {node} by somebody else; it goes home stopped.")
+            }
+            Self::StaysDown { guest, name, why } => write!(f, "Guest {guest} ({name}) is home and stays down: {why}."),
+            Self::WorkOrderClosed => f.write_str("The work order is closed."),
+            Self::WorkOrderLeft { ticket, why } => write!(
+                f,
+                "{} stays open in its ticket system: {why}.",
+                ticket.as_ref().map_or_else(|| "The work order".to_owned(), |ticket| format!("Work order {ticket}"))
+            ),
+            Self::Died { node, aboard } => write!(f, "{node} died with {} aboard.", format_count(*aboard, "guest")),
+            Self::Closed { ending, took, stay } => {
+                write!(f, "Closed after {took}: {ending}. {}", describe_remaining_debt(*stay))
+            }
+
+            // Notices, requests and pitlane itself
+            Self::Paged { fault, nobody } => write!(f, "{}: {fault}.", describe_paging(*nobody)),
+            Self::Recorded { fault } => write!(f, "Recorded: {fault}. Nothing is done about it."),
+            Self::Storm { class, nodes, nobody } => write!(
+                f,
+                "{}: {class} on {} at once looks like a room or a feed; none is drained for it.",
+                describe_paging(*nobody),
+                format_list(nodes)
+            ),
+            Self::Blind { span, nobody } => {
+                write!(f, "{}: the cluster has not been seen for {span}.", describe_paging(*nobody))
+            }
+            Self::ChannelSilent { channel, error } => {
+                write!(f, "Notices do not reach {channel}: {error}. It is tried on and on.")
+            }
+            Self::BackupFails { error } => {
+                write!(f, "Our own store could not be copied: {error}. It is tried on and on.")
+            }
+            Self::WouldNotify { urgency, title } => write!(
+                f,
+                "Would {}: {title}; mode observe sends nothing.",
+                if *urgency == NoticeUrgency::Page { "call a person" } else { "tell people" }
+            ),
+            Self::Remark { by, text } => write!(f, "{by} notes: {text}"),
+            Self::Calls { by, text } => write!(f, "{by} calls for a person: {text}"),
+            Self::Refused { by, why } => write!(f, "A request by {by} is refused: {why}."),
+            Self::Paused { by, reason } => {
+                write!(f, "{by} pulls the kill switch{}. Nothing new is begun.", reason_suffix(reason))
+            }
+            Self::Resumed { by } => write!(f, "{by} releases the kill switch."),
+            Self::ClockJumped { secs } => write!(
+                f,
+                "Our own clock jumped {} by {}: what was watched until now is watched anew.",
+                if *secs < 0 { "back" } else { "forward" },
+                Period::secs(secs.unsigned_abs())
+            ),
+            Self::MachineClockWrong { secs } => write!(
+                f,
+                "This machine's clock is {}. pitlane keeps the members' time, and begins no work that has a date or \
+                 a calendar.",
+                clock_error(*secs)
+            ),
+            Self::MachineClockRight => f.write_str("This machine's clock agrees with the members' again."),
+
+            // Rounds
+            Self::RoundStarted { round, by, work, nodes } => {
+                write!(f, "{by} starts round {round}: {work} on {}.", format_count(*nodes, "node"))
+            }
+            Self::RoundRefused { round, why } => write!(f, "Round {round} is refused: {why}."),
+            Self::RoundApproved { round, by, hash } => {
+                write!(f, "{by} approves plan {} of round {round}.", hash.short_form())
+            }
+            Self::RoundTakesPackages { round, news } => write!(f, "Round {round} goes on with other packages: {news}."),
+            Self::RoundWaits { round, wait } => write!(f, "Round {round} waits: {wait}."),
+            Self::RoundHalted { round, why } => write!(f, "Round {round} halts: {why}."),
+            Self::RoundResumed { round, by, reason } => {
+                write!(f, "{by} lets round {round} go on{}.", reason_suffix(reason))
+            }
+            Self::RoundStops { round, by, reason } => write!(f, "{by} stops round {round}{}.", reason_suffix(reason)),
+            Self::NodeSkipped { round, node, why } => write!(f, "Round {round} skips {node}: {why}."),
+            Self::NodeAgain { round, node, by } => write!(f, "{by} has round {round} try {node} again."),
+            Self::NodeDone { round, node, result } => write!(f, "Round {round} is done with {node}: {result}."),
+            Self::NodeDownAgain { round, node } => write!(f, "{node} went down after its work in round {round}."),
+            Self::RoundOver { round, done, nodes } => {
+                write!(f, "Round {round} is over: {done} of {} done.", format_count(*nodes, "node"))
+            }
+            Self::HandedToHelper { node } => write!(f, "The work on {node} can begin."),
+            Self::JobAsked { node, doing, why } => write!(f, "{node} {doing}{}.", reason_suffix(why)),
+            Self::WorkCalledOff { by, reason } => write!(
+                f,
+                "{by} calls it off{}. A job that runs is waited for, and no other one begins.",
+                reason_suffix(reason)
+            ),
+            Self::JobEnded { job } => write!(f, "The {job} ended well."),
+            Self::Rebooted { node, kernel, took } => {
+                write!(f, "{node} is up again after {took}, with kernel {kernel}.")
+            }
+            Self::OtherKernel { node, runs, expected } => {
+                write!(f, "{node} runs kernel {runs}, and should have started {expected}.")
+            }
+
+            // Red cards, outages and vendors
+            Self::RedCard { guests, finding } => write!(f, "Red card for {}: {finding}.", format_guest_ids(guests)),
+            Self::RestoreTried { trial } => write!(f, "{trial}."),
+            Self::OutageSeen { headline, .. } => write!(f, "{headline}."),
+            Self::RecoveryBegun { by, cause, .. } => write!(f, "{by} begins the recovery: {cause}."),
+            Self::SeenOff { node, by, serial } => {
+                write!(f, "{by} has seen that {node} is off, with serial number {serial}.")
+            }
+            Self::OffProved { node, witness } => write!(f, "The guests do not run on {node}. Witness: {witness}."),
+            Self::OffUnproved { node } => write!(f, "There is no proof any more that the guests do not run on {node}."),
+            Self::GuestRecovered { guest, name, node, down } => {
+                write!(f, "{guest} ({name}) is back on {node} after {down}.")
+            }
+            Self::LineMarked { guest, name, by, mark, reason } => {
+                write!(f, "{by} marks {guest} ({name}) as {mark}{}.", reason_suffix(reason))
+            }
+            Self::OutageCauseGone { node } => write!(f, "{node} works again, so its plan stops."),
+            Self::OutageOver { node, guests } => write!(
+                f,
+                "The outage of {node} is over: {} of {} back.",
+                guests.iter().filter(|guest| guest.down.is_some()).count(),
+                format_count(guests.len(), "guest")
+            ),
+            Self::OutageClosed { node, by } => write!(f, "{by} closes the recovery of {node}."),
+            Self::VendorNoted { by, entry } => write!(f, "{by} notes the {entry}."),
+        }
+    }
+}

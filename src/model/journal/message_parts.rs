@@ -1,0 +1,57 @@
+//! Parts of journal sentences that take more than a format string.
+
+use crate::customers::LetterOccasion;
+use crate::observed::PartSource;
+use crate::text::words::{format_count, format_list};
+use crate::time::Period;
+
+pub(super) fn describe_occasion(occasion: LetterOccasion) -> &'static str {
+    match occasion {
+        LetterOccasion::Announced => "the announcement",
+        LetterOccasion::Reminder => "a reminder",
+        LetterOccasion::Moved => "the work has another date",
+        LetterOccasion::Changed => "the effect on their guests has changed",
+        LetterOccasion::Postponed => "the work is postponed",
+        LetterOccasion::Cancelled => "the work is cancelled",
+        LetterOccasion::Begun => "the work has begun",
+        LetterOccasion::Late => "the work takes longer",
+        LetterOccasion::Finished => "the work is over",
+        LetterOccasion::Outage => "their guests are down",
+        LetterOccasion::OutageUpdate => "news of the outage",
+        LetterOccasion::Recovered => "the recovery is over",
+    }
+}
+
+/// Names the sources that could not be read, and then those that were read only in part.
+pub(super) fn describe_unread_sources(unread: &[(PartSource, String)], read: &[(PartSource, usize)]) -> String {
+    let is_partly_read = |source: &PartSource| read.iter().any(|(seen, _)| seen == source);
+    let clause = |amount: &str, partly: bool| {
+        let sources = unread.iter().filter(|(source, _)| is_partly_read(source) == partly);
+        let sources: Vec<String> = sources.map(|(source, why)| format!("{source} ({why})")).collect();
+        if sources.is_empty() { String::new() } else { format!("; {amount} from {}", format_list(sources)) }
+    };
+    clause("nothing", false) + &clause("not everything", true)
+}
+
+pub(super) fn describe_paging(has_no_channel: bool) -> &'static str {
+    if has_no_channel { "Nobody is called, for notify.page is empty" } else { "A person is called" }
+}
+
+/// For example `2h ahead`. From an hour on, it is rounded to minutes, because the seconds are measurement noise.
+pub fn clock_error(secs: i64) -> String {
+    let size = secs.unsigned_abs();
+    let size = if size < 3570 { size } else { size.saturating_add(30) / 60 * 60 };
+    format!("{} {}", Period::secs(size), if secs < 0 { "behind" } else { "ahead" })
+}
+
+pub(super) fn describe_remaining_debt(guests_away: usize) -> String {
+    match guests_away {
+        0 => "Nothing is owed.".to_owned(),
+        guests_away => format!("{} away from home; nothing else is owed.", format_count(guests_away, "guest")),
+    }
+}
+
+/// `old` is empty if the old part's serial number was not known.
+pub(super) fn describe_replacement(old: &str, new: &str) -> String {
+    if old.is_empty() { format!("is a new one: {new}") } else { format!("was replaced: {new} instead of {old}") }
+}

@@ -1,0 +1,179 @@
+//! The changes that pitlane made to the cluster and has to undo.
+//!
+//! A debt is stored in the commit that plans its step, before the step runs. After a crash in between, the next turn
+//! finds the change either made or never made, and handles both. What somebody else set earlier is never a debt, so
+//! pitlane never clears it.
+
+mod guest_failures;
+pub mod undo_commands;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+pub use guest_failures::{FailedMigrations, GuestProblem, UnhealthyGuest};
+use serde::{Deserialize, Serialize};
+
+use super::alert::silence::SilenceDebt;
+use super::fault::FaultKey;
+use super::ids::{GuestId, HostName, NodeName, TicketRef};
+use super::observed::{GuestKind, LocateTarget, PowerState, pairs};
+use super::step::StepId;
+use super::time::Time;
+
+/// Everything one case owes.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Owed {
+    pub maintenance: Option<Debt>,
+    pub noout: Option<(HostName, Debt)>,
+    pub guests: BTreeMap<GuestId, GuestDebt>,
+    pub work_order: Option<WorkOrderDebt>,
+    /// Locate LEDs that pitlane switched on.
+    #[serde(default, with = "pairs")]
+    pub locate: BTreeMap<LocateTarget, Debt>,
+    /// pitlane's silence in Alertmanager.
+    #[serde(default)]
+    pub silence: Option<Box<SilenceDebt>>,
+    /// The failed migrations of each guest.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub tries: BTreeMap<GuestId, FailedMigrations>,
+    /// Guests that were running before the case and are not running now.
+    #[serde(rename = "ill", default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub unhealthy: BTreeMap<GuestId, UnhealthyGuest>,
+    /// For each step that an operator asked to retry, the number of earlier attempts that are disregarded.
+    #[serde(rename = "forgiven", default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub disregarded_attempts: BTreeMap<StepId, u32>,
+    /// Since when other nodes that host or should host owed guests have not answered during `GivingBack`.
+    #[serde(rename = "silent", default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub unreachable_nodes: BTreeMap<NodeName, Time>,
+}
+
+/// A setting that pitlane holds and has to release.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Debt {
+    pub since: Time,
+    pub reason: String,
+    /// When holding the setting any longer raises an alarm.
+    pub alarm_at: Time,
+    /// The setting was observed in the cluster at least once. Otherwise it may never have been made.
+    pub seen: bool,
+    /// One of pitlane's attempts may have taken effect. While this is false, a setting that appears was made by
+    /// somebody else.
+    #[serde(default)]
+    pub unsure: bool,
+}
+
+/// A guest that has to be returned to its home node.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct GuestDebt {
+    pub name: String,
+    pub kind: GuestKind,
+    pub home: NodeName,
+    /// The power state before the case, which is to be restored.
+    pub was: PowerState,
+    pub ha: bool,
+    /// The guest uses `cpu: host`, so it can migrate live only to a node with the same CPU features.
+    #[serde(default)]
+    pub native: bool,
+    /// The guest's failback is off, so HA leaves it where maintenance mode put it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub no_failback: bool,
+    /// The node to which the guest finally belongs, if another case had moved it to `home` before this case began.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub first_home: Option<NodeName>,
+    pub at: GuestLocation,
+    /// Set while no member lists the guest in consecutive observations. `None` if it is listed or that is unknown.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub missing: Option<GuestAbsence>,
+}
+
+/// Since when no member has listed a guest, and in how many observations.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct GuestAbsence {
+    pub since: Time,
+    pub looks: u32,
+}
+
+/// The last observed location of an owed guest.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case", tag = "is")]
+pub enum GuestLocation {
+    #[serde(rename = "aboard")]
+    OnNode,
+    Leaving {
+        to: Option<NodeName>,
+        since: Time,
+    },
+    Away {
+        node: NodeName,
+    },
+    /// The guest was shut down on its own node.
+    ShutDown,
+    Returning {
+        from: NodeName,
+        since: Time,
+    },
+    Home,
+    /// The guest cannot return. This is a warning in the report and does not fail the case.
+    Stays {
+        node: Option<NodeName>,
+        why: String,
+    },
+}
+
+/// A work order that has to be closed before the case ends.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct WorkOrderDebt {
+    pub since: Time,
+    /// Starts at 1 and increases each time the work order is reopened.
+    pub round: u32,
+    pub ticket: Option<TicketRef>,
+    /// Why the work order was last reopened.
+    #[serde(default)]
+    pub why: String,
+    /// The last warning added to the work order, unless it was withdrawn. `warned` counts all warnings.
+    #[serde(default)]
+    pub warning: Option<String>,
+    #[serde(default)]
+    pub warned: u32,
+    /// Faults that the work order names.
+    #[serde(default)]
+    pub names: BTreeSet<FaultKey>,
+}
+
+impl WorkOrderDebt {
+    /// Records that the work order is reopened because the work was not completed.
+    pub fn record_reopening(&mut self, why: &str) {
+        self.round += 1;
+        why.clone_into(&mut self.why);
+    }
+}
+
+impl GuestDebt {
+    pub fn is_settled(&self) -> bool {
+        matches!(self.at, GuestLocation::Home | GuestLocation::Stays { .. })
+    }
+}
+
+impl Owed {
+    pub fn is_settled(&self) -> bool {
+        self.work_order.is_none() && self.is_settled_except_order()
+    }
+
+    /// Whether nothing is owed, apart from the work order.
+    pub fn is_settled_except_order(&self) -> bool {
+        self.maintenance.is_none()
+            && self.noout.is_none()
+            && self.locate.is_empty()
+            && self.silence.as_ref().is_none_or(|silence| silence.left)
+            && self.guests.values().all(GuestDebt::is_settled)
+    }
+
+    /// The number of guests that will not return to their home node.
+    pub fn count_staying_guests(&self) -> usize {
+        self.guests.values().filter(|debt| matches!(debt.at, GuestLocation::Stays { .. })).count()
+    }
+
+    /// The guests that still have to return to their home node.
+    pub fn guests_to_return(&self) -> impl Iterator<Item = (GuestId, &GuestDebt)> {
+        self.guests.iter().filter(|(_, debt)| !debt.is_settled()).map(|(id, debt)| (*id, debt))
+    }
+}

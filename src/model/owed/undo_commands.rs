@@ -1,0 +1,189 @@
+//! Shell commands that restore what a case owes, for use when pitlane itself is unavailable. They run as root on any
+//! member.
+
+use super::{GuestDebt, GuestLocation, Owed};
+use crate::ids::{GuestId, NodeName};
+use crate::observed::{GuestKind, PowerState};
+use crate::text::sanitize::sanitize_name;
+use crate::text::sanitize::shell_word;
+use crate::time::format_timestamp;
+
+/// The commands in a safe order: noout first (only once the OSDs are up), then HA, then the guests.
+///
+/// They use `pvesh`, which works from any member and does not consume the rest of a pasted block. `ssh` does consume
+/// it, and since Proxmox 9 the members do not know each other's host keys by name.
+pub fn commands_to_undo(node: &NodeName, owed: &Owed) -> Vec<String> {
+    let mut lines = Vec::new();
+    let name = shell_word(node.as_str());
+    if let Some((host, _)) = &owed.noout {
+        let host = shell_word(host.as_str());
+        lines
+            .push(format!("ceph osd unset-group noout {host}    # only when the OSDs of {host} are up: ceph osd tree"));
+    }
+    if owed.maintenance.is_some() {
+        lines.push(format!("ha-manager crm-command node-maintenance disable {name}"));
+    }
+    let (by_ha, others): (Vec<_>, Vec<_>) =
+        owed.guests_to_return().partition(|(_, debt)| debt.ha && !matches!(debt.at, GuestLocation::ShutDown));
+    for (guest, debt) in by_ha {
+        let home = shell_word(debt.first_home.as_ref().unwrap_or(&debt.home).as_str());
+        let bring = format!("ha-manager crm-command migrate {}:{guest} {home}", ha_service_type(debt.kind));
+        let name = sanitize_name(&debt.name);
+        // These are only comments: until HA uses the node again, it silently drops every command that names it.
+        lines.push(match (debt.no_failback, &debt.first_home) {
+            (true, _) => format!("# HA leaves guest {guest} ({name}) where it is: failback is off; else: {bring}"),
+            (false, Some(_)) => {
+                format!("# HA knows only where guest {guest} ({name}) was last; when it uses {home} again: {bring}")
+            }
+            (false, None) => format!(
+                "# HA brings guest {guest} ({name}) back to {home} by itself; if it does not within minutes: {bring}"
+            ),
+        });
+    }
+    lines.extend(others.into_iter().map(|(guest, debt)| return_guest_command(guest, debt)));
+    for target in owed.locate.keys() {
+        lines.push(format!("# put out the locate LED of {name} ({target}) at its BMC"));
+    }
+    if let Some(silence) = owed.silence.as_ref().filter(|silence| !silence.left) {
+        let until = format_timestamp(silence.until);
+        lines.push(match &silence.id {
+            Some(id) => {
+                let id = shell_word(&id.to_string());
+                format!("amtool silence expire {id}    # alarms of {name}; it ends by itself at {until}")
+            }
+            None => format!("# a silence for {name} in Alertmanager ends by itself at {until}"),
+        });
+    }
+    if let Some(order) = &owed.work_order {
+        let ticket = order.ticket.as_ref().map_or("the work order".to_owned(), |t| format!("work order {t}"));
+        lines.push(format!("# close {} in its ticket system", sanitize_name(&ticket)));
+    }
+    lines
+}
+
+enum KnownLocation<'a> {
+    Home,
+    At(&'a NodeName),
+    Unknown,
+}
+
+fn known_location(debt: &GuestDebt) -> KnownLocation<'_> {
+    match &debt.at {
+        GuestLocation::OnNode | GuestLocation::ShutDown | GuestLocation::Home => KnownLocation::Home,
+        GuestLocation::Away { node } | GuestLocation::Stays { node: Some(node), .. } => KnownLocation::At(node),
+        GuestLocation::Leaving { .. } | GuestLocation::Returning { .. } | GuestLocation::Stays { .. } => {
+            KnownLocation::Unknown
+        }
+    }
+}
+
+/// The command that returns or restarts a guest that HA does not manage or that pitlane shut down.
+pub fn return_guest_command(guest: GuestId, debt: &GuestDebt) -> String {
+    let (name, home) = (sanitize_name(&debt.name), shell_word(debt.home.as_str()));
+    match known_location(debt) {
+        KnownLocation::Home if debt.was == PowerState::Running => {
+            let start = shell_word(&format!("{}/status/start", guest_api_path(&debt.home, debt.kind, guest)));
+            format!("pvesh create {start}    # {name}; \"already running\" is good, too")
+        }
+        KnownLocation::Home => format!("# guest {guest} ({name}) is where it belongs"),
+        KnownLocation::At(at) => format!("{}    # {name}", migrate_command(at, guest, debt.kind, debt.home.as_str())),
+        KnownLocation::Unknown => format!(
+            "# guest {guest} ({name}) belongs on {home}; see where it is: pvesh get /cluster/resources --type vm; then from there, in \
+             the place of NODE: {}",
+            migrate_command(&NodeName::from("NODE"), guest, debt.kind, debt.home.as_str())
+        ),
+    }
+}
+
+/// The command that migrates a guest that HA does not manage. It works for running and stopped guests, with or without
+/// local disks.
+pub fn migrate_command(from: &NodeName, guest: GuestId, kind: GuestKind, to: &str) -> String {
+    let how = match kind {
+        GuestKind::Qemu => "--online 1 --with-local-disks 1",
+        GuestKind::Lxc => "--restart 1",
+    };
+    let path = shell_word(&format!("{}/migrate", guest_api_path(from, kind, guest)));
+    format!("pvesh create {path} --target {} {how}", shell_word(to))
+}
+
+fn guest_api_path(node: &NodeName, kind: GuestKind, guest: GuestId) -> String {
+    let kind = match kind {
+        GuestKind::Qemu => "qemu",
+        GuestKind::Lxc => "lxc",
+    };
+    format!("/nodes/{node}/{kind}/{guest}")
+}
+
+/// The prefix of an HA service ID for this kind of guest.
+fn ha_service_type(kind: GuestKind) -> &'static str {
+    match kind {
+        GuestKind::Qemu => "vm",
+        GuestKind::Lxc => "ct",
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::ids::GuestId;
+    use crate::owed::Debt;
+
+    fn test_debt() -> Debt {
+        let at = "2026-01-01T00:00:00Z".parse().expect("a valid instant");
+        Debt { since: at, reason: "case 1".into(), alarm_at: at, seen: true, unsure: false }
+    }
+
+    fn guest_debt(kind: GuestKind, was: PowerState, ha: bool, at: GuestLocation) -> GuestDebt {
+        GuestDebt {
+            name: "web".into(),
+            kind,
+            home: "pve2".into(),
+            was,
+            ha,
+            native: false,
+            no_failback: false,
+            first_home: None,
+            at,
+            missing: None,
+        }
+    }
+
+    #[test]
+    fn everything_owed_has_its_line_in_a_safe_order() {
+        let away = || GuestLocation::Away { node: "pve3".into() };
+        let owed = Owed {
+            maintenance: Some(test_debt()),
+            noout: Some(("ceph-2".into(), test_debt())),
+            guests: [
+                (GuestId(101), guest_debt(GuestKind::Qemu, PowerState::Running, false, away())),
+                (GuestId(102), guest_debt(GuestKind::Lxc, PowerState::Running, false, away())),
+                (GuestId(103), guest_debt(GuestKind::Qemu, PowerState::Stopped, false, away())),
+                (GuestId(104), guest_debt(GuestKind::Qemu, PowerState::Running, true, away())),
+                (GuestId(105), guest_debt(GuestKind::Qemu, PowerState::Running, false, GuestLocation::Home)),
+            ]
+            .into(),
+            ..Owed::default()
+        };
+        let lines = commands_to_undo(&"pve2".into(), &owed);
+        assert!(lines[0].starts_with("ceph osd unset-group noout ceph-2 "), "{lines:?}");
+        assert_eq!(lines[1], "ha-manager crm-command node-maintenance disable pve2");
+        assert!(lines[2].starts_with("# HA brings guest 104 (web) back to pve2 by itself"), "{lines:?}");
+        assert!(lines[2].ends_with("ha-manager crm-command migrate vm:104 pve2"), "{lines:?}");
+        let migrate = |kind: &str, guest: u32, how: &str| {
+            format!("pvesh create /nodes/pve3/{kind}/{guest}/migrate --target pve2 {how}    # web")
+        };
+        assert_eq!(lines[3], migrate("qemu", 101, "--online 1 --with-local-disks 1"));
+        assert_eq!(lines[4], migrate("lxc", 102, "--restart 1"));
+        assert_eq!(lines[5], migrate("qemu", 103, "--online 1 --with-local-disks 1"));
+        assert_eq!(lines.len(), 6, "what is home has no line: {lines:?}");
+    }
+    #[test]
+    fn untrusted_names_cannot_inject_shell_commands() {
+        let mut web = guest_debt(GuestKind::Qemu, PowerState::Running, false, GuestLocation::ShutDown);
+        (web.name, web.home) = ("web\nreboot #".into(), "pve2;reboot'".into());
+        let owed = Owed { guests: [(GuestId(101), web)].into(), ..Owed::default() };
+        let lines = commands_to_undo(&"pve2".into(), &owed);
+        let start = r"pvesh create '/nodes/pve2;reboot'\''/qemu/101/status/start'    # web reboot #";
+        assert!(lines.len() == 1 && lines[0].starts_with(start) && !lines[0].contains('\n'), "{lines:?}");
+    }
+}

@@ -1,0 +1,158 @@
+//! A plan lists everything that pitlane would do to one node. Nothing is executed that is not in the plan.
+
+mod effect;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+
+pub use effect::{AffectedGuest, GuestFate, NodeMemoryChange, PlanEffect};
+use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
+
+use super::ids::{GuestId, HostName, NodeName, OsdId, PlanHash};
+use super::observed::GuestKind;
+use super::rates::DrainForecast;
+use super::wait::Wait;
+use crate::text::hex;
+
+/// The drain of one node, or the in-place repair of some of its disks.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Plan {
+    pub node: NodeName,
+    /// HA maintenance mode will be requested.
+    pub maintenance: bool,
+    /// noout will be held on this host.
+    pub noout: Option<HostName>,
+    /// The migrations that pitlane performs, in order.
+    pub moves: Vec<PlannedMigration>,
+    /// The guests that HA migrates, each with the nodes that HA may choose.
+    pub ha: BTreeMap<GuestId, BTreeSet<NodeName>>,
+    /// When HA is expected to migrate each guest. This is not part of the approval.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub ha_expected: BTreeMap<GuestId, MoveTiming>,
+    /// Guests that cannot migrate, with the reason. They are shut down during the work and started afterwards.
+    pub stops: BTreeMap<GuestId, String>,
+    /// Stopped guests that are bound to the node and remain on it, with the reason.
+    pub stays: BTreeMap<GuestId, String>,
+    /// The OSDs to repair while the node stays in service. If there are any, no guest moves and only noout is set.
+    #[serde(default)]
+    pub in_place: BTreeSet<OsdId>,
+    /// The guest that migrates first, before any other starts.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub canary: Option<GuestId>,
+    /// The verdict's warnings, which an approval acknowledges.
+    pub warnings: Vec<Wait>,
+    /// The expected duration, which is not part of the approval. `None` if nothing moves or it is unknown.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub forecast: Option<DrainForecast>,
+}
+
+impl Plan {
+    /// The hash to which an approval is bound. It covers the guests, the targets, HA's choices and the kinds of
+    /// warning, but no readings and not the order of the moves.
+    pub fn approval_hash(&self) -> PlanHash {
+        let moves: BTreeMap<GuestId, (&NodeName, MoveMethod)> =
+            self.moves.iter().map(|m| (m.guest, (&m.to, m.how))).collect();
+        let warnings: BTreeSet<String> = self.warnings.iter().map(Wait::subject).collect();
+        let stays: BTreeSet<GuestId> = self.stays.keys().copied().collect();
+        let stops: BTreeSet<GuestId> = self.stops.keys().copied().collect();
+        let what = (&self.node, self.maintenance, &self.noout, moves, &self.ha, stops, stays, warnings);
+        // `in_place` is hashed only if it is set, so that approvals of drains stored by older versions stay valid.
+        let bytes = match self.in_place.is_empty() {
+            true => serde_json::to_vec(&what),
+            false => serde_json::to_vec(&(what, &self.in_place)),
+        };
+        let bytes = bytes.expect("names, numbers and flags always serialise");
+        PlanHash(hex::encode(Sha256::digest(bytes)))
+    }
+
+    /// The target nodes of pitlane's own migrations. An approval allows moving any of the plan's guests to any of them.
+    pub fn target_nodes(&self) -> BTreeSet<&NodeName> {
+        self.moves.iter().map(|m| &m.to).collect()
+    }
+
+    /// When a guest is expected to be migrated, by pitlane or by HA.
+    pub fn expected_timing(&self, guest: GuestId) -> Option<MoveTiming> {
+        let ours = self.moves.iter().find(|m| m.guest == guest);
+        ours.and_then(|m| m.expected).or_else(|| self.ha_expected.get(&guest).copied())
+    }
+
+    /// Describes how a guest migrates, noting if it is the canary or makes room.
+    pub fn describe_move(&self, step: &PlannedMigration) -> String {
+        match &step.from {
+            Some(from) => format!("{}, leaves {from} to make room", step.how),
+            None if self.canary == Some(step.guest) => format!("{}, first and alone", step.how),
+            None => step.how.to_string(),
+        }
+    }
+
+    /// Whether the plan allows pitlane to migrate `guest` to `to` by this method.
+    pub fn allows_move(&self, guest: GuestId, to: &NodeName, how: MoveMethod) -> bool {
+        self.moves.iter().any(|m| m.guest == guest && m.how == how) && self.target_nodes().contains(to)
+    }
+}
+
+/// The planned migration of one guest.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PlannedMigration {
+    pub guest: GuestId,
+    pub name: String,
+    pub kind: GuestKind,
+    pub to: NodeName,
+    pub how: MoveMethod,
+    /// For a guest that only makes room: the node that it leaves and later returns to.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub from: Option<NodeName>,
+    /// The guests whose migrations must end before this one starts, which limits concurrency. This is not part of the
+    /// approval and not a safety measure: capacity is checked again before each start.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub after: Vec<GuestId>,
+    /// The expected timing, which is not part of the approval.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub expected: Option<MoveTiming>,
+}
+
+/// When a move is expected to begin and to end, in seconds from the beginning of the drain.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct MoveTiming {
+    pub begins: u64,
+    pub ends: u64,
+}
+
+/// How a guest is migrated.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum MoveMethod {
+    /// A live migration without interruption.
+    Live,
+    /// A live migration that also copies the local disks.
+    LiveWithDisks,
+    /// The guest is stopped and stays stopped.
+    Offline,
+    /// A container is stopped, moved and started again.
+    Restart,
+    /// A live migration to a replication target, which sends only the changes to the disks.
+    ToReplica,
+    /// A container that is down for as long as its local disks are copied.
+    RestartWithDisks,
+}
+
+impl MoveMethod {
+    /// Whether this method restarts a container.
+    pub fn is_restart(self) -> bool {
+        matches!(self, Self::Restart | Self::RestartWithDisks)
+    }
+}
+
+impl fmt::Display for MoveMethod {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.pad(match self {
+            Self::Live => "live",
+            Self::LiveWithDisks => "live, with its local disks",
+            Self::Offline => "stopped",
+            Self::Restart => "with a restart",
+            Self::ToReplica => "live, to its replica",
+            Self::RestartWithDisks => "with a restart, down while its disks are copied",
+        })
+    }
+}

@@ -1,0 +1,361 @@
+//! The report of one case: what happened, the promised and actual durations, what blocked it, and what was held and
+//! released. It is built from the journal alone, so it works for cases of any age.
+
+mod guest_impact;
+mod held_items;
+mod list;
+mod people;
+mod post_mortem;
+mod recovery;
+#[cfg(test)]
+mod tests;
+mod text;
+
+use std::time::Duration;
+
+pub use guest_impact::GuestImpact;
+pub use list::{CaseReportList, CaseSummary};
+pub use post_mortem::PostMortem;
+use serde::{Deserialize, Serialize};
+
+use super::case::PhaseName;
+use super::ids::{CaseId, NodeName};
+use super::journal::{Note, Noted};
+use super::recovery::GuestOutcome;
+use super::time::{Period, Time, age_at, time_after};
+use super::wait::Wait;
+
+/// The maximum number of lines in a section of a report. Longer sections are truncated.
+pub const LINES_MAX: usize = 500;
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct CaseReport {
+    pub case: CaseId,
+    pub node: NodeName,
+    /// The failed parts, or the reason that the operator gave.
+    #[serde(default)]
+    pub why: String,
+    pub opened_at: Option<Time>,
+    /// `None` while the case is open.
+    pub closed_at: Option<Time>,
+    /// A description of the ending; empty while the case is open.
+    pub ending: String,
+    pub promises: Vec<PromisedDuration>,
+    /// The checks and other waits that blocked the case, longest first.
+    pub waits: Vec<WaitSummary>,
+    /// What pitlane held, and when it was released.
+    pub held: Vec<HeldItem>,
+    pub guests: GuestCounts,
+    /// The impact on each guest, longest interruption first.
+    #[serde(default)]
+    pub touched: Vec<GuestImpact>,
+    /// The outcome for each guest of an outage.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub recovered: Vec<GuestOutcome>,
+    /// Each update of the vendor's support case.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub vendor: Vec<TimelineEntry>,
+    /// Journal entries that show when the case went off plan, and until when it could be aborted.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub late: Vec<TimelineEntry>,
+    /// The notes that people wrote about the work.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub written: Vec<TimelineEntry>,
+    /// The duration of each phase, in order.
+    pub phases: Vec<PhaseSpan>,
+    /// The case's journal.
+    pub timeline: Vec<TimelineEntry>,
+    /// The number of journal entries omitted from `timeline`.
+    pub cut: usize,
+}
+
+/// A promised duration and the actual one.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct PromisedDuration {
+    pub what: String,
+    pub promised: Period,
+    /// The deadline that a notice named, if any.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub by: Option<Time>,
+    /// The actual duration; `None` if the activity did not finish.
+    pub took: Option<Period>,
+    pub kept: Option<bool>,
+}
+
+/// One reason that blocked the case.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct WaitSummary {
+    pub what: String,
+    pub first: Time,
+    /// The total time for which this reason blocked the case.
+    pub took: Period,
+    pub times: u32,
+    /// For a check of the verdict: what would have happened without it.
+    pub would_have: Option<String>,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct HeldItem {
+    pub what: String,
+    pub since: Time,
+    /// `None` if the journal records no release.
+    pub until: Option<Time>,
+}
+
+/// Counts of what happened to guests that customers could have noticed.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct GuestCounts {
+    /// Guests migrated off the node by pitlane or by HA.
+    pub moved: usize,
+    /// The moved guests that were restarted.
+    pub restarted: usize,
+    pub shut_down: usize,
+    pub home: usize,
+    pub stay: usize,
+    pub moves_failed: usize,
+    /// Guests that were on the node when it failed.
+    pub aboard_when_it_died: usize,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct PhaseSpan {
+    pub phase: PhaseName,
+    pub since: Time,
+    pub took: Period,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct TimelineEntry {
+    pub at: Time,
+    pub text: String,
+}
+
+impl CaseReport {
+    /// Builds the report from one case's journal entries, oldest first. Unfinished activities are measured until `now`.
+    pub fn from_journal(case: CaseId, node: NodeName, entries: &[Note], now: Time) -> Self {
+        let closed = entries.iter().rev().find_map(|entry| match &entry.what {
+            Noted::Closed { ending, .. } => Some((entry.at, ending.to_string())),
+            _ => None,
+        });
+        let end = closed.as_ref().map_or(now, |(at, _)| *at);
+        let promises =
+            [collect_promises(entries, end, closed.is_some()), recovery::recovery_promises(entries, end)].concat();
+        Self {
+            case,
+            node,
+            why: people::describe_reason(entries),
+            opened_at: entries.first().map(|entry| entry.at),
+            closed_at: closed.as_ref().map(|(at, _)| *at),
+            ending: closed.map(|(_, ending)| ending).unwrap_or_default(),
+            promises,
+            waits: summarize_waits(entries, end),
+            held: held_items::collect_held_items(entries),
+            guests: count_guests(entries),
+            touched: guest_impact::collect_guest_impacts(entries, end),
+            recovered: recovery::guest_outcomes(entries),
+            vendor: recovery::vendor_updates(entries),
+            written: people::written_notes(entries),
+            phases: phase_spans(entries, end),
+            late: entries.iter().filter(|entry| is_off_plan_event(&entry.what)).map(TimelineEntry::from).collect(),
+            timeline: entries.iter().take(LINES_MAX).map(TimelineEntry::from).collect(),
+            cut: entries.len().saturating_sub(LINES_MAX),
+        }
+    }
+}
+
+impl From<&Note> for TimelineEntry {
+    fn from(entry: &Note) -> Self {
+        Self { at: entry.at, text: entry.what.to_string() }
+    }
+}
+
+fn is_off_plan_event(what: &Noted) -> bool {
+    matches!(
+        what,
+        Noted::LastSafeAbort { .. }
+            | Noted::Overrun { .. }
+            | Noted::ProofBroken { .. }
+            | Noted::Died { .. }
+            | Noted::Cancelled { .. }
+            | Noted::CalledOffHalfway { .. }
+            | Noted::CalledOffProving { .. }
+            | Noted::CalledOffInPlace { .. }
+    )
+}
+
+fn period_between(from: Time, to: Time) -> Period {
+    Period::secs(age_at(to, from).as_secs())
+}
+
+/// Compares a promised duration with the actual one.
+fn evaluate_promise(what: &str, promised: Period, took: Period) -> PromisedDuration {
+    let in_time = took.0 <= promised.0 + promise_tolerance(promised);
+    PromisedDuration { what: what.to_owned(), promised, by: None, took: Some(took), kept: Some(in_time) }
+}
+
+/// The tolerance for a promise: 5 % of it, between 15 s and one minute. An end is only observed by the next turn.
+fn promise_tolerance(promised: Period) -> Duration {
+    (promised.0 / 20).clamp(Duration::from_secs(15), Duration::from_secs(60))
+}
+
+fn collect_promises(entries: &[Note], end: Time, closed: bool) -> Vec<PromisedDuration> {
+    let mut all = Vec::new();
+    let mut soaking: Option<(Time, Period)> = None;
+    for entry in entries {
+        match &entry.what {
+            Noted::Took { took, .. } => {
+                if let (Some(until), Some(planned)) = (took.until, took.planned) {
+                    let (promised, took) = (Period::secs(planned.secs), period_between(took.since, until));
+                    all.push(evaluate_promise("emptying the node", promised, took));
+                }
+            }
+            Noted::ProofBegins { soak } => soaking = Some((soaking.map_or(entry.at, |(first, _)| first), *soak)),
+            Noted::Proved { .. } => {
+                if let Some((since, promised)) = soaking.take() {
+                    // This is longer than promised if the soak was interrupted and restarted.
+                    let took = period_between(since, entry.at);
+                    all.push(evaluate_promise("watching the repair", promised, took));
+                }
+            }
+            Noted::ProofBroken { .. } => {
+                if let Some((_, promised)) = soaking.take() {
+                    let what = "watching the repair".to_owned();
+                    all.push(PromisedDuration { what, promised, by: None, took: None, kept: Some(false) });
+                }
+            }
+            _ => {}
+        }
+    }
+    let within = entries.iter().find_map(|entry| match &entry.what {
+        Noted::LastSafeAbort { within, .. } | Noted::Overrun { time_box: within } => Some(*within),
+        _ => None,
+    });
+    if let (Some(promised), Some(since)) =
+        (within, held_items::collect_held_items(entries).iter().map(|held| held.since).min())
+    {
+        let took = period_between(since, end);
+        let what = "the time box".to_owned();
+        let by = entries.iter().rev().find_map(|entry| match &entry.what {
+            Noted::LastSafeAbort { ends, .. } => Some(*ends),
+            _ => None,
+        });
+        let in_time = by.map_or(took.0 <= promised.0 + promise_tolerance(promised), |by| {
+            end <= time_after(by, promise_tolerance(promised))
+        });
+        // While the case is open, the promise can be broken but not yet kept.
+        let (took, in_time) = if closed || !in_time { (Some(took), Some(in_time)) } else { (None, None) };
+        all.push(PromisedDuration { what, promised, by, took, kept: in_time });
+    }
+    all
+}
+
+/// Sums up the waits. Each lasts from its journal entry to the next entry that ends a wait.
+fn summarize_waits(entries: &[Note], end: Time) -> Vec<WaitSummary> {
+    let mut all: Vec<WaitSummary> = Vec::new();
+    for (n, entry) in entries.iter().enumerate() {
+        let Noted::Waits { wait } = &entry.what else { continue };
+        let over = entries[n + 1..].iter().find(|later| is_end_of_wait(&later.what)).map_or(end, |later| later.at);
+        let reasons: Vec<&Wait> = match wait {
+            Wait::Verdict { reasons } | Wait::NotInPlaceNow { reasons } => reasons.iter().collect(),
+            // Waiting for the technician is the work itself, not a blocker.
+            Wait::Technician | Wait::DisksWithTechnician { .. } => continue,
+            other => vec![other],
+        };
+        let judged = matches!(wait, Wait::Verdict { .. } | Wait::NotInPlaceNow { .. });
+        let took = age_at(over, entry.at);
+        for reason in reasons {
+            let what = reason.to_string();
+            let would_have = judged.then(|| reason.would_have()).flatten();
+            match all.iter_mut().find(|known| known.what == what) {
+                Some(known) => {
+                    known.took = Period(known.took.0 + Duration::from_secs(took.as_secs()));
+                    known.times += 1;
+                }
+                None => all.push(WaitSummary {
+                    what,
+                    first: entry.at,
+                    took: Period::secs(took.as_secs()),
+                    times: 1,
+                    would_have: would_have.map(str::to_owned),
+                }),
+            }
+        }
+    }
+    all.sort_by_key(|waited| (std::cmp::Reverse(waited.took), waited.first));
+    all.truncate(LINES_MAX);
+    all
+}
+
+/// Returns `false` for events that can occur while a wait continues.
+fn is_end_of_wait(what: &Noted) -> bool {
+    !matches!(
+        what,
+        Noted::Remark { .. }
+            | Noted::Calls { .. }
+            | Noted::VendorNoted { .. }
+            | Noted::Refused { .. }
+            | Noted::Warned { .. }
+            | Noted::WouldNotify { .. }
+            | Noted::FaultJoined { .. }
+            | Noted::Overrun { .. }
+            | Noted::LastSafeAbort { .. }
+            | Noted::WorkOrderWarned { .. }
+            | Noted::ClockJumped { .. }
+            | Noted::MachineClockWrong { .. }
+            | Noted::MachineClockRight
+    )
+}
+
+fn count_guests(entries: &[Note]) -> GuestCounts {
+    let mut seen = GuestCounts::default();
+    let mut moved = std::collections::BTreeSet::new();
+    let mut restarted = std::collections::BTreeSet::new();
+    for Note { what, .. } in entries {
+        match what {
+            Noted::Leaves { guest, how, .. } if how.is_restart() => {
+                restarted.insert(*guest);
+            }
+            Noted::Arrived { guest, .. } | Noted::MovedByOthers { guest, .. } => {
+                moved.insert(*guest);
+            }
+            Noted::ShutsDown { .. } => seen.shut_down += 1,
+            Noted::Home { .. } | Noted::StaysDown { .. } => seen.home += 1,
+            Noted::StaysAway { .. } | Noted::LeftThere { .. } => seen.stay += 1,
+            Noted::MoveFailed { .. } => seen.moves_failed += 1,
+            Noted::Died { aboard: on_node, .. } => seen.aboard_when_it_died += on_node,
+            Noted::RecoveryBegun { guests, .. } => seen.aboard_when_it_died = seen.aboard_when_it_died.max(*guests),
+            _ => {}
+        }
+    }
+    GuestCounts { moved: moved.len(), restarted: restarted.len(), ..seen }
+}
+
+/// The phase that starts with this event, if any. The start of every phase is recorded in the journal.
+pub fn phase_started_by(what: &Noted) -> Option<PhaseName> {
+    Some(match what {
+        Noted::AlarmOpened { .. } => PhaseName::Confirming,
+        Noted::Steady { .. } | Noted::Flapping { .. } | Noted::PersonOpened { .. } | Noted::Outgrown { .. } => {
+            PhaseName::Preparing
+        }
+        Noted::DrainBegins { .. } | Noted::ServiceBegins { .. } => PhaseName::Draining,
+        Noted::HandedOver { .. }
+        | Noted::HandedOverInPlace { .. }
+        | Noted::CalledOffHalfway { .. }
+        | Noted::ProofBroken { .. }
+        | Noted::HandedToHelper { .. }
+        | Noted::TakenUpAgain => PhaseName::HandedOver,
+        Noted::NodeBack { .. } => PhaseName::Proving,
+        Noted::ReturnBegins { .. } | Noted::FalseAlarm { .. } => PhaseName::GivingBack,
+        Noted::Died { .. } | Noted::RecoveryBegun { .. } => PhaseName::Stranded,
+        _ => return None,
+    })
+}
+
+fn phase_spans(entries: &[Note], end: Time) -> Vec<PhaseSpan> {
+    let begins = |entry: &Note| Some((phase_started_by(&entry.what)?, entry.at));
+    let mut begun: Vec<(PhaseName, Time)> = entries.iter().filter_map(begins).collect();
+    begun.dedup_by_key(|(phase, _)| *phase);
+    let ends = begun.iter().skip(1).map(|(_, at)| *at).chain([end]).collect::<Vec<_>>();
+    let spans = begun.into_iter().zip(ends);
+    spans.map(|((phase, since), until)| PhaseSpan { phase, since, took: period_between(since, until) }).collect()
+}

@@ -1,0 +1,208 @@
+//! A round (rolling update) is a series of cases, one per node, in which the node's helper does the work instead of a
+//! technician.
+
+mod file;
+mod forecast;
+mod plan;
+mod plan_state;
+mod report;
+pub mod software;
+mod status;
+mod stored;
+mod view;
+mod waiting;
+mod work;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+pub use file::{AllNodes, FirstNodes, NodeSelection, RebootMode, RoundFile, RoundWork, StopOn, check_round_name};
+pub use plan::{DowntimeKind, PlannedDowntime, RoundNodePlan, RoundPlan};
+pub use plan_state::{ApprovedRoundPlan, PlanOffer, RoundPlanState};
+pub use report::RoundReport;
+use serde::{Deserialize, Serialize};
+pub use status::{RoundEnd, RoundEnding, RoundHalt, RoundStatus};
+use stored::StoredRound;
+pub use view::{NodeProgress, NodeProgressState, RoundView};
+pub use work::{HelperJob, HelperJobKind, NodeWork, WorkResult, WorkStage};
+
+use super::calendar::Calendar;
+use super::case::Case;
+use super::fault::FaultKey;
+use super::ids::{CalendarName, CaseId, NodeName, Person, PlanHash};
+use super::record::Record;
+use super::report::TimelineEntry;
+use super::time::Time;
+use super::wait::Wait;
+
+/// A rolling update. Only the turns write it, and a cluster has at most one that is unfinished.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(from = "StoredRound", into = "StoredRound")]
+pub struct Round {
+    pub file: RoundFile,
+    pub by: Person,
+    pub started_at: Time,
+    /// The person who started the round approves its first plan in advance.
+    pub yes: bool,
+    /// The nodes, in the order of the work once the round is planned.
+    pub nodes: Vec<RoundNode>,
+    pub plan: RoundPlanState,
+    pub status: RoundStatus,
+    pub wait: Option<Wait>,
+    /// Faults that existed when an operator resumed the round. They do not halt it.
+    pub known_faults: BTreeSet<FaultKey>,
+    /// The round's own journal entries. Those about its nodes belong to their cases.
+    pub journal: Vec<TimelineEntry>,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct RoundNode {
+    pub node: NodeName,
+    pub state: RoundNodeState,
+    /// `None` until the node's guests have been read.
+    pub plan: Option<RoundNodePlan>,
+    /// The node's cases in this round, oldest first.
+    pub cases: Vec<CaseId>,
+    /// When the node's guests began to migrate.
+    pub left_at: Option<Time>,
+    /// Every member's uptime in seconds when this node was done.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub uptimes_when_done: BTreeMap<NodeName, u64>,
+    pub result: WorkResult,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case", tag = "is")]
+pub enum RoundNodeState {
+    Waiting,
+    /// The work is finished. If `watched` is set and the node goes down, the round halts.
+    Done {
+        at: Time,
+        watched: bool,
+    },
+    Skipped {
+        why: String,
+    },
+}
+
+/// Operators' requests about rounds. `round` is the round's name.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case", tag = "do")]
+pub enum RoundRequest {
+    Start {
+        file: Box<RoundFile>,
+        #[serde(default)]
+        yes: bool,
+    },
+    Approve {
+        round: String,
+        hash: PlanHash,
+    },
+    Pause {
+        round: String,
+        reason: String,
+    },
+    Resume {
+        round: String,
+        #[serde(default)]
+        reason: String,
+    },
+    Stop {
+        round: String,
+        reason: String,
+    },
+    Skip {
+        round: String,
+        node: NodeName,
+        #[serde(default)]
+        reason: String,
+    },
+    Again {
+        round: String,
+        node: NodeName,
+    },
+}
+
+/// The configuration that applies to rounds.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct RoundRules {
+    /// The key for `pitlane-work` is configured.
+    pub allowed: bool,
+    pub calendars: Vec<Calendar>,
+}
+
+impl RoundRules {
+    /// # Errors
+    /// Fails if the file names a calendar that does not exist.
+    pub fn calendar_for(&self, file: &RoundFile) -> Result<Option<&Calendar>, String> {
+        let named = |name: &CalendarName| {
+            let found = self.calendars.iter().find(|calendar| calendar.name == *name);
+            found.ok_or_else(|| format!("there is no calendar {name}; put {name}.calendar.yaml beside the policies"))
+        };
+        file.when.as_ref().map(named).transpose()
+    }
+}
+
+impl Round {
+    pub fn name(&self) -> &str {
+        &self.file.round
+    }
+
+    /// Whether `name` is the round's name or its key, which distinguishes rounds with the same name.
+    pub fn has_name_or_key(&self, name: &str) -> bool {
+        self.name() == name || self.key() == name
+    }
+
+    /// The plan that awaits approval, or else the approved one.
+    pub fn latest_plan(&self) -> Option<&RoundPlan> {
+        self.plan.offer().map(|offer| &offer.plan).or(self.plan.approved().map(|approved| &approved.plan))
+    }
+
+    /// Ends the round. That lifts its halt and drops a changed plan that awaits approval.
+    pub fn end_with(&mut self, end: RoundEnd) {
+        self.status = RoundStatus::Ended { end, stop_request: self.status.stop_request().cloned() };
+        self.plan.abandon_change();
+    }
+
+    /// The nodes that are neither done nor skipped, including the one being worked on.
+    pub fn remaining_nodes(&self) -> impl Iterator<Item = &RoundNode> {
+        self.nodes.iter().filter(|node| node.state == RoundNodeState::Waiting)
+    }
+
+    /// The open case of the node that is being worked on or is next.
+    pub fn current_case<'c>(&self, open: &'c [Case]) -> Option<&'c Case> {
+        let is_listed = |case: &Case| self.nodes.iter().any(|entry| entry.cases.contains(&case.id));
+        open.iter().find(|case| !self.status.has_ended() && case.belongs_to_round() && is_listed(case))
+    }
+
+    pub fn node_mut(&mut self, name: &NodeName) -> Option<&mut RoundNode> {
+        self.nodes.iter_mut().find(|node| &node.node == name)
+    }
+
+    /// When each node was done, earliest first.
+    pub fn completion_times(&self) -> Vec<Time> {
+        let mut all: Vec<Time> = self.nodes.iter().filter_map(RoundNode::done_at).collect();
+        all.sort();
+        all
+    }
+}
+
+impl RoundNode {
+    pub fn done_at(&self) -> Option<Time> {
+        match self.state {
+            RoundNodeState::Done { at, .. } => Some(at),
+            _ => None,
+        }
+    }
+}
+
+impl Record for Round {
+    const KIND: &'static str = "round";
+
+    fn key(&self) -> String {
+        format!("{}-{}", self.name(), self.started_at.strftime("%Y%m%d-%H%M%S"))
+    }
+
+    fn is_pending(&self) -> bool {
+        !self.status.has_ended()
+    }
+}

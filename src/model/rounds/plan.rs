@@ -1,0 +1,162 @@
+//! What an operator approves for a round: the packages or the script, and the downtime of guests. The guests' targets
+//! are planned only when their node is drained.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
+
+use super::file::RoundFile;
+use super::software::PackageVersions;
+use crate::ids::{GuestId, PlanHash};
+use crate::observed::ClusterSnapshot;
+use crate::plan::{GuestFate, MoveMethod, Plan, PlanEffect};
+use crate::text::hex;
+use crate::text::words::{format_count, format_guest_ids, format_list};
+use crate::wait::Wait;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RoundPlan {
+    /// The versions to which these packages are upgraded on every node that has them.
+    pub packages: PackageVersions,
+    pub removals: BTreeSet<String>,
+    /// The SHA-256 of the script.
+    pub script: Option<String>,
+    pub downtime: PlannedDowntime,
+    /// The versions of Proxmox and Ceph that were running at planning time, such as `Ceph 19.2.2`.
+    pub versions: BTreeSet<String>,
+    pub warnings: Vec<String>,
+    /// The reasons why the round cannot begin, with their remedies.
+    pub refusals: Vec<String>,
+}
+
+/// The guests that are interrupted, and how.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PlannedDowntime(pub BTreeMap<GuestId, DowntimeKind>);
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum DowntimeKind {
+    Restart,
+    /// A container restarts, and will not start on a node that lacks its hook script.
+    RestartWithHook,
+    /// A container that is down while its disks are copied.
+    Copy,
+    Off,
+}
+
+/// The plan for one node, as of the time when the round was planned.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RoundNodePlan {
+    /// The number of guests that migrate.
+    pub guests: usize,
+    /// The seconds that the migrations take in one direction.
+    pub move_secs: u64,
+    pub downtime: PlannedDowntime,
+    pub runs_pitlane: bool,
+    /// Stopped guests that remain on the node and start at boot.
+    pub start_at_boot: Vec<GuestId>,
+    /// The warnings and refusals of the node's verdict at planning time.
+    pub warnings: Vec<String>,
+    /// Why the round must not begin while it includes this node.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub refusals: Vec<String>,
+    /// The number of packages that are installed or removed.
+    pub packages: usize,
+    /// Why the node is rebooted, if it is.
+    pub reboot: Option<String>,
+    /// There is nothing to do on this node.
+    pub idle: bool,
+    /// Customers must be informed, so the node's case needs a scheduled date.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub needs_announcement: bool,
+}
+
+impl RoundPlan {
+    pub fn approval_hash(&self, file: &RoundFile) -> PlanHash {
+        let what = (file, &self.packages, &self.removals, &self.script, &self.downtime);
+        let bytes = serde_json::to_vec(&what).expect("names and numbers always serialise");
+        PlanHash(hex::encode(Sha256::digest(bytes)))
+    }
+}
+
+impl PlannedDowntime {
+    pub fn from_plan(plan: &Plan, cluster: Option<&ClusterSnapshot>) -> Self {
+        let copies = |id| plan.moves.iter().any(|step| step.guest == id && step.how == MoveMethod::RestartWithDisks);
+        let hooked = |id| {
+            plan.warnings
+                .iter()
+                .any(|wait| matches!(wait, Wait::HookscriptNeeded { guests, .. } if guests.contains(&id)))
+        };
+        let kind = |id, fate| match fate {
+            GuestFate::KeepsRunning | GuestFate::WasOff => None,
+            GuestFate::Restarts if copies(id) => Some(DowntimeKind::Copy),
+            GuestFate::Restarts if hooked(id) => Some(DowntimeKind::RestartWithHook),
+            GuestFate::Restarts => Some(DowntimeKind::Restart),
+            GuestFate::OffDuringTheWork => Some(DowntimeKind::Off),
+        };
+        Self(
+            PlanEffect::from_plan(plan, cluster)
+                .guests
+                .into_iter()
+                .filter_map(|(id, guest)| Some((id, kind(id, guest.fate)?)))
+                .collect(),
+        )
+    }
+
+    /// Whether approving this downtime also approves `other`. An approval of container restarts extends to new
+    /// containers; anything worse is approved per guest.
+    pub fn covers_downtime(&self, other: &Self) -> bool {
+        other.0.iter().all(|(guest, kind)| match kind {
+            DowntimeKind::Restart => !self.guests_with(DowntimeKind::Restart).is_empty(),
+            _ => self.0.get(guest) == Some(kind),
+        })
+    }
+
+    pub fn describe_downtime(&self) -> String {
+        let kinds = [
+            (DowntimeKind::Restart, "restarted twice"),
+            (DowntimeKind::RestartWithHook, "restarted twice, if the hook script is on the other node"),
+            (DowntimeKind::Copy, "down twice while disks are copied"),
+            (DowntimeKind::Off, "off during the work"),
+        ];
+        let kinds =
+            kinds.into_iter().map(|(kind, words)| (self.guests_with(kind), words)).filter(|(ids, _)| !ids.is_empty());
+        let all: Vec<String> = kinds.map(|(ids, words)| format!("{words}: {}", format_guest_ids(&ids))).collect();
+        if all.is_empty() { "no guest stops".to_owned() } else { all.join("; ") }
+    }
+
+    fn guests_with(&self, kind: DowntimeKind) -> Vec<GuestId> {
+        self.0.iter().filter(|(_, own)| **own == kind).map(|(id, _)| *id).collect()
+    }
+}
+
+impl RoundNodePlan {
+    pub fn describe_work(&self) -> String {
+        if self.idle {
+            return "nothing to do".to_owned();
+        }
+        let packages = (self.packages > 0).then(|| format_count(self.packages, "package"));
+        let reboot = self.reboot.as_ref().map_or_else(|| "no reboot".to_owned(), |why| format!("a reboot ({why})"));
+        format_list(
+            [format!("{} to move", format_count(self.guests, "guest"))].into_iter().chain(packages).chain([reboot]),
+        )
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::DowntimeKind::{Copy, Off, Restart};
+    use super::*;
+
+    #[test]
+    fn only_a_plain_restart_is_approved_for_other_guests_too() {
+        let of = |guest, kind| PlannedDowntime([(GuestId(guest), kind)].into());
+        assert!(of(1, Restart).covers_downtime(&of(2, Restart)) && of(1, Off).covers_downtime(&of(1, Off)));
+        for (approved, planned) in
+            [(of(1, Restart), of(1, Copy)), (of(1, Off), of(2, Off)), (of(1, Off), of(2, Restart))]
+        {
+            assert!(!approved.covers_downtime(&planned), "{approved:?} covers {planned:?}");
+        }
+    }
+}

@@ -1,0 +1,86 @@
+//! The report of a round: its nodes, the packages, the impact on each guest, and what delayed it.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use super::{Round, RoundView};
+use crate::ids::{GuestId, NodeName};
+use crate::report::{CaseReport, GuestImpact};
+use crate::text::sanitize::escape_markdown;
+use crate::text::words::format_list;
+use crate::time::{Period, age_at, format_timestamp};
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct RoundReport {
+    pub round: RoundView,
+    /// How long each finished node was out of service.
+    pub out: BTreeMap<NodeName, Period>,
+    /// The nodes that received each package, keyed by `name version`.
+    pub packages: BTreeMap<String, Vec<NodeName>>,
+    /// The impact on each guest, longest interruption first.
+    pub guests: Vec<GuestImpact>,
+    /// Refusals of the plan, and what the nodes' cases waited for.
+    pub refused: Vec<String>,
+}
+
+impl RoundReport {
+    /// `cases` holds the reports of the round's cases.
+    pub fn from_round(round: &Round, view: RoundView, cases: &[CaseReport]) -> Self {
+        let (mut out, mut packages) = (BTreeMap::new(), BTreeMap::<String, Vec<NodeName>>::new());
+        for node in &round.nodes {
+            let took = node.done_at().zip(node.left_at).map(|(done, left)| Period::secs(age_at(done, left).as_secs()));
+            out.extend(took.map(|took| (node.node.clone(), took)));
+            for (name, version) in &node.result.installed {
+                packages.entry(format!("{name} {version}")).or_default().push(node.node.clone());
+            }
+        }
+        let mut refused = round.latest_plan().map(|plan| plan.refusals.clone()).unwrap_or_default();
+        for case in cases {
+            refused.extend(case.waits.iter().map(|wait| format!("{}, for {}: {}", case.node, wait.took, wait.what)));
+        }
+        Self { round: view, out, packages, guests: sum_guest_impacts(cases), refused }
+    }
+}
+
+/// Sums each guest's interruptions over all cases, because a guest that makes room can move in several.
+fn sum_guest_impacts(cases: &[CaseReport]) -> Vec<GuestImpact> {
+    let mut all: BTreeMap<GuestId, GuestImpact> = BTreeMap::new();
+    for one in cases.iter().flat_map(|case| &case.touched) {
+        let add = |sum: &mut GuestImpact| {
+            sum.locked.0 += one.locked.0;
+            sum.restarting.0 += one.restarting.0;
+            sum.off.0 += one.off.0;
+        };
+        all.entry(one.guest).and_modify(add).or_insert_with(|| one.clone());
+    }
+    let mut all: Vec<GuestImpact> = all.into_values().collect();
+    all.sort_by_key(|one| std::cmp::Reverse(one.off.0 + one.restarting.0));
+    all
+}
+
+/// Renders the report as Markdown.
+impl fmt::Display for RoundReport {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        writeln!(f, "# Round {}", self.round.line)?;
+        let nodes = self.round.nodes.iter().map(|line| {
+            let out = self.out.get(&line.node).map(|took| format!("; out for {took}")).unwrap_or_default();
+            format!("{} {}: {}{out}", line.node, line.state, line.text)
+        });
+        let packages = self.packages.iter().map(|(package, nodes)| format!("{package} on {}", format_list(nodes)));
+        let journal = self.round.story.iter().map(|line| format!("{} {}", format_timestamp(line.at), line.text));
+        let parts: [(&str, Vec<String>); 5] = [
+            ("Nodes", nodes.collect()),
+            ("Guests", self.guests.iter().map(GuestImpact::to_string).collect()),
+            ("Refused or delayed", self.refused.clone()),
+            ("Packages", packages.collect()),
+            ("What happened", journal.collect()),
+        ];
+        for (title, lines) in parts.iter().filter(|(_, lines)| !lines.is_empty()) {
+            writeln!(f, "\n## {title}\n")?;
+            lines.iter().try_for_each(|line| writeln!(f, "- {}", escape_markdown(line)))?;
+        }
+        Ok(())
+    }
+}

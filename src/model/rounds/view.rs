@@ -1,0 +1,234 @@
+//! A round as operators see it: a summary line, and one line per node.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use super::waiting::{RoundBlocker, is_case_stuck};
+use super::{Round, RoundEnd, RoundEnding, RoundFile, RoundNode, RoundNodePlan, RoundNodeState, RoundPlan, RoundRules};
+use crate::case::{Case, Phase};
+use crate::ids::{CaseId, NodeName, PlanHash};
+use crate::record::Record as _;
+use crate::report::TimelineEntry;
+use crate::text::sanitize::one_line;
+use crate::text::words::{capitalize_first, format_count, format_list};
+use crate::time::{Time, format_timestamp};
+use crate::wait::Wait;
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct RoundView {
+    /// Distinguishes rounds with the same name.
+    pub id: String,
+    pub file: RoundFile,
+    pub started_at: Time,
+    /// The summary, such as `december: 3 of 6 done, next window …, over by about …`.
+    pub line: String,
+    /// The expected end; `None` if it is unknown, for example because an operator has to act.
+    pub over_by: Option<Time>,
+    pub end: Option<RoundEnd>,
+    pub halted: bool,
+    pub needs_a_person: bool,
+    pub waits_for: Option<String>,
+    pub remedy: Option<String>,
+    pub plan: Option<RoundPlan>,
+    /// The hash of the plan that awaits approval.
+    pub to_approve: Option<PlanHash>,
+    pub nodes: Vec<NodeProgress>,
+    pub story: Vec<TimelineEntry>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NodeProgress {
+    pub node: NodeName,
+    pub state: NodeProgressState,
+    pub text: String,
+    pub case: Option<CaseId>,
+    /// The last output lines of a failed job.
+    pub lines: Vec<String>,
+}
+
+/// How far a round has got with one node. `Display` and JSON use the same word.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum NodeProgressState {
+    #[serde(rename = "waits")]
+    Waiting,
+    Draining,
+    Working,
+    Soaking,
+    Returning,
+    /// The node's case needs an operator.
+    Stuck,
+    Done,
+    Skipped,
+    /// The round ended before this node.
+    #[serde(rename = "left")]
+    NotReached,
+}
+
+impl fmt::Display for NodeProgressState {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.pad(match self {
+            Self::Waiting => "waits",
+            Self::Draining => "draining",
+            Self::Working => "working",
+            Self::Soaking => "soaking",
+            Self::Returning => "returning",
+            Self::Stuck => "stuck",
+            Self::Done => "done",
+            Self::Skipped => "skipped",
+            Self::NotReached => "left",
+        })
+    }
+}
+
+impl RoundView {
+    /// `cases` holds the open cases.
+    pub fn from_round(round: &Round, cases: &[Case], rules: &RoundRules, now: Time) -> Self {
+        let runs = !round.status.has_ended();
+        let case = round.current_case(cases);
+        let RoundBlocker { what, remedy, needs_a_person } = RoundBlocker::for_round(round, case, cases);
+        // Scheduled work ends by itself, and a first plan is forecast as if it were approved now.
+        let has_an_end = match round.wait {
+            Some(Wait::PlannedWorkFirst { .. }) => true,
+            Some(Wait::RoundApproval { .. }) => !round.plan.was_approved(),
+            _ => !needs_a_person,
+        };
+        let known = round.latest_plan().is_some() && !round.status.is_stopping() && has_an_end;
+        let calendar = rules.calendar_for(&round.file).ok().filter(|_| runs && known);
+        let over_by = calendar.and_then(|calendar| round.expected_end(calendar, cases, now));
+        let progress = |node: &RoundNode| node_progress(node, case.filter(|case| case.node == node.node), runs);
+        Self {
+            id: round.key(),
+            file: round.file.clone(),
+            started_at: round.started_at,
+            line: summary_line(round, needs_a_person, over_by),
+            over_by,
+            end: round.status.end().cloned(),
+            halted: round.status.is_halted(),
+            needs_a_person,
+            waits_for: what,
+            remedy,
+            plan: round.latest_plan().cloned(),
+            to_approve: round.plan.offer().filter(|_| runs).map(|offer| offer.plan.approval_hash(&round.file)),
+            nodes: round.nodes.iter().map(progress).collect(),
+            story: round.journal.clone(),
+        }
+    }
+
+    pub fn is_refused(&self) -> bool {
+        self.end.as_ref().is_some_and(|end| end.how == RoundEnding::Refused)
+    }
+}
+
+fn summary_line(round: &Round, needs_a_person: bool, over_by: Option<Time>) -> String {
+    let (done, all) = (round.completion_times().len(), round.nodes.len());
+    let skipped = all - done - round.remaining_nodes().count();
+    let state = match (round.status.end().map(|end| end.how), &round.wait) {
+        (Some(RoundEnding::Refused), _) => return format!("{}: refused, nothing was touched", round.name()),
+        (Some(RoundEnding::Finished), _) => Some("finished".to_owned()),
+        (Some(RoundEnding::Stopped), _) => Some("stopped".to_owned()),
+        _ if round.status.is_stopping() => Some("stops after this node".to_owned()),
+        _ if round.status.is_halted() => Some("halted".to_owned()),
+        _ if round.latest_plan().is_none() => Some("is being planned".to_owned()),
+        (_, Some(Wait::RoundApproval { .. })) => Some("waits for an approval".to_owned()),
+        (_, Some(Wait::OutsideWindow { shut })) => {
+            shut.opens.as_ref().map(|opens| format!("next window {}", format_timestamp(opens.at)))
+        }
+        (_, Some(Wait::PlannedWorkFirst { node, begins, .. })) => {
+            Some(format!("needs a person or waits for the work on {node} at {}", format_timestamp(*begins)))
+        }
+        (_, Some(Wait::OtherCaseFirst { case, node })) if !needs_a_person => {
+            Some(format!("waits for case {case} of {node}"))
+        }
+        _ => needs_a_person.then(|| "needs a person".to_owned()),
+    };
+    let parts = [
+        Some(format!("{}: {done} of {all} done", round.name())),
+        (skipped > 0).then(|| format!("{skipped} skipped")),
+        state,
+        over_by.map(|at| format!("over by about {}", format_timestamp(at))),
+    ];
+    parts.into_iter().flatten().collect::<Vec<_>>().join(", ")
+}
+
+fn node_progress(node: &RoundNode, case: Option<&Case>, round_runs: bool) -> NodeProgress {
+    let result = case.and_then(|case| case.work.as_ref()).map_or(&node.result, |work| &work.result);
+    let wait = case.and_then(|case| case.wait.as_ref()).map(Wait::to_string).unwrap_or_default();
+    let (state, text) = match (case.map(|case| &case.phase), &node.state) {
+        (Some(Phase::Confirming { .. } | Phase::Preparing { .. }), _) => (NodeProgressState::Waiting, wait),
+        _ if case.is_some_and(is_case_stuck) => (NodeProgressState::Stuck, wait),
+        (Some(Phase::Draining { .. }), _) => (NodeProgressState::Draining, wait),
+        (Some(Phase::Proving { .. }), _) => {
+            (NodeProgressState::Soaking, format!("{}; {wait}", result.describe_result()))
+        }
+        (Some(Phase::GivingBack { .. }), _) => (NodeProgressState::Returning, wait),
+        (Some(_), _) => (NodeProgressState::Working, wait),
+        (None, RoundNodeState::Done { .. }) => (NodeProgressState::Done, result.describe_result()),
+        (None, RoundNodeState::Skipped { why }) => (NodeProgressState::Skipped, why.clone()),
+        (None, RoundNodeState::Waiting) => {
+            let text = result.failure.clone().or_else(|| node.plan.as_ref().map(RoundNodePlan::describe_work));
+            (
+                if round_runs { NodeProgressState::Waiting } else { NodeProgressState::NotReached },
+                text.unwrap_or_default(),
+            )
+        }
+    };
+    NodeProgress { node: node.node.clone(), state, text, case: node.cases.last().copied(), lines: result.lines.clone() }
+}
+
+/// Includes the plan while it awaits approval or if it was refused.
+impl fmt::Display for RoundView {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        writeln!(f, "{}", self.line)?;
+        let width = self.nodes.iter().map(|line| line.node.0.len()).max().unwrap_or(0);
+        for NodeProgress { node, state, text, lines, .. } in &self.nodes {
+            writeln!(f, "  {node:width$}  {state:9}  {}", one_line(text))?;
+            lines.iter().try_for_each(|line| writeln!(f, "    | {}", one_line(line)))?;
+        }
+        if let Some(plan) = self.plan.as_ref().filter(|_| self.to_approve.is_some() || self.is_refused()) {
+            write_plan(f, plan)?;
+        }
+        self.waits_for.iter().try_for_each(|wait| writeln!(f, "Waiting: {}.", one_line(wait)))?;
+        self.remedy.iter().try_for_each(|remedy| writeln!(f, "To do: {}", one_line(remedy)))
+    }
+}
+
+fn write_plan(f: &mut fmt::Formatter<'_>, plan: &RoundPlan) -> fmt::Result {
+    if !plan.packages.is_empty() {
+        writeln!(f, "{}:", format_count(plan.packages.len(), "package"))?;
+    }
+    for (name, version) in &plan.packages {
+        writeln!(f, "  {}", one_line(&format!("{name} {version}")))?;
+    }
+    if !plan.removals.is_empty() {
+        writeln!(f, "Removed: {}.", one_line(&format_list(&plan.removals)))?;
+    }
+    plan.script.iter().try_for_each(|hash| writeln!(f, "The script has the SHA-256 {}.", one_line(hash)))?;
+    writeln!(f, "{}.", capitalize_first(&plan.downtime.describe_downtime()))?;
+    plan.warnings.iter().try_for_each(|text| writeln!(f, "Warning: {}.", one_line(text)))?;
+    plan.refusals.iter().try_for_each(|text| writeln!(f, "Refused: {}.", one_line(text)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::NodeProgressState::*;
+
+    #[test]
+    fn every_node_state_keeps_its_published_word() {
+        for (state, word) in [
+            (Waiting, "waits"),
+            (Draining, "draining"),
+            (Working, "working"),
+            (Soaking, "soaking"),
+            (Returning, "returning"),
+            (Stuck, "stuck"),
+            (Done, "done"),
+            (Skipped, "skipped"),
+            (NotReached, "left"),
+        ] {
+            assert_eq!(state.to_string(), word);
+            assert_eq!(serde_json::to_value(state).expect("it is a word"), word);
+        }
+    }
+}

@@ -1,0 +1,164 @@
+//! The work of a round on one node. It is stored with the node's case.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+use super::file::{RebootMode, RoundWork};
+use super::software::PackageVersions;
+use crate::ids::NodeName;
+use crate::text::words::format_count;
+use crate::time::{Period, Time};
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NodeWork {
+    /// The round's name.
+    pub round: String,
+    pub work: RoundWork,
+    pub script: Option<String>,
+    pub reboot: RebootMode,
+    pub soak: Period,
+    pub back_within: Period,
+    /// Part of each job's ID. Only an operator increases it, so no job runs twice automatically.
+    pub attempt: u32,
+    pub stage: WorkStage,
+    /// When the stage began.
+    pub since: Time,
+    /// The kernel that was running before the work.
+    pub old_kernel: String,
+    pub bridges: BTreeSet<String>,
+    /// The nodes that already have the round's QEMU version.
+    pub newer: BTreeSet<NodeName>,
+    /// Since when the node has not answered.
+    pub silent_since: Option<Time>,
+    /// An operator was paged because the node is overdue.
+    pub reported: bool,
+    pub result: WorkResult,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case", tag = "stage")]
+pub enum WorkStage {
+    NotBegun,
+    /// An upgrade or a script was requested.
+    Running {
+        job: HelperJob,
+        installs: PackageVersions,
+    },
+    /// The job has ended. The next observation shows whether a reboot is needed.
+    Installed,
+    /// The node is rebooting and must come back with `kernel`.
+    Rebooting {
+        boot_id: String,
+        kernel: Option<String>,
+    },
+    /// The node is up again, and its bridges still have to come up.
+    Back,
+    /// The node stays empty until an operator runs `again` or `skip`.
+    Failed {
+        why: String,
+        at_reboot: bool,
+    },
+    /// The work is finished and the usual proof follows. If that fails, a technician gets a work order.
+    Over,
+}
+
+/// A job that the helper starts on a node. The node refuses it if the hash does not match its pending upgrade or its
+/// script.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case", tag = "job")]
+pub enum HelperJob {
+    Upgrade { hash: String },
+    Script { name: String, hash: String },
+    Reboot,
+}
+
+/// A [`HelperJob`] without its arguments.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum HelperJobKind {
+    Upgrade,
+    Script,
+    Reboot,
+}
+
+/// What was done on a node, across all its cases in the round.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct WorkResult {
+    /// The upgrade or the script succeeded.
+    pub job_done: bool,
+    /// When the reboot after the job was requested. It is set once the reboot has happened.
+    pub rebooted_at: Option<Time>,
+    /// The versions of the node's QEMU packages, as last seen fully installed.
+    pub hypervisor: PackageVersions,
+    pub installed: PackageVersions,
+    /// The kernel that runs after the work.
+    pub kernel: Option<String>,
+    /// The time from the reboot until the node was seen again.
+    pub back_after: Option<Period>,
+    /// The most recent failure. `lines` holds the end of that job's output.
+    pub failure: Option<String>,
+    pub lines: Vec<String>,
+}
+
+impl NodeWork {
+    /// Whether `to` has an older QEMU than `from`, so that a live migration would be a downgrade.
+    pub fn is_downgrade(&self, to: &NodeName, from: &NodeName) -> bool {
+        self.newer.contains(from) && !self.newer.contains(to)
+    }
+
+    /// Whether the work waits for an operator, who may have to switch the machine off.
+    pub fn is_stuck(&self) -> bool {
+        matches!(self.stage, WorkStage::Failed { .. }) || self.reported
+    }
+
+    /// The node's current activity as a phrase that follows its name: "pve1 reboots".
+    pub fn describe_activity(&self) -> String {
+        match &self.stage {
+            WorkStage::Running { job: HelperJob::Script { name, .. }, .. } => format!("runs the script {name}"),
+            WorkStage::Running { installs, .. } => format!("installs {}", format_count(installs.len(), "package")),
+            WorkStage::Rebooting { .. } => "reboots".to_owned(),
+            WorkStage::NotBegun => "is about to begin its work".to_owned(),
+            WorkStage::Installed | WorkStage::Back | WorkStage::Over => "is checked".to_owned(),
+            WorkStage::Failed { .. } => "waits for a person".to_owned(),
+        }
+    }
+}
+
+impl HelperJob {
+    pub fn kind(&self) -> HelperJobKind {
+        match self {
+            Self::Upgrade { .. } => HelperJobKind::Upgrade,
+            Self::Script { .. } => HelperJobKind::Script,
+            Self::Reboot => HelperJobKind::Reboot,
+        }
+    }
+
+    pub fn name(&self) -> &'static str {
+        self.kind().name()
+    }
+}
+
+impl HelperJobKind {
+    pub(crate) const ALL: [Self; 3] = [Self::Upgrade, Self::Script, Self::Reboot];
+
+    /// The name is part of stored step keys and of metric labels.
+    pub(crate) fn name(self) -> &'static str {
+        match self {
+            Self::Upgrade => "upgrade",
+            Self::Script => "script",
+            Self::Reboot => "reboot",
+        }
+    }
+}
+
+impl WorkResult {
+    /// For example: `12 packages, kernel 7.0.14-2-pve, back after 4m12s`.
+    pub fn describe_result(&self) -> String {
+        let parts = [
+            (!self.installed.is_empty()).then(|| format_count(self.installed.len(), "package")),
+            self.kernel.as_ref().map(|kernel| format!("kernel {kernel}")),
+            Some(self.back_after.map_or_else(|| "no reboot".to_owned(), |took| format!("back after {took}"))),
+        ];
+        parts.into_iter().flatten().collect::<Vec<_>>().join(", ")
+    }
+}

@@ -1,0 +1,432 @@
+//! The operator's configuration: policies, budgets and limits. It is everything that `decide` needs apart from
+//! observations and stored state.
+
+mod policy;
+pub mod shared_budget;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+
+pub use policy::{
+    ConfirmRule, ContainerPolicy, CorrelationRule, CorrelationScope, FaultResponse, ImmovablePolicy, OnOverrun, Policy,
+    ProofCheck, ProofRule, RecurrenceRule, ResponseRule, SensorQuery, WorkOrderText, is_datasource_error,
+};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::alert::silence::SilenceRules;
+use super::alert::site::AlertSite;
+use super::customers::CustomerRules;
+use super::ids::{GuestId, NodeName, PolicyName};
+use super::notice::NotifyRules;
+use super::observed::GuestKind;
+use super::recovery::RecoveryRules;
+use super::rounds::RoundRules;
+use super::time::Period;
+use shared_budget::SharedBudgetRules;
+
+/// The rules of one cluster.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Rules {
+    /// The cluster's mode, which caps the mode of every policy.
+    pub mode: AutomationMode,
+    /// The policies in file order. An alert belongs to the first one that matches it.
+    pub policies: Vec<Policy>,
+    pub mapping: NodeMapping,
+    pub ceph: CephSetup,
+    #[serde(rename = "hand")]
+    pub helper: HelperSetup,
+    #[serde(default)]
+    pub alarms: AlarmsSetup,
+    pub budgets: Budgets,
+    pub limits: LoopLimits,
+    pub packing: PackingRules,
+    #[serde(default)]
+    pub notify: NotifyRules,
+    /// Where pitlane itself runs.
+    #[serde(default)]
+    pub own: OwnLocation,
+    /// What may be silenced in Alertmanager while a node is out; `None` disables silences.
+    #[serde(default)]
+    pub silences: Option<SilenceRules>,
+    /// The budgets shared with other clusters; `None` if this cluster has no part in any.
+    #[serde(default)]
+    pub shared: Option<SharedBudgetRules>,
+    /// Work is announced on the status page.
+    #[serde(default)]
+    pub public: bool,
+    #[serde(default)]
+    pub customers: Option<CustomerRules>,
+    #[serde(default)]
+    pub rounds: RoundRules,
+    #[serde(default)]
+    pub recovery: RecoveryRules,
+}
+
+impl Rules {
+    pub fn find_policy(&self, name: &PolicyName) -> Option<&Policy> {
+        self.policies.iter().find(|p| &p.name == name)
+    }
+
+    /// The policy for a fault of `class` in a case whose policy is `case`: that policy if its class matches, otherwise
+    /// the first one of that class, otherwise the case's policy.
+    pub fn policy_for_fault(&self, case: &PolicyName, class: &str) -> Option<&Policy> {
+        let own = self.find_policy(case);
+        own.filter(|policy| policy.class == class)
+            .or_else(|| self.policies.iter().find(|policy| policy.class == class))
+            .or(own)
+    }
+
+    /// The policy's mode, capped by the cluster's mode.
+    pub fn effective_mode(&self, policy: &Policy) -> AutomationMode {
+        policy.respond.mode.min(self.mode)
+    }
+}
+
+/// How freely pitlane acts.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+#[schemars(rename = "Mode")]
+pub enum AutomationMode {
+    /// Journal what it would do; touch nothing, send nothing.
+    #[default]
+    Observe,
+    /// A person approves each plan.
+    Approve,
+    /// Go ahead when the verdict is clear.
+    Act,
+}
+
+impl fmt::Display for AutomationMode {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.pad(match self {
+            Self::Observe => "observe",
+            Self::Approve => "approve",
+            Self::Act => "act",
+        })
+    }
+}
+
+/// How alerts are mapped to nodes; see the resolver in `decide`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NodeMapping {
+    /// The labels that may contain a member's name, in order of priority.
+    pub node_labels: Vec<String>,
+    /// Maps a BMC address or chassis serial number to a node.
+    pub map: BTreeMap<String, NodeName>,
+    /// How alerts identify this site if one Alertmanager serves several.
+    #[serde(default)]
+    pub site: AlertSite,
+}
+
+impl Default for NodeMapping {
+    fn default() -> Self {
+        let labels = ["node", "nodename", "hostname", "pve_node"];
+        Self { node_labels: labels.map(str::to_owned).to_vec(), map: BTreeMap::new(), site: AlertSite::default() }
+    }
+}
+
+/// Absent is known: what the operator declares, and the looks confirm.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum CephSetup {
+    None,
+    /// Storage lives on machines that are no members; our nodes carry no OSD.
+    External,
+    #[default]
+    Hyperconverged,
+}
+
+/// Whether the root helper is installed on the members.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum HelperSetup {
+    #[default]
+    Absent,
+    Installed,
+}
+
+/// Whether Alertmanager is polled. If it is, a webhook delivery alone never drains a node.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum AlarmsSetup {
+    #[default]
+    Delivered,
+    Polled,
+}
+
+/// Limits on the observed state, whatever its cause. They stop new drains; they never stop giving back.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+#[schemars(deny_unknown_fields)]
+pub struct Budgets {
+    #[schemars(range(min = 1))]
+    pub nodes_out_max: u32,
+    pub drains_per_day_max: u32,
+    /// So many nodes alarming at once is not hardware: a feed, a room, a bad rule.
+    #[schemars(range(min = 1))]
+    pub nodes_alarming_max: u32,
+    /// Node → failure domain (rack, feed); at most one node out of each.
+    pub domains: BTreeMap<NodeName, String>,
+    /// Members that are meant to be off: they do not count as out. Their votes and OSDs are missing all the same.
+    pub spare_nodes: BTreeSet<NodeName>,
+    /// How often alarms may take one and the same node out; then a person decides.
+    pub attempts_per_node: Option<AttemptLimit>,
+}
+
+/// So many times within so long.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(deny_unknown_fields)]
+#[schemars(rename = "Attempts")]
+pub struct AttemptLimit {
+    #[schemars(range(min = 1))]
+    pub max: u32,
+    /// Not more than 400d: what is older is forgotten.
+    #[schemars(extend("formatMaximum" = "400d"))]
+    pub within: Period,
+}
+
+impl AttemptLimit {
+    /// If three drains in a month did not fix a machine, a fourth will not either.
+    pub fn default_limit() -> Option<Self> {
+        Some(Self { max: 3, within: Period::hours(30 * 24) })
+    }
+}
+
+impl Default for Budgets {
+    fn default() -> Self {
+        Self {
+            nodes_out_max: 1,
+            drains_per_day_max: 2,
+            nodes_alarming_max: 3,
+            domains: BTreeMap::new(),
+            spare_nodes: BTreeSet::new(),
+            attempts_per_node: AttemptLimit::default_limit(),
+        }
+    }
+}
+
+/// Spans that the loop works with.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+#[schemars(deny_unknown_fields)]
+#[schemars(rename = "Limits")]
+pub struct LoopLimits {
+    /// A fact older than this is not acted on.
+    #[schemars(extend(
+        "formatMinimum" = "1s",
+        "formatMaximum" = "2m",
+        "formatNearest" = true,
+        "formatReason" = "older facts are not acted on, and within two minutes HA may have started the guests elsewhere"
+    ))]
+    pub fresh_for: Period,
+    /// Two sightings of an empty node lie at least so far apart.
+    #[schemars(extend("formatMinimum" = "12s"))]
+    pub empty_apart: Period,
+    /// Placement groups stay clean at least so long before noout goes.
+    pub clean_for: Period,
+    /// A migration that takes longer is cancelled.
+    #[schemars(extend("formatMinimum" = "1m", "formatNearest" = true, "formatReason" = "a migration that takes longer is cancelled"))]
+    pub migration_max: Period,
+    /// An HA guest that stays so long without moving is stuck.
+    #[schemars(extend("formatMinimum" = "10s", "formatNearest" = true, "formatReason" = "HA looks at its guests every ten seconds"))]
+    pub ha_stuck_after: Period,
+    /// After maintenance ends, HA has so long to bring its guests home before we do it.
+    pub ha_return_within: Period,
+    /// A step that is not begun by then is not begun at all.
+    #[schemars(extend("formatMinimum" = "1s"))]
+    pub step_for: Period,
+    /// Tries of one guest's migration before a person is asked.
+    #[schemars(range(min = 1))]
+    pub migration_tries_max: u32,
+    /// So long after "done" the checks may still be bad before the work order is reopened.
+    pub proof_patience: Period,
+    /// The time from one turn to the next while a case is open …
+    #[schemars(extend("formatMinimum" = "1s"))]
+    pub turn_busy: Period,
+    /// … and while none is.
+    #[schemars(extend("formatMinimum" = "1s"))]
+    pub turn_quiet: Period,
+    /// Further health codes of Ceph that do not stop a drain, beside those that are built in: docs/CEPH.md.
+    #[schemars(with = "Vec<String>")]
+    pub ceph_benign: BTreeSet<String>,
+    /// In the configuration these stand among the others.
+    #[schemars(flatten)]
+    pub recovery: RecoveryLimits,
+}
+
+/// Where pitlane itself runs, according to the configuration and to this machine's network cards.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct OwnLocation {
+    pub declared: DeclaredLocation,
+    /// The MAC addresses of this machine, in lower case. A guest that has one of them is the one on which pitlane runs.
+    #[serde(default)]
+    pub macs: BTreeSet<String>,
+}
+
+impl OwnLocation {
+    /// pitlane runs on a machine that is not part of the cluster.
+    pub fn outside_cluster() -> Self {
+        Self { declared: DeclaredLocation::Outside, macs: BTreeSet::new() }
+    }
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum DeclaredLocation {
+    #[default]
+    Unset,
+    Outside,
+    Guest(GuestId),
+    Node(NodeName),
+}
+
+/// What a guest must have, to be called recoverable.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct RecoveryLimits {
+    /// A guest whose last good backup is older is warned of.
+    pub backup_max_age: Period,
+    /// A guest whose replication is further behind is warned of.
+    pub replication_max_lag: Period,
+    /// Bytes of whole disks that a restore brings back each second, where no trial and none of `recovery.rates` tells it.
+    #[schemars(with = "Option<SizeText>")]
+    pub restore_rate: Option<u64>,
+    /// Without a good backup of every guest, away from what would be lost with it, a node does not leave. A warning
+    /// if not.
+    #[schemars(rename = "require_backup", with = "bool", default = "bool::default")]
+    pub required: BackupRequired,
+}
+
+/// Whether a missing backup blocks a drain or only causes a warning.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum BackupRequired {
+    #[default]
+    No,
+    Yes,
+}
+
+impl Default for RecoveryLimits {
+    fn default() -> Self {
+        // One nightly backup, plus half a day in case it fails.
+        let backup_max_age = Period::hours(36);
+        // Proxmox replicates every 15 minutes by default and retries a failed job after half an hour.
+        let replication_max_lag = Period::hours(1);
+        Self { backup_max_age, replication_max_lag, restore_rate: None, required: BackupRequired::No }
+    }
+}
+
+impl Default for LoopLimits {
+    fn default() -> Self {
+        Self {
+            fresh_for: Period::secs(15),
+            empty_apart: Period::secs(12),
+            clean_for: Period::secs(10),
+            migration_max: Period::hours(1),
+            ha_stuck_after: Period::secs(90),
+            ha_return_within: Period::mins(3),
+            step_for: Period::secs(60),
+            migration_tries_max: 3,
+            proof_patience: Period::mins(30),
+            turn_busy: Period::secs(10),
+            turn_quiet: Period::secs(60),
+            ceph_benign: BTreeSet::new(),
+            recovery: RecoveryLimits::default(),
+        }
+    }
+}
+
+/// How full the others may become, and how many guests move at once.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+#[schemars(deny_unknown_fields)]
+#[schemars(rename = "Packing")]
+pub struct PackingRules {
+    /// vCPUs allowed per core.
+    #[schemars(range(min = 0.1, max = 100))]
+    pub cpu_overcommit: f64,
+    /// How many times a node's memory its guests' configured sizes may add up to. What is really in use always has to fit.
+    #[schemars(range(min = 1, max = 20))]
+    pub memory_overcommit: f64,
+    /// Memory of each node that is listed as in use and is given up when guests need it, such as a part of ZFS's cache.
+    #[schemars(with = "SizeText")]
+    pub reclaimable_memory: u64,
+    /// Memory that each node keeps for itself.
+    #[schemars(with = "SizeText")]
+    pub node_reserve: u64,
+    /// What a virtual machine costs beyond its memory: a fixed part, and …
+    #[schemars(with = "SizeText")]
+    pub guest_overhead: u64,
+    /// … a share in percent.
+    #[schemars(range(max = 100))]
+    pub guest_overhead_percent: u8,
+    /// Guests that leave one node at once.
+    #[schemars(range(min = 1))]
+    pub slots_out: u32,
+    /// Guests that come to one node at once.
+    #[schemars(range(min = 1))]
+    pub slots_in: u32,
+    pub n_plus_one: NPlusOne,
+    /// The network that migrations use, each way: Mbit/s in the configuration, bytes per second here. Without it, what was
+    /// measured counts, or else 1 Gbit/s. It changes forecasts and the order of moves, never what is safe.
+    #[serde(alias = "nic_mbps")]
+    #[schemars(rename = "nic_mbps", with = "Option<Mbps>", range(min = 10, max = 1_000_000))]
+    pub nic: Option<u64>,
+    /// Nodes whose network is another one.
+    #[serde(alias = "nics_mbps")]
+    #[schemars(rename = "nics_mbps", with = "BTreeMap<NodeName, Mbps>")]
+    pub nics: BTreeMap<NodeName, u64>,
+}
+
+/// How an amount of memory is written in the configuration, which is read as bytes.
+#[derive(JsonSchema)]
+#[schemars(inline, extend("format" = "size", "examples" = ["2GiB"]))]
+pub struct SizeText(pub String);
+
+/// How the speed of a network is written in the configuration, which is read as bytes per second.
+#[derive(JsonSchema)]
+#[schemars(inline, extend("format" = "mbps"))]
+pub struct Mbps(pub u32);
+
+impl PackingRules {
+    /// The bytes of its node's memory that a running guest needs, including overhead.
+    pub fn memory_cost(&self, kind: GuestKind, memory: u64) -> u64 {
+        let overhead = self.guest_overhead + memory / 100 * u64::from(self.guest_overhead_percent);
+        if kind == GuestKind::Qemu { memory.saturating_add(overhead) } else { memory }
+    }
+
+    /// The configured network bandwidth of a node in bytes per second.
+    pub fn configured_bandwidth(&self, node: &NodeName) -> Option<u64> {
+        self.nics.get(node).copied().or(self.nic)
+    }
+}
+
+/// Must the cluster survive one more loss after the drain?
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum NPlusOne {
+    Required,
+    /// Warn; a three-node cluster cannot have it.
+    #[default]
+    Preferred,
+    Off,
+}
+
+impl Default for PackingRules {
+    fn default() -> Self {
+        Self {
+            cpu_overcommit: 4.0,
+            memory_overcommit: 1.0,
+            reclaimable_memory: 0,
+            node_reserve: 2 << 30,
+            guest_overhead: 256 << 20,
+            guest_overhead_percent: 2,
+            slots_out: 3,
+            slots_in: 2,
+            n_plus_one: NPlusOne::Preferred,
+            nic: None,
+            nics: BTreeMap::new(),
+        }
+    }
+}

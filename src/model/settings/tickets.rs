@@ -1,0 +1,106 @@
+//! The mapping of a ticket system's statuses, and the format of correlation IDs. The calls are made in
+//! `src/adapters/tickets`.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::ids::CaseId;
+use crate::observed::WorkOrderStatus;
+
+/// The system's own words for what a work order can be. The first word of `open`, `done` and `cancelled` is the one
+/// that pitlane sets.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+#[schemars(rename = "StatusWords")]
+pub struct TicketStatusNames {
+    /// Nobody says that it is done.
+    #[schemars(length(min = 1))]
+    pub open: Vec<String>,
+    /// A person has taken it.
+    #[serde(default)]
+    pub in_progress: Vec<String>,
+    /// The technician's claim.
+    #[schemars(length(min = 1))]
+    pub done: Vec<String>,
+    /// Refused or called off by a person.
+    #[serde(default)]
+    pub cancelled: Vec<String>,
+}
+
+impl TicketStatusNames {
+    /// Request Tracker's default lifecycle. `open` comes first because a reopened ticket gets that status.
+    pub fn request_tracker_defaults() -> Self {
+        let words = |all: &[&str]| all.iter().map(|word| (*word).to_owned()).collect();
+        Self {
+            open: words(&["open", "new", "stalled"]),
+            in_progress: Vec::new(),
+            done: words(&["resolved"]),
+            cancelled: words(&["rejected", "deleted"]),
+        }
+    }
+
+    /// Returns `None` for a status name that is not configured. Such a status is unknown, never "open".
+    pub fn parse_status(&self, word: &str) -> Option<WorkOrderStatus> {
+        let has = |words: &[String]| words.iter().any(|w| w.eq_ignore_ascii_case(word));
+        [
+            (&self.open, WorkOrderStatus::Open),
+            (&self.in_progress, WorkOrderStatus::InProgress),
+            (&self.done, WorkOrderStatus::Done),
+            (&self.cancelled, WorkOrderStatus::Cancelled),
+        ]
+        .into_iter()
+        .find(|(words, _)| has(words))
+        .map(|(_, status)| status)
+    }
+
+    /// Finds a status name that is listed twice, which would make its meaning depend on the order of the lists.
+    pub fn find_duplicate(&self) -> Option<&str> {
+        let all: Vec<&String> =
+            [&self.open, &self.in_progress, &self.done, &self.cancelled].into_iter().flatten().collect();
+        all.iter()
+            .enumerate()
+            .find(|(i, word)| all[..*i].iter().any(|before| before.eq_ignore_ascii_case(word)))
+            .map(|(_, word)| word.as_str())
+    }
+}
+
+/// The ID by which a case's ticket can be found even if stored data is lost: `pitlane:CLUSTER:case-7`.
+pub fn correlation_id(cluster: &str, case: CaseId) -> String {
+    format!("pitlane:{cluster}:case-{case}")
+}
+
+/// Whether a cluster's name can be used in a correlation ID without escaping in any query language.
+pub fn is_valid_in_correlation_id(cluster: &str) -> bool {
+    let plain = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '_' | '-');
+    (1..=40).contains(&cluster.len()) && cluster.chars().all(plain)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_unconfigured_status_is_unknown() {
+        let words = TicketStatusNames::request_tracker_defaults();
+        assert_eq!(words.parse_status("Resolved"), Some(WorkOrderStatus::Done));
+        assert_eq!(words.parse_status("new"), Some(WorkOrderStatus::Open));
+        assert_eq!(words.parse_status("waiting"), None);
+    }
+
+    #[test]
+    fn a_status_name_listed_twice_is_found() {
+        let mut words = TicketStatusNames::request_tracker_defaults();
+        assert_eq!(words.find_duplicate(), None);
+        words.cancelled.push("NEW".into());
+        assert_eq!(words.find_duplicate(), Some("NEW"));
+    }
+
+    #[test]
+    fn a_correlation_id_is_plain() {
+        assert_eq!(correlation_id("lab", CaseId(7)), "pitlane:lab:case-7");
+        assert!(is_valid_in_correlation_id("dc1.lab_2-a"));
+        for bad in ["", "a b", "a'b", "a:b", "zürich"] {
+            assert!(!is_valid_in_correlation_id(bad), "{bad}");
+        }
+    }
+}

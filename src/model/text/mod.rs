@@ -1,0 +1,10 @@
+//! Decoding, sanitizing, formatting and translating text.
+
+pub mod address;
+pub mod borrowed_text;
+pub mod encoding;
+pub mod hex;
+pub mod icalendar;
+pub mod sanitize;
+pub mod translations;
+pub mod words;

@@ -1,0 +1,66 @@
+//! Helpers that format lists, counts and plurals in English sentences.
+
+use std::fmt;
+
+use crate::ids::{GuestId, OsdId};
+
+/// Formats `101, 102 and 103`. Items after the eighth are only counted.
+pub fn format_list<T: fmt::Display>(items: impl IntoIterator<Item = T>) -> String {
+    let all: Vec<String> = items.into_iter().map(|item| item.to_string()).collect();
+    match all.as_slice() {
+        [] => "none".to_owned(),
+        [one] => one.clone(),
+        [first @ .., last] if all.len() <= 8 => format!("{} and {last}", first.join(", ")),
+        _ => format!("{} and {} more", all[..8].join(", "), all.len() - 8),
+    }
+}
+
+/// Formats a count with its noun: `3 guests`, `1 guest`, `no guests`.
+pub fn format_count(n: usize, one: &str) -> String {
+    match n {
+        0 => format!("no {one}s"),
+        1 => format!("1 {one}"),
+        n => format!("{n} {one}s"),
+    }
+}
+
+/// Formats `guest 101` or `guests 101 and 102`.
+pub fn format_guest_ids(ids: &[GuestId]) -> String {
+    format!("{} {}", if ids.len() == 1 { "guest" } else { "guests" }, format_list(ids))
+}
+
+/// Formats `OSD 3 and OSD 4`.
+pub fn format_osd_ids<'a>(ids: impl IntoIterator<Item = &'a OsdId>) -> String {
+    format_list(ids.into_iter().map(|id| format!("OSD {id}")))
+}
+
+/// Formats `OSD 3 is` or `OSDs 3 and 4 are`.
+pub fn format_osds_with_verb<T: fmt::Display>(ids: &[T]) -> String {
+    match ids {
+        [one] => format!("OSD {one} is"),
+        all => format!("OSDs {} are", format_list(all)),
+    }
+}
+
+pub fn it_or_them<T>(all: &[T]) -> &'static str {
+    if all.len() == 1 { "it" } else { "them" }
+}
+
+/// Formats a reason as a suffix such as `: no room`, or returns an empty string if there is none.
+pub fn reason_suffix(reason: &str) -> String {
+    if reason.is_empty() { String::new() } else { format!(": {reason}") }
+}
+
+pub fn capitalize_first(text: &str) -> String {
+    let mut chars = text.chars();
+    chars.next().map_or_else(String::new, |first| first.to_uppercase().chain(chars).collect())
+}
+
+/// Formats a size as `40.0 GiB` or `120 MiB`.
+pub fn format_size(bytes: u64) -> String {
+    const GIB: u64 = 1 << 30;
+    match bytes {
+        GIB.. => format!("{:.1} GiB", bytes as f64 / GIB as f64),
+        _ => format!("{} MiB", bytes.div_ceil(1 << 20)),
+    }
+}

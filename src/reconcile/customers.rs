@@ -1,0 +1,169 @@
+//! Sends letters to customers in a background task, at least once and always under the same ID.
+
+use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
+
+use pitlane_model::customers::{Customer, CustomerLetter, CustomerRoute, CustomerRules, DeliveryStep, RouteOutcome};
+use pitlane_model::notice::ChannelName;
+use pitlane_model::record::{Record, RecordFilter};
+use pitlane_model::rules::{AutomationMode, Rules};
+use pitlane_model::seen::PortError;
+use pitlane_model::status_page::maintenance::MaintenanceStage;
+use pitlane_model::time::age_at;
+use pitlane_ports::LetterPorts;
+
+use super::{Ports, Reconciler, lease};
+
+/// Longer than the timeout of any adapter.
+const SEND_MAX: Duration = Duration::from_secs(60);
+/// A channel that takes this long to fail is skipped for the rest of the batch, because every letter would wait as
+/// long.
+const HANGS_AFTER: Duration = Duration::from_secs(5);
+/// Letters older than this are not sent, except announcements, which are retried until another letter replaces them.
+const GIVE_UP_AFTER: Duration = Duration::from_secs(3 * 24 * 3600);
+const MINUTE: Duration = Duration::from_secs(60);
+/// The pause between batches while letters are pending.
+const BATCH_EVERY: Duration = Duration::from_secs(5);
+
+#[derive(Default)]
+pub(super) struct LetterSender {
+    /// When the letters of the last minute were sent, by the monotonic clock.
+    sent: Vec<Duration>,
+    /// The number of hanging sends so far. It rotates the letters, so that one hanging recipient is not always first.
+    hangs: usize,
+}
+
+struct LetterBatch<'a> {
+    ports: &'a Ports,
+    mailing: &'a LetterPorts,
+    rules: &'a CustomerRules,
+    sender: &'a mut LetterSender,
+    hanging: BTreeMap<ChannelName, RouteOutcome>,
+}
+
+impl Reconciler {
+    /// Sends the due letters, and returns whether another batch should follow soon.
+    ///
+    /// # Errors
+    /// Fails if the store or the customer list is unavailable. A letter that is not recorded as sent is sent again.
+    pub async fn send_letters(&self) -> Result<bool, PortError> {
+        let inputs = self.current_inputs();
+        self.letters.lock().await.send_batch(&inputs.ports, &inputs.rules).await
+    }
+
+    /// Sends a batch after each turn, and further ones while letters are pending.
+    pub(super) async fn run_letter_sender(&self) {
+        let (mut turns, mut logged) = (self.subscribe_snapshots(), None);
+        loop {
+            let batch = self.send_letters().await;
+            if let Some(error) = batch.as_ref().err().filter(|error| logged.as_ref() != Some(*error)) {
+                tracing::warn!("letters to customers cannot be sent: {error}");
+            }
+            tokio::select! {
+                _ = turns.changed() => {}
+                () = tokio::time::sleep(BATCH_EVERY), if batch == Ok(true) => {}
+            }
+            logged = batch.err();
+        }
+    }
+}
+
+impl LetterSender {
+    async fn send_batch(&mut self, ports: &Ports, rules: &Rules) -> Result<bool, PortError> {
+        let (Some(mailing), Some(customer_rules)) = (&ports.mailing, &rules.customers) else {
+            return Ok(false);
+        };
+        let mut pending: Vec<CustomerLetter> = mailing.records.read_records(RecordFilter::Pending).await?;
+        if pending.is_empty() || rules.mode == AutomationMode::Observe || ports.clock.needs_check() {
+            return Ok(false);
+        }
+        let list = mailing.customers.load_customers().await?;
+        let first = self.hangs % pending.len();
+        pending.rotate_left(first);
+        // Letters with the fewest attempts go first, so that failing ones do not use up the rate limit.
+        pending.sort_by_key(|letter| letter.delivery.tries.iter().map(|last| last.count).sum::<u32>());
+        let mut batch = LetterBatch { ports, mailing, rules: customer_rules, sender: self, hanging: BTreeMap::new() };
+        for letter in &pending {
+            if !batch.may_send() {
+                break;
+            }
+            batch.deliver_letter(letter, list.customers.get(&letter.customer)).await?;
+        }
+        Ok(pending.iter().any(|letter| !letter.delivery.exhausted))
+    }
+}
+
+impl LetterBatch<'_> {
+    /// Tries the letter's due routes in order.
+    async fn deliver_letter(&mut self, pending: &CustomerLetter, customer: Option<&Customer>) -> Result<(), PortError> {
+        // Reload the letter: since the batch began, the work may have been cancelled or the customer's data deleted.
+        let correspondence = RecordFilter::Prefix(CustomerLetter::key_prefix(&pending.customer, pending.case));
+        let correspondence: Vec<CustomerLetter> = self.mailing.records.read_records(correspondence).await?;
+        let Some(stored) = correspondence.iter().find(|letter| letter.number == pending.number) else {
+            return Ok(());
+        };
+        let mut letter = stored.clone();
+        let old = letter.update.stage != MaintenanceStage::Announced
+            && age_at(self.ports.clock.now(), letter.update.at.max(letter.update.begins)) > GIVE_UP_AFTER;
+        if old && self.ports.clock.as_corrected().is_some_and(|clock| clock.status().unconfirmed) {
+            // Neither send nor abandon the letter on the basis of a clock that no member has confirmed.
+            return Ok(());
+        }
+        letter.delivery.ended |= old || correspondence.last() != Some(stored);
+        let routes = customer.map_or(&[][..], |customer| &customer.routes);
+        for _ in 0..=routes.len() {
+            if letter.delivery.ended {
+                break;
+            }
+            match (letter.delivery.next_step(routes, self.rules.give_way_after.0, self.ports.clock.now()), customer) {
+                (DeliveryStep::Send(route), Some(customer)) if self.may_send() => {
+                    let outcome = self.send_by_route(&letter, customer, route).await?;
+                    letter.delivery.record_attempt(route, outcome, self.ports.clock.now());
+                }
+                (DeliveryStep::Done, _) => (letter.delivery.ended, letter.delivery.exhausted) = (true, false),
+                (DeliveryStep::Exhausted, _) => letter.delivery.exhausted = true,
+                (DeliveryStep::Send(_) | DeliveryStep::Wait, _) => break,
+            }
+        }
+        // Do not overwrite a letter that an operator changed or deleted while it was being sent.
+        if &letter != stored
+            && self.mailing.records.find_record(letter.key()).await?.as_ref() == Some(stored)
+            && lease::may_start_action(&*self.ports.lease)
+        {
+            self.mailing.records.write_records(vec![letter.to_write()]).await?;
+        }
+        Ok(())
+    }
+
+    async fn send_by_route(
+        &mut self,
+        letter: &CustomerLetter,
+        customer: &Customer,
+        route: &CustomerRoute,
+    ) -> Result<RouteOutcome, PortError> {
+        if let Some(outcome) = self.hanging.get(&route.channel) {
+            return Ok(outcome.clone());
+        }
+        let LetterPorts { letterhead, records, .. } = self.mailing;
+        // Store the links first, so that no letter is sent with a link that does not work.
+        records.write_records(letterhead.answer_links(letter).iter().map(Record::to_write).collect()).await?;
+        let (message, began) =
+            (letterhead.render_message(letter, customer, &letterhead.answer_token(letter)), Instant::now());
+        self.sender.sent.push(self.ports.clock.monotonic_elapsed());
+        let sent =
+            lease::run_within_lease(&*self.ports.lease, SEND_MAX, self.mailing.send_letter(route, &message)).await;
+        let outcome = sent.unwrap_or_else(|error| RouteOutcome::Failed(error.to_string()));
+        if matches!(outcome, RouteOutcome::Failed(_)) && began.elapsed() >= HANGS_AFTER {
+            // Use a generic message for the other letters, because the real error may name this customer.
+            self.hanging.insert(route.channel.clone(), RouteOutcome::Failed("the channel does not answer".to_owned()));
+            self.sender.hangs += 1;
+        }
+        Ok(outcome)
+    }
+
+    fn may_send(&mut self) -> bool {
+        let now = self.ports.clock.monotonic_elapsed();
+        self.sender.sent.retain(|at| now.saturating_sub(*at) < MINUTE);
+        self.sender.sent.len() < self.rules.letters_per_minute as usize && lease::may_start_action(&*self.ports.lease)
+    }
+}

@@ -1,0 +1,245 @@
+//! The customer API: the ledger of a case, letter previews, answers recorded by an operator, export and deletion.
+//!
+//! These calls are not stored as requests, because a stored request would keep the customer's ID after their data is
+//! deleted.
+
+use std::sync::Arc;
+
+use axum::Router;
+use axum::body::Bytes;
+use axum::extract::State;
+use axum::routing::{get, post};
+use pitlane_model::customers::{
+    AnswerHistory, AnswerLink, Correspondence, CustomerAnswer, CustomerData, CustomerId, CustomerLedger,
+    CustomerLetter, CustomerRoute, LetterMessage, LetterOccasion, LetterPreview, LinkOpened, RecordedAnswer,
+    RouteOutcome, has_worse_harm,
+};
+use pitlane_model::ids::CaseId;
+use pitlane_model::json::FromJson;
+use pitlane_model::record::{Record, RecordFilter};
+use pitlane_model::rules::AutomationMode;
+use pitlane_model::seen::PortError;
+use pitlane_ports::{LetterPorts, random_hex};
+
+use crate::auth::Caller;
+use crate::error::HttpRefusal;
+use crate::extract::Path;
+use crate::json::Json;
+use crate::{WebContext, WebState};
+
+/// Replaces the customer's token in a preview, so that an operator cannot answer as the customer.
+const PREVIEW_TOKEN: &str = "preview";
+
+pub type CaseCustomerPath = Path<(u64, CustomerId)>;
+
+pub fn customer_api_routes() -> Router<WebState> {
+    Router::new()
+        .route("/api/v1/cases/{case}/customers", get(get_customer_ledger))
+        .route("/api/v1/cases/{case}/customers/{customer}/preview", get(get_letter_preview))
+        .route("/api/v1/cases/{case}/customers/{customer}/test", post(send_test_letter))
+        .route("/api/v1/cases/{case}/customers/{customer}/answer", post(post_customer_answer))
+        .route("/api/v1/customers/{customer}", get(export_customer_data))
+        .route("/api/v1/customers/{customer}/forget", post(delete_customer_data))
+}
+
+impl WebContext {
+    pub(crate) fn require_mailing(&self) -> Result<Arc<LetterPorts>, HttpRefusal> {
+        self.mailing
+            .borrow()
+            .clone()
+            .ok_or_else(|| HttpRefusal::Missing("section customers in the configuration".into()))
+    }
+
+    /// The answer is durably stored when this returns.
+    pub(super) async fn store_customer_answer(
+        &self,
+        to: &CustomerLetter,
+        answer: CustomerAnswer,
+    ) -> Result<(), PortError> {
+        let none = AnswerHistory { customer: to.customer.clone(), case: to.case, all: Vec::new() };
+        let before: AnswerHistory = self.records.find_record(none.key()).await?.unwrap_or(none);
+        let mut answers = before.clone();
+        answers.add_answer(answer);
+        if answers != before {
+            self.records.write_records(vec![answers.to_write()]).await?;
+        }
+        Ok(())
+    }
+}
+
+pub async fn get_customer_ledger(
+    State(shared): State<WebState>,
+    Path(case): Path<u64>,
+) -> Result<Json<CustomerLedger>, HttpRefusal> {
+    let (case, list) = (CaseId(case), shared.require_mailing()?.customers.load_customers().await);
+    shared.archive.find_case(case).await?.ok_or_else(|| HttpRefusal::Missing(format!("case {case}")))?;
+    let letters: Vec<CustomerLetter> = shared.records.read_records(RecordFilter::OfCase(case)).await?;
+    let answers: Vec<AnswerHistory> = shared.records.read_records(RecordFilter::OfCase(case)).await?;
+    let opened: Vec<LinkOpened> = shared.records.read_records(RecordFilter::OfCase(case)).await?;
+    let outlook = shared.last_turn.borrow().display.outlooks.get(&case).cloned().unwrap_or_default();
+    let correspondences = Correspondence::group_by_customer(case, &letters, &answers).into_values();
+    Ok(Json(CustomerLedger::from_correspondence(
+        case,
+        correspondences,
+        &opened,
+        &outlook,
+        list.as_deref().map_err(PortError::to_string),
+    )))
+}
+
+pub async fn get_letter_preview(
+    State(shared): State<WebState>,
+    Path((case, id)): CaseCustomerPath,
+) -> Result<Json<LetterPreview>, HttpRefusal> {
+    let (to, LetterMessage { subject, body, .. }) = build_preview_message(&shared, CaseId(case), &id).await?;
+    Ok(Json(LetterPreview { to, subject, body }))
+}
+
+/// Sends the preview to the test recipient.
+pub async fn send_test_letter(
+    State(shared): State<WebState>,
+    Path((case, id)): CaseCustomerPath,
+) -> Result<Json<CustomerRoute>, HttpRefusal> {
+    if shared.rules.mode == AutomationMode::Observe {
+        return Err(HttpRefusal::Malformed("mode observe sends nothing; the preview shows the letter".into()));
+    }
+    let mailing = shared.require_mailing()?;
+    let to = mailing
+        .test_to
+        .clone()
+        .ok_or_else(|| HttpRefusal::Missing("test recipient; write customers.test_to".into()))?;
+    let (_, message) = build_preview_message(&shared, CaseId(case), &id).await?;
+    // Use a new ID, so that no mailbox drops it as a duplicate of the last test.
+    let id = random_hex::<16>();
+    let message = LetterMessage { thread: id.clone(), id, subject: format!("TEST {}", message.subject), ..message };
+    match mailing.send_letter(&to, &message).await {
+        RouteOutcome::Accepted => Ok(Json(to)),
+        RouteOutcome::Bounced(why) | RouteOutcome::Failed(why) => Err(PortError::Refused(why).into()),
+    }
+}
+
+/// The recipients and message of the letter that an approval would send, or else of the newest letter.
+async fn build_preview_message(
+    shared: &WebState,
+    case: CaseId,
+    id: &CustomerId,
+) -> Result<(Vec<CustomerRoute>, LetterMessage), HttpRefusal> {
+    let mailing = shared.require_mailing()?;
+    let written: Option<CustomerLetter> =
+        shared.records.read_records(RecordFilter::Prefix(CustomerLetter::key_prefix(id, case))).await?.pop();
+    let draft = || {
+        shared
+            .last_turn
+            .borrow()
+            .display
+            .outlooks
+            .get(&case)?
+            .drafts
+            .iter()
+            .find(|draft| &draft.customer == id)
+            .cloned()
+    };
+    let letter = match (written, draft()) {
+        (Some(written), Some(draft)) if has_worse_harm(&draft.guests, &written.guests) => {
+            CustomerLetter { occasion: LetterOccasion::Changed, ..draft }
+        }
+        (written, draft) => written.or(draft).ok_or_else(|| no_letter_error(case, id))?,
+    };
+    let list = mailing.customers.load_customers().await?;
+    let customer = list.customers.get(id).ok_or_else(|| HttpRefusal::Missing(format!("customer {id} in the list")))?;
+    Ok((customer.routes.clone(), mailing.letterhead.render_message(&letter, customer, PREVIEW_TOKEN)))
+}
+
+async fn post_customer_answer(
+    State(shared): State<WebState>,
+    who: Caller,
+    Path((case, id)): CaseCustomerPath,
+    body: Bytes,
+) -> Result<Json<CustomerLedger>, HttpRefusal> {
+    let wrong =
+        |why| HttpRefusal::Malformed(format!("this is no answer ({why}); write for example {{\"answer\": \"read\"}}"));
+    record_answer_by_operator(&shared, &who, CaseId(case), &id, &RecordedAnswer::from_json(&body).map_err(wrong)?)
+        .await?;
+    get_customer_ledger(State(shared), Path(case)).await
+}
+
+pub async fn record_answer_by_operator(
+    shared: &WebState,
+    who: &Caller,
+    case: CaseId,
+    id: &CustomerId,
+    said: &RecordedAnswer,
+) -> Result<(), HttpRefusal> {
+    if said.text.chars().count() > CustomerAnswer::TEXT_MAX {
+        return Err(HttpRefusal::Malformed(format!(
+            "the text is longer than {} characters; write less",
+            CustomerAnswer::TEXT_MAX
+        )));
+    }
+    let mut letters: Vec<CustomerLetter> =
+        shared.records.read_records(RecordFilter::Prefix(CustomerLetter::key_prefix(id, case))).await?;
+    let newest = letters.last().ok_or_else(|| no_letter_error(case, id))?.clone();
+    if let Some(choice) = said.answer.answer_choice() {
+        let answer = CustomerAnswer::for_letter(&newest, choice, &said.text, shared.clock.now());
+        shared.store_customer_answer(&newest, CustomerAnswer { by: Some(who.name.clone()), ..answer }).await?;
+    } else {
+        let accepted = letters
+            .iter()
+            .flat_map(|letter| &letter.delivery.tries)
+            .rfind(|last| last.outcome == RouteOutcome::Accepted);
+        let address = accepted
+            .ok_or_else(|| HttpRefusal::Missing(format!("letter to {id} that a relay has accepted")))?
+            .route
+            .address
+            .clone();
+        let why = format!("reported by {}{}", who.name, pitlane_model::text::words::reason_suffix(&said.text));
+        letters.iter_mut().for_each(|letter| letter.delivery.record_late_bounce(&address, &why));
+        shared.records.write_records(letters.iter().map(Record::to_write).collect()).await?;
+    }
+    shared.wake.notify_one();
+    Ok(())
+}
+
+pub async fn export_customer_data(
+    State(shared): State<WebState>,
+    Path(id): Path<CustomerId>,
+) -> Result<Json<CustomerData>, HttpRefusal> {
+    let customer = match shared.require_mailing() {
+        Ok(mailing) => mailing.customers.load_customers().await?.customers.get(&id).cloned(),
+        Err(_) => None,
+    };
+    let own = || RecordFilter::Prefix(id.key_prefix());
+    let letters: Vec<CustomerLetter> = shared.records.read_records(own()).await?;
+    if customer.is_none() && letters.is_empty() {
+        return Err(HttpRefusal::Missing(format!("customer {id}, neither in the list nor in the store")));
+    }
+    let (answers, opened) = (shared.records.read_records(own()).await?, shared.records.read_records(own()).await?);
+    Ok(Json(CustomerData { customer, letters, answers, opened }))
+}
+
+/// Deletes everything stored about a customer, and returns the number of deleted letters.
+pub async fn delete_customer_data(
+    State(shared): State<WebState>,
+    Path(id): Path<CustomerId>,
+) -> Result<Json<usize>, HttpRefusal> {
+    let Json(CustomerData { customer, letters, answers, opened }) =
+        export_customer_data(State(shared.clone()), Path(id.clone())).await?;
+    let state = shared.store.load_state().await?;
+    if let Some(letter) = state.letters.iter().find(|letter| letter.customer == id && customer.is_some()) {
+        let case = letter.case;
+        return Err(HttpRefusal::Malformed(format!(
+            "open case {case} would write to {id} again; take them off the list of customers first"
+        )));
+    }
+    let links: Vec<AnswerLink> = shared.records.read_records(RecordFilter::All).await?;
+    let mut writes: Vec<_> = links.iter().filter(|link| link.customer == id).map(Record::to_removal).collect();
+    writes.extend(letters.iter().map(Record::to_removal));
+    writes.extend(answers.iter().map(Record::to_removal));
+    writes.extend(opened.iter().map(Record::to_removal));
+    shared.records.write_records(writes).await?;
+    Ok(Json(letters.len()))
+}
+
+fn no_letter_error(case: CaseId, id: &CustomerId) -> HttpRefusal {
+    HttpRefusal::Missing(format!("letter to {id} about case {case}; pitlane customers ledger {case} lists them"))
+}

@@ -1,0 +1,192 @@
+//! The routes behind the link in a customer's letter: their page about one case, and their calendar.
+//!
+//! Mail scanners follow links and sometimes submit empty forms, so only a form with a selected choice counts as an
+//! answer.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use axum::extract::rejection::FormRejection;
+use axum::extract::{OriginalUri, Path, State};
+use axum::http::{HeaderValue, StatusCode, header};
+use axum::middleware::map_response;
+use axum::response::{IntoResponse, Redirect, Response};
+use axum::routing::get;
+use axum::{Form, Router};
+use pitlane_model::customers::{
+    AnswerChoice, AnswerHistory, AnswerLink, Correspondence, Customer, CustomerAnswer, CustomerLetter, LinkOpened,
+};
+use pitlane_model::record::{Record as _, RecordFilter};
+use pitlane_model::status_page::maintenance::MaintenanceStage;
+use pitlane_model::text::icalendar::render_icalendar;
+use pitlane_model::time::{Time, age_at};
+use pitlane_ports::LetterPorts;
+use serde::Deserialize;
+
+use super::answer_page::AnswerPage;
+use crate::error::HttpRefusal;
+use crate::public::PublicWebState;
+
+/// How long a link stays valid after the work has ended.
+const EXPIRES_AFTER: Duration = Duration::from_secs(30 * 24 * 3600);
+
+pub fn customer_link_routes() -> Router<Arc<PublicWebState>> {
+    let unlisted = async |mut response: Response| {
+        response.headers_mut().insert("x-robots-tag", HeaderValue::from_static("noindex"));
+        response
+    };
+    Router::new()
+        .route("/a/{token}", get(show_answer_page).post(submit_answer_form))
+        .route("/c/{token}/maintenance.ics", get(serve_customer_calendar))
+        .layer(map_response(unlisted))
+}
+
+#[derive(Deserialize)]
+struct AnswerForm {
+    /// The [`CustomerLetter::question`] that the page showed, to detect an answer to an outdated letter.
+    question: usize,
+    answer: Option<AnswerChoice>,
+    #[serde(default)]
+    text: String,
+}
+
+/// The customer data that one link token gives access to.
+struct CustomerVisit {
+    mailing: Arc<LetterPorts>,
+    link: AnswerLink,
+    customer: Option<Customer>,
+    letters: Vec<CustomerLetter>,
+    answers: Vec<AnswerHistory>,
+    now: Time,
+}
+
+impl CustomerVisit {
+    async fn from_token(public: &PublicWebState, token: &str) -> Result<Self, HttpRefusal> {
+        let (mailing, records) = (public.app.require_mailing()?, &public.app.records);
+        let link: AnswerLink =
+            records.find_record(AnswerLink::hash_token(token)).await?.ok_or_else(unknown_link_error)?;
+        let own = RecordFilter::Prefix(
+            link.case
+                .map_or_else(|| link.customer.key_prefix(), |case| CustomerLetter::key_prefix(&link.customer, case)),
+        );
+        // If the customer list is unavailable, the page still works, in the default language.
+        let customer =
+            mailing.customers.load_customers().await.ok().and_then(|list| list.customers.get(&link.customer).cloned());
+        let (letters, answers) = (records.read_records(own.clone()).await?, records.read_records(own).await?);
+        Ok(Self { mailing, link, customer, letters, answers, now: public.app.clock.now() })
+    }
+
+    fn find_correspondence(&self) -> Result<Correspondence<'_>, HttpRefusal> {
+        let correspondence = self.link.case.and_then(|case| {
+            Correspondence::group_by_customer(case, &self.letters, &self.answers).into_values().next()
+        });
+        correspondence.filter(|correspondence| !self.is_expired(correspondence.newest)).ok_or_else(unknown_link_error)
+    }
+
+    fn is_expired(&self, newest: &CustomerLetter) -> bool {
+        newest.update.stage.is_over() && age_at(self.now, newest.update.at) > EXPIRES_AFTER
+    }
+
+    /// `refused` holds the text key of the reason why an answer was rejected, and the text that was typed.
+    async fn render_answer_page(&self, token: &str, refused: Option<(&str, &str)>) -> Result<Response, HttpRefusal> {
+        let (correspondence, letterhead) = (self.find_correspondence()?, &self.mailing.letterhead);
+        let feed = letterhead.calendar_token(&self.link.customer);
+        // Offer the calendar only if its token is stored. After the secret changes, the new token is stored only with
+        // the next letter.
+        let known: Option<AnswerLink> = self.mailing.records.find_record(AnswerLink::hash_token(&feed)).await?;
+        let wording = letterhead.wording_for(correspondence.newest, self.customer.as_ref());
+        let page =
+            AnswerPage { wording, answer: correspondence.current_answer(), token, feed: known.map(|_| feed), refused };
+        let status = if refused.is_some() { StatusCode::UNPROCESSABLE_ENTITY } else { StatusCode::OK };
+        Ok((status, page.render_page(&letterhead.provider)).into_response())
+    }
+}
+
+async fn show_answer_page(
+    State(public): State<Arc<PublicWebState>>,
+    uri: OriginalUri,
+    Path(token): Path<String>,
+) -> Response {
+    let page = async {
+        let visit = CustomerVisit::from_token(&public, &token).await?;
+        let CustomerLetter { customer, case, question, .. } = visit.find_correspondence()?.newest.clone();
+        let opened = LinkOpened { customer, case, question, at: visit.now };
+        if public.app.records.find_record::<LinkOpened>(opened.key()).await?.is_none()
+            && let Err(error) = public.app.records.write_records(vec![opened.to_write()]).await
+        {
+            tracing::warn!("that a customer's link was opened could not be written down: {error}");
+        }
+        visit.render_answer_page(&token, None).await
+    };
+    response_or_error_page(page.await, &public, &uri)
+}
+
+async fn submit_answer_form(
+    State(public): State<Arc<PublicWebState>>,
+    uri: OriginalUri,
+    Path(token): Path<String>,
+    form: Result<Form<AnswerForm>, FormRejection>,
+) -> Response {
+    let page = async {
+        let visit = CustomerVisit::from_token(&public, &token).await?;
+        let letter = visit.find_correspondence()?.newest;
+        let Ok(Form(AnswerForm { question, answer, text })) = form else {
+            return visit.render_answer_page(&token, Some(("answer.choose", ""))).await;
+        };
+        let why = match answer {
+            None => "answer.choose",
+            Some(_) if letter.update.stage != MaintenanceStage::Announced => "answer.too_late",
+            Some(_) if question != letter.question => "answer.outdated",
+            Some(choice) => {
+                public
+                    .app
+                    .store_customer_answer(letter, CustomerAnswer::for_letter(letter, choice, &text, visit.now))
+                    .await?;
+                // A relative redirect works behind a proxy. It is safe because a token that was found is hexadecimal.
+                return Ok(Redirect::to(&token).into_response());
+            }
+        };
+        visit.render_answer_page(&token, Some((why, &text))).await
+    };
+    response_or_error_page(page.await, &public, &uri)
+}
+
+async fn serve_customer_calendar(
+    State(public): State<Arc<PublicWebState>>,
+    uri: OriginalUri,
+    Path(token): Path<String>,
+) -> Response {
+    let file = async {
+        let visit = CustomerVisit::from_token(&public, &token).await?;
+        if visit.link.case.is_some() {
+            visit.find_correspondence()?;
+        }
+        let letterhead = &visit.mailing.letterhead;
+        let newest = visit.letters.chunk_by(|a, b| a.case == b.case).filter_map(<[CustomerLetter]>::last);
+        let current = newest.filter(|letter| !visit.is_expired(letter));
+        let events: Vec<_> =
+            current.map(|letter| letterhead.wording_for(letter, visit.customer.as_ref()).calendar_event()).collect();
+        Ok(([(header::CONTENT_TYPE, "text/calendar; charset=utf-8")], render_icalendar(&letterhead.provider, &events))
+            .into_response())
+    };
+    response_or_error_page(file.await, &public, &uri)
+}
+
+/// Used for wrong and expired tokens alike, so that they cannot be told apart.
+fn unknown_link_error() -> HttpRefusal {
+    HttpRefusal::Missing("such link".into())
+}
+
+fn response_or_error_page(
+    answer: Result<Response, HttpRefusal>,
+    public: &PublicWebState,
+    uri: &OriginalUri,
+) -> Response {
+    answer.unwrap_or_else(|refusal| match refusal {
+        HttpRefusal::Missing(_) => public.render_error_page(uri.path(), StatusCode::NOT_FOUND, "answer.expired"),
+        other => {
+            tracing::warn!("a customer's page cannot be shown: {other}");
+            public.render_error_page(uri.path(), StatusCode::SERVICE_UNAVAILABLE, "status.unavailable")
+        }
+    })
+}

@@ -1,0 +1,218 @@
+//! The pages about the customers of a case: whom to call, each customer's contact status, and one customer's letters.
+
+use axum::extract::State;
+use axum::http::HeaderMap;
+use axum::response::Redirect;
+use axum::routing::{get, post};
+use axum::{Form, Router};
+use maud::{Markup, html};
+use pitlane_model::api::access::AccessRight;
+use pitlane_model::customers::{ContactStatus, CustomerAnswer, CustomerId, CustomerLedgerRow, RecordedAnswer};
+use pitlane_model::ids::CaseId;
+use pitlane_model::text::words::{capitalize_first, format_count, format_list};
+use pitlane_model::time::Time;
+
+use super::api::{self as api, CaseCustomerPath};
+use crate::WebState;
+use crate::auth::Caller;
+use crate::console::formatting;
+use crate::console::layout::{NavTab, PageMeta, dialable_number, render_page};
+use crate::console::login::{ConsoleUser, require_same_site};
+use crate::console::marks::StatusMark;
+use crate::error::HttpRefusal;
+use crate::extract::Path;
+use crate::json::Json;
+
+pub fn customer_page_routes() -> Router<WebState> {
+    Router::new()
+        .route("/cases/{case}/customers", get(show_customer_list))
+        .route("/cases/{case}/customers/{customer}", get(show_customer_page))
+        .route("/cases/{case}/customers/{customer}/answer", post(submit_customer_answer))
+        .route("/cases/{case}/customers/{customer}/test", post(submit_test_letter))
+        .route("/customers/{customer}", get(api::export_customer_data))
+        .route("/customers/{customer}/forget", post(submit_forget_customer))
+}
+
+/// The summary on the case page. It contains no customer names, because every role can read that page.
+pub async fn render_customers_card(shared: &WebState, who: &Caller, case: CaseId) -> Markup {
+    let summary = match api::get_customer_ledger(State(shared.clone()), Path(case.0)).await {
+        Ok(Json(ledger)) => ledger.summary_sentences().join(" "),
+        Err(HttpRefusal::Missing(_)) => return html! {},
+        Err(other) => format!("The letters cannot be read: {other}."),
+    };
+    html! {
+        section.card { h2 { "Customers" } p data-live="customers" { (summary) }
+            @if who.role.has_right(AccessRight::Approve) { a.btn.wide href={ (shared.base_path()) "/cases/" (case) "/customers" } { "Letters and answers" } } }
+    }
+}
+
+async fn show_customer_list(
+    State(shared): State<WebState>,
+    ConsoleUser(who): ConsoleUser,
+    Path(case): Path<u64>,
+) -> Result<Markup, HttpRefusal> {
+    let Json(ledger) = api::get_customer_ledger(State(shared.clone()), Path(case)).await?;
+    let (home, now) = (format!("{}/cases/{case}", shared.base_path()), shared.clock.now());
+    let (to_call, others): (Vec<_>, Vec<_>) = ledger.customers.iter().partition(|line| line.to_call);
+    let title = format!("Customers of case {case}");
+    let main = html! {
+        p { a href=(home) { "Case " (case) } " " span.dim { "/ Customers" } }
+        div { h1 { (title) } p { (ledger.summary_sentences().join(" ")) } }
+        @if !to_call.is_empty() { section.card { h2 { (format_count(to_call.len(), "customer")) " to call" } (render_customer_table(&home, &to_call, now)) } }
+        @if !others.is_empty() { section.card.screen { h2 { @if to_call.is_empty() { "All recipients" } @else { "The others" } } (render_customer_table(&home, &others, now)) } }
+        p.dim { "“Accepted by the relay” is not delivery. A link may have been opened by a mail scanner." }
+    };
+    Ok(render_in_cases_tab(&shared, &who, &title, main))
+}
+
+fn render_customer_table(home: &str, lines: &[&CustomerLedgerRow], now: Time) -> Markup {
+    html! {
+        table.stack {
+            thead { tr { @for head in ["Customer", "State", "Effect", "Telephone"] { th scope="col" { (head) } } } }
+            tbody { @for line in lines { tr {
+                th scope="row" { a href={ (home) "/customers/" (line.id) } { (line.name) } }
+                td { (render_contact_status(line, now)) } td { (line.describe_effect()) } td { (render_phone_link(line)) }
+            } } }
+        }
+    }
+}
+
+fn render_contact_status(line: &CustomerLedgerRow, now: Time) -> Markup {
+    let mark = match line.standing {
+        ContactStatus::Answered => StatusMark::Good,
+        ContactStatus::Objected | ContactStatus::WantsACall | ContactStatus::Bounced | ContactStatus::NotReached => {
+            StatusMark::ActionNeeded
+        }
+        ContactStatus::Queued | ContactStatus::Accepted | ContactStatus::Opened | ContactStatus::Draft => {
+            StatusMark::Idle
+        }
+    };
+    html! {
+        (mark.render_inline(&capitalize_first(&line.standing.to_string())))
+        @if let Some(answer) = &line.answer { " " small {
+            (formatting::render_time(now, answer.at)) @if let Some(by) = &answer.by { ", written down by " (by) }
+            @if !answer.text.is_empty() { ": “" (answer.text) "”" }
+        } }
+    }
+}
+
+fn render_phone_link(line: &CustomerLedgerRow) -> Markup {
+    html! { @match &line.phone { Some(phone) => a href={ "tel:" (dialable_number(phone)) } { (phone) }, None => span.dim { "no number" } } }
+}
+
+async fn show_customer_page(
+    State(shared): State<WebState>,
+    ConsoleUser(who): ConsoleUser,
+    Path((case, id)): CaseCustomerPath,
+) -> Result<Markup, HttpRefusal> {
+    let Json(ledger) = api::get_customer_ledger(State(shared.clone()), Path(case)).await?;
+    let line = ledger
+        .customers
+        .iter()
+        .find(|line| line.id == id)
+        .ok_or_else(|| HttpRefusal::Missing(format!("letter to {id}")))?;
+    let preview = api::get_letter_preview(State(shared.clone()), Path((case, id.clone()))).await;
+    let (base, now, operates) = (shared.base_path(), shared.clock.now(), who.role.has_right(AccessRight::Operate));
+    let home = format!("{base}/cases/{case}/customers");
+    let main = html! {
+        p { a href=(home) { "Customers of case " (case) } }
+        div.head { h1 { (line.name) } span { (render_phone_link(line)) } }
+        div.cols {
+            div {
+                section.card { h2 { (render_contact_status(line, now)) } ul.list { @for letter in &line.letters {
+                    li { b { (capitalize_first(letter.occasion.name())) } ", " (formatting::render_time(now, letter.update.at)) p.dim { (letter.describe_delivery()) } }
+                } } }
+                section.card { @match preview {
+                    Ok(Json(preview)) => {
+                        h2 { (preview.subject) } p.dim { "To: " (format_list(&preview.to)) }
+                        ul { li { @for paragraph in preview.body.split("\n\n") { p { @for line in paragraph.lines() { (line) br; } br; } } } }
+                        form method="post" action={ (home) "/" (id) "/test" } { button.btn { "Send it to the test recipient" } }
+                    }
+                    Err(refusal) => p { "The letter cannot be shown: " (refusal) "." }
+                } }
+            }
+            @if operates { div {
+                @if line.standing != ContactStatus::Draft { (render_answer_form(&format!("{home}/{id}/answer"))) }
+                details.fold.card { summary { "Their data" }
+                    a.btn.wide href={ (base) "/customers/" (id) } download={ (id) ".json" } { "Export all of it" }
+                    form method="post" action={ (base) "/customers/" (id) "/forget" } {
+                        label.pick { input type="checkbox" required; span { "Their letters and answers of all cases are deleted for good." } }
+                        button.btn.danger.wide { "Forget this customer" }
+                    }
+                }
+            } }
+        }
+    };
+    Ok(render_in_cases_tab(&shared, &who, &line.name, main))
+}
+
+fn render_answer_form(action: &str) -> Markup {
+    let choices = [
+        ("read", "They agree"),
+        ("later", "They want another time"),
+        ("call", "Call them again"),
+        ("bounced", "The mail came back"),
+    ];
+    html! {
+        form.card method="post" action=(action) {
+            fieldset { legend { "What did you learn?" } @for (value, words) in choices {
+                label.pick { input type="radio" name="answer" value=(value) required; span { (words) } }
+            } }
+            label { "Note" input name="text" maxlength=(CustomerAnswer::TEXT_MAX); }
+            button.btn.main.wide { "Write it down" }
+        }
+    }
+}
+
+async fn submit_customer_answer(
+    State(shared): State<WebState>,
+    ConsoleUser(who): ConsoleUser,
+    Path((case, id)): CaseCustomerPath,
+    headers: HeaderMap,
+    Form(said): Form<RecordedAnswer>,
+) -> Result<Redirect, HttpRefusal> {
+    require_same_site(&headers)?;
+    api::record_answer_by_operator(&shared, &who, CaseId(case), &id, &said).await?;
+    Ok(Redirect::to(&format!("{}/cases/{case}/customers", shared.base_path())))
+}
+
+async fn submit_test_letter(
+    State(shared): State<WebState>,
+    ConsoleUser(who): ConsoleUser,
+    Path((case, id)): CaseCustomerPath,
+    headers: HeaderMap,
+) -> Result<Markup, HttpRefusal> {
+    require_same_site(&headers)?;
+    let Json(to) = api::send_test_letter(State(shared.clone()), Path((case, id.clone()))).await?;
+    Ok(render_confirmation_page(
+        &shared,
+        &who,
+        &format!("The test is sent to {to}"),
+        &format!("/cases/{case}/customers/{id}"),
+    ))
+}
+
+async fn submit_forget_customer(
+    State(shared): State<WebState>,
+    ConsoleUser(who): ConsoleUser,
+    id: Path<CustomerId>,
+    headers: HeaderMap,
+) -> Result<Markup, HttpRefusal> {
+    require_same_site(&headers)?;
+    let Json(letters) = api::delete_customer_data(State(shared.clone()), id).await?;
+    Ok(render_confirmation_page(
+        &shared,
+        &who,
+        &format!("Forgotten, with {}", format_count(letters, "letter")),
+        "/cases",
+    ))
+}
+
+fn render_confirmation_page(shared: &WebState, who: &Caller, title: &str, back: &str) -> Markup {
+    let main = html! { section.call.calm.ok { (StatusMark::Good.render_icon()) h1 { (title) } a.btn href={ (shared.base_path()) (back) } { "Back" } } };
+    render_in_cases_tab(shared, who, title, main)
+}
+
+fn render_in_cases_tab(shared: &WebState, who: &Caller, title: &str, main: Markup) -> Markup {
+    render_page(shared, who, &PageMeta { title, tab: NavTab::Cases, shape: None }, main)
+}

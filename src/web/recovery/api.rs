@@ -1,0 +1,38 @@
+//! The API for recovery cards and plans. Changes to a recovery go through the ordinary request endpoint.
+
+use axum::extract::State;
+use pitlane_model::api::access::AccessRight;
+use pitlane_model::recovery::{RecoveryQuery, RecoveryView};
+
+use crate::WebState;
+use crate::auth::Caller;
+use crate::error::HttpRefusal;
+use crate::extract::Query;
+use crate::json::Json;
+
+pub async fn get_recovery(
+    State(shared): State<WebState>,
+    who: Caller,
+    Query(query): Query<RecoveryQuery>,
+) -> Result<Json<RecoveryView>, HttpRefusal> {
+    load_recovery_view(&shared, &who, &query).await.map(Json)
+}
+
+pub async fn load_recovery_view(
+    shared: &WebState,
+    who: &Caller,
+    query: &RecoveryQuery,
+) -> Result<RecoveryView, HttpRefusal> {
+    if !shared.rules.recovery.enabled {
+        return Err(HttpRefusal::Missing("recovery plan, because recovery.enabled is false".to_owned()));
+    }
+    query.node.iter().try_for_each(|node| crate::api::parse_node_name(node.as_str()).map(drop))?;
+    let mut view = shared.live_queries.query_recovery(query).await?;
+    if !who.role.has_right(AccessRight::Approve) {
+        view.hide_owners();
+    }
+    match (&query.node, &view.plan) {
+        (Some(node), None) => Err(HttpRefusal::Missing(format!("node {node}"))),
+        _ => Ok(view),
+    }
+}

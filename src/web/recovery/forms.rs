@@ -1,0 +1,130 @@
+//! The recovery forms and their handlers.
+
+use axum::Form;
+use axum::extract::State;
+use axum::http::HeaderMap;
+use axum::response::Redirect;
+use maud::{Markup, html};
+use pitlane_model::ids::GuestId;
+use pitlane_model::recovery::{GuestRestoreView, RecoveryRequest, RestoreTestPlan};
+use pitlane_model::request::RequestKind;
+use pitlane_model::time::Period;
+use serde::Deserialize;
+
+use crate::WebState;
+use crate::api::parse_node_name;
+use crate::console::forms::{render_keyed_form, submit_and_redirect};
+use crate::console::login::ConsoleUser;
+use crate::error::HttpRefusal;
+use crate::extract::Path;
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+pub struct RecoveryForm {
+    key: String,
+    text: String,
+    guest: u32,
+    from: String,
+    to: String,
+    failed: Option<String>,
+}
+
+pub async fn submit_outage_form(
+    State(shared): State<WebState>,
+    ConsoleUser(who): ConsoleUser,
+    Path((node, kind)): Path<(String, String)>,
+    headers: HeaderMap,
+    Form(RecoveryForm { key, text, guest, .. }): Form<RecoveryForm>,
+) -> Result<Redirect, HttpRefusal> {
+    let (node, guest) = (parse_node_name(&node)?, GuestId(guest));
+    let page = format!("/recovery/{node}");
+    let kind = match kind.as_str() {
+        "begin" => RecoveryRequest::Begin {
+            node,
+            storages: text.split([',', ' ']).filter(|name| !name.is_empty()).map(str::to_owned).collect(),
+        },
+        "off" => RecoveryRequest::Off { node, serial: text },
+        "done" => RecoveryRequest::Done { guest },
+        "failed" => RecoveryRequest::Failed { guest, reason: text },
+        "skip" => RecoveryRequest::Skip { guest, reason: text },
+        "close" => RecoveryRequest::Close { node },
+        other => return Err(HttpRefusal::Missing(format!("form {other:?}"))),
+    };
+    submit_and_redirect(&shared, &who, &headers, RequestKind::Recovery(kind), &key, &page).await
+}
+
+pub async fn submit_restore_test_form(
+    State(shared): State<WebState>,
+    ConsoleUser(who): ConsoleUser,
+    headers: HeaderMap,
+    Form(fields): Form<RecoveryForm>,
+) -> Result<Redirect, HttpRefusal> {
+    let RecoveryForm { key, text, guest, from, to, failed } = fields;
+    let took = failed
+        .is_none()
+        .then(|| text.trim().parse::<Period>())
+        .transpose()
+        .map_err(|why| HttpRefusal::Malformed(why.to_string()))?;
+    submit_and_redirect(
+        &shared,
+        &who,
+        &headers,
+        RequestKind::Recovery(RecoveryRequest::Tried { guest: GuestId(guest), from, to, took }),
+        &key,
+        "/recovery",
+    )
+    .await
+}
+
+pub fn render_restore_test_form(base: &str, trial: &RestoreTestPlan) -> Markup {
+    render_keyed_form(
+        &format!("{base}/recovery"),
+        html! {
+            input type="hidden" name="guest" value=(trial.guest);
+            input type="hidden" name="from" value=(trial.from);
+            input type="hidden" name="to" value=(trial.to);
+            label { "How long did the restore take? " small { "Such as 12m30s" } input name="text" maxlength="20" required; }
+            div.row { button.btn.main { "It worked" } button.btn name="failed" value="yes" formnovalidate { "It failed" } }
+        },
+    )
+}
+
+pub fn render_begin_recovery_form(address: &str) -> Markup {
+    render_keyed_form(&format!("{address}/begin"), html! { button.btn.main { "Begin the recovery" } })
+}
+
+pub fn render_confirm_off_form(address: &str) -> Markup {
+    render_keyed_form(
+        &format!("{address}/off"),
+        html! {
+            label { "The serial number on the machine" input name="text" maxlength="100" autocomplete="off" required; }
+            button.btn { "I have seen that it is off" }
+        },
+    )
+}
+
+pub fn render_mark_guest_form(address: &str, line: &GuestRestoreView) -> Markup {
+    let fields = html! {
+        input type="hidden" name="guest" value=(line.guest);
+        label { "Why, if it failed or is skipped" textarea name="text" rows="1" maxlength="400" {} }
+        div.row {
+            button.btn { "It is back" }
+            button.btn formaction={ (address) "/failed" } { "This copy failed" }
+            button.btn formaction={ (address) "/skip" } { "Skip it" }
+        }
+    };
+    html! { details.fold.screen { summary { "Mark " (line.name) } (render_keyed_form(&format!("{address}/done"), fields)) } }
+}
+
+pub fn render_other_recovery_forms(address: &str, outage: bool) -> Markup {
+    let lost = html! {
+        p { "Proxmox may list a dead storage as available. This opens the case, and tells customers and the status page." }
+        label { "Its name" input name="text" maxlength="400" required; }
+        button.btn.danger { "Begin the recovery of its guests" }
+    };
+    let close = html! { p { "The plan and its way home are no longer shown." } button.btn { "Close it now" } };
+    html! { section.card.screen {
+        details.fold { summary { "A storage of this node is lost" } (render_keyed_form(&format!("{address}/begin"), lost)) }
+        @if outage { details.fold { summary { "Close the recovery" } (render_keyed_form(&format!("{address}/close"), close)) } }
+    } }
+}

@@ -1,0 +1,110 @@
+//! The page with the restore plan of one node, for use during an outage or for printing beforehand.
+
+use std::hash::{DefaultHasher, Hash, Hasher};
+
+use axum::extract::State;
+use maud::{Markup, html};
+use pitlane_model::api::access::AccessRight;
+use pitlane_model::ids::NodeName;
+use pitlane_model::recovery::{GuestRestoreState, GuestRestoreView, RecoveryInstruction, RecoveryPlan, RecoveryQuery};
+use pitlane_model::text::words::capitalize_first;
+use pitlane_model::time::Time;
+
+use super::{forms, pages};
+use crate::WebState;
+use crate::console::formatting;
+use crate::console::layout::{NavTab, PageMeta, render_page};
+use crate::console::login::ConsoleUser;
+use crate::console::marks::StatusMark;
+use crate::console::request_result::{RequestQuery, render_request_result};
+use crate::error::HttpRefusal;
+use crate::extract::{Path, Query};
+
+pub async fn show_restore_plan(
+    State(shared): State<WebState>,
+    ConsoleUser(who): ConsoleUser,
+    Path(node): Path<NodeName>,
+    Query(asked): Query<RequestQuery>,
+) -> Result<Markup, HttpRefusal> {
+    let view =
+        super::api::load_recovery_view(&shared, &who, &RecoveryQuery { node: Some(node.clone()), trial: None }).await?;
+    let plan = view.plan.as_ref().ok_or_else(|| HttpRefusal::Missing(format!("node {node}")))?;
+    let (base, now, in_outage) = (shared.base_path(), shared.clock.now(), plan.since.is_some());
+    let forms = (in_outage && who.role.has_right(AccessRight::Operate)).then(|| format!("{base}/recovery/{node}"));
+    let urgent = (in_outage || plan.offline) && plan.lines.iter().any(|line| line.state.is_open());
+    let state = if urgent { StatusMark::ActionNeeded } else { StatusMark::Idle };
+    let main = html! {
+        p { a href={ (base) "/recovery" } { "Recovery" } " " span.dim { "/ " (node) } }
+        (render_request_result(&shared, asked.request).await?)
+        section class={ "call " (state.css_class()) @if !urgent { " calm" } } { (state.render_icon())
+            div data-live="call" { h1 { (plan.headline) } p {
+                @if let Some(since) = plan.since { "Since " (formatting::render_time_and_age(now, since)) ". " }
+                @else { "As of " (formatting::format_long_date(plan.at)) ", " (formatting::render_time(now, plan.at)) ". Print it: on the day, pitlane may be down, too. " }
+                @if let Some(case) = plan.case { a href={ (base) "/cases/" (case) } { "Case " (case) } }
+            } }
+        }
+        @if !in_outage { (pages::render_findings(&view)) }
+        @if !plan.first.is_empty() { section.card { h2 { "First" }
+            @for step in &plan.first { (render_advice(step)) }
+            @if let Some(address) = forms.as_ref().filter(|_| !plan.begun) { (forms::render_begin_recovery_form(address)) }
+        } }
+        @if !plan.witnesses.is_empty() { section.card { div data-live="proof" { (render_power_off_evidence(plan)) }
+            @if let Some(address) = forms.as_ref().filter(|_| plan.witnesses.iter().all(|one| !one.proves)) { (forms::render_confirm_off_form(address)) }
+        } }
+        @if !plan.lines.is_empty() { section.card { h2 { "The guests, in their order" } ol.list.why { @for one in &plan.lines { (render_guest_restore(one, forms.as_deref(), now)) } } } }
+        @if !plan.home.is_empty() { section.card { h2 { "The way home" } @for step in &plan.home { (render_advice(step)) } } }
+        @if !in_outage { (pages::render_card_table(&base, &view.cards, now)) }
+        @if who.role.has_right(AccessRight::Operate) { (forms::render_other_recovery_forms(&format!("{base}/recovery/{node}"), in_outage)) }
+    };
+    Ok(render_page(
+        &shared,
+        &who,
+        &PageMeta { title: &plan.headline, tab: NavTab::Recovery, shape: in_outage.then(|| restore_plan_shape(plan)) },
+        main,
+    ))
+}
+
+/// Hashes the plan's commands, so that the page reloads when one changes. Live updates skip commands, because replacing
+/// them would clear a text selection.
+fn restore_plan_shape(plan: &RecoveryPlan) -> String {
+    let mut hasher = DefaultHasher::new();
+    for step in plan.lines.iter().flat_map(|line| &line.todo).chain(&plan.first).chain(&plan.home) {
+        (&step.text, &step.commands).hash(&mut hasher);
+    }
+    format!("recovery {:x}", hasher.finish())
+}
+
+pub fn render_advice(advice: &RecoveryInstruction) -> Markup {
+    html! { div.advice { p.whole { (advice.text) } @if !advice.commands.is_empty() { pre { (advice.commands.join("\n")) "\n" } } } }
+}
+
+fn render_power_off_evidence(plan: &RecoveryPlan) -> Markup {
+    html! {
+        h2 { "Proof that the guests do not run on " (plan.node) }
+        table.stack { thead { tr { th { "Witness" } th { "Counts" } th { "Why" } } } tbody { @for one in &plan.witnesses { tr {
+            th scope="row" { (capitalize_first(&one.witness)) }
+            td { @if one.proves { (StatusMark::Good.render_tag("proof")) } @else { (StatusMark::Idle.render_tag("no proof")) } }
+            td { (one.says) }
+        } } } }
+    }
+}
+
+fn render_guest_restore(line: &GuestRestoreView, forms: Option<&str>, now: Time) -> Markup {
+    let mark = match line.state {
+        GuestRestoreState::Waits => StatusMark::NotStarted,
+        GuestRestoreState::Ready => StatusMark::ActionNeeded,
+        GuestRestoreState::LeftToHa | GuestRestoreState::UnderWay => StatusMark::Working,
+        GuestRestoreState::NoWay => StatusMark::Stop,
+        GuestRestoreState::Done => StatusMark::Good,
+        GuestRestoreState::Skipped => StatusMark::Idle,
+    };
+    html! { li class=(mark.css_class()) { (mark.render_icon()) div {
+        div data-live={ "guest-" (line.guest) } {
+            div.head { b { (line.name) " " small { (line.guest) @if let Some(owner) = &line.owner { ", " (owner) } } ": " (line.way) } span.say { (line.state.name()) } }
+            p { (formatting::humanize_times(now, &line.describe_times())) }
+            @for note in &line.notes { p { (capitalize_first(note)) "." } }
+        }
+        @if let Some(todo) = &line.todo { (render_advice(todo)) }
+        @if let Some(address) = forms.filter(|_| line.state.is_open()) { (forms::render_mark_guest_form(address, line)) }
+    } } }
+}

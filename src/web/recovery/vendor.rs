@@ -1,0 +1,102 @@
+//! The vendor's promises and deadlines, as shown on the case page and on the job sheet.
+
+use axum::Form;
+use axum::extract::State;
+use axum::http::HeaderMap;
+use axum::response::Redirect;
+use jiff::tz::TimeZone;
+use maud::{Markup, html};
+use pitlane_model::api::access::AccessRight;
+use pitlane_model::case::Case;
+use pitlane_model::case::schedule::parse_typed_time;
+use pitlane_model::ids::CaseId;
+use pitlane_model::recovery::VendorEntry;
+use pitlane_model::request::RequestKind;
+use pitlane_model::text::words::capitalize_first;
+use serde::Deserialize;
+
+use crate::WebState;
+use crate::auth::Caller;
+use crate::console::formatting;
+use crate::console::forms::{render_keyed_form, submit_and_redirect};
+use crate::console::login::ConsoleUser;
+use crate::console::marks::StatusMark;
+use crate::error::HttpRefusal;
+use crate::extract::Path;
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+pub struct VendorForm {
+    key: String,
+    number: Option<String>,
+    opened_at: String,
+    promised: Option<String>,
+    promised_by: String,
+    next: Option<String>,
+    next_at: String,
+    delivered: Option<String>,
+}
+
+pub async fn submit_vendor_form(
+    State(shared): State<WebState>,
+    ConsoleUser(who): ConsoleUser,
+    Path(case): Path<u64>,
+    headers: HeaderMap,
+    Form(fields): Form<VendorForm>,
+) -> Result<Redirect, HttpRefusal> {
+    let time = |text: &str| {
+        (!text.trim().is_empty())
+            .then(|| parse_typed_time(text, &TimeZone::system(), shared.clock.now()))
+            .transpose()
+            .map_err(HttpRefusal::Malformed)
+    };
+    let entry = Box::new(VendorEntry {
+        number: fields.number,
+        opened_at: time(&fields.opened_at)?,
+        promised: fields.promised,
+        promised_by: time(&fields.promised_by)?,
+        next: fields.next,
+        next_at: time(&fields.next_at)?,
+        delivered: fields.delivered.is_some(),
+    });
+    submit_and_redirect(
+        &shared,
+        &who,
+        &headers,
+        RequestKind::Vendor { case: CaseId(case), entry },
+        &fields.key,
+        &format!("/cases/{case}"),
+    )
+    .await
+}
+
+/// The card is empty until something about the vendor is recorded.
+pub fn render_vendor_clock(shared: &WebState, case: CaseId) -> Markup {
+    let (snapshot, now) = (shared.last_turn.borrow().clone(), shared.clock.now());
+    html! { section.card data-live="vendor" { @if let Some(entry) = snapshot.state.vendor_entry(case) {
+        div.head { h2 { "The vendor" } @if !entry.delivered && entry.promised_by.is_some_and(|by| by < now) { (StatusMark::Warning.render_tag("late")) } }
+        dl.facts { @for (what, text) in entry.labelled_facts() { dt { (capitalize_first(what)) } dd { (formatting::humanize_times(now, &text)) } } }
+    } } }
+}
+
+pub fn render_vendor_card(shared: &WebState, who: &Caller, case: &Case) -> Markup {
+    let fields = html! {
+        p { small { "What you leave empty stays as it is." } }
+        @for (name, label, time, when) in [
+            ("number", "The vendor's case number", "opened_at", "Opened at"),
+            ("promised", "What was promised", "promised_by", "Promised by"),
+            ("next", "Who is asked next", "next_at", "Ask at"),
+        ] {
+            label { (label) input name=(name) maxlength="200"; }
+            label { (when) input type="datetime-local" name=(time); }
+        }
+        label.pick { input type="checkbox" name="delivered"; span { "The vendor has delivered" } }
+        button.btn.wide { "Set the vendor's clock" }
+    };
+    html! {
+        (render_vendor_clock(shared, case.id))
+        @if case.is_open() && who.role.has_right(AccessRight::Report) {
+            details.fold.card { summary { "The vendor's clock" } (render_keyed_form(&format!("{}/cases/{}/vendor", shared.base_path(), case.id), fields)) }
+        }
+    }
+}

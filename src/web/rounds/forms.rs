@@ -1,0 +1,195 @@
+//! The forms for rounds and their handlers.
+
+use axum::Form;
+use axum::extract::State;
+use axum::http::HeaderMap;
+use axum::response::Redirect;
+use maud::{Markup, html};
+use pitlane_model::api::access::AccessRight;
+use pitlane_model::ids::{NodeName, PlanHash};
+use pitlane_model::request::{RequestKind, RequestReply};
+use pitlane_model::rounds::{
+    FirstNodes, NodeProgressState, RebootMode, RoundFile, RoundRequest, RoundView, RoundWork, StopOn,
+};
+use pitlane_model::time::Period;
+use pitlane_ports::random_hex;
+use serde::Deserialize;
+
+use crate::WebState;
+use crate::auth::Caller;
+use crate::console::forms::idempotency_key;
+use crate::console::login::{ConsoleUser, require_same_site};
+use crate::error::HttpRefusal;
+use crate::extract::Path;
+use crate::requests::{submit_request, wait_for_reply};
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+pub struct RoundForm {
+    key: String,
+    plan: String,
+    text: String,
+    node: String,
+    round: String,
+    work: Option<RoundWork>,
+    script: String,
+    when: String,
+    order: String,
+    except: String,
+    first_soak: String,
+    soak: String,
+    back_within: String,
+    reboot: String,
+    other_packages: Option<String>,
+}
+
+pub async fn submit_new_round_form(
+    State(shared): State<WebState>,
+    ConsoleUser(who): ConsoleUser,
+    headers: HeaderMap,
+    Form(fields): Form<RoundForm>,
+) -> Result<Redirect, HttpRefusal> {
+    require_same_site(&headers)?;
+    let file = Box::new(parse_round_form(&fields).map_err(HttpRefusal::Malformed)?);
+    let name = file.round.clone();
+    let receipt = submit_request(
+        &shared,
+        &who,
+        RequestKind::Round(RoundRequest::Start { file, yes: false }),
+        idempotency_key(&fields.key),
+    )
+    .await?;
+    Ok(Redirect::to(&match wait_for_reply(&shared, &receipt).await {
+        Some(RequestReply::Accepted { .. }) => format!("{}/rounds/{name}", shared.base_path()),
+        _ => format!("{}/rounds?request={}", shared.base_path(), receipt.request),
+    }))
+}
+
+fn parse_round_form(fields: &RoundForm) -> Result<RoundFile, String> {
+    let mut file = RoundFile::new(fields.round.trim(), fields.work.unwrap_or(RoundWork::Upgrade));
+    let given = |text: &str| Some(text.trim().to_owned()).filter(|text| !text.is_empty());
+    let nodes = |text: &str| text.split([',', ' ']).filter(|name| !name.is_empty()).map(NodeName::from).collect();
+    let mut wrong = Vec::new();
+    for (span, text) in [
+        (&mut file.first.soak, &fields.first_soak),
+        (&mut file.soak, &fields.soak),
+        (&mut file.back_within, &fields.back_within),
+    ] {
+        match given(text).map(|text| text.parse::<Period>()) {
+            Some(Ok(typed)) => *span = typed,
+            Some(Err(why)) => wrong.push(why.to_string()),
+            None => {}
+        }
+    }
+    (file.order, file.except) = (nodes(&fields.order), nodes(&fields.except));
+    file.script = given(&fields.script).filter(|_| file.work == RoundWork::Script);
+    file.when = given(&fields.when).map(|name| name.as_str().into());
+    file.reboot = serde_json::from_value(fields.reboot.clone().into()).ok();
+    file.stop_on.retain(|kind| *kind != StopOn::OtherPackages || fields.other_packages.is_none());
+    wrong.extend(file.validation_errors().into_iter().map(|(key, text)| format!("{key}: {text}")));
+    if wrong.is_empty() { Ok(file) } else { Err(wrong.join(". Also: ")) }
+}
+
+pub async fn submit_round_action(
+    State(shared): State<WebState>,
+    ConsoleUser(who): ConsoleUser,
+    Path((round, kind)): Path<(String, String)>,
+    headers: HeaderMap,
+    Form(fields): Form<RoundForm>,
+) -> Result<Redirect, HttpRefusal> {
+    require_same_site(&headers)?;
+    let page = format!("{}/rounds/{round}", shared.base_path());
+    let (reason, node) = (fields.text, NodeName::from(fields.node));
+    let kind = match kind.as_str() {
+        "approve" => RoundRequest::Approve { round, hash: PlanHash(fields.plan) },
+        "pause" => RoundRequest::Pause { round, reason },
+        "resume" => RoundRequest::Resume { round, reason },
+        "stop" => RoundRequest::Stop { round, reason },
+        "skip" => RoundRequest::Skip { round, node, reason },
+        "again" => RoundRequest::Again { round, node },
+        other => return Err(HttpRefusal::Missing(format!("form {other:?}"))),
+    };
+    let receipt = submit_request(&shared, &who, RequestKind::Round(kind), idempotency_key(&fields.key)).await?;
+    wait_for_reply(&shared, &receipt).await;
+    Ok(Redirect::to(&format!("{page}?request={}", receipt.request)))
+}
+
+/// The form is prefilled with the settings of the last round.
+pub fn render_new_round_form(shared: &WebState, last: Option<&RoundFile>) -> Markup {
+    let usual = RoundFile::new("", RoundWork::Upgrade);
+    let last = last.unwrap_or(&usual);
+    let FirstNodes { soak: first_soak, .. } = last.first;
+    let names = |nodes: &[NodeName]| nodes.iter().map(NodeName::as_str).collect::<Vec<_>>().join(" ");
+    let text = |label: &str, hint: &str, name: &str, value: String| {
+        html! {
+            label { (label) " " small.dim { (hint) } input name=(name) value=(value) maxlength="2000"; }
+        }
+    };
+    let month = shared.clock.now().strftime("%B-%Y").to_string().to_lowercase();
+    let works = [
+        (RoundWork::Upgrade, "upgrade", "Install new packages"),
+        (RoundWork::Reboot, "reboot", "Reboot"),
+        (RoundWork::Script, "script", "Run a script"),
+    ];
+    let reboots = [
+        (RebootMode::IfNeeded, "if-needed", "If needed"),
+        (RebootMode::Always, "always", "Always"),
+        (RebootMode::Never, "never", "Never"),
+    ];
+    html! {
+        section.card.narrow { h2 { "A new round" } (render_round_form(&format!("{}/rounds", shared.base_path()), html! {
+            label { "Name" input name="round" value=(month) required maxlength="40" pattern=r"[A-Za-z0-9][A-Za-z0-9.\-]*"; }
+            label { "Work" select name="work" { @for (work, value, words) in works { option value=(value) selected[last.work == work] { (words) } } } }
+            label { "Hours" select name="when" { option value="" { "Any hour" }
+                @for calendar in &shared.rules.rounds.calendars { option selected[last.when.as_ref() == Some(&calendar.name)] { (calendar.name) } } } }
+            (text("Watch the first node for", "with its guests, before the others follow", "first_soak", first_soak.to_string()))
+            details.fold { summary { "More" }
+                (text("Script", "its name on the nodes", "script", last.script.clone().unwrap_or_default()))
+                (text("Begin with", "names of nodes", "order", names(&last.order)))
+                (text("Leave out", "names of nodes", "except", names(&last.except)))
+                label { "Reboot" select name="reboot" { option value="" { "As the work needs" }
+                    @for (reboot, value, words) in reboots { option value=(value) selected[last.reboot == Some(reboot)] { (words) } } } }
+                (text("Soak of each node", "before its guests come home", "soak", last.soak.to_string()))
+                (text("Back within", "later, a person is called", "back_within", last.back_within.to_string()))
+                label.pick { input type="checkbox" name="other_packages" value="yes"; span { "Take newer packages that appear meanwhile, without asking" } }
+            }
+            p.row { button.btn.main { "Make the plan" } small { "Nothing is touched before you approve it." } }
+        })) }
+    }
+}
+
+/// Renders the button that approves or resumes a waiting round.
+pub fn render_continue_button(base: &str, who: &Caller, round: &RoundView) -> Markup {
+    let to = |ask: &str| format!("{base}/rounds/{}/{ask}", round.id);
+    html! {
+        @if let Some(hash) = round.to_approve.as_ref().filter(|_| who.role.has_right(AccessRight::Approve)) {
+            (render_round_form(&to("approve"), html! { input type="hidden" name="plan" value=(hash); button.btn.main { "Approve the round" } }))
+        } @else if round.halted && who.role.has_right(AccessRight::Operate) {
+            (render_round_form(&to("resume"), html! { button.btn.main { "Let it go on" } }))
+        }
+    }
+}
+
+pub fn render_round_controls(base: &str, round: &RoundView) -> Markup {
+    let reason = html! { label { "Reason" input name="text" required maxlength="400"; } };
+    let node = html! { label { "Node" select name="node" required { option value="" { "Choose one" }
+    @for line in &round.nodes { option selected[line.state == NodeProgressState::Stuck] { (line.node) } } } } };
+    let fold = |ask: &str, title: &str, about: &str, fields: Markup| {
+        html! {
+            details.fold { summary { (title) }
+                (render_round_form(&format!("{base}/rounds/{}/{ask}", round.id), html! { p { (about) } (fields) button.btn.wide { (title) } })) }
+        }
+    };
+    html! {
+        section.card { h2 { "Steer it" }
+            @if !round.halted { (fold("pause", "Pause the round", "A node that is out is brought to its end. No other one leaves.", reason.clone())) }
+            (fold("again", "Try a node again", "Its work begins anew. Mend the cause first.", node.clone()))
+            (fold("skip", "Skip a node", "A node that is out gets its guests back as it is.", html! { (node) (reason) }))
+            (fold("stop", "Stop the round", "Work that has begun on a node is finished first. A node that is only drained gets its guests back.", reason.clone()))
+        }
+    }
+}
+
+fn render_round_form(action: &str, fields: Markup) -> Markup {
+    html! { form method="post" action=(action) { input type="hidden" name="key" value=(random_hex::<16>()); (fields) } }
+}

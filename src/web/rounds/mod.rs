@@ -1,0 +1,5 @@
+//! Rounds (rolling updates) in the API and in the console.
+
+pub(crate) mod api;
+mod forms;
+pub(crate) mod pages;

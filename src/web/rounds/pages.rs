@@ -1,0 +1,186 @@
+//! The pages of rounds: the list, and one round with its plan, its nodes and its report.
+
+use axum::Router;
+use axum::extract::State;
+use axum::routing::{get, post};
+use maud::{Markup, html};
+use pitlane_model::api::access::AccessRight;
+use pitlane_model::rounds::{NodeProgress, NodeProgressState, RoundEnding, RoundPlan, RoundReport, RoundView};
+use pitlane_model::text::words::{capitalize_first, format_count, format_list};
+use pitlane_model::time::{Period, Time};
+
+use super::api;
+use super::forms;
+use crate::WebState;
+use crate::console::layout::{NavTab, PageMeta, render_page};
+use crate::console::login::ConsoleUser;
+use crate::console::marks::StatusMark;
+use crate::console::request_result::{RequestQuery, render_request_result};
+use crate::console::{formatting, paused, words};
+use crate::error::HttpRefusal;
+use crate::extract::{Path, Query};
+
+pub fn round_page_routes() -> Router<WebState> {
+    Router::new()
+        .route("/rounds", get(show_round_list).post(forms::submit_new_round_form))
+        .route("/rounds/{round}", get(show_round_page))
+        .route("/rounds/{round}/{ask}", post(forms::submit_round_action))
+}
+
+async fn show_round_list(
+    State(shared): State<WebState>,
+    ConsoleUser(who): ConsoleUser,
+    Query(asked): Query<RequestQuery>,
+) -> Result<Markup, HttpRefusal> {
+    let (all, base, now) = (api::list_round_views(&shared).await?, shared.base_path(), shared.clock.now());
+    let idle = all.iter().all(|round| round.end.is_some());
+    let main = html! {
+        (render_request_result(&shared, asked.request).await?)
+        div { h1 { "Rounds" } p.dim { "A round updates or reboots the nodes one after the other. Guests move away before, and come home after each node." } }
+        @if !shared.rules.rounds.allowed { section.card { p { "Rounds need a key of their own: " code { "hand.work_key" } ", as in " code { "docs/ROUNDS-ACCESS.md" } "." } } }
+        @else if idle && who.role.has_right(AccessRight::Operate) { (forms::render_new_round_form(&shared, all.first().map(|last| &last.file))) }
+        @for round in &all { (render_round_card(&base, round, now)) }
+    };
+    Ok(render_page(
+        &shared,
+        &who,
+        &PageMeta { title: "Rounds", tab: NavTab::Rounds, shape: Some(format!("rounds {} {idle}", all.len())) },
+        main,
+    ))
+}
+
+/// Renders a round's status line and the state of each of its nodes.
+pub fn render_round_card(base: &str, round: &RoundView, now: Time) -> Markup {
+    html! {
+        section.card data-live=(round.id) {
+            div.head { h2 { a href={ (base) "/rounds/" (round.id) } { "Round " (formatting::humanize_times(now, &round.line)) } }
+                small { (round.file.describe_work()) ", " (formatting::render_short_date(now, round.started_at)) } }
+            ol.row { @for line in &round.nodes { li { (node_progress_mark(line).render_tag(&format!("{} {}", line.node, line.state))) } } }
+        }
+    }
+}
+
+async fn show_round_page(
+    State(shared): State<WebState>,
+    ConsoleUser(who): ConsoleUser,
+    Path(name): Path<String>,
+    Query(asked): Query<RequestQuery>,
+) -> Result<Markup, HttpRefusal> {
+    let (stored, base, now) = (api::find_round_by_name(&shared, &name).await?, shared.base_path(), shared.clock.now());
+    let (round, snapshot) = (api::build_round_view(&shared, &stored), shared.last_turn.borrow().clone());
+    let runs = round.end.is_none();
+    let paused = paused::render_paused_banner(&base, &who, &snapshot, now).filter(|_| runs);
+    let state = match round.end.as_ref().map(|end| end.how) {
+        Some(RoundEnding::Finished) => StatusMark::Good,
+        Some(RoundEnding::Refused) => StatusMark::Stop,
+        Some(RoundEnding::Stopped) => StatusMark::Idle,
+        None if round.needs_a_person => StatusMark::ActionNeeded,
+        None => StatusMark::Working,
+    };
+    let plan = round.plan.as_ref().map(|found| render_round_plan(&round, found)).unwrap_or_default();
+    let nodes = html! { section.card data-live="nodes" { (render_round_nodes(&base, &round, now)) } };
+    let main = html! {
+        p { a href={ (base) "/rounds" } { "Rounds" } " " span.dim { "/ " (round.file.describe_work()) ", started by " (stored.by) " " (formatting::render_time_and_age(now, round.started_at)) } }
+        (render_request_result(&shared, asked.request).await?)
+        @if let Some(banner) = &paused { (banner) }
+        section class={ "call " (state.css_class()) @if !runs { " calm" } } {
+            (state.render_icon())
+            div data-live="call" { h1 { (formatting::humanize_times(now, &round.line)) }
+                @if let Some(wait) = &round.waits_for { p { (words::humanize_message(wait, None, now)) "." } }
+                @if let Some(remedy) = round.remedy.as_ref().filter(|_| round.to_approve.is_none()) { p { small { (remedy) } } } }
+            (forms::render_continue_button(&base, &who, &round))
+        }
+        div.cols {
+            div {
+                @if round.to_approve.is_some() || round.is_refused() { (plan) (nodes) } @else { (nodes) (plan) }
+                @if !runs && !round.is_refused() { (render_round_report(&api::build_round_report(&shared, &stored).await?, now)) }
+            }
+            div {
+                @if runs && who.role.has_right(AccessRight::Operate) { (forms::render_round_controls(&base, &round)) }
+                section.card data-live="story" { h2 { "What happened" } ol.list { @for line in round.story.iter().rev() {
+                    li { small { (formatting::render_time(now, line.at)) } p { (formatting::humanize_times(now, &line.text)) } }
+                } } }
+            }
+        }
+    };
+    let shape = runs.then(|| {
+        format!("round {state:?} {:?} {} {} {}", round.to_approve, round.plan.is_some(), round.halted, paused.is_some())
+    });
+    Ok(render_page(
+        &shared,
+        &who,
+        &PageMeta { title: &format!("Round {}", round.file.round), tab: NavTab::Rounds, shape },
+        main,
+    ))
+}
+
+fn node_progress_mark(line: &NodeProgress) -> StatusMark {
+    match line.state {
+        NodeProgressState::Done => StatusMark::Good,
+        NodeProgressState::Stuck => StatusMark::ActionNeeded,
+        NodeProgressState::Waiting => StatusMark::NotStarted,
+        NodeProgressState::Skipped | NodeProgressState::NotReached => StatusMark::Idle,
+        NodeProgressState::Draining
+        | NodeProgressState::Working
+        | NodeProgressState::Soaking
+        | NodeProgressState::Returning => StatusMark::Working,
+    }
+}
+
+fn render_round_nodes(base: &str, round: &RoundView, now: Time) -> Markup {
+    html! {
+        h2 { "Nodes, in their order" }
+        ol.list.why { @for line in &round.nodes { li class=(node_progress_mark(line).css_class()) { (node_progress_mark(line).render_icon()) div {
+            div.head { b { (line.node) " " (line.state) } @if let Some(case) = line.case { a href={ (base) "/cases/" (case) } { "Case " (case) } } }
+            p { (words::humanize_message(&line.text, None, now)) }
+            (render_job_output(&line.lines))
+        } } } }
+    }
+}
+
+/// Renders the last output lines of a failed job.
+pub fn render_job_output(lines: &[String]) -> Markup {
+    html! { @if !lines.is_empty() { pre tabindex="0" { (lines.join("\n")) } } }
+}
+
+fn render_round_plan(round: &RoundView, plan: &RoundPlan) -> Markup {
+    let (file, first) = (&round.file, &round.file.first);
+    let lines = plan
+        .refusals
+        .iter()
+        .map(|text| (StatusMark::Stop, text))
+        .chain(plan.warnings.iter().map(|text| (StatusMark::Warning, text)));
+    html! {
+        section.card { h2 { "The plan" }
+            dl.facts {
+                dt { "Guests" } dd { (capitalize_first(&plan.downtime.describe_downtime())) }
+                dt { "Hours" } dd { (file.when.as_ref().map_or("Any", |name| name.as_str())) }
+                dt { "First" } dd { (format_count(first.nodes, "node")) ", watched with guests for " (first.soak) }
+                @if let Some(hash) = &plan.script { dt { "Script" } dd { code { (hash) } } }
+                @if !plan.removals.is_empty() { dt { "Removed" } dd { (format_list(&plan.removals)) } }
+            }
+            @if !plan.refusals.is_empty() || !plan.warnings.is_empty() {
+                ul.list.why { @for (mark, text) in lines { li class=(mark.css_class()) { (mark.render_icon()) span.whole { (text) } } } }
+            }
+            @if !plan.packages.is_empty() { details.fold { summary { (format_count(plan.packages.len(), "package")) }
+                ul { @for (name, version) in &plan.packages { li { code.whole { (name) " " (version) } } } } } }
+            @if let Some(hash) = &round.to_approve { p { small {
+                "You approve plan " code { (hash.short_form()) } " for all nodes. Each is judged again before it leaves. For a new kind of downtime, pitlane asks again."
+            } } }
+        }
+    }
+}
+
+fn render_round_report(report: &RoundReport, now: Time) -> Markup {
+    let span =
+        |took: Period| if took.0.is_zero() { "no".to_owned() } else { formatting::format_duration(took.0.as_secs()) };
+    html! {
+        @if !report.guests.is_empty() { section.card { h2 { "What each guest went through" } table.stack {
+            thead { tr { th { "Guest" } th { "Moving live" } th { "Restarting" } th { "Off" } } }
+            tbody { @for one in &report.guests { tr { th { (one.name) " " small { (one.guest) } }
+                td data-of="Moving live" { (span(one.locked)) } td data-of="Restarting" { (span(one.restarting)) } td data-of="Off" { (span(one.off)) }
+            } } }
+        } } }
+        @if !report.refused.is_empty() { section.card { h2 { "Refused or delayed" } ul.list { @for text in &report.refused { li { p { (formatting::humanize_times(now, text)) } } } } } }
+    }
+}

@@ -1,0 +1,167 @@
+//! The operators' API for the status page: posts and shifts. They are stored immediately without a turn, so they also
+//! work while the cluster cannot be observed.
+
+use axum::body::Bytes;
+use axum::extract::State;
+use axum::extract::rejection::BytesRejection;
+use axum::http::HeaderMap;
+use pitlane_model::json::FromJson;
+use pitlane_model::record::{Record, RecordFilter};
+use pitlane_model::status_page::{
+    ID_BYTES, OperatorShift, PostDraft, ShiftDraft, StatusPageSettings, StatusPageView, StatusPost, find_names_in,
+};
+use pitlane_model::text::hex;
+use pitlane_model::text::words::format_list;
+use pitlane_ports::random_hex;
+use serde::Serialize;
+use serde_json::{Value, json};
+use sha2::{Digest, Sha256};
+
+use crate::WebState;
+use crate::auth::Caller;
+use crate::error::HttpRefusal;
+use crate::json::Json;
+use crate::requests::parse_idempotency_key;
+
+const SHIFTS_SHOWN: usize = 10;
+
+type RequestBody = Result<Bytes, BytesRejection>;
+
+pub async fn get_status_page(State(shared): State<WebState>) -> Result<Json<StatusPageView>, HttpRefusal> {
+    load_status_page_view(&shared).await.map(Json)
+}
+
+pub async fn post_status_update(
+    State(shared): State<WebState>,
+    who: Caller,
+    headers: HeaderMap,
+    body: RequestBody,
+) -> Result<Json<StatusPost>, HttpRefusal> {
+    let draft = parse_json_body(body, r#"{"say": "known", "next": "15m"}"#)?;
+    publish_post(&shared, &who, &draft, parse_idempotency_key(&headers)?).await.map(Json)
+}
+
+pub async fn post_shift(
+    State(shared): State<WebState>,
+    who: Caller,
+    headers: HeaderMap,
+    body: RequestBody,
+) -> Result<Json<OperatorShift>, HttpRefusal> {
+    let draft = parse_json_body(body, r#"{"lead": "NAME", "note": "TEXT"}"#)?;
+    hand_over_shift(&shared, &who, &draft, parse_idempotency_key(&headers)?).await.map(Json)
+}
+
+pub async fn post_merged_posts(
+    State(shared): State<WebState>,
+    who: Caller,
+    body: RequestBody,
+) -> Result<Json<Value>, HttpRefusal> {
+    require_page_settings(&shared)?;
+    let posts: Vec<StatusPost> = parse_json_body(body, "the list `posts` of a copy's state.json")?;
+    let numbered = |(n, post): (usize, &StatusPost)| {
+        post.validation_errors().into_iter().map(move |why| format!("post {n}: {why}"))
+    };
+    let mistakes: Vec<String> = (1..).zip(&posts).flat_map(numbered).collect();
+    if !mistakes.is_empty() {
+        return Err(malformed_error(mistakes));
+    }
+    let added = shared.records.merge_posts(posts).await?;
+    shared.status_page.changed.notify_one();
+    tracing::info!(person = %who.name, "{} merges {added} posts into the status page", who.name);
+    Ok(Json(json!({"added": added})))
+}
+
+pub async fn load_status_page_view(shared: &WebState) -> Result<StatusPageView, HttpRefusal> {
+    let site = shared.records.load_status_page(require_page_settings(shared)?, shared.clock.now()).await?;
+    let mut shifts: Vec<OperatorShift> = shared.records.read_records(RecordFilter::All).await?;
+    shifts.sort_by_key(|shift| std::cmp::Reverse(shift.at));
+    shifts.truncate(SHIFTS_SHOWN);
+    Ok(StatusPageView { now: shared.clock.now(), site, shifts, copy: shared.status_page.copy.borrow().clone() })
+}
+
+pub async fn publish_post(
+    shared: &WebState,
+    who: &Caller,
+    draft: &PostDraft,
+    key: Option<&str>,
+) -> Result<StatusPost, HttpRefusal> {
+    let (id, now) = (idempotent_record_id(who, draft, key), shared.clock.now());
+    let site = shared.records.load_status_page(require_page_settings(shared)?, now).await?;
+    if let Some(stored) = shared.records.find_record(id.clone()).await? {
+        return Ok(stored);
+    }
+    let title = draft.title.as_ref().filter(|title| !site.posts.iter().any(|post| post.title.as_ref() == Some(title)));
+    let written = format!("{} {}", title.map_or("", String::as_str), draft.text);
+    let names = if draft.allow_names { None } else { find_private_names(shared, &written).await };
+    match (draft.to_post(&site, id, now), names) {
+        (Ok(post), None) => store_status_record(shared, who, StatusPost { by: Some(who.name.clone()), ..post }).await,
+        (post, names) => Err(malformed_error(post.err().into_iter().flatten().chain(names).collect())),
+    }
+}
+
+pub async fn hand_over_shift(
+    shared: &WebState,
+    who: &Caller,
+    draft: &ShiftDraft,
+    key: Option<&str>,
+) -> Result<OperatorShift, HttpRefusal> {
+    require_page_settings(shared)?;
+    let shift = draft
+        .to_shift(idempotent_record_id(who, draft, key), who.name.clone(), shared.clock.now())
+        .map_err(malformed_error)?;
+    match shared.records.find_record(shift.key()).await? {
+        Some(stored) => Ok(stored),
+        None => store_status_record(shared, who, shift).await,
+    }
+}
+
+async fn store_status_record<R: Record>(shared: &WebState, who: &Caller, record: R) -> Result<R, HttpRefusal> {
+    let write = record.to_write();
+    shared.records.write_records(vec![write]).await?;
+    shared.status_page.changed.notify_one();
+    tracing::info!(person = %who.name, "{} writes {} {}", who.name, R::KIND, record.key());
+    Ok(record)
+}
+
+/// Returns an error message if `text` names a node, a guest or a customer.
+async fn find_private_names(shared: &WebState, text: &str) -> Option<String> {
+    // Wait only briefly for the customer list: it may be affected by the outage that this post reports.
+    let customers = async { shared.require_mailing().ok()?.customers.load_customers().await.ok() };
+    let customers = tokio::time::timeout(std::time::Duration::from_secs(2), customers).await.ok().flatten();
+    let snapshot = shared.last_turn.borrow().clone();
+    let mut names: Vec<&str> = snapshot.state.cases.iter().map(|case| case.node.as_str()).collect();
+    let last_seen = snapshot.last_seen.as_ref().map(|last| &last.cluster);
+    for cluster in snapshot.observed.pve.first.last_value().into_iter().chain(last_seen) {
+        names.extend(cluster.nodes.keys().map(|node| node.as_str()));
+        names.extend(cluster.guests.values().map(|guest| guest.name.as_str()));
+    }
+    for customer in customers.iter().flat_map(|list| list.customers.values()) {
+        names.extend([customer.id.as_str(), &customer.name]);
+    }
+    let found = find_names_in(text, names);
+    let remedy = "leave it out, or allow names (--allow-names) if it is an ordinary word here";
+    (!found.is_empty())
+        .then(|| format!("text: it names a node, a guest or a customer ({}); {remedy}", format_list(found)))
+}
+
+fn require_page_settings(shared: &WebState) -> Result<StatusPageSettings, HttpRefusal> {
+    let missing =
+        "status page; add the section `public` to the configuration and restart pitlane (docs/STATUS-PAGE.md)";
+    shared.status_page.settings.borrow().clone().ok_or_else(|| HttpRefusal::Missing(missing.to_owned()))
+}
+
+/// Derives the ID from caller, idempotency key and draft, so that a repeated request writes once. Random without a key.
+fn idempotent_record_id(who: &Caller, draft: &impl Serialize, key: Option<&str>) -> String {
+    let Some(key) = key else { return random_hex::<ID_BYTES>() };
+    let hash = Sha256::digest(json!([who.name, key, draft]).to_string());
+    hex::encode(&hash[..ID_BYTES])
+}
+
+pub fn parse_json_body<T: FromJson>(body: RequestBody, example: &str) -> Result<T, HttpRefusal> {
+    T::from_json(&body?)
+        .map_err(|why| HttpRefusal::Malformed(format!("the body cannot be read ({why}); send for example {example}")))
+}
+
+fn malformed_error(mistakes: Vec<String>) -> HttpRefusal {
+    HttpRefusal::Malformed(mistakes.join("\n"))
+}

@@ -1,0 +1,159 @@
+//! The console page for managing the status page: the next promised update, the incidents, the shift and the remote
+//! copy.
+
+use axum::Form;
+use axum::extract::State;
+use axum::http::{HeaderMap, StatusCode};
+use axum::response::{IntoResponse, Redirect, Response};
+use maud::{Markup, html};
+use pitlane_model::api::access::AccessRight;
+use pitlane_model::status_page::{PostDraft, ShiftDraft, StatusIncident, StatusPageData, StatusPageView};
+use pitlane_model::time::Time;
+
+use super::api;
+use super::forms::{self, PostFormFields};
+use crate::WebState;
+use crate::auth::Caller;
+use crate::console::formatting;
+use crate::console::layout::{NavTab, PageMeta, render_page};
+use crate::console::login::{ConsoleUser, require_same_site};
+use crate::console::marks::StatusMark;
+use crate::error::HttpRefusal;
+
+const POSTS_SHOWN: usize = 5;
+const RESOLVED_SHOWN: usize = 3;
+
+pub async fn show_status_page_editor(
+    State(shared): State<WebState>,
+    ConsoleUser(who): ConsoleUser,
+) -> Result<Markup, HttpRefusal> {
+    let (view, now) = (api::load_status_page_view(&shared).await?, shared.clock.now());
+    // The path prefix for forms; `None` hides the forms from read-only users.
+    let base = who.role.has_right(AccessRight::Operate).then(|| shared.base_path());
+    let (site, base) = (&view.site, base.as_deref());
+    let (open, resolved): (Vec<_>, Vec<_>) = site.incidents().into_iter().partition(|one| one.latest.is_open());
+    let title = |one: &StatusIncident| site.settings.default_wording().post_title(one.latest);
+    let main = html! {
+        div data-live="promise" { (render_update_banner(site, now)) }
+        div.cols {
+            div {
+                @for one in &open { section.card { h2 { (title(one)) } (render_incident(site, one, base, now)) } }
+                @if let Some(base) = base { details.fold.card open[open.is_empty()] {
+                    summary { "Open an incident" } (forms::render_post_form(base, site, &forms::new_incident_draft()))
+                } }
+                @for one in resolved.iter().take(RESOLVED_SHOWN) { details.fold.card {
+                    summary.whole { "Resolved: " (title(one)) } (render_incident(site, one, base, now))
+                } }
+            }
+            div { (render_shift_card(&view, base, now)) (render_copy_card(&view, now)) }
+        }
+    };
+    let shape = format!("news-{}-{}", site.posts.len(), view.shifts.first().map_or("", |shift| &shift.id));
+    Ok(render_page(&shared, &who, &PageMeta { title: "Status page", tab: NavTab::News, shape: Some(shape) }, main))
+}
+
+pub async fn submit_post_form(
+    State(shared): State<WebState>,
+    ConsoleUser(who): ConsoleUser,
+    headers: HeaderMap,
+    Form(fields): Form<PostFormFields>,
+) -> Result<Response, HttpRefusal> {
+    require_same_site(&headers)?;
+    let draft = fields.to_draft().map_err(HttpRefusal::Malformed)?;
+    match api::publish_post(&shared, &who, &draft, fields.get("key").as_deref()).await {
+        Err(HttpRefusal::Malformed(mistakes)) => show_rejected_post(&shared, &who, &draft, &mistakes).await,
+        done => done.map(|_| redirect_to_editor(&shared)),
+    }
+}
+
+pub async fn submit_shift_form(
+    State(shared): State<WebState>,
+    ConsoleUser(who): ConsoleUser,
+    headers: HeaderMap,
+    Form(fields): Form<PostFormFields>,
+) -> Result<Response, HttpRefusal> {
+    require_same_site(&headers)?;
+    let [lead, note] = ["lead", "note"].map(|name| fields.get(name).unwrap_or_default());
+    api::hand_over_shift(&shared, &who, &ShiftDraft { lead, note }, fields.get("key").as_deref()).await?;
+    Ok(redirect_to_editor(&shared))
+}
+
+fn redirect_to_editor(shared: &WebState) -> Response {
+    Redirect::to(&format!("{}/news", shared.base_path())).into_response()
+}
+
+/// Shows the form again with the typed input and its mistakes.
+async fn show_rejected_post(
+    shared: &WebState,
+    who: &Caller,
+    draft: &PostDraft,
+    mistakes: &str,
+) -> Result<Response, HttpRefusal> {
+    let site = api::load_status_page_view(shared).await?.site;
+    let main = html! {
+        section.call.you { (StatusMark::ActionNeeded.render_icon()) div { h1 { "Nothing was published" } @for line in mistakes.lines() { p.whole { (line) } } } }
+        section.card { (forms::render_rejected_post_form(&shared.base_path(), &site, draft)) }
+    };
+    let about = PageMeta { title: "Nothing was published", tab: NavTab::News, shape: None };
+    Ok((StatusCode::BAD_REQUEST, render_page(shared, who, &about, main)).into_response())
+}
+
+/// The reminder of the next status update, shown in the header of every page while an incident is open.
+pub fn render_update_reminder(shared: &WebState, now: Time) -> Markup {
+    let promise =
+        shared.status_page.rendered.borrow().as_ref().and_then(|edition| edition.site.next_promised_post(now));
+    let Some(promise) = promise else { return html! {} };
+    let (mark, words) =
+        if promise.late { (StatusMark::Stop, "late since") } else { (StatusMark::ActionNeeded, "due by") };
+    html! { span class=(mark.css_class()) { (mark.render_icon()) " " b { "Status update" } " " (words) " " (formatting::render_time(now, promise.by)) } }
+}
+
+fn render_update_banner(site: &StatusPageData, now: Time) -> Markup {
+    let words = site.settings.default_wording();
+    let (mark, headline) = match site.next_promised_post(now) {
+        Some(late) if late.late => {
+            (StatusMark::Stop, format!("Your update is late since {}", words.format_time(late.by, now)))
+        }
+        Some(next) => (StatusMark::ActionNeeded, format!("Post an update by {}", words.format_time(next.by, now))),
+        None => (StatusMark::Good, "No incident is open".to_owned()),
+    };
+    html! { section class={ "call " (mark.css_class()) } { (mark.render_icon()) div {
+        h1 { (headline) }
+        p { a href={ (site.settings.provider.url) "/" } { "The status page" } " says: " (words.headline(site.service_level(None))) }
+    } } }
+}
+
+fn render_incident(site: &StatusPageData, incident: &StatusIncident, base: Option<&str>, now: Time) -> Markup {
+    let words = site.settings.default_wording();
+    html! {
+        @if let Some(base) = base { (forms::render_post_form(base, site, &forms::follow_up_draft(incident.latest))) }
+        ol.list.whole { @for post in incident.posts.iter().rev().take(POSTS_SHOWN) { li {
+            small { (words.format_time(post.at, now)) @if let Some(lead) = &post.lead { " · " (lead) } }
+            @for paragraph in words.post_paragraphs(post) { p { (paragraph) } }
+            @if let Some(base) = base { details.fold { summary { small { "Correct this post" } } (forms::render_correction_form(base, post)) } }
+        } } }
+    }
+}
+
+fn render_shift_card(view: &StatusPageView, base: Option<&str>, now: Time) -> Markup {
+    html! { section.card.whole {
+        h2 { "Shift" }
+        p { @match view.site.shift_lead(now) { Some(lead) => { b { (lead) } " leads it." } None => { "No lead is named." } } }
+        @if !view.shifts.is_empty() { ol.list { @for shift in &view.shifts { li {
+            small { (view.site.settings.default_wording().format_time(shift.at, now)) " · to " (shift.lead) ", by " (shift.by) }
+            @for line in shift.note.lines() { p { (line) } }
+        } } } }
+        @if let Some(base) = base { (forms::render_shift_form(base)) }
+    } }
+}
+
+fn render_copy_card(view: &StatusPageView, now: Time) -> Markup {
+    html! { section.card { h2 { "Copy at another site" } div.whole data-live="copy" {
+        @match view.copy.as_ref().map(|copy| (&copy.error, copy.good_at)) {
+            Some((Some(error), _)) => { p { (StatusMark::Warning.render_inline("It cannot be updated")) } p { (error) } }
+            Some((None, Some(at))) => { p { (StatusMark::Good.render_inline("Up to date")) ", checked " (formatting::format_time_ago(now, at)) } }
+            Some((None, None)) => { p { "This instance has pushed nothing yet. Only the leading one pushes, and not in mode observe." } }
+            None => { p.dim { "There is none, so the page is gone when pitlane is. Add " code { "public.copy" } " to the configuration." } }
+        }
+    } } }
+}

@@ -1,0 +1,74 @@
+//! The history of finished incidents and maintenance, with one page per month.
+
+use jiff::civil::Date;
+use maud::{Markup, html};
+use pitlane_model::status_page::maintenance::MaintenanceStage;
+use pitlane_model::time::{Time, age_at};
+
+use super::{SiteFile, SiteRenderer, incident_path, maintenance_path};
+
+/// A maintenance or an incident that is over.
+pub struct PastEvent {
+    at: Time,
+    month: Date,
+    path: String,
+    title: String,
+    summary: String,
+}
+
+/// Returns the events newest first.
+pub fn collect_past_events(view: &SiteRenderer) -> Vec<PastEvent> {
+    let (words, language) = (view.words, view.words.language);
+    let event = |at, path, title, how: String| {
+        let date = words.time_zone().to_datetime(at).date();
+        PastEvent {
+            at,
+            month: date.first_of_month(),
+            path,
+            title,
+            summary: format!("{} · {how}", language.format_date(date)),
+        }
+    };
+    let works = view.site.maintenances.iter().filter(|work| work.latest.stage.is_over()).map(|work| {
+        let last = &work.latest;
+        let (at, how) = match last.stage {
+            MaintenanceStage::Cancelled => (last.at, words.describe_stage(last.stage)),
+            _ => (
+                last.begins,
+                format!("{} · {}", language.format_duration(age_at(last.ends, last.begins)), words.describe_harm(last)),
+            ),
+        };
+        event(at, maintenance_path(work), words.maintenance_title(work), how)
+    });
+    let incidents = view.incidents.iter().filter_map(|incident| {
+        let took = language.format_duration(age_at(incident.resolved_at()?, incident.began));
+        let how = format!("{took} · {}", words.progress_label(incident.latest.progress));
+        Some(event(incident.began, incident_path(incident), words.post_title(incident.latest), how))
+    });
+    let mut all: Vec<_> = works.chain(incidents).collect();
+    all.sort_by_key(|event| std::cmp::Reverse(event.at));
+    all
+}
+
+pub fn render_event_list(events: &[PastEvent], root: &str) -> Markup {
+    html! { ul.list { @for event in events {
+        li { b { a href={ (root) (event.path) } { (event.title) } } br; small { (event.summary) } }
+    } } }
+}
+
+/// Renders one page per month, and an index that shows the newest month and links to the others.
+pub fn render_history_pages(view: &SiteRenderer) -> Vec<SiteFile> {
+    let (past, title) = (collect_past_events(view), view.translate_key("status.history"));
+    let months: Vec<&[PastEvent]> = past.chunk_by(|a, b| a.month == b.month).collect();
+    let name = |events: &[PastEvent]| view.words.language.format_month(events[0].month);
+    let file = |events: &[PastEvent]| events[0].month.strftime("%Y-%m.html").to_string();
+    let month = |events: &[PastEvent]| html! { h1 { (title) } section.card { h2 { (name(events)) } (render_event_list(events, "../")) } };
+    let first = html! { @match months.split_first() {
+        Some((newest, older)) => { (month(newest)) p.row { @for events in older { a.btn href=(file(events)) { (name(events)) } } } }
+        None => { h1 { (title) } section.card { p { (view.translate_key("status.none_before")) } } }
+    } };
+    let pages = months
+        .iter()
+        .map(|events| view.render_page_file(&format!("history/{}", file(events)), &name(events), month(events)));
+    pages.chain([view.render_page_file("history/index.html", title, first)]).collect()
+}

@@ -1,0 +1,108 @@
+//! Components shared by several public pages.
+
+use maud::{Markup, html};
+use pitlane_model::status_page::maintenance::{EtaStatus, MaintenanceStage, PublicMaintenance};
+use pitlane_model::status_page::{Level, PromisedUpdate, StatusIncident, StatusPost};
+use pitlane_model::time::Time;
+
+use super::SiteRenderer;
+use crate::console::StatusMark;
+
+const STEPS: [MaintenanceStage; 5] = [
+    MaintenanceStage::Announced,
+    MaintenanceStage::Moving,
+    MaintenanceStage::Working,
+    MaintenanceStage::Checking,
+    MaintenanceStage::Done,
+];
+
+pub fn level_mark(level: Level) -> StatusMark {
+    match level {
+        Level::Works => StatusMark::Good,
+        Level::Watching | Level::Maintenance => StatusMark::Working,
+        Level::Slow | Level::Partial => StatusMark::Warning,
+        Level::Down => StatusMark::Stop,
+    }
+}
+
+impl SiteRenderer<'_> {
+    /// Shows when the page was rendered and when the next update is due, so that a reader can recognize a stale copy.
+    pub fn render_freshness(&self, promise: Option<PromisedUpdate>) -> Markup {
+        let language = self.words.language;
+        let updated = language
+            .render_text("status.updated", &[("time", &language.format_date_time(self.now, self.words.time_zone()))]);
+        html! {
+            @match promise {
+                Some(late) if late.late => { p { b { (self.words.describe_promise(late, self.now)) } } p.dim { (updated) } }
+                Some(next) => { p { (self.words.describe_promise(next, self.now)) } p.dim { (updated) } }
+                None => { p.dim { (updated) " " (self.translate_key("status.hourly")) } }
+            }
+        }
+    }
+
+    /// A skipped step gets no tick; urgent work, for example, is never announced.
+    pub fn render_progress_steps(&self, work: &PublicMaintenance) -> Markup {
+        let stage = work.latest.stage;
+        let reached = |step| work.updates().any(|update| update.stage == step);
+        let here = STEPS.iter().position(|step| *step == stage);
+        html! { @if let Some(here) = here { ol.five { @for (n, step) in STEPS.into_iter().enumerate() {
+            @if reached(step) && (n < here || stage == MaintenanceStage::Done) { li.past { (self.words.step_label(step)) } }
+            @else if n == here { li.here aria-current="step" { (self.words.step_label(step)) } }
+            @else { li { (self.words.step_label(step)) } }
+        } } } }
+    }
+
+    /// The expected end, unless it is unknown or the promised update is overdue.
+    pub fn expected_end(&self, work: &PublicMaintenance) -> Option<Time> {
+        let late = PromisedUpdate::for_maintenance(work, self.now).is_some_and(|promise| promise.late);
+        let unknown = work.latest.stage.is_under_way() && work.latest.eta == EtaStatus::Unknown;
+        (!late && !unknown).then_some(work.latest.ends)
+    }
+
+    pub fn render_maintenance_tag(&self, work: &PublicMaintenance) -> Markup {
+        match work.latest.stage {
+            stage if stage.is_under_way() => {
+                self.render_eta_tag(self.expected_end(work).map_or(EtaStatus::Unknown, |_| work.latest.eta))
+            }
+            MaintenanceStage::Done => StatusMark::Good.render_tag(&self.words.step_label(MaintenanceStage::Done)),
+            stage => StatusMark::Idle.render_tag(&self.words.step_label(stage)),
+        }
+    }
+
+    pub fn render_incident_tag(&self, incident: &StatusIncident) -> Markup {
+        match incident.latest.service_level() {
+            level @ (Level::Works | Level::Watching) => {
+                level_mark(level).render_tag(&self.words.progress_label(incident.latest.progress))
+            }
+            _ => self.render_eta_tag(incident.eta_status(self.now)),
+        }
+    }
+
+    fn render_eta_tag(&self, eta: EtaStatus) -> Markup {
+        match eta {
+            EtaStatus::OnTime => StatusMark::Working.render_tag(self.translate_key("status.eta.on_time")),
+            EtaStatus::Late => StatusMark::Warning.render_tag(self.translate_key("status.eta.late")),
+            EtaStatus::Unknown => StatusMark::Unknown.render_tag(self.translate_key("status.eta.unknown")),
+        }
+    }
+
+    /// Shows the expected end of an open incident, and who leads the shift.
+    pub fn render_incident_outlook(&self, incident: &StatusIncident) -> Markup {
+        html! { p.whole {
+            @if incident.latest.service_level() > Level::Watching { b { (self.words.describe_end(incident.expected_end(self.now), self.now)) } " " }
+            @if let Some(lead) = self.site.shift_lead(self.now) { (self.words.describe_lead(lead)) }
+        } }
+    }
+
+    /// Renders at most `max` posts, newest first.
+    pub fn render_posts(&self, posts: &[&StatusPost], max: usize) -> Markup {
+        html! { ol.list.whole { @for post in posts.iter().rev().take(max) { li {
+            small {
+                (self.page_layout().render_moment(post.at)) " · " (self.words.progress_label(post.progress))
+                @if let Some(lead) = &post.lead { " · " (lead) }
+                @if post.corrects.is_some() { " · " (self.translate_key("status.incident.corrected")) }
+            }
+            @for paragraph in self.words.post_paragraphs(post) { p { (paragraph) } }
+        } } } }
+    }
+}

@@ -1,0 +1,141 @@
+//! Renders the files of Atlassian Statuspage's public API v2, so that dashboards and bots built for it can read this
+//! page.
+
+use pitlane_model::status_page::maintenance::{GuestHarm, MaintenanceStage, PublicMaintenance};
+use pitlane_model::status_page::{Impact, Level, Progress, StatusIncident};
+use pitlane_model::text::hex;
+use pitlane_model::time::Time;
+use serde_json::{Value, json};
+use sha2::{Digest, Sha256};
+
+use super::{SiteFile, SiteRenderer, incident_path, maintenance_path};
+
+/// The same list limit as in Statuspage's API.
+const LISTED_MAX: usize = 50;
+
+pub fn render_statuspage_files(view: &SiteRenderer) -> Vec<SiteFile> {
+    let (site, provider) = (view.site, &view.site.settings.provider);
+    let components = components_json(view);
+    let of_incident = |one: &StatusIncident| incident_json(view, one, &components);
+    let of_work = |one: &PublicMaintenance| maintenance_json(view, one, &components);
+    let incidents: Vec<_> = view.incidents.iter().take(LISTED_MAX).map(of_incident).collect();
+    let unresolved: Vec<_> = view.incidents.iter().filter(|one| one.latest.is_open()).map(of_incident).collect();
+    let works: Vec<_> = site.maintenances.iter().rev().take(LISTED_MAX).map(of_work).collect();
+    let active: Vec<_> = site.running_maintenances().map(of_work).collect();
+    let upcoming: Vec<_> = site.planned_maintenances().map(of_work).collect();
+    let current: Vec<_> = active.iter().chain(&upcoming).collect();
+    let indicator = match site.service_level(None) {
+        Level::Works => "none",
+        Level::Watching | Level::Maintenance | Level::Slow => "minor",
+        Level::Partial => "major",
+        Level::Down => "critical",
+    };
+    let status = json!({"indicator": indicator, "description": view.words.headline(site.service_level(None))});
+    let page = json!({
+        "id": page_id(view), "name": provider.name, "url": provider.url, "time_zone": provider.zone, "updated_at": view.now,
+    });
+    let summary = json!({
+        "page": page, "status": status, "components": components, "incidents": unresolved, "scheduled_maintenances": current,
+    });
+    let files = [
+        ("summary", summary),
+        ("status", json!({"page": page, "status": status})),
+        ("components", json!({"page": page, "components": components})),
+        ("incidents", json!({"page": page, "incidents": incidents})),
+        ("incidents/unresolved", json!({"page": page, "incidents": unresolved})),
+        ("scheduled-maintenances", json!({"page": page, "scheduled_maintenances": works})),
+        ("scheduled-maintenances/active", json!({"page": page, "scheduled_maintenances": active})),
+        ("scheduled-maintenances/upcoming", json!({"page": page, "scheduled_maintenances": upcoming})),
+    ];
+    files.into_iter().map(|(name, json)| (format!("api/v2/{name}.json"), json.to_string())).collect()
+}
+
+pub fn maintenance_status(stage: MaintenanceStage) -> &'static str {
+    match stage {
+        MaintenanceStage::Announced | MaintenanceStage::Postponed => "scheduled",
+        MaintenanceStage::Moving | MaintenanceStage::Working => "in_progress",
+        MaintenanceStage::Checking => "verifying",
+        MaintenanceStage::Done | MaintenanceStage::Cancelled => "completed",
+    }
+}
+
+/// Derives an ID that is stable for one status page and name, and differs between status pages.
+fn stable_id(view: &SiteRenderer, name: &str) -> String {
+    let hash = Sha256::digest(format!("{} {name}", view.site.settings.provider.site_id()));
+    hex::encode(&hash[..6])
+}
+
+fn page_id(view: &SiteRenderer) -> String {
+    stable_id(view, "page")
+}
+
+fn components_json(view: &SiteRenderer) -> Vec<Value> {
+    let component = |(position, name): (usize, &String)| {
+        let status = match view.site.service_level(Some(name)) {
+            Level::Works | Level::Watching => "operational",
+            Level::Maintenance => "under_maintenance",
+            Level::Slow => "degraded_performance",
+            Level::Partial => "partial_outage",
+            Level::Down => "major_outage",
+        };
+        // Clients expect `created_at`, but services have no creation date, so the epoch is used.
+        json!({
+            "id": stable_id(view, &format!("service {name}")), "page_id": page_id(view), "name": name, "status": status,
+            "position": position, "created_at": Time::UNIX_EPOCH, "updated_at": view.now, "description": null,
+            "showcase": true, "start_date": null, "group": false, "group_id": null, "only_show_if_degraded": false,
+        })
+    };
+    (1..).zip(&view.site.settings.services).map(component).collect()
+}
+
+fn update_json(id: &str, incident: &str, status: &str, body: &str, at: Time) -> Value {
+    json!({
+        "id": id, "incident_id": incident, "status": status, "body": body, "created_at": at, "updated_at": at,
+        "display_at": at, "affected_components": null,
+    })
+}
+
+fn incident_json(view: &SiteRenderer, incident: &StatusIncident, components: &[Value]) -> Value {
+    let (latest, words) = (incident.latest, view.words);
+    let impact = match incident.worst_impact() {
+        Impact::Slow => "minor",
+        Impact::Partial => "major",
+        Impact::Down => "critical",
+    };
+    let posts = incident.posts.iter().rev();
+    let updates: Vec<_> = posts
+        .map(|post| update_json(&post.id, &post.incident, post.progress.name(), &words.full_post_text(post), post.at))
+        .collect();
+    let affected: Vec<_> =
+        components.iter().filter(|one| one["name"].as_str().is_some_and(|name| latest.affects_service(name))).collect();
+    let monitoring = incident.posts.iter().find(|post| post.progress == Progress::Monitoring);
+    json!({
+        "id": incident.id(), "page_id": page_id(view), "name": words.post_title(latest), "status": latest.progress,
+        "impact": impact, "shortlink": view.absolute_url(&incident_path(incident)), "created_at": incident.began,
+        "started_at": incident.began, "updated_at": latest.at, "monitoring_at": monitoring.map(|post| post.at),
+        "resolved_at": incident.resolved_at(), "incident_updates": updates, "components": affected,
+    })
+}
+
+fn maintenance_json(view: &SiteRenderer, work: &PublicMaintenance, components: &[Value]) -> Value {
+    let (latest, words, own) = (&work.latest, view.words, stable_id(view, &format!("maintenance {}", work.case)));
+    let impact = match latest.harm {
+        GuestHarm::Nothing => "none",
+        GuestHarm::Restart => "minor",
+        GuestHarm::Off => "major",
+    };
+    let numbered = work.updates().enumerate();
+    let mut updates: Vec<_> = numbered
+        .map(|(n, one)| {
+            update_json(&format!("{own}{n}"), &own, maintenance_status(one.stage), &words.full_update_text(one), one.at)
+        })
+        .collect();
+    updates.reverse();
+    json!({
+        "id": own, "page_id": page_id(view), "name": words.maintenance_title(work), "status": maintenance_status(latest.stage),
+        "impact": impact, "shortlink": view.absolute_url(&maintenance_path(work)), "created_at": work.earlier.first().unwrap_or(latest).at,
+        "started_at": latest.begins, "updated_at": latest.at, "monitoring_at": null,
+        "resolved_at": latest.stage.is_over().then_some(latest.at), "scheduled_for": latest.begins,
+        "scheduled_until": latest.ends, "incident_updates": updates, "components": components.first().as_slice(),
+    })
+}

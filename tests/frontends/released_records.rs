@@ -1,0 +1,271 @@
+//! Letters, answers, saved guest configurations, rounds, outages and posts stored by the released version must load
+//! without loss from SQLite and PostgreSQL. Neither `store verify` nor the journal shows them, so API responses are
+//! compared with those that the release gave.
+
+use std::fs;
+use std::path::Path;
+use std::sync::Arc;
+
+use axum::body::Body;
+use axum::http::{Request, StatusCode, header};
+use http_body_util::BodyExt as _;
+use pitlane::adapters::store;
+use pitlane::config::customers::CustomerListReader;
+use pitlane::config::{self, ClusterConfig, Mistakes};
+use pitlane::model::api::access::{KnownToken, Role};
+use pitlane::model::api::views::TurnSnapshot;
+use pitlane::model::customers::{AnswerHistory, AnswerLink, CustomerLetter, Letterhead, LinkOpened};
+use pitlane::model::record::{Record, RecordFilter};
+use pitlane::model::recovery::{CardCounts, ClusterSetup, GuestRecoveryInfo, Outage, RestoreTest, VendorCase};
+use pitlane::model::rounds::Round;
+use pitlane::model::status_page::maintenance::PublicMaintenance;
+use pitlane::model::status_page::{OperatorShift, StatusPost};
+use pitlane::model::time::Time;
+use pitlane::ports::{ArchivePort, FileLock, LetterPorts, RecordPort, StorePort};
+use pitlane::reconcile::{self, Reconciler};
+use pitlane::service::telemetry::ServiceMetrics;
+use pitlane::sim::world::{InjectedFailure, PortCall};
+use pitlane::sim::{SimCluster, SimulatedPorts};
+use pitlane::web::{self, AcceptedTokens, WebContext};
+use serde_json::Value;
+use sha2::{Digest as _, Sha256};
+use tokio::sync::watch;
+use tower::ServiceExt as _;
+
+use super::released::{released_data_path, restore_dump, unpack_released_states};
+use crate::postgres::open_store_as_leader;
+
+const TOKEN: &str = "operator";
+
+struct ReleasedState {
+    name: &'static str,
+    written_at: &'static str,
+    /// The expected number of records of each kind.
+    records: &'static str,
+}
+
+const ROUND: ReleasedState = ReleasedState {
+    name: "round-halfway",
+    written_at: "2026-03-02T09:14:58Z",
+    records: "card-counts 1, cluster-setup 1, maintenance 4, round 1, will 40",
+};
+const PLANNED_WORK: ReleasedState = ReleasedState {
+    name: "planned-work-with-answers",
+    written_at: "2026-12-25T18:39:51Z",
+    records: "answer-link 10, answers 3, card-counts 1, cluster-setup 1, letter 5, link-opened 2, maintenance 1, \
+              status-post 2, status-shift 1, will 12",
+};
+const RECOVERY: ReleasedState = ReleasedState {
+    name: "recovery-begun",
+    written_at: "2026-12-25T18:40:04Z",
+    records: "answer-link 8, card-counts 1, cluster-setup 1, letter 10, outage 1, restore-trial 1, status-post 2, \
+              vendor-case 1, will 12",
+};
+
+#[tokio::test]
+async fn the_records_of_a_state_directory_load_without_loss() {
+    let (all, mut lost) = (unpack_released_states(), Vec::new());
+    for state in [ROUND, PLANNED_WORK, RECOVERY] {
+        let (dir, cluster) = (all.path().join(state.name), state.unreachable_cluster());
+        let store = store::open_store(&dir.join("state"), Arc::new(cluster.clone())).expect(state.name);
+        lost.extend(state.find_lost_facts(&dir, store, &cluster).await);
+    }
+    assert!(lost.is_empty(), "{}", lost.join("\n"));
+}
+
+#[tokio::test]
+async fn the_records_of_a_database_load_without_loss() {
+    let (all, mut lost) = (unpack_released_states(), Vec::new());
+    for (state, dump) in [(PLANNED_WORK, "planned-work.sql"), (RECOVERY, "recovery-begun.sql")] {
+        let (dir, cluster) = (all.path().join(state.name), state.unreachable_cluster());
+        let restored = restore_dump(dump).await;
+        let (store, _lease) = open_store_as_leader(&restored.fleet, &"lab".into(), Arc::new(cluster.clone())).await;
+        let lines = store.export_journal_lines(None, 0, 10_000).await.expect("the journal");
+        let journal: String = lines.into_iter().map(|(_, line)| line + "\n").collect();
+        assert_eq!(journal, fs::read_to_string(dir.join("journal")).expect("unpacked"), "{dump}");
+        lost.extend(state.find_lost_facts(&dir, store, &cluster).await);
+    }
+    assert!(lost.is_empty(), "{}", lost.join("\n"));
+}
+
+impl ReleasedState {
+    /// An unreachable simulated cluster whose clock is fixed at the time the state was written.
+    fn unreachable_cluster(&self) -> SimulatedPorts {
+        let mut world = SimCluster::builder(1).starting_at(self.written_at.parse().expect("an instant")).build();
+        world.inject_failure_until(PortCall::PveFirst, InjectedFailure::Unreachable, Time::MAX);
+        SimulatedPorts::new(world)
+    }
+
+    async fn find_lost_facts<S>(&self, dir: &Path, store: S, cluster: &SimulatedPorts) -> Vec<String>
+    where
+        S: StorePort + ArchivePort + RecordPort + 'static,
+    {
+        let mut lost = Vec::new();
+        assert_eq!(read_all_records(&store, &mut lost).await, self.records, "{}", self.name);
+        let config = config::load_cluster_config(&dir.join("pitlane.yaml")).unwrap_or_else(|wrong| panic!("{wrong}"));
+        let router = build_router(&config, Arc::new(store), cluster).await;
+        let questions = fs::read_to_string(released_data_path("answers.txt")).expect("the table of answers");
+        for line in questions.lines().filter(|line| line.starts_with(self.name)) {
+            let words: Vec<&str> = line.split_whitespace().collect();
+            let [_, file, route, ignored @ ..] = &words[..] else { panic!("{line}") };
+            let then = fs::read(dir.join("answers").join(file)).expect(file);
+            let then = serde_json::from_slice(&then).expect(file);
+            collect_losses(
+                &then,
+                &get_json(&router, route).await,
+                &format!("{} {file}", self.name),
+                ignored,
+                &mut lost,
+            );
+        }
+        lost
+    }
+}
+
+/// Checks the records of every kind, and returns their counts as text.
+async fn read_all_records(store: &dyn RecordPort, lost: &mut Vec<String>) -> String {
+    let counts = [
+        read_records::<AnswerLink>(store, lost).await,
+        read_records::<AnswerHistory>(store, lost).await,
+        read_records::<CardCounts>(store, lost).await,
+        read_records::<ClusterSetup>(store, lost).await,
+        read_records::<CustomerLetter>(store, lost).await,
+        read_records::<LinkOpened>(store, lost).await,
+        read_records::<PublicMaintenance>(store, lost).await,
+        read_records::<Outage>(store, lost).await,
+        read_records::<RestoreTest>(store, lost).await,
+        read_records::<Round>(store, lost).await,
+        read_records::<StatusPost>(store, lost).await,
+        read_records::<OperatorShift>(store, lost).await,
+        read_records::<VendorCase>(store, lost).await,
+        read_records::<GuestRecoveryInfo>(store, lost).await,
+    ];
+    counts.into_iter().flatten().collect::<Vec<_>>().join(", ")
+}
+
+/// Checks that each record of kind `R` parses and loses no field when it is serialized again. Returns the kind and its
+/// count, if there are any.
+async fn read_records<R: Record>(store: &dyn RecordPort, lost: &mut Vec<String>) -> Option<String> {
+    let documents = store.read_documents(R::KIND, RecordFilter::All).await.expect(R::KIND);
+    for document in &documents {
+        let record: R = serde_json::from_str(document).expect(R::KIND);
+        let (then, now) = (serde_json::from_str(document), serde_json::to_value(&record));
+        let name = format!("{} {}", R::KIND, record.key());
+        collect_losses(&to_current_layout(R::KIND, then.expect("JSON")), &now.expect("JSON"), &name, &[], lost);
+    }
+    (!documents.is_empty()).then(|| format!("{} {}", R::KIND, documents.len()))
+}
+
+/// Moves fields of a released record to where the current format keeps them.
+fn to_current_layout(kind: &str, mut record: Value) -> Value {
+    let fields = record.as_object_mut().filter(|_| kind == ClusterSetup::KIND);
+    if let Some(Value::Object(bridges)) = fields.and_then(|fields| fields.remove("bridges")) {
+        for (node, bridges) in bridges {
+            record["machines"][&node]["bridges"] = bridges;
+        }
+    }
+    record
+}
+
+/// Adds to `lost` every key of `then` that is missing or different in `now`. New keys and reworded sentences are
+/// allowed.
+fn collect_losses(then: &Value, now: &Value, path: &str, ignored: &[&str], lost: &mut Vec<String>) {
+    match (then, now) {
+        (Value::Object(then), Value::Object(now)) => {
+            for (key, value) in then.iter().filter(|(key, _)| !ignored.contains(&key.as_str())) {
+                match now.get(key) {
+                    Some(now) => collect_losses(value, now, &format!("{path}.{key}"), ignored, lost),
+                    None => lost.push(format!("{path}.{key} is gone")),
+                }
+            }
+        }
+        // A list of commands may have grown, so compare only its last line.
+        (Value::Array(then), Value::Array(now)) if path.ends_with(".commands") && now.len() >= then.len() => {
+            if let Some((then, now)) = then.last().zip(now.last()) {
+                collect_losses(then, now, &format!("{path}[last]"), ignored, lost);
+            }
+        }
+        (Value::Array(then), Value::Array(now)) if now.len() >= then.len() => {
+            for (index, (then, in_place)) in then.iter().zip(now).enumerate() {
+                // Cards are sorted by severity, which may have changed, so match them by guest.
+                let same_card = now.iter().find(|card| path.ends_with(".cards") && card["guest"] == then["guest"]);
+                let now = same_card.unwrap_or(in_place);
+                collect_losses(then, now, &format!("{path}[{index}]"), ignored, lost);
+            }
+        }
+        (Value::String(sentence), Value::String(now)) if sentence.contains(' ') && !now.is_empty() => {}
+        _ if then == now => {}
+        _ => lost.push(format!("{path} was {:.200} and is {:.200}", then.to_string(), now.to_string())),
+    }
+}
+
+/// Builds the API's router over this store, without running a turn.
+async fn build_router<S>(config: &ClusterConfig, store: Arc<S>, cluster: &SimulatedPorts) -> axum::Router
+where
+    S: StorePort + ArchivePort + RecordPort + 'static,
+{
+    let (cluster, mailing) = (Arc::new(cluster.clone()), build_mailing(config, store.clone()));
+    let world = reconcile::Ports {
+        pve: cluster.clone(),
+        helper: None,
+        ceph: None,
+        sensors: None,
+        alarms: None,
+        alerts_missed: Arc::default(),
+        lease: Arc::new(FileLock),
+        bmc: None,
+        tickets: cluster.clone(),
+        store: store.clone(),
+        fleet: None,
+        clock: cluster.clone(),
+        meter: Arc::new(ServiceMetrics::new().expect("metrics")),
+        records: store.clone(),
+        mailing: mailing.clone(),
+        kill_files: Vec::new(),
+    };
+    let state = Arc::new(store.load_state().await.expect("the state"));
+    let sha256 = Sha256::digest(TOKEN).into();
+    let token = KnownToken { name: TOKEN.into(), role: Role::Operate, sha256, clusters: None };
+    let app = WebContext {
+        cluster: None,
+        store: store.clone(),
+        archive: store.clone(),
+        records: store,
+        last_turn: watch::channel(Arc::new(TurnSnapshot { state, ..TurnSnapshot::before_first_turn() })).1,
+        mailing: watch::channel(mailing).1,
+        live_queries: Arc::new(Reconciler::new(world, config.rules.clone(), Arc::default())),
+        clock: cluster,
+        rules: Arc::new(config.rules.clone()),
+        wake: Arc::default(),
+        registry: prometheus::Registry::new(),
+        access: Arc::new(AcceptedTokens::new(vec![token], false)),
+        rate_limiter: Arc::default(),
+        configuration: None,
+        jobs: Arc::default(),
+        status_page: Arc::default(),
+        needed_rights: &[],
+    };
+    app.status_page.settings.send_replace(config.public.as_ref().map(|public| public.to_page_settings(&config.texts)));
+    web::cluster_router(app, axum::Router::new())
+}
+
+fn build_mailing(config: &ClusterConfig, records: Arc<dyn RecordPort>) -> Option<Arc<LetterPorts>> {
+    let (file, texts) = (config.customers.as_ref()?.file.as_ref()?, config.texts.clone());
+    let list = CustomerListReader::from_config(config, texts.clone())?.read_file(file, &mut Mistakes::default());
+    Some(Arc::new(LetterPorts {
+        customers: Box::new(Arc::new(list.expect("the list of customers"))),
+        channels: Default::default(),
+        records,
+        letterhead: Letterhead { provider: config.public.as_ref()?.to_provider(), texts, secret: String::new() },
+        test_to: None,
+    }))
+}
+
+async fn get_json(router: &axum::Router, route: &str) -> Value {
+    let request = Request::get(route).header(header::AUTHORIZATION, format!("Bearer {TOKEN}"));
+    let answer = router.clone().oneshot(request.body(Body::empty()).expect("a request")).await;
+    let (head, body) = answer.expect("a router always answers").into_parts();
+    let body = body.collect().await.expect("a whole body").to_bytes();
+    assert_eq!(head.status, StatusCode::OK, "{route}: {}", String::from_utf8_lossy(&body));
+    serde_json::from_slice(&body).expect("JSON")
+}
