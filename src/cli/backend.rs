@@ -20,7 +20,7 @@ use pitlane_model::seen::PortError;
 use pitlane_ports::ArchivePort;
 use serde::Serialize;
 
-use super::{CliError, DiscoverArgs, DiscoveredCluster, DiscoveryError, SiteCopy, StoreCommand};
+use super::{CliError, DiscoverArgs, DiscoveredCluster, DiscoveryError, StatusPageCopy, StoreCommand};
 
 /// The operations that the command line runs in its own process, without the service.
 #[async_trait]
@@ -74,7 +74,7 @@ pub trait LocalBackend: Send + Sync {
     ) -> Result<RecoveryView, CliError>;
 
     /// Opens the static copy of a status page in `dir`.
-    fn open_status_page_copy(&self, dir: &Path) -> Box<dyn SiteCopy>;
+    fn open_status_page_copy(&self, dir: &Path) -> Box<dyn StatusPageCopy>;
 
     /// Lists every call that this program can make to other systems.
     fn list_calls(&self) -> Vec<ExternalCall>;

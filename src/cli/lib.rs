@@ -61,7 +61,7 @@ use pitlane_model::text::sanitize::sanitize_for_terminal;
 use printer::Printer;
 pub use rounds::RoundCommand;
 use serde_json::json;
-pub use status_page::SiteCopy;
+pub use status_page::StatusPageCopy;
 
 /// The most cases that `cases` lists and `owed --offline` examines.
 const CASES_MAX: usize = 1_000;

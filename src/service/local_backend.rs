@@ -8,7 +8,7 @@ use async_trait::async_trait;
 use pitlane_adapters::store;
 use pitlane_cli::{
     CliError, CommandOutput, ConnectionTestResults, Diagnosis, DiscoverArgs, DiscoveredCluster, DiscoveryError,
-    LocalBackend, SiteCopy, StoreCommand,
+    LocalBackend, StatusPageCopy, StoreCommand,
 };
 use pitlane_config::{ClusterConfig, StoreLocation};
 use pitlane_model::api::call_catalog::ExternalCall;
@@ -114,7 +114,7 @@ impl LocalBackend for InProcessBackend {
         recovery::offline_recovery_view(state, config, query).await
     }
 
-    fn open_status_page_copy(&self, dir: &Path) -> Box<dyn SiteCopy> {
+    fn open_status_page_copy(&self, dir: &Path) -> Box<dyn StatusPageCopy> {
         Box::new(status_page::LocalStatusPageCopy::open_and_lock(dir))
     }
 

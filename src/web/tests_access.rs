@@ -221,20 +221,24 @@ async fn a_rate_limited_client_gets_retry_after() {
     assert!(last.headers().contains_key("content-security-policy"), "hardened as every answer");
 }
 
-/// The templates escape all text. Only three files bypass that: two for built-in drawings, and one for an already
-/// rendered page.
+/// The templates escape all text. Only these files bypass that: two for built-in drawings, and the two layouts for an
+/// already rendered page.
 #[test]
 fn no_page_bypasses_html_escaping() {
-    let dir = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("console");
-    let mut around = Vec::new();
-    for entry in std::fs::read_dir(dir).expect("the pages") {
-        let path = entry.expect("readable").path();
-        if std::fs::read_to_string(&path).expect("text").contains("PreEscaped(") {
-            around.push(path.file_name().expect("a file").to_string_lossy().into_owned());
+    let root = std::path::Path::new(env!("CARGO_MANIFEST_DIR"));
+    let mut unvisited = vec![root.to_owned()];
+    let mut bypassing = Vec::new();
+    while let Some(path) = unvisited.pop() {
+        if path.is_dir() {
+            unvisited.extend(std::fs::read_dir(path).expect("a folder").map(|entry| entry.expect("readable").path()));
+        } else if path.extension().is_some_and(|ending| ending == "rs")
+            && std::fs::read_to_string(&path).expect("text").contains(concat!("PreEscaped", "("))
+        {
+            bypassing.push(path.strip_prefix(root).expect("below the root").display().to_string());
         }
     }
-    around.sort();
-    assert_eq!(around, ["frame.rs", "lane.rs", "marks.rs"]);
+    bypassing.sort();
+    assert_eq!(bypassing, ["console/lane.rs", "console/layout.rs", "console/marks.rs", "public/layout.rs"]);
 }
 
 /// A reload builds a new router without cancelling live queries, so those still count towards the limit.

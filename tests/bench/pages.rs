@@ -5,7 +5,7 @@
 //!
 //! `--serve` keeps serving the pages for a browser. `--blind` shows them as they are when no member responds.
 
-mod plain;
+mod minimal_ports;
 mod rules;
 
 use std::sync::Arc;
@@ -15,6 +15,7 @@ use axum::Router;
 use axum::body::Body;
 use axum::http::{Request, StatusCode, header};
 use http_body_util::BodyExt as _;
+use minimal_ports::minimal_ports;
 use pitlane::adapters::store::{self, SqliteStore};
 use pitlane::model::api::access::{KnownToken, Role};
 use pitlane::model::case::{Case, CaseEnding, CaseOrigin, Phase};
@@ -28,7 +29,6 @@ use pitlane::reconcile::Reconciler;
 use pitlane::sim::world::{InjectedFailure, PortCall};
 use pitlane::sim::{SimCluster, SimulatedPorts};
 use pitlane::web::{self, AcceptedTokens, BoundListener, WebContext};
-use plain::minimal_ports;
 use sha2::{Digest as _, Sha256};
 use tokio::sync::Notify;
 use tokio_util::sync::CancellationToken;

@@ -12,8 +12,8 @@ mod rules;
 mod turns {
     pub mod bodies;
     pub mod cards;
+    pub mod cost;
     pub mod fleet;
-    pub mod spent;
 }
 
 use std::path::{Path, PathBuf};
@@ -23,8 +23,8 @@ use std::time::Duration;
 
 use pitlane::reconcile::Reconciler;
 use turns::bodies::GeneratedCluster;
+use turns::cost::{CountingAllocator, UsageSnapshot, resident_mib};
 use turns::fleet::{CallCounters, SteppedClock, build_reconciler};
-use turns::spent::{CountingAllocator, UsageSnapshot, resident_mib};
 
 #[global_allocator]
 static ALLOCATOR: CountingAllocator = CountingAllocator;

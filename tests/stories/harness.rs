@@ -1,7 +1,7 @@
 //! Plays a story: runs the real loop against the simulated cluster's ports, in simulated time.
 
-#[path = "untold.rs"]
-mod untold;
+#[path = "unreported_guests.rs"]
+mod unreported_guests;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
@@ -75,7 +75,7 @@ pub struct StoryRunner {
     /// The process does not run before this time.
     pub dead_until: Time,
     pub remarks: Vec<(Time, String)>,
-    downtime_watch: untold::DowntimeWatch,
+    downtime_watch: unreported_guests::DowntimeWatch,
     /// The true time of each journal entry, by sequence number. It is recorded only once pitlane's clock has been
     /// offset.
     entry_times: BTreeMap<u64, Time>,
@@ -128,7 +128,7 @@ impl StoryRunner {
             clipboard: BTreeMap::new(),
             kill_file: None,
             remarks: Vec::new(),
-            downtime_watch: untold::DowntimeWatch::default(),
+            downtime_watch: unreported_guests::DowntimeWatch::default(),
             entry_times: BTreeMap::new(),
         })
     }

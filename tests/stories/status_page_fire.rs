@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicI64, Ordering};
 
 use pitlane::adapters::status_page;
 use pitlane::adapters::store::MemoryStore;
-use pitlane::cli::SiteCopy as _;
+use pitlane::cli::StatusPageCopy as _;
 use pitlane::config::{CopySettings, PublicSettings, texts};
 use pitlane::model::notice::NotifyRules;
 use pitlane::model::record::Record as _;

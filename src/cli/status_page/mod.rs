@@ -25,7 +25,7 @@ const POSTS_SHOWN: usize = 10;
 const RESOLVED_SHOWN: usize = 3;
 
 /// A directory with the files of the status page.
-pub trait SiteCopy: Send + Sync {
+pub trait StatusPageCopy: Send + Sync {
     /// Returns the site and, for each post that was skipped, the reason.
     fn read_site(&self) -> Result<(StatusPageData, Vec<String>), CliError>;
 
@@ -91,7 +91,7 @@ async fn post_via_service(global: &GlobalArgs, draft: &PostDraft, printer: Print
     Ok(())
 }
 
-fn post_into_copy(copy: &dyn SiteCopy, draft: &PostDraft, printer: Printer) -> Result<(), CliError> {
+fn post_into_copy(copy: &dyn StatusPageCopy, draft: &PostDraft, printer: Printer) -> Result<(), CliError> {
     let (mut site, now) = (read_copy(copy, printer)?, Time::now());
     // Round to milliseconds, because some feed readers reject more digits.
     let now = now.round(jiff::Unit::Millisecond).unwrap_or(now);
@@ -105,14 +105,18 @@ fn post_into_copy(copy: &dyn SiteCopy, draft: &PostDraft, printer: Printer) -> R
     Ok(())
 }
 
-fn read_copy(copy: &dyn SiteCopy, printer: Printer) -> Result<StatusPageData, CliError> {
+fn read_copy(copy: &dyn StatusPageCopy, printer: Printer) -> Result<StatusPageData, CliError> {
     let (site, skipped) = copy.read_site()?;
     skipped.iter().for_each(|why| printer.print_hint(&format!("A post is left out: {why}")));
     Ok(site)
 }
 
 /// The posts of a copy that the service does not have.
-fn unmerged_posts(copy: &dyn SiteCopy, served: &StatusPageData, printer: Printer) -> Result<Vec<StatusPost>, CliError> {
+fn unmerged_posts(
+    copy: &dyn StatusPageCopy,
+    served: &StatusPageData,
+    printer: Printer,
+) -> Result<Vec<StatusPost>, CliError> {
     let site = read_copy(copy, printer)?;
     let (theirs, ours) = (&site.settings.provider.url, &served.settings.provider.url);
     if theirs != ours {
@@ -124,7 +128,7 @@ fn unmerged_posts(copy: &dyn SiteCopy, served: &StatusPageData, printer: Printer
 
 async fn export_site(
     client: &ServiceClient,
-    copy: &dyn SiteCopy,
+    copy: &dyn StatusPageCopy,
     dir: &Path,
     printer: Printer,
 ) -> Result<(), CliError> {
@@ -143,7 +147,7 @@ async fn export_site(
     Ok(())
 }
 
-async fn merge_copy_posts(client: &ServiceClient, copy: &dyn SiteCopy, printer: Printer) -> Result<(), CliError> {
+async fn merge_copy_posts(client: &ServiceClient, copy: &dyn StatusPageCopy, printer: Printer) -> Result<(), CliError> {
     let StatusPageView { site, .. } = client.get_json(NEWS_PATH).await?;
     let posts = unmerged_posts(copy, &site, printer)?;
     let largest = posts.iter().map(|post| post.to_json().unwrap_or_default().len()).max().unwrap_or(1);

@@ -1,6 +1,6 @@
 //! Turns the difference between the desired and the observed state into debts and steps.
 //!
-//! Debts are committed with their steps, before any step is taken. Each file brings one kind of effect to its desired
+//! Debts are committed with their steps, before any step is taken. Each module brings one kind of effect to its desired
 //! state, and reports what is still missing.
 
 mod evacuate;

@@ -2,7 +2,7 @@
 //! nodes.
 //!
 //! A round opens one case at a time. That case is checked, drained, proved and given back like any other;
-//! `phases::working` installs and reboots.
+//! `working` installs and reboots.
 
 mod gate;
 pub(crate) mod notices;

@@ -4,7 +4,7 @@ use std::fs::File;
 use std::path::{Path, PathBuf};
 
 use pitlane_adapters::status_page::{self, CopyContents};
-use pitlane_cli::{CliError, SiteCopy};
+use pitlane_cli::{CliError, StatusPageCopy};
 use pitlane_config::texts;
 use pitlane_model::status_page::StatusPageData;
 use pitlane_model::time::Time;
@@ -24,7 +24,7 @@ impl LocalStatusPageCopy {
     }
 }
 
-impl SiteCopy for LocalStatusPageCopy {
+impl StatusPageCopy for LocalStatusPageCopy {
     fn read_site(&self) -> Result<(StatusPageData, Vec<String>), CliError> {
         let CopyContents { site, posts, skipped } = status_page::read_copy(&self.dir);
         let mut site = site.map_err(|why| {

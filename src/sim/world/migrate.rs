@@ -1,5 +1,5 @@
 //! Proxmox's immediate response to a request to migrate, start or shut down a guest. The course of a migration is
-//! simulated in `moving.rs`.
+//! simulated in `migration_progress.rs`.
 
 use pitlane_model::ids::{GuestId, NodeName, Upid};
 use pitlane_model::observed::GuestKind;

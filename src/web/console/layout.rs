@@ -21,7 +21,7 @@ pub enum NavTab {
     Reports,
     Rounds,
     Recovery,
-    News,
+    StatusPage,
     None,
 }
 
@@ -48,9 +48,9 @@ pub fn render_page(shared: &WebState, who: &Caller, page: &PageMeta<'_>, main: M
                 (tab(NavTab::Overview, "/", "Overview")) (tab(NavTab::Cases, "/cases", "Cases")) (tab(NavTab::Reports, "/reports", "Reports"))
                 @if shared.rules.recovery.enabled { (tab(NavTab::Recovery, "/recovery", "Recovery")) }
                 @if shared.rules.rounds.allowed { (tab(NavTab::Rounds, "/rounds", "Rounds")) }
-                @if shared.status_page.settings.borrow().is_some() { (tab(NavTab::News, "/news", "Status page")) }
+                @if shared.status_page.settings.borrow().is_some() { (tab(NavTab::StatusPage, "/news", "Status page")) }
             }
-            div.gauge data-live="gauge" { (render_service_status(shared, &snapshot, now)) @if page.tab != NavTab::News { (crate::status_page::pages::render_update_reminder(shared, now)) } }
+            div.gauge data-live="gauge" { (render_service_status(shared, &snapshot, now)) @if page.tab != NavTab::StatusPage { (crate::status_page::pages::render_update_reminder(shared, now)) } }
             @if who.role.has_right(AccessRight::Operate) && snapshot.state.paused.is_none() { (render_pause_button(&base)) }
         } }
         p.stale role="status" { "pitlane does not answer. What you see may be old." }

@@ -49,7 +49,12 @@ pub async fn show_status_page_editor(
         }
     };
     let shape = format!("news-{}-{}", site.posts.len(), view.shifts.first().map_or("", |shift| &shift.id));
-    Ok(render_page(&shared, &who, &PageMeta { title: "Status page", tab: NavTab::News, shape: Some(shape) }, main))
+    Ok(render_page(
+        &shared,
+        &who,
+        &PageMeta { title: "Status page", tab: NavTab::StatusPage, shape: Some(shape) },
+        main,
+    ))
 }
 
 pub async fn submit_post_form(
@@ -94,7 +99,7 @@ async fn show_rejected_post(
         section.call.you { (StatusMark::ActionNeeded.render_icon()) div { h1 { "Nothing was published" } @for line in mistakes.lines() { p.whole { (line) } } } }
         section.card { (forms::render_rejected_post_form(&shared.base_path(), &site, draft)) }
     };
-    let about = PageMeta { title: "Nothing was published", tab: NavTab::News, shape: None };
+    let about = PageMeta { title: "Nothing was published", tab: NavTab::StatusPage, shape: None };
     Ok((StatusCode::BAD_REQUEST, render_page(shared, who, &about, main)).into_response())
 }
 

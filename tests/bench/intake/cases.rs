@@ -12,7 +12,7 @@ use pitlane::sim::{self, SimulatedPorts};
 use tokio::sync::Notify;
 
 use super::{alerts, now_rfc3339};
-use crate::plain::minimal_ports;
+use crate::minimal_ports::minimal_ports;
 use crate::rules::bench_rules;
 
 /// A generous limit: all cases normally open in the first turn after the alarms.

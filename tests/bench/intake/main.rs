@@ -15,8 +15,8 @@ mod alerts;
 mod cases;
 mod kills;
 mod load;
-#[path = "../plain.rs"]
-mod plain;
+#[path = "../minimal_ports.rs"]
+mod minimal_ports;
 #[path = "../rules.rs"]
 mod rules;
 mod server;

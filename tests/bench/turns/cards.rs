@@ -19,8 +19,8 @@ use pitlane::ports::RecordPort;
 use pitlane::reconcile::load_recovery_catalog;
 
 use super::bodies::GeneratedCluster;
+use super::cost::UsageSnapshot;
 use super::fleet::{SteppedClock, build_reconciler};
-use super::spent::UsageSnapshot;
 use crate::rules::bench_rules;
 use crate::{median, to_millis};
 

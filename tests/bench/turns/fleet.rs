@@ -21,7 +21,7 @@ use pitlane::sim::SimulatedPorts;
 use tokio::sync::Notify;
 
 use super::bodies::GeneratedCluster;
-use super::spent::run_unmeasured;
+use super::cost::run_unmeasured;
 use crate::rules::bench_rules;
 
 /// A clock in Unix seconds that the benchmark advances.

@@ -4,7 +4,7 @@
 //! - After a YES verdict the drain and the return finish, Proxmox refuses nothing, and no node runs out of memory
 //!   ([`drain`]).
 //! - A NO verdict names an obstacle that really exists ([`obstacles`]).
-//! - A guest with a green card runs again after its node dies, through the printed plan or HA ([`death`]).
+//! - A guest with a green card runs again after its node dies, through the printed plan or HA ([`node_failure`]).
 //!
 //! `PITLANE_CLUSTERS=5000` sets the number of seeds and `PITLANE_CLUSTERS_FROM` the first one. A failure prints its
 //! seed and a minimized story script.
