@@ -16,7 +16,7 @@ use pitlane_decide::{ResolverCluster, check_calendar, decide, fault_confirmation
 use pitlane_model::alert::AlertEpisode;
 use pitlane_model::calendar::{Calendar, NamedTimeZone};
 use pitlane_model::ids::Fingerprint;
-use pitlane_model::journal::Noted;
+use pitlane_model::journal::JournalEvent;
 use pitlane_model::observed::{ClusterSnapshot, NodeStatus, Observed, PveView};
 use pitlane_model::rules::{FaultResponse, Rules};
 use pitlane_model::seen::Seen;
@@ -237,7 +237,7 @@ fn evaluate_test(test: &PolicyTestCase, begins: Time, tests: &PolicyTestFile, ru
         actual.why = case.wait.as_ref().map(ToString::to_string).unwrap_or_default();
     }
     for entry in &decision.notes {
-        if matches!(entry.what, Noted::Steady { .. } | Noted::Flapping { .. }) {
+        if matches!(entry.what, JournalEvent::ConfirmedSteady { .. } | JournalEvent::ConfirmedFlapping { .. }) {
             actual.confirmed = true;
             actual.why = entry.what.to_string();
         }

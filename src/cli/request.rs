@@ -126,7 +126,7 @@ pub async fn request_for_case(
 fn describe_closing_blocker(case: &Case) -> Option<String> {
     let wait = match &case.phase {
         Phase::HandedOver { cancelled: Some(_), claim: None, .. } if case.active_helper_work().is_none() => {
-            &Wait::HandsOff
+            &Wait::HandsOffPending
         }
         _ => case.wait.as_ref().filter(|_| case.needs_a_person())?,
     };

@@ -5,7 +5,7 @@ use pitlane_model::ids::NodeName;
 use pitlane_model::recovery::RecoverabilityCard;
 use pitlane_model::text::words::format_list;
 use pitlane_model::verdict::{CheckAnswer, Verdict, VerdictCheck};
-use pitlane_model::wait::{Source, Wait};
+use pitlane_model::wait::{ReadingSource, Wait};
 
 use super::screen::{plain_table, render_table, table_with_header};
 
@@ -73,7 +73,7 @@ struct MergedCause {
     key: String,
     kind: &'static str,
     /// The sources that cannot be observed for this reason; empty for other kinds of reason.
-    sources: Vec<Source>,
+    sources: Vec<ReadingSource>,
     text: String,
     remedies: Vec<String>,
     checks: Vec<String>,
@@ -194,8 +194,8 @@ mod tests {
         let restarts = (101..=105).map(|guest| Wait::ContainerRestarts { guest: GuestId(guest) }).collect();
         let out = format_verdict_summary(
             &test_verdict(vec![
-                test_check(CheckName::Quorum, CheckAnswer::Unknown, silent(Source::Cluster)),
-                test_check(CheckName::Ha, CheckAnswer::Unknown, silent(Source::Ha)),
+                test_check(CheckName::Quorum, CheckAnswer::Unknown, silent(ReadingSource::Cluster)),
+                test_check(CheckName::Ha, CheckAnswer::Unknown, silent(ReadingSource::Ha)),
                 test_check(CheckName::Guests, CheckAnswer::Block, restarts),
                 test_check(CheckName::Mds, CheckAnswer::Pass, Vec::new()),
             ]),

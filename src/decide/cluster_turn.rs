@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use pitlane_model::case::{Case, CaseEnding, CaseOrigin, Phase};
 use pitlane_model::fault::Fault;
 use pitlane_model::ids::CaseId;
-use pitlane_model::journal::Noted;
+use pitlane_model::journal::JournalEvent;
 use pitlane_model::state::{StoredState, TurnDecision};
 use pitlane_model::time::Period;
 use pitlane_model::wait::Wait;
@@ -159,7 +159,7 @@ fn open_alarm_case<'a>(id: CaseId, fault: &Fault, view: &'a DecisionView<'a>) ->
     let mut turn = CaseContext::new(view, case);
     turn.case.faults.insert(fault.key.clone());
     turn.case.in_place = view.rules.find_policy(&fault.policy).and_then(in_place::initial_state);
-    turn.record_event(Noted::AlarmOpened { node: fault.key.node.clone(), fault: fault.key.clone() });
+    turn.record_event(JournalEvent::AlarmOpened { node: fault.key.node.clone(), fault: fault.key.clone() });
     turn
 }
 
@@ -175,7 +175,7 @@ fn is_cancelled(case: &Case) -> bool {
 
 fn join_fault(turn: &mut CaseContext, fault: &Fault) {
     if turn.case.faults.insert(fault.key.clone()) {
-        turn.record_event(Noted::FaultJoined { fault: fault.key.clone() });
+        turn.record_event(JournalEvent::FaultJoined { fault: fault.key.clone() });
     }
 }
 
@@ -223,7 +223,7 @@ fn next_turn_interval(out: &TurnDecision, view: &DecisionView) -> Period {
     let rules = view.rules;
     let unchanged = view.state.cases.iter().filter(|old| out.cases.iter().all(|case| case.id != old.id));
     let is_dormant = |case: &Case| {
-        let judged = case.wait.as_ref().is_some_and(|wait| !wait.wants_a_deeper_look());
+        let judged = case.wait.as_ref().is_some_and(|wait| !wait.needs_detailed_read());
         let missed = matches!(case.wait, Some(Wait::DateMissed { .. }));
         missed || (judged && schedule::time_until_date(case, view.now) > 2 * rules.limits.turn_quiet.0)
     };
@@ -231,6 +231,6 @@ fn next_turn_interval(out: &TurnDecision, view: &DecisionView) -> Period {
         return rules.limits.turn_quiet;
     }
     let fresh_phase =
-        out.cases.iter().any(|case| case.is_open() && case.wait.as_ref().is_none_or(Wait::wants_a_deeper_look));
+        out.cases.iter().any(|case| case.is_open() && case.wait.as_ref().is_none_or(Wait::needs_detailed_read));
     if fresh_phase { Period::secs(0) } else { rules.limits.turn_busy }
 }

@@ -10,7 +10,7 @@ use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::OsdId;
 use pitlane_model::observed::{HardwarePart, PartInventory, PartKind};
 use pitlane_model::seen::Seen;
-use pitlane_model::wait::{Source, Wait};
+use pitlane_model::wait::{ReadingSource, Wait};
 
 use super::view::DecisionView;
 
@@ -55,7 +55,7 @@ fn find_disk_by_name(key: &FaultKey, view: &DecisionView) -> Result<OsdDisk, Wai
         Some(lists) => &lists.proxmox,
         None => &Seen::NotAsked,
     };
-    let cannot_see = |why| Wait::CannotSee { source: Source::Inventory, why };
+    let cannot_see = |why| Wait::CannotSee { source: ReadingSource::Inventory, why };
     let parts = listed.fresh_value(view.now, INVENTORY_AGE_MAX).map_err(cannot_see)?;
     let (serial, part) = find_in_inventory(parts, &key.component).ok_or_else(unknown)?;
     if part.osds.is_empty() {

@@ -25,7 +25,7 @@ pub(crate) fn fill_display_state(turns: &mut [CaseContext], view: &DecisionView,
         if matches!(case.phase, Phase::HandedOver { .. }) {
             let busy = case.active_helper_work().filter(|work| !work.is_stuck());
             let judged = match busy {
-                Some(work) => Err(Wait::Working { node: case.node.clone(), doing: work.describe_activity() }),
+                Some(work) => Err(Wait::HelperWorking { node: case.node.clone(), doing: work.describe_activity() }),
                 None => phases::check_safe_to_power_off(case, view),
             };
             safe.insert(case.id, judged.map_err(|wait| wait.to_string()));

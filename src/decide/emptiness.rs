@@ -49,7 +49,7 @@ pub fn observe_empty(node: &NodeName, view: &DecisionView) -> Result<EmptyObserv
     if on_node.is_empty() {
         Ok(EmptyObservation { at: view.now, members })
     } else {
-        Err(Wait::GuestsAboard { guests: on_node.into_iter().collect() })
+        Err(Wait::GuestsStillOnNode { guests: on_node.into_iter().collect() })
     }
 }
 

@@ -7,14 +7,14 @@ use pitlane_model::alert::AlertEpisode;
 use pitlane_model::alert::matcher::Labels;
 use pitlane_model::fault::{Fault, FaultKey, UnmappedAlert, UnmappedReason};
 use pitlane_model::ids::PolicyName;
-use pitlane_model::journal::Noted;
+use pitlane_model::journal::JournalEvent;
 use pitlane_model::observed::Observed;
 use pitlane_model::rules::{Policy, Rules};
 use pitlane_model::seen::{Seen, UnseenReason};
 use pitlane_model::state::ClosedCase;
 use pitlane_model::text::sanitize::sanitize_name;
 use pitlane_model::time::{Period, Time, age_at};
-use pitlane_model::wait::{Source, Wait};
+use pitlane_model::wait::{ReadingSource, Wait};
 
 use super::resolve::ambiguous_hosts::AmbiguousHostNames;
 use super::resolve::{self, ResolverCluster};
@@ -66,7 +66,7 @@ pub fn derive_faults(seen: &Observed, cluster: ResolverCluster, rules: &Rules, p
                         Seen::Unknown { why } => UnseenReason::Unknown(why.clone()),
                         Seen::Known { .. } | Seen::NotAsked => UnseenReason::NotAsked,
                     };
-                    unseen = Some(Wait::CannotSee { source: Source::Ceph, why });
+                    unseen = Some(Wait::CannotSee { source: ReadingSource::Ceph, why });
                 }
                 unplaced.add_alert(episode, why);
             }
@@ -157,15 +157,18 @@ fn last_closed_by_fault(past: &[ClosedCase]) -> BTreeMap<&FaultKey, Time> {
 }
 
 /// The journal event that confirms a fault, if it has fired steadily for long enough or has flapped often enough.
-pub fn fault_confirmation(fault: &Fault, policy: &Policy, now: Time) -> Option<Noted> {
+pub fn fault_confirmation(fault: &Fault, policy: &Policy, now: Time) -> Option<JournalEvent> {
     let confirm = &policy.confirm;
     if let Some(since) = fault.firing_since(now)
         && age_at(now, since) >= confirm.steady_for.0
     {
-        return Some(Noted::Steady { fault: fault.key.clone(), spell: whole_seconds(age_at(now, since)) });
+        return Some(JournalEvent::ConfirmedSteady {
+            fault: fault.key.clone(),
+            spell: whole_seconds(age_at(now, since)),
+        });
     }
     let episodes = episodes_in_window(fault, policy, now);
-    (episodes >= confirm.or_episodes).then(|| Noted::Flapping {
+    (episodes >= confirm.or_episodes).then(|| JournalEvent::ConfirmedFlapping {
         fault: fault.key.clone(),
         episodes,
         within: confirm.within,

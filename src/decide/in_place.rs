@@ -13,7 +13,7 @@ use std::collections::BTreeSet;
 use pitlane_model::case::{Case, Handover, InPlaceRepair, Phase};
 use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::OsdId;
-use pitlane_model::journal::Noted;
+use pitlane_model::journal::JournalEvent;
 use pitlane_model::rules::{FaultResponse, Policy};
 use pitlane_model::wait::Wait;
 
@@ -29,7 +29,7 @@ use super::view::DecisionView;
 pub fn find_confirmed_fault<'a>(
     case: &Case,
     view: &DecisionView<'a>,
-) -> Result<Option<(FaultKey, Noted, &'a Policy)>, Wait> {
+) -> Result<Option<(FaultKey, JournalEvent, &'a Policy)>, Wait> {
     for wanted in [FaultResponse::Drain, FaultResponse::InPlace] {
         for key in &case.faults {
             let Some(fault) = view.find_fault(key)? else { continue };
@@ -72,7 +72,7 @@ pub fn turn_into_drain(turn: &mut CaseContext) {
         return;
     }
     turn.record_event(entry);
-    turn.record_event(Noted::WantsWholeNode { fault: fault.clone() });
+    turn.record_event(JournalEvent::FaultRequiresDrain { fault: fault.clone() });
     turn.case.policy = policy.name.clone();
     take_the_whole_node(turn, &format!("{fault} wants the whole node"));
 }

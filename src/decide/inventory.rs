@@ -9,12 +9,12 @@ use std::time::Duration;
 
 use pitlane_model::case::parts::{AcceptedDifference, CaseHardware, InventoryBaseline};
 use pitlane_model::case::{Case, Phase};
-use pitlane_model::journal::Noted;
+use pitlane_model::journal::JournalEvent;
 use pitlane_model::observed::{HardwarePart, NodeInventories, PartInventory, PartKey, PartKind, PartSource};
 use pitlane_model::seen::{PortError, Seen, UnseenReason};
 use pitlane_model::text::words::format_list;
 use pitlane_model::time::{Period, Time, age_at};
-use pitlane_model::wait::{Source, Wait};
+use pitlane_model::wait::{ReadingSource, Wait};
 
 use super::turn::CaseContext;
 use super::view::DecisionView;
@@ -53,11 +53,11 @@ pub(super) fn wait_for_first_reading(turn: &CaseContext) -> Result<(), Wait> {
         Some(NodeInventories { bmc: Seen::Unknown { why: why @ PortError::NotYet(_) }, .. })
             if !turn.case.parts.told =>
         {
-            Err(Wait::CannotSee { source: Source::Bmc, why: UnseenReason::Unknown(why.clone()) })
+            Err(Wait::CannotSee { source: ReadingSource::Bmc, why: UnseenReason::Unknown(why.clone()) })
         }
         Some(_) => Ok(()),
         None if turn.case.parts.told => Ok(()),
-        None => Err(Wait::CannotSee { source: Source::Inventory, why: UnseenReason::NotAsked }),
+        None => Err(Wait::CannotSee { source: ReadingSource::Inventory, why: UnseenReason::NotAsked }),
     }
 }
 
@@ -135,7 +135,7 @@ pub(super) fn journal_baseline(turn: &mut CaseContext) {
         .collect();
     turn.case.parts.told = true;
     if !unseen_source.is_empty() || turn.case.parts.baseline.contains_key(&PartSource::Bmc) {
-        turn.record_event(Noted::PartsListed { sources, blind: unseen_source });
+        turn.record_event(JournalEvent::PartsListed { sources, blind: unseen_source });
     }
 }
 
@@ -183,10 +183,10 @@ pub(super) fn unreadable_kind_wait(source: PartSource, kind: PartKind, why: &str
     Wait::CannotSee { source: reading_source(source), why }
 }
 
-fn reading_source(source: PartSource) -> Source {
+fn reading_source(source: PartSource) -> ReadingSource {
     match source {
-        PartSource::Proxmox => Source::Inventory,
-        PartSource::Bmc => Source::Bmc,
+        PartSource::Proxmox => ReadingSource::Inventory,
+        PartSource::Bmc => ReadingSource::Bmc,
     }
 }
 
@@ -206,7 +206,7 @@ pub(super) fn journal_replacements(turn: &mut CaseContext) {
     }
     for (key, old, new) in replacements {
         turn.case.parts.replaced.insert(key.clone(), new.clone());
-        turn.record_event(Noted::PartReplaced { part: key, old, new });
+        turn.record_event(JournalEvent::PartReplaced { part: key, old, new });
     }
 }
 
@@ -334,18 +334,18 @@ pub(super) fn accept_difference(
         .find(|(word, _)| word.eq_ignore_ascii_case(name));
     if let Some((_, source)) = source {
         parts.given_up.insert(source, accepted);
-        turn.record_event(Noted::SourceGivenUp { source, by, reason });
+        turn.record_event(JournalEvent::SourceGivenUp { source, by, reason });
         return Ok(());
     }
     if name.eq_ignore_ascii_case("osds") && !parts.osds.is_empty() {
         let osds = parts.osds.iter().copied().collect();
         parts.osds_given_up = Some(accepted);
-        turn.record_event(Noted::OsdsGivenUp { osds, by, reason });
+        turn.record_event(JournalEvent::OsdsGivenUp { osds, by, reason });
         return Ok(());
     }
     let key = find_part_by_name(parts, name).map_err(|why| format!("{why}; pitlane show {id} names the parts"))?;
     parts.accepted.insert(key.clone(), accepted);
-    turn.record_event(Noted::PartAccepted { part: key, by, reason });
+    turn.record_event(JournalEvent::PartAccepted { part: key, by, reason });
     Ok(())
 }
 

@@ -12,7 +12,7 @@ use case_texts::{NoticeText, notice_for_event, notice_text};
 use pitlane_model::case::{Phase, Worker};
 use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::{CaseId, NodeName};
-use pitlane_model::journal::{Note, Noted};
+use pitlane_model::journal::{JournalEntry, JournalEvent};
 use pitlane_model::notice::NoticeUrgency::{Page, Tell};
 use pitlane_model::notice::{ChannelName, Notice, NoticeId, NoticeRecipients};
 use pitlane_model::observed::StoreBackupFailure;
@@ -48,7 +48,7 @@ pub(super) fn add_case_notices(turn: &CaseContext, out: &mut TurnDecision) {
     for entry in &turn.journal {
         // Only the first report of failed tries causes a notice. Giving up has its own.
         let tries = turn.view.rules.limits.migration_tries_max;
-        if matches!(&entry.what, Noted::Waits { wait: Wait::MoveFails { tries: n, .. } } if *n > tries) {
+        if matches!(&entry.what, JournalEvent::Waits { wait: Wait::MoveFails { tries: n, .. } } if *n > tries) {
             continue;
         }
         let usual = planned::planned_work_notice(&entry.what, case).or_else(|| notice_for_event(&entry.what, case));
@@ -60,7 +60,7 @@ pub(super) fn add_case_notices(turn: &CaseContext, out: &mut TurnDecision) {
             // A verdict's first reason changes every few minutes, so only one notice says that the node may not leave.
             let again = !matches!(
                 entry.what,
-                Noted::Waits {
+                JournalEvent::Waits {
                     wait: Wait::Verdict { .. }
                         | Wait::NotInPlaceNow { .. }
                         | Wait::Approval { .. }
@@ -68,7 +68,7 @@ pub(super) fn add_case_notices(turn: &CaseContext, out: &mut TurnDecision) {
                 }
             );
             let mut draft = draft_case_notice(turn, text);
-            draft.over = matches!(entry.what, Noted::Closed { .. });
+            draft.over = matches!(entry.what, JournalEvent::Closed { .. });
             add_notice(draft, again, turn.view, out);
         }
     }
@@ -110,10 +110,10 @@ pub(super) fn add_case_notices(turn: &CaseContext, out: &mut TurnDecision) {
 }
 
 /// Adds the notice for an entry of a round's journal, if the entry has one.
-pub(super) fn add_round_notice(round: &Round, what: &Noted, view: &DecisionView, out: &mut TurnDecision) {
+pub(super) fn add_round_notice(round: &Round, what: &JournalEvent, view: &DecisionView, out: &mut TurnDecision) {
     let Some(text) = crate::rounds::notices::round_notice(what) else { return };
     let (id, recipients) = (NoticeId(format!("round/{}/{}", round.key(), text.subject)), NoticeRecipients::default());
-    let again = matches!(what, Noted::RoundHalted { .. });
+    let again = matches!(what, JournalEvent::RoundHalted { .. });
     add_notice(
         NoticeDraft { id, text, node: None, case: None, recipients, mode: view.rules.mode, over: false },
         again,
@@ -218,8 +218,10 @@ pub(super) fn add_fault_notices(view: &DecisionView, out: &mut TurnDecision) {
         let fault = fault.key.clone();
         match add_notice(draft, false, view, out) {
             NoticeOutcome::SentBefore | NoticeOutcome::Observed => {}
-            _ if action == FaultResponse::Record => add_journal_entry(view, out, Noted::Recorded { fault }),
-            added => add_journal_entry(view, out, Noted::Paged { fault, nobody: added == NoticeOutcome::NoRecipient }),
+            _ if action == FaultResponse::Record => add_journal_entry(view, out, JournalEvent::FaultRecorded { fault }),
+            added => {
+                add_journal_entry(view, out, JournalEvent::Paged { fault, nobody: added == NoticeOutcome::NoRecipient })
+            }
         }
     }
 }
@@ -247,7 +249,11 @@ fn add_storm_notice(storm: &AlarmStorm, view: &DecisionView, out: &mut TurnDecis
     let added = add_notice(draft, false, view, out);
     if matches!(added, NoticeOutcome::Sent | NoticeOutcome::NoRecipient) {
         let (class, nodes) = (class.clone(), nodes.clone());
-        add_journal_entry(view, out, Noted::Storm { class, nodes, nobody: added == NoticeOutcome::NoRecipient });
+        add_journal_entry(
+            view,
+            out,
+            JournalEvent::CorrelatedAlarms { class, nodes, nobody: added == NoticeOutcome::NoRecipient },
+        );
     }
 }
 
@@ -276,12 +282,16 @@ pub(super) fn add_self_health_notices(view: &DecisionView, out: &mut TurnDecisio
         );
         let added = add_notice(draft(format!("blind/{since}"), text, NoticeRecipients::default()), false, view, out);
         if matches!(added, NoticeOutcome::Sent | NoticeOutcome::NoRecipient) {
-            add_journal_entry(view, out, Noted::Blind { span, nobody: added == NoticeOutcome::NoRecipient });
+            add_journal_entry(
+                view,
+                out,
+                JournalEvent::ClusterUnseen { span, nobody: added == NoticeOutcome::NoRecipient },
+            );
         }
     }
     if let Some(secs) = view.seen.jumped {
         let by = Period::secs(secs.unsigned_abs());
-        add_journal_entry(view, out, Noted::ClockJumped { secs });
+        add_journal_entry(view, out, JournalEvent::ClockJumped { secs });
         let text = notice_text(
             Tell,
             "",
@@ -293,13 +303,13 @@ pub(super) fn add_self_health_notices(view: &DecisionView, out: &mut TurnDecisio
     }
     match (view.seen.machine_clock_changed, view.seen.clock.machine_ahead) {
         (false, _) => {}
-        (true, 0) => add_journal_entry(view, out, Noted::MachineClockRight),
+        (true, 0) => add_journal_entry(view, out, JournalEvent::MachineClockRight),
         (true, secs) => {
-            add_journal_entry(view, out, Noted::MachineClockWrong { secs });
+            add_journal_entry(view, out, JournalEvent::MachineClockWrong { secs });
             let text = notice_text(
                 Tell,
                 "",
-                format!("the clock of pitlane's machine is {}", pitlane_model::journal::clock_error(secs)),
+                format!("the clock of pitlane's machine is {}", pitlane_model::journal::describe_clock_error(secs)),
                 "keeps the members' time. Work that has a date or a calendar does not begin until the clocks agree.",
                 "set the clock, here or on the members (timedatectl, chronyc tracking)".to_owned(),
             );
@@ -322,7 +332,7 @@ pub(super) fn add_self_health_notices(view: &DecisionView, out: &mut TurnDecisio
         );
         let added = add_notice(draft(format!("backup/{since}"), text, NoticeRecipients::default()), false, view, out);
         if added != NoticeOutcome::SentBefore {
-            add_journal_entry(view, out, Noted::BackupFails { error: why.clone() });
+            add_journal_entry(view, out, JournalEvent::StoreBackupFails { error: why.clone() });
         }
     }
     for (channel, silent) in &view.state.silent {
@@ -339,13 +349,13 @@ pub(super) fn add_self_health_notices(view: &DecisionView, out: &mut TurnDecisio
             add_notice(draft(format!("channel/{channel}/{}", silent.first), text, recipients), false, view, out);
         if added != NoticeOutcome::SentBefore {
             let error = silent.trouble.to_string();
-            add_journal_entry(view, out, Noted::ChannelSilent { channel: channel.clone(), error });
+            add_journal_entry(view, out, JournalEvent::ChannelFails { channel: channel.clone(), error });
         }
     }
 }
 
-pub(crate) fn add_journal_entry(view: &DecisionView, out: &mut TurnDecision, what: Noted) {
-    out.notes.push(Note { at: view.now, case: None, what });
+pub(crate) fn add_journal_entry(view: &DecisionView, out: &mut TurnDecision, what: JournalEvent) {
+    out.notes.push(JournalEntry { at: view.now, case: None, what });
 }
 
 /// Addresses the notice and adds it to the decision, unless it was sent before. With `again`, a repeated event is sent
@@ -379,7 +389,11 @@ pub(crate) fn add_notice(
         added = NoticeOutcome::Observed;
         to.clear();
         let urgency = text.urgency;
-        out.notes.push(Note { at: view.now, case, what: Noted::WouldNotify { urgency, title: title.clone() } });
+        out.notes.push(JournalEntry {
+            at: view.now,
+            case,
+            what: JournalEvent::WouldNotify { urgency, title: title.clone() },
+        });
     }
     let body = format!("{title}\n\nWhat pitlane does: {}\n\nWhat to do: {}\n", text.does, text.todo);
     out.notices.push(Notice { id, at: view.now, urgency: text.urgency, title, body, node, case, to, ends });
@@ -418,7 +432,7 @@ mod tests {
         let view = DecisionView::new(&state, &seen, &rules);
         let mut turn =
             CaseContext::new(&view, case_in_phase(Phase::Stranded { since: secs_after_noon(0), cancelled: None }));
-        turn.record_event(Noted::Closed { ending: CaseEnding::Returned, took: Period::mins(5), stay: 0 });
+        turn.record_event(JournalEvent::Closed { ending: CaseEnding::Returned, took: Period::mins(5), stay: 0 });
         let mut out = TurnDecision::default();
         add_case_notices(&turn, &mut out);
         let [closed] = out.notices.as_slice() else { panic!("{:?}", out.notices) };

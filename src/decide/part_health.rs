@@ -8,7 +8,7 @@ use pitlane_model::fault::{Fault, FaultKey};
 use pitlane_model::observed::{PartInventory, PartKind, PartSource, SensorReading};
 use pitlane_model::rules::SensorQuery;
 use pitlane_model::seen::{PortError, Seen, UnseenReason};
-use pitlane_model::wait::{Source, Wait};
+use pitlane_model::wait::{ReadingSource, Wait};
 
 use super::inventory::{age_suffix, bmc_list_outdated, list_age_max, unreadable_kind_wait};
 use super::view::DecisionView;
@@ -52,7 +52,10 @@ fn combine_readings(readings: impl Iterator<Item = SourceReading>) -> SourceRead
         (None, None, Some(wait)) => Err(wait),
         (None, None, None) => {
             let why = "no witness of this part is configured".to_owned();
-            Err(Wait::CannotSee { source: Source::Sensor, why: UnseenReason::Unknown(PortError::NotConfigured(why)) })
+            Err(Wait::CannotSee {
+                source: ReadingSource::Sensor,
+                why: UnseenReason::Unknown(PortError::NotConfigured(why)),
+            })
         }
     }
 }
@@ -63,14 +66,14 @@ fn is_part_not_found(wait: &Wait) -> bool {
 
 fn metrics_reading(fault: &FaultKey, view: &DecisionView) -> SourceReading {
     match view.seen.sensors.get(fault) {
-        Some(seen) => view.require_fresh(Source::Sensor, seen).cloned(),
-        None => Err(Wait::CannotSee { source: Source::Sensor, why: UnseenReason::NotAsked }),
+        Some(seen) => view.require_fresh(ReadingSource::Sensor, seen).cloned(),
+        None => Err(Wait::CannotSee { source: ReadingSource::Sensor, why: UnseenReason::NotAsked }),
     }
 }
 
 /// Returns `None` if no BMC is configured for this machine.
 fn bmc_reading(fault: &FaultKey, case: &Case, view: &DecisionView) -> Option<SourceReading> {
-    let cannot_see = |why| Wait::CannotSee { source: Source::Bmc, why };
+    let cannot_see = |why| Wait::CannotSee { source: ReadingSource::Bmc, why };
     let Some(seen) = view.seen.inventory.get(&fault.node) else { return Some(Err(cannot_see(UnseenReason::NotAsked))) };
     if let Seen::Unknown { why: PortError::NotConfigured(_) } = &seen.bmc {
         return None;
@@ -162,7 +165,7 @@ mod tests {
     }
 
     fn failed_reading(why: PortError) -> SourceReading {
-        Err(Wait::CannotSee { source: Source::Sensor, why: UnseenReason::Unknown(why) })
+        Err(Wait::CannotSee { source: ReadingSource::Sensor, why: UnseenReason::Unknown(why) })
     }
 
     #[test]

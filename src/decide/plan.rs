@@ -10,7 +10,7 @@ use pitlane_model::plan::{MoveMethod, MoveTiming, Plan, PlannedMigration};
 use pitlane_model::rates::{DrainForecast, MigrationRates};
 use pitlane_model::rules::{AutomationMode, HelperSetup, Policy, Rules};
 use pitlane_model::seen::{PortError, UnseenReason};
-use pitlane_model::wait::{Source, Wait};
+use pitlane_model::wait::{ReadingSource, Wait};
 
 use super::ha;
 use super::migratability::{Migratability, MigrationObstacle, MigrationTargets, guest_migratability};
@@ -378,7 +378,7 @@ fn check_size_known(id: GuestId, guest: &Guest) -> Result<(), Wait> {
         return Ok(());
     }
     let why = PortError::BadResponse(format!("the list shows no size for guest {id}"));
-    Err(Wait::CannotSee { source: Source::Guest, why: UnseenReason::Unknown(why) })
+    Err(Wait::CannotSee { source: ReadingSource::Guest, why: UnseenReason::Unknown(why) })
 }
 
 /// HA maintenance keeps HA from moving guests back onto the node. It is needed only if HA is in use, and possible only

@@ -29,7 +29,7 @@ pub fn check_queue_position(turn: &CaseContext) -> Result<(), Wait> {
         return Ok(());
     }
     if let Some(first) = turn.starting_node.clone() {
-        return Err(Wait::OneByOne { first });
+        return Err(Wait::OtherDrainFirst { first });
     }
     let mut reasons = preflight::blocking_budgets(&turn.case, turn.view).unwrap_or_else(|unseen| vec![unseen]);
     if reasons.is_empty() {
@@ -44,7 +44,7 @@ pub fn check_queue_position(turn: &CaseContext) -> Result<(), Wait> {
 pub fn is_queued(case: &Case, before: usize) -> bool {
     let behind = match &case.wait {
         Some(Wait::Verdict { reasons }) => reasons.iter().any(|wait| matches!(wait, Wait::Queued { .. })),
-        Some(Wait::OneByOne { .. }) => true,
+        Some(Wait::OtherDrainFirst { .. }) => true,
         _ => false,
     };
     behind && before >= ALWAYS_PLANNED_CASES && is_queueable(case)

@@ -9,7 +9,7 @@ use pitlane_model::case::{
     Case, CaseCancellation, CaseEnding, CaseOrigin, ClaimSource, DoneClaim, Handover, Phase, PlanApproval, Worker,
 };
 use pitlane_model::ids::{CaseId, NodeName, PolicyName};
-use pitlane_model::journal::{Note, Noted};
+use pitlane_model::journal::{JournalEntry, JournalEvent};
 use pitlane_model::owed::Owed;
 use pitlane_model::request::{OperatorRequest, RequestKind, RequestReply};
 use pitlane_model::rounds::NodeWork;
@@ -63,13 +63,15 @@ pub(super) fn apply_request<'a>(
         RequestKind::Pause { reason } => {
             let pause = OperatorPause { by: request.by.clone(), at: request.at, reason: reason.clone() };
             out.pause = Some(Some(pause));
-            out.notes
-                .push(global_journal_entry(view, Noted::Paused { by: request.by.clone(), reason: reason.clone() }));
+            out.notes.push(global_journal_entry(
+                view,
+                JournalEvent::Paused { by: request.by.clone(), reason: reason.clone() },
+            ));
             Ok(None)
         }
         RequestKind::Resume => {
             out.pause = Some(None);
-            out.notes.push(global_journal_entry(view, Noted::Resumed { by: request.by.clone() }));
+            out.notes.push(global_journal_entry(view, JournalEvent::Resumed { by: request.by.clone() }));
             Ok(None)
         }
         RequestKind::Approve { case, .. }
@@ -106,8 +108,8 @@ pub(super) fn apply_request<'a>(
                 }
             });
             let case = about.map(|turn| turn.case.id);
-            let what = Noted::Refused { by: request.by.clone(), why: why.clone() };
-            out.notes.push(Note { at: view.now, case, what });
+            let what = JournalEvent::Refused { by: request.by.clone(), why: why.clone() };
+            out.notes.push(JournalEntry { at: view.now, case, what });
             RequestReply::Refused { why }
         }
     };
@@ -118,8 +120,8 @@ fn find_case_of_node<'t>(node: &NodeName, turns: &'t [CaseContext]) -> Option<&'
     turns.iter().map(|turn| &turn.case).find(|case| &case.node == node)
 }
 
-fn global_journal_entry(view: &DecisionView, what: Noted) -> Note {
-    Note { at: view.now, case: None, what }
+fn global_journal_entry(view: &DecisionView, what: JournalEvent) -> JournalEntry {
+    JournalEntry { at: view.now, case: None, what }
 }
 
 fn request_drain<'a>(
@@ -137,7 +139,7 @@ fn request_drain<'a>(
         return Err(format!("{node} is not a member of the cluster; members are {members}"));
     }
     let asked = |reason: &str| CaseOrigin::Person { by: request.by.clone(), reason: reason.to_owned(), yes };
-    let opened = Noted::PersonOpened { node: node.clone(), by: request.by.clone(), reason: reason.to_owned() };
+    let opened = JournalEvent::PersonOpened { node: node.clone(), by: request.by.clone(), reason: reason.to_owned() };
     let preparing = Phase::new_preparing(view.now);
     if let Some(turn) = turns.iter_mut().find(|turn| &turn.case.node == node) {
         let id = turn.case.id;
@@ -163,15 +165,15 @@ fn request_drain<'a>(
                     turn.case.phase = preparing;
                 }
                 turn.case.in_place = None;
-                turn.record_event(Noted::PersonJoined { by: request.by.clone(), reason: reason.to_owned() });
+                turn.record_event(JournalEvent::PersonJoined { by: request.by.clone(), reason: reason.to_owned() });
                 Ok(Some(id))
             }
             // A disk is being replaced in place, and the operator wants the whole node drained.
             _ if in_place::is_under_way(&turn.case) => {
                 turn.case.origin = origin;
                 turn.case.policy = PolicyName::from(MANUAL_POLICY);
-                turn.record_event(Noted::PersonJoined { by: request.by.clone(), reason: reason.to_owned() });
-                turn.record_event(Noted::ServedByPerson { by: request.by.clone() });
+                turn.record_event(JournalEvent::PersonJoined { by: request.by.clone(), reason: reason.to_owned() });
+                turn.record_event(JournalEvent::PersonRequiresDrain { by: request.by.clone() });
                 in_place::take_the_whole_node(turn, &format!("{} wants the whole node", request.by));
                 Ok(Some(id))
             }
@@ -205,7 +207,11 @@ fn apply_to_case(request: &OperatorRequest, turn: &mut CaseContext, out: &mut Tu
             Phase::HandedOver { claim, cancelled, .. } if *hands_off == cancelled.is_some() => {
                 *claim = Some(DoneClaim { by: by.clone(), at, note: note.clone(), source: ClaimSource::Here });
                 let note = note.clone();
-                turn.record_event(if *hands_off { Noted::HandsOff { by } } else { Noted::ClaimedDone { by, note } });
+                turn.record_event(if *hands_off {
+                    JournalEvent::HandsOff { by }
+                } else {
+                    JournalEvent::ClaimedDone { by, note }
+                });
                 Ok(())
             }
             Phase::HandedOver { cancelled: Some(_), .. } => {
@@ -220,11 +226,11 @@ fn apply_to_case(request: &OperatorRequest, turn: &mut CaseContext, out: &mut Tu
             Err(format!("a note without words tells nobody anything; pitlane note {id} TEXT"))
         }
         RequestKind::Note { text, call: true, .. } => {
-            turn.record_event(Noted::Calls { by, text: text.clone() });
+            turn.record_event(JournalEvent::HelpRequested { by, text: text.clone() });
             Ok(())
         }
         RequestKind::Note { text, .. } => {
-            turn.record_event(Noted::Remark { by, text: text.clone() });
+            turn.record_event(JournalEvent::Remark { by, text: text.clone() });
             Ok(())
         }
         RequestKind::Retire { reason, .. } => match turn.case.phase {
@@ -236,7 +242,7 @@ fn apply_to_case(request: &OperatorRequest, turn: &mut CaseContext, out: &mut Tu
                 }
                 ensure_no_technician(&turn.case)?;
                 let why = CaseEnding::Retired { by, reason: reason.clone() };
-                turn.record_event(Noted::ReturnBegins { why: why.clone() });
+                turn.record_event(JournalEvent::ReturnBegins { why: why.clone() });
                 turn.case.phase = turn.giving_back_phase(why, None);
                 Ok(())
             }
@@ -256,7 +262,7 @@ fn apply_to_case(request: &OperatorRequest, turn: &mut CaseContext, out: &mut Tu
             (Some((host, _)), phase) if is_node_out_of_service(phase, turn.view, &turn.case) => {
                 let host = host.clone();
                 turn.case.heal = true;
-                turn.record_event(Noted::Heals { by, host });
+                turn.record_event(JournalEvent::HealingAllowed { by, host });
                 Ok(())
             }
             (Some(_), phase) => {
@@ -344,20 +350,20 @@ pub(super) fn abort_case(turn: &mut CaseContext, cancel: CaseCancellation) -> Re
     match &mut turn.case.phase {
         Phase::Confirming { .. } | Phase::Preparing { .. } | Phase::Draining { .. } if order_is_out => {
             let (by, reason) = (cancel.by.clone(), cancel.reason.clone());
-            turn.record_event(Noted::CalledOffHalfway { by, reason });
+            turn.record_event(JournalEvent::CalledOffHalfway { by, reason });
             turn.case.in_place = None;
             turn.case.phase = turn.handed_over_phase(Handover::Halfway, Some(cancel));
             Ok(())
         }
         Phase::Confirming { .. } | Phase::Preparing { .. } | Phase::Draining { .. } => {
-            turn.record_event(Noted::ReturnBegins { why: ending.clone() });
+            turn.record_event(JournalEvent::ReturnBegins { why: ending.clone() });
             turn.case.phase = turn.giving_back_phase(ending, None);
             Ok(())
         }
         Phase::Proving { handover, cancelled, .. } if !handover.is_node_in_service() => {
             *cancelled = Some(cancel.clone());
             let CaseCancellation { by, reason, .. } = cancel;
-            turn.record_event(Noted::CalledOffProving { by, reason });
+            turn.record_event(JournalEvent::CalledOffProving { by, reason });
             Ok(())
         }
         Phase::HandedOver { handover, cancelled, .. } | Phase::Proving { handover, cancelled, .. } => {
@@ -365,9 +371,9 @@ pub(super) fn abort_case(turn: &mut CaseContext, cancel: CaseCancellation) -> Re
             let CaseCancellation { by, reason, .. } = cancel;
             let in_place = matches!(handover, Handover::InPlace { .. });
             turn.record_event(match in_place {
-                true => Noted::CalledOffInPlace { by, reason },
-                false if by_helper => Noted::WorkCalledOff { by, reason },
-                false => Noted::Cancelled { by, reason },
+                true => JournalEvent::CalledOffInPlace { by, reason },
+                false if by_helper => JournalEvent::WorkCalledOff { by, reason },
+                false => JournalEvent::Cancelled { by, reason },
             });
             Ok(())
         }

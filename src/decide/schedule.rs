@@ -8,7 +8,7 @@ use pitlane_model::case::schedule::ApprovedEffect;
 use pitlane_model::case::{Case, CaseOrigin, Phase, PlanApproval};
 use pitlane_model::fault::Fault;
 use pitlane_model::ids::GuestId;
-use pitlane_model::journal::Noted;
+use pitlane_model::journal::JournalEvent;
 use pitlane_model::plan::{GuestFate, Plan, PlanEffect};
 use pitlane_model::rules::{AutomationMode, FaultResponse, Policy};
 use pitlane_model::status_page::maintenance::GuestHarm;
@@ -51,7 +51,7 @@ pub fn check_date_not_missed(turn: &mut CaseContext) -> Result<(), Wait> {
 pub fn ensure_date_reached(case: &Case, view: &DecisionView) -> Result<(), Wait> {
     match case.schedule.pending_date() {
         Some(date) if view.now < date.begins => Err(Wait::Scheduled { begins: date.begins }),
-        Some(_) if !is_clock_trusted(view) => Err(Wait::ClockUnsure),
+        Some(_) if !is_clock_trusted(view) => Err(Wait::ClocksDisagree),
         _ => Ok(()),
     }
 }
@@ -69,7 +69,7 @@ pub fn tolerate_early_refusal(
     let left = time_until_date(&turn.case, turn.view.now);
     let whole = planned.as_ref().is_ok_and(|planned| planned.stuck.is_empty() && planned.unplaced.is_empty());
     match turn.case.schedule.approved {
-        _ if left.is_zero() || refusal.wants_a_deeper_look() => Err(refusal),
+        _ if left.is_zero() || refusal.needs_detailed_read() => Err(refusal),
         None if whole => Ok(()),
         Some(_) if left > VERDICT_LEAD_TIME => ensure_date_reached(&turn.case, turn.view),
         _ => Err(refusal),
@@ -105,7 +105,11 @@ pub fn record_drain_start(turn: &mut CaseContext, plan: &Plan) {
     if let Some(ApprovedEffect { approval, .. }) = turn.case.schedule.approved.take()
         && approval.hash != plan.approval_hash()
     {
-        turn.record_event(Noted::ApprovalCarried { by: approval.by, from: approval.hash, to: plan.approval_hash() });
+        turn.record_event(JournalEvent::ApprovalCarried {
+            by: approval.by,
+            from: approval.hash,
+            to: plan.approval_hash(),
+        });
     }
     let schedule = &mut turn.case.schedule;
     if plan.in_place.is_empty() && (!schedule.is_empty() || turn.view.rules.public) {
@@ -142,7 +146,7 @@ fn exceeds_approved_harm(harm: &BTreeMap<GuestId, GuestHarm>, approved: &BTreeMa
 /// drains automatically, the work becomes an emergency; otherwise an operator is alerted and decides.
 fn escalate_new_faults(turn: &mut CaseContext) {
     let (view, case) = (turn.view, &turn.case);
-    let held_back = case.schedule.pending_date().is_some() || matches!(case.wait, Some(Wait::CustomersNotAsked { .. }));
+    let held_back = case.schedule.pending_date().is_some() || matches!(case.wait, Some(Wait::WorkNotAnnounced { .. }));
     if !held_back || matches!(case.origin, CaseOrigin::Alarm { .. }) {
         return;
     }
@@ -168,7 +172,7 @@ fn escalate_new_faults(turn: &mut CaseContext) {
             (turn.case.schedule.date, turn.case.schedule.approved, turn.case.work) = (None, None, None);
             turn.case.phase = Phase::new_preparing(view.now);
         }
-        turn.record_event(Noted::FaultBeforeTheDate { fault: key, emergency });
+        turn.record_event(JournalEvent::FaultBeforeTheDate { fault: key, emergency });
     }
 }
 

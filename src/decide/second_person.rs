@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 
 use pitlane_model::case::{Case, CaseOrigin, Phase, PlanApproval};
 use pitlane_model::ids::Person;
-use pitlane_model::journal::Noted;
+use pitlane_model::journal::JournalEvent;
 use pitlane_model::plan::Plan;
 use pitlane_model::rules::Policy;
 use pitlane_model::wait::Wait;
@@ -31,7 +31,7 @@ pub(super) fn approve_plan(turn: &mut CaseContext, given: PlanApproval) -> Resul
     let wants_two = turn.view.case_policy(&turn.case).is_ok_and(|policy| policy.respond.second_person);
     let (now, entry) = match first.filter(|first| wants_two && first.hash == hash) {
         None => {
-            let entry = Noted::Approved { by: given.by.clone(), hash: hash.clone() };
+            let entry = JournalEvent::Approved { by: given.by.clone(), hash: hash.clone() };
             (PlanApproval { hash, ..given }, entry)
         }
         Some(PlanApproval { second: Some(second), by, .. }) => {
@@ -45,7 +45,7 @@ pub(super) fn approve_plan(turn: &mut CaseContext, given: PlanApproval) -> Resul
                     given.by
                 ));
             }
-            let entry = Noted::ApprovedToo { by: given.by.clone(), first: first.by.clone(), hash };
+            let entry = JournalEvent::SecondApproval { by: given.by.clone(), first: first.by.clone(), hash };
             (PlanApproval { second: Some(given.by), ..first }, entry)
         }
     };

@@ -10,7 +10,7 @@ use pitlane_model::case::Case;
 use pitlane_model::ids::{ClusterName, NodeName};
 use pitlane_model::rules::shared_budget::{BudgetSlot, SharedBudget};
 use pitlane_model::state::TurnDecision;
-use pitlane_model::wait::{Source, Wait};
+use pitlane_model::wait::{ReadingSource, Wait};
 
 use super::nodes_out::observed_nodes_out;
 use super::view::DecisionView;
@@ -25,7 +25,7 @@ pub(super) fn exhausted_budgets(
     view: &DecisionView,
 ) -> Result<Vec<Wait>, Wait> {
     let Some(shared) = &view.rules.shared else { return Ok(Vec::new()) };
-    let slots = view.require_fresh(Source::Places, &view.seen.places)?;
+    let slots = view.require_fresh(ReadingSource::Places, &view.seen.places)?;
     let mut full = Vec::new();
     for budget in shared.budgets.iter().filter(|budget| budget.includes_node(node)) {
         let out = other_nodes_in_budget(node, &shared.cluster, budget, slots, out_here);

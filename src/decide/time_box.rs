@@ -10,7 +10,7 @@ use pitlane_model::case::schedule::WorkDate;
 use pitlane_model::case::time_box::TimeBox;
 use pitlane_model::case::{Case, CaseEnding, Handover, Phase};
 use pitlane_model::ids::{GuestId, NodeName, Person};
-use pitlane_model::journal::Noted;
+use pitlane_model::journal::JournalEvent;
 use pitlane_model::observed::{GuestKind, PowerState};
 use pitlane_model::owed::GuestLocation;
 use pitlane_model::plan::Plan;
@@ -208,7 +208,7 @@ pub(super) fn abort_if_late(turn: &mut CaseContext) {
     let reason =
         format!("the way back takes {}, and the time box of {} would be overrun", time_box.way_back, time_box.within);
     let why = CaseEnding::Aborted { by: Person::from("pitlane"), reason };
-    turn.record_event(Noted::ReturnBegins { why: why.clone() });
+    turn.record_event(JournalEvent::ReturnBegins { why: why.clone() });
     let (since, clean_since, handover, course) = (turn.view.now, None, None, Vec::new());
     turn.case.phase = Phase::GivingBack { since, why, clean_since, handover, course };
 }
@@ -225,7 +225,7 @@ pub(super) fn report_passed_limits(turn: &mut CaseContext) {
     }
     if age_at(now, time_box.since) > time_box.within.0 && !turn.case.overran {
         turn.case.overran = true;
-        turn.record_event(Noted::Overrun { time_box: time_box.within });
+        turn.record_event(JournalEvent::TimeBoxOverrun { time_box: time_box.within });
     }
 }
 
@@ -240,7 +240,7 @@ fn report_last_safe_abort(turn: &mut CaseContext, time_box: &TimeBox) {
     };
     let choose = handed_over && overrun_policy(turn) == Some(OnOverrun::BackOut);
     let TimeBox { within, ends, way_back, .. } = *time_box;
-    turn.record_event(Noted::LastSafeAbort { within, ends, way_back, choose });
+    turn.record_event(JournalEvent::LastSafeAbort { within, ends, way_back, choose });
 }
 
 fn overrun_policy(turn: &CaseContext) -> Option<OnOverrun> {

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use pitlane_model::case::{Case, CaseCancellation, CaseEnding, Handover, Phase};
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::journal::{Note, Noted};
+use pitlane_model::journal::{JournalEntry, JournalEvent};
 use pitlane_model::notice::retry_at;
 use pitlane_model::plan::Plan;
 use pitlane_model::rules::AutomationMode;
@@ -21,7 +21,7 @@ use super::view::DecisionView;
 pub(super) struct CaseContext<'a> {
     pub view: &'a DecisionView<'a>,
     pub case: Case,
-    pub journal: Vec<Note>,
+    pub journal: Vec<JournalEntry>,
     pub steps: Vec<Step>,
     /// A node whose drain begins in this turn. The observations do not show that yet, so no other drain may begin.
     pub starting_node: Option<NodeName>,
@@ -73,8 +73,8 @@ impl<'a> CaseContext<'a> {
         Phase::HandedOver { since: self.view.now, handover, claim: None, cancelled }
     }
 
-    pub fn record_event(&mut self, what: Noted) {
-        self.journal.push(Note { at: self.view.now, case: Some(self.case.id), what });
+    pub fn record_event(&mut self, what: JournalEvent) {
+        self.journal.push(JournalEntry { at: self.view.now, case: Some(self.case.id), what });
     }
 
     /// Plans a step, unless it was done or tried a moment ago, and returns whether it was planned. `settle` is how long
@@ -154,7 +154,7 @@ impl<'a> CaseContext<'a> {
     pub fn step_failure(&self, key: &StepKey) -> Option<Wait> {
         match &self.last_attempt(key)?.outcome {
             StepOutcome::Failed { trouble: error } => {
-                Some(Wait::EffectFails { effect: key.clone(), error: error.to_string() })
+                Some(Wait::StepFails { effect: key.clone(), error: error.to_string() })
             }
             _ => None,
         }
@@ -164,17 +164,18 @@ impl<'a> CaseContext<'a> {
     pub fn set_wait(&mut self, wait: Wait) {
         let old = self.case.wait.as_ref();
         // A wait for a detailed read is never journaled, and is replaced by whatever that read shows.
-        let same_depth = |old: &&Wait| old.wants_a_deeper_look() == wait.wants_a_deeper_look();
+        let same_depth = |old: &&Wait| old.needs_detailed_read() == wait.needs_detailed_read();
         let old = old.filter(same_depth);
         let known = old.is_some_and(|old| old.subject() == wait.subject());
-        let known_to_people = old.is_some_and(|old| old.headline() == wait.headline() || wait.ebbs(old));
+        let known_to_people =
+            old.is_some_and(|old| old.headline() == wait.headline() || wait.is_same_incident_easing(old));
         // Each guest that is not running gets its own journal entry, whatever else the case waits for.
         let apart = |wait: &Wait| matches!(wait, Wait::GuestFrozen { .. } | Wait::GuestDown { .. });
         // The end of a journaled wait is journaled too: by the entry for what happened instead, or else by the quiet
         // wait that follows.
-        let ends = self.journal.is_empty() && old.is_some_and(|old| !old.quiet() && !apart(old));
-        if !known_to_people && !apart(&wait) && !wait.wants_a_deeper_look() && (!wait.quiet() || ends) {
-            self.record_event(Noted::Waits { wait: wait.clone() });
+        let ends = self.journal.is_empty() && old.is_some_and(|old| !old.is_quiet() && !apart(old));
+        if !known_to_people && !apart(&wait) && !wait.needs_detailed_read() && (!wait.is_quiet() || ends) {
+            self.record_event(JournalEvent::Waits { wait: wait.clone() });
         }
         // A wait's text may contain measurements. Keep the first text while the subject is the same, or every turn
         // would write to the store. `Unconfirmed` is the exception: its failure count rarely changes, and operators

@@ -23,7 +23,7 @@ use pitlane_model::rules::{AlarmsSetup, Policy, Rules};
 use pitlane_model::seen::{PortError, Seen, UnseenReason};
 use pitlane_model::state::StoredState;
 use pitlane_model::time::{Period, Time, age_at};
-use pitlane_model::wait::{Source, Wait};
+use pitlane_model::wait::{ReadingSource, Wait};
 
 use super::correlate::{self, AlarmStorm};
 use super::faults::{self, DerivedFaults};
@@ -73,13 +73,13 @@ impl<'a> DecisionView<'a> {
         since >= self.seen.watching_since && since <= self.now
     }
 
-    pub fn require_fresh<T>(&self, source: Source, seen: &'a Seen<T>) -> Result<&'a T, Wait> {
+    pub fn require_fresh<T>(&self, source: ReadingSource, seen: &'a Seen<T>) -> Result<&'a T, Wait> {
         seen.fresh_value(self.now, self.rules.limits.fresh_for.0).map_err(|why| Wait::CannotSee { source, why })
     }
 
     /// Returns the first member's snapshot, but only with quorum: a member without it answers with old data.
     pub fn cluster(&self) -> Result<&'a ClusterSnapshot, Wait> {
-        require_quorum(self.require_fresh(Source::Cluster, &self.seen.pve.first)?)
+        require_quorum(self.require_fresh(ReadingSource::Cluster, &self.seen.pve.first)?)
     }
 
     /// Returns a second member's snapshot, or `None` if fewer than two members other than `without` are online.
@@ -88,35 +88,35 @@ impl<'a> DecisionView<'a> {
         if others < 2 {
             return Ok(None);
         }
-        require_quorum(self.require_fresh(Source::SecondMember, &self.seen.pve.second)?).map(Some)
+        require_quorum(self.require_fresh(ReadingSource::SecondMember, &self.seen.pve.second)?).map(Some)
     }
 
     pub fn ha_status(&self) -> Result<&'a HaView, Wait> {
-        self.require_fresh(Source::Ha, &self.seen.pve.ha)
+        self.require_fresh(ReadingSource::Ha, &self.seen.pve.ha)
     }
 
     pub fn ha_rules(&self) -> Result<&'a HaRules, Wait> {
-        self.require_fresh(Source::HaRules, &self.seen.pve.ha_rules)
+        self.require_fresh(ReadingSource::HaRules, &self.seen.pve.ha_rules)
     }
 
     pub fn node_detail(&self, node: &NodeName) -> Result<&'a NodeDetail, Wait> {
         match self.seen.pve.nodes.get(node) {
-            Some(seen) => self.require_fresh(Source::Node, seen),
-            None => Err(not_read_yet(Source::Node)),
+            Some(seen) => self.require_fresh(ReadingSource::Node, seen),
+            None => Err(not_read_yet(ReadingSource::Node)),
         }
     }
 
     pub fn guest_detail(&self, guest: GuestId) -> Result<&'a GuestDetail, Wait> {
         match self.seen.pve.guests.get(&guest) {
             Some(Seen::Unknown { why: PortError::NotYet(_) }) => Err(Wait::GuestMoving { guest }),
-            Some(seen) => self.require_fresh(Source::Guest, seen),
-            None => Err(not_read_yet(Source::Guest)),
+            Some(seen) => self.require_fresh(ReadingSource::Guest, seen),
+            None => Err(not_read_yet(ReadingSource::Guest)),
         }
     }
 
     /// Accepts any age, because the observation already drops readings older than the round allows.
     pub fn node_software(&self, node: &NodeName) -> Result<&'a NodeSoftware, Wait> {
-        let (source, seen) = (Source::Software, self.seen.software.get(node));
+        let (source, seen) = (ReadingSource::Software, self.seen.software.get(node));
         seen.ok_or_else(|| not_read_yet(source))?
             .fresh_value(self.now, Duration::MAX)
             .map_err(|why| Wait::CannotSee { source, why })
@@ -124,13 +124,13 @@ impl<'a> DecisionView<'a> {
 
     /// Returns the backups, replication and processors that were read for this node.
     pub fn node_survey(&self, node: &NodeName) -> Result<&'a NodeSurvey, Wait> {
-        let survey = self.seen.surveys.get(node).ok_or_else(|| not_read_yet(Source::Survey))?;
+        let survey = self.seen.surveys.get(node).ok_or_else(|| not_read_yet(ReadingSource::Survey))?;
         let old = age_at(self.now, survey.asked_at);
         if old <= SURVEY_MAX_AGE {
             return Ok(survey);
         }
         let why = UnseenReason::Stale { age: Period::secs(old.as_secs()) };
-        Err(Wait::CannotSee { source: Source::Survey, why })
+        Err(Wait::CannotSee { source: ReadingSource::Survey, why })
     }
 
     /// Checks that the API token can see every guest. Without that privilege Proxmox silently shortens its lists, so an
@@ -140,7 +140,7 @@ impl<'a> DecisionView<'a> {
     /// The privilege is missing, or the privileges are unknown.
     pub fn ensure_guests_visible(&self) -> Result<(), Wait> {
         let (privilege, path) = ("VM.Audit", "/vms");
-        if self.require_fresh(Source::Privileges, &self.seen.pve.privileges)?.has_privilege(privilege, path) {
+        if self.require_fresh(ReadingSource::Privileges, &self.seen.pve.privileges)?.has_privilege(privilege, path) {
             return Ok(());
         }
         Err(Wait::MissingPrivilege { privilege: privilege.to_owned(), path: path.to_owned() })
@@ -150,13 +150,13 @@ impl<'a> DecisionView<'a> {
     /// s at most, and its list already lags by a scrape and a rule evaluation.
     pub fn listed_alarms(&self) -> Result<&'a AlarmsView, Wait> {
         let fresh = self.seen.alarms.fresh_value(self.now, ALARMS_MAX_AGE);
-        fresh.map_err(|why| Wait::CannotSee { source: Source::Alarms, why })
+        fresh.map_err(|why| Wait::CannotSee { source: ReadingSource::Alarms, why })
     }
 
     /// Returns our silences in Alertmanager, with the same age limit as its alerts.
     pub fn own_silences(&self) -> Result<&'a SilencesView, Wait> {
         let fresh = self.seen.silences.fresh_value(self.now, ALARMS_MAX_AGE);
-        fresh.map_err(|why| Wait::CannotSee { source: Source::Alarms, why })
+        fresh.map_err(|why| Wait::CannotSee { source: ReadingSource::Alarms, why })
     }
 
     /// Returns the reasons why some alerts may be unknown or unresolved, each with its remedy.
@@ -243,6 +243,6 @@ fn require_quorum(snapshot: &ClusterSnapshot) -> Result<&ClusterSnapshot, Wait> 
     if snapshot.quorate { Ok(snapshot) } else { Err(Wait::NoQuorum { member: snapshot.member.clone() }) }
 }
 
-pub fn not_read_yet(source: Source) -> Wait {
+pub fn not_read_yet(source: ReadingSource) -> Wait {
     Wait::CannotSee { source, why: UnseenReason::NotAsked }
 }

@@ -7,7 +7,7 @@ use std::path::Path;
 
 use pitlane_model::api::views::{MoveProgress, TurnSnapshot};
 use pitlane_model::case::{Case, PhaseName};
-use pitlane_model::journal::{Note, Noted};
+use pitlane_model::journal::{JournalEntry, JournalEvent};
 use pitlane_model::json::ToJson;
 use pitlane_model::time::{Time, age_at};
 use pitlane_model::verdict::Verdict;
@@ -91,7 +91,7 @@ impl DemoNarrator {
         self.print_event("people", text);
     }
 
-    pub fn print_journal_entries(&mut self, entries: &[(u64, Note)]) {
+    pub fn print_journal_entries(&mut self, entries: &[(u64, JournalEntry)]) {
         for (seq, entry) in entries {
             self.seq = *seq;
             self.now = entry.at;
@@ -104,7 +104,7 @@ impl DemoNarrator {
             } else {
                 self.print_event("pitlane", &entry.what.to_string());
             }
-            if matches!(entry.what, Noted::Phase { .. }) {
+            if matches!(entry.what, JournalEvent::PhaseChanged { .. }) {
                 self.verdict_printed = false;
             }
         }

@@ -9,7 +9,7 @@ use super::case::time_box::TimeBox;
 use super::customers::{AnswerHistory, CustomerLetter, CustomerOutlook};
 use super::fault::{Fault, FaultKey, UnmappedAlert};
 use super::ids::{CaseId, GuestId, NodeName, Person, RequestId};
-use super::journal::Note;
+use super::journal::JournalEntry;
 use super::notice::{ChannelName, FailingChannel, Notice, NoticeId};
 use super::plan::Plan;
 use super::rates::MigrationRates;
@@ -141,7 +141,7 @@ pub struct OperatorPause {
 pub struct TurnDecision {
     /// New and changed cases, each with the revision at which it was read (0 for a new one).
     pub cases: Vec<Case>,
-    pub notes: Vec<Note>,
+    pub notes: Vec<JournalEntry>,
     /// Notices to store with the journal entries, once per ID, and to deliver afterwards.
     #[serde(default)]
     pub notices: Vec<Notice>,

@@ -5,7 +5,7 @@ use std::time::Duration;
 use pitlane_model::api::views::TurnSnapshot;
 use pitlane_model::seen::PortError;
 use pitlane_model::step::{StepAction, StepOutcome};
-use pitlane_model::wait::Source;
+use pitlane_model::wait::ReadingSource;
 
 /// Receives the loop's metrics. Explanations for people belong in the journal.
 pub trait LoopMetrics: Send + Sync {
@@ -13,6 +13,6 @@ pub trait LoopMetrics: Send + Sync {
     /// Called by the loop every few seconds while it waits for the next turn, to show that it is alive.
     fn record_idle_tick(&self) {}
     fn record_turn(&self, took: Duration, snapshot: &TurnSnapshot);
-    fn record_read(&self, source: Source, outcome: Result<(), &PortError>);
+    fn record_read(&self, source: ReadingSource, outcome: Result<(), &PortError>);
     fn record_step(&self, action: &StepAction, outcome: &StepOutcome);
 }

@@ -7,7 +7,7 @@ use pitlane_model::alert::{AlertEpisode, AlertEpisodes, EpisodeKey, ListedAlert}
 use pitlane_model::api::views::UnreadableDeliveries;
 use pitlane_model::case::Case;
 use pitlane_model::ids::{CaseId, RequestId};
-use pitlane_model::journal::Note;
+use pitlane_model::journal::JournalEntry;
 use pitlane_model::rates::MeasuredMigration;
 use pitlane_model::request::{OperatorRequest, RequestReply};
 use pitlane_model::seen::PortError;
@@ -93,8 +93,12 @@ pub trait ArchivePort: Send + Sync {
     async fn list_cases(&self, limit: usize) -> Result<Vec<Case>, PortError>;
     async fn find_case(&self, id: CaseId) -> Result<Option<Case>, PortError>;
     /// Reads the journal entries after sequence number `after`, oldest first, of one case or, with `None`, of all.
-    async fn read_journal(&self, case: Option<CaseId>, after: u64, limit: usize)
-    -> Result<Vec<(u64, Note)>, PortError>;
+    async fn read_journal(
+        &self,
+        case: Option<CaseId>,
+        after: u64,
+        limit: usize,
+    ) -> Result<Vec<(u64, JournalEntry)>, PortError>;
     /// The sequence number of the journal's last entry, or 0 if it is empty.
     async fn last_journal_sequence(&self) -> Result<u64, PortError>;
     async fn read_attempt_log(&self, case: CaseId) -> Result<BTreeMap<StepId, StepAttempt>, PortError>;

@@ -278,7 +278,7 @@ struct NoMetrics;
 
 impl LoopMetrics for NoMetrics {
     fn record_turn(&self, _took: Duration, _shown: &TurnSnapshot) {}
-    fn record_read(&self, _source: pitlane_model::wait::Source, _outcome: Result<(), &PortError>) {}
+    fn record_read(&self, _source: pitlane_model::wait::ReadingSource, _outcome: Result<(), &PortError>) {}
     fn record_step(&self, _action: &pitlane_model::step::StepAction, _outcome: &pitlane_model::step::StepOutcome) {}
 }
 

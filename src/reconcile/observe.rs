@@ -18,7 +18,7 @@ use pitlane_model::state::StoredState;
 use pitlane_model::step::{StepId, StepOutcome};
 use pitlane_model::step_key::StepKey;
 use pitlane_model::time::{Period, Time, age_at};
-use pitlane_model::wait::Source;
+use pitlane_model::wait::ReadingSource;
 
 use super::{Ports, alarms, budget_slots, clock_check, machines, recovery, rounds, silences, storage_readings, survey};
 
@@ -358,12 +358,12 @@ fn time_before(now: Time, span: Duration) -> Time {
 }
 
 fn record_read_metrics(ports: &Ports, observed: &Observed) {
-    let reads: [(Source, Option<Result<(), &PortError>>); 5] = [
-        (Source::Cluster, read_outcome(&observed.pve.first)),
-        (Source::Ha, read_outcome(&observed.pve.ha)),
-        (Source::Ceph, read_outcome(&observed.ceph)),
-        (Source::Helper, read_outcome(&observed.helper)),
-        (Source::Alarms, read_outcome(&observed.alarms)),
+    let reads: [(ReadingSource, Option<Result<(), &PortError>>); 5] = [
+        (ReadingSource::Cluster, read_outcome(&observed.pve.first)),
+        (ReadingSource::Ha, read_outcome(&observed.pve.ha)),
+        (ReadingSource::Ceph, read_outcome(&observed.ceph)),
+        (ReadingSource::Helper, read_outcome(&observed.helper)),
+        (ReadingSource::Alarms, read_outcome(&observed.alarms)),
     ];
     for (source, seen) in reads {
         if let Some(seen) = seen {

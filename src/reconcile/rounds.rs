@@ -84,7 +84,7 @@ pub(super) async fn preview_round(
         seen = observe_all(world, rules, &pitlane_decide::plan_reads(&state), &state, &seen).await?;
         round = match pitlane_decide::continue_planning(round, &state, &seen, rules) {
             (round, Ok(())) => return Ok(Ok(Round { wait: None, ..round })),
-            (round, Err(wait)) if wait.wants_a_deeper_look() && passes_left > 0 => round,
+            (round, Err(wait)) if wait.needs_detailed_read() && passes_left > 0 => round,
             (round, Err(wait)) if wait.is_stale() && passes_left > 0 => Round { wait: Some(wait), ..round },
             (_, Err(wait)) => return Err(PortError::Unreachable(format!("{wait}; {}", wait.remedy()))),
         };

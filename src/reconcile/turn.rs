@@ -7,7 +7,7 @@ use std::time::Instant;
 use pitlane_model::api::views::TurnSnapshot;
 use pitlane_model::fault::UnmappedAlert;
 use pitlane_model::ids::Fingerprint;
-use pitlane_model::journal::{Note, Noted};
+use pitlane_model::journal::{JournalEntry, JournalEvent};
 use pitlane_model::locks::MutexExt;
 use pitlane_model::observed::Observed;
 use pitlane_model::state::{StoredState, TurnDecision};
@@ -145,11 +145,11 @@ fn new_snapshot(
     }
 }
 
-pub(crate) fn log_journal_entries(entries: &[Note]) {
+pub(crate) fn log_journal_entries(entries: &[JournalEntry]) {
     for entry in entries {
         match entry.case {
             // Warn about clock problems, because reported durations may be wrong by the same amount.
-            None if matches!(entry.what, Noted::ClockJumped { .. } | Noted::MachineClockWrong { .. }) => {
+            None if matches!(entry.what, JournalEvent::ClockJumped { .. } | JournalEvent::MachineClockWrong { .. }) => {
                 warn!("{}", entry.what);
             }
             Some(case) => info!(case.id = %case, "case {case}: {}", entry.what),

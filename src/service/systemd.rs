@@ -9,7 +9,7 @@ use std::time::Duration;
 use pitlane_model::api::views::TurnSnapshot;
 use pitlane_model::seen::PortError;
 use pitlane_model::step::{StepAction, StepOutcome};
-use pitlane_model::wait::Source;
+use pitlane_model::wait::ReadingSource;
 use pitlane_ports::LoopMetrics;
 use sd_notify::NotifyState;
 use tokio::sync::watch;
@@ -43,7 +43,7 @@ impl LoopMetrics for WatchdogMetrics {
         notify_systemd(&[NotifyState::Watchdog, NotifyState::Status(&status_line(snapshot))]);
     }
 
-    fn record_read(&self, source: Source, outcome: Result<(), &PortError>) {
+    fn record_read(&self, source: ReadingSource, outcome: Result<(), &PortError>) {
         self.metrics.record_read(source, outcome);
         notify_systemd(&[NotifyState::Watchdog]);
     }

@@ -19,7 +19,7 @@ use pitlane_model::api::views::{ActiveConfig, TurnSnapshot};
 use pitlane_model::case::PhaseName;
 use pitlane_model::seen::PortError;
 use pitlane_model::step::{StepAction, StepOutcome};
-use pitlane_model::wait::Source;
+use pitlane_model::wait::ReadingSource;
 use pitlane_ports::{IngestCounts, LoopMetrics};
 use prometheus::{
     Gauge, GaugeVec, Histogram, HistogramOpts, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts, Registry,
@@ -258,11 +258,11 @@ impl ServiceMetrics {
         self.blind.set(i64::from(snapshot.cluster_read_error().is_some()));
         let seen = &snapshot.observed;
         for (source, at) in [
-            (Source::Cluster, seen.pve.first.observed_at()),
-            (Source::Ha, seen.pve.ha.observed_at()),
-            (Source::Ceph, seen.ceph.observed_at()),
-            (Source::Helper, seen.helper.observed_at()),
-            (Source::Alarms, seen.alarms.observed_at()),
+            (ReadingSource::Cluster, seen.pve.first.observed_at()),
+            (ReadingSource::Ha, seen.pve.ha.observed_at()),
+            (ReadingSource::Ceph, seen.ceph.observed_at()),
+            (ReadingSource::Helper, seen.helper.observed_at()),
+            (ReadingSource::Alarms, seen.alarms.observed_at()),
         ] {
             // A source that cannot be read keeps the time of its last successful reading.
             if let Some(at) = at {
@@ -314,7 +314,7 @@ impl LoopMetrics for ServiceMetrics {
         self.update_gauges(snapshot);
     }
 
-    fn record_read(&self, source: Source, outcome: Result<(), &PortError>) {
+    fn record_read(&self, source: ReadingSource, outcome: Result<(), &PortError>) {
         self.looks
             .with_label_values(&[source_label(&source).as_str(), outcome.err().map_or("ok", PortError::metric_label)])
             .inc();
@@ -340,6 +340,6 @@ fn replace_series<'a>(gauge: &IntGaugeVec, values: impl IntoIterator<Item = (&'a
 }
 
 /// The source's serialised name, for use as a label value.
-fn source_label(source: &Source) -> String {
+fn source_label(source: &ReadingSource) -> String {
     serde_json::to_value(source).ok().and_then(|v| v.as_str().map(str::to_owned)).unwrap_or_default()
 }

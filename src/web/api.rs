@@ -13,7 +13,7 @@ use pitlane_model::api::views::{
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::fault::Fault;
 use pitlane_model::ids::{CaseId, NodeName};
-use pitlane_model::journal::Note;
+use pitlane_model::journal::JournalEntry;
 use pitlane_model::plan::PlanEffect;
 use pitlane_model::recovery::CardColour;
 use pitlane_model::seen::PortError;
@@ -214,7 +214,7 @@ pub async fn load_case_view(shared: &WebState, id: CaseId) -> Result<CaseView, H
     build_case_view(shared, id, journal).await
 }
 
-pub async fn load_case_journal(shared: &WebState, id: CaseId) -> Result<Vec<(u64, Note)>, HttpRefusal> {
+pub async fn load_case_journal(shared: &WebState, id: CaseId) -> Result<Vec<(u64, JournalEntry)>, HttpRefusal> {
     let mut journal = Vec::new();
     for _ in 0..JOURNAL_PAGES_MAX {
         let after = journal.last().map_or(0, |(seq, _)| *seq);
@@ -228,7 +228,11 @@ pub async fn load_case_journal(shared: &WebState, id: CaseId) -> Result<Vec<(u64
     Ok(journal)
 }
 
-async fn build_case_view(shared: &WebState, id: CaseId, journal: Vec<(u64, Note)>) -> Result<CaseView, HttpRefusal> {
+async fn build_case_view(
+    shared: &WebState,
+    id: CaseId,
+    journal: Vec<(u64, JournalEntry)>,
+) -> Result<CaseView, HttpRefusal> {
     let case = shared.archive.find_case(id).await?.ok_or_else(|| HttpRefusal::Missing(format!("case {id}")))?;
     let now = shared.clock.now();
     let journal: Vec<JournalLine> = journal.into_iter().map(JournalLine::from).collect();

@@ -4,7 +4,7 @@
 use axum::extract::State;
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::ids::CaseId;
-use pitlane_model::journal::Note;
+use pitlane_model::journal::JournalEntry;
 use pitlane_model::report::{CaseReport, CaseReportList, CaseSummary};
 use pitlane_model::time::{Period, age_at};
 use serde::Deserialize;
@@ -75,6 +75,6 @@ pub async fn load_period_reports(shared: &WebState, span: &ReportPeriodQuery) ->
 
 async fn build_case_report(shared: &WebState, case: &Case) -> Result<CaseReport, HttpRefusal> {
     let journal = load_case_journal(shared, case.id).await?;
-    let entries: Vec<Note> = journal.into_iter().map(|(_, entry)| entry).collect();
+    let entries: Vec<JournalEntry> = journal.into_iter().map(|(_, entry)| entry).collect();
     Ok(CaseReport::from_journal(case.id, case.node.clone(), &entries, shared.clock.now()))
 }

@@ -180,7 +180,7 @@ async fn overview_case_and_fleet_agree_on_who_needs_a_person() {
     let verdict = |reasons: &[&Wait]| Wait::Verdict { reasons: reasons.iter().copied().cloned().collect() };
     let backup = Wait::BackupRunning { node: "pve2".into() };
     let budget = Wait::NodesOut { out: ["pve3".into()].into(), max: 1 };
-    let quorum = Wait::QuorumAfter { votes_left: 1, votes_total: 3 };
+    let quorum = Wait::QuorumAtRisk { votes_left: 1, votes_total: 3 };
     for (wait, needed) in [
         (verdict(&[&quorum]), true),
         (verdict(&[&quorum, &budget]), false),

@@ -26,7 +26,7 @@ use pitlane::model::rules::{AutomationMode, Budgets, HelperSetup, PackingRules, 
 use pitlane::model::seen::PortError;
 use pitlane::model::step::{StepAction, StepOutcome};
 use pitlane::model::time::Period;
-use pitlane::model::wait::Source;
+use pitlane::model::wait::ReadingSource;
 use pitlane::ports::{Clock, LoopMetrics, StorePort};
 use pitlane::reconcile::{self, Reconciler};
 use pitlane::sim::world::GIB;
@@ -71,7 +71,7 @@ impl LoopMetrics for LoopEventLog {
         self.record_event(LoopEvent::End);
     }
 
-    fn record_read(&self, _: Source, _: Result<(), &PortError>) {
+    fn record_read(&self, _: ReadingSource, _: Result<(), &PortError>) {
         self.record_event(LoopEvent::Observed);
     }
 

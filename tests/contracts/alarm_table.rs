@@ -23,7 +23,7 @@ use pitlane::model::rules::{AlarmsSetup, FaultResponse, Policy, Rules, SensorQue
 use pitlane::model::seen::{PortError, Seen};
 use pitlane::model::step::{StepAction, StepOutcome};
 use pitlane::model::time::{Time, age_at, time_after};
-use pitlane::model::wait::Source;
+use pitlane::model::wait::ReadingSource;
 use pitlane::ports::{AlarmPort, ArchivePort, Clock, LoopMetrics, SensorPort, SilenceSelector, StorePort};
 use pitlane::reconcile::{Ports, Reconciler};
 use pitlane::sim::world::SimActor;
@@ -51,7 +51,7 @@ struct NoMetrics;
 
 impl LoopMetrics for NoMetrics {
     fn record_turn(&self, _: Duration, _: &TurnSnapshot) {}
-    fn record_read(&self, _: Source, _: Result<(), &PortError>) {}
+    fn record_read(&self, _: ReadingSource, _: Result<(), &PortError>) {}
     fn record_step(&self, _: &StepAction, _: &StepOutcome) {}
 }
 

@@ -10,14 +10,14 @@ use pitlane::config::policy::{load_policies, minimal_rules};
 use pitlane::decide::learning;
 use pitlane::model::api::views::TurnSnapshot;
 use pitlane::model::ids::{GuestId, RequestId};
-use pitlane::model::journal::Noted;
+use pitlane::model::journal::JournalEvent;
 use pitlane::model::observed::TaskLog;
 use pitlane::model::request::{OperatorRequest, RequestKind};
 use pitlane::model::rules::{AutomationMode, HelperSetup, Rules};
 use pitlane::model::seen::PortError;
 use pitlane::model::step::{StepAction, StepOutcome};
 use pitlane::model::time::Time;
-use pitlane::model::wait::{Source, Wait};
+use pitlane::model::wait::{ReadingSource, Wait};
 use pitlane::ports::{ArchivePort, Clock, LoopMetrics, StorePort};
 use pitlane::reconcile::{Ports, Reconciler};
 use pitlane::sim::http::{SimApiOptions, SimApiServer, SimApiToken, serve_sim_api};
@@ -30,7 +30,7 @@ struct NoMetrics;
 
 impl LoopMetrics for NoMetrics {
     fn record_turn(&self, _took: Duration, _shown: &TurnSnapshot) {}
-    fn record_read(&self, _source: Source, _outcome: Result<(), &PortError>) {}
+    fn record_read(&self, _source: ReadingSource, _outcome: Result<(), &PortError>) {}
     fn record_step(&self, _action: &StepAction, _outcome: &StepOutcome) {}
 }
 
@@ -81,7 +81,7 @@ impl HttpLoopFixture {
     }
 
     /// Runs turns five seconds apart until `so` holds, and returns the seconds that passed.
-    async fn run_until(&self, what: &str, so: impl Fn(&SimCluster, &[Noted]) -> bool) -> u64 {
+    async fn run_until(&self, what: &str, so: impl Fn(&SimCluster, &[JournalEvent]) -> bool) -> u64 {
         for turn in 0..400 {
             self.reconciler.run_turn().await.expect("a turn");
             assert_eq!(self.api.safety_violation(), None);
@@ -94,7 +94,7 @@ impl HttpLoopFixture {
         panic!("{what} never came to pass: {:#?}", self.journal_events().await)
     }
 
-    async fn journal_events(&self) -> Vec<Noted> {
+    async fn journal_events(&self) -> Vec<JournalEvent> {
         let entries = self.store.read_journal(None, 0, 10_000).await.expect("a journal");
         entries.into_iter().map(|(_, entry)| entry.what).collect()
     }
@@ -138,9 +138,9 @@ async fn a_guest_frozen_by_a_corosync_outage_pages_within_a_minute_and_finally_r
     nodes.iter().for_each(|node| lab.ports.lock_cluster().heal_partition(&(*node).into()));
 
     let command = "qm unlock 101, as root on pve2";
-    let paged = |events: &[Noted]| {
+    let paged = |events: &[JournalEvent]| {
         events.iter().any(|entry| match entry {
-            Noted::Ill { wait: wait @ Wait::GuestFrozen { .. } } => wait.remedy().contains(command),
+            JournalEvent::GuestUnhealthy { wait: wait @ Wait::GuestFrozen { .. } } => wait.remedy().contains(command),
             _ => false,
         })
     };
@@ -155,7 +155,7 @@ async fn a_guest_frozen_by_a_corosync_outage_pages_within_a_minute_and_finally_r
     lab.run_until("the guest moves on", |world, _| away(world)).await;
     lab.submit_request(RequestKind::Abort { case: pitlane::model::ids::CaseId(1), reason: "tried".into() }).await;
     lab.run_until("everything is home", |world, events| {
-        world.is_in_initial_state(guest) && events.iter().any(|entry| matches!(entry, Noted::Closed { .. }))
+        world.is_in_initial_state(guest) && events.iter().any(|entry| matches!(entry, JournalEvent::Closed { .. }))
     })
     .await;
     lab.api.stop().await;

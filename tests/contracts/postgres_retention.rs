@@ -5,7 +5,7 @@ use std::time::Duration;
 use pitlane::adapters::store::RetentionPeriods;
 use pitlane::model::case::{Case, CaseOrigin, Phase};
 use pitlane::model::ids::CaseId;
-use pitlane::model::journal::Note;
+use pitlane::model::journal::JournalEntry;
 use pitlane::model::state::TurnDecision;
 use pitlane::model::time::Time;
 use pitlane::ports::{Clock as _, StorePort as _};
@@ -20,7 +20,11 @@ async fn old_entries_are_pruned_if_configured_and_the_hash_chain_stays_valid() {
     let (store, lease) = open_store_as_leader(&fleet, &cluster, fixed_clock()).await;
     let long_ago: Time = "2024-01-01T00:00:00Z".parse().expect("a time");
     let aged = |words: &[&str], case: Option<CaseId>, at: Time| {
-        decision_with_remarks(words).notes.into_iter().map(move |entry| Note { at, case, ..entry }).collect::<Vec<_>>()
+        decision_with_remarks(words)
+            .notes
+            .into_iter()
+            .map(move |entry| JournalEntry { at, case, ..entry })
+            .collect::<Vec<_>>()
     };
     let entries = [
         aged(&["old a", "old b"], None, long_ago),

@@ -8,7 +8,7 @@ use pitlane::adapters::store::{PostgresFleet, PostgresStore, StoreError};
 use pitlane::model::alert::AlertEpisode;
 use pitlane::model::alert::labels::Labels;
 use pitlane::model::ids::{CaseId, ClusterName, Fingerprint, Person, RequestId};
-use pitlane::model::journal::{Note, Noted};
+use pitlane::model::journal::{JournalEntry, JournalEvent};
 use pitlane::model::notice::{ChannelName, Notice, NoticeId, NoticeUrgency};
 use pitlane::model::request::{OperatorRequest, RequestKind};
 use pitlane::model::rules::shared_budget::BudgetSlot;
@@ -43,8 +43,8 @@ async fn execute_sql(database: &TestDatabase, statement: &str) {
 }
 
 pub fn decision_with_remarks(words: &[&str]) -> TurnDecision {
-    let what = |word: &&str| Noted::Remark { by: Person::from("anna"), text: (*word).to_owned() };
-    let entry = |word| Note { at: FixedStoreClock.now(), case: None, what: what(word) };
+    let what = |word: &&str| JournalEvent::Remark { by: Person::from("anna"), text: (*word).to_owned() };
+    let entry = |word| JournalEntry { at: FixedStoreClock.now(), case: None, what: what(word) };
     TurnDecision { notes: words.iter().map(entry).collect(), ..TurnDecision::default() }
 }
 

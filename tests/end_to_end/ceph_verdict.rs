@@ -11,7 +11,7 @@ use std::time::Duration;
 use pitlane::model::api::views::VerdictWithPlan;
 use pitlane::model::ids::{HostName, NodeName, OsdId};
 use pitlane::model::verdict::{CheckAnswer, CheckName, Verdict, VerdictCheck};
-use pitlane::model::wait::{Source, Wait};
+use pitlane::model::wait::{ReadingSource, Wait};
 use pitlane::sim::SimCluster;
 use serde_json::{Value, json};
 use tokio::task::spawn_blocking;
@@ -247,7 +247,7 @@ impl CephVerdictFixture {
         let ceph = self.ceph_admin(&["osd", "ok-to-stop", "4", "5"]);
         assert_eq!((&ceph["ok_to_stop"], &ceph["num_ok_pgs"]), (&json!(true), &json!(0)), "{ceph}");
 
-        let empty = Wait::EmptyAnswer { host: HostName::from("pve3") };
+        let empty = Wait::NoPgsCounted { host: HostName::from("pve3") };
         let predicate = |v: &Verdict| reasons_of_check(v, CheckName::OkToStop).contains(&empty);
         let verdict = self.wait_for_verdict("pve3", "a yes about nothing is none", predicate).await;
         assert_eq!(down_osds_in_verdict(&verdict), [4, 5].map(OsdId), "{verdict:?}");
@@ -257,7 +257,7 @@ impl CephVerdictFixture {
         let codes = health_codes(&verdict);
         assert!(codes.contains(&"OSD_HOST_DOWN") && codes.contains(&"MON_DOWN"), "{codes:?}");
         // Another node may not leave either, because the monitors would lose their majority.
-        let alone = Wait::MonsAfter { left: 1, monitors: 3 };
+        let alone = Wait::MonQuorumAtRisk { left: 1, monitors: 3 };
         let predicate = |v: &Verdict| reasons_of_check(v, CheckName::CephHealth).contains(&alone);
         assert!(!self.wait_for_verdict("pve1", "the monitors' majority", predicate).await.is_clear());
         assert_eq!(self.ceph_admin(&["health"])["status"], "HEALTH_OK", "all the while");
@@ -271,7 +271,7 @@ impl CephVerdictFixture {
         let verdict = self.wait_for_verdict("pve1", "all of Ceph unknown", all_unknown).await;
         assert!(describe_reasons(&verdict).contains("cannot see Ceph: "), "{}", describe_reasons(&verdict));
         for name in CEPH_CHECKS {
-            let cannot_see = |why: &Wait| matches!(why, Wait::CannotSee { source: Source::Ceph, .. });
+            let cannot_see = |why: &Wait| matches!(why, Wait::CannotSee { source: ReadingSource::Ceph, .. });
             assert!(reasons_of_check(&verdict, name).iter().all(cannot_see), "{verdict:?}");
         }
         let drain = ["drain", "pve1", "--reason", "dust", "--yes"];

@@ -18,7 +18,7 @@ use pitlane::model::rules::{AlarmsSetup, CephSetup, HelperSetup, Rules};
 use pitlane::model::seen::PortError;
 use pitlane::model::step::{StepAction, StepOutcome};
 use pitlane::model::time::{Time, age_at, time_after};
-use pitlane::model::wait::Source;
+use pitlane::model::wait::ReadingSource;
 use pitlane::ports::{Clock as _, LoopMetrics};
 use pitlane::reconcile::delivery::NoticeDelivery;
 use pitlane::reconcile::{Ports, Reconciler, TurnError};
@@ -39,7 +39,7 @@ pub struct NoMetrics;
 
 impl LoopMetrics for NoMetrics {
     fn record_turn(&self, _took: Duration, _shown: &TurnSnapshot) {}
-    fn record_read(&self, _source: Source, _outcome: Result<(), &PortError>) {}
+    fn record_read(&self, _source: ReadingSource, _outcome: Result<(), &PortError>) {}
     fn record_step(&self, _action: &StepAction, _outcome: &StepOutcome) {}
 }
 

@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use std::time::Duration;
 
 use pitlane::model::case::Phase;
-use pitlane::model::journal::Noted;
+use pitlane::model::journal::JournalEvent;
 use pitlane::model::plan::Plan;
 use pitlane::model::rates::MigrationRates;
 use pitlane::model::time::{Time, age_at};
@@ -62,14 +62,19 @@ async fn run_until_handed_over(runner: &mut StoryRunner) -> (Plan, u64) {
         }
     }
     let journal = runner.store.read_journal(None, 0, 10_000).await.expect("the journal is in memory");
-    let at = |wanted: fn(&Noted) -> bool| -> Vec<Time> {
+    let at = |wanted: fn(&JournalEvent) -> bool| -> Vec<Time> {
         journal.iter().filter(|(_, entry)| wanted(&entry.what)).map(|(_, entry)| entry.at).collect()
     };
-    assert_eq!(at(|entry| matches!(entry, Noted::HandedOver { .. })).len(), 1, "the node is handed over");
-    let first = at(|entry| matches!(entry, Noted::Leaves { .. } | Noted::MakesRoom { .. } | Noted::HaMoves { .. }))
-        .into_iter()
-        .min();
-    let last = at(|entry| matches!(entry, Noted::Arrived { .. })).into_iter().max();
+    assert_eq!(at(|entry| matches!(entry, JournalEvent::HandedOver { .. })).len(), 1, "the node is handed over");
+    let first = at(|entry| {
+        matches!(
+            entry,
+            JournalEvent::GuestLeaves { .. } | JournalEvent::MakesRoom { .. } | JournalEvent::HaMoves { .. }
+        )
+    })
+    .into_iter()
+    .min();
+    let last = at(|entry| matches!(entry, JournalEvent::GuestArrived { .. })).into_iter().max();
     let (first, last) = (first.expect("somebody left"), last.expect("somebody arrived"));
     (plan.expect("there was a plan"), age_at(last, first).as_secs())
 }

@@ -10,7 +10,7 @@ use pitlane::model::ids::{Person, RequestId};
 use pitlane::model::request::{OperatorRequest, RequestKind};
 use pitlane::model::seen::PortError;
 use pitlane::model::step::{StepAction, StepOutcome};
-use pitlane::model::wait::Source;
+use pitlane::model::wait::ReadingSource;
 use pitlane::ports::{LiveQueries, LoopMetrics};
 use pitlane::reconcile::Reconciler;
 use pitlane::sim::SimulatedPorts;
@@ -50,7 +50,7 @@ impl LoopMetrics for HeartbeatCounter {
     fn record_turn(&self, _took: Duration, _shown: &TurnSnapshot) {
         self.count_heartbeat();
     }
-    fn record_read(&self, _source: Source, _outcome: Result<(), &PortError>) {
+    fn record_read(&self, _source: ReadingSource, _outcome: Result<(), &PortError>) {
         self.count_heartbeat();
     }
     fn record_step(&self, _action: &StepAction, _outcome: &StepOutcome) {

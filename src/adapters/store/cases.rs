@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::ids::CaseId;
-use pitlane_model::journal::{Note, Noted};
+use pitlane_model::journal::{JournalEntry, JournalEvent};
 use pitlane_model::state::TurnDecision;
 use pitlane_model::time::Time;
 
@@ -48,13 +48,13 @@ pub fn save_cases(
 
 /// When the case began to drain. This gets its own column because the daily budget counts drains, and a closed case
 /// does not keep the time.
-fn drain_start_time(case: &Case, entries: &[Note]) -> Option<Time> {
+fn drain_start_time(case: &Case, entries: &[JournalEntry]) -> Option<Time> {
     match case.phase {
         Phase::Draining { since, .. } => Some(since),
         // The drain may have begun and ended within one turn, so look in the journal entries.
         _ => entries
             .iter()
-            .find(|entry| entry.case == Some(case.id) && matches!(entry.what, Noted::DrainBegins { .. }))
+            .find(|entry| entry.case == Some(case.id) && matches!(entry.what, JournalEvent::DrainBegins { .. }))
             .map(|entry| entry.at),
     }
 }

@@ -6,7 +6,7 @@
 //! If a retention period is configured, entries are deleted from the oldest on. The hash of the last deleted entry is
 //! kept, so that the rest can still be verified.
 
-use pitlane_model::journal::Note;
+use pitlane_model::journal::JournalEntry;
 use pitlane_model::{impl_from_json, impl_to_json};
 use serde::de::IgnoredAny;
 use serde::{Deserialize, Serialize};
@@ -51,7 +51,10 @@ impl JournalHead {
 }
 
 /// Returns the row that stores `note` after `head`, its hash, and the new head.
-pub(super) fn link_entry(head: &JournalHead, entry: &Note) -> Result<(JournalRow, [u8; 32], JournalHead), StoreError> {
+pub(super) fn link_entry(
+    head: &JournalHead,
+    entry: &JournalEntry,
+) -> Result<(JournalRow, [u8; 32], JournalHead), StoreError> {
     let (seq, case) = (head.seq + 1, entry.case.map(|id| id.0));
     let row = JournalRow { seq, case, at: format_timestamp(entry.at), doc: to_json("a note", entry)? };
     let hash = row.compute_hash(&head.hash);

@@ -4,7 +4,7 @@
 //! It never repairs anything: the store records what is owed to the cluster, and guessing that would do harm. Checking
 //! pages and indexes is left to the database.
 
-use pitlane_model::journal::Note;
+use pitlane_model::journal::JournalEntry;
 use pitlane_model::json::FromJson;
 use pitlane_model::notice::Notice;
 use pitlane_model::request::{OperatorRequest, RequestReply};
@@ -43,7 +43,7 @@ pub fn inspect_store(tx: &mut dyn SqlTransaction) -> Result<InspectionReport, St
     // Load the state exactly as the loop does, since the loop stops on anything that it cannot read.
     state::load_state(tx, Time::UNIX_EPOCH)?;
     let entry = |entry: &super::hash_chain::JournalRow| {
-        from_json::<Note>(&format!("journal entry {}", entry.seq), &entry.doc).map(drop)
+        from_json::<JournalEntry>(&format!("journal entry {}", entry.seq), &entry.doc).map(drop)
     };
     let journal = journal::verify_chain(tx, entry)?;
     let cases = cases::parse_cases(&tx.query_rows(cases::select_all())?)?;

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use pitlane_model::ids::CaseId;
-use pitlane_model::journal::Note;
+use pitlane_model::journal::JournalEntry;
 
 use super::checksum::to_hex;
 use super::documents::{from_json, to_json};
@@ -23,7 +23,11 @@ const BEGIN_KEY: &str = "journal_begin";
 const PAGE_SIZE: usize = 2_000;
 
 /// Appends after the recorded head instead of the last row, so that a truncation stays detectable.
-pub fn append_entries(tx: &mut dyn SqlTransaction, meta: &mut MetaTable, entries: &[Note]) -> Result<(), StoreError> {
+pub fn append_entries(
+    tx: &mut dyn SqlTransaction,
+    meta: &mut MetaTable,
+    entries: &[JournalEntry],
+) -> Result<(), StoreError> {
     if entries.is_empty() {
         return Ok(());
     }
@@ -50,7 +54,7 @@ pub fn read_entries(
     case: Option<CaseId>,
     after: u64,
     limit: usize,
-) -> Result<Vec<(u64, Note)>, StoreError> {
+) -> Result<Vec<(u64, JournalEntry)>, StoreError> {
     let found = match case {
         Some(case) => query!(
             "SELECT seq, doc FROM journal WHERE cluster = ?1 AND case_id = ?4 AND seq > ?2 ORDER BY seq LIMIT ?3",

@@ -9,7 +9,7 @@ use pitlane_model::alert::{AlertEpisode, AlertEpisodes, EpisodeKey, ListedAlert}
 use pitlane_model::api::views::UnreadableDeliveries;
 use pitlane_model::case::Case;
 use pitlane_model::ids::{CaseId, RequestId};
-use pitlane_model::journal::Note;
+use pitlane_model::journal::JournalEntry;
 use pitlane_model::locks::MutexExt;
 use pitlane_model::notice::{ChannelName, NoticeId, UndeliveredNotice};
 use pitlane_model::rates::{MeasuredMigration, MigrationRates};
@@ -316,7 +316,7 @@ impl<D: SqlDatabase> ArchivePort for SqlStore<D> {
         case: Option<CaseId>,
         after: u64,
         limit: usize,
-    ) -> Result<Vec<(u64, Note)>, PortError> {
+    ) -> Result<Vec<(u64, JournalEntry)>, PortError> {
         let read = move |tx: &mut dyn SqlTransaction| journal::read_entries(tx, case, after, limit);
         Ok(self.run_transaction(TransactionMode::Read, "reading the journal", read).await?)
     }

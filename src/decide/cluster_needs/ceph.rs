@@ -30,7 +30,7 @@ pub(super) fn obstacle_to_power_off(node: &NodeName, view: &DecisionView) -> Res
         return Ok(None);
     }
     let (left, monitors) = (view.monitors_left_without(node)?, view.ceph_status()?.monitors.len());
-    Ok((left * 2 <= monitors).then_some(Wait::MonsAfter { left, monitors }))
+    Ok((left * 2 <= monitors).then_some(Wait::MonQuorumAtRisk { left, monitors }))
 }
 
 /// How many copies of the pool's worst-affected placement group remain while the host is down.

@@ -3,7 +3,7 @@
 
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::CorosyncVotes;
-use pitlane_model::wait::{Source, Wait};
+use pitlane_model::wait::{ReadingSource, Wait};
 
 use crate::view::DecisionView;
 
@@ -39,7 +39,7 @@ impl VoteCount {
     }
 
     pub fn quorum_obstacle(self) -> Option<Wait> {
-        (!self.has_majority()).then_some(Wait::QuorumAfter { votes_left: self.left, votes_total: self.total })
+        (!self.has_majority()).then_some(Wait::QuorumAtRisk { votes_left: self.left, votes_total: self.total })
     }
 }
 
@@ -48,12 +48,13 @@ impl VoteCount {
 /// # Errors
 /// The votes are not observed.
 pub fn votes_after_leaving(node: &NodeName, view: &DecisionView) -> Result<VoteCount, Wait> {
-    let (cluster, votes) = (view.cluster()?, view.require_fresh(Source::Votes, &view.seen.pve.votes)?);
+    let (cluster, votes) = (view.cluster()?, view.require_fresh(ReadingSource::Votes, &view.seen.pve.votes)?);
     // Another node that is handed over still votes, but may be switched off at any moment.
     let off = view.nodes_off_for_other_cases(node);
     let count = VoteCount::from_votes(votes, |other| other != node && !off.contains(other) && cluster.is_online(other));
     // If the quorum device's daemon is stopped on the queried member, its votes appear only in corosync's own count.
-    let counted = view.require_fresh(Source::Helper, &view.seen.helper).ok().and_then(|helper| helper.votes_expected);
+    let counted =
+        view.require_fresh(ReadingSource::Helper, &view.seen.helper).ok().and_then(|helper| helper.votes_expected);
     let unlisted = counted.unwrap_or(0).saturating_sub(count.total);
     Ok(VoteCount { total: count.total + unlisted, qdevice_missing: count.qdevice_missing + unlisted, ..count })
 }

@@ -9,7 +9,7 @@ use pitlane_model::observed::{
 };
 use pitlane_model::rules::Rules;
 use pitlane_model::seen::Seen;
-use pitlane_model::wait::{Source, Wait};
+use pitlane_model::wait::{ReadingSource, Wait};
 
 use super::storage_servers::{ServerCandidate, ServerFinder, StorageServer};
 use crate::view::{DecisionView, not_read_yet};
@@ -195,7 +195,7 @@ fn find_served<'a>(
 }
 
 fn recent_reading<'a, T>(seen: Option<&'a Seen<T>>, view: &DecisionView) -> Result<&'a T, Wait> {
-    let source = Source::Storages;
+    let source = ReadingSource::Storages;
     seen.ok_or_else(|| not_read_yet(source))?
         .fresh_value(view.now, READING_AGE_MAX)
         .map_err(|why| Wait::CannotSee { source, why })

@@ -10,7 +10,7 @@ use pitlane_model::ids::GuestId;
 use pitlane_model::plan::{Plan, PlanEffect};
 use pitlane_model::status_page::maintenance::GuestHarm;
 use pitlane_model::time::Period;
-use pitlane_model::wait::{Source, Wait};
+use pitlane_model::wait::{ReadingSource, Wait};
 
 use crate::schedule::harm_of_fate;
 use crate::view::DecisionView;
@@ -67,7 +67,7 @@ impl<'a> AffectedCustomers<'a> {
 }
 
 pub fn customer_list<'a>(view: &DecisionView<'a>) -> Result<&'a CustomerList, Wait> {
-    view.require_fresh(Source::Customers, &view.seen.customers).map(|list| &**list)
+    view.require_fresh(ReadingSource::Customers, &view.seen.customers).map(|list| &**list)
 }
 
 pub fn rule_for_harm(harm: GuestHarm, rules: &CustomerRules, case: &Case, view: &DecisionView) -> EffectRule {

@@ -55,7 +55,7 @@ pub fn check_customer_consent(turn: &CaseContext, plan: &Plan) -> Result<(), Wai
     let (objections, calls, left) =
         (count(CustomerHold::Objection), count(CustomerHold::Call), time_until_date(case, view.now));
     if undated && !(awaited.is_empty() && unowned.is_empty()) {
-        Err(Wait::CustomersNotAsked { node, customers: awaited.len(), unowned })
+        Err(Wait::WorkNotAnnounced { node, customers: awaited.len(), unowned })
     } else if objections + calls > 0 {
         Err(Wait::CustomersObject { node, objections, calls })
     } else if !unowned.is_empty() {

@@ -8,7 +8,7 @@ use pitlane_model::customers::{
     BusinessHours, ContactStatus, Correspondence, CustomerLetter, CustomerRules, GuestEffect, GuestEffects,
     LetterDelivery, LetterOccasion, has_worse_harm, worst_harm,
 };
-use pitlane_model::journal::Noted;
+use pitlane_model::journal::JournalEvent;
 use pitlane_model::notice::ChannelName;
 use pitlane_model::record::Record as _;
 use pitlane_model::state::TurnDecision;
@@ -49,7 +49,7 @@ pub fn write_due_letters(
         out.records.push(letter.to_write());
     }
     for (occasion, customers) in counts {
-        turn.record_event(Noted::LettersWritten { occasion, customers });
+        turn.record_event(JournalEvent::LettersWritten { occasion, customers });
     }
 }
 

@@ -13,7 +13,7 @@ use audience::AffectedCustomers;
 pub(super) use gate::check_customer_consent;
 use pitlane_model::case::{Case, CaseOrigin, Phase};
 use pitlane_model::customers::CustomerOutlook;
-use pitlane_model::journal::Noted;
+use pitlane_model::journal::JournalEvent;
 use pitlane_model::plan::Plan;
 use pitlane_model::record::Record as _;
 use pitlane_model::state::TurnDecision;
@@ -42,7 +42,7 @@ pub(super) fn inform_customers(turn: &mut CaseContext, out: &mut TurnDecision) {
         let begins =
             maintenance.latest.stage.is_under_way() && before.is_none_or(|before| !before.latest.stage.is_under_way());
         if begins && let Some(Err(why)) = &audience {
-            turn.record_event(Noted::CustomersUnknown { why: why.to_string() });
+            turn.record_event(JournalEvent::CustomersUnknown { why: why.to_string() });
         }
         letters::write_due_letters(turn, &maintenance.latest, audience.and_then(Result::ok).as_ref(), out);
     }

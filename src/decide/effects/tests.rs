@@ -78,7 +78,7 @@ fn evacuate_after_request(ago: u64) -> (GuestLocation, usize) {
     };
     case.owed.guests.insert(GUEST, debt);
     let mut turn = CaseContext::new(&view, case);
-    assert_eq!(evacuate_guests(&mut turn), Err(Wait::GuestsAboard { guests: vec![GUEST] }));
+    assert_eq!(evacuate_guests(&mut turn), Err(Wait::GuestsStillOnNode { guests: vec![GUEST] }));
     (turn.case.owed.guests[&GUEST].at.clone(), turn.steps.len())
 }
 

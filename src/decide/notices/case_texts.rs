@@ -4,7 +4,7 @@
 
 use pitlane_model::case::Case;
 use pitlane_model::ids::HostName;
-use pitlane_model::journal::Noted;
+use pitlane_model::journal::JournalEvent;
 use pitlane_model::notice::NoticeUrgency::{self, Page, Tell};
 use pitlane_model::owed::undo_commands;
 use pitlane_model::text::hex;
@@ -40,11 +40,11 @@ pub(crate) fn short_hash(text: &str) -> String {
 }
 
 /// The notice for a journal entry, if it has one.
-pub(super) fn notice_for_event(what: &Noted, case: &Case) -> Option<NoticeText> {
+pub(super) fn notice_for_event(what: &JournalEvent, case: &Case) -> Option<NoticeText> {
     let (id, node) = (case.id, &case.node);
     let show = format!("pitlane show {id}");
     let text = match what {
-        Noted::Died { aboard: on_node, .. } => notice_text(
+        JournalEvent::NodeDied { aboard: on_node, .. } => notice_text(
             Page,
             "died",
             format!("{node} died with {} aboard", format_count(*on_node, "guest")),
@@ -65,21 +65,21 @@ pub(super) fn notice_for_event(what: &Noted, case: &Case) -> Option<NoticeText> 
                 }
             },
         ),
-        Noted::Calls { by, text } => notice_text(
+        JournalEvent::HelpRequested { by, text } => notice_text(
             Page,
             &format!("calls-{}", short_hash(text)),
             format!("{node}: {by} needs an answer: {text}"),
             "waits. Somebody stands at the machine.",
             format!("call the technician, or write back on the work order. {show}"),
         ),
-        Noted::Ill { wait: wait @ Wait::GuestFrozen { guest, .. } } => notice_text(
+        JournalEvent::GuestUnhealthy { wait: wait @ Wait::GuestFrozen { guest, .. } } => notice_text(
             Page,
             &format!("frozen-{guest}"),
             format!("{node}: {wait}"),
             "can only wait: Proxmox lets no token unlock a guest. When it is unlocked, pitlane wakes it and goes on.",
             wait.remedy_for(id),
         ),
-        Noted::Ill { wait: wait @ Wait::GuestDown { guest, why, .. } } => notice_text(
+        JournalEvent::GuestUnhealthy { wait: wait @ Wait::GuestDown { guest, why, .. } } => notice_text(
             Page,
             &format!("down-{guest}"),
             format!("{node}: {wait}"),
@@ -89,42 +89,42 @@ pub(super) fn notice_for_event(what: &Noted, case: &Case) -> Option<NoticeText> 
             },
             wait.remedy_for(id),
         ),
-        Noted::BroughtBack { guest, from, to, why, .. } => notice_text(
+        JournalEvent::BroughtBack { guest, from, to, why, .. } => notice_text(
             Page,
             &format!("brought-back-{guest}"),
             format!("{node}: guest {guest} goes back to {to}, it does not start on {from}: {why}"),
             "starts it there, does not move it again by itself, and holds what it holds.",
             format!("mend the cause, then pitlane retry {id} {guest}; or pitlane abort {id} --reason WHY"),
         ),
-        Noted::MoveGivenUp { guest, tries, error, .. } => notice_text(
+        JournalEvent::MoveGivenUp { guest, tries, error, .. } => notice_text(
             Page,
             &format!("given-up-{guest}"),
             format!("{node}: guest {guest} did not move in {tries} tries: {error}"),
             "does not try that guest again by itself, and holds what it holds.",
             format!("mend the cause, then pitlane retry {id} {guest}; or pitlane abort {id} --reason WHY"),
         ),
-        Noted::ReturnStopped { fault } => notice_text(
+        JournalEvent::ReturnStopped { fault } => notice_text(
             Page,
             "return-stopped",
             format!("{node}: the return stops, {fault} fails again"),
             "moves no guest back. The node goes to the technician again.",
             format!("send the technician back to {node}. {show}"),
         ),
-        Noted::ProofBroken { why, .. } => notice_text(
+        JournalEvent::ProofBroken { why, .. } => notice_text(
             Page,
             "proof-broken",
             format!("{node}: not repaired, {why}"),
             "keeps the node out and reopens the work order.",
             format!("send the technician back to {node}. {show}"),
         ),
-        Noted::Overrun { time_box } => notice_text(
+        JournalEvent::TimeBoxOverrun { time_box } => notice_text(
             Page,
             "overrun",
             format!("{node} is out for longer than {time_box}"),
             "holds everything as it is and goes on.",
             format!("ask the technician for a new time; pitlane abort {id} --reason WHY gives the node back"),
         ),
-        Noted::LastSafeAbort { within, ends, choose: true, .. } => notice_text(
+        JournalEvent::LastSafeAbort { within, ends, choose: true, .. } => notice_text(
             Page,
             "late",
             format!("{node}: from now on the time box of {within} cannot be kept by calling it off later"),
@@ -135,35 +135,35 @@ pub(super) fn notice_for_event(what: &Noted, case: &Case) -> Option<NoticeText> 
                 format_timestamp(*ends)
             ),
         ),
-        Noted::LastSafeAbort { within, choose: false, .. } => notice_text(
+        JournalEvent::LastSafeAbort { within, choose: false, .. } => notice_text(
             Tell,
             "late",
             format!("{node}: the latest safe abort within the time box of {within} is now"),
             "goes on; called off later, it is home after the box.",
             format!("ask how long it still takes; pitlane abort {id} --reason WHY gives the node back. {show}"),
         ),
-        Noted::MaintenanceTaken { .. } => notice_text(
+        JournalEvent::MaintenanceEndedByOthers { .. } => notice_text(
             Tell,
             "maintenance-taken",
             format!("{node}: somebody ended the HA maintenance that pitlane holds"),
             "asks for it again: the node is out, and HA must not fill it.",
             format!("whoever it was: pitlane abort {id} --reason WHY gives everything back in order"),
         ),
-        Noted::NooutTaken { .. } => notice_text(
+        JournalEvent::NooutClearedByOthers { .. } => notice_text(
             Tell,
             "noout-taken",
             format!("{node}: somebody cleared the noout that pitlane holds"),
             "sets it again: the host's OSDs are, or will be, down for the work.",
             format!("whoever it was: pitlane heal {id} lets Ceph copy, pitlane abort {id} --reason WHY gives all back"),
         ),
-        Noted::CalledOffProving { .. } => notice_text(
+        JournalEvent::CalledOffProving { .. } => notice_text(
             Tell,
             "cancelled",
             format!("{node}: called off while it is being proved"),
             "watches the machine's own return for some minutes, then gives everything back.",
             format!("nothing; {show}"),
         ),
-        Noted::WorkOrderLeft { ticket, why } => notice_text(
+        JournalEvent::WorkOrderLeftOpen { ticket, why } => notice_text(
             Tell,
             "order-left",
             format!("{node}: the work order could not be closed"),
@@ -173,7 +173,7 @@ pub(super) fn notice_for_event(what: &Noted, case: &Case) -> Option<NoticeText> 
                 None => "close it in the ticket system".to_owned(),
             },
         ),
-        Noted::StaysAway { guest, name, why } => notice_text(
+        JournalEvent::StaysAway { guest, name, why } => notice_text(
             Page,
             &format!("stays-away-{guest}"),
             format!("{node}: guest {guest} ({name}) cannot go home"),
@@ -183,49 +183,49 @@ pub(super) fn notice_for_event(what: &Noted, case: &Case) -> Option<NoticeText> 
                 None => "move it by hand when the reason is gone".to_owned(),
             },
         ),
-        Noted::Cancelled { by, .. } => notice_text(
+        JournalEvent::Cancelled { by, .. } => notice_text(
             Page,
             "cancelled",
             format!("{node}: the work is called off by {by}"),
             "keeps guests away until nobody works on the machine.",
             format!("ask at the machine, then: pitlane done {id} --hands-off"),
         ),
-        Noted::CalledOffHalfway { by, .. } => notice_text(
+        JournalEvent::CalledOffHalfway { by, .. } => notice_text(
             Page,
             "cancelled",
             format!("{node}: called off by {by} while the technician has a work order"),
             "takes nothing more and gives nothing back until nobody works on the machine.",
             format!("ask at the machine, then: pitlane done {id} --hands-off"),
         ),
-        Noted::DrainBegins { .. } => notice_text(
+        JournalEvent::DrainBegins { .. } => notice_text(
             Tell,
             "drain-begins",
             format!("{node} is being emptied"),
             "moves its guests to the other nodes.",
             format!("nothing; {show}"),
         ),
-        Noted::HandedOver { .. } => notice_text(
+        JournalEvent::HandedOver { .. } => notice_text(
             Tell,
             "handed-over",
             format!("{node} is the technician's"),
             "holds the node out until the work is done and proved.",
             format!("before switching it off, ask: {show}. When done: pitlane done {id}"),
         ),
-        Noted::HandedOverInPlace { .. } => notice_text(
+        JournalEvent::HandedOverInPlace { .. } => notice_text(
             Tell,
             "handed-over",
             format!("{node}: a disk is the technician's, the node works on"),
             "holds noout until the disk is back and proved.",
             format!("before pulling the disk, ask: {show}. When done: pitlane done {id}"),
         ),
-        Noted::Proved { soak } => notice_text(
+        JournalEvent::Proved { soak } => notice_text(
             Tell,
             "proved",
             format!("{node} is proved: all checks good for {soak}"),
             "gives everything back.",
             "nothing".to_owned(),
         ),
-        Noted::Closed { ending, stay, .. } => notice_text(
+        JournalEvent::Closed { ending, stay, .. } => notice_text(
             Tell,
             "closed",
             format!("{node}: closed, {ending}"),
@@ -235,42 +235,44 @@ pub(super) fn notice_for_event(what: &Noted, case: &Case) -> Option<NoticeText> 
                 n => format!("{n} guests are not at home; {show} names them"),
             },
         ),
-        Noted::Waits { wait: Wait::SecondFailure { what, .. } } => notice_text(
+        JournalEvent::Waits { wait: Wait::SecondFailure { what, .. } } => notice_text(
             Page,
             "second-failure",
             format!("second failure while {node} is out: {what}"),
             "begins nothing new and holds what it holds.",
             format!("look at the other failure first; pitlane abort {id} --reason WHY gives everything back"),
         ),
-        Noted::Waits { wait: wait @ Wait::MonsAfter { .. } } => notice_text(
+        JournalEvent::Waits { wait: wait @ Wait::MonQuorumAtRisk { .. } } => notice_text(
             Page,
             "monitors",
             format!("{node} must not be switched off: {wait}"),
             "begins nothing new and holds what it holds.",
             format!("tell the technician at once, then bring the other monitors back. {show}"),
         ),
-        Noted::Waits { wait: wait @ (Wait::QuorumAfter { .. } | Wait::NodeServesStorage { .. }) } => notice_text(
-            Page,
-            wait.name(),
-            format!("{node} must not be switched off: {wait}"),
-            "holds what it holds, and goes on when that is fixed.",
-            format!("tell the technician at once, then {}. {show}", wait.remedy()),
-        ),
-        Noted::Waits { wait: wait @ Wait::GuestServesStorage { .. } } => notice_text(
+        JournalEvent::Waits { wait: wait @ (Wait::QuorumAtRisk { .. } | Wait::NodeServesStorage { .. }) } => {
+            notice_text(
+                Page,
+                wait.name(),
+                format!("{node} must not be switched off: {wait}"),
+                "holds what it holds, and goes on when that is fixed.",
+                format!("tell the technician at once, then {}. {show}", wait.remedy()),
+            )
+        }
+        JournalEvent::Waits { wait: wait @ Wait::GuestServesStorage { .. } } => notice_text(
             Page,
             wait.name(),
             format!("the drain of {node} waits: {wait}"),
             "moves no further guest, and goes on when that is fixed.",
             format!("{}. {show}", wait.remedy()),
         ),
-        Noted::Waits { wait: wait @ Wait::CameAboard { .. } } => notice_text(
+        JournalEvent::Waits { wait: wait @ Wait::GuestsStartedOnNode { .. } } => notice_text(
             Page,
             "came-aboard",
             format!("{node} must not be switched off: {wait}"),
             "moves only what was planned, so it leaves them there.",
             format!("tell the technician at once, then move them away or shut them down. {show}"),
         ),
-        Noted::Waits { wait: wait @ Wait::MoveFails { guest, next, .. } } => notice_text(
+        JournalEvent::Waits { wait: wait @ Wait::MoveFails { guest, next, .. } } => notice_text(
             Page,
             &format!("move-fails-{guest}"),
             format!("{node}: {wait}"),
@@ -281,7 +283,7 @@ pub(super) fn notice_for_event(what: &Noted, case: &Case) -> Option<NoticeText> 
             wait.remedy_for(id),
         ),
         // A guest that was moved back has already had its own notice.
-        Noted::Waits { wait: wait @ Wait::Unmovable { guest, .. } }
+        JournalEvent::Waits { wait: wait @ Wait::Unmovable { guest, .. } }
             if case.is_holding_node() && !case.owed.tries.get(guest).is_some_and(|tries| tries.given_up) =>
         {
             notice_text(
@@ -292,42 +294,42 @@ pub(super) fn notice_for_event(what: &Noted, case: &Case) -> Option<NoticeText> 
                 wait.remedy_for(id),
             )
         }
-        Noted::Waits { wait: wait @ Wait::HaStuck { guest, .. } } => notice_text(
+        JournalEvent::Waits { wait: wait @ Wait::HaStuck { guest, .. } } => notice_text(
             Page,
             &format!("ha-stuck-{guest}"),
             format!("{node}: {wait}"),
             "waits: HA moves its own guests, and tries again by itself.",
             wait.remedy_for(id),
         ),
-        Noted::Waits { wait: wait @ Wait::HaBringsHome { guest, why, .. } } => notice_text(
+        JournalEvent::Waits { wait: wait @ Wait::HaFailbackCpuMismatch { guest, why, .. } } => notice_text(
             Page,
             &format!("unlike-{guest}"),
             format!("{node}: HA would bring guest {guest} home to an unlike processor"),
             &format!("keeps the HA maintenance, and with it the node out: {why}."),
             wait.remedy_for(id),
         ),
-        Noted::Waits { wait: wait @ Wait::HaDisarmed } if case.is_holding_node() => notice_text(
+        JournalEvent::Waits { wait: wait @ Wait::HaDisarmed } if case.is_holding_node() => notice_text(
             Tell,
             "ha-disarmed",
             format!("{node}: {wait}, and the case cannot go on"),
             "holds what it holds; HA takes nothing in and moves nobody.",
             wait.remedy_for(id),
         ),
-        Noted::Waits { wait: Wait::Approval { hash } } => notice_text(
+        JournalEvent::Waits { wait: Wait::Approval { hash } } => notice_text(
             Tell,
             &format!("approve-{}", hash.short_form()),
             format!("{node} wants to leave: approve plan {}?", hash.short_form()),
             "waits; nothing is touched until a person agrees.",
             format!("read it with pitlane show {id}, then pitlane approve {id} --plan {}", hash.short_form()),
         ),
-        Noted::Waits { wait: wait @ Wait::SecondPerson { hash, .. } } => notice_text(
+        JournalEvent::Waits { wait: wait @ Wait::SecondPerson { hash, .. } } => notice_text(
             Tell,
             &format!("approve-too-{}", hash.short_form()),
             format!("{node} wants to leave: {wait}"),
             "waits; nothing is touched until a second person agrees.",
             wait.remedy_for(id),
         ),
-        Noted::Waits { wait: wait @ (Wait::Verdict { reasons } | Wait::NotInPlaceNow { reasons }) }
+        JournalEvent::Waits { wait: wait @ (Wait::Verdict { reasons } | Wait::NotInPlaceNow { reasons }) }
             if is_only_window_closed(reasons) =>
         {
             notice_text(
@@ -338,7 +340,7 @@ pub(super) fn notice_for_event(what: &Noted, case: &Case) -> Option<NoticeText> 
                 wait.remedy_for(id),
             )
         }
-        Noted::Waits {
+        JournalEvent::Waits {
             wait: wait @ (Wait::Verdict { .. } | Wait::NotInPlaceNow { .. } | Wait::TimeBoxTooShort { .. }),
         } => notice_text(
             Tell,
@@ -368,7 +370,7 @@ mod tests {
     #[test]
     fn the_page_for_a_dead_node_says_whether_ceph_heals() {
         let mut dead = case_in_phase(Phase::Stranded { since: secs_after_noon(NOW), cancelled: None });
-        let died = Noted::Died { node: "pve2".into(), aboard: 3 };
+        let died = JournalEvent::NodeDied { node: "pve2".into(), aboard: 3 };
         let page = |case: &Case| notice_for_event(&died, case).map(|text| (text.does, text.todo)).expect("a page");
         let (does, todo) = page(&dead);
         assert!(does.contains("noout is not set") && !todo.contains("pitlane heal"), "{does} {todo}");

@@ -2,9 +2,9 @@
 
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::customers::{AnswerChoice, Correspondence};
-use pitlane_model::journal::Noted;
+use pitlane_model::journal::JournalEvent;
 use pitlane_model::notice::NoticeUrgency::{Page, Tell};
-use pitlane_model::wait::{Source, Wait};
+use pitlane_model::wait::{ReadingSource, Wait};
 
 use super::case_texts::{NoticeText, notice_text};
 use crate::clock::{is_date_missed, is_time_unknown};
@@ -13,11 +13,11 @@ use crate::turn::CaseContext;
 
 const DOES_NOT_BEGIN: &str = "does not begin while this is so.";
 
-pub(super) fn planned_work_notice(what: &Noted, case: &Case) -> Option<NoticeText> {
+pub(super) fn planned_work_notice(what: &JournalEvent, case: &Case) -> Option<NoticeText> {
     let (id, node) = (case.id, &case.node);
     let title = || format!("{node}: {what}");
     Some(match what {
-        Noted::FaultBeforeTheDate { fault, emergency } => {
+        JournalEvent::FaultBeforeTheDate { fault, emergency } => {
             let (does, todo) = match emergency {
                 true => (
                     "follows the policy of the fault.",
@@ -29,22 +29,22 @@ pub(super) fn planned_work_notice(what: &Noted, case: &Case) -> Option<NoticeTex
             };
             notice_text(Page, &format!("before-the-date/{}/{}", fault.class, fault.component), title(), does, todo)
         }
-        Noted::CustomersUnknown { .. } => {
+        JournalEvent::CustomersUnknown { .. } => {
             let todo = format!("mend the list of customers, or tell them yourself. pitlane show {id} names the guests");
             notice_text(Page, "customers-unknown", title(), "tries again while the guests leave.", todo)
         }
-        Noted::Waits { wait: wait @ Wait::HarmNotAnnounced { .. } } => notice_text(
+        JournalEvent::Waits { wait: wait @ Wait::HarmNotAnnounced { .. } } => notice_text(
             Page,
             wait.name(),
             format!("{node}: {wait}"),
             "holds what it holds, and waits.",
             wait.remedy_for(id),
         ),
-        Noted::Waits { wait } => {
+        JournalEvent::Waits { wait } => {
             match wait {
-                Wait::CustomersNotAsked { .. }
+                Wait::WorkNotAnnounced { .. }
                 | Wait::OwnerUnknown { .. }
-                | Wait::CannotSee { source: Source::Customers, .. }
+                | Wait::CannotSee { source: ReadingSource::Customers, .. }
                 | Wait::DateMissed { .. } => {}
                 Wait::Verdict { .. } if case.schedule.pending_date().is_some() => {}
                 _ => return None,

@@ -3,7 +3,7 @@
 //! proves nothing, because a hung BMC is quiet too.
 
 use pitlane_model::case::{CaseEnding, Phase};
-use pitlane_model::journal::Noted;
+use pitlane_model::journal::JournalEvent;
 use pitlane_model::rules::{FaultResponse, ProofCheck};
 use pitlane_model::time::age_at;
 use pitlane_model::wait::Wait;
@@ -81,7 +81,7 @@ pub(super) fn dismiss_false_alarm(turn: &mut CaseContext) -> Result<Option<Phase
             PartsMismatch::Differs(text) => Wait::QuietButUnproved { why: text },
         })?;
     }
-    turn.record_event(Noted::FalseAlarm { reading: readings.join(", ") });
+    turn.record_event(JournalEvent::FalseAlarm { reading: readings.join(", ") });
     Ok(Some(turn.giving_back_phase(CaseEnding::FalseAlarm, None)))
 }
 

@@ -2,7 +2,7 @@
 //! guests leave. It ends when the node has been observed empty twice.
 
 use pitlane_model::case::{Handover, Phase};
-use pitlane_model::journal::Noted;
+use pitlane_model::journal::JournalEvent;
 use pitlane_model::proof::{DrainedProof, EmptyObservation};
 use pitlane_model::rates::DrainTimes;
 use pitlane_model::time::age_at;
@@ -22,11 +22,11 @@ pub(super) fn run_draining(turn: &mut CaseContext) -> Result<Phase, Wait> {
     let next = advance_drain(turn);
     // A guest outside the approved plan needs a new verdict and a new approval. The flags stay set meanwhile.
     if let Err(Wait::OutsideApproval { guest }) = &next {
-        turn.record_event(Noted::Outgrown { guest: *guest });
+        turn.record_event(JournalEvent::PlanOutdated { guest: *guest });
         return Ok(Phase::new_preparing(turn.view.now));
     }
     if let (Phase::Draining { empty, .. }, Err(wait)) = (&mut turn.case.phase, &next)
-        && !matches!(wait, Wait::SecondLook { .. })
+        && !matches!(wait, Wait::EmptyNotConfirmed { .. })
     {
         // Any other wait discards the first empty observation, because the node must stay empty between the two.
         *empty = None;
@@ -84,23 +84,24 @@ fn advance_drain(turn: &mut CaseContext) -> Result<Phase, Wait> {
     let second = emptiness::observe_empty(&turn.case.node, turn.view)?;
     let first = confirm_first_empty_read(turn, &second)?;
     let emptied = first.at;
-    let proof = DrainedProof::from_observations(first, second).ok_or(Wait::SecondLook { since: turn.view.now })?;
+    let proof =
+        DrainedProof::from_observations(first, second).ok_or(Wait::EmptyNotConfirmed { since: turn.view.now })?;
     let node = turn.case.node.clone();
-    turn.record_event(Noted::Empty { node: node.clone() });
+    turn.record_event(JournalEvent::NodeEmpty { node: node.clone() });
     if let Some(took) = turn.case.took.as_mut() {
         took.until = Some(emptied);
         took.total_secs = Some(age_at(turn.view.now, turn.case.phase.since()).as_secs());
         let took = *took;
         // A plan without a forecast had no guest to move.
         if took.planned.is_some() {
-            turn.record_event(Noted::Took { node: node.clone(), took });
+            turn.record_event(JournalEvent::DrainTimed { node: node.clone(), took });
         }
     }
     turn.case.phase = turn.handed_over_phase(Handover::Drained { proof }, None);
     turn.record_event(if turn.case.active_helper_work().is_some() {
-        Noted::HandedToHelper { node }
+        JournalEvent::HandedToHelper { node }
     } else {
-        Noted::HandedOver { node }
+        JournalEvent::HandedOver { node }
     });
     Ok(turn.case.phase.clone())
 }
@@ -134,7 +135,7 @@ fn hand_over_in_place(turn: &mut CaseContext) -> Result<Phase, Wait> {
     }
     let host = turn.view.crush_host(&node)?.ok_or_else(|| Wait::HostUnknown { node: node.clone() })?;
     let beside = turn.view.ceph_status()?.osds_on_host(host).map(|(id, _)| *id).collect();
-    turn.record_event(Noted::HandedOverInPlace { node, osds: osds.iter().copied().collect() });
+    turn.record_event(JournalEvent::HandedOverInPlace { node, osds: osds.iter().copied().collect() });
     Ok(turn.handed_over_phase(Handover::InPlace { osds, beside }, None))
 }
 
@@ -146,10 +147,10 @@ fn confirm_first_empty_read(turn: &mut CaseContext, now: &EmptyObservation) -> R
     match empty {
         Some(first) if age_at(now.at, first.at) >= apart => Ok(first.clone()),
         // An observation dated in the future predates a clock correction, and is replaced below.
-        Some(first) if first.at <= now.at => Err(Wait::SecondLook { since: first.at }),
+        Some(first) if first.at <= now.at => Err(Wait::EmptyNotConfirmed { since: first.at }),
         _ => {
             *empty = Some(now.clone());
-            Err(Wait::SecondLook { since: now.at })
+            Err(Wait::EmptyNotConfirmed { since: now.at })
         }
     }
 }

@@ -2,7 +2,7 @@
 //! ends, the guests return and the work order is closed. Success, abort and false alarm all end through this phase.
 
 use pitlane_model::case::{CaseEnding, Handover, Phase};
-use pitlane_model::journal::Noted;
+use pitlane_model::journal::JournalEvent;
 use pitlane_model::owed::{GuestDebt, GuestLocation};
 use pitlane_model::proof::SettledProof;
 use pitlane_model::rules::FaultResponse;
@@ -70,7 +70,7 @@ fn stop_return_on_relapse(turn: &mut CaseContext) -> Result<Option<Phase>, Wait>
     };
     let in_place = matches!(&turn.case.phase, Phase::GivingBack { handover: Some(Handover::InPlace { .. }), .. });
     let all_held = if in_place { !was_release_tried(turn) } else { is_still_drained(turn)? };
-    turn.record_event(Noted::ReturnStopped { fault: fault.clone() });
+    turn.record_event(JournalEvent::ReturnStopped { fault: fault.clone() });
     // Healing was requested while the node's OSDs were down. They are up again, so the next repair needs noout again.
     if turn.view.missing_osds(&turn.case)?.is_empty() {
         turn.case.heal = false;
@@ -159,7 +159,7 @@ fn give_up_returns_to_node(turn: &mut CaseContext) {
     let away: Vec<_> = its_own.map(|(id, debt)| (id, debt.name.clone())).collect();
     for (id, name) in away {
         let why = "its node is retired".to_owned();
-        turn.record_event(Noted::StaysAway { guest: id, name, why: why.clone() });
+        turn.record_event(JournalEvent::StaysAway { guest: id, name, why: why.clone() });
         if let Some(debt) = turn.case.owed.guests.get_mut(&id) {
             debt.at = GuestLocation::Stays { node: None, why };
         }
@@ -171,6 +171,10 @@ fn close_case(turn: &mut CaseContext) -> Result<Phase, Wait> {
     let Phase::GivingBack { why, .. } = &turn.case.phase else { return Err(Wait::WorkOrderPending) };
     let ending = why.clone();
     let took = crate::faults::whole_seconds(age_at(turn.view.now, turn.case.opened_at));
-    turn.record_event(Noted::Closed { ending: ending.clone(), took, stay: turn.case.owed.count_staying_guests() });
+    turn.record_event(JournalEvent::Closed {
+        ending: ending.clone(),
+        took,
+        stay: turn.case.owed.count_staying_guests(),
+    });
     Ok(Phase::Closed { at: turn.view.now, ending, paid })
 }

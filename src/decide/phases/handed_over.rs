@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 
 use pitlane_model::case::{Case, ClaimSource, DoneClaim, Handover, Phase};
 use pitlane_model::ids::{OsdId, Person, TicketRef};
-use pitlane_model::journal::Noted;
+use pitlane_model::journal::JournalEvent;
 use pitlane_model::observed::WorkOrderStatus;
 use pitlane_model::time::Time;
 use pitlane_model::wait::Wait;
@@ -101,7 +101,7 @@ pub(super) fn run_handed_over(turn: &mut CaseContext) -> Result<Phase, Wait> {
     };
     let (handover, cancelled) = (handover.clone(), cancelled.clone());
     if !handover.is_node_in_service() {
-        turn.record_event(Noted::NodeBack { node });
+        turn.record_event(JournalEvent::NodeBack { node });
     }
     Ok(Phase::Proving { since: turn.view.now, handover, claim, good_since: None, cancelled })
 }
@@ -115,7 +115,7 @@ fn add_newly_failed_disks(turn: &mut CaseContext) {
         return;
     }
     let disks: Vec<String> = found.disks.difference(&known.disks).cloned().collect();
-    turn.record_event(Noted::AlsoInPlace { disks });
+    turn.record_event(JournalEvent::DisksAdded { disks });
     if let Phase::HandedOver { handover: Handover::InPlace { osds, .. }, .. } = &mut turn.case.phase {
         osds.extend(&found.osds);
     }
@@ -127,7 +127,7 @@ fn wait_or_led_error(wait: Wait, led_result: Result<(), Wait>) -> Wait {
     match led_result {
         Err(Wait::CannotSee { why, .. }) if why.is_first_read_pending() => wait,
         Err(led_result)
-            if wait == Wait::Technician && !led_result.wants_a_deeper_look() && led_result != Wait::ObserveOnly =>
+            if wait == Wait::Technician && !led_result.needs_detailed_read() && led_result != Wait::ObserveOnly =>
         {
             led_result
         }
@@ -143,7 +143,7 @@ pub(crate) fn unexpected_guests_wait(turn: &CaseContext) -> Result<Option<Wait>,
         return Ok(None);
     }
     let guests: Vec<_> = emptiness::active_guests_on(cluster, &turn.case.node).into_iter().collect();
-    Ok((!guests.is_empty()).then_some(Wait::CameAboard { guests }))
+    Ok((!guests.is_empty()).then_some(Wait::GuestsStartedOnNode { guests }))
 }
 
 /// The technician's claim that the work is done, from a request or from the ticket system.
@@ -157,14 +157,14 @@ fn obtain_done_claim(turn: &mut CaseContext) -> Result<DoneClaim, Wait> {
         return Ok(claim.clone());
     }
     if cancelled.is_some() {
-        return Err(Wait::HandsOff);
+        return Err(Wait::HandsOffPending);
     }
     match ticket_status? {
         Some(WorkOrderStatus::Done) => {
             let by = Person::from("the ticket system");
             let new = DoneClaim { by: by.clone(), at: now, note: String::new(), source: ClaimSource::InTheTicket };
             *claim = Some(new.clone());
-            turn.record_event(Noted::ClaimedDone { by, note: String::new() });
+            turn.record_event(JournalEvent::ClaimedDone { by, note: String::new() });
             Ok(new)
         }
         // A cancelled ticket does not prove that nobody is working on the machine.
@@ -186,7 +186,7 @@ pub fn check_safe_to_power_off(case: &Case, view: &DecisionView) -> Result<Time,
         return Err(Wait::ServedInPlace { node: case.node.clone() });
     }
     if let Phase::HandedOver { handover: Handover::Halfway, .. } = &case.phase {
-        return Err(Wait::HandsOff);
+        return Err(Wait::HandsOffPending);
     }
     presence::check_is_member(&case.node, view)?;
     emptiness::observe_empty(&case.node, view)?;
@@ -226,11 +226,11 @@ pub fn check_safe_to_pull(case: &Case, view: &DecisionView) -> Option<Result<Tim
             (osds, claim, cancelled)
         }
         // A disk may have been serviced earlier, but the work has been cancelled.
-        Phase::HandedOver { handover: Handover::Halfway, .. } => return Some(Err(Wait::HandsOff)),
+        Phase::HandedOver { handover: Handover::Halfway, .. } => return Some(Err(Wait::HandsOffPending)),
         _ => return None,
     };
     if claim.is_some() || cancelled.is_some() {
-        return Some(Err(Wait::HandsOff));
+        return Some(Err(Wait::HandsOffPending));
     }
     Some(check_osds_may_stop(case, osds, view))
 }
@@ -253,16 +253,20 @@ fn check_osds_may_stop(case: &Case, osds: &BTreeSet<OsdId>, view: &DecisionView)
 #[cfg(test)]
 mod tests {
     use pitlane_model::seen::UnseenReason;
-    use pitlane_model::wait::Source;
+    use pitlane_model::wait::ReadingSource;
 
     use super::*;
 
     #[test]
     fn an_led_error_is_shown_only_while_waiting_for_the_technician() {
-        let fails = || Wait::EffectFails { effect: "locate-on/the chassis".into(), error: "no".into() };
-        let unseen = Wait::CannotSee { source: Source::Bmc, why: UnseenReason::NotAsked };
+        let fails = || Wait::StepFails { effect: "locate-on/the chassis".into(), error: "no".into() };
+        let unseen = Wait::CannotSee { source: ReadingSource::Bmc, why: UnseenReason::NotAsked };
         assert_eq!(wait_or_led_error(Wait::Technician, Err(fails())), fails());
-        assert_eq!(wait_or_led_error(Wait::HandsOff, Err(fails())), Wait::HandsOff, "somebody may have a hand in it");
+        assert_eq!(
+            wait_or_led_error(Wait::HandsOffPending, Err(fails())),
+            Wait::HandsOffPending,
+            "somebody may have a hand in it"
+        );
         assert_eq!(wait_or_led_error(Wait::Technician, Err(unseen)), Wait::Technician, "the next look will look there");
         assert_eq!(
             wait_or_led_error(Wait::Technician, Err(Wait::ObserveOnly)),

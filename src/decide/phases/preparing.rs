@@ -7,13 +7,13 @@ use std::time::Duration;
 use pitlane_model::case::{Case, CaseOrigin, Phase, PlanApproval};
 use pitlane_model::fault::Fault;
 use pitlane_model::fault::recurring::RecurringFault;
-use pitlane_model::journal::Noted;
+use pitlane_model::journal::JournalEvent;
 use pitlane_model::plan::Plan;
 use pitlane_model::proof::DrainClearance;
 use pitlane_model::rules::{AutomationMode, Policy};
 use pitlane_model::seen::UnseenReason;
 use pitlane_model::verdict::Verdict;
-use pitlane_model::wait::{Source, Wait};
+use pitlane_model::wait::{ReadingSource, Wait};
 
 use super::confirming::dismiss_false_alarm;
 use super::presence::detect_node_death;
@@ -113,11 +113,11 @@ fn check_not_in_storm(case: &Case, view: &DecisionView) -> Result<(), Wait> {
         return Ok(());
     }
     if let Some(storm) = view.storms.iter().find(|storm| !storm.faults.is_disjoint(&case.faults)) {
-        return Err(Wait::Correlated { class: storm.class.clone(), nodes: storm.nodes.clone() });
+        return Err(Wait::CorrelatedAlarms { class: storm.class.clone(), nodes: storm.nodes.clone() });
     }
     // The last case of an ended storm is alone only because the others were dismissed first. It starts only if its
     // alert still fires; otherwise it is about to be dismissed too.
-    let held_up = matches!(case.wait, Some(Wait::Correlated { .. } | Wait::Paused { .. }));
+    let held_up = matches!(case.wait, Some(Wait::CorrelatedAlarms { .. } | Wait::Paused { .. }));
     let correlates = view.case_policy(case)?.correlate.is_some();
     let mut fires = false;
     for key in &case.faults {
@@ -125,7 +125,7 @@ fn check_not_in_storm(case: &Case, view: &DecisionView) -> Result<(), Wait> {
     }
     match case.faults.first() {
         Some(fault) if held_up && correlates && !fires => {
-            Err(Wait::Correlated { class: fault.class.clone(), nodes: [case.node.clone()].into() })
+            Err(Wait::CorrelatedAlarms { class: fault.class.clone(), nodes: [case.node.clone()].into() })
         }
         _ => Ok(()),
     }
@@ -146,7 +146,7 @@ fn request_room_candidates(turn: &mut CaseContext, planned: &Result<PlanWithProb
     if room.len() == before {
         return Ok(());
     }
-    Err(Wait::CannotSee { source: Source::Guest, why: UnseenReason::NotAsked })
+    Err(Wait::CannotSee { source: ReadingSource::Guest, why: UnseenReason::NotAsked })
 }
 
 /// The verdict and plan for a service in place. The disks are stored in the case, so that the next turn asks Ceph about
@@ -179,12 +179,12 @@ fn journal_new_plan(turn: &mut CaseContext, plan: &Plan) {
     turn.record_event(match osds.is_empty() {
         true => {
             let (stays, stops) = (plan.stays.len(), Some(plan.stops.len()));
-            Noted::Planned { moves, ha, stays, stops, hash }
+            JournalEvent::Planned { moves, ha, stays, stops, hash }
         }
-        false => Noted::PlannedInPlace { node: plan.node.clone(), osds: osds.clone(), hash },
+        false => JournalEvent::PlannedInPlace { node: plan.node.clone(), osds: osds.clone(), hash },
     });
     for wait in &plan.warnings {
-        turn.record_event(Noted::Warned { wait: wait.clone() });
+        turn.record_event(JournalEvent::Warned { wait: wait.clone() });
     }
     let observe = turn
         .view
@@ -192,8 +192,8 @@ fn journal_new_plan(turn: &mut CaseContext, plan: &Plan) {
         .is_ok_and(|policy| turn.view.rules.effective_mode(policy) == AutomationMode::Observe);
     if observe {
         turn.record_event(match osds.is_empty() {
-            true => Noted::WouldDrain { moves, ha },
-            false => Noted::WouldServe { osds },
+            true => JournalEvent::WouldDrain { moves, ha },
+            false => JournalEvent::WouldServe { osds },
         });
     }
 }
@@ -201,7 +201,7 @@ fn journal_new_plan(turn: &mut CaseContext, plan: &Plan) {
 /// Journals the history of each part that was repaired before.
 fn journal_recurring_faults(turn: &mut CaseContext) {
     for RecurringFault { fault, times, within, cases, needs_replacement } in recurring_faults(&turn.case, turn.view) {
-        turn.record_event(Noted::CameAgain { fault, times, within, cases, enough: needs_replacement });
+        turn.record_event(JournalEvent::FaultRecurred { fault, times, within, cases, enough: needs_replacement });
     }
 }
 
@@ -215,7 +215,7 @@ fn resolve_approval(turn: &mut CaseContext, plan: &Plan) -> Option<PlanApproval>
             return Some(given);
         }
         *approval = None;
-        turn.record_event(Noted::ApprovalVoid { hash: given.hash });
+        turn.record_event(JournalEvent::ApprovalVoid { hash: given.hash });
     }
     second_person::advance_approval(&turn.case, now, &plan.approval_hash())
         .or_else(|| rounds::approval_from_round(&turn.case, plan, turn.view))
@@ -241,7 +241,7 @@ fn journal_early_start(turn: &mut CaseContext, needs: Duration) {
     if let Ok(WindowOpen { policy, .. }) = find_open_window(Some(&turn.case), own, needs, turn.view)
         && policy != own.name
     {
-        turn.record_event(Noted::BeginsSooner { policy });
+        turn.record_event(JournalEvent::BeginsSooner { policy });
     }
 }
 
@@ -252,7 +252,7 @@ fn begin_drain(
     approval: Option<PlanApproval>,
 ) -> Result<Phase, Wait> {
     if let Some(first) = turn.starting_node.clone() {
-        return Err(Wait::OneByOne { first });
+        return Err(Wait::OtherDrainFirst { first });
     }
     inventory::wait_for_first_reading(turn)?;
     inventory::journal_baseline(turn);
@@ -266,8 +266,8 @@ fn begin_drain(
     journal_early_start(turn, needs);
     let node = turn.case.node.clone();
     turn.record_event(match osds.is_empty() {
-        true => Noted::DrainBegins { node },
-        false => Noted::ServiceBegins { node, osds },
+        true => JournalEvent::DrainBegins { node },
+        false => JournalEvent::ServiceBegins { node, osds },
     });
     let (course, failed_at) = (Vec::new(), BTreeMap::new());
     Ok(Phase::Draining { since: turn.view.now, clearance, empty: None, course, failed_at })

@@ -2,7 +2,7 @@
 
 use pitlane_model::case::Phase;
 use pitlane_model::ids::NodeName;
-use pitlane_model::journal::Noted;
+use pitlane_model::journal::JournalEvent;
 use pitlane_model::wait::Wait;
 
 use crate::emptiness;
@@ -44,7 +44,7 @@ pub(super) fn detect_node_death(turn: &mut CaseContext) -> Result<Option<Phase>,
     if stranded_guests.is_empty() {
         return Ok(None);
     }
-    turn.record_event(Noted::Died { node, aboard: stranded_guests.len() });
+    turn.record_event(JournalEvent::NodeDied { node, aboard: stranded_guests.len() });
     let cancelled = match &turn.case.phase {
         Phase::HandedOver { cancelled, .. } => cancelled.clone(),
         _ => None,

@@ -7,7 +7,7 @@ use std::time::Duration;
 use pitlane_model::case::{Case, CaseEnding, ClaimSource, Handover, Phase};
 use pitlane_model::fault::Fault;
 use pitlane_model::ids::OsdId;
-use pitlane_model::journal::Noted;
+use pitlane_model::journal::JournalEvent;
 use pitlane_model::rules::{AlarmsSetup, ProofCheck};
 use pitlane_model::seen::{PortError, UnseenReason};
 use pitlane_model::state::ProofCheckStatus;
@@ -96,14 +96,14 @@ fn advance_proof(turn: &mut CaseContext) -> Result<Phase, Wait> {
     let Some(since) = good_since else {
         // The soak starts only after the silence has ended, so that alerts during it reach people.
         silence?;
-        turn.record_event(Noted::ProofBegins { soak: period });
+        turn.record_event(JournalEvent::ProofBegins { soak: period });
         set_soak_start(turn, Some(turn.view.now));
         return Err(Wait::Soaking { until: time_after(turn.view.now, soak) });
     };
     if age_at(turn.view.now, since) < soak {
         return Err(Wait::Soaking { until: time_after(since, soak) });
     }
-    turn.record_event(Noted::Proved { soak: period });
+    turn.record_event(JournalEvent::Proved { soak: period });
     journal_replaced_osds(turn);
     let why = match cancelled {
         Some(c) => CaseEnding::Aborted { by: c.by, reason: c.reason },
@@ -122,7 +122,7 @@ fn journal_replaced_osds(turn: &mut CaseContext) {
     let Ok(ceph) = turn.view.ceph_status() else { return };
     let gone: Vec<_> = osds.iter().filter(|id| !ceph.osds.contains_key(id)).copied().collect();
     if !new.is_empty() && !gone.is_empty() {
-        turn.record_event(Noted::OsdReplaced { gone, new: new.into_iter().collect() });
+        turn.record_event(JournalEvent::OsdReplaced { gone, new: new.into_iter().collect() });
     }
 }
 
@@ -134,7 +134,7 @@ fn journal_replaced_host_osds(turn: &mut CaseContext) {
     let gone: Vec<OsdId> = before.difference(&now).copied().collect();
     let new: Vec<OsdId> = now.difference(before).copied().collect();
     if !new.is_empty() && !gone.is_empty() {
-        turn.record_event(Noted::OsdReplaced { gone, new });
+        turn.record_event(JournalEvent::OsdReplaced { gone, new });
     }
 }
 
@@ -146,7 +146,7 @@ fn handle_withdrawn_claim(turn: &mut CaseContext) -> Option<Phase> {
         return None;
     }
     let (handover, cancelled) = (handover.clone(), cancelled.clone());
-    turn.record_event(Noted::TakenUpAgain);
+    turn.record_event(JournalEvent::WorkResumed);
     Some(turn.handed_over_phase(handover, cancelled))
 }
 
@@ -155,7 +155,7 @@ fn begin_giving_back(turn: &mut CaseContext, why: CaseEnding) -> Phase {
         Phase::Proving { handover, .. } => Some(handover.clone()),
         _ => None,
     };
-    turn.record_event(Noted::ReturnBegins { why: why.clone() });
+    turn.record_event(JournalEvent::ReturnBegins { why: why.clone() });
     turn.giving_back_phase(why, handover)
 }
 
@@ -174,7 +174,7 @@ fn handle_failed_check(turn: &mut CaseContext, check: ProofCheck, why: ProofFail
     let patience_over = age_at(now, *since) >= turn.view.rules.limits.proof_patience.0;
     let (text, goes_back) = match why {
         // The facts were not read yet; the next turn reads them.
-        ProofFailure::Unseen(wait) if wait.wants_a_deeper_look() => return Err(wait),
+        ProofFailure::Unseen(wait) if wait.needs_detailed_read() => return Err(wait),
         ProofFailure::Unseen(wait) => (wait.to_string(), false),
         ProofFailure::Elsewhere(text) => (text, false),
         ProofFailure::NotYet(text) => (text, patience_over),
@@ -184,7 +184,7 @@ fn handle_failed_check(turn: &mut CaseContext, check: ProofCheck, why: ProofFail
     if !goes_back {
         return Err(wait);
     }
-    turn.record_event(Noted::ProofBroken { check, why: text.clone() });
+    turn.record_event(JournalEvent::ProofBroken { check, why: text.clone() });
     return_to_technician(turn, &text).ok_or(wait)
 }
 

@@ -6,7 +6,7 @@ use pitlane_model::case::Case;
 use pitlane_model::ids::OsdId;
 use pitlane_model::observed::Osd;
 use pitlane_model::text::words::{format_list, format_osds_with_verb};
-use pitlane_model::wait::{Second, Wait};
+use pitlane_model::wait::{FailedNodes, Wait};
 
 use crate::cluster_needs::spare_nodes::is_off_on_purpose;
 use crate::in_place;
@@ -30,7 +30,7 @@ pub fn find_second_failure(case: &Case, view: &DecisionView) -> Result<Option<Wa
     if !offline.is_empty() {
         return Ok(Some(Wait::SecondFailure {
             what: format!("{} {} offline", format_list(&offline), if offline.len() == 1 { "is" } else { "are" }),
-            of: Some(Second { nodes: offline.into_iter().cloned().collect(), offline: true }),
+            of: Some(FailedNodes { nodes: offline.into_iter().cloned().collect(), offline: true }),
         }));
     }
     if view.has_ceph() {
@@ -55,7 +55,7 @@ pub fn find_second_failure(case: &Case, view: &DecisionView) -> Result<Option<Wa
             let nodes = theirs.map(|(node, _)| node.clone()).collect();
             return Ok(Some(Wait::SecondFailure {
                 what: format!("{} down on {}", format_osds_with_verb(&osds), format_list(&hosts)),
-                of: Some(Second { nodes, offline: false }),
+                of: Some(FailedNodes { nodes, offline: false }),
             }));
         }
     }

@@ -3,7 +3,7 @@
 //! to the technician.
 
 use pitlane_model::case::{Handover, Phase};
-use pitlane_model::journal::Noted;
+use pitlane_model::journal::JournalEvent;
 use pitlane_model::wait::Wait;
 
 use crate::effects::{open_work_order, release_noout, release_silence};
@@ -24,7 +24,7 @@ pub(super) fn run_stranded(turn: &mut CaseContext) -> Result<Phase, Wait> {
         // The node came back by itself or lost only a storage, and its fault remains. It gets a new verdict, and the
         // flags stay set meanwhile.
         match &turn.down_guests {
-            None => turn.record_event(Noted::NodeBack { node }),
+            None => turn.record_event(JournalEvent::NodeBack { node }),
             Some(down) if down.is_empty() => {}
             Some(_) => return Err(Wait::StorageLost { node }),
         }
@@ -41,12 +41,12 @@ pub(super) fn run_stranded(turn: &mut CaseContext) -> Result<Phase, Wait> {
     // minutes.
     let stranded_guests = turn.down_guests.clone().unwrap_or_else(|| emptiness::stranded_guests(cluster, &turn.case));
     // A failing ticket system delays nothing: the work order is shown on pitlane's own pages, and is retried.
-    let open = matches!(order, Ok(()) | Err(Wait::EffectFails { .. }));
+    let open = matches!(order, Ok(()) | Err(Wait::StepFails { .. }));
     if !open || !stranded_guests.is_empty() {
         order?;
     }
     if stranded_guests.is_empty() {
-        turn.record_event(Noted::HandedOver { node });
+        turn.record_event(JournalEvent::HandedOver { node });
         let died = turn.case.phase.since();
         let Phase::Stranded { cancelled, .. } = turn.case.phase.clone() else { return Err(Wait::Technician) };
         return Ok(turn.handed_over_phase(Handover::Died { at: died }, cancelled));

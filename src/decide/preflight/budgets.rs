@@ -53,16 +53,16 @@ fn evaluate_budgets(node: &NodeName, case: Option<&Case>, view: &DecisionView) -
         result.add_blocker(full);
     }
     if today >= budgets.drains_per_day_max && case.is_none_or(Case::counts_against_daily_limit) {
-        result.add_blocker(Wait::DrainsToday { count: today, max: budgets.drains_per_day_max });
+        result.add_blocker(Wait::DailyDrainLimit { count: today, max: budgets.drains_per_day_max });
     }
     if let (Some(count), Some(bound)) = (case_history::recent_alarm_drains(case, view), &budgets.attempts_per_node)
         && count >= bound.max
     {
         let (node, max, within) = (node.clone(), bound.max, bound.within);
-        result.add_blocker(Wait::AttemptsSpent { node, count, max, within });
+        result.add_blocker(Wait::NodeDrainLimit { node, count, max, within });
     }
     if u32::try_from(alarming.len()).unwrap_or(u32::MAX) > budgets.nodes_alarming_max {
-        result.add_blocker(Wait::ManyAlarm { nodes: alarming, max: budgets.nodes_alarming_max });
+        result.add_blocker(Wait::TooManyAlarms { nodes: alarming, max: budgets.nodes_alarming_max });
     }
     Ok(result)
 }

@@ -45,7 +45,7 @@ fn evaluate_ceph_health(q: &CheckContext) -> Result<CheckResult, Wait> {
     evaluate_managers(q, ceph, &mut result)?;
     match q.view.monitors_left_without(q.node) {
         Ok(left) if left * 2 > ceph.monitors.len() => {}
-        Ok(left) => result.add_blocker(Wait::MonsAfter { left, monitors: ceph.monitors.len() }),
+        Ok(left) => result.add_blocker(Wait::MonQuorumAtRisk { left, monitors: ceph.monitors.len() }),
         Err(unknown) => result.add_blocker(unknown),
     }
     Ok(result)

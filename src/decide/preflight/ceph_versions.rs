@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 use pitlane_model::seen::{PortError, UnseenReason};
 use pitlane_model::text::words::format_list;
 use pitlane_model::verdict::{CheckName, VerdictCheck};
-use pitlane_model::wait::{Source, Wait};
+use pitlane_model::wait::{ReadingSource, Wait};
 
 use super::context::{CheckContext, CheckResult};
 
@@ -27,7 +27,7 @@ fn evaluate_ceph_versions(q: &CheckContext) -> Result<CheckResult, Wait> {
     let running = || ceph.osds.iter().filter(|(_, osd)| osd.up);
     if let Some((id, _)) = running().find(|(_, osd)| osd.version.is_none()) {
         let why = PortError::BadResponse(format!("Ceph shows no version of osd.{id}"));
-        return Err(Wait::CannotSee { source: Source::Ceph, why: UnseenReason::Unknown(why) });
+        return Err(Wait::CannotSee { source: ReadingSource::Ceph, why: UnseenReason::Unknown(why) });
     }
     let versions: BTreeSet<String> = running().filter_map(|(_, osd)| osd.version.clone()).collect();
     let mut result = CheckResult::new(format!("OSDs run {}", format_list(&versions)));

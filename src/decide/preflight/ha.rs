@@ -9,7 +9,7 @@ use pitlane_model::rules::HelperSetup;
 use pitlane_model::text::words::format_count;
 use pitlane_model::time::age_at;
 use pitlane_model::verdict::{CheckName, VerdictCheck};
-use pitlane_model::wait::{Source, Wait};
+use pitlane_model::wait::{ReadingSource, Wait};
 
 use super::context::{CheckContext, CheckResult};
 use crate::ha::is_failback_disabled;
@@ -48,7 +48,7 @@ fn evaluate_ha(q: &CheckContext) -> Result<CheckResult, Wait> {
             });
         }
         HelperSetup::Installed => {
-            let helper = q.view.require_fresh(Source::Helper, &q.view.seen.helper)?;
+            let helper = q.view.require_fresh(ReadingSource::Helper, &q.view.seen.helper)?;
             if !helper.quorate {
                 result.add_blocker(Wait::NoQuorum { member: helper.member.clone() });
             }
@@ -119,7 +119,7 @@ fn evaluate_ha_candidates(q: &CheckContext) -> Result<CheckResult, Wait> {
     }
     let away: Vec<GuestId> = planned.plan.ha.keys().copied().filter(|id| is_failback_disabled(*id, rules)).collect();
     if !away.is_empty() {
-        result.add_warning(Wait::HaKeepsAway { guests: away });
+        result.add_warning(Wait::HaFailbackOff { guests: away });
     }
     let bound: Vec<GuestId> = here().filter(|id| has_unreplicated_disks(q, *id)).collect();
     if !bound.is_empty() {

@@ -11,7 +11,7 @@ use pitlane_model::plan::Plan;
 use pitlane_model::seen::UnseenReason;
 use pitlane_model::text::words::{format_count, format_list};
 use pitlane_model::verdict::{CheckName, Verdict};
-use pitlane_model::wait::{Source, Wait};
+use pitlane_model::wait::{ReadingSource, Wait};
 
 use super::budgets;
 use super::ceph_health::evaluate_health_codes;
@@ -25,7 +25,7 @@ use crate::view::{DecisionView, HostFlagOwner};
 
 /// Runs every check that applies, and returns the verdict with its plan, which only sets noout.
 pub fn judge_in_place(case: &Case, view: &DecisionView) -> (Verdict, Result<(Plan, InPlaceRepair), Wait>) {
-    let unplanned = Wait::CannotSee { source: Source::Guest, why: UnseenReason::NotAsked };
+    let unplanned = Wait::CannotSee { source: ReadingSource::Guest, why: UnseenReason::NotAsked };
     let q = CheckContext { node: &case.node, case: Some(case), view, planned: Err(unplanned) };
     let disks = find_disks_to_service(case, view);
     let osds = disks.as_ref().map(|disks| &disks.osds).map_err(Wait::clone);
@@ -146,7 +146,7 @@ fn evaluate_ok_to_stop(q: &CheckContext, ours: &Result<&BTreeSet<OsdId>, Wait>) 
     let up: BTreeSet<OsdId> = ours.iter().filter(|id| ceph.osds.get(id).is_some_and(|osd| osd.up)).copied().collect();
     if is_suspiciously_empty(&up, answer, ceph) {
         let host = q.view.crush_host(q.node)?.cloned();
-        result.add_blocker(Wait::EmptyAnswer { host: host.ok_or(Wait::HostUnknown { node: q.node.clone() })? });
+        result.add_blocker(Wait::NoPgsCounted { host: host.ok_or(Wait::HostUnknown { node: q.node.clone() })? });
     }
     Ok(result)
 }

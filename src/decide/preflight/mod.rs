@@ -79,7 +79,7 @@ pub fn verdict_and_plan(
     checks.push(window::check_window(&question, Ok(policy)));
     let verdict = Verdict { node: node.clone(), at: view.now, checks, cards };
     let planned = question.planned.map(|mut planned| {
-        planned.plan.warnings = verdict.warnings().filter(|wait| !wait.passing()).cloned().collect();
+        planned.plan.warnings = verdict.warnings().filter(|wait| !wait.is_transient_warning()).cloned().collect();
         planned
             .plan
             .warnings

@@ -22,7 +22,7 @@ fn evaluate_n_plus_one(q: &CheckContext) -> Result<CheckResult, Wait> {
     let mut result =
         CheckResult::new(format!("the loss of each of {} looked at", format_count(open.len(), "other node")));
     for (lost, guests) in &planned.fragile {
-        let no_spare = Wait::NoSpareFor { lost: lost.clone(), guests: guests.clone() };
+        let no_spare = Wait::NoSpareCapacity { lost: lost.clone(), guests: guests.clone() };
         match q.view.rules.packing.n_plus_one {
             NPlusOne::Required => result.add_blocker(no_spare),
             _ => result.add_warning(no_spare),

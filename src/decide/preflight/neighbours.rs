@@ -22,7 +22,7 @@ fn evaluate_neighbours(q: &CheckContext) -> Result<CheckResult, Wait> {
     let nodes: BTreeSet<_> = faulty.iter().map(|(node, _)| node).collect();
     let mut result = CheckResult::new(format!("{} beside it with a fault", format_count(nodes.len(), "node")));
     for (node, class) in &faulty {
-        result.add_warning(Wait::NeighbourSick { node: (*node).clone(), class: (*class).clone() });
+        result.add_warning(Wait::OtherNodeHasFault { node: (*node).clone(), class: (*class).clone() });
     }
     Ok(result)
 }

@@ -45,7 +45,7 @@ fn evaluate_host_ok_to_stop(q: &CheckContext) -> Result<CheckResult, Wait> {
     if !stop.ok {
         result.add_blocker(Wait::NotOkToStop { host: host.clone(), bad_pgs: stop.bad_pgs });
     } else if is_suspiciously_empty(&osds, stop, ceph) {
-        result.add_blocker(Wait::EmptyAnswer { host: host.clone() });
+        result.add_blocker(Wait::NoPgsCounted { host: host.clone() });
     }
     Ok(result)
 }

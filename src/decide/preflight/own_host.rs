@@ -33,13 +33,13 @@ fn evaluate_own_host(q: &CheckContext, policy: &Policy) -> Result<CheckResult, W
             return Ok(result);
         }
         let command = Some(own_migration_command(q, id, guest));
-        result.add_blocker(Wait::SelfOnNode { node: q.node.clone(), command });
+        result.add_blocker(Wait::PitlaneOnNode { node: q.node.clone(), command });
         return Ok(result);
     }
     Ok(match declared {
         DeclaredLocation::Node(node) if node == q.node => {
             let mut result = CheckResult::new("declared: pitlane runs on this node");
-            result.add_blocker(Wait::SelfOnNode { node: q.node.clone(), command: None });
+            result.add_blocker(Wait::PitlaneOnNode { node: q.node.clone(), command: None });
             result
         }
         DeclaredLocation::Node(node) => CheckResult::new(format!("declared: pitlane runs on {node}")),
@@ -57,8 +57,8 @@ fn evaluate_own_host(q: &CheckContext, policy: &Policy) -> Result<CheckResult, W
 fn unknown_location_result(mode: AutomationMode, reading: String) -> CheckResult {
     let mut result = CheckResult::new(reading);
     match mode {
-        AutomationMode::Act => result.add_blocker(Wait::SelfUnset),
-        AutomationMode::Observe | AutomationMode::Approve => result.add_warning(Wait::SelfUnset),
+        AutomationMode::Act => result.add_blocker(Wait::OwnLocationUnset),
+        AutomationMode::Observe | AutomationMode::Approve => result.add_warning(Wait::OwnLocationUnset),
     }
     result
 }

@@ -4,7 +4,7 @@
 use pitlane_model::api::rights;
 use pitlane_model::ids::GuestId;
 use pitlane_model::verdict::{CheckName, VerdictCheck};
-use pitlane_model::wait::{Source, Wait};
+use pitlane_model::wait::{ReadingSource, Wait};
 
 use super::context::{CheckContext, CheckResult};
 
@@ -18,7 +18,7 @@ pub(super) fn check_privileges(q: &CheckContext) -> VerdictCheck {
 }
 
 fn evaluate_privileges(q: &CheckContext) -> Result<CheckResult, Wait> {
-    let privileges = q.view.require_fresh(Source::Privileges, &q.view.seen.pve.privileges)?;
+    let privileges = q.view.require_fresh(ReadingSource::Privileges, &q.view.seen.pve.privileges)?;
     let mut needed = REQUIRED_PRIVILEGES.to_vec();
     if q.plan_result().is_ok_and(|p| !p.plan.stops.is_empty()) {
         needed.push(("VM.PowerMgmt", "/vms"));

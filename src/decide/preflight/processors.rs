@@ -33,7 +33,7 @@ fn evaluate_processors(q: &CheckContext) -> Result<CheckResult, Wait> {
                 host_processor::check_host_processor(targets.guest_needs(), &node).filter(|unmet| unmet.is_certain)
             {
                 let why = format!("it {}", unmet.reason);
-                result.add_blocker(Wait::UnlikeProcessor { guest: *guest, node: node.name.clone(), why });
+                result.add_blocker(Wait::HaTargetCpuDiffers { guest: *guest, node: node.name.clone(), why });
             }
         }
     }
@@ -50,11 +50,11 @@ fn evaluate_processors(q: &CheckContext) -> Result<CheckResult, Wait> {
     }
     if !others.is_empty() {
         others.sort_unstable();
-        result.add_warning(Wait::OtherProcessor { guests: others });
+        result.add_warning(Wait::TargetCpuDiffers { guests: others });
     }
     let stranded = guests_unable_to_return(q, plan);
     if !stranded.is_empty() {
-        result.add_warning(Wait::NoWayHome { guests: stranded.into_iter().collect() });
+        result.add_warning(Wait::FailbackCpuMismatch { guests: stranded.into_iter().collect() });
     }
     // A rolling update upgrades the node before its guests return.
     let upgraded_meanwhile = match q.case.map(Case::worker) {

@@ -34,7 +34,7 @@ fn evaluate_quorum(q: &CheckContext) -> Result<CheckResult, Wait> {
         result.add_blocker(obstacle);
     }
     if votes.qdevice_missing > 0 {
-        result.add_warning(Wait::QdeviceAway { votes: votes.qdevice_missing });
+        result.add_warning(Wait::QdeviceDisconnected { votes: votes.qdevice_missing });
     }
     if second.is_none() {
         result.add_warning(Wait::TwoNodesOnly);

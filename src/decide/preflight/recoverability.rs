@@ -8,7 +8,7 @@ use pitlane_model::recovery::{LastBackup, RecoverabilityCard, ReplicaState};
 use pitlane_model::rules::BackupRequired;
 use pitlane_model::text::words::format_count;
 use pitlane_model::verdict::{CheckName, VerdictCheck};
-use pitlane_model::wait::{BackupLack, ReplicationIllness, Wait};
+use pitlane_model::wait::{BackupProblem, ReplicationProblem, Wait};
 
 use super::context::{CheckContext, CheckResult};
 use crate::recovery::verdict::verdict_cards;
@@ -32,18 +32,18 @@ fn evaluate_recoverability(q: &CheckContext, cards: &[RecoverabilityCard]) -> Ch
         "{good} of {} with a good backup elsewhere, {replicated} replicated",
         format_count(cards.len(), "guest")
     ));
-    let mut lacking: BTreeMap<BackupLack, Vec<GuestId>> = BTreeMap::new();
-    let mut ill: BTreeMap<ReplicationIllness, Vec<GuestId>> = BTreeMap::new();
+    let mut lacking: BTreeMap<BackupProblem, Vec<GuestId>> = BTreeMap::new();
+    let mut ill: BTreeMap<ReplicationProblem, Vec<GuestId>> = BTreeMap::new();
     let (mut unseen, mut replicas_unseen) = (None, None);
     for card in cards {
         let lack = match &card.backup {
             LastBackup::Good { .. } => None,
-            LastBackup::Old { .. } => Some(BackupLack::Old),
-            LastBackup::AtRisk { .. } => Some(BackupLack::AtRisk),
-            LastBackup::Broken { .. } => Some(BackupLack::Broken),
-            LastBackup::ForeignKey { .. } => Some(BackupLack::ForeignKey),
-            LastBackup::Missing => Some(BackupLack::Missing),
-            LastBackup::Doubtful { .. } => Some(BackupLack::Doubtful),
+            LastBackup::Old { .. } => Some(BackupProblem::Old),
+            LastBackup::AtRisk { .. } => Some(BackupProblem::AtRisk),
+            LastBackup::Broken { .. } => Some(BackupProblem::Broken),
+            LastBackup::ForeignKey { .. } => Some(BackupProblem::ForeignKey),
+            LastBackup::Missing => Some(BackupProblem::Missing),
+            LastBackup::Doubtful { .. } => Some(BackupProblem::Doubtful),
             LastBackup::Unseen { why, unanswered } => {
                 unseen.get_or_insert((why, *unanswered));
                 None
@@ -55,9 +55,9 @@ fn evaluate_recoverability(q: &CheckContext, cards: &[RecoverabilityCard]) -> Ch
         replicas_unseen = replicas_unseen.or(card.replicas_unseen.as_ref());
         let problem = card.replicas.iter().find_map(|replica| match replica.state {
             ReplicaState::Current => None,
-            ReplicaState::Failing { .. } => Some(ReplicationIllness::Failing),
-            ReplicaState::Late => Some(ReplicationIllness::Late),
-            ReplicaState::Disabled | ReplicaState::Never => Some(ReplicationIllness::Off),
+            ReplicaState::Failing { .. } => Some(ReplicationProblem::Failing),
+            ReplicaState::Late => Some(ReplicationProblem::Late),
+            ReplicaState::Disabled | ReplicaState::Never => Some(ReplicationProblem::Off),
         });
         if let Some(problem) = problem {
             ill.entry(problem).or_default().push(card.guest);
@@ -76,7 +76,7 @@ fn evaluate_recoverability(q: &CheckContext, cards: &[RecoverabilityCard]) -> Ch
         result.add_warning(Wait::ReplicationUnseen { why: why.clone() });
     }
     for (ill, guests) in ill {
-        result.add_warning(Wait::ReplicationIll { guests, ill });
+        result.add_warning(Wait::ReplicationUnhealthy { guests, ill });
     }
     result
 }

@@ -109,7 +109,7 @@ pub(crate) fn find_open_window(
     if let Some(policy) = applicable.iter().find(|policy| policy.respond.when.is_none()) {
         return Ok(WindowOpen { policy: policy.name.clone(), calendar: None });
     }
-    let unsure = WindowClosed { wait: Wait::ClockUnsure, calendar: None };
+    let unsure = WindowClosed { wait: Wait::ClocksDisagree, calendar: None };
     if !is_clock_trusted(view) {
         return Err(unsure);
     }

@@ -8,7 +8,7 @@ use pitlane_model::customers::{
     Correspondence, CustomerId, CustomerLetter, GuestEffect, GuestEffects, LetterDelivery, LetterOccasion, NoAnswerRule,
 };
 use pitlane_model::ids::CaseId;
-use pitlane_model::journal::{Note, Noted};
+use pitlane_model::journal::{JournalEntry, JournalEvent};
 use pitlane_model::record::Record as _;
 use pitlane_model::recovery::{GuestRestore, Outage, RestoreMethod, RestoreProgress};
 use pitlane_model::rules::AutomationMode;
@@ -62,8 +62,8 @@ pub fn announce_outage(outage: &mut Outage, earlier: &[Outage], facts: &Recovery
             out.records.push(letter.to_write());
         }
     }
-    let written = counts.into_iter().map(|(occasion, customers)| Noted::LettersWritten { occasion, customers });
-    out.notes.extend(written.map(|what| Note { at: view.now, case: Some(case), what }));
+    let written = counts.into_iter().map(|(occasion, customers)| JournalEvent::LettersWritten { occasion, customers });
+    out.notes.extend(written.map(|what| JournalEntry { at: view.now, case: Some(case), what }));
 }
 
 /// Returns the forecast without the guests whose commands may not be run yet.

@@ -109,7 +109,7 @@ impl CardInputs<'_> {
             LastBackup::Unseen { why, unanswered: true } => some_finding(
                 FindingKind::BackupsUnseen,
                 format!("its backups are not observable: {why}"),
-                pitlane_model::wait::BackupLack::unseen_remedy(true),
+                pitlane_model::wait::BackupProblem::unlisted_backups_remedy(true),
             ),
             LastBackup::Unseen { why, .. } => some_finding(
                 FindingKind::BackupsUnseen,

@@ -10,7 +10,7 @@ use pitlane_model::recovery::{Outage, RecoveryInstruction};
 use pitlane_model::step::OnOff;
 use pitlane_model::text::words::format_list;
 use pitlane_model::time::age_at;
-use pitlane_model::wait::Source;
+use pitlane_model::wait::ReadingSource;
 
 use super::capacity::RecoveryCapacity;
 use super::facts::RecoveryFacts;
@@ -24,7 +24,7 @@ const SPLIT_BRAIN_WARNING: &str = "If a missing member runs after all, both side
 
 /// Returns the snapshot of the member that answers, if that member has no quorum.
 fn snapshot_without_quorum<'a>(view: &DecisionView<'a>) -> Option<&'a ClusterSnapshot> {
-    view.require_fresh(Source::Cluster, &view.seen.pve.first).ok().filter(|cluster| !cluster.quorate)
+    view.require_fresh(ReadingSource::Cluster, &view.seen.pve.first).ok().filter(|cluster| !cluster.quorate)
 }
 
 /// Opens an outage for a missing member, so that an operator's power-off confirmation can be stored in it. Otherwise

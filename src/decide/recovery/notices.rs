@@ -1,7 +1,7 @@
 //! Notices about red cards, outages and the vendor.
 
 use pitlane_model::ids::NodeName;
-use pitlane_model::journal::Noted;
+use pitlane_model::journal::JournalEvent;
 use pitlane_model::notice::NoticeUrgency::{Page, Tell};
 use pitlane_model::notice::{NoticeId, NoticeRecipients};
 use pitlane_model::record::Record as _;
@@ -50,7 +50,7 @@ pub(crate) fn notify_red_cards(new_cards: &[CardSummary], view: &DecisionView, o
             one_line(&finding.text),
             capitalize_first(&finding.remedy)
         );
-        add_journal_entry(view, out, Noted::RedCard { guests, finding: one_line(&finding.text) });
+        add_journal_entry(view, out, JournalEvent::RedCard { guests, finding: one_line(&finding.text) });
     }
     if let Some(worst) = grouped.first() {
         let title = format!("{}; the worst: {}", format_count(new_cards.len(), "new red card"), worst.1.text);
@@ -77,24 +77,26 @@ pub fn notify_restore_test_due(trial: &RestoreTestPlan, view: &DecisionView, out
     );
 }
 
-pub fn add_outage_notice(outage: &Outage, what: &Noted, view: &DecisionView, out: &mut TurnDecision) {
+pub fn add_outage_notice(outage: &Outage, what: &JournalEvent, view: &DecisionView, out: &mut TurnDecision) {
     let node = &outage.node;
     let plan = format!("pitlane recovery {node}");
     let at_work = outage.guests_still_down().next().is_some()
         && (outage.response.was_begun() || outage.lines.iter().any(|restore| restore.progress.started_at().is_some()));
     let (urgency, subject, does, todo) = match what {
-        Noted::OutageCauseGone { .. } if outage.response.is_closed() => return,
-        Noted::OutageSeen { .. } => (Page, "seen", describe_down_guests(outage), format!("follow the plan: {plan}")),
-        Noted::OffUnproved { .. } if at_work => {
+        JournalEvent::OutageCauseGone { .. } if outage.response.is_closed() => return,
+        JournalEvent::OutageSeen { .. } => {
+            (Page, "seen", describe_down_guests(outage), format!("follow the plan: {plan}"))
+        }
+        JournalEvent::OffProofLost { .. } if at_work => {
             (Page, "unproved", "holds the commands back.".to_owned(), format!("paste nothing more; see {plan}"))
         }
-        Noted::OutageCauseGone { .. } => (
+        JournalEvent::OutageCauseGone { .. } => (
             if at_work { Page } else { Tell },
             "back",
             "starts nothing.".to_owned(),
             format!("paste nothing from an older plan; {plan} shows what is left"),
         ),
-        Noted::OutageOver { .. } => (
+        JournalEvent::OutageOver { .. } => (
             Tell,
             OVER_SUBJECT,
             "moves none of these guests.".to_owned(),
@@ -193,14 +195,14 @@ mod tests {
         for outage in [&first, &second] {
             add_outage_notice(
                 outage,
-                &Noted::OutageSeen { node: outage.node.clone(), headline: outage.headline() },
+                &JournalEvent::OutageSeen { node: outage.node.clone(), headline: outage.headline() },
                 &view,
                 &mut out,
             );
         }
         add_outage_notice(
             &second,
-            &Noted::OutageOver { node: second.node.clone(), guests: Vec::new() },
+            &JournalEvent::OutageOver { node: second.node.clone(), guests: Vec::new() },
             &view,
             &mut out,
         );

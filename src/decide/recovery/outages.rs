@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use pitlane_model::case::Phase;
 use pitlane_model::ids::NodeName;
-use pitlane_model::journal::{Note, Noted};
+use pitlane_model::journal::{JournalEntry, JournalEvent};
 use pitlane_model::observed::ClusterSnapshot;
 use pitlane_model::record::Record as _;
 use pitlane_model::recovery::{NodeAvailability, Outage, RestoreResult};
@@ -155,9 +155,9 @@ impl<'a> OutageTracker<'a> {
     }
 }
 
-pub(super) fn record_outage_event(outage: &Outage, what: Noted, view: &DecisionView, out: &mut TurnDecision) {
+pub(super) fn record_outage_event(outage: &Outage, what: JournalEvent, view: &DecisionView, out: &mut TurnDecision) {
     notices::add_outage_notice(outage, &what, view, out);
-    out.notes.push(Note { at: view.now, case: outage.case, what });
+    out.notes.push(JournalEntry { at: view.now, case: outage.case, what });
 }
 
 /// Plans the guests that have no restore plan. Their order changes only when guests join the outage.
@@ -180,7 +180,7 @@ fn journal_outage_changes(outage: &mut Outage, facts: &RecoveryFacts, out: &mut 
     let due = outage.unpaged_since.take_if(|since| age_at(view.now, *since) >= ANNOUNCE_AFTER).is_some();
     if due && outage.is_cause_present() && outage.guests_still_down().next().is_some() {
         outage.response.mark_reported();
-        record_outage_event(outage, Noted::OutageSeen { node, headline: outage.headline() }, view, out);
+        record_outage_event(outage, JournalEvent::OutageSeen { node, headline: outage.headline() }, view, out);
     }
     if outage.response.is_reported() {
         track_power_off_proof(outage, view, out);
@@ -202,8 +202,8 @@ fn track_power_off_proof(outage: &mut Outage, view: &DecisionView, out: &mut Tur
     *proof_journaled = proof.is_some();
     if changed && outage.guests_still_down().next().is_some() {
         let what = match proof {
-            Some(witness) => Noted::OffProved { node, witness },
-            None => Noted::OffUnproved { node },
+            Some(witness) => JournalEvent::GuestsProvedOff { node, witness },
+            None => JournalEvent::OffProofLost { node },
         };
         record_outage_event(outage, what, view, out);
     }
@@ -216,7 +216,7 @@ fn track_outage_end(outage: &mut Outage, facts: &RecoveryFacts, out: &mut TurnDe
         outage.returned_at = None;
     } else if outage.returned_at.is_none() {
         outage.returned_at = Some(view.now);
-        record_outage_event(outage, Noted::OutageCauseGone { node: node.clone() }, view, out);
+        record_outage_event(outage, JournalEvent::OutageCauseGone { node: node.clone() }, view, out);
     }
     if !outage.response.was_begun() && outage.returned_at.is_some_and(|at| age_at(view.now, at) >= GUEST_START_GRACE) {
         for restore in
@@ -233,7 +233,7 @@ fn track_outage_end(outage: &mut Outage, facts: &RecoveryFacts, out: &mut TurnDe
         let guests = ran
             .map(|restore| restore.to_outcome(outage.since, facts.rules.promised_recovery_time(&restore.recovery_info)))
             .collect();
-        record_outage_event(outage, Noted::OutageOver { node, guests }, view, out);
+        record_outage_event(outage, JournalEvent::OutageOver { node, guests }, view, out);
     }
 }
 

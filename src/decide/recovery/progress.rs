@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use pitlane_model::case::{Handover, Phase};
 use pitlane_model::ids::GuestId;
-use pitlane_model::journal::{Note, Noted};
+use pitlane_model::journal::{JournalEntry, JournalEvent};
 use pitlane_model::observed::{ClusterSnapshot, Guest, PowerState};
 use pitlane_model::owed::GuestLocation;
 use pitlane_model::recovery::{
@@ -44,8 +44,8 @@ pub fn update_outage(outage: &mut Outage, cluster: &ClusterSnapshot, facts: &Rec
         let Some(row) = track_guest_recovery(restore, hit, cluster, facts) else { continue };
         let (guest, name) = (restore.recovery_info.guest, restore.recovery_info.name.clone());
         let down = Period::rounded_up_to_minutes(age_at(restore.recovered_at().unwrap_or(now), outage.since));
-        let what = Noted::GuestRecovered { guest, name, node: row.node.clone(), down };
-        out.notes.extend(outage.response.is_reported().then_some(Note { at: now, case: outage.case, what }));
+        let what = JournalEvent::GuestRecovered { guest, name, node: row.node.clone(), down };
+        out.notes.extend(outage.response.is_reported().then_some(JournalEntry { at: now, case: outage.case, what }));
         update_restore_estimates(outage, n, facts);
     }
 }

@@ -2,7 +2,7 @@
 
 use pitlane_model::case::{CaseOrigin, Phase};
 use pitlane_model::ids::{CaseId, GuestId, NodeName, Person};
-use pitlane_model::journal::{Note, Noted};
+use pitlane_model::journal::{JournalEntry, JournalEvent};
 use pitlane_model::observed::PowerState;
 use pitlane_model::record::Record as _;
 use pitlane_model::recovery::{Outage, OutageResponse, RecoveryRequest, RestoreProgress, RestoreResult, RestoreTest};
@@ -53,7 +53,7 @@ pub fn apply_recovery_request<'a>(
             outage.response = OutageResponse::Begun { by: by.clone() };
             outage.unpaged_since = None;
             outage.backups_requested_at = Some(view.now);
-            turn.record_event(Noted::RecoveryBegun {
+            turn.record_event(JournalEvent::RecoveryBegun {
                 node: node.clone(),
                 by: by.clone(),
                 cause: outage.describe_cause(),
@@ -176,7 +176,7 @@ impl RecoveryRequestHandler<'_> {
         outage.availability.confirm_off(self.by.clone());
         record_outage_event(
             outage,
-            Noted::SeenOff { node: node.clone(), by: self.by.clone(), serial: serial.to_owned() },
+            JournalEvent::PowerOffAttested { node: node.clone(), by: self.by.clone(), serial: serial.to_owned() },
             view,
             self.out,
         );
@@ -223,7 +223,7 @@ impl RecoveryRequestHandler<'_> {
                 "failed"
             }
         };
-        let what = Noted::LineMarked {
+        let what = JournalEvent::RestoreMarked {
             guest,
             name: restore.recovery_info.name.clone(),
             by: self.by.clone(),
@@ -269,7 +269,12 @@ impl RecoveryRequestHandler<'_> {
             restore.progress.end_if_open(end, view.now);
         }
         outage.response.close();
-        record_outage_event(outage, Noted::OutageClosed { node: node.clone(), by: self.by.clone() }, view, self.out);
+        record_outage_event(
+            outage,
+            JournalEvent::OutageClosed { node: node.clone(), by: self.by.clone() },
+            view,
+            self.out,
+        );
         Ok(outage.case)
     }
 
@@ -287,7 +292,7 @@ impl RecoveryRequestHandler<'_> {
         let trial =
             RestoreTest { guest, from, to, bytes: recovery_info.setup.backup_bytes(), took, at, by: self.by.clone() };
         self.out.records.push(trial.to_write());
-        self.out.notes.push(Note { at, case: None, what: Noted::RestoreTried { trial } });
+        self.out.notes.push(JournalEntry { at, case: None, what: JournalEvent::RestoreTried { trial } });
         Ok(None)
     }
 }

@@ -1,7 +1,7 @@
 //! Tracks the hardware vendor's support case that belongs to a case: its number and its promised times.
 
 use pitlane_model::ids::Person;
-use pitlane_model::journal::Noted;
+use pitlane_model::journal::JournalEvent;
 use pitlane_model::record::Record as _;
 use pitlane_model::recovery::{VendorCase, VendorEntry};
 use pitlane_model::state::TurnDecision;
@@ -11,7 +11,7 @@ use crate::turn::CaseContext;
 /// Returns the vendor entry of the case, including any update made in this turn.
 pub fn current_vendor_entry<'t>(turn: &'t CaseContext) -> Option<&'t VendorEntry> {
     let noted = turn.journal.iter().rev().find_map(|note| match &note.what {
-        Noted::VendorNoted { entry, .. } => Some(entry),
+        JournalEvent::VendorNoted { entry, .. } => Some(entry),
         _ => None,
     });
     noted.or_else(|| turn.view.state.vendor_entry(turn.case.id))
@@ -38,6 +38,6 @@ pub fn update_vendor_entry(
         return Err(format!("{}; see pitlane vendor --help", mistakes.join("; ")));
     }
     out.records.push(VendorCase { case: turn.case.id, entry: entry.clone() }.to_write());
-    turn.record_event(Noted::VendorNoted { by, entry });
+    turn.record_event(JournalEvent::VendorNoted { by, entry });
     Ok(())
 }

@@ -14,7 +14,7 @@ use pitlane_model::rules::RecoveryLimits;
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::text::sanitize::sanitize_name;
 use pitlane_model::time::{Period, Time, age_at, is_within_last};
-use pitlane_model::wait::{Source, Wait};
+use pitlane_model::wait::{ReadingSource, Wait};
 
 use super::backups::{BackupStores, LostResources};
 use super::guest_identity;
@@ -32,7 +32,7 @@ const SLOW_LIST_MAX_AGE: Duration = Duration::from_secs(20 * 60);
 /// The backups have not been read yet, or the cluster cannot be observed.
 pub fn verdict_cards(node: &NodeName, view: &DecisionView) -> Result<Vec<RecoverabilityCard>, Wait> {
     let (survey, cluster, limits) = (view.node_survey(node)?, view.cluster()?, &view.rules.limits.recovery);
-    let privileges = view.require_fresh(Source::Privileges, &view.seen.pve.privileges)?;
+    let privileges = view.require_fresh(ReadingSource::Privileges, &view.seen.pve.privileges)?;
     let served =
         survey.stores.last_value().map(|stores| storages_served_by(node, stores, cluster, view)).unwrap_or_default();
     let slow = survey.stores.last_value().and_then(|stores| SlowBackupLists::from_catalog(stores, view));

@@ -3,7 +3,7 @@
 use pitlane_model::case::schedule::WorkDate;
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::ids::{Person, PolicyName};
-use pitlane_model::journal::Noted;
+use pitlane_model::journal::JournalEvent;
 use pitlane_model::time::{Period, Time, age_at, format_in_days, format_timestamp, time_after};
 use pitlane_model::wait::Wait;
 
@@ -89,7 +89,12 @@ pub(super) fn set_work_date(turn: &mut CaseContext, by: Person, date: WorkDate, 
     }
     if schedule.date.replace(date) != Some(date) {
         (schedule.known_faults, schedule.waived_at, schedule.emergency) = (known_faults, None, false);
-        turn.record_event(Noted::Scheduled { by, begins: date.begins, ends: date.ends, reason: reason.to_owned() });
+        turn.record_event(JournalEvent::Scheduled {
+            by,
+            begins: date.begins,
+            ends: date.ends,
+            reason: reason.to_owned(),
+        });
     }
 }
 
@@ -113,7 +118,7 @@ pub(super) fn proceed_without_waiting(
     let (schedule, reason) = (&mut turn.case.schedule, reason.to_owned());
     if emergency {
         (schedule.emergency, schedule.date) = (true, schedule.date.filter(|_| schedule.has_begun()));
-        turn.record_event(Noted::Emergency { by, reason });
+        turn.record_event(JournalEvent::Emergency { by, reason });
         // A faulty node needs a technician, so it is taken out of its round.
         turn.case.work.take_if(|_| !turn.case.faults.is_empty());
     } else if schedule.approved.is_some() {
@@ -121,7 +126,7 @@ pub(super) fn proceed_without_waiting(
         if let Some(Wait::OwnerUnknown { guests }) = &turn.case.wait {
             schedule.waived_guests.extend(guests);
         }
-        turn.record_event(Noted::AnswersWaived { by, reason });
+        turn.record_event(JournalEvent::AnswersWaived { by, reason });
     } else {
         return Err(format!("case {id} waits for no answer to a letter; if the work cannot wait, add --emergency"));
     }

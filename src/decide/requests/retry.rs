@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use pitlane_model::ids::{GuestId, Person};
-use pitlane_model::journal::Noted;
+use pitlane_model::journal::JournalEvent;
 use pitlane_model::owed::{GuestLocation, GuestProblem};
 use pitlane_model::step::{StepAttempt, StepId, StepOutcome, attempts_of_case};
 use pitlane_model::step_key::StepKey;
@@ -27,7 +27,7 @@ pub(super) fn retry_failed_guests(turn: &mut CaseContext, by: Person, guest: Opt
     for guest in &guests {
         reset_failures(turn, *guest);
     }
-    turn.record_event(Noted::Retried { by, guests: guests.into_iter().collect() });
+    turn.record_event(JournalEvent::Retried { by, guests: guests.into_iter().collect() });
     Ok(())
 }
 

@@ -3,12 +3,12 @@
 
 use pitlane_model::case::{Case, PlanApproval};
 use pitlane_model::ids::NodeName;
-use pitlane_model::journal::Noted;
+use pitlane_model::journal::JournalEvent;
 use pitlane_model::plan::Plan;
 use pitlane_model::rounds::software::NodeSoftware;
 use pitlane_model::rounds::{PlannedDowntime, Round, StopOn};
 use pitlane_model::rules::AutomationMode;
-use pitlane_model::wait::{Source, Wait};
+use pitlane_model::wait::{ReadingSource, Wait};
 
 use super::round_turn::RoundContext;
 use super::{software_checks, versions};
@@ -67,7 +67,7 @@ pub fn ensure_may_begin_now(turn: &RoundContext, node: &NodeName, case: Option<&
     match next_window_wait(calendar, time_needed_for_node(round, node), view.now) {
         Some((_, closed)) => Err(closed),
         // The members' clocks are read only once the case is open.
-        None if case.is_some() && !is_clock_trusted(view) => Err(Wait::ClockUnsure),
+        None if case.is_some() && !is_clock_trusted(view) => Err(Wait::ClocksDisagree),
         None => Ok(()),
     }
 }
@@ -87,7 +87,7 @@ fn time_needed_for_node(round: &Round, node: &NodeName) -> std::time::Duration {
 /// # Errors
 /// A restart task is running, or the running tasks are unknown.
 pub fn ensure_no_service_restart(view: &DecisionView) -> Result<(), Wait> {
-    let tasks = view.require_fresh(Source::Cluster, &view.seen.running_tasks)?;
+    let tasks = view.require_fresh(ReadingSource::Cluster, &view.seen.running_tasks)?;
     let restart = tasks.iter().find(|task| task.kind == "srvrestart");
     restart.map_or(Ok(()), |task| Err(Wait::ServicesRestart { node: task.node.clone() }))
 }
@@ -121,7 +121,7 @@ pub fn check_node_software<'a>(turn: &mut RoundContext<'a>, node: &NodeName) -> 
     };
     if !turn.round.file.stop_on.contains(&StopOn::OtherPackages) {
         turn.round.plan.adopt_change();
-        turn.record_event(Noted::RoundTakesPackages { round: turn.round_name(), news: differences.clone() });
+        turn.record_event(JournalEvent::RoundTakesPackages { round: turn.round_name(), news: differences.clone() });
     }
     turn.ensure_offer_approved(differences).map(|()| software)
 }

@@ -23,11 +23,11 @@ pub(super) use gate::{approval_from_round, ensure_no_service_restart};
 pub(super) use outcome::update_round_from_case;
 use pitlane_model::case::{CaseOrigin, Phase};
 use pitlane_model::ids::{CaseId, NodeName};
-use pitlane_model::journal::Noted;
+use pitlane_model::journal::JournalEvent;
 use pitlane_model::rounds::software::NodeSoftware;
 use pitlane_model::rounds::{NodeWork, Round, RoundEnding, RoundNode, WorkResult, WorkStage};
 use pitlane_model::time::Time;
-use pitlane_model::wait::{Source, Wait};
+use pitlane_model::wait::{ReadingSource, Wait};
 pub use planning::{continue_planning, draft_round};
 pub(super) use read_plan::plan_round_reads;
 pub(super) use requests::apply_round_request;
@@ -110,9 +110,9 @@ fn open_round_case<'a>(turn: &mut RoundContext<'a>, node: &NodeName, work: NodeW
     let mut case =
         CaseContext::new(view, new_case(id, node, MANUAL_POLICY.into(), origin, Phase::new_preparing(view.now), view));
     case.case.work = Some(Box::new(work));
-    case.record_event(Noted::PersonOpened { node: node.clone(), by, reason });
+    case.record_event(JournalEvent::PersonOpened { node: node.clone(), by, reason });
     // The gate checks the case from the next turn on, when the node's details have been read.
-    case.held_back = Some(not_read_yet(Source::Node));
+    case.held_back = Some(not_read_yet(ReadingSource::Node));
     if let Some(entry) = round.node_mut(node) {
         entry.cases.push(id);
     }

@@ -2,7 +2,7 @@
 //! down.
 
 use pitlane_model::case::Case;
-use pitlane_model::journal::Noted;
+use pitlane_model::journal::JournalEvent;
 use pitlane_model::notice::NoticeUrgency::{Page, Tell};
 use pitlane_model::rounds::NodeWork;
 use pitlane_model::text::sanitize::one_line;
@@ -11,53 +11,55 @@ use pitlane_model::wait::Wait;
 use crate::notices::case_texts::{NoticeText, notice_text, short_hash};
 
 /// The notice for an entry of the round's own journal, if it has one.
-pub(crate) fn round_notice(what: &Noted) -> Option<NoticeText> {
+pub(crate) fn round_notice(what: &JournalEvent) -> Option<NoticeText> {
     let (does, todo) = match what {
-        Noted::RoundWaits { wait, .. } if wait.needs_operator_action() => ("takes no further node out.", wait.remedy()),
-        Noted::RoundWaits { wait: Wait::OtherCaseFirst { case, .. }, .. } => {
+        JournalEvent::RoundWaits { wait, .. } if wait.needs_operator_action() => {
+            ("takes no further node out.", wait.remedy())
+        }
+        JournalEvent::RoundWaits { wait: Wait::OtherCaseFirst { case, .. }, .. } => {
             ("goes on when that case is closed.", format!("see that it ends: pitlane show {case}"))
         }
-        Noted::RoundHalted { round, .. } => (
+        JournalEvent::RoundHalted { round, .. } => (
             "takes no further node out for this round. A sick node can still be drained.",
             format!(
                 "pitlane round show {round}; then pitlane round resume {round}, or pitlane round stop {round} --reason WHY"
             ),
         ),
-        Noted::NodeDownAgain { node, .. } => (
+        JournalEvent::NodeDownAgain { node, .. } => (
             "halts the round.",
             format!("look at {node} and its guests; journalctl -b -1 there tells why it went down"),
         ),
-        Noted::RoundRefused { round, .. } => {
+        JournalEvent::RoundRefused { round, .. } => {
             ("has touched nothing.", format!("mend what pitlane round show {round} names, and start it again"))
         }
-        Noted::RoundOver { round, .. } => {
+        JournalEvent::RoundOver { round, .. } => {
             ("holds nothing for it any more.", format!("nothing; pitlane round report {round}"))
         }
         _ => return None,
     };
     let title = what.to_string().trim_end_matches('.').to_owned();
-    let subject = if let Noted::RoundWaits { wait, .. } = what { wait.subject() } else { title.clone() };
-    let urgency = if matches!(what, Noted::NodeDownAgain { .. }) { Page } else { Tell };
+    let subject = if let JournalEvent::RoundWaits { wait, .. } = what { wait.subject() } else { title.clone() };
+    let urgency = if matches!(what, JournalEvent::NodeDownAgain { .. }) { Page } else { Tell };
     Some(notice_text(urgency, &short_hash(&subject), title, does, todo))
 }
 
 /// The notice for a case that belongs to a round. `usual` is the notice that any other case would send.
 pub(crate) fn round_case_notice(
-    what: &Noted,
+    what: &JournalEvent,
     case: &Case,
     work: &NodeWork,
     usual: Option<NoticeText>,
 ) -> Option<NoticeText> {
     let (id, node) = (case.id, &case.node);
     let wait = match what {
-        Noted::DrainBegins { .. } | Noted::Proved { .. } => return None,
-        Noted::Overrun { .. } | Noted::LastSafeAbort { .. } => {
+        JournalEvent::DrainBegins { .. } | JournalEvent::Proved { .. } => return None,
+        JournalEvent::TimeBoxOverrun { .. } | JournalEvent::LastSafeAbort { .. } => {
             return usual.map(|text| NoticeText {
                 todo: format!("pitlane round show {} tells what it waits for", work.round),
                 ..text
             });
         }
-        Noted::Waits { wait } => wait,
+        JournalEvent::Waits { wait } => wait,
         _ => return usual,
     };
     let todo = match wait {
@@ -67,17 +69,17 @@ pub(crate) fn round_case_notice(
                 ..text
             });
         }
-        Wait::CameAboard { .. } if case.active_helper_work().is_some() => {
+        Wait::GuestsStartedOnNode { .. } if case.active_helper_work().is_some() => {
             "move them away; then the work goes on".to_owned()
         }
         Wait::RoundApproval { .. } | Wait::NodeUnfit { .. } if case.is_holding_node() => wait.remedy(),
         Wait::WorkFailed { .. }
         | Wait::WorkHangs { .. }
         | Wait::NodeNotBack
-        | Wait::NodeStaysAway { .. }
+        | Wait::NotBackAfterReboot { .. }
         | Wait::RebootIgnored { .. }
         | Wait::BridgesMissing { .. }
-        | Wait::HaBringsToOlder { .. } => wait.remedy_for(id),
+        | Wait::HaFailbackToOlder { .. } => wait.remedy_for(id),
         _ => return usual,
     };
     let output: String = work.result.lines.iter().map(|line| format!("\n> {}", one_line(line))).collect();

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use pitlane_model::case::{CaseEnding, Phase};
 use pitlane_model::fault::{Fault, FaultKey};
-use pitlane_model::journal::Noted;
+use pitlane_model::journal::JournalEvent;
 use pitlane_model::rounds::{NodeWork, RoundNodeState, StopOn, WorkStage};
 use pitlane_model::step_key::StepKey;
 use pitlane_model::time::age_at;
@@ -49,7 +49,7 @@ pub fn halt_on_cluster_changes(turn: &mut RoundContext, cases: &[CaseContext]) {
         }
     }
     for node in down {
-        turn.record_event(Noted::NodeDownAgain { round: turn.round_name(), node: node.clone() });
+        turn.record_event(JournalEvent::NodeDownAgain { round: turn.round_name(), node: node.clone() });
         turn.halt_round(format!("{node} went down"), None);
         turn.round.status.hold_jobs();
     }
@@ -102,7 +102,7 @@ fn record_closed_case(turn: &mut RoundContext, case: &CaseContext, work: &NodeWo
         CaseEnding::Returned if work.stage == WorkStage::Over => {
             entry.state = RoundNodeState::Done { at: turn.view.now, watched: true };
             entry.uptimes_when_done = turn.view.cluster().map(member_uptimes).unwrap_or_default();
-            turn.record_event(Noted::NodeDone { round, node, result: work.result.describe_result() });
+            turn.record_event(JournalEvent::NodeDone { round, node, result: work.result.describe_result() });
         }
         CaseEnding::Retired { .. } => turn.mark_node_skipped(&node, ending.to_string()),
         _ => {
@@ -116,10 +116,10 @@ fn record_closed_case(turn: &mut RoundContext, case: &CaseContext, work: &NodeWo
 
 /// Returns the halt that a journal event calls for, if any. `skipped` means that an operator gave the node up and
 /// expects that some guests do not return.
-fn halt_reason(what: &Noted, skipped: bool) -> Option<(StopOn, String)> {
+fn halt_reason(what: &JournalEvent, skipped: bool) -> Option<(StopOn, String)> {
     let sentence = || what.to_string().trim_end_matches('.').to_owned();
     Some(match what {
-        Noted::Waits {
+        JournalEvent::Waits {
             wait:
                 wait @ (Wait::WorkFailed { .. }
                 | Wait::WorkHangs { .. }
@@ -128,14 +128,15 @@ fn halt_reason(what: &Noted, skipped: bool) -> Option<(StopOn, String)> {
                 | Wait::SecondFailure { .. }
                 | Wait::NodeNotBack),
         } => (StopOn::Failure, wait.to_string()),
-        Noted::Waits { wait: Wait::NodeStaysAway { node, .. } } => {
+        JournalEvent::Waits { wait: Wait::NotBackAfterReboot { node, .. } } => {
             (StopOn::Failure, format!("{node} did not come back in time"))
         }
-        Noted::OtherKernel { .. } | Noted::ProofBroken { .. } | Noted::ReturnStopped { .. } | Noted::Died { .. } => {
-            (StopOn::Failure, sentence())
-        }
-        Noted::StaysAway { .. } if !skipped => (StopOn::Failure, sentence()),
-        Noted::Ill { .. } | Noted::BroughtBack { .. } => (StopOn::StoppedGuest, sentence()),
+        JournalEvent::OtherKernel { .. }
+        | JournalEvent::ProofBroken { .. }
+        | JournalEvent::ReturnStopped { .. }
+        | JournalEvent::NodeDied { .. } => (StopOn::Failure, sentence()),
+        JournalEvent::StaysAway { .. } if !skipped => (StopOn::Failure, sentence()),
+        JournalEvent::GuestUnhealthy { .. } | JournalEvent::BroughtBack { .. } => (StopOn::StoppedGuest, sentence()),
         _ => return None,
     })
 }

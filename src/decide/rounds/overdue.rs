@@ -29,7 +29,7 @@ pub(super) fn await_node_answer<'a>(
             work.silent_since = None;
             return Ok(Some(software));
         }
-        Err(wait) if wait.wants_a_deeper_look() => return Err(wait),
+        Err(wait) if wait.needs_detailed_read() => return Err(wait),
         other => other.is_ok(),
     };
     let settled = member.is_some_and(|row| row.capacity.is_some_and(|capacity| capacity.uptime > JUST_BOOTED_SECS));
@@ -52,7 +52,7 @@ pub(super) fn await_node_answer<'a>(
         WorkStage::Rebooting { kernel: Some(kernel), .. } => kernel.clone(),
         _ => old_kernel.clone(),
     };
-    Err(record_work_failure(work, Wait::NodeStaysAway { node, since, kernel, old_kernel, seen: seen.to_owned() }))
+    Err(record_work_failure(work, Wait::NotBackAfterReboot { node, since, kernel, old_kernel, seen: seen.to_owned() }))
 }
 
 /// Checks that the requested reboot starts in time.
@@ -83,13 +83,13 @@ pub(super) fn is_work_overdue(turn: &CaseContext, work: &NodeWork) -> bool {
 pub(super) fn escalate_if_overdue(wait: Wait, turn: &CaseContext, work: &NodeWork) -> Wait {
     let has_called = matches!(
         wait,
-        Wait::CameAboard { .. }
+        Wait::GuestsStartedOnNode { .. }
             | Wait::SecondFailure { .. }
             | Wait::RoundApproval { .. }
             | Wait::RoundHalted { .. }
             | Wait::NodeUnfit { .. }
     );
-    match has_called || work.is_stuck() || wait.wants_a_deeper_look() || !is_work_overdue(turn, work) {
+    match has_called || work.is_stuck() || wait.needs_detailed_read() || !is_work_overdue(turn, work) {
         true => wait,
         false => Wait::WorkHangs { node: turn.case.node.clone(), at: wait.to_string() },
     }

@@ -1,7 +1,7 @@
 //! Controls a round's own case before that case is decided: holds it back, aborts it, or hands it over to an alarm.
 
 use pitlane_model::case::{CaseEnding, CaseOrigin, Phase};
-use pitlane_model::journal::Noted;
+use pitlane_model::journal::JournalEvent;
 use pitlane_model::rounds::WorkStage;
 use pitlane_model::rounds::software::NodeSoftware;
 use pitlane_model::rules::{AutomationMode, FaultResponse};
@@ -82,7 +82,7 @@ fn convert_to_alarm_case(turn: &mut RoundContext, case: &mut CaseContext) -> boo
     let node = case.case.node.clone();
     (case.case.origin, case.case.policy, case.case.work) =
         (CaseOrigin::Alarm { fault: fault.clone() }, policy.name.clone(), None);
-    case.record_event(Noted::HandedOver { node: node.clone() });
+    case.record_event(JournalEvent::HandedOver { node: node.clone() });
     if let Some(entry) = turn.round.node_mut(&node) {
         entry.left_at = None;
     }

@@ -172,8 +172,8 @@ fn plan_node_drain(node: &NodeName, view: &DecisionView) -> Result<RoundNodePlan
     let (verdict, planned) = verdict_and_plan(node, None, policy, view);
     let (plan, cluster, own) = (planned?.plan, view.cluster()?, find_own_guest(node, view)?);
     let counts = |reason: &Wait| match reason {
-        Wait::SelfOnNode { .. } => !own.is_some_and(|(id, guest)| may_move_itself(id, guest, &plan)),
-        Wait::DrainsToday { .. } | Wait::OutsideWindow { .. } | Wait::HaDisarmed => false,
+        Wait::PitlaneOnNode { .. } => !own.is_some_and(|(id, guest)| may_move_itself(id, guest, &plan)),
+        Wait::DailyDrainLimit { .. } | Wait::OutsideWindow { .. } | Wait::HaDisarmed => false,
         _ => true,
     };
     // These reasons never clear by themselves, so the round would wait at this node forever.

@@ -50,7 +50,7 @@ pub fn plan_round_reads(state: &StoredState, read_plan: &mut ReadPlan) {
 mod tests {
     use pitlane_model::rounds::{RoundNodeState, WorkResult};
     use pitlane_model::seen::UnseenReason;
-    use pitlane_model::wait::Source;
+    use pitlane_model::wait::ReadingSource;
     use serde_json::json;
 
     use super::*;
@@ -69,7 +69,8 @@ mod tests {
 
     #[test]
     fn after_a_stale_observation_only_one_node_is_read() {
-        let stale = Wait::CannotSee { source: Source::Cluster, why: UnseenReason::Stale { age: Period::secs(20) } };
+        let stale =
+            Wait::CannotSee { source: ReadingSource::Cluster, why: UnseenReason::Stale { age: Period::secs(20) } };
         assert_eq!((nodes_read_after(None), nodes_read_after(Some(&stale))), (3, 1));
     }
 }

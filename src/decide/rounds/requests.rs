@@ -2,7 +2,7 @@
 
 use pitlane_model::case::{CaseCancellation, Phase};
 use pitlane_model::ids::{NodeName, Person, PlanHash};
-use pitlane_model::journal::Noted;
+use pitlane_model::journal::JournalEvent;
 use pitlane_model::rounds::{Round, RoundFile, RoundNodeState, RoundRequest, WorkStage};
 use pitlane_model::rules::AutomationMode;
 use pitlane_model::text::words::{format_list, reason_suffix};
@@ -39,12 +39,20 @@ pub fn apply_round_request<'a>(
                 return Err(format!("round {round} is not halted; pitlane round show tells what it waits for"));
             }
             turn.round.status.lift_halt();
-            turn.record_event(Noted::RoundResumed { round: turn.round_name(), by: by.clone(), reason: reason.clone() });
+            turn.record_event(JournalEvent::RoundResumed {
+                round: turn.round_name(),
+                by: by.clone(),
+                reason: reason.clone(),
+            });
         }
         RoundRequest::Stop { round, reason } => {
             let turn = find_running_round(round, current)?;
             turn.round.status.request_stop(cancel(reason));
-            turn.record_event(Noted::RoundStops { round: turn.round_name(), by: by.clone(), reason: reason.clone() });
+            turn.record_event(JournalEvent::RoundStops {
+                round: turn.round_name(),
+                by: by.clone(),
+                reason: reason.clone(),
+            });
         }
         RoundRequest::Skip { round, node, reason } => {
             skip_node(find_running_round(round, current)?, node, cancel(reason), find_round_case(node, cases))?
@@ -74,7 +82,7 @@ fn start_round<'a>(
         return Err(format!("{}; pitlane round plan shows what would be done", Wait::ObserveOnly));
     }
     let round = draft_round(file, by.clone(), view.state, view.seen, view.rules)?;
-    let started = Noted::RoundStarted {
+    let started = JournalEvent::RoundStarted {
         round: file.round.clone(),
         by: by.clone(),
         work: file.describe_work(),
@@ -146,7 +154,7 @@ fn retry_node(
             (entry.result.job_done, entry.result.rebooted_at) = (false, None);
         }
     }
-    turn.record_event(Noted::NodeAgain { round: turn.round_name(), node: node.clone(), by: by.clone() });
+    turn.record_event(JournalEvent::NodeRetried { round: turn.round_name(), node: node.clone(), by: by.clone() });
     clear_halt_for_node(turn, node);
     Ok(())
 }

@@ -3,7 +3,7 @@
 use pitlane_model::case::PlanApproval;
 use pitlane_model::fault::Fault;
 use pitlane_model::ids::{NodeName, Person};
-use pitlane_model::journal::{Note, Noted};
+use pitlane_model::journal::{JournalEntry, JournalEvent};
 use pitlane_model::record::Record as _;
 use pitlane_model::report::{LINES_MAX, TimelineEntry};
 use pitlane_model::rounds::{Round, RoundEnd, RoundEnding, RoundNodeState};
@@ -18,7 +18,7 @@ use crate::view::DecisionView;
 pub struct RoundContext<'a> {
     pub view: &'a DecisionView<'a>,
     pub round: Round,
-    events: Vec<Noted>,
+    events: Vec<JournalEvent>,
 }
 
 impl<'a> RoundContext<'a> {
@@ -30,32 +30,32 @@ impl<'a> RoundContext<'a> {
         self.round.name().to_owned()
     }
 
-    pub fn record_event(&mut self, what: Noted) {
+    pub fn record_event(&mut self, what: JournalEvent) {
         self.events.push(what);
     }
 
     /// Stores what the round waits for, and writes a journal entry if the reason is new.
     pub fn set_wait(&mut self, wait: Option<Wait>) {
         let wait = super::gate::ensure_not_halted(&self.round).err().or(wait);
-        let wait = wait.filter(|wait| !self.round.status.has_ended() && !wait.wants_a_deeper_look());
+        let wait = wait.filter(|wait| !self.round.status.has_ended() && !wait.needs_detailed_read());
         if wait.as_ref().map(Wait::subject) == self.round.wait.as_ref().map(Wait::subject) {
             return;
         }
         self.round.wait.clone_from(&wait);
         if let Some(wait) = wait.filter(|wait| !matches!(wait, Wait::RoundHalted { .. })) {
-            self.record_event(Noted::RoundWaits { round: self.round_name(), wait });
+            self.record_event(JournalEvent::RoundWaits { round: self.round_name(), wait });
         }
     }
 
     /// `node` is the node whose failure causes the halt, if any.
     pub fn halt_round(&mut self, why: String, node: Option<NodeName>) {
-        self.record_event(Noted::RoundHalted { round: self.round_name(), why: why.clone() });
+        self.record_event(JournalEvent::RoundHalted { round: self.round_name(), why: why.clone() });
         self.round.status.halt_for(why, node);
         self.set_wait(None);
     }
 
     pub fn mark_node_skipped(&mut self, node: &NodeName, why: String) {
-        self.record_event(Noted::NodeSkipped { round: self.round_name(), node: node.clone(), why: why.clone() });
+        self.record_event(JournalEvent::NodeSkipped { round: self.round_name(), node: node.clone(), why: why.clone() });
         if let Some(entry) = self.round.node_mut(node) {
             entry.state = RoundNodeState::Skipped { why };
         }
@@ -67,8 +67,8 @@ impl<'a> RoundContext<'a> {
         let (name, done, nodes) = (round.name().to_owned(), round.completion_times().len(), round.nodes.len());
         let refusals = round.latest_plan().map(|plan| plan.refusals.join(". Also: "));
         self.record_event(match how {
-            RoundEnding::Refused => Noted::RoundRefused { round: name, why: refusals.unwrap_or_default() },
-            _ => Noted::RoundOver { round: name, done, nodes },
+            RoundEnding::Refused => JournalEvent::RoundRefused { round: name, why: refusals.unwrap_or_default() },
+            _ => JournalEvent::RoundOver { round: name, done, nodes },
         });
     }
 
@@ -77,7 +77,7 @@ impl<'a> RoundContext<'a> {
         let Some(offer) = self.round.plan.offer() else { return };
         let first_approver = offer.first_approver.clone();
         let (hash, at) = (offer.plan.approval_hash(&self.round.file), self.view.now);
-        self.record_event(Noted::RoundApproved { round: self.round_name(), by: by.clone(), hash: hash.clone() });
+        self.record_event(JournalEvent::RoundApproved { round: self.round_name(), by: by.clone(), hash: hash.clone() });
         let wants_two =
             self.view.rules.find_policy(&MANUAL_POLICY.into()).is_some_and(|policy| policy.respond.second_person);
         let approval = match first_approver {
@@ -113,7 +113,7 @@ impl<'a> RoundContext<'a> {
         for what in events.drain(..) {
             notices::add_round_notice(round, &what, view, out);
             round.journal.push(TimelineEntry { at: view.now, text: what.to_string() });
-            out.notes.push(Note { at: view.now, case: None, what });
+            out.notes.push(JournalEntry { at: view.now, case: None, what });
         }
         round.journal.drain(..round.journal.len().saturating_sub(LINES_MAX));
     }

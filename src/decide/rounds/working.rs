@@ -6,7 +6,7 @@
 use std::time::Duration;
 
 use pitlane_model::case::{ClaimSource, DoneClaim, Phase};
-use pitlane_model::journal::Noted;
+use pitlane_model::journal::JournalEvent;
 use pitlane_model::rounds::software::{JobReport, JobState, NodeSoftware, PackageVersions, ceph_restart_reason};
 use pitlane_model::rounds::{HelperJob, NodeWork, RebootMode, RoundWork, WorkStage};
 use pitlane_model::step::StepAction;
@@ -47,7 +47,7 @@ pub(crate) fn run_helper_work(turn: &mut CaseContext, mut work: NodeWork) -> Res
         false => hold_silence(turn),
     }
     let (node, note) = (turn.case.node.clone(), work.result.describe_result());
-    let busy = Wait::Working { node: node.clone(), doing: work.describe_activity() };
+    let busy = Wait::HelperWorking { node: node.clone(), doing: work.describe_activity() };
     turn.case.work = Some(Box::new(work.clone()));
     if work.stage != WorkStage::Over {
         // The node's own failure is reported first, once. After that, a second failure takes priority.
@@ -59,7 +59,7 @@ pub(crate) fn run_helper_work(turn: &mut CaseContext, mut work: NodeWork) -> Res
     }
     let Phase::HandedOver { handover, cancelled, .. } = turn.case.phase.clone() else { return Err(busy) };
     let claim = DoneClaim { by: "pitlane".into(), at: turn.view.now, note, source: ClaimSource::Here };
-    turn.record_event(Noted::NodeBack { node });
+    turn.record_event(JournalEvent::NodeBack { node });
     Ok(Phase::Proving { since: turn.view.now, handover, claim, good_since: None, cancelled })
 }
 
@@ -130,7 +130,7 @@ impl NodeWorker<'_, '_> {
     fn start_job(&mut self, job: &HelperJob, stage: WorkStage, why: String) -> Result<(), Wait> {
         self.request_job(job)?;
         self.enter_stage(stage)?;
-        self.turn.record_event(Noted::JobAsked {
+        self.turn.record_event(JournalEvent::JobAsked {
             node: self.turn.case.node.clone(),
             doing: self.work.describe_activity(),
             why,
@@ -145,7 +145,9 @@ impl NodeWorker<'_, '_> {
         turn.ensure_not_observe_only()?;
         self.flags_held.clone()?;
         let guests = self.software.guests.clone().filter(|guests| !guests.is_empty());
-        unexpected_guests_wait(turn)?.or(guests.map(|guests| Wait::CameAboard { guests })).map_or(Ok(()), Err)?;
+        unexpected_guests_wait(turn)?
+            .or(guests.map(|guests| Wait::GuestsStartedOnNode { guests }))
+            .map_or(Ok(()), Err)?;
         check_safe_to_power_off(&turn.case, turn.view)?;
         ensure_no_service_restart(turn.view)?;
         turn.plan_step(
@@ -173,7 +175,7 @@ impl NodeWorker<'_, '_> {
                 let result = &mut self.work.result;
                 result.installed.extend(installs);
                 (result.job_done, result.rebooted_at, result.lines) = (true, None, Vec::new());
-                self.turn.record_event(Noted::JobEnded { job: job.name().to_owned() });
+                self.turn.record_event(JournalEvent::JobEnded { job: job.name().to_owned() });
                 return self.enter_stage(WorkStage::Installed);
             }
             (JobState::Ended, Some(code)) => format!("ended with code {code}"),
@@ -209,17 +211,19 @@ impl NodeWorker<'_, '_> {
         }
         // The job's time limit counts from the call that reaches the node.
         self.work.since = now;
-        failing
-            .map_or(Err(Wait::Working { node: self.turn.case.node.clone(), doing: self.work.describe_activity() }), Err)
+        failing.map_or(
+            Err(Wait::HelperWorking { node: self.turn.case.node.clone(), doing: self.work.describe_activity() }),
+            Err,
+        )
     }
 
     /// A node that booted an unexpected kernel is still usable: it gets its guests back, and the round halts.
     fn record_reboot(&mut self, expected: Option<String>) -> Result<(), Wait> {
         let took = age_at(self.turn.view.now, self.work.since);
         let (node, runs, took) = (self.turn.case.node.clone(), self.software.kernel.clone(), whole_seconds(took));
-        self.turn.record_event(Noted::Rebooted { node: node.clone(), kernel: runs.clone(), took });
+        self.turn.record_event(JournalEvent::Rebooted { node: node.clone(), kernel: runs.clone(), took });
         if let Some(expected) = expected.filter(|expected| *expected != runs) {
-            self.turn.record_event(Noted::OtherKernel { node, runs, expected });
+            self.turn.record_event(JournalEvent::OtherKernel { node, runs, expected });
         }
         (self.work.result.back_after, self.work.result.rebooted_at) = (Some(took), Some(self.work.since));
         self.enter_stage(WorkStage::Back)

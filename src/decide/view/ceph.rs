@@ -12,7 +12,7 @@ use pitlane_model::rules::CephSetup;
 use pitlane_model::seen::{PortError, UnseenReason};
 use pitlane_model::text::words::format_list;
 use pitlane_model::time::age_at;
-use pitlane_model::wait::{Source, Wait};
+use pitlane_model::wait::{ReadingSource, Wait};
 
 use super::{DecisionView, not_read_yet};
 
@@ -38,7 +38,7 @@ impl<'a> DecisionView<'a> {
 
     /// Returns Ceph's status, but only if its monitors have quorum; without it, everything may be out of date.
     pub fn ceph_status(&self) -> Result<&'a CephView, Wait> {
-        let ceph = self.require_fresh(Source::Ceph, &self.seen.ceph)?;
+        let ceph = self.require_fresh(ReadingSource::Ceph, &self.seen.ceph)?;
         if ceph.has_quorum() {
             Ok(ceph)
         } else {
@@ -75,8 +75,8 @@ impl<'a> DecisionView<'a> {
 
     pub fn host_ok_to_stop(&self, host: &HostName) -> Result<&'a OkToStop, Wait> {
         match self.seen.ok_to_stop.get(host) {
-            Some(seen) => self.require_fresh(Source::OkToStop, seen),
-            None => Err(not_read_yet(Source::OkToStop)),
+            Some(seen) => self.require_fresh(ReadingSource::OkToStop, seen),
+            None => Err(not_read_yet(ReadingSource::OkToStop)),
         }
     }
 
@@ -84,11 +84,11 @@ impl<'a> DecisionView<'a> {
     pub fn osds_ok_to_stop(&self, node: &NodeName, osds: &BTreeSet<OsdId>) -> Result<&'a OkToStop, Wait> {
         match self.seen.may_stop.get(node) {
             Some(seen) => {
-                let answer = self.require_fresh(Source::OkToStop, seen)?;
+                let answer = self.require_fresh(ReadingSource::OkToStop, seen)?;
                 // If Ceph was asked before the last disk was found, the next observation asks about all of them.
-                if osds.is_subset(&answer.asked) { Ok(answer) } else { Err(not_read_yet(Source::OkToStop)) }
+                if osds.is_subset(&answer.asked) { Ok(answer) } else { Err(not_read_yet(ReadingSource::OkToStop)) }
             }
-            None => Err(not_read_yet(Source::OkToStop)),
+            None => Err(not_read_yet(ReadingSource::OkToStop)),
         }
     }
 
@@ -205,7 +205,7 @@ impl<'a> DecisionView<'a> {
 /// Returns the wait for daemons whose machine is unknown.
 pub(crate) fn unknown_daemon_host<T: std::fmt::Display>(kind: &str, names: &[T]) -> Wait {
     let why = format!("it does not say on which machine {kind} {} runs", format_list(names));
-    Wait::CannotSee { source: Source::Ceph, why: UnseenReason::Unknown(PortError::BadResponse(why)) }
+    Wait::CannotSee { source: ReadingSource::Ceph, why: UnseenReason::Unknown(PortError::BadResponse(why)) }
 }
 
 /// Whether a placement group in this state is active, lacks a copy, and is not recovering one.

@@ -20,7 +20,7 @@ use crate::wait::Wait;
 /// What a journal entry records. No event names a customer, because nothing can be deleted from the journal.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(tag = "noted")]
-pub enum Noted {
+pub enum JournalEvent {
     // Opening a case
     #[serde(rename = "alarm-opened")]
     AlarmOpened { node: NodeName, fault: FaultKey },
@@ -32,14 +32,14 @@ pub enum Noted {
     #[serde(rename = "fault-joined")]
     FaultJoined { fault: FaultKey },
     #[serde(rename = "steady")]
-    Steady { fault: FaultKey, spell: Period },
+    ConfirmedSteady { fault: FaultKey, spell: Period },
     #[serde(rename = "flapping")]
-    Flapping { fault: FaultKey, episodes: u32, within: Period },
+    ConfirmedFlapping { fault: FaultKey, episodes: u32, within: Period },
     #[serde(rename = "false-alarm")]
     FalseAlarm { reading: String },
     /// A part that was repaired before fails again. `enough` means that it is to be replaced.
     #[serde(rename = "came-again")]
-    CameAgain { fault: FaultKey, times: u32, within: Period, cases: Vec<CaseId>, enough: bool },
+    FaultRecurred { fault: FaultKey, times: u32, within: Period, cases: Vec<CaseId>, enough: bool },
 
     // Plans, approvals and disk service in place
     /// `stops` is `None` in entries that were written without this count.
@@ -53,13 +53,13 @@ pub enum Noted {
     Approved { by: Person, hash: PlanHash },
     /// The second approval, if the policy requires two.
     #[serde(rename = "approved-too")]
-    ApprovedToo { by: Person, first: Person, hash: PlanHash },
+    SecondApproval { by: Person, first: Person, hash: PlanHash },
     #[serde(rename = "approval-void")]
     ApprovalVoid { hash: PlanHash },
     #[serde(rename = "waits")]
     Waits { wait: Wait },
     #[serde(rename = "phase")]
-    Phase { to: PhaseName },
+    PhaseChanged { to: PhaseName },
     #[serde(rename = "planned-in-place")]
     PlannedInPlace { node: NodeName, osds: Vec<OsdId>, hash: PlanHash },
     #[serde(rename = "would-serve")]
@@ -69,13 +69,13 @@ pub enum Noted {
     #[serde(rename = "handed-over-in-place")]
     HandedOverInPlace { node: NodeName, osds: Vec<OsdId> },
     #[serde(rename = "also-in-place")]
-    AlsoInPlace { disks: Vec<String> },
+    DisksAdded { disks: Vec<String> },
     #[serde(rename = "called-off-in-place")]
     CalledOffInPlace { by: Person, reason: String },
     #[serde(rename = "wants-whole-node")]
-    WantsWholeNode { fault: FaultKey },
+    FaultRequiresDrain { fault: FaultKey },
     #[serde(rename = "served-by-person")]
-    ServedByPerson { by: Person },
+    PersonRequiresDrain { by: Person },
     #[serde(rename = "osd-replaced")]
     OsdReplaced { gone: Vec<OsdId>, new: Vec<OsdId> },
 
@@ -104,13 +104,13 @@ pub enum Noted {
     #[serde(rename = "drain-begins")]
     DrainBegins { node: NodeName },
     #[serde(rename = "mgr-fails")]
-    MgrFails { mgr: String },
+    MgrFailover { mgr: String },
     #[serde(rename = "maintenance-asked")]
     MaintenanceAsked { node: NodeName },
     #[serde(rename = "noout-asked")]
     NooutAsked { host: HostName },
     #[serde(rename = "leaves")]
-    Leaves { guest: GuestId, name: String, to: NodeName, how: MoveMethod },
+    GuestLeaves { guest: GuestId, name: String, to: NodeName, how: MoveMethod },
     #[serde(rename = "makes-room")]
     MakesRoom { guest: GuestId, name: String, from: NodeName, to: NodeName },
     /// `why` is `None` if the change follows from a change to another guest's target.
@@ -121,9 +121,9 @@ pub enum Noted {
     #[serde(rename = "shuts-down")]
     ShutsDown { guest: GuestId, name: String, why: String },
     #[serde(rename = "is-down")]
-    IsDown { guest: GuestId, name: String },
+    GuestShutDown { guest: GuestId, name: String },
     #[serde(rename = "arrived")]
-    Arrived { guest: GuestId, name: String, node: NodeName, took: Period },
+    GuestArrived { guest: GuestId, name: String, node: NodeName, took: Period },
     #[serde(rename = "move-failed")]
     MoveFailed { guest: GuestId, error: String },
     /// The migration is not tried again until a person asks for it.
@@ -131,9 +131,9 @@ pub enum Noted {
     MoveGivenUp { guest: GuestId, name: String, tries: u32, error: String },
     /// A guest is frozen, or is off although it ran before.
     #[serde(rename = "ill")]
-    Ill { wait: Wait },
+    GuestUnhealthy { wait: Wait },
     #[serde(rename = "woken")]
-    Woken { guest: GuestId, name: String, node: NodeName },
+    GuestResumed { guest: GuestId, name: String, node: NodeName },
     #[serde(rename = "runs-again")]
     RunsAgain { guest: GuestId, name: String },
     /// The guest cannot start on the node to which it was moved.
@@ -144,7 +144,7 @@ pub enum Noted {
     #[serde(rename = "move-cancelled")]
     MoveCancelled { guest: GuestId, after: Period },
     #[serde(rename = "came-back")]
-    CameBack { guest: GuestId, name: String },
+    GuestBackOnNode { guest: GuestId, name: String },
     /// Somebody else migrated the guest before pitlane did.
     #[serde(rename = "moved-by-others")]
     MovedByOthers { guest: GuestId, name: String, node: NodeName },
@@ -152,23 +152,23 @@ pub enum Noted {
     GuestGone { guest: GuestId, name: String },
     /// A person ended the maintenance mode that pitlane had set.
     #[serde(rename = "maintenance-taken")]
-    MaintenanceTaken { node: NodeName },
+    MaintenanceEndedByOthers { node: NodeName },
     #[serde(rename = "noout-taken")]
-    NooutTaken { host: HostName },
+    NooutClearedByOthers { host: HostName },
     /// A person set maintenance mode after all of pitlane's attempts were refused.
     #[serde(rename = "maintenance-theirs")]
-    MaintenanceTheirs { node: NodeName },
+    MaintenanceSetByOthers { node: NodeName },
     #[serde(rename = "noout-theirs")]
-    NooutTheirs { host: HostName },
+    NooutSetByOthers { host: HostName },
     /// A person set `noout` after Ceph had acknowledged that pitlane cleared its own flag.
     #[serde(rename = "noout-set-again")]
     NooutSetAgain { host: HostName },
     #[serde(rename = "outgrown")]
-    Outgrown { guest: GuestId },
+    PlanOutdated { guest: GuestId },
     #[serde(rename = "empty")]
-    Empty { node: NodeName },
+    NodeEmpty { node: NodeName },
     #[serde(rename = "took")]
-    Took { node: NodeName, took: DrainTimes },
+    DrainTimed { node: NodeName, took: DrainTimes },
 
     // Repair and proof
     #[serde(rename = "handed-over")]
@@ -180,7 +180,7 @@ pub enum Noted {
     #[serde(rename = "work-order-reopened")]
     WorkOrderReopened { round: u32, why: String },
     #[serde(rename = "work-order-also")]
-    WorkOrderAlso { fault: FaultKey },
+    WorkOrderExtended { fault: FaultKey },
     #[serde(rename = "work-order-warned")]
     WorkOrderWarned { what: String },
     #[serde(rename = "locate-asked")]
@@ -191,19 +191,19 @@ pub enum Noted {
     SilenceNotSet { node: NodeName, error: String },
     /// A person ended or changed the silence in Alertmanager.
     #[serde(rename = "silence-left")]
-    SilenceLeft { node: NodeName, changed: bool },
+    SilenceTakenOver { node: NodeName, changed: bool },
     #[serde(rename = "silence-lapsed")]
     SilenceLapsed { node: NodeName },
     /// A person extended the silence, and Alertmanager does not answer.
     #[serde(rename = "silence-outlives")]
-    SilenceOutlives { node: NodeName, until: Time },
+    SilenceCannotBeEnded { node: NodeName, until: Time },
     #[serde(rename = "claimed-done")]
     ClaimedDone { by: Person, note: String },
     #[serde(rename = "hands-off")]
     HandsOff { by: Person },
     /// The ticket was marked as done and then reopened.
     #[serde(rename = "taken-up-again")]
-    TakenUpAgain,
+    WorkResumed,
     #[serde(rename = "cancelled")]
     Cancelled { by: Person, reason: String },
     #[serde(rename = "called-off-halfway")]
@@ -212,7 +212,7 @@ pub enum Noted {
     #[serde(rename = "called-off-proving")]
     CalledOffProving { by: Person, reason: String },
     #[serde(rename = "overrun")]
-    Overrun { time_box: Period },
+    TimeBoxOverrun { time_box: Period },
     /// A later abort cannot finish within the time box. `choose` means that the policy requires a person to decide.
     #[serde(rename = "last-safe-abort")]
     LastSafeAbort { within: Period, ends: Time, way_back: Period, choose: bool },
@@ -239,7 +239,7 @@ pub enum Noted {
     #[serde(rename = "return-stopped")]
     ReturnStopped { fault: FaultKey },
     #[serde(rename = "heals")]
-    Heals { by: Person, host: HostName },
+    HealingAllowed { by: Person, host: HostName },
     #[serde(rename = "noout-returned")]
     NooutReturned { host: HostName },
     #[serde(rename = "noout-gone")]
@@ -257,13 +257,13 @@ pub enum Noted {
     #[serde(rename = "locate-gone")]
     LocateGone { node: NodeName, target: LocateTarget },
     #[serde(rename = "locate-left")]
-    LocateLeft { node: NodeName, target: LocateTarget, why: String },
+    LocateLeftAsIs { node: NodeName, target: LocateTarget, why: String },
     #[serde(rename = "goes-home")]
     GoesHome { guest: GuestId, name: String, how: MoveMethod },
     #[serde(rename = "ha-brings-home")]
     HaBringsHome { guest: GuestId, name: String },
     #[serde(rename = "home")]
-    Home { guest: GuestId, name: String, took: Option<Period> },
+    GuestHome { guest: GuestId, name: String, took: Option<Period> },
     #[serde(rename = "started-again")]
     StartedAgain { guest: GuestId, name: String },
     #[serde(rename = "stays-away")]
@@ -280,9 +280,9 @@ pub enum Noted {
     WorkOrderClosed,
     /// The ticket system does not accept the request to close the work order.
     #[serde(rename = "work-order-left")]
-    WorkOrderLeft { ticket: Option<TicketRef>, why: String },
+    WorkOrderLeftOpen { ticket: Option<TicketRef>, why: String },
     #[serde(rename = "died")]
-    Died { node: NodeName, aboard: usize },
+    NodeDied { node: NodeName, aboard: usize },
     #[serde(rename = "closed")]
     Closed { ending: CaseEnding, took: Period, stay: usize },
 
@@ -290,22 +290,22 @@ pub enum Noted {
     #[serde(rename = "paged")]
     Paged { fault: FaultKey, nobody: bool },
     #[serde(rename = "recorded")]
-    Recorded { fault: FaultKey },
+    FaultRecorded { fault: FaultKey },
     #[serde(rename = "storm")]
-    Storm { class: String, nodes: BTreeSet<NodeName>, nobody: bool },
+    CorrelatedAlarms { class: String, nodes: BTreeSet<NodeName>, nobody: bool },
     #[serde(rename = "blind")]
-    Blind { span: Period, nobody: bool },
+    ClusterUnseen { span: Period, nobody: bool },
     #[serde(rename = "channel-silent")]
-    ChannelSilent { channel: ChannelName, error: String },
+    ChannelFails { channel: ChannelName, error: String },
     #[serde(rename = "backup-fails")]
-    BackupFails { error: String },
+    StoreBackupFails { error: String },
     #[serde(rename = "would-notify")]
     WouldNotify { urgency: NoticeUrgency, title: String },
     #[serde(rename = "remark")]
     Remark { by: Person, text: String },
     /// Somebody at the machine needs an answer.
     #[serde(rename = "calls")]
-    Calls { by: Person, text: String },
+    HelpRequested { by: Person, text: String },
     #[serde(rename = "refused")]
     Refused { by: Person, why: String },
     #[serde(rename = "paused")]
@@ -341,7 +341,7 @@ pub enum Noted {
     #[serde(rename = "node-skipped")]
     NodeSkipped { round: String, node: NodeName, why: String },
     #[serde(rename = "node-again")]
-    NodeAgain { round: String, node: NodeName, by: Person },
+    NodeRetried { round: String, node: NodeName, by: Person },
     #[serde(rename = "node-done")]
     NodeDone { round: String, node: NodeName, result: String },
     #[serde(rename = "node-down-again")]
@@ -371,15 +371,15 @@ pub enum Noted {
     #[serde(rename = "recovery-begun")]
     RecoveryBegun { node: NodeName, by: Person, cause: String, guests: usize },
     #[serde(rename = "seen-off")]
-    SeenOff { node: NodeName, by: Person, serial: String },
+    PowerOffAttested { node: NodeName, by: Person, serial: String },
     #[serde(rename = "off-proved")]
-    OffProved { node: NodeName, witness: String },
+    GuestsProvedOff { node: NodeName, witness: String },
     #[serde(rename = "off-unproved")]
-    OffUnproved { node: NodeName },
+    OffProofLost { node: NodeName },
     #[serde(rename = "guest-recovered")]
     GuestRecovered { guest: GuestId, name: String, node: NodeName, down: Period },
     #[serde(rename = "line-marked")]
-    LineMarked { guest: GuestId, name: String, by: Person, mark: String, reason: String },
+    RestoreMarked { guest: GuestId, name: String, by: Person, mark: String, reason: String },
     #[serde(rename = "outage-cause-gone")]
     OutageCauseGone { node: NodeName },
     #[serde(rename = "outage-over")]

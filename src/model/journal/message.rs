@@ -2,9 +2,9 @@
 
 use std::fmt;
 
-use super::Noted;
+use super::JournalEvent;
 use super::message_parts::{
-    clock_error, describe_occasion, describe_paging, describe_remaining_debt, describe_replacement,
+    describe_clock_error, describe_occasion, describe_paging, describe_remaining_debt, describe_replacement,
     describe_unread_sources,
 };
 use crate::notice::NoticeUrgency;
@@ -13,7 +13,7 @@ use crate::text::words::{
 };
 use crate::time::{Period, format_in_days, format_timestamp};
 
-impl fmt::Display for Noted {
+impl fmt::Display for JournalEvent {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             // Opening a case
@@ -23,12 +23,12 @@ impl fmt::Display for Noted {
             }
             Self::PersonJoined { by, reason } => write!(f, "{by} asks for the drain too{}.", reason_suffix(reason)),
             Self::FaultJoined { fault } => write!(f, "Another alarm joins the case: {fault}."),
-            Self::Steady { fault, spell } => write!(f, "Believed: {fault} has been failing for {spell}."),
-            Self::Flapping { fault, episodes, within } => {
+            Self::ConfirmedSteady { fault, spell } => write!(f, "Believed: {fault} has been failing for {spell}."),
+            Self::ConfirmedFlapping { fault, episodes, within } => {
                 write!(f, "Believed: {fault} failed {episodes} times within {within}.")
             }
             Self::FalseAlarm { reading } => write!(f, "A false alarm: quiet, and the sensor reads good ({reading})."),
-            Self::CameAgain { fault, times, within, cases, enough } => write!(
+            Self::FaultRecurred { fault, times, within, cases, enough } => write!(
                 f,
                 "{fault} fails again: {times} times within {}, and was served in {}{}.",
                 format_in_days(*within),
@@ -56,14 +56,14 @@ impl fmt::Display for Noted {
             ),
             Self::Warned { wait } => write!(f, "Warning: {wait}."),
             Self::Approved { by, hash } => write!(f, "{by} approves plan {}.", hash.short_form()),
-            Self::ApprovedToo { by, first, hash } => {
+            Self::SecondApproval { by, first, hash } => {
                 write!(f, "{by} approves plan {} as the second person, after {first}.", hash.short_form())
             }
             Self::ApprovalVoid { hash } => {
                 write!(f, "The world changed; the approval of plan {} no longer holds.", hash.short_form())
             }
             Self::Waits { wait } => write!(f, "Waits: {wait}."),
-            Self::Phase { to } => write!(f, "Now {to}."),
+            Self::PhaseChanged { to } => write!(f, "Now {to}."),
             Self::PlannedInPlace { node, osds, hash } => write!(
                 f,
                 "Plan {}: {} to be served in place, noout held on {node}; no guest moves.",
@@ -81,14 +81,14 @@ impl fmt::Display for Noted {
                 "{} of {node}: the disk is the technician's now. The node works on and must not be switched off.",
                 format_osd_ids(osds)
             ),
-            Self::AlsoInPlace { disks } => write!(f, "To be served as well: {}.", format_list(disks)),
+            Self::DisksAdded { disks } => write!(f, "To be served as well: {}.", format_list(disks)),
             Self::CalledOffInPlace { by, reason } => {
                 write!(f, "{by} calls it off{}; noout stays until nobody works on the machine.", reason_suffix(reason))
             }
-            Self::WantsWholeNode { fault } => {
+            Self::FaultRequiresDrain { fault } => {
                 write!(f, "{fault} wants the whole node: the service in place becomes a drain, judged anew.")
             }
-            Self::ServedByPerson { by } => {
+            Self::PersonRequiresDrain { by } => {
                 write!(f, "{by} wants the whole node: the service in place becomes a drain, judged anew.")
             }
             Self::OsdReplaced { gone, new } => {
@@ -145,10 +145,10 @@ impl fmt::Display for Noted {
                 write!(f, "The policy {policy} believes an alarm of this case, too, and lets it begin at this hour.")
             }
             Self::DrainBegins { node } => write!(f, "{node} may leave; the drain begins."),
-            Self::MgrFails { mgr } => write!(f, "Ceph's manager {mgr} hands over to another node."),
+            Self::MgrFailover { mgr } => write!(f, "Ceph's manager {mgr} hands over to another node."),
             Self::MaintenanceAsked { node } => write!(f, "HA is asked to empty {node}."),
             Self::NooutAsked { host } => write!(f, "Ceph is asked for noout on {host}, to wait instead of copying."),
-            Self::Leaves { guest, name, to, how } => write!(f, "Guest {guest} ({name}) leaves for {to}, {how}."),
+            Self::GuestLeaves { guest, name, to, how } => write!(f, "Guest {guest} ({name}) leaves for {to}, {how}."),
             Self::MakesRoom { guest, name, from, to } => {
                 write!(f, "Guest {guest} ({name}) leaves {from} for {to}, live, to make room.")
             }
@@ -165,16 +165,16 @@ impl fmt::Display for Noted {
             Self::ShutsDown { guest, name, why } => {
                 write!(f, "Guest {guest} ({name}) is shut down, it cannot move: {why}.")
             }
-            Self::IsDown { guest, name } => write!(f, "Guest {guest} ({name}) is down."),
-            Self::Arrived { guest, name, node, took } => {
+            Self::GuestShutDown { guest, name } => write!(f, "Guest {guest} ({name}) is down."),
+            Self::GuestArrived { guest, name, node, took } => {
                 write!(f, "Guest {guest} ({name}) has arrived on {node} within {took}.")
             }
             Self::MoveFailed { guest, error } => write!(f, "Guest {guest} did not move: {error}."),
             Self::MoveGivenUp { guest, name, tries, error } => {
                 write!(f, "Guest {guest} ({name}) is not moved again by itself after {tries} tries: {error}.")
             }
-            Self::Ill { wait } => write!(f, "{}.", capitalize_first(&wait.to_string())),
-            Self::Woken { guest, name, node } => {
+            Self::GuestUnhealthy { wait } => write!(f, "{}.", capitalize_first(&wait.to_string())),
+            Self::GuestResumed { guest, name, node } => {
                 write!(f, "Guest {guest} ({name}) stands still on {node} and is not locked; it is woken.")
             }
             Self::RunsAgain { guest, name } => write!(f, "Guest {guest} ({name}) runs again."),
@@ -185,7 +185,7 @@ impl fmt::Display for Noted {
                 write!(f, "{by} has {} tried again now.", format_list(guests.iter().map(|id| format!("guest {id}"))))
             }
             Self::MoveCancelled { guest, after } => write!(f, "The move of guest {guest} is cancelled after {after}."),
-            Self::CameBack { guest, name } => {
+            Self::GuestBackOnNode { guest, name } => {
                 write!(f, "Guest {guest} ({name}) is on the node again; it has to leave.")
             }
             Self::MovedByOthers { guest, name, node } => write!(
@@ -195,29 +195,31 @@ impl fmt::Display for Noted {
             Self::GuestGone { guest, name } => {
                 write!(f, "Guest {guest} ({name}) no longer exists; nobody waits for it.")
             }
-            Self::MaintenanceTaken { node } => {
+            Self::MaintenanceEndedByOthers { node } => {
                 write!(f, "Somebody ended our HA maintenance of {node}; it is asked for again.")
             }
-            Self::NooutTaken { host } => write!(f, "Somebody cleared our noout on {host}; it is set again."),
-            Self::MaintenanceTheirs { node } => {
+            Self::NooutClearedByOthers { host } => write!(f, "Somebody cleared our noout on {host}; it is set again."),
+            Self::MaintenanceSetByOthers { node } => {
                 write!(f, "Somebody else put {node} under HA maintenance, which was refused to us; it stays theirs.")
             }
-            Self::NooutTheirs { host } => {
+            Self::NooutSetByOthers { host } => {
                 write!(f, "Somebody else set noout on {host}, which was refused to us; it stays theirs.")
             }
             Self::NooutSetAgain { host } => {
                 write!(f, "Somebody else set noout on {host} after ours was cleared; it stays theirs.")
             }
-            Self::Outgrown { guest } => write!(f, "The plan does not hold for guest {guest}; the node is judged anew."),
-            Self::Empty { node } => write!(f, "{node} is empty, seen twice."),
-            Self::Took { node, took } => write!(f, "The drain of {node} {took}."),
+            Self::PlanOutdated { guest } => {
+                write!(f, "The plan does not hold for guest {guest}; the node is judged anew.")
+            }
+            Self::NodeEmpty { node } => write!(f, "{node} is empty, seen twice."),
+            Self::DrainTimed { node, took } => write!(f, "The drain of {node} {took}."),
 
             // Repair and proof
             Self::HandedOver { node } => write!(f, "{node} is the technician's now."),
             Self::WorkOrderAsked { title } => write!(f, "A work order is written: {title}."),
             Self::WorkOrderWritten { ticket } => write!(f, "Work order {ticket} is open."),
             Self::WorkOrderReopened { round, why } => write!(f, "The work order is reopened (round {round}): {why}."),
-            Self::WorkOrderAlso { fault } => write!(f, "The work order also names {fault} now."),
+            Self::WorkOrderExtended { fault } => write!(f, "The work order also names {fault} now."),
             Self::WorkOrderWarned { what } => write!(f, "The work order says so, too: stop, {what}."),
             Self::LocateAsked { node, target } => {
                 write!(f, "The BMC is asked to light the locate LED of {node} ({target}).")
@@ -230,14 +232,14 @@ impl fmt::Display for Noted {
                 "The silence for {node} in Alertmanager cannot be set: {error}. Nothing waits for it; it is tried \
                  again."
             ),
-            Self::SilenceLeft { node, changed } => write!(
+            Self::SilenceTakenOver { node, changed } => write!(
                 f,
                 "Somebody {} the silence for {node} in Alertmanager; {}.",
                 if *changed { "changed" } else { "ended" },
                 if *changed { "it is theirs now" } else { "it is not set again" }
             ),
             Self::SilenceLapsed { node } => write!(f, "The silence for {node} in Alertmanager has run out by itself."),
-            Self::SilenceOutlives { node, until } => write!(
+            Self::SilenceCannotBeEnded { node, until } => write!(
                 f,
                 "The silence for {node} cannot be ended, and somebody lengthened it to {}. Nothing waits for it any \
                  more; it is ended when Alertmanager answers again.",
@@ -245,7 +247,7 @@ impl fmt::Display for Noted {
             ),
             Self::ClaimedDone { by, note } => write!(f, "{by} says that the work is done{}.", reason_suffix(note)),
             Self::HandsOff { by } => write!(f, "{by} says that nobody works on the machine any more."),
-            Self::TakenUpAgain => {
+            Self::WorkResumed => {
                 f.write_str("The work order was opened again in the ticket system: the technician has the node.")
             }
             Self::Cancelled { by, reason } => {
@@ -262,7 +264,9 @@ impl fmt::Display for Noted {
                 "{by} calls it off{}; the machine's own return is watched for a moment, then everything goes back.",
                 reason_suffix(reason)
             ),
-            Self::Overrun { time_box } => write!(f, "The time box of {time_box} is over and the case is still open."),
+            Self::TimeBoxOverrun { time_box } => {
+                write!(f, "The time box of {time_box} is over and the case is still open.")
+            }
             Self::LastSafeAbort { within, ends, way_back, .. } => write!(
                 f,
                 "The latest safe abort: the way back takes about {way_back}, and the time box of {within} ends at {}.",
@@ -291,7 +295,7 @@ impl fmt::Display for Noted {
             // Giving back and closing
             Self::ReturnBegins { why } => write!(f, "Everything goes back: {why}."),
             Self::ReturnStopped { fault } => write!(f, "The return stops: {fault} fails again."),
-            Self::Heals { by, host } => {
+            Self::HealingAllowed { by, host } => {
                 write!(f, "{by} lets Ceph heal: noout on {host} goes back although OSDs are down.")
             }
             Self::NooutReturned { host } => write!(f, "Ceph is asked to clear noout on {host}."),
@@ -302,12 +306,12 @@ impl fmt::Display for Noted {
             Self::SilenceGone { node } => write!(f, "The silence for {node} in Alertmanager is over."),
             Self::LocateReturned { node, target } => write!(f, "The locate LED of {node} is put out ({target})."),
             Self::LocateGone { node, target } => write!(f, "The locate LED of {node} is dark ({target})."),
-            Self::LocateLeft { node, target, why } => {
+            Self::LocateLeftAsIs { node, target, why } => {
                 write!(f, "The locate LED of {node} stays as it is ({target}): {why}.")
             }
             Self::GoesHome { guest, name, how } => write!(f, "Guest {guest} ({name}) goes home, {how}."),
             Self::HaBringsHome { guest, name } => write!(f, "HA brings guest {guest} ({name}) home."),
-            Self::Home { guest, name, took } => write!(
+            Self::GuestHome { guest, name, took } => write!(
                 f,
                 "Guest {guest} ({name}) is home{}.",
                 took.map_or_else(|| ", as it was".to_owned(), |took| format!(" within {took}"))
@@ -322,32 +326,32 @@ impl fmt::Display for Noted {
             }
             Self::StaysDown { guest, name, why } => write!(f, "Guest {guest} ({name}) is home and stays down: {why}."),
             Self::WorkOrderClosed => f.write_str("The work order is closed."),
-            Self::WorkOrderLeft { ticket, why } => write!(
+            Self::WorkOrderLeftOpen { ticket, why } => write!(
                 f,
                 "{} stays open in its ticket system: {why}.",
                 ticket.as_ref().map_or_else(|| "The work order".to_owned(), |ticket| format!("Work order {ticket}"))
             ),
-            Self::Died { node, aboard } => write!(f, "{node} died with {} aboard.", format_count(*aboard, "guest")),
+            Self::NodeDied { node, aboard } => write!(f, "{node} died with {} aboard.", format_count(*aboard, "guest")),
             Self::Closed { ending, took, stay } => {
                 write!(f, "Closed after {took}: {ending}. {}", describe_remaining_debt(*stay))
             }
 
             // Notices, requests and pitlane itself
             Self::Paged { fault, nobody } => write!(f, "{}: {fault}.", describe_paging(*nobody)),
-            Self::Recorded { fault } => write!(f, "Recorded: {fault}. Nothing is done about it."),
-            Self::Storm { class, nodes, nobody } => write!(
+            Self::FaultRecorded { fault } => write!(f, "Recorded: {fault}. Nothing is done about it."),
+            Self::CorrelatedAlarms { class, nodes, nobody } => write!(
                 f,
                 "{}: {class} on {} at once looks like a room or a feed; none is drained for it.",
                 describe_paging(*nobody),
                 format_list(nodes)
             ),
-            Self::Blind { span, nobody } => {
+            Self::ClusterUnseen { span, nobody } => {
                 write!(f, "{}: the cluster has not been seen for {span}.", describe_paging(*nobody))
             }
-            Self::ChannelSilent { channel, error } => {
+            Self::ChannelFails { channel, error } => {
                 write!(f, "Notices do not reach {channel}: {error}. It is tried on and on.")
             }
-            Self::BackupFails { error } => {
+            Self::StoreBackupFails { error } => {
                 write!(f, "Our own store could not be copied: {error}. It is tried on and on.")
             }
             Self::WouldNotify { urgency, title } => write!(
@@ -356,7 +360,7 @@ impl fmt::Display for Noted {
                 if *urgency == NoticeUrgency::Page { "call a person" } else { "tell people" }
             ),
             Self::Remark { by, text } => write!(f, "{by} notes: {text}"),
-            Self::Calls { by, text } => write!(f, "{by} calls for a person: {text}"),
+            Self::HelpRequested { by, text } => write!(f, "{by} calls for a person: {text}"),
             Self::Refused { by, why } => write!(f, "A request by {by} is refused: {why}."),
             Self::Paused { by, reason } => {
                 write!(f, "{by} pulls the kill switch{}. Nothing new is begun.", reason_suffix(reason))
@@ -372,7 +376,7 @@ impl fmt::Display for Noted {
                 f,
                 "This machine's clock is {}. pitlane keeps the members' time, and begins no work that has a date or \
                  a calendar.",
-                clock_error(*secs)
+                describe_clock_error(*secs)
             ),
             Self::MachineClockRight => f.write_str("This machine's clock agrees with the members' again."),
 
@@ -392,7 +396,7 @@ impl fmt::Display for Noted {
             }
             Self::RoundStops { round, by, reason } => write!(f, "{by} stops round {round}{}.", reason_suffix(reason)),
             Self::NodeSkipped { round, node, why } => write!(f, "Round {round} skips {node}: {why}."),
-            Self::NodeAgain { round, node, by } => write!(f, "{by} has round {round} try {node} again."),
+            Self::NodeRetried { round, node, by } => write!(f, "{by} has round {round} try {node} again."),
             Self::NodeDone { round, node, result } => write!(f, "Round {round} is done with {node}: {result}."),
             Self::NodeDownAgain { round, node } => write!(f, "{node} went down after its work in round {round}."),
             Self::RoundOver { round, done, nodes } => {
@@ -418,15 +422,19 @@ impl fmt::Display for Noted {
             Self::RestoreTried { trial } => write!(f, "{trial}."),
             Self::OutageSeen { headline, .. } => write!(f, "{headline}."),
             Self::RecoveryBegun { by, cause, .. } => write!(f, "{by} begins the recovery: {cause}."),
-            Self::SeenOff { node, by, serial } => {
+            Self::PowerOffAttested { node, by, serial } => {
                 write!(f, "{by} has seen that {node} is off, with serial number {serial}.")
             }
-            Self::OffProved { node, witness } => write!(f, "The guests do not run on {node}. Witness: {witness}."),
-            Self::OffUnproved { node } => write!(f, "There is no proof any more that the guests do not run on {node}."),
+            Self::GuestsProvedOff { node, witness } => {
+                write!(f, "The guests do not run on {node}. Witness: {witness}.")
+            }
+            Self::OffProofLost { node } => {
+                write!(f, "There is no proof any more that the guests do not run on {node}.")
+            }
             Self::GuestRecovered { guest, name, node, down } => {
                 write!(f, "{guest} ({name}) is back on {node} after {down}.")
             }
-            Self::LineMarked { guest, name, by, mark, reason } => {
+            Self::RestoreMarked { guest, name, by, mark, reason } => {
                 write!(f, "{by} marks {guest} ({name}) as {mark}{}.", reason_suffix(reason))
             }
             Self::OutageCauseGone { node } => write!(f, "{node} works again, so its plan stops."),

@@ -38,7 +38,7 @@ pub(super) fn describe_paging(has_no_channel: bool) -> &'static str {
 }
 
 /// For example `2h ahead`. From an hour on, it is rounded to minutes, because the seconds are measurement noise.
-pub fn clock_error(secs: i64) -> String {
+pub fn describe_clock_error(secs: i64) -> String {
     let size = secs.unsigned_abs();
     let size = if size < 3570 { size } else { size.saturating_add(30) / 60 * 60 };
     format!("{} {}", Period::secs(size), if secs < 0 { "behind" } else { "ahead" })

@@ -8,16 +8,16 @@ mod message_parts;
 
 use serde::{Deserialize, Serialize};
 
-pub use self::event::Noted;
-pub use self::message_parts::clock_error;
+pub use self::event::JournalEvent;
+pub use self::message_parts::describe_clock_error;
 use crate::ids::CaseId;
 use crate::time::Time;
 
 /// One line of the journal.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Note {
+pub struct JournalEntry {
     pub at: Time,
     /// `None` for an entry that belongs to no case, such as one about pitlane itself.
     pub case: Option<CaseId>,
-    pub what: Noted,
+    pub what: JournalEvent,
 }

@@ -13,7 +13,7 @@ use crate::customers::{
     AnswerHistory, AnswerLink, CustomerData, CustomerLedger, CustomerLedgerRow, CustomerLetter, CustomerRoute,
     LetterPreview, LinkOpened, RecordedAnswer,
 };
-use crate::journal::{Note, Noted};
+use crate::journal::{JournalEntry, JournalEvent};
 use crate::notice::Notice;
 use crate::rates::MeasuredMigration;
 use crate::recovery::{
@@ -46,7 +46,7 @@ impl_from_and_to_json!(
     Case,
     Labels,
     MeasuredMigration,
-    Note,
+    JournalEntry,
     Notice,
     OperatorPause,
     OperatorRequest,
@@ -107,4 +107,4 @@ impl_from_json!(Vec<CaseListEntry>, Vec<ClusterSummary>, Vec<OwedView>, Vec<Roun
 impl_to_json!(CaseListEntry, ClusterSummary, JournalLine, NodeSummary, OwedView, PartHistory);
 
 // Only printed.
-impl_to_json!(CustomerLedgerRow, ExternalCall, Noted, Policy, RestoreTestPlan, TurnDecision, Verdict);
+impl_to_json!(CustomerLedgerRow, ExternalCall, JournalEvent, Policy, RestoreTestPlan, TurnDecision, Verdict);

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use super::period_between;
 use crate::ids::GuestId;
-use crate::journal::{Note, Noted};
+use crate::journal::{JournalEntry, JournalEvent};
 use crate::plan::MoveMethod;
 use crate::text::sanitize::sanitize_name;
 use crate::time::{Period, Time};
@@ -36,9 +36,9 @@ enum Interruption {
 }
 
 /// Every guest that was interrupted, longest interruption first. Ongoing interruptions are measured until `end`.
-pub(super) fn collect_guest_impacts(entries: &[Note], end: Time) -> Vec<GuestImpact> {
+pub(super) fn collect_guest_impacts(entries: &[JournalEntry], end: Time) -> Vec<GuestImpact> {
     let mut all: BTreeMap<GuestId, (GuestImpact, Option<(Interruption, Time)>)> = BTreeMap::new();
-    for Note { at, what, .. } in entries {
+    for JournalEntry { at, what, .. } in entries {
         let Some((guest, name, next)) = impact_change_of(what) else { continue };
         let new = || {
             let zero = Period::secs(0);
@@ -82,32 +82,34 @@ enum ImpactChange {
     Over,
 }
 
-fn impact_change_of(what: &Noted) -> Option<(GuestId, Option<&String>, ImpactChange)> {
+fn impact_change_of(what: &JournalEvent) -> Option<(GuestId, Option<&String>, ImpactChange)> {
     let moving = |how: &MoveMethod| match how {
         MoveMethod::Offline => ImpactChange::Moved,
         how if how.is_restart() => ImpactChange::Begins(Interruption::Restarting),
         _ => ImpactChange::Begins(Interruption::Locked),
     };
     Some(match what {
-        Noted::Leaves { guest, name, how, .. } | Noted::GoesHome { guest, name, how } => {
+        JournalEvent::GuestLeaves { guest, name, how, .. } | JournalEvent::GoesHome { guest, name, how } => {
             (*guest, Some(name), moving(how))
         }
-        Noted::HaMoves { guest, name, .. } | Noted::HaBringsHome { guest, name } => {
+        JournalEvent::HaMoves { guest, name, .. } | JournalEvent::HaBringsHome { guest, name } => {
             (*guest, Some(name), ImpactChange::Begins(Interruption::Locked))
         }
-        Noted::ShutsDown { guest, name, .. } => (*guest, Some(name), ImpactChange::Begins(Interruption::Off)),
-        Noted::Ill { wait: Wait::GuestFrozen { guest, .. } | Wait::GuestDown { guest, .. } } => {
+        JournalEvent::ShutsDown { guest, name, .. } => (*guest, Some(name), ImpactChange::Begins(Interruption::Off)),
+        JournalEvent::GuestUnhealthy { wait: Wait::GuestFrozen { guest, .. } | Wait::GuestDown { guest, .. } } => {
             (*guest, None, ImpactChange::Begins(Interruption::Off))
         }
-        Noted::Arrived { guest, name, .. } | Noted::CameBack { guest, name } | Noted::Home { guest, name, .. } => {
-            (*guest, Some(name), ImpactChange::Moved)
+        JournalEvent::GuestArrived { guest, name, .. }
+        | JournalEvent::GuestBackOnNode { guest, name }
+        | JournalEvent::GuestHome { guest, name, .. } => (*guest, Some(name), ImpactChange::Moved),
+        JournalEvent::MoveFailed { guest, .. } | JournalEvent::MoveCancelled { guest, .. } => {
+            (*guest, None, ImpactChange::Moved)
         }
-        Noted::MoveFailed { guest, .. } | Noted::MoveCancelled { guest, .. } => (*guest, None, ImpactChange::Moved),
-        Noted::StartedAgain { guest, name }
-        | Noted::Woken { guest, name, .. }
-        | Noted::RunsAgain { guest, name }
-        | Noted::GuestGone { guest, name }
-        | Noted::StoppedByOwner { guest, name, .. } => (*guest, Some(name), ImpactChange::Over),
+        JournalEvent::StartedAgain { guest, name }
+        | JournalEvent::GuestResumed { guest, name, .. }
+        | JournalEvent::RunsAgain { guest, name }
+        | JournalEvent::GuestGone { guest, name }
+        | JournalEvent::StoppedByOwner { guest, name, .. } => (*guest, Some(name), ImpactChange::Over),
         _ => return None,
     })
 }

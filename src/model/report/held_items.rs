@@ -4,10 +4,10 @@ use std::fmt;
 
 use super::HeldItem;
 use crate::ids::HostName;
-use crate::journal::{Note, Noted};
+use crate::journal::{JournalEntry, JournalEvent};
 use crate::observed::LocateTarget;
 
-pub(super) fn collect_held_items(entries: &[Note]) -> Vec<HeldItem> {
+pub(super) fn collect_held_items(entries: &[JournalEntry]) -> Vec<HeldItem> {
     let mut all: Vec<(Hold, HeldItem)> = Vec::new();
     for entry in entries {
         if let Some(hold) = Hold::taken_by(&entry.what) {
@@ -32,24 +32,28 @@ enum Hold<'a> {
 }
 
 impl<'a> Hold<'a> {
-    fn taken_by(event: &'a Noted) -> Option<Self> {
+    fn taken_by(event: &'a JournalEvent) -> Option<Self> {
         match event {
-            Noted::MaintenanceAsked { .. } => Some(Self::Maintenance),
-            Noted::NooutAsked { host } => Some(Self::Noout(host)),
-            Noted::WorkOrderAsked { .. } => Some(Self::WorkOrder),
-            Noted::SilenceAsked { .. } => Some(Self::Silence),
-            Noted::LocateAsked { target, .. } => Some(Self::LocateLed(target)),
+            JournalEvent::MaintenanceAsked { .. } => Some(Self::Maintenance),
+            JournalEvent::NooutAsked { host } => Some(Self::Noout(host)),
+            JournalEvent::WorkOrderAsked { .. } => Some(Self::WorkOrder),
+            JournalEvent::SilenceAsked { .. } => Some(Self::Silence),
+            JournalEvent::LocateAsked { target, .. } => Some(Self::LocateLed(target)),
             _ => None,
         }
     }
 
-    fn released_by(event: &'a Noted) -> Option<Self> {
+    fn released_by(event: &'a JournalEvent) -> Option<Self> {
         match event {
-            Noted::MaintenanceGone { .. } => Some(Self::Maintenance),
-            Noted::NooutGone { host } => Some(Self::Noout(host)),
-            Noted::WorkOrderClosed => Some(Self::WorkOrder),
-            Noted::SilenceGone { .. } | Noted::SilenceLapsed { .. } | Noted::SilenceLeft { .. } => Some(Self::Silence),
-            Noted::LocateGone { target, .. } | Noted::LocateLeft { target, .. } => Some(Self::LocateLed(target)),
+            JournalEvent::MaintenanceGone { .. } => Some(Self::Maintenance),
+            JournalEvent::NooutGone { host } => Some(Self::Noout(host)),
+            JournalEvent::WorkOrderClosed => Some(Self::WorkOrder),
+            JournalEvent::SilenceGone { .. }
+            | JournalEvent::SilenceLapsed { .. }
+            | JournalEvent::SilenceTakenOver { .. } => Some(Self::Silence),
+            JournalEvent::LocateGone { target, .. } | JournalEvent::LocateLeftAsIs { target, .. } => {
+                Some(Self::LocateLed(target))
+            }
             _ => None,
         }
     }

@@ -20,7 +20,7 @@ use serde::{Deserialize, Serialize};
 
 use super::case::PhaseName;
 use super::ids::{CaseId, NodeName};
-use super::journal::{Note, Noted};
+use super::journal::{JournalEntry, JournalEvent};
 use super::recovery::GuestOutcome;
 use super::time::{Period, Time, age_at, time_after};
 use super::wait::Wait;
@@ -132,9 +132,9 @@ pub struct TimelineEntry {
 
 impl CaseReport {
     /// Builds the report from one case's journal entries, oldest first. Unfinished activities are measured until `now`.
-    pub fn from_journal(case: CaseId, node: NodeName, entries: &[Note], now: Time) -> Self {
+    pub fn from_journal(case: CaseId, node: NodeName, entries: &[JournalEntry], now: Time) -> Self {
         let closed = entries.iter().rev().find_map(|entry| match &entry.what {
-            Noted::Closed { ending, .. } => Some((entry.at, ending.to_string())),
+            JournalEvent::Closed { ending, .. } => Some((entry.at, ending.to_string())),
             _ => None,
         });
         let end = closed.as_ref().map_or(now, |(at, _)| *at);
@@ -163,23 +163,23 @@ impl CaseReport {
     }
 }
 
-impl From<&Note> for TimelineEntry {
-    fn from(entry: &Note) -> Self {
+impl From<&JournalEntry> for TimelineEntry {
+    fn from(entry: &JournalEntry) -> Self {
         Self { at: entry.at, text: entry.what.to_string() }
     }
 }
 
-fn is_off_plan_event(what: &Noted) -> bool {
+fn is_off_plan_event(what: &JournalEvent) -> bool {
     matches!(
         what,
-        Noted::LastSafeAbort { .. }
-            | Noted::Overrun { .. }
-            | Noted::ProofBroken { .. }
-            | Noted::Died { .. }
-            | Noted::Cancelled { .. }
-            | Noted::CalledOffHalfway { .. }
-            | Noted::CalledOffProving { .. }
-            | Noted::CalledOffInPlace { .. }
+        JournalEvent::LastSafeAbort { .. }
+            | JournalEvent::TimeBoxOverrun { .. }
+            | JournalEvent::ProofBroken { .. }
+            | JournalEvent::NodeDied { .. }
+            | JournalEvent::Cancelled { .. }
+            | JournalEvent::CalledOffHalfway { .. }
+            | JournalEvent::CalledOffProving { .. }
+            | JournalEvent::CalledOffInPlace { .. }
     )
 }
 
@@ -198,26 +198,26 @@ fn promise_tolerance(promised: Period) -> Duration {
     (promised.0 / 20).clamp(Duration::from_secs(15), Duration::from_secs(60))
 }
 
-fn collect_promises(entries: &[Note], end: Time, closed: bool) -> Vec<PromisedDuration> {
+fn collect_promises(entries: &[JournalEntry], end: Time, closed: bool) -> Vec<PromisedDuration> {
     let mut all = Vec::new();
     let mut soaking: Option<(Time, Period)> = None;
     for entry in entries {
         match &entry.what {
-            Noted::Took { took, .. } => {
+            JournalEvent::DrainTimed { took, .. } => {
                 if let (Some(until), Some(planned)) = (took.until, took.planned) {
                     let (promised, took) = (Period::secs(planned.secs), period_between(took.since, until));
                     all.push(evaluate_promise("emptying the node", promised, took));
                 }
             }
-            Noted::ProofBegins { soak } => soaking = Some((soaking.map_or(entry.at, |(first, _)| first), *soak)),
-            Noted::Proved { .. } => {
+            JournalEvent::ProofBegins { soak } => soaking = Some((soaking.map_or(entry.at, |(first, _)| first), *soak)),
+            JournalEvent::Proved { .. } => {
                 if let Some((since, promised)) = soaking.take() {
                     // This is longer than promised if the soak was interrupted and restarted.
                     let took = period_between(since, entry.at);
                     all.push(evaluate_promise("watching the repair", promised, took));
                 }
             }
-            Noted::ProofBroken { .. } => {
+            JournalEvent::ProofBroken { .. } => {
                 if let Some((_, promised)) = soaking.take() {
                     let what = "watching the repair".to_owned();
                     all.push(PromisedDuration { what, promised, by: None, took: None, kept: Some(false) });
@@ -227,7 +227,7 @@ fn collect_promises(entries: &[Note], end: Time, closed: bool) -> Vec<PromisedDu
         }
     }
     let within = entries.iter().find_map(|entry| match &entry.what {
-        Noted::LastSafeAbort { within, .. } | Noted::Overrun { time_box: within } => Some(*within),
+        JournalEvent::LastSafeAbort { within, .. } | JournalEvent::TimeBoxOverrun { time_box: within } => Some(*within),
         _ => None,
     });
     if let (Some(promised), Some(since)) =
@@ -236,7 +236,7 @@ fn collect_promises(entries: &[Note], end: Time, closed: bool) -> Vec<PromisedDu
         let took = period_between(since, end);
         let what = "the time box".to_owned();
         let by = entries.iter().rev().find_map(|entry| match &entry.what {
-            Noted::LastSafeAbort { ends, .. } => Some(*ends),
+            JournalEvent::LastSafeAbort { ends, .. } => Some(*ends),
             _ => None,
         });
         let in_time = by.map_or(took.0 <= promised.0 + promise_tolerance(promised), |by| {
@@ -250,10 +250,10 @@ fn collect_promises(entries: &[Note], end: Time, closed: bool) -> Vec<PromisedDu
 }
 
 /// Sums up the waits. Each lasts from its journal entry to the next entry that ends a wait.
-fn summarize_waits(entries: &[Note], end: Time) -> Vec<WaitSummary> {
+fn summarize_waits(entries: &[JournalEntry], end: Time) -> Vec<WaitSummary> {
     let mut all: Vec<WaitSummary> = Vec::new();
     for (n, entry) in entries.iter().enumerate() {
-        let Noted::Waits { wait } = &entry.what else { continue };
+        let JournalEvent::Waits { wait } = &entry.what else { continue };
         let over = entries[n + 1..].iter().find(|later| is_end_of_wait(&later.what)).map_or(end, |later| later.at);
         let reasons: Vec<&Wait> = match wait {
             Wait::Verdict { reasons } | Wait::NotInPlaceNow { reasons } => reasons.iter().collect(),
@@ -265,7 +265,7 @@ fn summarize_waits(entries: &[Note], end: Time) -> Vec<WaitSummary> {
         let took = age_at(over, entry.at);
         for reason in reasons {
             let what = reason.to_string();
-            let would_have = judged.then(|| reason.would_have()).flatten();
+            let would_have = judged.then(|| reason.prevented_harm()).flatten();
             match all.iter_mut().find(|known| known.what == what) {
                 Some(known) => {
                     known.took = Period(known.took.0 + Duration::from_secs(took.as_secs()));
@@ -287,43 +287,45 @@ fn summarize_waits(entries: &[Note], end: Time) -> Vec<WaitSummary> {
 }
 
 /// Returns `false` for events that can occur while a wait continues.
-fn is_end_of_wait(what: &Noted) -> bool {
+fn is_end_of_wait(what: &JournalEvent) -> bool {
     !matches!(
         what,
-        Noted::Remark { .. }
-            | Noted::Calls { .. }
-            | Noted::VendorNoted { .. }
-            | Noted::Refused { .. }
-            | Noted::Warned { .. }
-            | Noted::WouldNotify { .. }
-            | Noted::FaultJoined { .. }
-            | Noted::Overrun { .. }
-            | Noted::LastSafeAbort { .. }
-            | Noted::WorkOrderWarned { .. }
-            | Noted::ClockJumped { .. }
-            | Noted::MachineClockWrong { .. }
-            | Noted::MachineClockRight
+        JournalEvent::Remark { .. }
+            | JournalEvent::HelpRequested { .. }
+            | JournalEvent::VendorNoted { .. }
+            | JournalEvent::Refused { .. }
+            | JournalEvent::Warned { .. }
+            | JournalEvent::WouldNotify { .. }
+            | JournalEvent::FaultJoined { .. }
+            | JournalEvent::TimeBoxOverrun { .. }
+            | JournalEvent::LastSafeAbort { .. }
+            | JournalEvent::WorkOrderWarned { .. }
+            | JournalEvent::ClockJumped { .. }
+            | JournalEvent::MachineClockWrong { .. }
+            | JournalEvent::MachineClockRight
     )
 }
 
-fn count_guests(entries: &[Note]) -> GuestCounts {
+fn count_guests(entries: &[JournalEntry]) -> GuestCounts {
     let mut seen = GuestCounts::default();
     let mut moved = std::collections::BTreeSet::new();
     let mut restarted = std::collections::BTreeSet::new();
-    for Note { what, .. } in entries {
+    for JournalEntry { what, .. } in entries {
         match what {
-            Noted::Leaves { guest, how, .. } if how.is_restart() => {
+            JournalEvent::GuestLeaves { guest, how, .. } if how.is_restart() => {
                 restarted.insert(*guest);
             }
-            Noted::Arrived { guest, .. } | Noted::MovedByOthers { guest, .. } => {
+            JournalEvent::GuestArrived { guest, .. } | JournalEvent::MovedByOthers { guest, .. } => {
                 moved.insert(*guest);
             }
-            Noted::ShutsDown { .. } => seen.shut_down += 1,
-            Noted::Home { .. } | Noted::StaysDown { .. } => seen.home += 1,
-            Noted::StaysAway { .. } | Noted::LeftThere { .. } => seen.stay += 1,
-            Noted::MoveFailed { .. } => seen.moves_failed += 1,
-            Noted::Died { aboard: on_node, .. } => seen.aboard_when_it_died += on_node,
-            Noted::RecoveryBegun { guests, .. } => seen.aboard_when_it_died = seen.aboard_when_it_died.max(*guests),
+            JournalEvent::ShutsDown { .. } => seen.shut_down += 1,
+            JournalEvent::GuestHome { .. } | JournalEvent::StaysDown { .. } => seen.home += 1,
+            JournalEvent::StaysAway { .. } | JournalEvent::LeftThere { .. } => seen.stay += 1,
+            JournalEvent::MoveFailed { .. } => seen.moves_failed += 1,
+            JournalEvent::NodeDied { aboard: on_node, .. } => seen.aboard_when_it_died += on_node,
+            JournalEvent::RecoveryBegun { guests, .. } => {
+                seen.aboard_when_it_died = seen.aboard_when_it_died.max(*guests)
+            }
             _ => {}
         }
     }
@@ -331,28 +333,29 @@ fn count_guests(entries: &[Note]) -> GuestCounts {
 }
 
 /// The phase that starts with this event, if any. The start of every phase is recorded in the journal.
-pub fn phase_started_by(what: &Noted) -> Option<PhaseName> {
+pub fn phase_started_by(what: &JournalEvent) -> Option<PhaseName> {
     Some(match what {
-        Noted::AlarmOpened { .. } => PhaseName::Confirming,
-        Noted::Steady { .. } | Noted::Flapping { .. } | Noted::PersonOpened { .. } | Noted::Outgrown { .. } => {
-            PhaseName::Preparing
-        }
-        Noted::DrainBegins { .. } | Noted::ServiceBegins { .. } => PhaseName::Draining,
-        Noted::HandedOver { .. }
-        | Noted::HandedOverInPlace { .. }
-        | Noted::CalledOffHalfway { .. }
-        | Noted::ProofBroken { .. }
-        | Noted::HandedToHelper { .. }
-        | Noted::TakenUpAgain => PhaseName::HandedOver,
-        Noted::NodeBack { .. } => PhaseName::Proving,
-        Noted::ReturnBegins { .. } | Noted::FalseAlarm { .. } => PhaseName::GivingBack,
-        Noted::Died { .. } | Noted::RecoveryBegun { .. } => PhaseName::Stranded,
+        JournalEvent::AlarmOpened { .. } => PhaseName::Confirming,
+        JournalEvent::ConfirmedSteady { .. }
+        | JournalEvent::ConfirmedFlapping { .. }
+        | JournalEvent::PersonOpened { .. }
+        | JournalEvent::PlanOutdated { .. } => PhaseName::Preparing,
+        JournalEvent::DrainBegins { .. } | JournalEvent::ServiceBegins { .. } => PhaseName::Draining,
+        JournalEvent::HandedOver { .. }
+        | JournalEvent::HandedOverInPlace { .. }
+        | JournalEvent::CalledOffHalfway { .. }
+        | JournalEvent::ProofBroken { .. }
+        | JournalEvent::HandedToHelper { .. }
+        | JournalEvent::WorkResumed => PhaseName::HandedOver,
+        JournalEvent::NodeBack { .. } => PhaseName::Proving,
+        JournalEvent::ReturnBegins { .. } | JournalEvent::FalseAlarm { .. } => PhaseName::GivingBack,
+        JournalEvent::NodeDied { .. } | JournalEvent::RecoveryBegun { .. } => PhaseName::Stranded,
         _ => return None,
     })
 }
 
-fn phase_spans(entries: &[Note], end: Time) -> Vec<PhaseSpan> {
-    let begins = |entry: &Note| Some((phase_started_by(&entry.what)?, entry.at));
+fn phase_spans(entries: &[JournalEntry], end: Time) -> Vec<PhaseSpan> {
+    let begins = |entry: &JournalEntry| Some((phase_started_by(&entry.what)?, entry.at));
     let mut begun: Vec<(PhaseName, Time)> = entries.iter().filter_map(begins).collect();
     begun.dedup_by_key(|(phase, _)| *phase);
     let ends = begun.iter().skip(1).map(|(_, at)| *at).chain([end]).collect::<Vec<_>>();

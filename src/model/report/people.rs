@@ -4,18 +4,18 @@ use std::collections::BTreeSet;
 
 use super::{LINES_MAX, TimelineEntry};
 use crate::job_note::JobNote;
-use crate::journal::{Note, Noted};
+use crate::journal::{JournalEntry, JournalEvent};
 use crate::text::sanitize::one_line;
 use crate::text::words;
 
 /// The failed parts (`fan FAN3 and fan FAN4`), or the reason that the operator gave.
-pub(super) fn describe_reason(entries: &[Note]) -> String {
+pub(super) fn describe_reason(entries: &[JournalEntry]) -> String {
     let mut faults = BTreeSet::new();
     for entry in entries {
         match &entry.what {
-            Noted::PersonOpened { reason, .. } if !reason.trim().is_empty() => return one_line(reason),
-            Noted::RecoveryBegun { cause, .. } => return one_line(cause),
-            Noted::AlarmOpened { fault, .. } | Noted::FaultJoined { fault } => {
+            JournalEvent::PersonOpened { reason, .. } if !reason.trim().is_empty() => return one_line(reason),
+            JournalEvent::RecoveryBegun { cause, .. } => return one_line(cause),
+            JournalEvent::AlarmOpened { fault, .. } | JournalEvent::FaultJoined { fault } => {
                 faults.insert(one_line(&format!("{} {}", fault.class, fault.component)).trim().to_owned());
             }
             _ => {}
@@ -25,13 +25,15 @@ pub(super) fn describe_reason(entries: &[Note]) -> String {
 }
 
 /// The notes that people wrote, without the automatic ones for job sheet steps and photos.
-pub(super) fn written_notes(entries: &[Note]) -> Vec<TimelineEntry> {
-    let text = |entry: &Note| match &entry.what {
-        Noted::ClaimedDone { note: entry, .. } if !entry.trim().is_empty() => Some(entry.clone()),
-        Noted::Remark { text, .. } | Noted::Calls { text, .. } => match JobNote::from_stored(text) {
-            JobNote::StepDone { .. } | JobNote::RightMachine | JobNote::Photos { .. } => None,
-            JobNote::WrongMachine { .. } | JobNote::FreeText(_) => Some(text.clone()),
-        },
+pub(super) fn written_notes(entries: &[JournalEntry]) -> Vec<TimelineEntry> {
+    let text = |entry: &JournalEntry| match &entry.what {
+        JournalEvent::ClaimedDone { note: entry, .. } if !entry.trim().is_empty() => Some(entry.clone()),
+        JournalEvent::Remark { text, .. } | JournalEvent::HelpRequested { text, .. } => {
+            match JobNote::from_stored(text) {
+                JobNote::StepDone { .. } | JobNote::RightMachine | JobNote::Photos { .. } => None,
+                JobNote::WrongMachine { .. } | JobNote::FreeText(_) => Some(text.clone()),
+            }
+        }
         _ => None,
     };
     entries

@@ -1,23 +1,27 @@
 //! The parts of a report that cover an outage and the vendor: the promised and the actual durations.
 
 use super::{PromisedDuration, TimelineEntry, period_between};
-use crate::journal::{Note, Noted};
+use crate::journal::{JournalEntry, JournalEvent};
 use crate::recovery::GuestOutcome;
 use crate::time::Time;
 
-pub(super) fn guest_outcomes(entries: &[Note]) -> Vec<GuestOutcome> {
+pub(super) fn guest_outcomes(entries: &[JournalEntry]) -> Vec<GuestOutcome> {
     let all = entries.iter().filter_map(|entry| match &entry.what {
-        Noted::OutageOver { guests, .. } => Some(guests.clone()),
+        JournalEvent::OutageOver { guests, .. } => Some(guests.clone()),
         _ => None,
     });
     all.flatten().collect()
 }
 
-pub(super) fn vendor_updates(entries: &[Note]) -> Vec<TimelineEntry> {
-    entries.iter().filter(|entry| matches!(entry.what, Noted::VendorNoted { .. })).map(TimelineEntry::from).collect()
+pub(super) fn vendor_updates(entries: &[JournalEntry]) -> Vec<TimelineEntry> {
+    entries
+        .iter()
+        .filter(|entry| matches!(entry.what, JournalEvent::VendorNoted { .. }))
+        .map(TimelineEntry::from)
+        .collect()
 }
 
-pub(super) fn recovery_promises(entries: &[Note], end: Time) -> Vec<PromisedDuration> {
+pub(super) fn recovery_promises(entries: &[JournalEntry], end: Time) -> Vec<PromisedDuration> {
     let of_guests = guest_outcomes(entries).into_iter().filter_map(|guest| {
         let (what, promised) = (format!("bringing guest {} back", guest.guest), guest.promised?);
         Some(PromisedDuration {
@@ -32,9 +36,9 @@ pub(super) fn recovery_promises(entries: &[Note], end: Time) -> Vec<PromisedDura
 }
 
 /// The vendor's first promise counts: naming a later time breaks it.
-fn vendor_promise(notes: &[Note], end: Time) -> Option<PromisedDuration> {
+fn vendor_promise(notes: &[JournalEntry], end: Time) -> Option<PromisedDuration> {
     let entries = notes.iter().filter_map(|note| match &note.what {
-        Noted::VendorNoted { entry, .. } => Some((note.at, entry)),
+        JournalEvent::VendorNoted { entry, .. } => Some((note.at, entry)),
         _ => None,
     });
     let opened = entries.clone().next_back()?.1.opened_at?;

@@ -10,43 +10,53 @@ fn at_second(secs: u64) -> Time {
     time_after("2026-03-01T10:00:00Z".parse().expect("a time"), Duration::from_secs(secs))
 }
 
-fn journal_entry(secs: u64, what: Noted) -> Note {
-    Note { at: at_second(secs), case: Some(CaseId(1)), what }
+fn journal_entry(secs: u64, what: JournalEvent) -> JournalEntry {
+    JournalEntry { at: at_second(secs), case: Some(CaseId(1)), what }
 }
 
 fn test_person() -> Person {
     Person::from("alice")
 }
 
-fn verdict_wait(reasons: Vec<Wait>) -> Noted {
-    Noted::Waits { wait: Wait::Verdict { reasons } }
+fn verdict_wait(reasons: Vec<Wait>) -> JournalEvent {
+    JournalEvent::Waits { wait: Wait::Verdict { reasons } }
 }
 
-fn simple_case_journal() -> Vec<Note> {
-    let votes = Wait::QuorumAfter { votes_left: 1, votes_total: 3 };
+fn simple_case_journal() -> Vec<JournalEntry> {
+    let votes = Wait::QuorumAtRisk { votes_left: 1, votes_total: 3 };
     vec![
-        journal_entry(0, Noted::PersonOpened { node: "pve2".into(), by: test_person(), reason: "fan".into() }),
+        journal_entry(0, JournalEvent::PersonOpened { node: "pve2".into(), by: test_person(), reason: "fan".into() }),
         journal_entry(10, verdict_wait(vec![votes.clone(), Wait::HaDisarmed])),
-        journal_entry(20, Noted::Remark { by: test_person(), text: "on it".into() }),
+        journal_entry(20, JournalEvent::Remark { by: test_person(), text: "on it".into() }),
         journal_entry(70, verdict_wait(vec![votes])),
-        journal_entry(100, Noted::DrainBegins { node: "pve2".into() }),
-        journal_entry(110, Noted::NooutAsked { host: "pve2".into() }),
+        journal_entry(100, JournalEvent::DrainBegins { node: "pve2".into() }),
+        journal_entry(110, JournalEvent::NooutAsked { host: "pve2".into() }),
         journal_entry(
             120,
-            Noted::Leaves { guest: GuestId(7), name: "c".into(), to: "pve3".into(), how: MoveMethod::Restart },
+            JournalEvent::GuestLeaves {
+                guest: GuestId(7),
+                name: "c".into(),
+                to: "pve3".into(),
+                how: MoveMethod::Restart,
+            },
         ),
         journal_entry(
             150,
-            Noted::Arrived { guest: GuestId(7), name: "c".into(), node: "pve3".into(), took: Period::secs(30) },
+            JournalEvent::GuestArrived {
+                guest: GuestId(7),
+                name: "c".into(),
+                node: "pve3".into(),
+                took: Period::secs(30),
+            },
         ),
-        journal_entry(200, Noted::HandedOver { node: "pve2".into() }),
-        journal_entry(300, Noted::NodeBack { node: "pve2".into() }),
-        journal_entry(300, Noted::ProofBegins { soak: Period::secs(60) }),
-        journal_entry(420, Noted::Proved { soak: Period::secs(60) }),
-        journal_entry(420, Noted::ReturnBegins { why: CaseEnding::Returned }),
-        journal_entry(440, Noted::NooutGone { host: "pve2".into() }),
-        journal_entry(450, Noted::Home { guest: GuestId(7), name: "c".into(), took: None }),
-        journal_entry(460, Noted::Closed { ending: CaseEnding::Returned, took: Period::secs(460), stay: 0 }),
+        journal_entry(200, JournalEvent::HandedOver { node: "pve2".into() }),
+        journal_entry(300, JournalEvent::NodeBack { node: "pve2".into() }),
+        journal_entry(300, JournalEvent::ProofBegins { soak: Period::secs(60) }),
+        journal_entry(420, JournalEvent::Proved { soak: Period::secs(60) }),
+        journal_entry(420, JournalEvent::ReturnBegins { why: CaseEnding::Returned }),
+        journal_entry(440, JournalEvent::NooutGone { host: "pve2".into() }),
+        journal_entry(450, JournalEvent::GuestHome { guest: GuestId(7), name: "c".into(), took: None }),
+        journal_entry(460, JournalEvent::Closed { ending: CaseEnding::Returned, took: Period::secs(460), stay: 0 }),
     ]
 }
 
@@ -80,30 +90,30 @@ fn promises_are_compared_with_actual_durations() {
 }
 
 /// A case opened by an alarm, in which two moves fail, two guests do not return, and the first repair fails.
-fn troubled_case_journal() -> Vec<Note> {
+fn troubled_case_journal() -> Vec<JournalEntry> {
     let (node, name) = (|| "pve2".into(), || "c".to_owned());
     let fault = FaultKey { node: node(), class: "fan".into(), component: "FAN3".into() };
-    let broken = Noted::ProofBroken { check: ProofCheck::SensorsOk, why: "it reads bad".into() };
-    let fails = |guest| Noted::MoveFailed { guest: GuestId(guest), error: "no".into() };
-    let stays = |guest| Noted::StaysAway { guest: GuestId(guest), name: name(), why: "no room".into() };
+    let broken = JournalEvent::ProofBroken { check: ProofCheck::SensorsOk, why: "it reads bad".into() };
+    let fails = |guest| JournalEvent::MoveFailed { guest: GuestId(guest), error: "no".into() };
+    let stays = |guest| JournalEvent::StaysAway { guest: GuestId(guest), name: name(), why: "no room".into() };
     let soak = Period::secs(60);
     vec![
-        journal_entry(0, Noted::AlarmOpened { node: node(), fault: fault.clone() }),
-        journal_entry(5, Noted::Steady { fault, spell: Period::secs(5) }),
-        journal_entry(15, Noted::DrainBegins { node: node() }),
+        journal_entry(0, JournalEvent::AlarmOpened { node: node(), fault: fault.clone() }),
+        journal_entry(5, JournalEvent::ConfirmedSteady { fault, spell: Period::secs(5) }),
+        journal_entry(15, JournalEvent::DrainBegins { node: node() }),
         journal_entry(20, fails(7)),
         journal_entry(25, fails(8)),
-        journal_entry(30, Noted::HandedOver { node: node() }),
-        journal_entry(60, Noted::NodeBack { node: node() }),
-        journal_entry(60, Noted::ProofBegins { soak }),
+        journal_entry(30, JournalEvent::HandedOver { node: node() }),
+        journal_entry(60, JournalEvent::NodeBack { node: node() }),
+        journal_entry(60, JournalEvent::ProofBegins { soak }),
         journal_entry(80, broken),
-        journal_entry(120, Noted::NodeBack { node: node() }),
-        journal_entry(150, Noted::TakenUpAgain),
-        journal_entry(200, Noted::NodeBack { node: node() }),
-        journal_entry(230, Noted::ReturnBegins { why: CaseEnding::Returned }),
+        journal_entry(120, JournalEvent::NodeBack { node: node() }),
+        journal_entry(150, JournalEvent::WorkResumed),
+        journal_entry(200, JournalEvent::NodeBack { node: node() }),
+        journal_entry(230, JournalEvent::ReturnBegins { why: CaseEnding::Returned }),
         journal_entry(240, stays(7)),
         journal_entry(240, stays(8)),
-        journal_entry(270, Noted::Closed { ending: CaseEnding::Returned, took: Period::secs(270), stay: 2 }),
+        journal_entry(270, JournalEvent::Closed { ending: CaseEnding::Returned, took: Period::secs(270), stay: 2 }),
     ]
 }
 
@@ -144,7 +154,7 @@ fn unpaid_debts_stand_out_in_the_report() {
 #[test]
 fn a_promised_time_is_compared_with_the_end() {
     let mut entries = simple_case_journal();
-    let late = Noted::LastSafeAbort {
+    let late = JournalEvent::LastSafeAbort {
         within: Period::secs(600),
         ends: at_second(400),
         way_back: Period::secs(30),
@@ -195,21 +205,22 @@ fn an_end_that_the_next_turn_sees_keeps_its_promise() {
 #[test]
 fn interruptions_are_summed_per_guest() {
     let (name, node) = (|| "c".to_owned(), || "pve3".into());
-    let leaves = |guest, how| Noted::Leaves { guest: GuestId(guest), name: name(), to: node(), how };
-    let arrived = |guest| Noted::Arrived { guest: GuestId(guest), name: name(), node: node(), took: Period::secs(1) };
-    let home = |guest| Noted::Home { guest: GuestId(guest), name: name(), took: None };
+    let leaves = |guest, how| JournalEvent::GuestLeaves { guest: GuestId(guest), name: name(), to: node(), how };
+    let arrived =
+        |guest| JournalEvent::GuestArrived { guest: GuestId(guest), name: name(), node: node(), took: Period::secs(1) };
+    let home = |guest| JournalEvent::GuestHome { guest: GuestId(guest), name: name(), took: None };
     let entries = [
         journal_entry(0, leaves(1, MoveMethod::Live)),
         journal_entry(0, leaves(2, MoveMethod::Restart)),
-        journal_entry(0, Noted::ShutsDown { guest: GuestId(3), name: name(), why: "no target".into() }),
-        journal_entry(20, Noted::IsDown { guest: GuestId(3), name: name() }),
+        journal_entry(0, JournalEvent::ShutsDown { guest: GuestId(3), name: name(), why: "no target".into() }),
+        journal_entry(20, JournalEvent::GuestShutDown { guest: GuestId(3), name: name() }),
         journal_entry(30, arrived(2)),
-        journal_entry(50, Noted::MoveFailed { guest: GuestId(1), error: "no".into() }),
+        journal_entry(50, JournalEvent::MoveFailed { guest: GuestId(1), error: "no".into() }),
         journal_entry(60, leaves(1, MoveMethod::Live)),
         journal_entry(70, arrived(1)),
-        journal_entry(100, Noted::GoesHome { guest: GuestId(1), name: name(), how: MoveMethod::Live }),
+        journal_entry(100, JournalEvent::GoesHome { guest: GuestId(1), name: name(), how: MoveMethod::Live }),
         journal_entry(105, home(1)),
-        journal_entry(200, Noted::StartedAgain { guest: GuestId(3), name: name() }),
+        journal_entry(200, JournalEvent::StartedAgain { guest: GuestId(3), name: name() }),
         journal_entry(201, home(3)),
         journal_entry(300, leaves(4, MoveMethod::Offline)),
         journal_entry(310, arrived(4)),

@@ -111,7 +111,7 @@ impl Round {
 /// When the reasons that block a verdict will have ended; `None` if that is unknown.
 fn expected_clear_time(wait: &Wait, earliest: Time) -> Option<Time> {
     match wait {
-        Wait::Verdict { reasons } if !wait.wants_a_deeper_look() => {
+        Wait::Verdict { reasons } if !wait.needs_detailed_read() => {
             reasons.iter().try_fold(earliest, |at, reason| match reason {
                 Wait::OutsideWindow { shut } => Some(shut.opens.as_ref()?.at.max(at)),
                 _ => None,

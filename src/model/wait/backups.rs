@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 /// Why a guest has no usable backup. The variants' names are part of stored subjects.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum BackupLack {
+pub enum BackupProblem {
     Missing,
     /// All backups are on storage that would be lost together with the guest.
     AtRisk,
@@ -21,16 +21,16 @@ pub enum BackupLack {
 /// What is wrong with a guest's replication. The variants' names are part of stored subjects.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum ReplicationIllness {
+pub enum ReplicationProblem {
     Failing,
     Late,
     /// Replication is configured, but it is disabled or has never run.
     Off,
 }
 
-impl BackupLack {
+impl BackupProblem {
     /// The remedy for backups that cannot be listed. `unanswered` means that a storage did not answer.
-    pub fn unseen_remedy(unanswered: bool) -> &'static str {
+    pub fn unlisted_backups_remedy(unanswered: bool) -> &'static str {
         if unanswered {
             "see why the storage is too slow or does not answer: pvesm list STORAGE on a member"
         } else {
@@ -50,7 +50,7 @@ impl BackupLack {
     }
 }
 
-impl fmt::Display for BackupLack {
+impl fmt::Display for BackupProblem {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Self::Missing => "without any backup",
@@ -63,7 +63,7 @@ impl fmt::Display for BackupLack {
     }
 }
 
-impl fmt::Display for ReplicationIllness {
+impl fmt::Display for ReplicationProblem {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Self::Failing => "fails",

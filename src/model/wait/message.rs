@@ -28,10 +28,10 @@ impl fmt::Display for Wait {
                 write!(f, "{episodes} of {needed} episodes seen, not yet steady for {steady_for}")
             }
             Self::QuietButUnproved { why } => write!(f, "quiet, but nobody has seen that it is good: {why}"),
-            Self::ManyAlarm { nodes, max } => {
+            Self::TooManyAlarms { nodes, max } => {
                 write!(f, "{} alarm at once (more than {max}): looks like a room, a feed or a rule", format_list(nodes))
             }
-            Self::Correlated { class, nodes } => {
+            Self::CorrelatedAlarms { class, nodes } => {
                 write!(f, "{class} on {} at once: looks like a room or a feed, so none is drained", format_list(nodes))
             }
             Self::SecondFailure { what, .. } => write!(f, "a second failure while the node is out: {what}"),
@@ -65,12 +65,12 @@ impl fmt::Display for Wait {
                 format_list(out.iter().map(|(cluster, node)| format!("{node} of {cluster}")))
             ),
             Self::DomainOut { domain, out } => write!(f, "{out} of the same failure domain {domain} is out"),
-            Self::OneByOne { first } => write!(f, "{first} begins in this turn, and one begins after the other"),
+            Self::OtherDrainFirst { first } => write!(f, "{first} begins in this turn, and one begins after the other"),
             Self::Queued { before } => write!(f, "{} before it", format_count(*before, "case")),
-            Self::DrainsToday { count, max } => {
+            Self::DailyDrainLimit { count, max } => {
                 write!(f, "{} in the last 24 hours (at most {max})", format_count(*count as usize, "drain"))
             }
-            Self::AttemptsSpent { node, count, max, within } => write!(
+            Self::NodeDrainLimit { node, count, max, within } => write!(
                 f,
                 "alarms took {node} out {count} times within {} (at most {max}), and it fails again",
                 format_in_days(*within)
@@ -79,7 +79,7 @@ impl fmt::Display for Wait {
                 write!(f, "going and coming back take about {needs}, and the time box is {within}")
             }
             Self::OutsideWindow { shut } => write!(f, "{shut}"),
-            Self::ClockUnsure => {
+            Self::ClocksDisagree => {
                 f.write_str("our clock and the members' do not agree, so nobody can say whether the calendar is open")
             }
 
@@ -91,7 +91,7 @@ impl fmt::Display for Wait {
                 write!(f, "Ceph's OSDs run {}: an upgrade is under way", format_list(versions))
             }
             Self::PgsUnclean { states } => write!(f, "placement groups are not clean: {states}"),
-            Self::MonsAfter { left, monitors } => {
+            Self::MonQuorumAtRisk { left, monitors } => {
                 write!(f, "without the node {left} of {monitors} monitors stay, which is no majority")
             }
             Self::NoStandbyMgr => f.write_str("Ceph has no standby manager on another node"),
@@ -113,7 +113,7 @@ impl fmt::Display for Wait {
             Self::NotOkToStop { host, bad_pgs } => {
                 write!(f, "stopping all OSDs of {host} together would stop {bad_pgs} placement groups")
             }
-            Self::EmptyAnswer { host } => write!(f, "Ceph says yes for {host} but counted no placement group"),
+            Self::NoPgsCounted { host } => write!(f, "Ceph says yes for {host} but counted no placement group"),
             Self::TooFewCopies { pool, have, need } => {
                 write!(f, "pool {pool} would have {have} copies while it needs {need}")
             }
@@ -158,7 +158,7 @@ impl fmt::Display for Wait {
             Self::DateMissed { begins, .. } => {
                 write!(f, "the work could not begin at {}, and has no new date", format_timestamp(*begins))
             }
-            Self::CustomersNotAsked { customers, unowned, .. } => write!(
+            Self::WorkNotAnnounced { customers, unowned, .. } => write!(
                 f,
                 "the work is not announced, and concerns {}",
                 describe_affected_customers(*customers, unowned)
@@ -215,12 +215,12 @@ impl fmt::Display for Wait {
                 "the hook script {script} must be on every node: where it is missing, {} cannot start",
                 format_guest_ids(guests)
             ),
-            Self::UnlikeProcessor { guest, node, why } => write!(
+            Self::HaTargetCpuDiffers { guest, node, why } => write!(
                 f,
                 "guest {guest} sees its node's own processor, and HA may move it to {node}, which is another one \
                  ({why})"
             ),
-            Self::OtherProcessor { guests } => write!(
+            Self::TargetCpuDiffers { guests } => write!(
                 f,
                 "{} with cpu: host will run on another model of processor, which has all features of this one",
                 format_guest_ids(guests)
@@ -230,7 +230,7 @@ impl fmt::Display for Wait {
                 "{} will run on a newer Proxmox, and cannot come back to {node} while running",
                 format_guest_ids(guests)
             ),
-            Self::NoWayHome { guests } => write!(
+            Self::FailbackCpuMismatch { guests } => write!(
                 f,
                 "{} with cpu: host may not come home while running: a processor elsewhere has more features than \
                  this one",
@@ -246,7 +246,7 @@ impl fmt::Display for Wait {
                 "HA counts guests, not memory: it will put guest {guest} on {node}, which has no room ({why})"
             ),
             Self::HaGuestInError { guest, state } => write!(f, "HA shows guest {guest} in state {state}"),
-            Self::HaKeepsAway { guests } => write!(
+            Self::HaFailbackOff { guests } => write!(
                 f,
                 "HA leaves {} where maintenance puts {}: failback is off",
                 format_guest_ids(guests),
@@ -273,7 +273,7 @@ impl fmt::Display for Wait {
             Self::HaStuck { guest, why } => {
                 write!(f, "HA does not move guest {guest}{}", reason_suffix(why.as_deref().unwrap_or_default()))
             }
-            Self::HaBringsHome { guest, node, why } => write!(
+            Self::HaFailbackCpuMismatch { guest, node, why } => write!(
                 f,
                 "without maintenance HA would bring guest {guest} to {node} at once, live; it sees its node's own \
                  processor, and {why}"
@@ -289,14 +289,14 @@ impl fmt::Display for Wait {
             // Cluster members and quorum
             Self::CannotSee { source, why } => write!(f, "cannot see {source}: {why}"),
             Self::NoQuorum { member } => write!(f, "{member} has no quorum; what it shows may be old"),
-            Self::QuorumAfter { votes_left, votes_total } => {
+            Self::QuorumAtRisk { votes_left, votes_total } => {
                 write!(f, "without the node {votes_left} of {votes_total} votes stay, which is no majority")
             }
             Self::NoSpareQuorum { votes_left, votes_total } => write!(
                 f,
                 "with the node out, one more loss leaves {votes_left} of {votes_total} votes, which is no majority"
             ),
-            Self::QdeviceAway { votes } => write!(
+            Self::QdeviceDisconnected { votes } => write!(
                 f,
                 "the quorum device is configured and not connected; {} expected of it",
                 format_votes_with_verb(*votes)
@@ -308,17 +308,19 @@ impl fmt::Display for Wait {
             Self::NoMemberAnyMore { node } => {
                 write!(f, "{node} is no member of the cluster any more: removed, or installed anew under another name")
             }
-            Self::NeighbourSick { node, class } => write!(f, "{node} is sick, too ({class})"),
-            Self::SelfUnset => f.write_str("nobody has said where pitlane itself runs, so it may be on this node"),
-            Self::SelfOnNode { node, command } => f.write_str(&describe_own_location(node, command.is_some())),
+            Self::OtherNodeHasFault { node, class } => write!(f, "{node} is sick, too ({class})"),
+            Self::OwnLocationUnset => {
+                f.write_str("nobody has said where pitlane itself runs, so it may be on this node")
+            }
+            Self::PitlaneOnNode { node, command } => f.write_str(&describe_own_location(node, command.is_some())),
 
             // The plan and its migrations
-            Self::NoSpareFor { lost, guests } => {
+            Self::NoSpareCapacity { lost, guests } => {
                 write!(f, "afterwards a loss of {lost} would leave {} without a place", format_guest_ids(guests))
             }
             Self::NoPlan { why } => write!(f, "there is no plan that keeps all rules: {why}"),
             Self::NoCanary => f.write_str("there is no canary: no running guest outside of HA moves live"),
-            Self::GuestsAboard { guests } => write!(f, "still aboard: {}", format_guest_ids(guests)),
+            Self::GuestsStillOnNode { guests } => write!(f, "still aboard: {}", format_guest_ids(guests)),
             Self::FirstMoves { guests } => write!(f, "before anything else goes: {}", format_guest_ids(guests)),
             Self::MoveFails { guest, tries, error, next } => write!(
                 f,
@@ -326,10 +328,10 @@ impl fmt::Display for Wait {
                 if *tries == 1 { "one try".to_owned() } else { format!("{tries} tries") },
                 next.map_or_else(String::new, |next| format!("; the next one is at {}", format_timestamp(next)))
             ),
-            Self::SecondLook { since } => {
+            Self::EmptyNotConfirmed { since } => {
                 write!(f, "seen empty at {}; a second look follows", format_timestamp(*since))
             }
-            Self::CameAboard { guests } => write!(
+            Self::GuestsStartedOnNode { guests } => write!(
                 f,
                 "{} began to run on the node after the hand-over; the machine must not be switched off",
                 format_guest_ids(guests)
@@ -352,7 +354,9 @@ impl fmt::Display for Wait {
             Self::BackupsUnseen { why, .. } => write!(f, "backups are not observable: {why}"),
             Self::NoGoodBackup { guests, lack } => write!(f, "{} {lack}", format_guest_ids(guests)),
             Self::ReplicationUnseen { why } => write!(f, "replication is not observable: {why}"),
-            Self::ReplicationIll { guests, ill } => write!(f, "replication of {} {ill}", format_guest_ids(guests)),
+            Self::ReplicationUnhealthy { guests, ill } => {
+                write!(f, "replication of {} {ill}", format_guest_ids(guests))
+            }
 
             // Rounds
             Self::RoundApproval { hash, news, second, .. } => write!(
@@ -372,10 +376,10 @@ impl fmt::Display for Wait {
             }
             Self::ServicesRestart { node } => write!(f, "Proxmox restarts services, by a task on {node}"),
             Self::NodeUnfit { node, why, .. } => write!(f, "the work cannot begin on {node}: {why}"),
-            Self::Working { node, doing } => write!(f, "{node} {doing}"),
+            Self::HelperWorking { node, doing } => write!(f, "{node} {doing}"),
             Self::WorkHangs { node, at } => write!(f, "the work on {node} takes too long: {at}"),
             Self::WorkFailed { node, why, .. } => write!(f, "the work on {node} failed: {why}"),
-            Self::NodeStaysAway { node, since, kernel, seen, .. } => {
+            Self::NotBackAfterReboot { node, since, kernel, seen, .. } => {
                 write!(f, "{node} is away since {}; it should run kernel {kernel}; {seen}", format_timestamp(*since))
             }
             Self::RebootIgnored { node, since, .. } => {
@@ -384,7 +388,7 @@ impl fmt::Display for Wait {
             Self::BridgesMissing { node, bridges, .. } => {
                 write!(f, "{node} is back without a working {}", format_list(bridges))
             }
-            Self::HaBringsToOlder { guest, node } => write!(
+            Self::HaFailbackToOlder { guest, node } => write!(
                 f,
                 "without maintenance HA would move guest {guest} live from newer packages to the older ones of {node}"
             ),
@@ -424,7 +428,7 @@ impl fmt::Display for Wait {
             Self::DisksWithTechnician { osds } => {
                 write!(f, "the technician has {}; the node works on", format_osd_ids(osds))
             }
-            Self::HandsOff => f.write_str("called off; the technician has to leave the machine first"),
+            Self::HandsOffPending => f.write_str("called off; the technician has to leave the machine first"),
             Self::WorkOrderPending => f.write_str("the work order is not yet written"),
             Self::WorkOrderCancelled { ticket } => write!(
                 f,
@@ -438,7 +442,7 @@ impl fmt::Display for Wait {
                 "the silence for {node} in Alertmanager is not yet over; it ends by itself at {}",
                 format_timestamp(*until)
             ),
-            Self::EffectFails { effect, error } => write!(f, "{effect} failed: {error}"),
+            Self::StepFails { effect, error } => write!(f, "{effect} failed: {error}"),
         }
     }
 }

@@ -9,6 +9,7 @@ mod down_cause;
 mod message;
 mod message_parts;
 mod name;
+mod prevented_harm;
 mod reasons;
 mod remedy;
 mod remedy_parts;
@@ -17,29 +18,28 @@ mod source;
 mod subject;
 #[cfg(test)]
 mod tests;
-mod would_have;
 
 use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-pub use self::backups::{BackupLack, ReplicationIllness};
+pub use self::backups::{BackupProblem, ReplicationProblem};
 pub use self::down_cause::GuestDownCause;
 pub use self::reasons::Wait;
 pub use self::remedy_parts::retry_command;
 pub use self::resolved_by::ResolvedBy;
-pub use self::source::Source;
+pub use self::source::ReadingSource;
 use crate::ids::NodeName;
 use crate::seen::{PortError, UnseenReason};
 
 impl Wait {
     /// Whether this wait is the end of the incident in `before`: nodes that were offline are back, and only their OSDs
     /// have yet to come up.
-    pub fn ebbs(&self, before: &Self) -> bool {
+    pub fn is_same_incident_easing(&self, before: &Self) -> bool {
         match (self, before) {
             (
-                Self::SecondFailure { of: Some(Second { nodes, offline: false }), .. },
-                Self::SecondFailure { of: Some(Second { nodes: were_offline, offline: true }), .. },
+                Self::SecondFailure { of: Some(FailedNodes { nodes, offline: false }), .. },
+                Self::SecondFailure { of: Some(FailedNodes { nodes: were_offline, offline: true }), .. },
             ) => !nodes.is_empty() && nodes.is_subset(were_offline),
             _ => false,
         }
@@ -47,15 +47,15 @@ impl Wait {
 
     /// Whether the wait is shown but not journaled, because another entry already reports it or because it ends within
     /// a minute.
-    pub fn quiet(&self) -> bool {
+    pub fn is_quiet(&self) -> bool {
         use Wait::*;
         matches!(
             self,
-            GuestsAboard { .. }
-                | OneByOne { .. }
+            GuestsStillOnNode { .. }
+                | OtherDrainFirst { .. }
                 | Queued { .. }
                 | FirstMoves { .. }
-                | SecondLook { .. }
+                | EmptyNotConfirmed { .. }
                 | MaintenancePending
                 | NooutPending { .. }
                 | NooutStillSet { .. }
@@ -68,19 +68,19 @@ impl Wait {
                 | WorkOrderPending
                 | Soaking { .. }
                 | Technician
-                | Working { .. }
+                | HelperWorking { .. }
                 | DisksWithTechnician { .. }
                 | MgrOnNode { .. }
                 | Unconfirmed { .. }
                 | ObserveOnly
-                | HandsOff
+                | HandsOffPending
                 | CannotSee { why: UnseenReason::Unknown(PortError::NotYet(_)), .. }
         )
     }
 
     /// Whether somebody else causes this warning and it ends within minutes. It is part of the verdict but not of the
     /// approved plan; otherwise no approval would last in a cluster whose guests are also migrated by others.
-    pub fn passing(&self) -> bool {
+    pub fn is_transient_warning(&self) -> bool {
         matches!(self, Self::ForeignMoves { .. })
     }
 
@@ -90,11 +90,11 @@ impl Wait {
     }
 
     /// Whether data is missing only because it was not requested. The next turn reads it, and should start at once.
-    pub fn wants_a_deeper_look(&self) -> bool {
+    pub fn needs_detailed_read(&self) -> bool {
         match self {
             Self::CannotSee { why, .. } => *why == UnseenReason::NotAsked,
             Self::Verdict { reasons } | Self::NotInPlaceNow { reasons } => {
-                reasons.iter().any(Self::wants_a_deeper_look)
+                reasons.iter().any(Self::needs_detailed_read)
             }
             _ => false,
         }
@@ -103,7 +103,7 @@ impl Wait {
 
 /// The other nodes that fail while a case's node is out.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Second {
+pub struct FailedNodes {
     pub nodes: BTreeSet<NodeName>,
     /// Whether the nodes are offline. Otherwise only some of their OSDs are down.
     pub offline: bool,

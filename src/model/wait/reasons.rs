@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-use super::{BackupLack, GuestDownCause, ReplicationIllness, Second, Source};
+use super::{BackupProblem, FailedNodes, GuestDownCause, ReadingSource, ReplicationProblem};
 use crate::calendar::CalendarClosure;
 use crate::fault::FaultKey;
 use crate::ids::{
@@ -31,13 +31,13 @@ pub enum Wait {
     #[serde(rename = "quiet-but-unproved")]
     QuietButUnproved { why: String },
     #[serde(rename = "many-alarm")]
-    ManyAlarm { nodes: BTreeSet<NodeName>, max: u32 },
+    TooManyAlarms { nodes: BTreeSet<NodeName>, max: u32 },
     /// Alarms of one class fire on many nodes at once, which points to the room or a power feed.
     #[serde(rename = "correlated")]
-    Correlated { class: String, nodes: BTreeSet<NodeName> },
+    CorrelatedAlarms { class: String, nodes: BTreeSet<NodeName> },
     /// `of` is `None` if the failure cannot be attributed to particular nodes.
     #[serde(rename = "second-failure")]
-    SecondFailure { what: String, of: Option<Second> },
+    SecondFailure { what: String, of: Option<FailedNodes> },
 
     // Verdicts, privileges and approvals
     #[serde(rename = "verdict")]
@@ -71,15 +71,15 @@ pub enum Wait {
     DomainOut { domain: String, out: NodeName },
     /// Two drains could start in one turn, but neither was planned with the other node out.
     #[serde(rename = "one-by-one")]
-    OneByOne { first: NodeName },
+    OtherDrainFirst { first: NodeName },
     /// The case is not evaluated yet: no node may leave, and `before` cases have waited longer.
     #[serde(rename = "queued")]
     Queued { before: usize },
     #[serde(rename = "drains-today")]
-    DrainsToday { count: u32, max: u32 },
+    DailyDrainLimit { count: u32, max: u32 },
     /// Alarms have already drained this node as often as is allowed within `within`.
     #[serde(rename = "attempts-spent")]
-    AttemptsSpent { node: NodeName, count: u32, max: u32, within: Period },
+    NodeDrainLimit { node: NodeName, count: u32, max: u32, within: Period },
     /// The drain and the return take longer than the time box, and the policy says `back_out`.
     #[serde(rename = "time-box-too-short")]
     TimeBoxTooShort { needs: Period, within: Period },
@@ -91,7 +91,7 @@ pub enum Wait {
     },
     /// The time is uncertain, so the calendar cannot be evaluated.
     #[serde(rename = "clock-unsure")]
-    ClockUnsure,
+    ClocksDisagree,
 
     // Ceph
     #[serde(rename = "ceph-no-quorum")]
@@ -105,7 +105,7 @@ pub enum Wait {
     #[serde(rename = "pgs-unclean")]
     PgsUnclean { states: String },
     #[serde(rename = "mons-after")]
-    MonsAfter { left: usize, monitors: usize },
+    MonQuorumAtRisk { left: usize, monitors: usize },
     #[serde(rename = "no-standby-mgr")]
     NoStandbyMgr,
     #[serde(rename = "mgr-on-node")]
@@ -124,7 +124,7 @@ pub enum Wait {
     #[serde(rename = "not-ok-to-stop")]
     NotOkToStop { host: HostName, bad_pgs: u64 },
     #[serde(rename = "empty-answer")]
-    EmptyAnswer { host: HostName },
+    NoPgsCounted { host: HostName },
     #[serde(rename = "too-few-copies")]
     TooFewCopies { pool: String, have: u32, need: u32 },
     #[serde(rename = "no-spare-copy")]
@@ -162,7 +162,7 @@ pub enum Wait {
     #[serde(rename = "date-missed")]
     DateMissed { node: NodeName, begins: Time },
     #[serde(rename = "customers-not-asked")]
-    CustomersNotAsked { node: NodeName, customers: usize, unowned: Vec<GuestId> },
+    WorkNotAnnounced { node: NodeName, customers: usize, unowned: Vec<GuestId> },
     #[serde(rename = "customers-object")]
     CustomersObject { node: NodeName, objections: usize, calls: usize },
     /// `needed` counts the answers that no operator can waive. `due` means that the date has come.
@@ -219,15 +219,15 @@ pub enum Wait {
     #[serde(rename = "hookscript-needed")]
     HookscriptNeeded { script: String, guests: Vec<GuestId> },
     #[serde(rename = "unlike-processor")]
-    UnlikeProcessor { guest: GuestId, node: NodeName, why: String },
+    HaTargetCpuDiffers { guest: GuestId, node: NodeName, why: String },
     #[serde(rename = "other-processor")]
-    OtherProcessor { guests: Vec<GuestId> },
+    TargetCpuDiffers { guests: Vec<GuestId> },
     /// `node` is the guests' home node.
     #[serde(rename = "home-is-older")]
     HomeIsOlder { node: NodeName, guests: Vec<GuestId> },
     /// The guests' target has CPU features that their home node lacks.
     #[serde(rename = "no-way-home")]
-    NoWayHome { guests: Vec<GuestId> },
+    FailbackCpuMismatch { guests: Vec<GuestId> },
 
     // HA and the root helper
     #[serde(rename = "ha-disarmed")]
@@ -255,7 +255,7 @@ pub enum Wait {
     HaGuestInError { guest: GuestId, state: String },
     /// Failback is off, so HA leaves the guests where maintenance mode puts them.
     #[serde(rename = "ha-keeps-away")]
-    HaKeepsAway { guests: Vec<GuestId> },
+    HaFailbackOff { guests: Vec<GuestId> },
     /// The guests have local disks, so HA would fail to start them on another node.
     #[serde(rename = "ha-local-disks")]
     HaLocalDisks { guests: Vec<GuestId> },
@@ -276,7 +276,7 @@ pub enum Wait {
     HaStuck { guest: GuestId, why: Option<String> },
     /// HA would live-migrate the guest to an incompatible CPU as soon as maintenance mode ends.
     #[serde(rename = "ha-brings-home")]
-    HaBringsHome { guest: GuestId, node: NodeName, why: String },
+    HaFailbackCpuMismatch { guest: GuestId, node: NodeName, why: String },
     #[serde(rename = "no-hand")]
     NoHelper { what: String },
     /// The root helper refuses to put another node into maintenance mode, whatever the budget allows.
@@ -285,16 +285,16 @@ pub enum Wait {
 
     // Cluster members and quorum
     #[serde(rename = "cannot-see")]
-    CannotSee { source: Source, why: UnseenReason },
+    CannotSee { source: ReadingSource, why: UnseenReason },
     #[serde(rename = "no-quorum")]
     NoQuorum { member: NodeName },
     #[serde(rename = "quorum-after")]
-    QuorumAfter { votes_left: u32, votes_total: u32 },
+    QuorumAtRisk { votes_left: u32, votes_total: u32 },
     #[serde(rename = "no-spare-quorum")]
     NoSpareQuorum { votes_left: u32, votes_total: u32 },
     /// The quorum device is configured and its votes are expected, but it casts none.
     #[serde(rename = "qdevice-away")]
-    QdeviceAway { votes: u32 },
+    QdeviceDisconnected { votes: u32 },
     #[serde(rename = "two-nodes-only")]
     TwoNodesOnly,
     #[serde(rename = "not-a-member")]
@@ -307,16 +307,16 @@ pub enum Wait {
     #[serde(rename = "no-member-any-more")]
     NoMemberAnyMore { node: NodeName },
     #[serde(rename = "neighbour-sick")]
-    NeighbourSick { node: NodeName, class: String },
+    OtherNodeHasFault { node: NodeName, class: String },
     #[serde(rename = "self-unset")]
-    SelfUnset,
+    OwnLocationUnset,
     /// If pitlane runs in a guest, `command` migrates that guest away.
     #[serde(rename = "self-on-node")]
-    SelfOnNode { node: NodeName, command: Option<String> },
+    PitlaneOnNode { node: NodeName, command: Option<String> },
 
     // The plan and its migrations
     #[serde(rename = "no-spare-for")]
-    NoSpareFor { lost: NodeName, guests: Vec<GuestId> },
+    NoSpareCapacity { lost: NodeName, guests: Vec<GuestId> },
     /// The planner's result failed validation. This is a bug in pitlane, and the plan is never executed.
     #[serde(rename = "no-plan")]
     NoPlan { why: String },
@@ -324,7 +324,7 @@ pub enum Wait {
     #[serde(rename = "no-canary")]
     NoCanary,
     #[serde(rename = "guests-aboard")]
-    GuestsAboard { guests: Vec<GuestId> },
+    GuestsStillOnNode { guests: Vec<GuestId> },
     /// The canary, or the guests that make room, must finish migrating before any other guest starts.
     #[serde(rename = "first-moves")]
     FirstMoves { guests: Vec<GuestId> },
@@ -332,10 +332,10 @@ pub enum Wait {
     #[serde(rename = "move-fails")]
     MoveFails { guest: GuestId, tries: u32, error: String, next: Option<Time> },
     #[serde(rename = "second-look")]
-    SecondLook { since: Time },
+    EmptyNotConfirmed { since: Time },
     /// The guests were migrated to, or started on, a node that is already handed over.
     #[serde(rename = "came-aboard")]
-    CameAboard { guests: Vec<GuestId> },
+    GuestsStartedOnNode { guests: Vec<GuestId> },
     #[serde(rename = "stranded-guests")]
     StrandedGuests { guests: Vec<GuestId> },
     #[serde(rename = "storage-lost")]
@@ -362,11 +362,11 @@ pub enum Wait {
         unanswered: bool,
     },
     #[serde(rename = "no-good-backup")]
-    NoGoodBackup { guests: Vec<GuestId>, lack: BackupLack },
+    NoGoodBackup { guests: Vec<GuestId>, lack: BackupProblem },
     #[serde(rename = "replication-unseen")]
     ReplicationUnseen { why: String },
     #[serde(rename = "replication-ill")]
-    ReplicationIll { guests: Vec<GuestId>, ill: ReplicationIllness },
+    ReplicationUnhealthy { guests: Vec<GuestId>, ill: ReplicationProblem },
 
     // Rounds
     /// `news` describes how the plan differs from the approved one; it is empty for the first plan.
@@ -387,20 +387,20 @@ pub enum Wait {
     #[serde(rename = "node-unfit")]
     NodeUnfit { round: String, node: NodeName, why: String },
     #[serde(rename = "working")]
-    Working { node: NodeName, doing: String },
+    HelperWorking { node: NodeName, doing: String },
     #[serde(rename = "work-hangs")]
     WorkHangs { node: NodeName, at: String },
     #[serde(rename = "work-failed")]
     WorkFailed { round: String, node: NodeName, why: String },
     /// `kernel` is the kernel that the node should boot. `seen` describes what its BMC or sshd shows.
     #[serde(rename = "node-stays-away")]
-    NodeStaysAway { node: NodeName, since: Time, kernel: String, old_kernel: String, seen: String },
+    NotBackAfterReboot { node: NodeName, since: Time, kernel: String, old_kernel: String, seen: String },
     #[serde(rename = "reboot-ignored")]
     RebootIgnored { round: String, node: NodeName, since: Time },
     #[serde(rename = "bridges-missing")]
     BridgesMissing { round: String, node: NodeName, bridges: Vec<String> },
     #[serde(rename = "ha-brings-to-older")]
-    HaBringsToOlder { guest: GuestId, node: NodeName },
+    HaFailbackToOlder { guest: GuestId, node: NodeName },
 
     // Storage that the members serve
     /// `disks` and `cd_images` list the running guests, on any node, that have one on the storage.
@@ -427,7 +427,7 @@ pub enum Wait {
     #[serde(rename = "disks-with-technician")]
     DisksWithTechnician { osds: Vec<OsdId> },
     #[serde(rename = "hands-off")]
-    HandsOff,
+    HandsOffPending,
     #[serde(rename = "work-order-pending")]
     WorkOrderPending,
     /// A person rejected or cancelled the work order in the ticket system.
@@ -442,5 +442,5 @@ pub enum Wait {
     #[serde(rename = "silence-still-set")]
     SilenceStillSet { node: NodeName, until: Time },
     #[serde(rename = "effect-fails")]
-    EffectFails { effect: StepKey, error: String },
+    StepFails { effect: StepKey, error: String },
 }

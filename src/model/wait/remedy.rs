@@ -4,7 +4,7 @@ use super::remedy_parts::{
     CaseArgument, NOTHING_TO_DO, calendar_remedy, failed_step_remedy, guest_lock_remedy, own_location_remedy,
     proof_remedy, served_storage_remedy, unmovable_guest_remedy,
 };
-use super::{BackupLack, Wait};
+use super::{BackupProblem, Wait};
 use crate::ceph_codes::health_code_advice;
 use crate::ids::CaseId;
 use crate::text::words::format_list;
@@ -34,8 +34,8 @@ impl Wait {
             Self::QuietButUnproved { .. } => {
                 format!("look at the part; pitlane abort {case} --reason WHY if it is well")
             }
-            Self::ManyAlarm { .. } => "look at the room, the feed and the alert rule".to_owned(),
-            Self::Correlated { .. } => {
+            Self::TooManyAlarms { .. } => "look at the room, the feed and the alert rule".to_owned(),
+            Self::CorrelatedAlarms { .. } => {
                 "look at the room, the feed and the alert rule; a person may still drain".to_owned()
             }
             Self::SecondFailure { .. } => format!(
@@ -69,20 +69,22 @@ impl Wait {
             Self::SharedBudgetSpent { .. } | Self::DomainOut { .. } => {
                 "wait until it is back, or raise the budget".to_owned()
             }
-            Self::OneByOne { .. } => "nothing, the next turn decides".to_owned(),
+            Self::OtherDrainFirst { .. } => "nothing, the next turn decides".to_owned(),
             Self::Queued { .. } => {
                 "nothing, it is judged when a node may leave; pitlane check NODE judges it now".to_owned()
             }
-            Self::DrainsToday { .. } => "wait, or raise budgets.drains_per_day_max".to_owned(),
-            Self::AttemptsSpent { node, .. } => format!(
+            Self::DailyDrainLimit { .. } => "wait, or raise budgets.drains_per_day_max".to_owned(),
+            Self::NodeDrainLimit { node, .. } => format!(
                 "have the part replaced, or pitlane drain {node} --reason …: a person may take it out once more"
             ),
             Self::TimeBoxTooShort { .. } => "raise respond.time_box, or set on_overrun: tell in the policy".to_owned(),
             Self::OutsideWindow { shut } => calendar_remedy(shut),
-            Self::ClockUnsure => "mend the clock: chronyc tracking, here and on the members".to_owned(),
+            Self::ClocksDisagree => "mend the clock: chronyc tracking, here and on the members".to_owned(),
 
             // Ceph
-            Self::CephNoQuorum { .. } | Self::MonsAfter { .. } => "bring the missing monitors back first".to_owned(),
+            Self::CephNoQuorum { .. } | Self::MonQuorumAtRisk { .. } => {
+                "bring the missing monitors back first".to_owned()
+            }
             Self::CephUnexpected { .. } => "write ceph: {setup: none}, external or hyperconverged, as it is".to_owned(),
             Self::CephHealth { code, .. } => health_code_advice(code),
             Self::CephMixedVersions { .. } => "finish the upgrade first: ceph versions".to_owned(),
@@ -101,7 +103,7 @@ impl Wait {
             Self::NotOkToStop { .. } | Self::TooFewCopies { .. } | Self::DisksNeeded { .. } => {
                 "wait for recovery, or give the pool more copies".to_owned()
             }
-            Self::EmptyAnswer { .. } => "look at ceph osd tree: are the host's OSDs up?".to_owned(),
+            Self::NoPgsCounted { .. } => "look at ceph osd tree: are the host's OSDs up?".to_owned(),
             Self::NoSpareCopy { .. } => "know the risk: one more failure stops or loses data".to_owned(),
             Self::ForeignFlag { flag } => format!("ask who set it; ceph osd unset {flag}"),
             Self::ForeignNoout { host } => format!("ask who set it; ceph osd unset-group noout {host}"),
@@ -121,7 +123,7 @@ impl Wait {
             Self::DateMissed { node, .. } => {
                 format!("pitlane drain {node} --at TIME, or pitlane abort {case} --reason WHY")
             }
-            Self::CustomersNotAsked { node, .. } => format!(
+            Self::WorkNotAnnounced { node, .. } => format!(
                 "pitlane drain {node} --at TIME announces it; if it cannot wait: pitlane proceed {case} --emergency \
                  --reason WHY"
             ),
@@ -181,16 +183,16 @@ impl Wait {
                  says that they have it"
                     .to_owned()
             }
-            Self::UnlikeProcessor { guest, node, .. } => {
+            Self::HaTargetCpuDiffers { guest, node, .. } => {
                 format!("give guest {guest} a named processor model that both have, or an HA rule without {node}")
             }
-            Self::OtherProcessor { .. } => {
+            Self::TargetCpuDiffers { .. } => {
                 "know the risk, or give them a named processor model (qm set ID --cpu)".to_owned()
             }
             Self::HomeIsOlder { node, .. } => {
                 format!("upgrade {node} during the work, or know that they stay where they are")
             }
-            Self::NoWayHome { .. } => {
+            Self::FailbackCpuMismatch { .. } => {
                 "know that they stay there until they are shut down, or give them a named processor model".to_owned()
             }
 
@@ -208,7 +210,7 @@ impl Wait {
             Self::HaGuestInError { guest, .. } => {
                 format!("ha-manager set {guest} --state disabled, mend it, then --state started")
             }
-            Self::HaKeepsAway { .. } => {
+            Self::HaFailbackOff { .. } => {
                 "nothing, if that is meant; else ha-manager set vm:ID --failback 1, or migrate them home afterwards"
                     .to_owned()
             }
@@ -229,7 +231,7 @@ impl Wait {
             Self::HaStuck { guest, .. } => {
                 format!("mend the cause, and HA goes on by itself; the task log of guest {guest} says more")
             }
-            Self::HaBringsHome { guest, node, .. } => format!(
+            Self::HaFailbackCpuMismatch { guest, node, .. } => format!(
                 "ha-manager set vm:{guest} --state stopped, and when the case is closed ha-manager migrate \
                  vm:{guest} {node}, then --state started; or end the maintenance by hand: ha-manager crm-command \
                  node-maintenance disable {node}"
@@ -249,13 +251,13 @@ impl Wait {
                     source.remedy(case)
                 }
             }
-            Self::NoQuorum { .. } | Self::QuorumAfter { .. } => {
+            Self::NoQuorum { .. } | Self::QuorumAtRisk { .. } => {
                 "bring the missing members or the quorum device back first".to_owned()
             }
-            Self::NoSpareQuorum { .. } | Self::NoSpareFor { .. } => {
+            Self::NoSpareQuorum { .. } | Self::NoSpareCapacity { .. } => {
                 "know the risk, or add capacity or a member first".to_owned()
             }
-            Self::QdeviceAway { .. } => {
+            Self::QdeviceDisconnected { .. } => {
                 "connect it again (pvecm status, systemctl status corosync-qdevice), or remove it: pvecm qdevice \
                  remove"
                     .to_owned()
@@ -268,13 +270,13 @@ impl Wait {
                 "join it to the cluster again as {node}; or pitlane retire {case} --reason WHY gives back what is \
                  held and closes"
             ),
-            Self::NeighbourSick { .. } => {
+            Self::OtherNodeHasFault { .. } => {
                 "know the risk: two nodes that fail are more than most clusters carry".to_owned()
             }
-            Self::SelfUnset => {
+            Self::OwnLocationUnset => {
                 "write self: {vmid: N}, {node: NAME} or {outside: true} into the configuration".to_owned()
             }
-            Self::SelfOnNode { command, .. } => own_location_remedy(command.as_deref()),
+            Self::PitlaneOnNode { command, .. } => own_location_remedy(command.as_deref()),
 
             // The plan and its migrations
             Self::NoPlan { .. } => {
@@ -282,7 +284,7 @@ impl Wait {
             }
             Self::NoCanary => "know this before you approve a drain, or set canary: false in the policy".to_owned(),
             Self::MoveFails { guest, .. } => format!("mend the cause; pitlane retry {case} {guest} tries at once"),
-            Self::CameAboard { .. } => {
+            Self::GuestsStartedOnNode { .. } => {
                 "move them away or shut them down; pitlane moves only what was planned".to_owned()
             }
             Self::StrandedGuests { .. } => {
@@ -298,10 +300,10 @@ impl Wait {
             }
 
             // Backups and replication
-            Self::BackupsUnseen { unanswered, .. } => BackupLack::unseen_remedy(*unanswered).to_owned(),
+            Self::BackupsUnseen { unanswered, .. } => BackupProblem::unlisted_backups_remedy(*unanswered).to_owned(),
             Self::NoGoodBackup { lack, .. } => lack.remedy().to_owned(),
             Self::ReplicationUnseen { .. } => "look with pvesr status on the node".to_owned(),
-            Self::ReplicationIll { .. } => {
+            Self::ReplicationUnhealthy { .. } => {
                 "see pvesr status on the node; pvesr schedule-now JOB runs it at once".to_owned()
             }
 
@@ -325,7 +327,7 @@ impl Wait {
                 "mend it on the node, then pitlane round again {round} {node}; pitlane round skip {round} {node} \
                  gives it its guests back as it is"
             ),
-            Self::NodeStaysAway { old_kernel, .. } => format!(
+            Self::NotBackAfterReboot { old_kernel, .. } => format!(
                 "look at its console; to start the old kernel, choose {old_kernel} in the boot menu (in GRUB under \
                  Advanced options), then proxmox-boot-tool kernel pin {old_kernel}; if it stays down, pitlane heal \
                  {case} lets Ceph heal"
@@ -338,7 +340,7 @@ impl Wait {
                 "a network card may have a new name: compare ip link with /etc/network/interfaces; if no guest \
                  needs it, pitlane round skip {round} {node}"
             ),
-            Self::HaBringsToOlder { node, .. } => format!(
+            Self::HaFailbackToOlder { node, .. } => format!(
                 "apt-get dist-upgrade on {node}; or end the maintenance by hand: ha-manager crm-command \
                  node-maintenance disable {node}"
             ),
@@ -359,13 +361,13 @@ impl Wait {
             // Repair and proof
             Self::Technician => format!("pitlane done {case} when the work is done"),
             Self::DisksWithTechnician { .. } => format!("pitlane done {case} when the disk is served"),
-            Self::HandsOff => format!("pitlane done {case} --hands-off when nobody works on the machine"),
+            Self::HandsOffPending => format!("pitlane done {case} --hands-off when nobody works on the machine"),
             Self::WorkOrderCancelled { .. } => format!(
                 "ask who cancelled it; open it again there, or pitlane abort {case} --reason WHY, or pitlane done \
                  {case}"
             ),
             Self::Unproved { check, .. } => proof_remedy(*check, case),
-            Self::EffectFails { effect, .. } => failed_step_remedy(effect, case),
+            Self::StepFails { effect, .. } => failed_step_remedy(effect, case),
 
             Self::Unconfirmed { .. }
             | Self::MgrOnNode { .. }
@@ -374,16 +376,16 @@ impl Wait {
             | Self::Scheduled { .. }
             | Self::MaintenancePending
             | Self::MaintenanceStillOn
-            | Self::GuestsAboard { .. }
+            | Self::GuestsStillOnNode { .. }
             | Self::FirstMoves { .. }
-            | Self::SecondLook { .. }
+            | Self::EmptyNotConfirmed { .. }
             | Self::GuestsNotHome { .. }
             | Self::GuestMoving { .. }
             | Self::GuestMissing { .. }
             | Self::FirstSoak { .. }
             | Self::OtherCaseFirst { .. }
             | Self::ServicesRestart { .. }
-            | Self::Working { .. }
+            | Self::HelperWorking { .. }
             | Self::WorkOrderPending
             | Self::Soaking { .. }
             | Self::LocateStillOn { .. }

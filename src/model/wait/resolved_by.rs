@@ -53,7 +53,7 @@ impl Wait {
     pub fn resolved_by(&self) -> ResolvedBy {
         match self {
             // The detailed read may change every reason, so nobody is called before it.
-            Self::Verdict { .. } | Self::NotInPlaceNow { .. } if self.wants_a_deeper_look() => ResolvedBy::Time,
+            Self::Verdict { .. } | Self::NotInPlaceNow { .. } if self.needs_detailed_read() => ResolvedBy::Time,
             Self::Verdict { reasons } | Self::NotInPlaceNow { reasons } => {
                 reasons.iter().map(Self::resolved_by).max().unwrap_or(ResolvedBy::Itself)
             }
@@ -76,39 +76,39 @@ impl Wait {
             },
 
             Self::Unconfirmed { .. }
-            | Self::OneByOne { .. }
+            | Self::OtherDrainFirst { .. }
             | Self::Queued { .. }
             | Self::MgrOnNode { .. }
             | Self::OsdsDead { .. }
             | Self::NooutPending { .. }
             | Self::NooutStillSet { .. }
             | Self::Scheduled { .. }
-            | Self::HaKeepsAway { .. }
+            | Self::HaFailbackOff { .. }
             | Self::MaintenancePending
             | Self::MaintenanceStillOn
-            | Self::GuestsAboard { .. }
+            | Self::GuestsStillOnNode { .. }
             | Self::FirstMoves { .. }
-            | Self::SecondLook { .. }
+            | Self::EmptyNotConfirmed { .. }
             | Self::GuestsNotHome { .. }
             | Self::GuestMoving { .. }
             | Self::GuestMissing { .. }
             | Self::FirstSoak { .. }
             | Self::OtherCaseFirst { .. }
             | Self::ServicesRestart { .. }
-            | Self::Working { .. }
+            | Self::HelperWorking { .. }
             | Self::WorkOrderPending
             | Self::Soaking { .. }
             | Self::LocateStillOn { .. }
             | Self::SilenceStillSet { .. } => ResolvedBy::Itself,
 
-            Self::DrainsToday { .. }
+            Self::DailyDrainLimit { .. }
             | Self::PgsUnclean { .. }
             | Self::BackupRunning { .. }
             | Self::ForeignMove { .. } => ResolvedBy::Time,
 
             Self::ObserveOnly => ResolvedBy::ModeChange,
 
-            Self::Technician | Self::DisksWithTechnician { .. } | Self::HandsOff => ResolvedBy::Technician,
+            Self::Technician | Self::DisksWithTechnician { .. } | Self::HandsOffPending => ResolvedBy::Technician,
 
             Self::NodesOut { .. }
             | Self::SharedBudgetSpent { .. }
@@ -118,8 +118,8 @@ impl Wait {
             Self::AlarmNotListed { .. }
             | Self::UnknownDomain { .. }
             | Self::QuietButUnproved { .. }
-            | Self::ManyAlarm { .. }
-            | Self::Correlated { .. }
+            | Self::TooManyAlarms { .. }
+            | Self::CorrelatedAlarms { .. }
             | Self::SecondFailure { .. }
             | Self::MissingPrivilege { .. }
             | Self::ChannelOnNode { .. }
@@ -128,21 +128,21 @@ impl Wait {
             | Self::Approval { .. }
             | Self::SecondPerson { .. }
             | Self::OutsideApproval { .. }
-            | Self::AttemptsSpent { .. }
+            | Self::NodeDrainLimit { .. }
             | Self::TimeBoxTooShort { .. }
-            | Self::ClockUnsure
+            | Self::ClocksDisagree
             | Self::CephNoQuorum { .. }
             | Self::CephUnexpected { .. }
             | Self::CephHealth { .. }
             | Self::CephMixedVersions { .. }
-            | Self::MonsAfter { .. }
+            | Self::MonQuorumAtRisk { .. }
             | Self::NoStandbyMgr
             | Self::NoStandbyMds { .. }
             | Self::HostUnknown { .. }
             | Self::HostSplit { .. }
             | Self::OsdsDown { .. }
             | Self::NotOkToStop { .. }
-            | Self::EmptyAnswer { .. }
+            | Self::NoPgsCounted { .. }
             | Self::TooFewCopies { .. }
             | Self::NoSpareCopy { .. }
             | Self::ForeignFlag { .. }
@@ -156,7 +156,7 @@ impl Wait {
             | Self::OsdMissing { .. }
             | Self::ServedInPlace { .. }
             | Self::DateMissed { .. }
-            | Self::CustomersNotAsked { .. }
+            | Self::WorkNotAnnounced { .. }
             | Self::CustomersObject { .. }
             | Self::CustomersSilent { .. }
             | Self::HarmNotAnnounced { .. }
@@ -174,10 +174,10 @@ impl Wait {
             | Self::ContainerRestarts { .. }
             | Self::ShutsDown { .. }
             | Self::HookscriptNeeded { .. }
-            | Self::UnlikeProcessor { .. }
-            | Self::OtherProcessor { .. }
+            | Self::HaTargetCpuDiffers { .. }
+            | Self::TargetCpuDiffers { .. }
             | Self::HomeIsOlder { .. }
-            | Self::NoWayHome { .. }
+            | Self::FailbackCpuMismatch { .. }
             | Self::HaDisarmed
             | Self::HaDead { .. }
             | Self::HaNoCandidate { .. }
@@ -189,25 +189,25 @@ impl Wait {
             | Self::ForeignMaintenance { .. }
             | Self::AutoRebalance
             | Self::HaStuck { .. }
-            | Self::HaBringsHome { .. }
+            | Self::HaFailbackCpuMismatch { .. }
             | Self::NoHelper { .. }
             | Self::NoQuorum { .. }
-            | Self::QuorumAfter { .. }
+            | Self::QuorumAtRisk { .. }
             | Self::NoSpareQuorum { .. }
-            | Self::QdeviceAway { .. }
+            | Self::QdeviceDisconnected { .. }
             | Self::TwoNodesOnly
             | Self::NotAMember { .. }
             | Self::NodeOffline { .. }
             | Self::NodeNotBack
             | Self::NoMemberAnyMore { .. }
-            | Self::NeighbourSick { .. }
-            | Self::SelfUnset
-            | Self::SelfOnNode { .. }
-            | Self::NoSpareFor { .. }
+            | Self::OtherNodeHasFault { .. }
+            | Self::OwnLocationUnset
+            | Self::PitlaneOnNode { .. }
+            | Self::NoSpareCapacity { .. }
             | Self::NoPlan { .. }
             | Self::NoCanary
             | Self::MoveFails { .. }
-            | Self::CameAboard { .. }
+            | Self::GuestsStartedOnNode { .. }
             | Self::StrandedGuests { .. }
             | Self::StorageLost { .. }
             | Self::RecoveryOpen { .. }
@@ -215,17 +215,17 @@ impl Wait {
             | Self::BackupsUnseen { .. }
             | Self::NoGoodBackup { .. }
             | Self::ReplicationUnseen { .. }
-            | Self::ReplicationIll { .. }
+            | Self::ReplicationUnhealthy { .. }
             | Self::RoundApproval { .. }
             | Self::RoundHalted { .. }
             | Self::PlannedWorkFirst { .. }
             | Self::NodeUnfit { .. }
             | Self::WorkHangs { .. }
             | Self::WorkFailed { .. }
-            | Self::NodeStaysAway { .. }
+            | Self::NotBackAfterReboot { .. }
             | Self::RebootIgnored { .. }
             | Self::BridgesMissing { .. }
-            | Self::HaBringsToOlder { .. }
+            | Self::HaFailbackToOlder { .. }
             | Self::NodeServesStorage { .. }
             | Self::GuestServesStorage { .. }
             | Self::StorageGoesOffline { .. }
@@ -233,7 +233,7 @@ impl Wait {
             | Self::StorageServersHidden
             | Self::StorageServerMissing { .. }
             | Self::WorkOrderCancelled { .. }
-            | Self::EffectFails { .. } => ResolvedBy::Operator,
+            | Self::StepFails { .. } => ResolvedBy::Operator,
         }
     }
 }

@@ -9,7 +9,7 @@ use super::remedy_parts::CaseArgument;
 /// A system or a kind of data that pitlane reads. The variants' names are part of stored subjects.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Source {
+pub enum ReadingSource {
     Cluster,
     SecondMember,
     Ha,
@@ -36,7 +36,7 @@ pub enum Source {
     Software,
 }
 
-impl Source {
+impl ReadingSource {
     /// The name in a stored subject. The root helper is named after its file, `pitlane-hand`.
     pub(super) fn subject_name(self) -> String {
         if self == Self::Helper { "Hand".to_owned() } else { format!("{self:?}") }
@@ -77,7 +77,7 @@ impl Source {
     }
 }
 
-impl fmt::Display for Source {
+impl fmt::Display for ReadingSource {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.pad(match self {
             Self::Cluster => "the cluster",

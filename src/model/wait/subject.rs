@@ -12,7 +12,7 @@ impl Wait {
         match self {
             Self::AlarmNotListed { fault } => format!("{name}/{fault}"),
             Self::UnknownDomain { domain } => format!("{name}/{domain}"),
-            Self::Correlated { class, .. } => format!("{name}/{class}"),
+            Self::CorrelatedAlarms { class, .. } => format!("{name}/{class}"),
             Self::SecondFailure { what, .. } | Self::NoHelper { what } => format!("{name}/{what}"),
             Self::Verdict { reasons } | Self::NotInPlaceNow { reasons } => format!("{name}/{}", join_subjects(reasons)),
             Self::MissingPrivilege { privilege, path } => format!("{name}/{privilege}@{path}"),
@@ -35,7 +35,7 @@ impl Wait {
             | Self::HaOverfills { guest, .. }
             | Self::HaGuestInError { guest, .. }
             | Self::HaStuck { guest, .. }
-            | Self::HaBringsHome { guest, .. }
+            | Self::HaFailbackCpuMismatch { guest, .. }
             | Self::MoveFails { guest, .. } => format!("{name}/{guest}"),
             Self::OutsideWindow { shut } => format!("{name}/{}", shut.stable_key()),
             Self::CephHealth { code, .. } => format!("{name}/{code}"),
@@ -51,26 +51,26 @@ impl Wait {
             Self::OsdsPinned { flag, place } => format!("{name}/{flag}@{place}"),
             Self::DiskUnknown { disk, .. } | Self::NoOsdOn { disk, .. } => format!("{name}/{disk}"),
             Self::Scheduled { begins } | Self::DateMissed { begins, .. } => format!("{name}/{begins}"),
-            Self::CustomersNotAsked { customers, unowned, .. } => format!("{name}/{customers}/{}", unowned.len()),
+            Self::WorkNotAnnounced { customers, unowned, .. } => format!("{name}/{customers}/{}", unowned.len()),
             Self::CustomersObject { objections, calls, .. } => format!("{name}/{objections}/{calls}"),
             Self::CustomersSilent { customers, needed, due } => format!("{name}/{customers}/{needed}/{due}"),
             Self::HarmNotAnnounced { guests } | Self::OwnerUnknown { guests } => {
                 format!("{name}/{}", format_list(guests))
             }
             Self::TargetInDoubt { guest, node, .. }
-            | Self::UnlikeProcessor { guest, node, .. }
+            | Self::HaTargetCpuDiffers { guest, node, .. }
             | Self::OldCloudinitDrive { guest, node, .. } => format!("{name}/{guest}/{node}"),
             Self::StorageNotBack { node, storage } => format!("{name}/{node}/{storage}"),
             Self::BackupRunning { node } | Self::NodeOffline { node } => format!("{name}/{node}"),
             Self::HookscriptNeeded { script, guests } => format!("{name}/{script}/{guests:?}"),
-            Self::OtherProcessor { guests }
-            | Self::NoWayHome { guests }
-            | Self::HaKeepsAway { guests }
+            Self::TargetCpuDiffers { guests }
+            | Self::FailbackCpuMismatch { guests }
+            | Self::HaFailbackOff { guests }
             | Self::HaLocalDisks { guests }
             | Self::HiddenGuests { guests }
-            | Self::GuestsAboard { guests }
+            | Self::GuestsStillOnNode { guests }
             | Self::FirstMoves { guests }
-            | Self::CameAboard { guests }
+            | Self::GuestsStartedOnNode { guests }
             | Self::StrandedGuests { guests }
             | Self::GuestsNotHome { guests }
             | Self::HomeIsOlder { guests, .. } => format!("{name}/{guests:?}"),
@@ -78,18 +78,18 @@ impl Wait {
             Self::HaRuleBroken { rule, .. } => format!("{name}/{rule}"),
             Self::CannotSee { source, .. } => format!("{name}/{}", source.subject_name()),
             Self::NoQuorum { member } => format!("{name}/{member}"),
-            Self::NeighbourSick { node, class } => format!("{name}/{node}/{class}"),
-            Self::NoSpareFor { lost, .. } => format!("{name}/{lost}"),
+            Self::OtherNodeHasFault { node, class } => format!("{name}/{node}/{class}"),
+            Self::NoSpareCapacity { lost, .. } => format!("{name}/{lost}"),
             Self::NoGoodBackup { guests, lack } => format!("{name}/{lack:?}/{guests:?}"),
-            Self::ReplicationIll { guests, ill } => format!("{name}/{ill:?}/{guests:?}"),
+            Self::ReplicationUnhealthy { guests, ill } => format!("{name}/{ill:?}/{guests:?}"),
             Self::RoundApproval { hash, second, .. } => format!("{name}/{}/{second}", hash.short_form()),
             Self::RoundHalted { why, .. } => format!("{name}/{why}"),
             Self::FirstSoak { until } | Self::Soaking { until } => format!("{name}/{until}"),
             Self::OtherCaseFirst { case, .. } => format!("{name}/{case}"),
             Self::PlannedWorkFirst { case, begins, .. } => format!("{name}/{case}/{begins}"),
             Self::NodeUnfit { node, why, .. } => format!("{name}/{node}/{}", why.replace(char::is_numeric, "")),
-            Self::Working { doing, .. } => format!("{name}/{doing}"),
-            Self::NodeStaysAway { seen, .. } => format!("{name}/{seen}"),
+            Self::HelperWorking { doing, .. } => format!("{name}/{doing}"),
+            Self::NotBackAfterReboot { seen, .. } => format!("{name}/{seen}"),
             Self::BridgesMissing { bridges, .. } => format!("{name}/{}", format_list(bridges)),
             Self::NodeServesStorage { storage, disks, cd_images, .. }
             | Self::GuestServesStorage { storage, disks, cd_images, .. } => {
@@ -99,33 +99,33 @@ impl Wait {
             | Self::StorageCopiesUnknown { storage, .. }
             | Self::StorageServerMissing { storage, .. } => format!("{name}/{storage}"),
             Self::Unproved { check, .. } => format!("{name}/{check}"),
-            Self::EffectFails { effect, .. } => format!("{name}/{effect}"),
+            Self::StepFails { effect, .. } => format!("{name}/{effect}"),
             Self::Unconfirmed { .. }
             | Self::QuietButUnproved { .. }
-            | Self::ManyAlarm { .. }
+            | Self::TooManyAlarms { .. }
             | Self::ObserveOnly
             | Self::Paused { .. }
             | Self::PolicyGone { .. }
             | Self::NodesOut { .. }
             | Self::SharedBudgetSpent { .. }
             | Self::DomainOut { .. }
-            | Self::OneByOne { .. }
+            | Self::OtherDrainFirst { .. }
             | Self::Queued { .. }
-            | Self::DrainsToday { .. }
-            | Self::AttemptsSpent { .. }
+            | Self::DailyDrainLimit { .. }
+            | Self::NodeDrainLimit { .. }
             | Self::TimeBoxTooShort { .. }
-            | Self::ClockUnsure
+            | Self::ClocksDisagree
             | Self::CephNoQuorum { .. }
             | Self::CephUnexpected { .. }
             | Self::CephMixedVersions { .. }
             | Self::PgsUnclean { .. }
-            | Self::MonsAfter { .. }
+            | Self::MonQuorumAtRisk { .. }
             | Self::NoStandbyMgr
             | Self::MgrOnNode { .. }
             | Self::HostUnknown { .. }
             | Self::HostSplit { .. }
             | Self::NotOkToStop { .. }
-            | Self::EmptyAnswer { .. }
+            | Self::NoPgsCounted { .. }
             | Self::ForeignNoout { .. }
             | Self::NooutPending { .. }
             | Self::NooutStillSet { .. }
@@ -138,18 +138,18 @@ impl Wait {
             | Self::MaintenancePending
             | Self::MaintenanceStillOn
             | Self::HelperLimit { .. }
-            | Self::QuorumAfter { .. }
+            | Self::QuorumAtRisk { .. }
             | Self::NoSpareQuorum { .. }
-            | Self::QdeviceAway { .. }
+            | Self::QdeviceDisconnected { .. }
             | Self::TwoNodesOnly
             | Self::NotAMember { .. }
             | Self::NodeNotBack
             | Self::NoMemberAnyMore { .. }
-            | Self::SelfUnset
-            | Self::SelfOnNode { .. }
+            | Self::OwnLocationUnset
+            | Self::PitlaneOnNode { .. }
             | Self::NoPlan { .. }
             | Self::NoCanary
-            | Self::SecondLook { .. }
+            | Self::EmptyNotConfirmed { .. }
             | Self::StorageLost { .. }
             | Self::RecoveryOpen { .. }
             | Self::BackupsUnseen { .. }
@@ -158,10 +158,10 @@ impl Wait {
             | Self::WorkHangs { .. }
             | Self::WorkFailed { .. }
             | Self::RebootIgnored { .. }
-            | Self::HaBringsToOlder { .. }
+            | Self::HaFailbackToOlder { .. }
             | Self::StorageServersHidden
             | Self::Technician
-            | Self::HandsOff
+            | Self::HandsOffPending
             | Self::WorkOrderPending
             | Self::WorkOrderCancelled { .. }
             | Self::LocateStillOn { .. }

@@ -4,7 +4,7 @@ use std::fmt;
 use serde::Deserialize;
 use serde::de::value::MapDeserializer;
 
-use super::{ResolvedBy, Source, Wait, retry_command};
+use super::{ReadingSource, ResolvedBy, Wait, retry_command};
 use crate::ids::{CaseId, GuestId};
 use crate::seen::UnseenReason;
 
@@ -72,7 +72,7 @@ fn every_wait_says_who_resolves_it() {
 fn a_verdict_is_resolved_by_the_most_important_of_its_reasons() {
     let backup = || Wait::BackupRunning { node: "pve2".into() };
     let budget = Wait::NodesOut { out: vec!["pve3".into()], max: 1 };
-    let unread = Wait::CannotSee { source: Source::Ceph, why: UnseenReason::NotAsked };
+    let unread = Wait::CannotSee { source: ReadingSource::Ceph, why: UnseenReason::NotAsked };
     for (reasons, expected) in [
         (vec![backup()], ResolvedBy::Time),
         (vec![backup(), Wait::HaDisarmed], ResolvedBy::Operator),

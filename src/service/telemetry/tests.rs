@@ -80,7 +80,7 @@ fn a_turn_sets_every_gauge_and_removes_stale_series() {
     let metrics = ServiceMetrics::new().expect("names differ");
     let mut snapshot = snapshot_with_case(Wait::Technician);
     metrics.record_turn(Duration::from_millis(20), &snapshot);
-    metrics.record_read(Source::OkToStop, Err(&PortError::TooSlow("after 5 s".into())));
+    metrics.record_read(ReadingSource::OkToStop, Err(&PortError::TooSlow("after 5 s".into())));
     let text = metrics.encode_text();
     for line in [
         "pitlane_turns_total 1",
@@ -132,7 +132,7 @@ fn every_metric_that_operators_are_shown_exists() {
         .pins
         .insert("pve1".into(), pitlane_model::api::certificate_pin::PinState::Replaced { sha256: String::new() });
     metrics.record_turn(Duration::from_millis(20), &snapshot);
-    metrics.record_read(Source::Ceph, Ok(()));
+    metrics.record_read(ReadingSource::Ceph, Ok(()));
     metrics.count_notice_attempt(&Ok(()));
     metrics.count_alert_delivery(AlertDeliveryOutcome::Stored);
     metrics.count_ingested_alerts(&IngestCounts { new: 1, resolved: 0, known: 0 });

@@ -92,7 +92,7 @@ fn banner_content(seen: &CaseView, plan: Option<&Plan>, now: Time) -> (StatusMar
     let case = &seen.case;
     let node = &case.node;
     // Skip routine waits, which are shown elsewhere or pass within a minute.
-    let waits = case.wait.as_ref().filter(|wait| !wait.quiet());
+    let waits = case.wait.as_ref().filter(|wait| !wait.is_quiet());
     let wait = html! { @if let Some(wait) = waits {
         (words::humanize_message(&wait.to_string(), None, now)) ". " (words::describe_remedy(wait, Some(case)))
     } };

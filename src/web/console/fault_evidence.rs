@@ -3,7 +3,7 @@
 use maud::{Markup, html};
 use pitlane_model::api::views::{JournalLine, PartHistory};
 use pitlane_model::case::Case;
-use pitlane_model::journal::Noted;
+use pitlane_model::journal::JournalEvent;
 use pitlane_model::text::words::format_count;
 use pitlane_model::time::{Time, age_at};
 
@@ -19,7 +19,9 @@ pub fn render_fault_evidence(case: &Case, story: &[JournalLine], parts: &[PartHi
     let Some(first) = first else { return html! {} };
     let from = first.min(now - SPAN_MIN);
     let span = age_at(now, from).as_secs().max(1);
-    let told = |line: &&JournalLine| matches!(line.note.what, Noted::Steady { .. } | Noted::Flapping { .. });
+    let told = |line: &&JournalLine| {
+        matches!(line.note.what, JournalEvent::ConfirmedSteady { .. } | JournalEvent::ConfirmedFlapping { .. })
+    };
     html! {
         section.card data-live="belief" {
             h2 { @if story.iter().any(|line| told(&line)) { "Why pitlane believes it" } @else { "When it failed" } }

@@ -11,7 +11,7 @@ use pitlane_model::api::job_sheet::MachineDetails;
 use pitlane_model::api::views::CaseView;
 use pitlane_model::case::{CaseOrigin, Phase};
 use pitlane_model::job_note::JobNote;
-use pitlane_model::journal::Noted;
+use pitlane_model::journal::JournalEvent;
 use pitlane_model::time::Time;
 use serde::Deserialize;
 
@@ -258,10 +258,14 @@ impl JobSheet<'_> {
     /// Lists the technician's earlier notes, so that nothing is written twice.
     fn render_earlier_notes(&self) -> Markup {
         let ours = self.seen.story.iter().rev().filter_map(|line| match &line.note.what {
-            Noted::Remark { by, text } | Noted::Calls { by, text } if by.as_str() == TECHNICIAN => {
+            JournalEvent::Remark { by, text } | JournalEvent::HelpRequested { by, text }
+                if by.as_str() == TECHNICIAN =>
+            {
                 (!JobNote::from_stored(text).is_tick()).then_some((line.at, text))
             }
-            Noted::ClaimedDone { by, note } if by.as_str() == TECHNICIAN && !note.is_empty() => Some((line.at, note)),
+            JournalEvent::ClaimedDone { by, note } if by.as_str() == TECHNICIAN && !note.is_empty() => {
+                Some((line.at, note))
+            }
             _ => None,
         });
         let lines: Vec<_> = ours.take(NOTES_SHOWN).collect();

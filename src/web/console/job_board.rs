@@ -3,7 +3,7 @@
 use maud::{Markup, html};
 use pitlane_model::api::views::{CaseView, JournalLine};
 use pitlane_model::case::{CaseEnding, Handover, Phase};
-use pitlane_model::journal::Noted;
+use pitlane_model::journal::JournalEvent;
 use pitlane_model::observed::ClusterSnapshot;
 use pitlane_model::rules::ProofCheck;
 use pitlane_model::state::ProofCheckStatus;
@@ -119,7 +119,7 @@ fn may_leave_banner(text: Markup) -> JobBanner {
 /// How long the checks must keep passing, according to the journal.
 fn soak_period(story: &[JournalLine]) -> Option<Period> {
     story.iter().rev().find_map(|line| match line.note.what {
-        Noted::ProofBegins { soak } => Some(soak),
+        JournalEvent::ProofBegins { soak } => Some(soak),
         _ => None,
     })
 }

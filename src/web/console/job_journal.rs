@@ -7,7 +7,7 @@ use pitlane_model::api::views::{CaseView, JournalLine};
 use pitlane_model::case::{Handover, Phase};
 use pitlane_model::fault::recurring::{RecurringFault, fill_work_order_text};
 use pitlane_model::job_note::JobNote;
-use pitlane_model::journal::Noted;
+use pitlane_model::journal::JournalEvent;
 
 use super::words;
 use crate::WebState;
@@ -49,7 +49,7 @@ pub fn checklist_steps(shared: &WebState, seen: &CaseView) -> Vec<String> {
 /// The parts that failed again after an earlier repair, according to the journal.
 fn recurring_faults(story: &[JournalLine]) -> Vec<RecurringFault> {
     let again = story.iter().filter_map(|line| match line.note.what.clone() {
-        Noted::CameAgain { fault, times, within, cases, enough: needs_replacement } => {
+        JournalEvent::FaultRecurred { fault, times, within, cases, enough: needs_replacement } => {
             Some((fault.clone(), RecurringFault { fault, times, within, cases, needs_replacement }))
         }
         _ => None,
@@ -62,10 +62,12 @@ pub fn completed_steps(story: &[JournalLine]) -> BTreeSet<&str> {
     let mut done = BTreeSet::new();
     for line in story {
         match &line.note.what {
-            Noted::HandedOver { .. } | Noted::HandedOverInPlace { .. } | Noted::ProofBroken { .. } => {
+            JournalEvent::HandedOver { .. }
+            | JournalEvent::HandedOverInPlace { .. }
+            | JournalEvent::ProofBroken { .. } => {
                 done.clear();
             }
-            Noted::Remark { text, .. } => {
+            JournalEvent::Remark { text, .. } => {
                 if let JobNote::StepDone { step } = JobNote::from_stored(text) {
                     done.insert(step);
                 }
@@ -79,9 +81,9 @@ pub fn completed_steps(story: &[JournalLine]) -> BTreeSet<&str> {
 /// Whether the technician is at the right machine; `None` if not reported since the handover.
 pub fn is_at_right_machine(story: &[JournalLine]) -> Option<bool> {
     story.iter().rev().find_map(|line| match &line.note.what {
-        Noted::HandedOver { .. } | Noted::HandedOverInPlace { .. } => Some(None),
-        Noted::Remark { text, .. } if JobNote::from_stored(text) == JobNote::RightMachine => Some(Some(true)),
-        Noted::Remark { text, .. } | Noted::Calls { text, .. }
+        JournalEvent::HandedOver { .. } | JournalEvent::HandedOverInPlace { .. } => Some(None),
+        JournalEvent::Remark { text, .. } if JobNote::from_stored(text) == JobNote::RightMachine => Some(Some(true)),
+        JournalEvent::Remark { text, .. } | JournalEvent::HelpRequested { text, .. }
             if matches!(JobNote::from_stored(text), JobNote::WrongMachine { .. }) =>
         {
             Some(Some(false))
@@ -94,15 +96,15 @@ pub fn is_at_right_machine(story: &[JournalLine]) -> Option<bool> {
 /// work.
 pub fn unanswered_call(story: &[JournalLine]) -> Option<&str> {
     let last = story.iter().rev().find(|line| match &line.note.what {
-        Noted::Remark { by, .. } => by.as_str() != TECHNICIAN,
-        Noted::Calls { .. }
-        | Noted::ClaimedDone { .. }
-        | Noted::HandedOver { .. }
-        | Noted::HandedOverInPlace { .. } => true,
+        JournalEvent::Remark { by, .. } => by.as_str() != TECHNICIAN,
+        JournalEvent::HelpRequested { .. }
+        | JournalEvent::ClaimedDone { .. }
+        | JournalEvent::HandedOver { .. }
+        | JournalEvent::HandedOverInPlace { .. } => true,
         _ => false,
     })?;
     match &last.note.what {
-        Noted::Calls { by, text } if by.as_str() == TECHNICIAN => Some(text),
+        JournalEvent::HelpRequested { by, text } if by.as_str() == TECHNICIAN => Some(text),
         _ => None,
     }
 }

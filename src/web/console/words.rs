@@ -4,7 +4,7 @@ use maud::{Markup, html};
 use pitlane_model::api::views::{JournalLine, OwedView};
 use pitlane_model::case::{Case, CaseOrigin};
 use pitlane_model::ids::GuestId;
-use pitlane_model::journal::Noted;
+use pitlane_model::journal::JournalEvent;
 use pitlane_model::observed::ClusterSnapshot;
 use pitlane_model::owed::GuestLocation;
 use pitlane_model::text::sanitize::one_line;
@@ -83,11 +83,11 @@ pub fn humanize_message(text: &str, cluster: Option<&ClusterSnapshot>, now: Time
 
 /// Formats a journal entry. Text that a person wrote is left unchanged.
 pub fn format_journal_entry(line: &JournalLine, now: Time) -> String {
-    use Noted::*;
+    use JournalEvent::*;
     let persons = matches!(
         line.note.what,
         Remark { .. }
-            | Calls { .. }
+            | HelpRequested { .. }
             | ClaimedDone { .. }
             | PersonOpened { .. }
             | PersonJoined { .. }
@@ -108,7 +108,7 @@ pub fn describe_remedy(wait: &Wait, case: Option<&Case>) -> String {
         Wait::CustomersObject { .. } | Wait::CustomersSilent { .. } => {
             "call them: the case lists them under “Letters and answers”".to_owned()
         }
-        Wait::CustomersNotAsked { .. } | Wait::DateMissed { .. } => "choose a date on the page of the case".to_owned(),
+        Wait::WorkNotAnnounced { .. } | Wait::DateMissed { .. } => "choose a date on the page of the case".to_owned(),
         _ => case.map_or_else(|| wait.remedy(), |case| wait.remedy_for(case.id)),
     };
     to_sentence(&remedy, MESSAGE_MAX)

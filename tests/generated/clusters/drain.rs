@@ -65,7 +65,7 @@ async fn drain_and_return(story: &mut TrialStory, verdict: &Verdict) -> Result<(
         }
         // The verdict warned of this: maintenance mode stays on until a person decides about the guest.
         let wait = open.and_then(|case| case.wait.as_ref());
-        if matches!(wait, Some(Wait::HaBringsHome { guest, .. }) if may_stay_away.contains(guest)) {
+        if matches!(wait, Some(Wait::HaFailbackCpuMismatch { guest, .. }) if may_stay_away.contains(guest)) {
             return Ok(());
         }
         if story.elapsed_time() > DRAIN_TIMEOUT {
@@ -99,7 +99,7 @@ fn act_on_warnings(story: &mut TrialStory, verdict: &Verdict) -> Result<BTreeSet
                     story.add_events(&format!("at 1s give {guest} hookscript on {}", nodes.join(" ")))?;
                 }
             }
-            Wait::NoWayHome { guests } | Wait::HomeIsOlder { guests, .. } => may_stay_away.extend(guests),
+            Wait::FailbackCpuMismatch { guests } | Wait::HomeIsOlder { guests, .. } => may_stay_away.extend(guests),
             _ => {}
         }
     }

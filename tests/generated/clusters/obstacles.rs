@@ -33,13 +33,13 @@ pub fn is_real_obstacle(reason: &Wait, leaving: &NodeName, world: &SimCluster, p
             let candidates = drain.ha_candidates(*guest);
             candidates.is_empty() || candidates.iter().any(|node| drain.is_ruled_out(*guest, node))
         }
-        Wait::UnlikeProcessor { guest, node, .. } => {
+        Wait::HaTargetCpuDiffers { guest, node, .. } => {
             drain.ha_candidates(*guest).contains(node) && world.feature_lost_on(*guest, node).is_some()
         }
         Wait::HaOverfills { guest, node, .. } => {
             drain.ha_candidates(*guest).contains(node) && !drain.has_room(node, &drain.ha_arrivals(node))
         }
-        Wait::QuorumAfter { .. } => !keeps_quorum(world, leaving),
+        Wait::QuorumAtRisk { .. } => !keeps_quorum(world, leaving),
         Wait::NotOkToStop { .. } | Wait::TooFewCopies { .. } => stops_ceph(world, leaving),
         Wait::NodeServesStorage { storage, .. } => {
             is_used_and_served_by(world, storage, &SimStorageProvider::Node(leaving.clone()))

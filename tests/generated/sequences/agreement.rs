@@ -103,7 +103,7 @@ async fn compare_with_standalone(run: &mut SequenceRun<'_>, judged: &VerdictWith
     let alone = Reconciler::new(world, teller.rules.clone(), Arc::default());
     let alone = alone.assess_node(node).await.map_err(|why| why.to_string())?;
     let of_the_cluster = |verdict: &Verdict| -> BTreeSet<String> {
-        let of_history = |wait: &Wait| matches!(wait, Wait::DrainsToday { .. } | Wait::ManyAlarm { .. });
+        let of_history = |wait: &Wait| matches!(wait, Wait::DailyDrainLimit { .. } | Wait::TooManyAlarms { .. });
         verdict.blocking_reasons().iter().filter(|wait| !of_history(wait)).map(Wait::subject).collect()
     };
     let (served, alone) = (of_the_cluster(&judged.for_manual_drain().verdict), of_the_cluster(&alone.verdict));
@@ -162,7 +162,7 @@ fn blames_configuration(wait: &Wait) -> bool {
 
 /// Whether the verdict still needs a detailed read, which the loop makes in its next turn.
 fn is_incomplete(verdict: &Verdict) -> bool {
-    verdict.blocking_reasons().iter().any(Wait::wants_a_deeper_look)
+    verdict.blocking_reasons().iter().any(Wait::needs_detailed_read)
 }
 
 fn reason_subjects(verdict: &Verdict) -> BTreeSet<String> {

@@ -63,7 +63,7 @@ fn has_known_end(wait: Option<&Wait>) -> bool {
                 | Wait::FirstSoak { .. }
                 | Wait::Soaking { .. }
                 | Wait::Unconfirmed { .. }
-                | Wait::DrainsToday { .. }
+                | Wait::DailyDrainLimit { .. }
         ),
         None => false,
     }

@@ -70,7 +70,7 @@ fn why_end_is_unknown(round: &Round, cases: &[Case]) -> Option<String> {
             other.id == *case && other.schedule.date.is_none() && waits_for_a_person
         }),
         Wait::NodesOut { out, .. } => out.iter().any(|node| cases.iter().all(|case| &case.node != node)),
-        _ => matches!(wait, Wait::Paused { .. } | Wait::RoundHalted { .. } | Wait::CustomersNotAsked { .. }),
+        _ => matches!(wait, Wait::Paused { .. } | Wait::RoundHalted { .. } | Wait::WorkNotAnnounced { .. }),
     };
     waits.find(is_open_ended).map(Wait::to_string)
 }

@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::case::Phase;
 use pitlane_model::ids::GuestId;
-use pitlane_model::journal::Noted;
+use pitlane_model::journal::JournalEvent;
 use pitlane_model::observed::Guest;
 use pitlane_model::owed::{GuestDebt, GuestLocation};
 use pitlane_model::plan::MoveMethod;
@@ -88,7 +88,7 @@ pub fn migrate_canary_and_make_room(turn: &mut CaseContext) -> Result<(), Wait> 
         waits.push(Wait::NoTarget { guest, blockers, help: None });
     }
     match most_important_wait(waits) {
-        Err(Wait::GuestsAboard { guests }) => Err(Wait::FirstMoves { guests }),
+        Err(Wait::GuestsStillOnNode { guests }) => Err(Wait::FirstMoves { guests }),
         other => other,
     }
 }
@@ -172,7 +172,7 @@ fn advance_moves(turn: &mut CaseContext, course: &mut DrainProgress, guests: &[(
     let mut waits = Vec::new();
     for (id, guest) in guests {
         if let Err(wait) = evacuate_guest(turn, course, *id, guest) {
-            if !matches!(wait, Wait::GuestsAboard { .. }) {
+            if !matches!(wait, Wait::GuestsStillOnNode { .. }) {
                 course.not_ready.insert(*id);
             }
             waits.push(wait);
@@ -195,24 +195,24 @@ fn advance_replanned_moves(
 /// Picks the one wait to display: a specific reason takes priority over guests that are merely still on the node.
 fn most_important_wait(waits: Vec<Wait>) -> Result<(), Wait> {
     let (on_node, mut others): (Vec<Wait>, Vec<Wait>) =
-        waits.into_iter().partition(|wait| matches!(wait, Wait::GuestsAboard { .. }));
+        waits.into_iter().partition(|wait| matches!(wait, Wait::GuestsStillOnNode { .. }));
     if !others.is_empty() {
         return Err(others.swap_remove(0));
     }
     let mut guests: Vec<GuestId> = on_node
         .into_iter()
-        .flat_map(|wait| if let Wait::GuestsAboard { guests } = wait { guests } else { Vec::new() })
+        .flat_map(|wait| if let Wait::GuestsStillOnNode { guests } = wait { guests } else { Vec::new() })
         .collect();
     guests.sort_unstable();
     guests.dedup();
-    if guests.is_empty() { Ok(()) } else { Err(Wait::GuestsAboard { guests }) }
+    if guests.is_empty() { Ok(()) } else { Err(Wait::GuestsStillOnNode { guests }) }
 }
 
 /// Advances the evacuation of one guest that has not left yet.
 fn evacuate_guest(turn: &mut CaseContext, course: &mut DrainProgress, id: GuestId, guest: &Guest) -> Result<(), Wait> {
     let policy = turn.view.case_policy(&turn.case)?;
     let agreed = crate::plan::is_reviewed_by_person(Some(&turn.case), policy, turn.view.rules);
-    let on_node = Wait::GuestsAboard { guests: vec![id] };
+    let on_node = Wait::GuestsStillOnNode { guests: vec![id] };
     if course.plan.stops.contains_key(&id) {
         return shut_down_guest(turn, &course.plan, id, guest);
     }
@@ -312,8 +312,8 @@ fn start_migration(
     }
     course.record_started_move(&from, &to, &need);
     turn.record_event(match from == turn.case.node {
-        true => Noted::Leaves { guest: id, name, to: to.clone(), how },
-        false => Noted::MakesRoom { guest: id, name, from, to: to.clone() },
+        true => JournalEvent::GuestLeaves { guest: id, name, to: to.clone(), how },
+        false => JournalEvent::MakesRoom { guest: id, name, from, to: to.clone() },
     });
     let since = turn.view.now;
     set_location(turn, id, GuestLocation::Leaving { to: Some(to), since });

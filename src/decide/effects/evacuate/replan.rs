@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::case::Phase;
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::journal::Noted;
+use pitlane_model::journal::JournalEvent;
 use pitlane_model::plan::PlannedMigration;
 use pitlane_model::wait::Wait;
 
@@ -66,7 +66,7 @@ pub fn adopt_moves(
         let why = course.lost.get(&new.guest).or(course.closed.get(&old.to)).cloned();
         let why = why.or(failed.then(|| MOVE_FAILED.to_owned()));
         let (guest, name, from, to) = (new.guest, new.name.clone(), old.to.clone(), new.to.clone());
-        turn.record_event(Noted::Replanned { guest, name, from, to, why });
+        turn.record_event(JournalEvent::Replanned { guest, name, from, to, why });
     }
     if !changed.is_empty() {
         // Finished and running moves stay in the list, because other moves name them as predecessors.

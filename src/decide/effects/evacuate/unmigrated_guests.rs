@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::journal::Noted;
+use pitlane_model::journal::JournalEvent;
 use pitlane_model::observed::{Guest, PowerState};
 use pitlane_model::owed::GuestLocation;
 use pitlane_model::plan::Plan;
@@ -24,7 +24,7 @@ pub(super) fn watch_ha_guest(turn: &mut CaseContext, id: GuestId, home: &NodeNam
     let debt = turn.case.owed.guests.get(&id)?.clone();
     let on_its_way = service.target.is_some() || matches!(service.state.as_str(), "migrate" | "relocate");
     if on_its_way && debt.at == GuestLocation::OnNode {
-        turn.record_event(Noted::HaMoves { guest: id, name: debt.name, to: service.target.clone() });
+        turn.record_event(JournalEvent::HaMoves { guest: id, name: debt.name, to: service.target.clone() });
         set_location(turn, id, GuestLocation::Leaving { to: service.target.clone(), since: now });
         return None;
     }
@@ -65,7 +65,7 @@ pub(super) fn shut_down_guest(turn: &mut CaseContext, plan: &Plan, id: GuestId, 
     let power = detail.live.as_ref().map_or(guest.power, |live| live.power);
     if power == PowerState::Stopped {
         if turn.case.owed.guests.get(&id).is_some_and(|debt| debt.at != GuestLocation::ShutDown) {
-            turn.record_event(Noted::IsDown { guest: id, name: guest.name.clone() });
+            turn.record_event(JournalEvent::GuestShutDown { guest: id, name: guest.name.clone() });
             set_location(turn, id, GuestLocation::ShutDown);
         }
         return Ok(());
@@ -90,11 +90,11 @@ pub(super) fn shut_down_guest(turn: &mut CaseContext, plan: &Plan, id: GuestId, 
         turn.plan_step(&key, StepAction::Shutdown { guest: id, kind: guest.kind, on: node }, Duration::from_secs(200));
     if planned && tries == 0 {
         let why = plan.stops.get(&id).cloned().unwrap_or_default();
-        turn.record_event(Noted::ShutsDown { guest: id, name: guest.name.clone(), why });
+        turn.record_event(JournalEvent::ShutsDown { guest: id, name: guest.name.clone(), why });
     }
     if planned {
         let since = turn.view.now;
         set_location(turn, id, GuestLocation::Leaving { to: None, since });
     }
-    Err(turn.step_failure(&key).unwrap_or(Wait::GuestsAboard { guests: vec![id] }))
+    Err(turn.step_failure(&key).unwrap_or(Wait::GuestsStillOnNode { guests: vec![id] }))
 }

@@ -8,7 +8,7 @@ mod stop_cause;
 use std::time::Duration;
 
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::journal::Noted;
+use pitlane_model::journal::JournalEvent;
 use pitlane_model::observed::{Guest, PowerState, ReadPlan};
 use pitlane_model::owed::{GuestDebt, GuestLocation, GuestProblem, UnhealthyGuest};
 use pitlane_model::state::StoredState;
@@ -81,7 +81,7 @@ pub fn observe_guests(turn: &mut CaseContext) {
             (GuestHealth::Healthy, Some(unhealthy)) => {
                 turn.case.owed.unhealthy.remove(&id);
                 if unhealthy.told {
-                    turn.record_event(Noted::RunsAgain { guest: id, name: debt.name });
+                    turn.record_event(JournalEvent::RunsAgain { guest: id, name: debt.name });
                 }
             }
             (GuestHealth::Unhealthy(how), Some(unhealthy)) if unhealthy.how == how && unhealthy.node == guest.node => {
@@ -134,7 +134,7 @@ fn report_unhealthy_guest(turn: &mut CaseContext, id: GuestId, guest: &Guest, ho
         GuestProblem::Frozen => Wait::GuestFrozen { guest: id, node },
         GuestProblem::Down | GuestProblem::Off => guest_down_wait(turn, id, guest),
     };
-    turn.record_event(Noted::Ill { wait });
+    turn.record_event(JournalEvent::GuestUnhealthy { wait });
     if let Some(unhealthy) = turn.case.owed.unhealthy.get_mut(&id) {
         unhealthy.told = true;
     }
@@ -228,7 +228,7 @@ pub(super) fn resume_if_frozen(turn: &mut CaseContext, id: GuestId, guest: &Gues
     if !locked {
         let wake = StepAction::Start { guest: id, kind: guest.kind, on: on.clone() };
         if turn.plan_step(&StepKey::Resume(id), wake, RESUME_SETTLE_TIME) {
-            turn.record_event(Noted::Woken { guest: id, name: guest.name.clone(), node: on.clone() });
+            turn.record_event(JournalEvent::GuestResumed { guest: id, name: guest.name.clone(), node: on.clone() });
         }
     }
     Err(Wait::GuestFrozen { guest: id, node: on })

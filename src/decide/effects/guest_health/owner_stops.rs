@@ -7,7 +7,7 @@
 use std::time::Duration;
 
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::journal::Noted;
+use pitlane_model::journal::JournalEvent;
 use pitlane_model::observed::{Guest, NodeDetail, PowerState, PveTask};
 use pitlane_model::owed::{GuestDebt, GuestLocation};
 use pitlane_model::step_key::StepKey;
@@ -63,7 +63,7 @@ pub(super) fn track_power_on_node(turn: &mut CaseContext, id: GuestId, guest: &G
 
 fn keep_guest_stopped(turn: &mut CaseContext, id: GuestId, debt: &GuestDebt, node: &NodeName) {
     set_power_to_restore(turn, id, PowerState::Stopped);
-    turn.record_event(Noted::StoppedByOwner { guest: id, name: debt.name.clone(), node: node.clone() });
+    turn.record_event(JournalEvent::StoppedByOwner { guest: id, name: debt.name.clone(), node: node.clone() });
 }
 
 fn set_power_to_restore(turn: &mut CaseContext, id: GuestId, power: PowerState) {

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use pitlane_model::case::Phase;
 use pitlane_model::ids::GuestId;
-use pitlane_model::journal::Noted;
+use pitlane_model::journal::JournalEvent;
 use pitlane_model::observed::{Guest, PowerState};
 use pitlane_model::owed::{GuestDebt, GuestLocation};
 use pitlane_model::plan::MoveMethod;
@@ -51,7 +51,7 @@ pub(crate) fn restart_on_target(turn: &mut CaseContext, id: GuestId, guest: &Gue
     };
     if turn.plan_step(&key, action, MOVE_SETTLE_TIME) {
         move_retries::forbid_further_moves(turn, id, format!("it does not start on {from}: {why}"));
-        turn.record_event(Noted::BroughtBack { guest: id, name, from: from.clone(), to, why: why.to_string() });
+        turn.record_event(JournalEvent::BroughtBack { guest: id, name, from: from.clone(), to, why: why.to_string() });
         let since = turn.view.now;
         set_location(turn, id, GuestLocation::Returning { from, since });
     }
@@ -167,7 +167,7 @@ fn request_start(turn: &mut CaseContext, id: GuestId, guest: &Guest) -> bool {
         return turn.last_attempt(&key).is_some_and(|last| is_within_last(turn.view.now, last.at, START_SETTLE_TIME));
     }
     if turn.plan_step(&key, StepAction::Start { guest: id, kind: guest.kind, on }, START_SETTLE_TIME) {
-        turn.record_event(Noted::StartedAgain { guest: id, name: guest.name.clone() });
+        turn.record_event(JournalEvent::StartedAgain { guest: id, name: guest.name.clone() });
     }
     true
 }

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use pitlane_model::case::{Handover, Phase};
 use pitlane_model::ids::HostName;
-use pitlane_model::journal::Noted;
+use pitlane_model::journal::JournalEvent;
 use pitlane_model::owed::Debt;
 use pitlane_model::seen::PortError;
 use pitlane_model::step::{OnOff, StepAction, StepOutcome};
@@ -51,7 +51,7 @@ pub fn fail_over_mgr(turn: &mut CaseContext) -> Result<(), Wait> {
     }
     let planned = turn.plan_step(&StepKey::FailMgr, StepAction::FailMgr { mgr: mgr.clone() }, CEPH_SETTLE_TIME);
     if planned {
-        turn.record_event(Noted::MgrFails { mgr: mgr.clone() });
+        turn.record_event(JournalEvent::MgrFailover { mgr: mgr.clone() });
     }
     Err(turn.step_failure(&StepKey::FailMgr).unwrap_or(Wait::MgrOnNode { mgr }))
 }
@@ -89,20 +89,20 @@ pub fn hold_maintenance(turn: &mut CaseContext) -> Result<(), Wait> {
         }
         check_budget_for_new_flag(turn)?;
         turn.case.owed.maintenance = Some(new_debt(turn, "the node is being drained"));
-        turn.record_event(Noted::MaintenanceAsked { node: node.clone() });
+        turn.record_event(JournalEvent::MaintenanceAsked { node: node.clone() });
     }
     let ours = turn.case.owed.maintenance.clone().is_some_and(|debt| may_be_set_by_us(turn, &debt, &SET_MAINTENANCE));
     if ha.is_maintenance_requested(&node) {
         if !ours {
             turn.case.owed.maintenance = None;
-            turn.record_event(Noted::MaintenanceTheirs { node: node.clone() });
+            turn.record_event(JournalEvent::MaintenanceSetByOthers { node: node.clone() });
         } else if let Some(debt) = &mut turn.case.owed.maintenance {
             debt.seen = true;
         }
     } else if turn.case.owed.maintenance.as_mut().is_some_and(|debt| std::mem::take(&mut debt.seen))
         && !was_cleared_by_us(turn, StepKey::Maintenance)
     {
-        turn.record_event(Noted::MaintenanceTaken { node: node.clone() });
+        turn.record_event(JournalEvent::MaintenanceEndedByOthers { node: node.clone() });
     }
     if let Some(debt) = &mut turn.case.owed.maintenance {
         debt.unsure |= ours;
@@ -127,7 +127,7 @@ pub fn hold_noout(turn: &mut CaseContext) -> Result<(), Wait> {
     match &mut turn.case.owed.noout {
         Some(_) if set && !ours => {
             turn.case.owed.noout = None;
-            turn.record_event(Noted::NooutTheirs { host });
+            turn.record_event(JournalEvent::NooutSetByOthers { host });
             return Ok(());
         }
         Some((_, debt)) if set => {
@@ -142,12 +142,12 @@ pub fn hold_noout(turn: &mut CaseContext) -> Result<(), Wait> {
     if turn.case.owed.noout.as_mut().is_some_and(|(_, debt)| std::mem::take(&mut debt.seen))
         && !was_cleared_by_us(turn, StepKey::Noout)
     {
-        turn.record_event(Noted::NooutTaken { host: host.clone() });
+        turn.record_event(JournalEvent::NooutClearedByOthers { host: host.clone() });
     }
     if turn.case.owed.noout.is_none() {
         check_budget_for_new_flag(turn)?;
         turn.case.owed.noout = Some((host.clone(), new_debt(turn, "the node's OSDs will be down for the work")));
-        turn.record_event(Noted::NooutAsked { host: host.clone() });
+        turn.record_event(JournalEvent::NooutAsked { host: host.clone() });
     }
     turn.plan_step(&SET_NOOUT, StepAction::Noout { host: host.clone(), to: OnOff::On }, CEPH_SETTLE_TIME);
     Err(turn.step_failure(&SET_NOOUT).unwrap_or(Wait::NooutPending { host }))
@@ -186,7 +186,7 @@ pub fn release_noout(turn: &mut CaseContext) -> Result<(), Wait> {
             return Err(Wait::NooutStillSet { host });
         }
         turn.case.owed.noout = None;
-        turn.record_event(Noted::NooutGone { host });
+        turn.record_event(JournalEvent::NooutGone { host });
         return Ok(());
     }
     if let Some(theirs) = foreign_noout_event(turn, &debt, &host) {
@@ -197,7 +197,7 @@ pub fn release_noout(turn: &mut CaseContext) -> Result<(), Wait> {
     let planned =
         turn.plan_step(&CLEAR_NOOUT, StepAction::Noout { host: host.clone(), to: OnOff::Off }, CEPH_SETTLE_TIME);
     if planned && !turn.was_tried_in_phase(&CLEAR_NOOUT) {
-        turn.record_event(Noted::NooutReturned { host: host.clone() });
+        turn.record_event(JournalEvent::NooutReturned { host: host.clone() });
     }
     Err(turn.step_failure(&CLEAR_NOOUT).unwrap_or(Wait::NooutStillSet { host }))
 }
@@ -209,7 +209,7 @@ pub fn release_maintenance(turn: &mut CaseContext) -> Result<(), Wait> {
     let ha = turn.view.ha_status()?;
     if ha.is_maintenance_requested(&node) && !may_be_set_by_us(turn, &debt, &SET_MAINTENANCE) {
         turn.case.owed.maintenance = None;
-        turn.record_event(Noted::MaintenanceTheirs { node });
+        turn.record_event(JournalEvent::MaintenanceSetByOthers { node });
         return Ok(());
     }
     // An offline node cannot show that maintenance is over, so it is enough that the request is gone.
@@ -219,7 +219,7 @@ pub fn release_maintenance(turn: &mut CaseContext) -> Result<(), Wait> {
             return Err(Wait::MaintenanceStillOn);
         }
         turn.case.owed.maintenance = None;
-        turn.record_event(Noted::MaintenanceGone { node });
+        turn.record_event(JournalEvent::MaintenanceGone { node });
         return Ok(());
     }
     // A disarmed HA manager processes no commands, so send the step once, and again when HA is armed.
@@ -230,7 +230,7 @@ pub fn release_maintenance(turn: &mut CaseContext) -> Result<(), Wait> {
             HA_SETTLE_TIME,
         );
         if planned && !turn.was_tried_in_phase(&END_MAINTENANCE) {
-            turn.record_event(Noted::MaintenanceReturned { node });
+            turn.record_event(JournalEvent::MaintenanceReturned { node });
         }
     }
     let still = if ha.armed { Wait::MaintenanceStillOn } else { Wait::HaDisarmed };
@@ -252,15 +252,15 @@ fn may_be_set_by_us(turn: &CaseContext, debt: &Debt, key: &StepKey) -> bool {
 /// The journal event for a noout that cannot be pitlane's: no attempt had an effect, or Ceph has confirmed clearing it.
 /// The second test does not suit HA maintenance, which is cleared through a queue where an old request may show for a
 /// while.
-fn foreign_noout_event(turn: &CaseContext, debt: &Debt, host: &HostName) -> Option<Noted> {
+fn foreign_noout_event(turn: &CaseContext, debt: &Debt, host: &HostName) -> Option<JournalEvent> {
     if !may_be_set_by_us(turn, debt, &SET_NOOUT) {
-        return Some(Noted::NooutTheirs { host: host.clone() });
+        return Some(JournalEvent::NooutSetByOthers { host: host.clone() });
     }
     let cleared = debt.seen
         && turn.completed_outcome(&CLEAR_NOOUT).is_some()
         && turn.was_tried_in_phase(&CLEAR_NOOUT)
         && was_cleared_by_us(turn, StepKey::Noout);
-    cleared.then(|| Noted::NooutSetAgain { host: host.clone() })
+    cleared.then(|| JournalEvent::NooutSetAgain { host: host.clone() })
 }
 
 /// Whether a recent step that was never observed may still take effect, as the command of a crashed process can. The

@@ -6,13 +6,13 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use pitlane_model::journal::Noted;
+use pitlane_model::journal::JournalEvent;
 use pitlane_model::observed::{BmcView, LocateTarget, PartKind};
 use pitlane_model::seen::UnseenReason;
 use pitlane_model::step::{OnOff, StepAction};
 use pitlane_model::step_key::StepKey;
 use pitlane_model::time::Time;
-use pitlane_model::wait::{Source, Wait};
+use pitlane_model::wait::{ReadingSource, Wait};
 
 use super::flags::{may_take_effect_after, new_debt};
 use crate::turn::CaseContext;
@@ -46,7 +46,7 @@ pub fn light_locate_leds(turn: &mut CaseContext) -> Result<(), Wait> {
                 if fresh {
                     let debt = new_debt(turn, "the technician finds the machine by it");
                     turn.case.owed.locate.insert(target.clone(), debt);
-                    turn.record_event(Noted::LocateAsked { node: node.clone(), target: target.clone() });
+                    turn.record_event(JournalEvent::LocateAsked { node: node.clone(), target: target.clone() });
                 }
                 let key = StepKey::Locate(target.clone(), OnOff::On);
                 turn.plan_step(&key, StepAction::Locate { node, target, to: OnOff::On }, LED_SETTLE_TIME);
@@ -77,13 +77,13 @@ pub fn switch_off_locate_leds(turn: &mut CaseContext) -> Result<(), Wait> {
                 continue;
             }
             turn.case.owed.locate.remove(&target);
-            turn.record_event(Noted::LocateGone { node, target });
+            turn.record_event(JournalEvent::LocateGone { node, target });
             continue;
         }
         let action = StepAction::Locate { node: node.clone(), target: target.clone(), to: OnOff::Off };
         let planned = turn.plan_step(&off, action, LED_SETTLE_TIME);
         if planned && !turn.was_tried_in_phase(&off) {
-            turn.record_event(Noted::LocateReturned { node: node.clone(), target });
+            turn.record_event(JournalEvent::LocateReturned { node: node.clone(), target });
         }
         left = Err(turn.step_failure(&off).unwrap_or(Wait::LocateStillOn { node }));
     }
@@ -96,14 +96,14 @@ pub fn abandon_locate_leds(turn: &mut CaseContext, why: &str) -> bool {
     let targets = std::mem::take(&mut turn.case.owed.locate);
     for target in targets.keys() {
         let (node, target, why) = (turn.case.node.clone(), target.clone(), why.to_owned());
-        turn.record_event(Noted::LocateLeft { node, target, why });
+        turn.record_event(JournalEvent::LocateLeftAsIs { node, target, why });
     }
     !targets.is_empty()
 }
 
 /// The BMC's reading and its time.
 fn bmc_reading<'a>(turn: &CaseContext<'a>) -> Result<(&'a BmcView, Time), Wait> {
-    let cannot_see = |why| Wait::CannotSee { source: Source::Bmc, why };
+    let cannot_see = |why| Wait::CannotSee { source: ReadingSource::Bmc, why };
     let seen = turn.view.seen.bmc.get(&turn.case.node).ok_or_else(|| cannot_see(UnseenReason::NotAsked))?;
     let view = seen.fresh_value(turn.view.now, BMC_READING_AGE_MAX).map_err(cannot_see)?;
     Ok((view, seen.observed_at().unwrap_or(turn.view.now)))

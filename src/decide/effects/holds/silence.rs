@@ -12,7 +12,7 @@ use pitlane_model::alert::silence::{
     DesiredSilence, ListedSilence, SilenceDebt, SilenceMark, SilenceRules, SilencesView,
 };
 use pitlane_model::case::Case;
-use pitlane_model::journal::Noted;
+use pitlane_model::journal::JournalEvent;
 use pitlane_model::rules::AutomationMode;
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::state::StoredState;
@@ -47,12 +47,14 @@ pub fn observe_silence(turn: &mut CaseContext) {
         owed.shown_until = Some(ours.ends_at);
     } else if let Some(changed) = view.and_then(|view| ended_by_person(turn, &owed, view)) {
         owed.left = true;
-        turn.record_event(Noted::SilenceLeft { node: turn.case.node.clone(), changed });
+        turn.record_event(JournalEvent::SilenceTakenOver { node: turn.case.node.clone(), changed });
     } else if turn.view.now >= owed.until {
         let node = turn.case.node.clone();
         match owed.shown_until {
-            Some(until) if until > turn.view.now => turn.record_event(Noted::SilenceOutlives { node, until }),
-            Some(_) => turn.record_event(Noted::SilenceLapsed { node }),
+            Some(until) if until > turn.view.now => {
+                turn.record_event(JournalEvent::SilenceCannotBeEnded { node, until })
+            }
+            Some(_) => turn.record_event(JournalEvent::SilenceLapsed { node }),
             None => {}
         }
         turn.case.owed.silence = None;
@@ -60,7 +62,7 @@ pub fn observe_silence(turn: &mut CaseContext) {
     }
     if let Some(error) = last_set_error(turn, &owed, ours.is_some()).filter(|_| !owed.told) {
         owed.told = true;
-        turn.record_event(Noted::SilenceNotSet { node: turn.case.node.clone(), error: error.to_string() });
+        turn.record_event(JournalEvent::SilenceNotSet { node: turn.case.node.clone(), error: error.to_string() });
     }
     turn.case.owed.silence = Some(owed);
 }
@@ -114,7 +116,7 @@ fn record_silence_debt(turn: &mut CaseContext, rules: &SilenceRules, until: Time
     let node = turn.case.node.clone();
     let mark = SilenceMark { cluster: rules.cluster.clone(), case: turn.case.id, node: node.clone() };
     let SilenceRules { cluster_label, label, alertnames, .. } = rules.clone();
-    turn.record_event(Noted::SilenceAsked { node, alertnames: alertnames.clone(), lease: rules.lease });
+    turn.record_event(JournalEvent::SilenceAsked { node, alertnames: alertnames.clone(), lease: rules.lease });
     let owed = Box::new(SilenceDebt {
         debt: new_debt(turn, "our own work raises these alarms"),
         silence: DesiredSilence { mark, cluster_label, label, alertnames },
@@ -156,13 +158,13 @@ pub fn release_silence(turn: &mut CaseContext) -> Result<(), Wait> {
         }
         turn.case.owed.silence = None;
         if owed.debt.seen {
-            turn.record_event(Noted::SilenceGone { node });
+            turn.record_event(JournalEvent::SilenceGone { node });
         }
         return Ok(());
     }
     let planned = turn.plan_step(&END_SILENCE, StepAction::EndSilence { silence: owed.silence }, SILENCE_SETTLE_TIME);
     if planned && !turn.was_tried_in_phase(&END_SILENCE) {
-        turn.record_event(Noted::SilenceReturned { node });
+        turn.record_event(JournalEvent::SilenceReturned { node });
     }
     let is_unknown = matches!(turn.view.seen.silences, Seen::Unknown { .. });
     let unseen = turn.view.own_silences().err().filter(|_| is_unknown);

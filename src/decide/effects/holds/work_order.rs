@@ -7,7 +7,7 @@ use std::time::Duration;
 use pitlane_model::case::{Case, CaseOrigin, Handover, Phase, Worker};
 use pitlane_model::fault::recurring::{fill_work_order_text, ordinal_word};
 use pitlane_model::ids::OsdId;
-use pitlane_model::journal::Noted;
+use pitlane_model::journal::JournalEvent;
 use pitlane_model::observed::WorkOrderStatus;
 use pitlane_model::owed::WorkOrderDebt;
 use pitlane_model::seen::{Seen, UnseenReason};
@@ -15,7 +15,7 @@ use pitlane_model::step::{StepAction, StepOutcome, WorkOrder};
 use pitlane_model::step_key::{StepKey, WorkOrderStep};
 use pitlane_model::text::words::format_list;
 use pitlane_model::time::{Time, age_at, format_in_days};
-use pitlane_model::wait::{Source, Wait};
+use pitlane_model::wait::{ReadingSource, Wait};
 
 use crate::case_history::recurring_faults;
 use crate::turn::CaseContext;
@@ -46,7 +46,7 @@ pub fn open_work_order(turn: &mut CaseContext) -> Result<(), Wait> {
             names: turn.case.faults.clone(),
         });
         let title = compose_work_order(turn)?.title;
-        turn.record_event(Noted::WorkOrderAsked { title });
+        turn.record_event(JournalEvent::WorkOrderAsked { title });
     }
     if turn.completed_outcome(&StepKey::OPEN_WORK_ORDER).is_none() {
         let order = compose_work_order(turn)?;
@@ -58,14 +58,14 @@ pub fn open_work_order(turn: &mut CaseContext) -> Result<(), Wait> {
         && debt.ticket.is_none()
     {
         debt.ticket = Some(ticket.clone());
-        turn.record_event(Noted::WorkOrderWritten { ticket });
+        turn.record_event(JournalEvent::WorkOrderWritten { ticket });
     }
     if !is_open_for_this_attempt(turn) {
         turn.ensure_not_observe_only()?;
         let (key, round) = reopen_step_and_attempt(turn);
         let why = turn.case.owed.work_order.as_ref().map_or_else(String::new, |debt| debt.why.clone());
         if !turn.was_tried_in_phase(&key) {
-            turn.record_event(Noted::WorkOrderReopened { round, why: why.clone() });
+            turn.record_event(JournalEvent::WorkOrderReopened { round, why: why.clone() });
         }
         let text = format!("Not done yet: {why}.");
         turn.plan_step(&key, StepAction::ReopenWorkOrder { round, text }, NEVER_AGAIN);
@@ -87,7 +87,7 @@ fn comment_joined_faults(turn: &mut CaseContext) -> Result<(), Wait> {
         if let Some(debt) = &mut turn.case.owed.work_order {
             debt.names.insert(fault.clone());
         }
-        turn.record_event(Noted::WorkOrderAlso { fault });
+        turn.record_event(JournalEvent::WorkOrderExtended { fault });
         return comment_joined_faults(turn);
     }
     turn.ensure_not_observe_only()?;
@@ -125,7 +125,7 @@ pub fn work_order_status(turn: &CaseContext) -> Result<Option<WorkOrderStatus>, 
     match turn.view.seen.work_orders.get(&turn.case.id) {
         Some(Seen::Known { value, at }) => Ok((*at >= began).then_some(value.status)),
         Some(Seen::Unknown { why }) => {
-            Err(Wait::CannotSee { source: Source::WorkOrder, why: UnseenReason::Unknown(why.clone()) })
+            Err(Wait::CannotSee { source: ReadingSource::WorkOrder, why: UnseenReason::Unknown(why.clone()) })
         }
         Some(Seen::NotAsked) | None => Ok(None),
     }
@@ -160,7 +160,7 @@ pub fn close_work_order(turn: &mut CaseContext, text: &str) -> Result<(), Wait> 
     let key = StepKey::WorkOrder(WorkOrderStep::Close { repair_attempt: round });
     if turn.completed_outcome(&key).is_some() {
         turn.case.owed.work_order = None;
-        turn.record_event(Noted::WorkOrderClosed);
+        turn.record_event(JournalEvent::WorkOrderClosed);
         return Ok(());
     }
     if turn.failed_attempt_count(&key) >= CLOSING_TRIES
@@ -168,7 +168,7 @@ pub fn close_work_order(turn: &mut CaseContext, text: &str) -> Result<(), Wait> 
     {
         let why = turn.step_failure(&key).map_or_else(String::new, |wait| wait.to_string());
         let ticket = turn.case.owed.work_order.take().and_then(|debt| debt.ticket);
-        turn.record_event(Noted::WorkOrderLeft { ticket, why });
+        turn.record_event(JournalEvent::WorkOrderLeftOpen { ticket, why });
         return Ok(());
     }
     turn.plan_step(&key, StepAction::CloseWorkOrder { text: text.to_owned() }, NEVER_AGAIN);

@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use pitlane_model::journal::Noted;
+use pitlane_model::journal::JournalEvent;
 use pitlane_model::step::StepAction;
 use pitlane_model::step_key::{StepKey, WorkOrderStep};
 use pitlane_model::wait::Wait;
@@ -31,7 +31,7 @@ pub fn warn_on_work_order(turn: &mut CaseContext, danger: Option<&Wait>) {
     {
         order.warned += 1;
         order.warning = Some(what.clone());
-        turn.record_event(Noted::WorkOrderWarned { what });
+        turn.record_event(JournalEvent::WorkOrderWarned { what });
     }
     let Some(order) = &turn.case.owed.work_order else { return };
     let Some(what) = order.warning.clone() else { return };

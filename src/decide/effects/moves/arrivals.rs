@@ -2,7 +2,7 @@
 
 use pitlane_model::case::Phase;
 use pitlane_model::ids::GuestId;
-use pitlane_model::journal::Noted;
+use pitlane_model::journal::JournalEvent;
 use pitlane_model::observed::Guest;
 use pitlane_model::owed::{GuestDebt, GuestLocation};
 use pitlane_model::time::age_at;
@@ -33,7 +33,7 @@ pub fn track_migrations(turn: &mut CaseContext) -> Result<(), Wait> {
             if matches!(debt.at, GuestLocation::Away { .. } | GuestLocation::Returning { .. }) {
                 // If pitlane itself brought the guest back, that is already in the journal.
                 if !move_retries::failed_moves(turn, id).is_some_and(|tries| tries.given_up) {
-                    turn.record_event(Noted::CameBack { guest: id, name: debt.name });
+                    turn.record_event(JournalEvent::GuestBackOnNode { guest: id, name: debt.name });
                 }
                 set_location(turn, id, GuestLocation::OnNode);
             }
@@ -90,8 +90,8 @@ fn record_arrival(turn: &mut CaseContext, id: GuestId, guest: &Guest, debt: &Gue
     if let Some(took) = arrived {
         let (name, to) = (debt.name.clone(), guest.node.clone());
         turn.record_event(match &debt.at {
-            GuestLocation::OnNode if !debt.ha => Noted::MovedByOthers { guest: id, name, node: to.clone() },
-            _ => Noted::Arrived { guest: id, name, node: to.clone(), took: whole_seconds(took) },
+            GuestLocation::OnNode if !debt.ha => JournalEvent::MovedByOthers { guest: id, name, node: to.clone() },
+            _ => JournalEvent::GuestArrived { guest: id, name, node: to.clone(), took: whole_seconds(took) },
         });
         set_location(turn, id, GuestLocation::Away { node: to });
     }

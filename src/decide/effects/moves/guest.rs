@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::journal::Noted;
+use pitlane_model::journal::JournalEvent;
 use pitlane_model::observed::{Guest, PowerState, PveTask, is_dated_since};
 use pitlane_model::owed::{GuestDebt, GuestLocation};
 use pitlane_model::step::StepAction;
@@ -91,7 +91,7 @@ pub(crate) fn cancel_if_overdue(turn: &mut CaseContext, id: GuestId, guest: &Gue
     let cancel = StepAction::CancelTask { upid: task.upid.clone(), on: task.node.clone(), guest: id };
     let planned = turn.plan_step(&StepKey::CancelMigration(id), cancel, CANCEL_SETTLE_TIME);
     if planned {
-        turn.record_event(Noted::MoveCancelled { guest: id, after: whole_seconds(elapsed) });
+        turn.record_event(JournalEvent::MoveCancelled { guest: id, after: whole_seconds(elapsed) });
     }
 }
 
@@ -160,11 +160,11 @@ pub(crate) fn is_recorded_on(debt: &GuestDebt, node: &NodeName) -> bool {
 
 /// Leaves the guest on `node` without asking for a person's attention.
 pub(crate) fn leave_guest_on_node(turn: &mut CaseContext, id: GuestId, debt: &GuestDebt, node: &NodeName, why: &str) {
-    turn.record_event(Noted::LeftThere { guest: id, name: debt.name.clone(), why: why.to_owned() });
+    turn.record_event(JournalEvent::LeftThere { guest: id, name: debt.name.clone(), why: why.to_owned() });
     set_location(turn, id, GuestLocation::Stays { node: Some(node.clone()), why: why.to_owned() });
 }
 
 pub(crate) fn give_up_return(turn: &mut CaseContext, id: GuestId, debt: &GuestDebt, node: &NodeName, why: &str) {
-    turn.record_event(Noted::StaysAway { guest: id, name: debt.name.clone(), why: why.to_owned() });
+    turn.record_event(JournalEvent::StaysAway { guest: id, name: debt.name.clone(), why: why.to_owned() });
     set_location(turn, id, GuestLocation::Stays { node: Some(node.clone()), why: why.to_owned() });
 }

@@ -7,11 +7,11 @@
 use std::time::Duration;
 
 use pitlane_model::ids::GuestId;
-use pitlane_model::journal::Noted;
+use pitlane_model::journal::JournalEvent;
 use pitlane_model::owed::{GuestAbsence, GuestLocation};
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::time::age_at;
-use pitlane_model::wait::{Source, Wait};
+use pitlane_model::wait::{ReadingSource, Wait};
 
 use super::guest::set_location;
 use crate::turn::CaseContext;
@@ -53,7 +53,7 @@ pub fn track_missing_guest(turn: &mut CaseContext, id: GuestId) -> Result<(), Wa
     }
     let name = debt.name.clone();
     debt.missing = None;
-    turn.record_event(Noted::GuestGone { guest: id, name });
+    turn.record_event(JournalEvent::GuestGone { guest: id, name });
     set_location(turn, id, GuestLocation::Stays { node: None, why: "it no longer exists".to_owned() });
     Ok(())
 }
@@ -63,7 +63,7 @@ fn check_guest_absent(turn: &CaseContext, id: GuestId) -> Result<(), Wait> {
     let view = turn.view;
     view.ensure_guests_visible()?;
     let (privilege, path) = ("VM.Audit", format!("/vms/{id}"));
-    if !view.require_fresh(Source::Privileges, &view.seen.pve.privileges)?.has_privilege(privilege, &path) {
+    if !view.require_fresh(ReadingSource::Privileges, &view.seen.pve.privileges)?.has_privilege(privilege, &path) {
         return Err(Wait::MissingPrivilege { privilege: privilege.to_owned(), path });
     }
     if view.second_snapshot(&turn.case.node)?.is_some_and(|second| second.guests.contains_key(&id)) {

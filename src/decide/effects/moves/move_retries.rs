@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use pitlane_model::ids::GuestId;
-use pitlane_model::journal::Noted;
+use pitlane_model::journal::JournalEvent;
 use pitlane_model::owed::FailedMigrations;
 use pitlane_model::step::StepOutcome;
 use pitlane_model::step_key::StepKey;
@@ -53,7 +53,7 @@ pub(crate) fn check_move(
         None if was_accepted(turn, key, since) => (now, NOT_LISTED.to_owned()),
         None => return MoveResult::NeverStarted,
     };
-    turn.record_event(Noted::MoveFailed { guest: id, error: why.clone() });
+    turn.record_event(JournalEvent::MoveFailed { guest: id, error: why.clone() });
     let phase = turn.case.phase.since();
     let fresh = FailedMigrations { phase, failed: 0, last: at, why: String::new(), cleared: false, given_up: false };
     let tries = turn.case.owed.tries.entry(id).or_insert_with(|| fresh.clone());
@@ -123,7 +123,7 @@ fn give_up_move(turn: &mut CaseContext, id: GuestId, tries: &FailedMigrations, p
     if people_expect_more {
         let name = turn.case.owed.guests.get(&id).map_or_else(String::new, |debt| debt.name.clone());
         let (tries, error) = (tries.failed, tries.why.clone());
-        turn.record_event(Noted::MoveGivenUp { guest: id, name, tries, error });
+        turn.record_event(JournalEvent::MoveGivenUp { guest: id, name, tries, error });
     }
 }
 

@@ -10,7 +10,7 @@ use pitlane_model::observed::{Guest, GuestKind, PowerState};
 use pitlane_model::owed::GuestDebt;
 use pitlane_model::seen::{PortError, Seen, UnseenReason};
 use pitlane_model::time::age_at;
-use pitlane_model::wait::{Source, Wait};
+use pitlane_model::wait::{ReadingSource, Wait};
 
 use crate::effects::moves::first_home::original_home;
 use crate::effects::moves::guest::HOME_NODE_TIMEOUT;
@@ -104,7 +104,7 @@ fn unknown_processor_wait(turn: &CaseContext, debt: &GuestDebt) -> Wait {
         Some(Seen::Unknown { why }) => why.clone(),
         _ => PortError::NotFound(format!("nobody shows the processor of {}", debt.home)),
     };
-    Wait::CannotSee { source: Source::Survey, why: UnseenReason::Unknown(why) }
+    Wait::CannotSee { source: ReadingSource::Survey, why: UnseenReason::Unknown(why) }
 }
 
 /// Checks that HA maintenance may end, because HA then migrates its guests back live without asking. If one would meet
@@ -134,10 +134,10 @@ pub fn check_ha_failback(turn: &CaseContext) -> Result<(), Wait> {
         let brings = rules.resources.get(&id).is_some_and(|resource| resource.requested == "started")
             && !is_failback_disabled(id, rules);
         if brings && home_has_older_packages(turn, guest, debt) {
-            return Err(Wait::HaBringsToOlder { guest: id, node: node.clone() });
+            return Err(Wait::HaFailbackToOlder { guest: id, node: node.clone() });
         }
         if brings && let Some(why) = live_incompatibility(turn, id, guest, debt)? {
-            return Err(Wait::HaBringsHome { guest: id, node: node.clone(), why });
+            return Err(Wait::HaFailbackCpuMismatch { guest: id, node: node.clone(), why });
         }
     }
     Ok(())

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use pitlane_model::case::Phase;
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::journal::Noted;
+use pitlane_model::journal::JournalEvent;
 use pitlane_model::observed::Guest;
 use pitlane_model::owed::{GuestDebt, GuestLocation};
 use pitlane_model::plan::{MoveMethod, PlannedMigration};
@@ -182,7 +182,7 @@ pub fn start_return_migration(
     if !planned {
         return false;
     }
-    turn.record_event(Noted::GoesHome { guest: id, name: debt.name.clone(), how });
+    turn.record_event(JournalEvent::GoesHome { guest: id, name: debt.name.clone(), how });
     let since = turn.view.now;
     set_location(turn, id, GuestLocation::Returning { from: guest.node.clone(), since });
     true

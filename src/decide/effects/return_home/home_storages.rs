@@ -49,7 +49,7 @@ pub fn wait_for_ha_storages(turn: &CaseContext) -> Result<(), Wait> {
 fn check_storages(turn: &CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) -> Result<(), Wait> {
     let detail = match turn.view.guest_detail(id) {
         Ok(detail) => detail,
-        Err(unread) if unread.wants_a_deeper_look() => return Err(unread),
+        Err(unread) if unread.needs_detailed_read() => return Err(unread),
         // A guest that cannot be read does not hold up the others.
         Err(_) => return Ok(()),
     };

@@ -11,7 +11,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::journal::Noted;
+use pitlane_model::journal::JournalEvent;
 use pitlane_model::observed::{Guest, PowerState};
 use pitlane_model::owed::{GuestDebt, GuestLocation};
 use pitlane_model::step::StepAction;
@@ -188,7 +188,7 @@ fn complete_return(turn: &mut CaseContext, id: GuestId, guest: &Guest, debt: &Gu
         match (debt.ha && guest.ha, ha_failback::ha_refusal(turn, id, guest)?) {
             // The guest is on its home node, and HA will not start it until a person intervenes.
             (true, Some(why)) => {
-                turn.record_event(Noted::StaysDown { guest: id, name: debt.name.clone(), why });
+                turn.record_event(JournalEvent::StaysDown { guest: id, name: debt.name.clone(), why });
                 set_location(turn, id, GuestLocation::Home);
             }
             // HA starts its own guests.
@@ -204,7 +204,7 @@ fn complete_return(turn: &mut CaseContext, id: GuestId, guest: &Guest, debt: &Gu
         _ => Some(None),
     };
     if let Some(took) = journal_duration {
-        turn.record_event(Noted::Home { guest: id, name: debt.name.clone(), took });
+        turn.record_event(JournalEvent::GuestHome { guest: id, name: debt.name.clone(), took });
     }
     set_location(turn, id, GuestLocation::Home);
     Ok(())
@@ -331,7 +331,7 @@ fn start_returned_guest(turn: &mut CaseContext, id: GuestId, guest: &Guest, debt
     let planned = turn.plan_step(&key, action, START_SETTLE_TIME);
     if planned {
         if tries == 0 {
-            turn.record_event(Noted::StartedAgain { guest: id, name: debt.name.clone() });
+            turn.record_event(JournalEvent::StartedAgain { guest: id, name: debt.name.clone() });
         }
         let since = turn.view.now;
         set_location(turn, id, GuestLocation::Returning { from: guest.node.clone(), since });

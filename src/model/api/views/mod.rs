@@ -25,7 +25,7 @@ use crate::case::time_box::TimeBox;
 use crate::case::{Case, PhaseName};
 use crate::fault::{Fault, UnmappedAlert};
 use crate::ids::{CaseId, NodeName, RequestId};
-use crate::journal::Note;
+use crate::journal::JournalEntry;
 use crate::observed::Observed;
 use crate::owed::Owed;
 use crate::owed::undo_commands;
@@ -380,11 +380,11 @@ pub struct JournalLine {
     pub seq: u64,
     pub at: Time,
     pub text: String,
-    pub note: Note,
+    pub note: JournalEntry,
 }
 
-impl From<(u64, Note)> for JournalLine {
-    fn from((seq, entry): (u64, Note)) -> Self {
+impl From<(u64, JournalEntry)> for JournalLine {
+    fn from((seq, entry): (u64, JournalEntry)) -> Self {
         Self { seq, at: entry.at, text: one_line(&entry.what.to_string()), note: entry }
     }
 }

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::JournalLine;
 use crate::case::{Case, Phase};
 use crate::ids::{GuestId, NodeName};
-use crate::journal::Noted;
+use crate::journal::JournalEvent;
 use crate::owed::{GuestDebt, GuestLocation};
 use crate::plan::PlannedMigration;
 use crate::time::{Time, time_after};
@@ -80,24 +80,25 @@ pub fn collect_guest_moves<'a>(
             known.to = to.cloned();
         };
         match &line.note.what {
-            Noted::Leaves { guest, name, to, .. } | Noted::MakesRoom { guest, name, to, .. } => {
+            JournalEvent::GuestLeaves { guest, name, to, .. } | JournalEvent::MakesRoom { guest, name, to, .. } => {
                 begins(*guest, name, Some(to));
             }
-            Noted::HaMoves { guest, name, to } => begins(*guest, name, to.as_ref()),
-            Noted::GoesHome { guest, name, .. } | Noted::HaBringsHome { guest, name } => {
+            JournalEvent::HaMoves { guest, name, to } => begins(*guest, name, to.as_ref()),
+            JournalEvent::GoesHome { guest, name, .. } | JournalEvent::HaBringsHome { guest, name } => {
                 begins(*guest, name, None);
             }
             // HA may start and finish a migration between two observations. Then the journal has only the arrival.
-            Noted::Arrived { guest, name, node, .. } | Noted::MovedByOthers { guest, name, node } => {
+            JournalEvent::GuestArrived { guest, name, node, .. }
+            | JournalEvent::MovedByOthers { guest, name, node } => {
                 let known = all.entry(*guest).or_insert_with(|| GuestMove::new(*guest, name, None));
                 (known.to, known.ended, known.failed) = (Some(node.clone()), Some(line.at), false);
             }
-            Noted::Home { guest, name, .. }
+            JournalEvent::GuestHome { guest, name, .. }
                 if all.contains_key(guest) || case.owed.guests.get(guest).is_some_and(|debt| debt.ha) =>
             {
                 all.entry(*guest).or_insert_with(|| GuestMove::new(*guest, name, None)).ended = Some(line.at);
             }
-            Noted::MoveFailed { guest, .. } | Noted::MoveCancelled { guest, .. } => {
+            JournalEvent::MoveFailed { guest, .. } | JournalEvent::MoveCancelled { guest, .. } => {
                 if let Some(known) = all.get_mut(guest) {
                     (known.ended, known.failed) = (Some(line.at), true);
                 }

@@ -9,7 +9,7 @@ use pitlane_model::api::views::{UnreadableDeliveries, UnreadableDelivery};
 use pitlane_model::case::{Case, CaseOrigin, Handover, Phase};
 use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::{CaseId, RequestId};
-use pitlane_model::journal::{Note, Noted};
+use pitlane_model::journal::{JournalEntry, JournalEvent};
 use pitlane_model::owed::{Debt, Owed, WorkOrderDebt};
 use pitlane_model::rates::{DrainForecast, DrainTimes, ForecastBasis};
 use pitlane_model::request::{OperatorRequest, RequestReply};
@@ -177,22 +177,27 @@ impl ArchivePort for FakeWebStore {
         Ok((id == CaseId(7)).then(|| self.current_case()))
     }
 
-    async fn read_journal(&self, case: Option<CaseId>, after: u64, _: usize) -> Result<Vec<(u64, Note)>, PortError> {
-        let what = Noted::PersonOpened { node: "pve2".into(), by: "alice".into(), reason: "fan".into() };
+    async fn read_journal(
+        &self,
+        case: Option<CaseId>,
+        after: u64,
+        _: usize,
+    ) -> Result<Vec<(u64, JournalEntry)>, PortError> {
+        let what = JournalEvent::PersonOpened { node: "pve2".into(), by: "alice".into(), reason: "fan".into() };
         let mut all = vec![what];
         let untrusted = self.untrusted_text();
         if !untrusted.is_empty() {
             let (by, text) = (pitlane_model::ids::Person::from(untrusted.as_str()), untrusted);
             let technician = || pitlane_model::ids::Person::from("technician at the machine");
             all.extend([
-                Noted::PersonOpened { node: "pve2".into(), by: by.clone(), reason: text.clone() },
-                Noted::Remark { by, text: text.clone() },
-                Noted::Remark { by: technician(), text: text.clone() },
-                Noted::ClaimedDone { by: technician(), note: text },
+                JournalEvent::PersonOpened { node: "pve2".into(), by: by.clone(), reason: text.clone() },
+                JournalEvent::Remark { by, text: text.clone() },
+                JournalEvent::Remark { by: technician(), text: text.clone() },
+                JournalEvent::ClaimedDone { by: technician(), note: text },
             ]);
         }
         let wanted = after < 1 && case != Some(CaseId(8));
-        let entry = |what| Note { at: after_noon(0), case: Some(CaseId(7)), what };
+        let entry = |what| JournalEntry { at: after_noon(0), case: Some(CaseId(7)), what };
         Ok((1..).zip(all.into_iter().map(entry)).filter(|_| wanted).collect())
     }
 

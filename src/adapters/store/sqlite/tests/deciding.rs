@@ -110,7 +110,7 @@ async fn a_planned_step_is_owed_until_it_is_recorded_and_counts_its_tries() {
 #[tokio::test]
 async fn closed_cases_are_remembered_for_thirty_days_with_the_time_of_their_drain() {
     let bench = StoreFixture::new();
-    let drained = journal_entry(1, Noted::DrainBegins { node: "pve1".into() });
+    let drained = journal_entry(1, JournalEvent::DrainBegins { node: "pve1".into() });
     let first =
         TurnDecision { cases: vec![fan_case(1, confirming_phase())], notes: vec![drained], ..TurnDecision::default() };
     bench.commit(first).await.expect("commits");

@@ -20,7 +20,7 @@ use pitlane_model::alert::{AlertEpisode, AlertEpisodes};
 use pitlane_model::case::{Case, CaseEnding, CaseOrigin, Phase};
 use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::{CaseId, Fingerprint, NodeName, Person, RequestId, TicketRef};
-use pitlane_model::journal::{Note, Noted};
+use pitlane_model::journal::{JournalEntry, JournalEvent};
 use pitlane_model::notice::{ChannelName, NoticeId};
 use pitlane_model::observed::WorkOrderStatus;
 use pitlane_model::owed::{Debt, Owed};
@@ -127,12 +127,12 @@ fn confirming_phase() -> Phase {
     Phase::Confirming { since: time_at(0) }
 }
 
-fn journal_entry(case: u64, what: Noted) -> Note {
-    Note { at: time_at(1), case: Some(CaseId(case)), what }
+fn journal_entry(case: u64, what: JournalEvent) -> JournalEntry {
+    JournalEntry { at: time_at(1), case: Some(CaseId(case)), what }
 }
 
-fn remark_event(text: &str) -> Noted {
-    Noted::Remark { by: Person::from("anna"), text: text.into() }
+fn remark_event(text: &str) -> JournalEvent {
+    JournalEvent::Remark { by: Person::from("anna"), text: text.into() }
 }
 
 fn comment_step(case: u64, subject: &str) -> Step {

@@ -4,13 +4,13 @@ use super::Wait;
 
 impl Wait {
     /// What would have happened without the check; `None` if there is nothing to add to the message.
-    pub fn would_have(&self) -> Option<&'static str> {
+    pub fn prevented_harm(&self) -> Option<&'static str> {
         use Wait::*;
         Some(match self {
-            CannotSee { .. } | NoQuorum { .. } | EmptyAnswer { .. } | HostUnknown { .. } => {
+            CannotSee { .. } | NoQuorum { .. } | NoPgsCounted { .. } | HostUnknown { .. } => {
                 "the node would have been emptied without knowing whether that is safe"
             }
-            QuorumAfter { .. } | TwoNodesOnly => {
+            QuorumAtRisk { .. } | TwoNodesOnly => {
                 "the others would have lost their majority: HA would have fenced them, \
                  and every guest would have stopped"
             }
@@ -26,7 +26,7 @@ impl Wait {
             GuestLocked { .. } | BackupRunning { .. } | ForeignMove { .. } => {
                 "somebody else's work on a guest would have been broken off, or the move would have failed at its lock"
             }
-            CephNoQuorum { .. } | MonsAfter { .. } => {
+            CephNoQuorum { .. } | MonQuorumAtRisk { .. } => {
                 "Ceph's monitors would have lost their majority, and every disk would have stood still"
             }
             CephHealth { .. } | PgsUnclean { .. } | OsdsDown { .. } => {
@@ -40,14 +40,14 @@ impl Wait {
             | HelperLimit { .. }
             | DomainOut { .. }
             | SharedBudgetSpent { .. }
-            | NoSpareFor { .. }
+            | NoSpareCapacity { .. }
             | NoSpareQuorum { .. } => {
                 "two nodes would have been out at once, and a third failure would have found no room"
             }
-            ManyAlarm { .. } | Correlated { .. } => {
+            TooManyAlarms { .. } | CorrelatedAlarms { .. } => {
                 "guests would have been moved from one warm node to the next, away from nothing"
             }
-            DrainsToday { .. } | AttemptsSpent { .. } => {
+            DailyDrainLimit { .. } | NodeDrainLimit { .. } => {
                 "guests would have been moved again and again for something that moving them does not mend"
             }
             OutsideWindow { .. } => {
