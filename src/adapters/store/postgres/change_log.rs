@@ -30,6 +30,9 @@ struct ChangeLogEntry {
     keys: Option<Vec<EpisodeKey>>,
 }
 
+pitlane_model::impl_from_json!(ChangeLogEntry);
+pitlane_model::impl_to_json!(ChangeLogEntry);
+
 impl Record for ChangeLogEntry {
     const KIND: &'static str = "episode-changes";
 
