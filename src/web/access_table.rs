@@ -1,4 +1,4 @@
-//! Access control: one table of all routes, and the one middleware that checks requests against it.
+//! Access control: the one middleware that checks requests against the table that `Routes` builds.
 //!
 //! A route that is not in the table is refused. The table gives the right needed to reach a route; a stored request
 //! also needs the right that [`AccessRight::required_for`] returns for it.
@@ -27,17 +27,28 @@ pub enum RouteAccess {
     Page(AccessRight),
 }
 
-use AccessRight::{Approve, DeliverAlerts, Operate, View};
-use RouteAccess::{Api, Open, Page};
+/// One route in the access table, with its path exactly as in the router.
+#[derive(Clone, Copy, Debug)]
+pub struct AccessEntry {
+    pub method: &'static str,
+    pub path: &'static str,
+    pub access: RouteAccess,
+}
 
-/// The state that the access check needs.
+/// The state of the [`enforce_access`] middleware.
+#[derive(Clone)]
+pub(crate) struct RouteGuard {
+    pub gate: AccessGate,
+    pub table: Arc<[AccessEntry]>,
+}
+
+/// What is needed to authenticate a caller.
 #[derive(Clone)]
 pub(crate) struct AccessGate {
     pub access: Arc<AcceptedTokens>,
     pub rate_limiter: Arc<RateLimiter>,
     /// The cluster of a fleet that these routes belong to, if any.
     pub cluster: Option<ClusterName>,
-    pub table: &'static [(&'static str, &'static str, RouteAccess)],
 }
 
 impl AccessGate {
@@ -47,106 +58,25 @@ impl AccessGate {
     }
 }
 
-/// Every route, with its path exactly as in the router.
-pub const ROUTE_ACCESS: [(&str, &str, RouteAccess); 77] = [
-    ("GET", "/livez", Open),
-    ("GET", "/readyz", Open),
-    ("POST", "/alerts/alertmanager", Api(DeliverAlerts)),
-    ("GET", "/metrics", Api(View)),
-    ("GET", "/api/v1/status", Api(View)),
-    ("GET", "/api/v1/nodes", Api(View)),
-    ("GET", "/api/v1/nodes/{node}/verdict", Api(View)),
-    ("GET", "/api/v1/faults", Api(View)),
-    ("GET", "/api/v1/cases", Api(View)),
-    ("GET", "/api/v1/cases/{case}", Api(View)),
-    ("GET", "/api/v1/cases/{case}/report", Api(View)),
-    ("GET", "/api/v1/reports", Api(View)),
-    ("GET", "/api/v1/journal", Api(View)),
-    ("GET", "/api/v1/events", Api(View)),
-    ("GET", "/api/v1/openapi.yaml", Open),
-    ("GET", "/api/v1/owed", Api(View)),
-    ("GET", "/api/v1/observed", Api(View)),
-    ("GET", "/api/v1/alerts/unreadable", Api(View)),
-    ("GET", "/api/v1/requests/{request}", Api(View)),
-    // Each kind of request is checked for its own right when it is submitted.
-    ("POST", "/api/v1/requests", Api(View)),
-    ("POST", "/api/v1/reload", Api(Operate)),
-    ("GET", "/api/v1/news", Api(View)),
-    ("POST", "/api/v1/news/posts", Api(Operate)),
-    ("POST", "/api/v1/news/shifts", Api(Operate)),
-    ("POST", "/api/v1/news/merge", Api(Operate)),
-    ("GET", "/style.css", Open),
-    ("GET", "/live.js", Open),
-    ("GET", "/login", Open),
-    ("POST", "/login", Open),
-    ("POST", "/logout", Open),
-    ("GET", "/", Page(View)),
-    ("GET", "/nodes/{node}", Page(View)),
-    ("GET", "/cases", Page(View)),
-    ("GET", "/cases/{case}", Page(View)),
-    ("GET", "/cases/{case}/report", Page(View)),
-    ("GET", "/cases/{case}/photos/{photo}", Page(View)),
-    ("GET", "/reports", Page(View)),
-    ("POST", "/cases/{case}/{ask}", Page(View)),
-    ("GET", "/verdict", Page(View)),
-    ("POST", "/drain", Page(Operate)),
-    ("POST", "/pause", Page(Operate)),
-    ("POST", "/resume", Page(Operate)),
-    ("POST", "/reload", Page(Operate)),
-    ("GET", "/news", Page(View)),
-    ("POST", "/news/post", Page(Operate)),
-    ("POST", "/news/shift", Page(Operate)),
-    ("GET", "/api/v1/rounds", Api(View)),
-    ("GET", "/api/v1/rounds/{round}", Api(View)),
-    ("GET", "/api/v1/rounds/{round}/report", Api(View)),
-    // A POST, but it only computes a plan and changes nothing.
-    ("POST", "/api/v1/round-plan", Api(View)),
-    ("GET", "/rounds", Page(View)),
-    ("POST", "/rounds", Page(Operate)),
-    ("GET", "/rounds/{round}", Page(View)),
-    ("POST", "/rounds/{round}/{ask}", Page(View)),
-    ("GET", "/api/v1/recovery", Api(View)),
-    ("GET", "/recovery", Page(View)),
-    ("POST", "/recovery", Page(Operate)),
-    ("GET", "/recovery/{node}", Page(View)),
-    ("POST", "/recovery/{node}/{ask}", Page(Operate)),
-    ("POST", "/cases/{case}/vendor", Page(AccessRight::Report)),
-    // These routes reveal customers' names and addresses, so they need at least the right to approve letters.
-    ("GET", "/api/v1/cases/{case}/customers", Api(Approve)),
-    ("GET", "/api/v1/cases/{case}/customers/{customer}/preview", Api(Approve)),
-    ("POST", "/api/v1/cases/{case}/customers/{customer}/test", Api(Approve)),
-    ("POST", "/api/v1/cases/{case}/customers/{customer}/answer", Api(Operate)),
-    ("GET", "/api/v1/customers/{customer}", Api(Operate)),
-    ("POST", "/api/v1/customers/{customer}/forget", Api(Operate)),
-    ("GET", "/cases/{case}/customers", Page(Approve)),
-    ("GET", "/cases/{case}/customers/{customer}", Page(Approve)),
-    ("POST", "/cases/{case}/customers/{customer}/test", Page(Approve)),
-    ("POST", "/cases/{case}/customers/{customer}/answer", Page(Operate)),
-    ("GET", "/customers/{customer}", Page(Operate)),
-    ("POST", "/customers/{customer}/forget", Page(Operate)),
-    // These routes are protected by their own secret, which their handlers check.
-    ("GET", "/job/{code}", Open),
-    ("POST", "/job/{code}/{what}", Open),
-    ("POST", "/job/{code}/photo", Open),
-    ("POST", "/tickets/hook/{secret}", Open),
-    ("POST", "/tickets/hook", Open),
-];
-
 /// Looks up a route. For an unsupported method it uses another method's entry, so that only authorized callers get the
 /// 405 response.
-fn find_route_access(table: &[(&str, &str, RouteAccess)], method: &Method, path: &str) -> Option<RouteAccess> {
+fn find_route_access(table: &[AccessEntry], method: &Method, path: &str) -> Option<RouteAccess> {
     let method = if method == Method::HEAD { "GET" } else { method.as_str() };
-    let here = || table.iter().filter(|(_, at, _)| *at == path);
-    here().find(|(how, ..)| *how == method).or_else(|| here().next()).map(|(.., entry)| *entry)
+    let here = || table.iter().filter(|entry| entry.path == path);
+    here().find(|entry| entry.method == method).or_else(|| here().next()).map(|entry| entry.access)
 }
 
 /// Middleware that attaches the authenticated caller to the request, or else refuses it.
-pub async fn enforce_access(State(gate): State<AccessGate>, mut request: Request, next: Next) -> Response {
+pub async fn enforce_access(
+    State(RouteGuard { gate, table }): State<RouteGuard>,
+    mut request: Request,
+    next: Next,
+) -> Response {
     let Some(path) = request.extensions().get::<MatchedPath>().map(|path| path.as_str().to_owned()) else {
         // No route matched, and the 404 response reveals nothing.
         return next.run(request).await;
     };
-    match authorize_request(&gate, &request, &path) {
+    match authorize_request(&gate, &table, &request, &path) {
         Ok(Some(who)) => drop(request.extensions_mut().insert(who)),
         Ok(None) => {}
         Err(AccessDenied::NeedsLogin) => return Redirect::to(&format!("{}/login", gate.base_path())).into_response(),
@@ -166,11 +96,16 @@ impl From<HttpRefusal> for AccessDenied {
     }
 }
 
-fn authorize_request(gate: &AccessGate, request: &Request, path: &str) -> Result<Option<Caller>, AccessDenied> {
+fn authorize_request(
+    gate: &AccessGate,
+    table: &[AccessEntry],
+    request: &Request,
+    path: &str,
+) -> Result<Option<Caller>, AccessDenied> {
     let (headers, method) = (request.headers(), request.method());
     let peer = request.extensions().get::<PeerAddress>().copied().unwrap_or_default();
     let certificate = request.extensions().get::<KnownClient>();
-    let entry = find_route_access(gate.table, method, path).ok_or(HttpRefusal::Closed)?;
+    let entry = find_route_access(table, method, path).ok_or(HttpRefusal::Closed)?;
     let (token, right) = match entry {
         RouteAccess::Open => return Ok(None),
         RouteAccess::Api(right) => (bearer_token(headers), right),

@@ -8,12 +8,11 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use axum::Router;
-use axum::extract::{DefaultBodyLimit, FromRef, Request, State};
+use axum::extract::{FromRef, Request, State};
 use axum::http::uri::PathAndQuery;
 use axum::http::{StatusCode, Uri};
-use axum::middleware::{from_fn_with_state, map_response};
+use axum::middleware::map_response;
 use axum::response::{IntoResponse, Response};
-use axum::routing::{get, post};
 use maud::{Markup, html};
 use pitlane_model::api::access::AccessRight::{DeliverAlerts, Operate, View};
 use pitlane_model::api::views::{ActiveConfig, ClusterSummary, TurnSnapshot, UnreadableDeliveries};
@@ -24,32 +23,16 @@ use prometheus::proto::MetricFamily;
 use tokio::sync::watch;
 use tower::ServiceExt;
 use tower_http::catch_panic::CatchPanicLayer;
-use tower_http::timeout::TimeoutLayer;
 
-use super::access_table::{self, AccessGate, RouteAccess};
+use super::access_table::AccessGate;
 use super::auth::{AcceptedTokens, Caller};
 use super::console::{self, ConsoleUser, StatusMark};
 use super::error::{self, HttpRefusal};
 use super::requests::reload_configuration;
 use super::{BODY_MAX, RESPONSE_TIMEOUT, RateLimiter, add_security_headers, health};
+use crate::access_table::RouteAccess::{Api, Open, Page};
 use crate::json::Json;
-
-/// The access table of the fleet's own routes. Each cluster guards its routes under `/clusters/NAME` itself.
-pub const FLEET_ROUTE_ACCESS: [(&str, &str, RouteAccess); 13] = [
-    ("GET", "/livez", RouteAccess::Open),
-    ("GET", "/readyz", RouteAccess::Open),
-    ("POST", "/alerts/alertmanager", RouteAccess::Api(DeliverAlerts)),
-    ("GET", "/metrics", RouteAccess::Api(View)),
-    ("GET", "/api/v1/clusters", RouteAccess::Api(View)),
-    ("GET", "/api/v1/alerts/unreadable", RouteAccess::Api(View)),
-    ("POST", "/api/v1/reload", RouteAccess::Api(Operate)),
-    ("GET", "/", RouteAccess::Page(View)),
-    ("GET", "/style.css", RouteAccess::Open),
-    ("GET", "/live.js", RouteAccess::Open),
-    ("GET", "/login", RouteAccess::Open),
-    ("POST", "/login", RouteAccess::Open),
-    ("POST", "/logout", RouteAccess::Open),
-];
+use crate::routes::Routes;
 
 /// The error for a cluster's API route that was requested without a cluster name.
 const CLUSTER_MISSING: &str =
@@ -84,36 +67,29 @@ pub struct FleetWebContext {
 impl FromRef<FleetWebContext> for AccessGate {
     fn from_ref(front: &FleetWebContext) -> Self {
         let FleetWebContext { access, rate_limiter, .. } = front;
-        AccessGate {
-            access: access.clone(),
-            rate_limiter: rate_limiter.clone(),
-            cluster: None,
-            table: &FLEET_ROUTE_ACCESS,
-        }
+        AccessGate { access: access.clone(), rate_limiter: rate_limiter.clone(), cluster: None }
     }
 }
 
 /// Builds the fleet's router. `alerts` receives the alerts for all clusters.
 pub fn fleet_router(front: FleetWebContext, alerts: Router) -> Router {
-    let guard = || from_fn_with_state(AccessGate::from_ref(&front), access_table::enforce_access);
-    let own = Router::new()
-        .route("/livez", get(health::get_liveness))
-        .route("/readyz", get(get_fleet_readiness))
-        .route("/metrics", get(get_fleet_metrics))
-        .route("/api/v1/clusters", get(get_clusters))
-        .route("/api/v1/alerts/unreadable", get(get_unrouted_deliveries))
-        .route("/api/v1/reload", post(post_fleet_reload))
-        .route("/", get(show_fleet_page))
-        .route("/style.css", get(console::serve_stylesheet))
-        .route("/live.js", get(console::serve_live_script))
-        .route("/login", get(console::show_login_page).post(console::log_in))
-        .route("/logout", post(console::log_out))
-        .method_not_allowed_fallback(error::method_not_allowed)
-        .layer(DefaultBodyLimit::max(BODY_MAX))
-        .layer(TimeoutLayer::with_status_code(StatusCode::GATEWAY_TIMEOUT, RESPONSE_TIMEOUT))
-        .layer(guard())
-        .with_state(front.clone())
-        .merge(alerts.layer(guard()))
+    let own = Routes::new()
+        .get("/livez", Open, health::get_liveness)
+        .get("/readyz", Open, get_fleet_readiness)
+        .get("/metrics", Api(View), get_fleet_metrics)
+        .get("/api/v1/clusters", Api(View), get_clusters)
+        .get("/api/v1/alerts/unreadable", Api(View), get_unrouted_deliveries)
+        .post("/api/v1/reload", Api(Operate), post_fleet_reload)
+        .get("/", Page(View), show_fleet_page)
+        .get("/style.css", Open, console::serve_stylesheet)
+        .get("/live.js", Open, console::serve_live_script)
+        .get("/login", Open, console::show_login_page)
+        .post("/login", Open, console::log_in)
+        .post("/logout", Open, console::log_out)
+        .allow_webhook("/alerts/alertmanager", Api(DeliverAlerts))
+        .map_router(|router| router.method_not_allowed_fallback(error::method_not_allowed))
+        .with_limits(BODY_MAX, RESPONSE_TIMEOUT)
+        .into_guarded_router(front.clone(), AccessGate::from_ref(&front), alerts)
         .layer(CatchPanicLayer::custom(error::panic_response))
         .layer(map_response(add_security_headers));
     // Each cluster's router does its own access checks and adds its own security headers.

@@ -24,6 +24,7 @@ mod replaceable_router;
 mod reports;
 mod requests;
 mod rounds;
+mod routes;
 mod serve;
 pub mod status_page;
 mod write_timeout;
@@ -32,16 +33,16 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use access_table::AccessGate;
-pub use access_table::{ROUTE_ACCESS, RouteAccess};
+use access_table::RouteAccess::{Api, Open};
 pub use auth::{AcceptedTokens, Caller};
 use axum::Router;
-use axum::extract::{DefaultBodyLimit, FromRef};
-use axum::http::{HeaderValue, StatusCode, header};
+use axum::extract::FromRef;
+use axum::http::{HeaderValue, header};
 use axum::middleware::{from_fn_with_state, map_response};
 use axum::response::Response;
-use axum::routing::{get, post};
 pub use client_certificates::CertificateClients;
-pub use fleet::{FLEET_ROUTE_ACCESS, FleetMember, FleetWebContext, fleet_router};
+pub use fleet::{FleetMember, FleetWebContext, fleet_router};
+use pitlane_model::api::access::AccessRight::{DeliverAlerts, Operate, View};
 use pitlane_model::api::job_sheet::JobSheetSettings;
 use pitlane_model::api::views::TurnSnapshot;
 use pitlane_model::ids::ClusterName;
@@ -49,10 +50,10 @@ use pitlane_model::rules::Rules;
 use pitlane_ports::{ArchivePort, Clock, ConfigPort, LetterPorts, LiveQueries, RecordPort, StorePort};
 pub use rate_limit::RateLimiter;
 pub use replaceable_router::{RouterReplacer, replaceable_router};
+use routes::Routes;
 pub use serve::{BoundListener, ConnectionLimits, TlsRenewer, load_tls_config, serve_http, serve_with_limits};
 use tokio::sync::{Notify, watch};
 use tower_http::catch_panic::CatchPanicLayer;
-use tower_http::timeout::TimeoutLayer;
 
 /// The size limit for request bodies, which are only a few lines of JSON.
 const BODY_MAX: usize = 64 << 10;
@@ -105,12 +106,7 @@ impl FromRef<WebState> for AccessGate {
 impl WebState {
     fn access_gate(&self) -> AccessGate {
         let WebContext { access, rate_limiter, cluster, .. } = &self.app;
-        AccessGate {
-            access: access.clone(),
-            rate_limiter: rate_limiter.clone(),
-            cluster: cluster.clone(),
-            table: &ROUTE_ACCESS,
-        }
+        AccessGate { access: access.clone(), rate_limiter: rate_limiter.clone(), cluster: cluster.clone() }
     }
 
     /// The path prefix of all links on this cluster's pages.
@@ -131,47 +127,52 @@ impl std::ops::Deref for WebState {
 /// own bodies with their own limits. One access table governs all routes, including these.
 pub fn cluster_router(app: WebContext, extra_routes: Router) -> Router {
     let shared = WebState { app, recent_verdicts: Arc::default() };
-    let guard = || from_fn_with_state(shared.access_gate(), access_table::enforce_access);
-    let own = Router::new()
-        .route("/api/v1/status", get(api::get_status))
-        .route("/api/v1/nodes", get(api::get_nodes))
-        .route("/api/v1/nodes/{node}/verdict", get(api::get_verdict))
-        .route("/api/v1/faults", get(api::get_faults))
-        .route("/api/v1/cases", get(api::get_cases))
-        .route("/api/v1/cases/{case}", get(api::get_case))
-        .route("/api/v1/cases/{case}/report", get(reports::get_case_report))
-        .route("/api/v1/recovery", get(recovery::api::get_recovery))
-        .route("/api/v1/reports", get(reports::get_reports))
-        .route("/api/v1/journal", get(api::get_journal))
-        .route("/api/v1/events", get(events::stream_journal_events))
-        .route("/api/v1/openapi.yaml", get(api::get_openapi_spec))
-        .route("/api/v1/owed", get(api::get_owed))
-        .route("/api/v1/observed", get(api::get_observed))
-        .route("/api/v1/alerts/unreadable", get(api::get_unreadable_deliveries))
-        .route("/api/v1/news", get(status_page::api::get_status_page))
-        .route("/api/v1/news/posts", post(status_page::api::post_status_update))
-        .route("/api/v1/news/shifts", post(status_page::api::post_shift))
-        .route("/api/v1/news/merge", post(status_page::api::post_merged_posts))
-        .route("/api/v1/reload", post(requests::post_reload))
-        .route("/api/v1/requests", post(requests::post_request))
-        .route("/api/v1/requests/{request}", get(requests::get_request_reply))
-        .route("/metrics", get(health::get_metrics))
-        .route("/livez", get(health::get_liveness))
-        .route("/readyz", get(health::get_readiness))
-        .merge(customers::api::customer_api_routes())
-        .merge(console::console_routes());
-    own.fallback(error::route_not_found)
-        .method_not_allowed_fallback(error::method_not_allowed)
-        .layer(DefaultBodyLimit::max(BODY_MAX))
-        .layer(TimeoutLayer::with_status_code(StatusCode::GATEWAY_TIMEOUT, RESPONSE_TIMEOUT))
-        .merge(console::upload_routes())
-        .merge(rounds::api::round_api_routes())
-        .layer(guard())
-        .with_state(shared.clone())
-        .merge(extra_routes.layer(guard()))
+    cluster_routes()
+        .into_guarded_router(shared.clone(), shared.access_gate(), extra_routes)
         .layer(from_fn_with_state(shared.access_gate(), console::refusals_to_html))
         .layer(CatchPanicLayer::custom(error::panic_response))
         .layer(map_response(add_security_headers))
+}
+
+fn cluster_routes() -> Routes<WebState> {
+    Routes::new()
+        .get("/api/v1/status", Api(View), api::get_status)
+        .get("/api/v1/nodes", Api(View), api::get_nodes)
+        .get("/api/v1/nodes/{node}/verdict", Api(View), api::get_verdict)
+        .get("/api/v1/faults", Api(View), api::get_faults)
+        .get("/api/v1/cases", Api(View), api::get_cases)
+        .get("/api/v1/cases/{case}", Api(View), api::get_case)
+        .get("/api/v1/cases/{case}/report", Api(View), reports::get_case_report)
+        .get("/api/v1/recovery", Api(View), recovery::api::get_recovery)
+        .get("/api/v1/reports", Api(View), reports::get_reports)
+        .get("/api/v1/journal", Api(View), api::get_journal)
+        .get("/api/v1/events", Api(View), events::stream_journal_events)
+        .get("/api/v1/openapi.yaml", Open, api::get_openapi_spec)
+        .get("/api/v1/owed", Api(View), api::get_owed)
+        .get("/api/v1/observed", Api(View), api::get_observed)
+        .get("/api/v1/alerts/unreadable", Api(View), api::get_unreadable_deliveries)
+        .get("/api/v1/news", Api(View), status_page::api::get_status_page)
+        .post("/api/v1/news/posts", Api(Operate), status_page::api::post_status_update)
+        .post("/api/v1/news/shifts", Api(Operate), status_page::api::post_shift)
+        .post("/api/v1/news/merge", Api(Operate), status_page::api::post_merged_posts)
+        .post("/api/v1/reload", Api(Operate), requests::post_reload)
+        // Each kind of request is checked for its own right when it is submitted.
+        .post("/api/v1/requests", Api(View), requests::post_request)
+        .get("/api/v1/requests/{request}", Api(View), requests::get_request_reply)
+        .get("/metrics", Api(View), health::get_metrics)
+        .get("/livez", Open, health::get_liveness)
+        .get("/readyz", Open, health::get_readiness)
+        .merge(customers::api::customer_api_routes())
+        .merge(console::console_routes())
+        .map_router(|router| router.fallback(error::route_not_found).method_not_allowed_fallback(error::method_not_allowed))
+        .with_limits(BODY_MAX, RESPONSE_TIMEOUT)
+        // These have limits of their own.
+        .merge(console::upload_routes())
+        .merge(rounds::api::round_api_routes())
+        .allow_webhook("/alerts/alertmanager", Api(DeliverAlerts))
+        // The ticket system's webhook checks a secret of its own.
+        .allow_webhook("/tickets/hook/{secret}", Open)
+        .allow_webhook("/tickets/hook", Open)
 }
 
 /// Adds the headers that forbid caching, framing, content sniffing and loading from other origins.

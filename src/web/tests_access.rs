@@ -7,9 +7,9 @@ use pitlane_model::request::RequestKind;
 use serde_json::json;
 use tower::ServiceExt;
 
-use super::access_table::{ROUTE_ACCESS, RouteAccess};
 use super::tests::fakes::{WebFixture, web_fixture};
 use super::tests::{api_post_request, body_text, send_request};
+use crate::access_table::{AccessEntry, RouteAccess};
 
 /// The credentials that a test request presents.
 #[derive(Clone, Copy, Debug)]
@@ -70,7 +70,8 @@ async fn denial_status(
 #[tokio::test]
 async fn each_route_admits_exactly_the_roles_in_the_access_table() {
     let mut asked = 0;
-    for (method, path, entry) in ROUTE_ACCESS {
+    let table = crate::cluster_routes().table;
+    for &AccessEntry { method, path, access: entry } in &table {
         // Requests are rate-limited by user and by client address, so each route gets a fresh fixture.
         let parts = web_fixture();
         let all = [TestCredentials::Anonymous, TestCredentials::WrongToken].into_iter();
@@ -102,31 +103,19 @@ async fn each_route_admits_exactly_the_roles_in_the_access_table() {
             asked += 1;
         }
     }
-    assert_eq!(asked, ROUTE_ACCESS.len() * 12);
+    assert_eq!(asked, table.len() * 12);
 }
 
-/// A route that is missing from the access table is closed to everybody. This test finds it before a user does.
+/// Adapters build these routes, and one that is missing from the access table is closed to everybody.
 #[test]
-fn every_route_is_in_the_access_table() {
-    let sources = [
-        include_str!("lib.rs"),
-        include_str!("console/mod.rs"),
-        include_str!("customers/api.rs"),
-        include_str!("rounds/api.rs"),
-        include_str!("rounds/pages.rs"),
-        include_str!("recovery/pages.rs"),
-        include_str!("customers/pages.rs"),
-        include_str!("../adapters/alertmanager/route.rs"),
-        include_str!("../adapters/tickets/hook.rs"),
-    ];
+fn every_webhook_route_is_in_the_access_table() {
+    let sources = [include_str!("../adapters/alertmanager/route.rs"), include_str!("../adapters/tickets/hook.rs")];
     let routed = sources.iter().flat_map(|text| text.split(".route(\"").skip(1));
     let routed: Vec<&str> = routed.filter_map(|rest| rest.split('"').next()).collect();
-    assert!(routed.len() > 20, "{routed:?}");
-    for path in &routed {
-        assert!(ROUTE_ACCESS.iter().any(|(_, at, _)| at == path), "{path} has no entry");
-    }
-    for (_, path, _) in ROUTE_ACCESS {
-        assert!(routed.contains(&path), "{path} leads nowhere");
+    assert_eq!(routed.len(), 3, "{routed:?}");
+    let table = crate::cluster_routes().table;
+    for path in routed {
+        assert!(table.iter().any(|entry| entry.path == path), "{path} has no entry");
     }
 }
 

@@ -12,9 +12,9 @@ use pitlane_model::rounds::RoundRequest;
 use pitlane_model::rules::AutomationMode;
 use pitlane_model::wait::Wait;
 
-use super::access_table::ROUTE_ACCESS;
 use super::tests::fakes::{WebFixture, after_noon, web_fixture};
 use super::tests::{body_text, send_request};
+use crate::access_table::RouteAccess;
 
 const PAGES: [&str; 7] =
     ["/", "/nodes/pve1", "/nodes/pve2", "/cases", "/cases/7", "/cases/7/report", "/reports?since=30d"];
@@ -164,10 +164,11 @@ fn every_api_route_is_in_the_openapi_file() {
         description.lines().filter_map(|line| line.strip_prefix("  /")?.strip_suffix(':')).collect();
     let hook = |path: &str| path.starts_with("/tickets/");
     let open = ["/livez", "/readyz", "/api/v1/openapi.yaml"];
-    let programs = ROUTE_ACCESS
+    let table = crate::cluster_routes().table;
+    let programs = table
         .iter()
-        .filter(|(_, path, entry)| matches!(entry, super::RouteAccess::Api(_)) && !hook(path) || open.contains(path));
-    let mut programs: Vec<&str> = programs.map(|(_, path, _)| path.trim_start_matches('/')).collect();
+        .filter(|entry| matches!(entry.access, RouteAccess::Api(_)) && !hook(entry.path) || open.contains(&entry.path));
+    let mut programs: Vec<&str> = programs.map(|entry| entry.path.trim_start_matches('/')).collect();
     programs.dedup();
     for path in &programs {
         assert!(described.contains(path), "{path} is not described");

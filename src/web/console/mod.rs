@@ -37,60 +37,62 @@ pub(crate) mod words;
 
 use std::time::Duration;
 
-use axum::Router;
-use axum::extract::DefaultBodyLimit;
-use axum::http::{StatusCode, header};
+use axum::http::header;
 use axum::response::IntoResponse;
-use axum::routing::{get, post};
 pub(super) use error_page::refusals_to_html;
 pub(super) use layout::render_fleet_layout;
 pub(super) use login::require_same_site;
 pub(super) use login::{ConsoleUser, log_in, log_out, show_login_page};
 pub(super) use marks::StatusMark;
-use tower_http::timeout::TimeoutLayer;
+use pitlane_model::api::access::AccessRight::{Operate, Report, View};
 
 use super::{WebState, photos};
+use crate::access_table::RouteAccess::{Open, Page};
+use crate::routes::Routes;
 
 const UPLOAD_TIMEOUT: Duration = Duration::from_secs(600);
 pub const STYLE: &str = include_str!("style.css");
 const SCRIPT: &str = include_str!("live.js");
 
-pub fn console_routes() -> Router<WebState> {
-    Router::new()
-        .route("/", get(overview::show_overview))
-        .route("/style.css", get(serve_stylesheet))
-        .route("/live.js", get(serve_live_script))
-        .route("/login", get(login::show_login_page).post(login::log_in))
-        .route("/logout", post(login::log_out))
-        .route("/nodes/{node}", get(node::show_node_page))
-        .route("/verdict", get(node::show_node_page_by_query))
-        .route("/cases", get(cases::show_case_list))
-        .route("/cases/{case}", get(case::show_case_page))
-        .route("/cases/{case}/report", get(report::show_case_report))
-        .route("/cases/{case}/photos/{photo}", get(photos::serve_photo))
-        .route("/cases/{case}/{ask}", post(forms::submit_case_form))
+pub fn console_routes() -> Routes<WebState> {
+    Routes::new()
+        .get("/", Page(View), overview::show_overview)
+        .get("/style.css", Open, serve_stylesheet)
+        .get("/live.js", Open, serve_live_script)
+        .get("/login", Open, login::show_login_page)
+        .post("/login", Open, login::log_in)
+        .post("/logout", Open, login::log_out)
+        .get("/nodes/{node}", Page(View), node::show_node_page)
+        .get("/verdict", Page(View), node::show_node_page_by_query)
+        .get("/cases", Page(View), cases::show_case_list)
+        .get("/cases/{case}", Page(View), case::show_case_page)
+        .get("/cases/{case}/report", Page(View), report::show_case_report)
+        .get("/cases/{case}/photos/{photo}", Page(View), photos::serve_photo)
+        // Each kind of request is checked for its own right when it is submitted.
+        .post("/cases/{case}/{ask}", Page(View), forms::submit_case_form)
         .merge(crate::customers::pages::customer_page_routes())
         .merge(crate::rounds::pages::round_page_routes())
         .merge(crate::recovery::pages::recovery_page_routes())
-        .route("/cases/{case}/vendor", post(crate::recovery::vendor::submit_vendor_form))
-        .route("/reports", get(report::show_report_list))
-        .route("/drain", post(forms::submit_drain_form))
-        .route("/pause", post(forms::submit_pause_form))
-        .route("/resume", post(forms::submit_resume_form))
-        .route("/reload", post(forms::submit_reload_form))
-        .route("/news", get(crate::status_page::pages::show_status_page_editor))
-        .route("/news/post", post(crate::status_page::pages::submit_post_form))
-        .route("/news/shift", post(crate::status_page::pages::submit_shift_form))
-        .route("/job/{code}", get(job::show_job_sheet))
-        .route("/job/{code}/{what}", post(job_forms::submit_job_form))
+        .post("/cases/{case}/vendor", Page(Report), crate::recovery::vendor::submit_vendor_form)
+        .get("/reports", Page(View), report::show_report_list)
+        .post("/drain", Page(Operate), forms::submit_drain_form)
+        .post("/pause", Page(Operate), forms::submit_pause_form)
+        .post("/resume", Page(Operate), forms::submit_resume_form)
+        .post("/reload", Page(Operate), forms::submit_reload_form)
+        .get("/news", Page(View), crate::status_page::pages::show_status_page_editor)
+        .post("/news/post", Page(Operate), crate::status_page::pages::submit_post_form)
+        .post("/news/shift", Page(Operate), crate::status_page::pages::submit_shift_form)
+        // Job sheets are protected by the code in their path, which the handlers check.
+        .get("/job/{code}", Open, job::show_job_sheet)
+        .post("/job/{code}/{what}", Open, job_forms::submit_job_form)
 }
 
 /// Photo uploads get their own size and time limits, because they are large and often sent over a weak network.
-pub fn upload_routes() -> Router<WebState> {
-    Router::new()
-        .route("/job/{code}/photo", post(job_forms::upload_job_photos))
-        .layer(DefaultBodyLimit::max(photos::FORM_MAX))
-        .layer(TimeoutLayer::with_status_code(StatusCode::GATEWAY_TIMEOUT, UPLOAD_TIMEOUT))
+pub fn upload_routes() -> Routes<WebState> {
+    Routes::new()
+        // The handler checks the code in the path.
+        .post("/job/{code}/photo", Open, job_forms::upload_job_photos)
+        .with_limits(photos::FORM_MAX, UPLOAD_TIMEOUT)
 }
 
 pub async fn serve_stylesheet() -> impl IntoResponse {

@@ -5,10 +5,9 @@
 
 use std::sync::Arc;
 
-use axum::Router;
 use axum::body::Bytes;
 use axum::extract::State;
-use axum::routing::{get, post};
+use pitlane_model::api::access::AccessRight::{Approve, Operate};
 use pitlane_model::customers::{
     AnswerHistory, AnswerLink, Correspondence, CustomerAnswer, CustomerData, CustomerId, CustomerLedger,
     CustomerLetter, CustomerRoute, LetterMessage, LetterOccasion, LetterPreview, LinkOpened, RecordedAnswer,
@@ -21,10 +20,12 @@ use pitlane_model::rules::AutomationMode;
 use pitlane_model::seen::PortError;
 use pitlane_ports::{LetterPorts, random_hex};
 
+use crate::access_table::RouteAccess::Api;
 use crate::auth::Caller;
 use crate::error::HttpRefusal;
 use crate::extract::Path;
 use crate::json::Json;
+use crate::routes::Routes;
 use crate::{WebContext, WebState};
 
 /// Replaces the customer's token in a preview, so that an operator cannot answer as the customer.
@@ -32,14 +33,15 @@ const PREVIEW_TOKEN: &str = "preview";
 
 pub type CaseCustomerPath = Path<(u64, CustomerId)>;
 
-pub fn customer_api_routes() -> Router<WebState> {
-    Router::new()
-        .route("/api/v1/cases/{case}/customers", get(get_customer_ledger))
-        .route("/api/v1/cases/{case}/customers/{customer}/preview", get(get_letter_preview))
-        .route("/api/v1/cases/{case}/customers/{customer}/test", post(send_test_letter))
-        .route("/api/v1/cases/{case}/customers/{customer}/answer", post(post_customer_answer))
-        .route("/api/v1/customers/{customer}", get(export_customer_data))
-        .route("/api/v1/customers/{customer}/forget", post(delete_customer_data))
+pub fn customer_api_routes() -> Routes<WebState> {
+    Routes::new()
+        // These routes reveal customers' names and addresses, so they need at least the right to approve letters.
+        .get("/api/v1/cases/{case}/customers", Api(Approve), get_customer_ledger)
+        .get("/api/v1/cases/{case}/customers/{customer}/preview", Api(Approve), get_letter_preview)
+        .post("/api/v1/cases/{case}/customers/{customer}/test", Api(Approve), send_test_letter)
+        .post("/api/v1/cases/{case}/customers/{customer}/answer", Api(Operate), post_customer_answer)
+        .get("/api/v1/customers/{customer}", Api(Operate), export_customer_data)
+        .post("/api/v1/customers/{customer}/forget", Api(Operate), delete_customer_data)
 }
 
 impl WebContext {

@@ -1,12 +1,12 @@
 //! The pages about the customers of a case: whom to call, each customer's contact status, and one customer's letters.
 
+use axum::Form;
 use axum::extract::State;
 use axum::http::HeaderMap;
 use axum::response::Redirect;
-use axum::routing::{get, post};
-use axum::{Form, Router};
 use maud::{Markup, html};
 use pitlane_model::api::access::AccessRight;
+use pitlane_model::api::access::AccessRight::{Approve, Operate};
 use pitlane_model::customers::{ContactStatus, CustomerAnswer, CustomerId, CustomerLedgerRow, RecordedAnswer};
 use pitlane_model::ids::CaseId;
 use pitlane_model::text::words::{capitalize_first, format_count, format_list};
@@ -14,6 +14,7 @@ use pitlane_model::time::Time;
 
 use super::api::{self as api, CaseCustomerPath};
 use crate::WebState;
+use crate::access_table::RouteAccess::Page;
 use crate::auth::Caller;
 use crate::console::formatting;
 use crate::console::layout::{NavTab, PageMeta, dialable_number, render_page};
@@ -22,15 +23,17 @@ use crate::console::marks::StatusMark;
 use crate::error::HttpRefusal;
 use crate::extract::Path;
 use crate::json::Json;
+use crate::routes::Routes;
 
-pub fn customer_page_routes() -> Router<WebState> {
-    Router::new()
-        .route("/cases/{case}/customers", get(show_customer_list))
-        .route("/cases/{case}/customers/{customer}", get(show_customer_page))
-        .route("/cases/{case}/customers/{customer}/answer", post(submit_customer_answer))
-        .route("/cases/{case}/customers/{customer}/test", post(submit_test_letter))
-        .route("/customers/{customer}", get(api::export_customer_data))
-        .route("/customers/{customer}/forget", post(submit_forget_customer))
+pub fn customer_page_routes() -> Routes<WebState> {
+    Routes::new()
+        // These routes reveal customers' names and addresses, so they need at least the right to approve letters.
+        .get("/cases/{case}/customers", Page(Approve), show_customer_list)
+        .get("/cases/{case}/customers/{customer}", Page(Approve), show_customer_page)
+        .post("/cases/{case}/customers/{customer}/answer", Page(Operate), submit_customer_answer)
+        .post("/cases/{case}/customers/{customer}/test", Page(Approve), submit_test_letter)
+        .get("/customers/{customer}", Page(Operate), api::export_customer_data)
+        .post("/customers/{customer}/forget", Page(Operate), submit_forget_customer)
 }
 
 /// The summary on the case page. It contains no customer names, because every role can read that page.

@@ -1,10 +1,9 @@
 //! The recovery page: the cards of all guests, worst first, and the next restore test.
 
-use axum::Router;
 use axum::extract::State;
-use axum::routing::{get, post};
 use maud::{Markup, html};
 use pitlane_model::api::access::AccessRight;
+use pitlane_model::api::access::AccessRight::{Operate, View};
 use pitlane_model::ids::GuestId;
 use pitlane_model::recovery::{CardColour, GuestCard, RecoveryQuery, RecoveryView};
 use pitlane_model::text::words::{capitalize_first, format_count, format_list, format_size};
@@ -14,6 +13,7 @@ use super::api;
 use super::forms;
 use super::plan_page::{self, render_advice};
 use crate::WebState;
+use crate::access_table::RouteAccess::Page;
 use crate::console::formatting;
 use crate::console::layout::{NavTab, PageMeta, render_page};
 use crate::console::login::ConsoleUser;
@@ -21,17 +21,19 @@ use crate::console::marks::StatusMark;
 use crate::console::request_result::{RequestQuery, render_request_result};
 use crate::error::HttpRefusal;
 use crate::extract::Query;
+use crate::routes::Routes;
 
 /// The most cards on this page; the rest are on the pages of their nodes.
 const CARDS_SHOWN: usize = 200;
 const FINDINGS_SHOWN: usize = 50;
 const TRIALS_SHOWN: usize = 5;
 
-pub fn recovery_page_routes() -> Router<WebState> {
-    Router::new()
-        .route("/recovery", get(show_recovery_overview).post(forms::submit_restore_test_form))
-        .route("/recovery/{node}", get(plan_page::show_restore_plan))
-        .route("/recovery/{node}/{ask}", post(forms::submit_outage_form))
+pub fn recovery_page_routes() -> Routes<WebState> {
+    Routes::new()
+        .get("/recovery", Page(View), show_recovery_overview)
+        .post("/recovery", Page(Operate), forms::submit_restore_test_form)
+        .get("/recovery/{node}", Page(View), plan_page::show_restore_plan)
+        .post("/recovery/{node}/{ask}", Page(Operate), forms::submit_outage_form)
 }
 
 async fn show_recovery_overview(

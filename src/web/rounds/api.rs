@@ -2,35 +2,34 @@
 
 use std::time::Duration;
 
-use axum::Router;
 use axum::body::Bytes;
+use axum::extract::State;
 use axum::extract::rejection::BytesRejection;
-use axum::extract::{DefaultBodyLimit, State};
-use axum::http::StatusCode;
-use axum::routing::{get, post};
+use pitlane_model::api::access::AccessRight::View;
 use pitlane_model::record::RecordFilter;
 use pitlane_model::report::CaseReport;
 use pitlane_model::rounds::{Round, RoundFile, RoundReport, RoundView};
-use tower_http::timeout::TimeoutLayer;
 
+use crate::access_table::RouteAccess::Api;
 use crate::api::load_case_journal;
 use crate::error::HttpRefusal;
 use crate::extract::Path;
 use crate::json::Json;
+use crate::routes::Routes;
 use crate::{BODY_MAX, WebState};
 
 /// Planning a round can be slow, because it examines every guest of every node.
 const PLANNING_TIMEOUT: Duration = Duration::from_secs(300);
 const LISTED_MAX: usize = 50;
 
-pub fn round_api_routes() -> Router<WebState> {
-    Router::new()
-        .route("/api/v1/rounds", get(async |State(shared): State<WebState>| list_round_views(&shared).await.map(Json)))
-        .route("/api/v1/round-plan", post(post_round_plan))
-        .route("/api/v1/rounds/{round}", get(get_round))
-        .route("/api/v1/rounds/{round}/report", get(get_round_report))
-        .layer(DefaultBodyLimit::max(BODY_MAX))
-        .layer(TimeoutLayer::with_status_code(StatusCode::GATEWAY_TIMEOUT, PLANNING_TIMEOUT))
+pub fn round_api_routes() -> Routes<WebState> {
+    Routes::new()
+        .get("/api/v1/rounds", Api(View), async |State(shared): State<WebState>| list_round_views(&shared).await.map(Json))
+        // A POST, but it only computes a plan and changes nothing.
+        .post("/api/v1/round-plan", Api(View), post_round_plan)
+        .get("/api/v1/rounds/{round}", Api(View), get_round)
+        .get("/api/v1/rounds/{round}/report", Api(View), get_round_report)
+        .with_limits(BODY_MAX, PLANNING_TIMEOUT)
 }
 
 /// Returns the rounds newest first.

@@ -1,10 +1,9 @@
 //! The pages of rounds: the list, and one round with its plan, its nodes and its report.
 
-use axum::Router;
 use axum::extract::State;
-use axum::routing::{get, post};
 use maud::{Markup, html};
 use pitlane_model::api::access::AccessRight;
+use pitlane_model::api::access::AccessRight::{Operate, View};
 use pitlane_model::rounds::{NodeProgress, NodeProgressState, RoundEnding, RoundPlan, RoundReport, RoundView};
 use pitlane_model::text::words::{capitalize_first, format_count, format_list};
 use pitlane_model::time::{Period, Time};
@@ -12,6 +11,7 @@ use pitlane_model::time::{Period, Time};
 use super::api;
 use super::forms;
 use crate::WebState;
+use crate::access_table::RouteAccess::Page;
 use crate::console::layout::{NavTab, PageMeta, render_page};
 use crate::console::login::ConsoleUser;
 use crate::console::marks::StatusMark;
@@ -19,12 +19,15 @@ use crate::console::request_result::{RequestQuery, render_request_result};
 use crate::console::{formatting, paused, words};
 use crate::error::HttpRefusal;
 use crate::extract::{Path, Query};
+use crate::routes::Routes;
 
-pub fn round_page_routes() -> Router<WebState> {
-    Router::new()
-        .route("/rounds", get(show_round_list).post(forms::submit_new_round_form))
-        .route("/rounds/{round}", get(show_round_page))
-        .route("/rounds/{round}/{ask}", post(forms::submit_round_action))
+pub fn round_page_routes() -> Routes<WebState> {
+    Routes::new()
+        .get("/rounds", Page(View), show_round_list)
+        .post("/rounds", Page(Operate), forms::submit_new_round_form)
+        .get("/rounds/{round}", Page(View), show_round_page)
+        // Each kind of request is checked for its own right when it is submitted.
+        .post("/rounds/{round}/{ask}", Page(View), forms::submit_round_action)
 }
 
 async fn show_round_list(
