@@ -2,7 +2,6 @@
 
 use axum::Form;
 use axum::extract::State;
-use axum::http::HeaderMap;
 use axum::response::Redirect;
 use jiff::tz::TimeZone;
 use maud::{Markup, html};
@@ -13,7 +12,7 @@ use pitlane_model::time::Period;
 use pitlane_ports::random_hex;
 use serde::Deserialize;
 
-use super::login::{ConsoleUser, require_same_site};
+use super::login::FormSender;
 use crate::WebState;
 use crate::api::parse_node_name;
 use crate::auth::Caller;
@@ -39,12 +38,10 @@ pub struct RequestForm {
 
 pub async fn submit_case_form(
     State(shared): State<WebState>,
-    ConsoleUser(who): ConsoleUser,
+    FormSender(who): FormSender,
     Path((case, kind)): Path<(u64, String)>,
-    headers: HeaderMap,
     Form(fields): Form<RequestForm>,
 ) -> Result<Redirect, HttpRefusal> {
-    require_same_site(&headers)?;
     let case = CaseId(case);
     let text = fields.text;
     let kind = match kind.as_str() {
@@ -59,18 +56,14 @@ pub async fn submit_case_form(
         "retry" => RequestKind::Retry { case, guest: None },
         other => return Err(HttpRefusal::Missing(format!("form {other:?}"))),
     };
-    let receipt = submit_request(&shared, &who, kind, idempotency_key(&fields.key)).await?;
-    wait_for_reply(&shared, &receipt).await;
-    Ok(Redirect::to(&format!("{}/cases/{case}?request={}", shared.base_path(), receipt.request)))
+    submit_and_redirect(&shared, &who, kind, &fields.key, &format!("/cases/{case}")).await
 }
 
 pub async fn submit_drain_form(
     State(shared): State<WebState>,
-    ConsoleUser(who): ConsoleUser,
-    headers: HeaderMap,
+    FormSender(who): FormSender,
     Form(fields): Form<RequestForm>,
 ) -> Result<Redirect, HttpRefusal> {
-    require_same_site(&headers)?;
     let (node, reason, yes) = (parse_node_name(&fields.node)?, fields.text, false);
     let kind = match (fields.at.as_str(), fields.lasts.trim()) {
         ("", "") => RequestKind::Drain { node, reason, yes },
@@ -96,29 +89,25 @@ pub async fn submit_drain_form(
 
 pub async fn submit_pause_form(
     State(shared): State<WebState>,
-    ConsoleUser(who): ConsoleUser,
-    headers: HeaderMap,
+    FormSender(who): FormSender,
     Form(fields): Form<RequestForm>,
 ) -> Result<Redirect, HttpRefusal> {
-    submit_and_redirect(&shared, &who, &headers, RequestKind::Pause { reason: fields.text }, &fields.key, "/").await
+    submit_and_redirect(&shared, &who, RequestKind::Pause { reason: fields.text }, &fields.key, "/").await
 }
 
 pub async fn submit_resume_form(
     State(shared): State<WebState>,
-    ConsoleUser(who): ConsoleUser,
-    headers: HeaderMap,
+    FormSender(who): FormSender,
     Form(fields): Form<RequestForm>,
 ) -> Result<Redirect, HttpRefusal> {
-    submit_and_redirect(&shared, &who, &headers, RequestKind::Resume, &fields.key, "/").await
+    submit_and_redirect(&shared, &who, RequestKind::Resume, &fields.key, "/").await
 }
 
 /// Reloads the configuration and redirects to the overview, which shows the result.
 pub async fn submit_reload_form(
     State(shared): State<WebState>,
-    ConsoleUser(who): ConsoleUser,
-    headers: HeaderMap,
+    FormSender(who): FormSender,
 ) -> Result<Redirect, HttpRefusal> {
-    require_same_site(&headers)?;
     let _ = requests::post_reload(State(shared.clone()), who).await?;
     Ok(Redirect::to(&format!("{}/", shared.base_path())))
 }
@@ -127,13 +116,11 @@ pub async fn submit_reload_form(
 pub async fn submit_and_redirect(
     shared: &WebState,
     who: &Caller,
-    headers: &HeaderMap,
     kind: RequestKind,
-    form: &str,
+    form_key: &str,
     page: &str,
 ) -> Result<Redirect, HttpRefusal> {
-    require_same_site(headers)?;
-    let receipt = submit_request(shared, who, kind, idempotency_key(form)).await?;
+    let receipt = submit_request(shared, who, kind, idempotency_key(form_key)).await?;
     wait_for_reply(shared, &receipt).await;
     Ok(Redirect::to(&format!("{}{page}?request={}", shared.base_path(), receipt.request)))
 }

@@ -30,6 +30,19 @@ impl<S: Sync> FromRequestParts<S> for ConsoleUser {
     }
 }
 
+/// The caller who submits a form of the console. Extracting it checks that the form came from pitlane's own pages.
+pub struct FormSender(pub Caller);
+
+impl<S: Sync> FromRequestParts<S> for FormSender {
+    type Rejection = HttpRefusal;
+
+    async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<Self, HttpRefusal> {
+        let caller = Caller::from_request_parts(parts, state).await?;
+        require_same_site(&parts.headers)?;
+        Ok(Self(caller))
+    }
+}
+
 /// Checks that a form was sent from pitlane's own pages. This backs up the cookie's `SameSite` flag for browsers that
 /// ignore it.
 ///

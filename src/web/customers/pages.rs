@@ -2,7 +2,6 @@
 
 use axum::Form;
 use axum::extract::State;
-use axum::http::HeaderMap;
 use axum::response::Redirect;
 use maud::{Markup, html};
 use pitlane_model::api::access::AccessRight;
@@ -18,7 +17,7 @@ use crate::access_table::RouteAccess::Page;
 use crate::auth::Caller;
 use crate::console::formatting;
 use crate::console::layout::{NavTab, PageMeta, dialable_number, render_page};
-use crate::console::login::{ConsoleUser, require_same_site};
+use crate::console::login::{ConsoleUser, FormSender};
 use crate::console::marks::StatusMark;
 use crate::error::HttpRefusal;
 use crate::extract::Path;
@@ -169,23 +168,19 @@ fn render_answer_form(action: &str) -> Markup {
 
 async fn submit_customer_answer(
     State(shared): State<WebState>,
-    ConsoleUser(who): ConsoleUser,
+    FormSender(who): FormSender,
     Path((case, id)): CaseCustomerPath,
-    headers: HeaderMap,
     Form(said): Form<RecordedAnswer>,
 ) -> Result<Redirect, HttpRefusal> {
-    require_same_site(&headers)?;
     api::record_answer_by_operator(&shared, &who, CaseId(case), &id, &said).await?;
     Ok(Redirect::to(&format!("{}/cases/{case}/customers", shared.base_path())))
 }
 
 async fn submit_test_letter(
     State(shared): State<WebState>,
-    ConsoleUser(who): ConsoleUser,
+    FormSender(who): FormSender,
     Path((case, id)): CaseCustomerPath,
-    headers: HeaderMap,
 ) -> Result<Markup, HttpRefusal> {
-    require_same_site(&headers)?;
     let Json(to) = api::send_test_letter(State(shared.clone()), Path((case, id.clone()))).await?;
     Ok(render_confirmation_page(
         &shared,
@@ -197,11 +192,9 @@ async fn submit_test_letter(
 
 async fn submit_forget_customer(
     State(shared): State<WebState>,
-    ConsoleUser(who): ConsoleUser,
+    FormSender(who): FormSender,
     id: Path<CustomerId>,
-    headers: HeaderMap,
 ) -> Result<Markup, HttpRefusal> {
-    require_same_site(&headers)?;
     let Json(letters) = api::delete_customer_data(State(shared.clone()), id).await?;
     Ok(render_confirmation_page(
         &shared,

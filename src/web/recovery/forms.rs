@@ -2,7 +2,6 @@
 
 use axum::Form;
 use axum::extract::State;
-use axum::http::HeaderMap;
 use axum::response::Redirect;
 use maud::{Markup, html};
 use pitlane_model::ids::GuestId;
@@ -14,7 +13,7 @@ use serde::Deserialize;
 use crate::WebState;
 use crate::api::parse_node_name;
 use crate::console::forms::{render_keyed_form, submit_and_redirect};
-use crate::console::login::ConsoleUser;
+use crate::console::login::FormSender;
 use crate::error::HttpRefusal;
 use crate::extract::Path;
 
@@ -31,9 +30,8 @@ pub struct RecoveryForm {
 
 pub async fn submit_outage_form(
     State(shared): State<WebState>,
-    ConsoleUser(who): ConsoleUser,
+    FormSender(who): FormSender,
     Path((node, kind)): Path<(String, String)>,
-    headers: HeaderMap,
     Form(RecoveryForm { key, text, guest, .. }): Form<RecoveryForm>,
 ) -> Result<Redirect, HttpRefusal> {
     let (node, guest) = (parse_node_name(&node)?, GuestId(guest));
@@ -50,13 +48,12 @@ pub async fn submit_outage_form(
         "close" => RecoveryRequest::Close { node },
         other => return Err(HttpRefusal::Missing(format!("form {other:?}"))),
     };
-    submit_and_redirect(&shared, &who, &headers, RequestKind::Recovery(kind), &key, &page).await
+    submit_and_redirect(&shared, &who, RequestKind::Recovery(kind), &key, &page).await
 }
 
 pub async fn submit_restore_test_form(
     State(shared): State<WebState>,
-    ConsoleUser(who): ConsoleUser,
-    headers: HeaderMap,
+    FormSender(who): FormSender,
     Form(fields): Form<RecoveryForm>,
 ) -> Result<Redirect, HttpRefusal> {
     let RecoveryForm { key, text, guest, from, to, failed } = fields;
@@ -68,7 +65,6 @@ pub async fn submit_restore_test_form(
     submit_and_redirect(
         &shared,
         &who,
-        &headers,
         RequestKind::Recovery(RecoveryRequest::Tried { guest: GuestId(guest), from, to, took }),
         &key,
         "/recovery",

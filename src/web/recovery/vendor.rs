@@ -2,7 +2,6 @@
 
 use axum::Form;
 use axum::extract::State;
-use axum::http::HeaderMap;
 use axum::response::Redirect;
 use jiff::tz::TimeZone;
 use maud::{Markup, html};
@@ -19,7 +18,7 @@ use crate::WebState;
 use crate::auth::Caller;
 use crate::console::formatting;
 use crate::console::forms::{render_keyed_form, submit_and_redirect};
-use crate::console::login::ConsoleUser;
+use crate::console::login::FormSender;
 use crate::console::marks::StatusMark;
 use crate::error::HttpRefusal;
 use crate::extract::Path;
@@ -39,9 +38,8 @@ pub struct VendorForm {
 
 pub async fn submit_vendor_form(
     State(shared): State<WebState>,
-    ConsoleUser(who): ConsoleUser,
+    FormSender(who): FormSender,
     Path(case): Path<u64>,
-    headers: HeaderMap,
     Form(fields): Form<VendorForm>,
 ) -> Result<Redirect, HttpRefusal> {
     let time = |text: &str| {
@@ -62,7 +60,6 @@ pub async fn submit_vendor_form(
     submit_and_redirect(
         &shared,
         &who,
-        &headers,
         RequestKind::Vendor { case: CaseId(case), entry },
         &fields.key,
         &format!("/cases/{case}"),

@@ -2,7 +2,6 @@
 
 use axum::Form;
 use axum::extract::State;
-use axum::http::HeaderMap;
 use axum::response::Redirect;
 use maud::{Markup, html};
 use pitlane_model::api::access::AccessRight;
@@ -12,13 +11,12 @@ use pitlane_model::rounds::{
     FirstNodes, NodeProgressState, RebootMode, RoundFile, RoundRequest, RoundView, RoundWork, StopOn,
 };
 use pitlane_model::time::Period;
-use pitlane_ports::random_hex;
 use serde::Deserialize;
 
 use crate::WebState;
 use crate::auth::Caller;
-use crate::console::forms::idempotency_key;
-use crate::console::login::{ConsoleUser, require_same_site};
+use crate::console::forms::{idempotency_key, render_keyed_form, submit_and_redirect};
+use crate::console::login::FormSender;
 use crate::error::HttpRefusal;
 use crate::extract::Path;
 use crate::requests::{submit_request, wait_for_reply};
@@ -45,11 +43,9 @@ pub struct RoundForm {
 
 pub async fn submit_new_round_form(
     State(shared): State<WebState>,
-    ConsoleUser(who): ConsoleUser,
-    headers: HeaderMap,
+    FormSender(who): FormSender,
     Form(fields): Form<RoundForm>,
 ) -> Result<Redirect, HttpRefusal> {
-    require_same_site(&headers)?;
     let file = Box::new(parse_round_form(&fields).map_err(HttpRefusal::Malformed)?);
     let name = file.round.clone();
     let receipt = submit_request(
@@ -92,13 +88,11 @@ fn parse_round_form(fields: &RoundForm) -> Result<RoundFile, String> {
 
 pub async fn submit_round_action(
     State(shared): State<WebState>,
-    ConsoleUser(who): ConsoleUser,
+    FormSender(who): FormSender,
     Path((round, kind)): Path<(String, String)>,
-    headers: HeaderMap,
     Form(fields): Form<RoundForm>,
 ) -> Result<Redirect, HttpRefusal> {
-    require_same_site(&headers)?;
-    let page = format!("{}/rounds/{round}", shared.base_path());
+    let page = format!("/rounds/{round}");
     let (reason, node) = (fields.text, NodeName::from(fields.node));
     let kind = match kind.as_str() {
         "approve" => RoundRequest::Approve { round, hash: PlanHash(fields.plan) },
@@ -109,9 +103,7 @@ pub async fn submit_round_action(
         "again" => RoundRequest::Again { round, node },
         other => return Err(HttpRefusal::Missing(format!("form {other:?}"))),
     };
-    let receipt = submit_request(&shared, &who, RequestKind::Round(kind), idempotency_key(&fields.key)).await?;
-    wait_for_reply(&shared, &receipt).await;
-    Ok(Redirect::to(&format!("{page}?request={}", receipt.request)))
+    submit_and_redirect(&shared, &who, RequestKind::Round(kind), &fields.key, &page).await
 }
 
 /// The form is prefilled with the settings of the last round.
@@ -137,7 +129,7 @@ pub fn render_new_round_form(shared: &WebState, last: Option<&RoundFile>) -> Mar
         (RebootMode::Never, "never", "Never"),
     ];
     html! {
-        section.card.narrow { h2 { "A new round" } (render_round_form(&format!("{}/rounds", shared.base_path()), html! {
+        section.card.narrow { h2 { "A new round" } (render_keyed_form(&format!("{}/rounds", shared.base_path()), html! {
             label { "Name" input name="round" value=(month) required maxlength="40" pattern=r"[A-Za-z0-9][A-Za-z0-9.\-]*"; }
             label { "Work" select name="work" { @for (work, value, words) in works { option value=(value) selected[last.work == work] { (words) } } } }
             label { "Hours" select name="when" { option value="" { "Any hour" }
@@ -163,9 +155,9 @@ pub fn render_continue_button(base: &str, who: &Caller, round: &RoundView) -> Ma
     let to = |ask: &str| format!("{base}/rounds/{}/{ask}", round.id);
     html! {
         @if let Some(hash) = round.to_approve.as_ref().filter(|_| who.role.has_right(AccessRight::Approve)) {
-            (render_round_form(&to("approve"), html! { input type="hidden" name="plan" value=(hash); button.btn.main { "Approve the round" } }))
+            (render_keyed_form(&to("approve"), html! { input type="hidden" name="plan" value=(hash); button.btn.main { "Approve the round" } }))
         } @else if round.halted && who.role.has_right(AccessRight::Operate) {
-            (render_round_form(&to("resume"), html! { button.btn.main { "Let it go on" } }))
+            (render_keyed_form(&to("resume"), html! { button.btn.main { "Let it go on" } }))
         }
     }
 }
@@ -177,7 +169,7 @@ pub fn render_round_controls(base: &str, round: &RoundView) -> Markup {
     let fold = |ask: &str, title: &str, about: &str, fields: Markup| {
         html! {
             details.fold { summary { (title) }
-                (render_round_form(&format!("{base}/rounds/{}/{ask}", round.id), html! { p { (about) } (fields) button.btn.wide { (title) } })) }
+                (render_keyed_form(&format!("{base}/rounds/{}/{ask}", round.id), html! { p { (about) } (fields) button.btn.wide { (title) } })) }
         }
     };
     html! {
@@ -188,8 +180,4 @@ pub fn render_round_controls(base: &str, round: &RoundView) -> Markup {
             (fold("stop", "Stop the round", "Work that has begun on a node is finished first. A node that is only drained gets its guests back.", reason.clone()))
         }
     }
-}
-
-fn render_round_form(action: &str, fields: Markup) -> Markup {
-    html! { form method="post" action=(action) { input type="hidden" name="key" value=(random_hex::<16>()); (fields) } }
 }

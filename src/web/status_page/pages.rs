@@ -3,7 +3,7 @@
 
 use axum::Form;
 use axum::extract::State;
-use axum::http::{HeaderMap, StatusCode};
+use axum::http::StatusCode;
 use axum::response::{IntoResponse, Redirect, Response};
 use maud::{Markup, html};
 use pitlane_model::api::access::AccessRight;
@@ -16,7 +16,7 @@ use crate::WebState;
 use crate::auth::Caller;
 use crate::console::formatting;
 use crate::console::layout::{NavTab, PageMeta, render_page};
-use crate::console::login::{ConsoleUser, require_same_site};
+use crate::console::login::{ConsoleUser, FormSender};
 use crate::console::marks::StatusMark;
 use crate::error::HttpRefusal;
 
@@ -59,11 +59,9 @@ pub async fn show_status_page_editor(
 
 pub async fn submit_post_form(
     State(shared): State<WebState>,
-    ConsoleUser(who): ConsoleUser,
-    headers: HeaderMap,
+    FormSender(who): FormSender,
     Form(fields): Form<PostFormFields>,
 ) -> Result<Response, HttpRefusal> {
-    require_same_site(&headers)?;
     let draft = fields.to_draft().map_err(HttpRefusal::Malformed)?;
     match api::publish_post(&shared, &who, &draft, fields.get("key").as_deref()).await {
         Err(HttpRefusal::Malformed(mistakes)) => show_rejected_post(&shared, &who, &draft, &mistakes).await,
@@ -73,11 +71,9 @@ pub async fn submit_post_form(
 
 pub async fn submit_shift_form(
     State(shared): State<WebState>,
-    ConsoleUser(who): ConsoleUser,
-    headers: HeaderMap,
+    FormSender(who): FormSender,
     Form(fields): Form<PostFormFields>,
 ) -> Result<Response, HttpRefusal> {
-    require_same_site(&headers)?;
     let [lead, note] = ["lead", "note"].map(|name| fields.get(name).unwrap_or_default());
     api::hand_over_shift(&shared, &who, &ShiftDraft { lead, note }, fields.get("key").as_deref()).await?;
     Ok(redirect_to_editor(&shared))
