@@ -1,5 +1,5 @@
-//! An alert's labels, packed into one allocation, because the service may hold a hundred thousand label sets and copy
-//! them between turns.
+//! An alert's labels, packed into one allocation, because the service may hold a hundred thousand label sets. Eleven
+//! typical labels take under 200 bytes this way, and over 500 as a slice of string pairs.
 
 use std::collections::BTreeMap;
 use std::fmt;
