@@ -148,10 +148,10 @@ async fn read_all_records(store: &dyn RecordPort, lost: &mut Vec<String>) -> Str
 async fn read_records<R: Record>(store: &dyn RecordPort, lost: &mut Vec<String>) -> Option<String> {
     let documents = store.read_documents(R::KIND, RecordFilter::All).await.expect(R::KIND);
     for document in &documents {
-        let record: R = serde_json::from_str(document).expect(R::KIND);
-        let (then, now) = (serde_json::from_str(document), serde_json::to_value(&record));
+        let record = R::from_json(document.as_bytes()).expect(R::KIND);
+        let (then, now) = (serde_json::from_str(document), record.to_json_value());
         let name = format!("{} {}", R::KIND, record.key());
-        collect_losses(&to_current_layout(R::KIND, then.expect("JSON")), &now.expect("JSON"), &name, &[], lost);
+        collect_losses(&to_current_layout(R::KIND, then.expect("JSON")), &now, &name, &[], lost);
     }
     (!documents.is_empty()).then(|| format!("{} {}", R::KIND, documents.len()))
 }
