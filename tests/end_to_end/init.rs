@@ -163,6 +163,28 @@ async fn one_script_and_its_answer_lead_to_a_verdict_for_each_node() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_stored_token_is_deleted_only_if_proxmox_rejects_it() {
+    let site = TestSite::new(small_cluster(1), 1.0).await;
+    let root = site.path("member");
+    create_member_root(&root, &site.api.ca_pem);
+    let endpoint = site.api.endpoints[&NodeName::from("pve1")].clone();
+    let init = async |args: &[&str]| run_pitlane_init(&site, &[&["--endpoint", &endpoint], args].concat()).await;
+    // With a stored token, the script creates no new one.
+    site.write_file("new/secrets/proxmox", "malformed\n");
+    let (_, script, _) = init(&["--print"]).await;
+    site.write_file("answer", &run_on_member(&root, &script));
+
+    let (code, _, err) = init(&["--answer", "answer"]).await;
+    assert!(code == Some(2) && err.contains("holds no API token"), "{err}");
+    assert!(site.path("new/secrets/proxmox").exists());
+
+    site.write_file("new/secrets/proxmox", "pitlane@pve!deleted=11111111-2222-3333-4444-555555555555\n");
+    let (code, _, err) = init(&["--answer", "answer"]).await;
+    assert!(code == Some(4) && err.contains("was removed"), "{err}");
+    assert!(!site.path("new/secrets/proxmox").exists());
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn the_script_warns_where_a_ceph_key_can_do_more_than_its_rights_say() {
     let site = TestSite::new(small_cluster(1), 1.0).await;
     let root = site.path("member");
