@@ -26,7 +26,7 @@ fuzz_target!(|text: &str| {
         assert!(!mistake.text.is_empty());
     }
     let Some(policy) = parsed else { return };
-    let labels = Labels::from([("alarm_class".into(), "fan".into()), ("severity".into(), "critical".into())]);
+    let labels = Labels::from([("alarm_class", "fan"), ("severity", "critical")]);
     let _ = policy.matches_alert(&labels);
     for matcher in &policy.matchers {
         let again: LabelMatcher = matcher.to_string().parse().expect("a printed matcher parses");
