@@ -26,7 +26,7 @@ const EXIT_NOT_EXECUTABLE: i32 = 126;
 const EXIT_NOT_FOUND: i32 = 127;
 
 /// A program to run, with its input and limits.
-pub struct ChildInvocation<'a> {
+pub(crate) struct ChildInvocation<'a> {
     pub program: &'a PathBuf,
     pub args: Vec<OsString>,
     /// The text for stdin; usually empty.
@@ -65,7 +65,7 @@ pub enum ChildError {
 ///
 /// # Errors
 /// After [`ChildError::TooSlow`] and [`ChildError::TooLarge`], the program may still have had its effect.
-pub async fn run_child(run: ChildInvocation<'_>) -> Result<ChildOutput, ChildError> {
+pub(crate) async fn run_child(run: ChildInvocation<'_>) -> Result<ChildOutput, ChildError> {
     let mut child = Command::new(TIMEOUT_PROGRAM)
         .args(["--signal=KILL", &(run.limit + TIMEOUT_GRACE).as_secs_f64().to_string()])
         .arg(run.program)
@@ -155,7 +155,7 @@ impl Drop for ProcessGroupGuard {
 }
 
 /// Returns the last non-empty line of stderr, made printable and short enough for a status line.
-pub fn last_error_line(stderr: &str) -> String {
+pub(crate) fn last_error_line(stderr: &str) -> String {
     let line = stderr.lines().rev().map(str::trim).find(|l| !l.is_empty()).unwrap_or("it did not say why");
     line.chars().filter(|c| !c.is_control()).take(200).collect()
 }

@@ -61,7 +61,7 @@ pub struct SmtpConfig {
 
 /// A mail to send. Its fields may contain untrusted text; they are sanitised when it is sent.
 #[derive(Clone, Copy, Debug)]
-pub struct OutgoingMail<'a> {
+pub(crate) struct OutgoingMail<'a> {
     /// Determines the `Message-ID`: mails with the same key are the same mail.
     pub key: &'a str,
     /// The key of the first mail in this mail's thread. That mail need not exist.
@@ -74,7 +74,7 @@ pub struct OutgoingMail<'a> {
 
 /// A recipient whom the server refused permanently.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct RefusedRecipient {
+pub(crate) struct RefusedRecipient {
     pub who: String,
     /// The server's reply.
     pub why: String,
@@ -127,7 +127,7 @@ impl From<SmtpError> for PortError {
 }
 
 /// Sends mail through one server to the configured recipients.
-pub struct SmtpClient {
+pub(crate) struct SmtpClient {
     server: SmtpServer,
     login: Option<MailLogin>,
     from: Mailbox,
@@ -148,7 +148,7 @@ struct RecipientReplies {
 impl SmtpClient {
     /// # Errors
     /// An address or the certificates are invalid, or the configuration lacks TLS for a host other than loopback.
-    pub fn new(config: SmtpConfig) -> Result<Self, SmtpError> {
+    pub(crate) fn new(config: SmtpConfig) -> Result<Self, SmtpError> {
         if config.tls == MailTls::None && !MailTls::is_loopback_host(&config.host) {
             let text = format!("mail to {} would travel in the clear; use starttls or tls", config.host);
             return Err(SmtpError::Setup(text));
@@ -176,7 +176,7 @@ impl SmtpClient {
     ///
     /// # Errors
     /// [`SmtpError::AllRefused`] if every recipient was refused. After any other error, retry with the same key.
-    pub async fn send(&self, letter: &OutgoingMail<'_>) -> Result<Vec<RefusedRecipient>, SmtpError> {
+    pub(crate) async fn send(&self, letter: &OutgoingMail<'_>) -> Result<Vec<RefusedRecipient>, SmtpError> {
         let id = self.message_id(letter.key);
         let text = self.format_message(letter, &id)?;
         self.deliver_message(id, &self.to, text).await
@@ -186,7 +186,7 @@ impl SmtpClient {
     ///
     /// # Errors
     /// As for [`Self::send`].
-    pub async fn send_with_calendar(
+    pub(crate) async fn send_with_calendar(
         &self,
         letter: &OutgoingMail<'_>,
         to: &str,

@@ -15,7 +15,7 @@ use crate::text::truncate_with_marker;
 
 /// A mistake in a configured template. The message never contains the variables' values.
 #[derive(Debug, thiserror::Error)]
-pub enum TemplateRenderError {
+pub(crate) enum TemplateRenderError {
     #[error("template cannot be filled: {0}")]
     Text(String),
     #[error("template's body is no JSON: {0}")]
@@ -24,34 +24,34 @@ pub enum TemplateRenderError {
 
 /// The variables that a template may use.
 #[derive(Clone, Default)]
-pub struct TemplateContext {
+pub(crate) struct TemplateContext {
     variables: BTreeMap<&'static str, TemplateValue>,
 }
 
 impl TemplateContext {
-    pub fn from_variables(variables: BTreeMap<&'static str, TemplateValue>) -> Self {
+    pub(crate) fn from_variables(variables: BTreeMap<&'static str, TemplateValue>) -> Self {
         Self { variables }
     }
 
-    pub fn with_variable(mut self, name: &'static str, value: TemplateValue) -> Self {
+    pub(crate) fn with_variable(mut self, name: &'static str, value: TemplateValue) -> Self {
         self.variables.insert(name, value);
         self
     }
 
     /// Renders a template without escaping, for example a header value.
-    pub fn render_text(&self, template: &str) -> Result<String, TemplateRenderError> {
+    pub(crate) fn render_text(&self, template: &str) -> Result<String, TemplateRenderError> {
         self.render_with(&template_environment(AutoEscape::None), template)
     }
 
     /// Renders a path and query. Values are percent-encoded; the template's own text is not.
-    pub fn render_url(&self, template: &str) -> Result<String, TemplateRenderError> {
+    pub(crate) fn render_url(&self, template: &str) -> Result<String, TemplateRenderError> {
         let mut env = template_environment(AutoEscape::None);
         env.set_formatter(write_percent_encoded);
         self.render_with(&env, template)
     }
 
     /// Renders a request body, checks that it is valid JSON, and returns it in compact form.
-    pub fn render_json(&self, template: &str) -> Result<String, TemplateRenderError> {
+    pub(crate) fn render_json(&self, template: &str) -> Result<String, TemplateRenderError> {
         let text = self.render_with(&template_environment(AutoEscape::Json), template)?;
         let value: Value = serde_json::from_str(&text).map_err(TemplateRenderError::NoJson)?;
         Ok(value.to_string())
@@ -86,7 +86,7 @@ pub fn value_at<'a>(body: &'a Value, pointer: &JsonPointer) -> Option<&'a Value>
 }
 
 /// A JSON string or number as text; `None` for other types.
-pub fn scalar_to_string(value: &Value) -> Option<String> {
+pub(crate) fn scalar_to_string(value: &Value) -> Option<String> {
     match value {
         Value::String(text) => Some(text.clone()),
         Value::Number(number) => Some(number.to_string()),
@@ -95,7 +95,7 @@ pub fn scalar_to_string(value: &Value) -> Option<String> {
 }
 
 /// The first non-empty value at any of these pointers, as text.
-pub fn first_non_empty_text(body: &Value, pointers: &[JsonPointer]) -> Option<String> {
+pub(crate) fn first_non_empty_text(body: &Value, pointers: &[JsonPointer]) -> Option<String> {
     let empty = |value: &Value| match value {
         Value::String(text) => text.is_empty(),
         Value::Array(all) => all.is_empty(),

@@ -6,14 +6,14 @@ fn is_unsafe_char(c: char) -> bool {
 }
 
 /// Sanitises `text` into a single line of at most `max` characters.
-pub fn sanitize_line(text: &str, max: usize) -> String {
+pub(crate) fn sanitize_line(text: &str, max: usize) -> String {
     let clean: String = text.chars().map(|c| if is_unsafe_char(c) { ' ' } else { c }).collect();
     let clean = clean.split_whitespace().collect::<Vec<_>>().join(" ");
     clean.chars().take(max).collect()
 }
 
 /// Replaces unsafe characters with spaces, but keeps newlines and tabs.
-pub fn sanitize_multiline(text: &str) -> String {
+pub(crate) fn sanitize_multiline(text: &str) -> String {
     text.replace("\r\n", "\n")
         .chars()
         .map(|c| if c != '\n' && c != '\t' && is_unsafe_char(c) { ' ' } else { c })
@@ -22,7 +22,7 @@ pub fn sanitize_multiline(text: &str) -> String {
 
 /// Truncates to `max` bytes of UTF-8, including a marker that says so. The limit then holds however a service counts
 /// characters.
-pub fn truncate_with_marker(text: &str, max: usize) -> String {
+pub(crate) fn truncate_with_marker(text: &str, max: usize) -> String {
     const MARKER: &str = " … (cut)";
     if text.len() <= max {
         return text.to_owned();

@@ -68,7 +68,7 @@ pub struct GlobalArgs {
     pub log_format: Option<LogFormat>,
 }
 
-pub const DEFAULT_CONFIG: &str = "/etc/pitlane/pitlane.yaml";
+pub(crate) const DEFAULT_CONFIG: &str = "/etc/pitlane/pitlane.yaml";
 
 #[derive(Debug, Subcommand)]
 pub enum CliCommand {

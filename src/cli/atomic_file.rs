@@ -10,7 +10,7 @@ use std::path::Path;
 ///
 /// # Errors
 /// Any I/O error; the previous file is then unchanged.
-pub fn write_atomically(path: &Path, text: &str, mode: u32, owner: Option<(u32, u32)>) -> io::Result<()> {
+pub(crate) fn write_atomically(path: &Path, text: &str, mode: u32, owner: Option<(u32, u32)>) -> io::Result<()> {
     if let Some(parent) = path.parent() {
         fs::create_dir_all(parent)?;
     }

@@ -11,7 +11,7 @@ use pitlane_model::time::{Period, Time, age_at};
 use serde::Serialize;
 
 #[derive(Clone, Debug, PartialEq, Serialize)]
-pub struct CalendarStatus {
+pub(crate) struct CalendarStatus {
     calendar: CalendarName,
     open: bool,
     /// When it opens next, if it is closed.
@@ -23,7 +23,7 @@ pub struct CalendarStatus {
     policies: Vec<String>,
 }
 
-pub fn calendar_statuses(calendars: &[Calendar], policies: &[Policy], now: Time) -> Vec<CalendarStatus> {
+pub(crate) fn calendar_statuses(calendars: &[Calendar], policies: &[Policy], now: Time) -> Vec<CalendarStatus> {
     let named = |calendar: &Calendar| {
         let waits = policies.iter().filter(|p| p.respond.when.as_ref().is_some_and(|w| w.name == calendar.name));
         waits.map(|policy| policy.name.to_string()).collect()

@@ -34,7 +34,7 @@ impl CaseRef {
     ///
     /// # Errors
     /// The node has no open case.
-    pub async fn resolve_open_case(&self, client: &ServiceClient) -> Result<CaseId, CliError> {
+    pub(crate) async fn resolve_open_case(&self, client: &ServiceClient) -> Result<CaseId, CliError> {
         let no_case = |node: &NodeName| {
             CliError::new(CliExit::Refused, format!("{node} has no open case; `pitlane cases` lists all"))
         };
@@ -45,7 +45,7 @@ impl CaseRef {
     ///
     /// # Errors
     /// The node never had a case.
-    pub async fn resolve_latest_case(&self, client: &ServiceClient) -> Result<CaseId, CliError> {
+    pub(crate) async fn resolve_latest_case(&self, client: &ServiceClient) -> Result<CaseId, CliError> {
         self.resolve_matching_case(
             client,
             |_| true,

@@ -11,7 +11,7 @@ use super::exit::{CliError, CliExit, CliResult};
 use super::screen::{plain_table, render_table};
 use super::{GlobalArgs, LocalBackend, Printer, request, verdict};
 
-pub struct CheckOptions<'a> {
+pub(crate) struct CheckOptions<'a> {
     /// The node to check; `None` for every member.
     pub node: Option<&'a str>,
     /// Whether to print every check with its reading.
@@ -19,7 +19,7 @@ pub struct CheckOptions<'a> {
     pub standalone: bool,
 }
 
-pub async fn run_check(
+pub(crate) async fn run_check(
     global: &GlobalArgs,
     options: &CheckOptions<'_>,
     local: &dyn LocalBackend,
@@ -84,7 +84,7 @@ fn describe_config_mistakes(global: &GlobalArgs, mistakes: &pitlane_config::Mist
 }
 
 /// Advises running `pitlane init` if the configuration file or the Proxmox secret is missing.
-pub fn missing_setup_hint(global: &GlobalArgs) -> Option<String> {
+pub(crate) fn missing_setup_hint(global: &GlobalArgs) -> Option<String> {
     let secrets = global.config.with_file_name("secrets");
     if !global.config.exists() {
         Some("pitlane is not set up here yet: pitlane init root@MEMBER".to_owned())

@@ -26,7 +26,7 @@ pub struct ServiceClient {
 }
 
 /// A failed call, for callers that must tell the user whether it may have taken effect.
-pub struct ServiceCallError {
+pub(crate) struct ServiceCallError {
     pub stop: CliError,
     /// Whether the request may have reached the service, although no response confirmed it.
     pub may_have_arrived: bool,
@@ -109,7 +109,7 @@ impl ServiceClient {
 
     /// # Errors
     /// As for [`Self::post_json`]; the error also tells whether the service may have received the request.
-    pub async fn try_post_json<T: FromJson>(
+    pub(crate) async fn try_post_json<T: FromJson>(
         &self,
         path: &str,
         body: &(impl ToJson + ?Sized),
@@ -176,7 +176,7 @@ impl ServiceClient {
 }
 
 /// The default token file, `~/.pitlane-token`.
-pub fn default_token_file() -> Option<PathBuf> {
+pub(crate) fn default_token_file() -> Option<PathBuf> {
     std::env::var_os("HOME").map(|home| Path::new(&home).join(".pitlane-token"))
 }
 

@@ -40,7 +40,7 @@ fn hide_options(command: Command) -> Command {
 }
 
 /// Prints the script that registers completion with the shell.
-pub fn print_completion_script(shell: clap_complete::Shell) -> CliResult {
+pub(crate) fn print_completion_script(shell: clap_complete::Shell) -> CliResult {
     let failed = |why: String| CliError::new(CliExit::Failed, format!("there are no completions for {shell}: {why}"));
     let shells = Shells::builtins();
     let asked = shells.completer(&shell.to_string()).ok_or_else(|| failed("unknown shell".into()))?;
@@ -54,7 +54,7 @@ pub fn print_completion_script(shell: clap_complete::Shell) -> CliResult {
     Ok(CliExit::Done)
 }
 
-pub fn node_candidates() -> Vec<CompletionCandidate> {
+pub(crate) fn node_candidates() -> Vec<CompletionCandidate> {
     let status: Option<ServiceStatus> = try_fetch_from_service("/api/v1/status");
     status
         .map(|status| status.members)
@@ -65,7 +65,7 @@ pub fn node_candidates() -> Vec<CompletionCandidate> {
 }
 
 /// Offers each open case by its number and by its node.
-pub fn case_candidates() -> Vec<CompletionCandidate> {
+pub(crate) fn case_candidates() -> Vec<CompletionCandidate> {
     let status: Option<ServiceStatus> = try_fetch_from_service("/api/v1/status");
     let cases = status.map(|status| status.cases).unwrap_or_default();
     let numbers = cases

@@ -20,7 +20,7 @@ type ChannelTestResult = (ChannelName, Result<(), PortError>);
 type HelperTestResult = (NodeName, Result<HelperVersion, PortError>);
 
 /// Checks the configuration, then tests every channel and outside system that it names.
-pub async fn check_connections(global: &GlobalArgs, backend: &dyn LocalBackend, printer: Printer) -> CliResult {
+pub(crate) async fn check_connections(global: &GlobalArgs, backend: &dyn LocalBackend, printer: Printer) -> CliResult {
     let Ok(service) = pitlane_config::load_service_config(&global.config) else {
         return local::run_config_command(&ConfigCommand::Check { send: false }, global, printer);
     };

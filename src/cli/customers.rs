@@ -62,7 +62,11 @@ fn parse_reported_answer(word: String) -> serde_json::Result<ReportedAnswer> {
     serde_json::from_value(word.into())
 }
 
-pub async fn run_customers_command(client: &ServiceClient, command: &CustomersCommand, printer: Printer) -> CliResult {
+pub(crate) async fn run_customers_command(
+    client: &ServiceClient,
+    command: &CustomersCommand,
+    printer: Printer,
+) -> CliResult {
     let of = async |case: &CaseRef| {
         Ok::<_, CliError>(format!("/api/v1/cases/{}/customers", case.resolve_latest_case(client).await?))
     };

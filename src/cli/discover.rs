@@ -65,7 +65,7 @@ pub enum DiscoveredCeph {
 
 /// What is already set up, so that the generated configuration can use it instead of explaining it in a comment.
 #[derive(Clone, Debug, Default)]
-pub struct ExistingSetup {
+pub(crate) struct ExistingSetup {
     /// Whether `secrets/hand` and `known_hosts` exist.
     pub helper: bool,
     /// Whether `secrets/ceph.client.pitlane.keyring` and `ceph.conf` exist.
@@ -85,13 +85,13 @@ pub struct ExistingSetup {
 }
 
 /// Prints the configuration; with `--json`, also the discovered facts.
-pub fn print_discovered_config(found: &DiscoveredCluster, args: &DiscoverArgs, printer: Printer) {
+pub(crate) fn print_discovered_config(found: &DiscoveredCluster, args: &DiscoverArgs, printer: Printer) {
     let text = render_config_yaml(found, args, &ExistingSetup::default());
     printer.print_result(&json!({"found": found, "configuration": text}), || text.clone());
 }
 
 /// Renders the configuration file, in a form that `config check` accepts.
-pub fn render_config_yaml(found: &DiscoveredCluster, args: &DiscoverArgs, existing: &ExistingSetup) -> String {
+pub(crate) fn render_config_yaml(found: &DiscoveredCluster, args: &DiscoverArgs, existing: &ExistingSetup) -> String {
     let mut out = String::new();
     let mut line = |text: &str| {
         out.push_str(text);

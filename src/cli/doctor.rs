@@ -31,7 +31,7 @@ struct DoctorFindings {
 
 impl_to_json!(DoctorFindings);
 
-pub async fn run_doctor(global: &GlobalArgs, backend: &dyn LocalBackend, printer: Printer) -> CliResult {
+pub(crate) async fn run_doctor(global: &GlobalArgs, backend: &dyn LocalBackend, printer: Printer) -> CliResult {
     let Ok(service) = pitlane_config::load_service_config(&global.config) else {
         if let Some(text) = super::check::missing_setup_hint(global) {
             printer.print_hint(&text);

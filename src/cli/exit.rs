@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 
 /// Printed at the end of `--help`.
-pub const HELP_FOOTER: &str = "Begin with:
+pub(crate) const HELP_FOOTER: &str = "Begin with:
   pitlane demo                   a whole maintenance, on a simulated cluster
   pitlane init root@MEMBER       a verdict for each node of your own cluster
   pitlane status                 what the service sees and does

@@ -17,7 +17,7 @@ use super::Printer;
 use super::exit::{CliError, CliExit, CliResult};
 use super::{input, text, verdict};
 
-pub fn run_explain(file: &Path, node: Option<&str>, printer: Printer) -> CliResult {
+pub(crate) fn run_explain(file: &Path, node: Option<&str>, printer: Printer) -> CliResult {
     let want = "it must be {\"state\": …, \"observed\": …, \"rules\": …}, as GET /api/v1/observed gives it";
     let recorded: RecordedTurn = input::read_json(file, want)?;
     let decision = decide(&recorded.state, &recorded.observed, &recorded.rules);

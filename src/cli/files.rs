@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use bundled::BundledFile;
-pub use bundled::HELPER_SCRIPT;
+pub(crate) use bundled::HELPER_SCRIPT;
 use clap::Args;
 use pitlane_model::impl_to_json;
 use serde::Serialize;
@@ -43,7 +43,7 @@ struct FileWriteFailure {
     why: String,
 }
 
-pub fn run_files_command(args: &FilesArgs, printer: Printer) -> CliResult {
+pub(crate) fn run_files_command(args: &FilesArgs, printer: Printer) -> CliResult {
     let all = bundled::bundled_files();
     let Some(dir) = &args.dir else {
         printer.print_result(&all, || render_file_list(&all));

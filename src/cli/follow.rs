@@ -22,11 +22,11 @@ use super::text::format_time_for_people;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// How long the service may be unreachable before waiting fails. It may be restarting, which loses no request.
-pub const UNREACHABLE_MAX: Duration = Duration::from_secs(120);
+pub(crate) const UNREACHABLE_MAX: Duration = Duration::from_secs(120);
 
 /// The state of the case that ends the wait.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum WaitGoal {
+pub(crate) enum WaitGoal {
     /// The node is empty and handed over to the technician.
     Drained,
     /// The case is closed, so nothing is owed.
@@ -34,7 +34,7 @@ pub enum WaitGoal {
 }
 
 /// Prints the case's progress until the goal, a failure, the timeout or Ctrl-C. The case itself continues regardless.
-pub async fn follow_case(
+pub(crate) async fn follow_case(
     client: &ServiceClient,
     id: CaseId,
     goal: WaitGoal,
@@ -50,7 +50,7 @@ pub async fn follow_case(
 
 /// Like `follow_case`, but without handling Ctrl-C. For a standalone drain, which does not continue after this process
 /// ends.
-pub async fn follow_standalone_case(
+pub(crate) async fn follow_standalone_case(
     client: &ServiceClient,
     id: CaseId,
     goal: WaitGoal,
@@ -117,7 +117,7 @@ async fn poll_case_until_goal(
 }
 
 /// Describes the case's state and the commands to use next, for when the user stops following it.
-pub fn describe_unattended_case(case: &Case, goal: WaitGoal) -> String {
+pub(crate) fn describe_unattended_case(case: &Case, goal: WaitGoal) -> String {
     let mut out = format!("{}It goes on by itself. Look: pitlane show {}", describe_case_state(case), case.id);
     if goal == WaitGoal::Drained {
         out.push_str(&format!("; call it off: pitlane undrain {}", case.id));
@@ -135,26 +135,26 @@ fn describe_last_seen_case(id: CaseId, goal: WaitGoal, last: &LastSeenCase) -> S
 
 /// The deadline of a wait, counted from the start of the command so that slow requests count against it.
 #[derive(Clone, Copy, Debug)]
-pub struct WaitDeadline {
+pub(crate) struct WaitDeadline {
     pub timeout: Period,
     deadline: Option<Instant>,
 }
 
 impl WaitDeadline {
-    pub fn from_timeout(timeout: Period) -> Self {
+    pub(crate) fn from_timeout(timeout: Period) -> Self {
         Self { timeout, deadline: Instant::now().checked_add(timeout.0) }
     }
 
-    pub fn has_passed(&self) -> bool {
+    pub(crate) fn has_passed(&self) -> bool {
         self.deadline.is_some_and(|deadline| Instant::now() >= deadline)
     }
 
-    pub fn time_left(&self) -> Duration {
+    pub(crate) fn time_left(&self) -> Duration {
         self.deadline.map_or(Duration::MAX, |deadline| deadline.saturating_duration_since(Instant::now()))
     }
 
     /// Awaits the future, but fails if the deadline passes first.
-    pub async fn run_within<T>(&self, asking: impl Future<Output = Result<T, CliError>>) -> Result<T, CliError> {
+    pub(crate) async fn run_within<T>(&self, asking: impl Future<Output = Result<T, CliError>>) -> Result<T, CliError> {
         match tokio::time::timeout(self.time_left(), asking).await {
             Ok(answer) => answer,
             Err(_) => Err(CliError::new(CliExit::Unseen, format!("no answer within {}", self.timeout))),

@@ -11,7 +11,7 @@ use super::exit::{CliError, CliExit};
 const FILE_MAX: u64 = 64 << 20;
 
 /// The name of a file as it appears in messages.
-pub fn display_name(file: &Path) -> String {
+pub(crate) fn display_name(file: &Path) -> String {
     if file == Path::new("-") { "standard input".to_owned() } else { file.display().to_string() }
 }
 
@@ -19,7 +19,7 @@ pub fn display_name(file: &Path) -> String {
 ///
 /// # Errors
 /// The file cannot be read, is larger than 64 MiB, or is not text.
-pub fn read_text(file: &Path) -> Result<String, CliError> {
+pub(crate) fn read_text(file: &Path) -> Result<String, CliError> {
     let read = if file == Path::new("-") {
         read_piped_text(std::io::stdin(), FILE_MAX)
     } else {
@@ -38,7 +38,7 @@ pub fn read_text(file: &Path) -> Result<String, CliError> {
 ///
 /// # Errors
 /// As [`read_text`]; or the content does not match `T`, reported with line and column.
-pub fn read_json<T: FromJson>(file: &Path, want: &str) -> Result<T, CliError> {
+pub(crate) fn read_json<T: FromJson>(file: &Path, want: &str) -> Result<T, CliError> {
     let text = read_text(file)?;
     if text.trim().is_empty() {
         return Err(CliError::new(CliExit::Usage, format!("{} is empty; {want}", display_name(file))));

@@ -10,7 +10,7 @@ use super::exit::{CliError, CliExit, CliResult};
 
 const PAGE_SIZE: usize = 5_000;
 
-pub async fn print_journal(local: &dyn LocalBackend, state: &StoreLocation, case: Option<CaseId>) -> CliResult {
+pub(crate) async fn print_journal(local: &dyn LocalBackend, state: &StoreLocation, case: Option<CaseId>) -> CliResult {
     let mut after = 0;
     loop {
         let page = local.journal_lines(state, case, after, PAGE_SIZE).await;

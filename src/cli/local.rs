@@ -31,7 +31,7 @@ fn format_notes(notes: &[Mistake]) -> String {
     notes.iter().map(|note| format!("Note: {note}.\n")).collect()
 }
 
-pub fn run_policy_command(command: &PolicyCommand, config: &Path, printer: Printer) -> CliResult {
+pub(crate) fn run_policy_command(command: &PolicyCommand, config: &Path, printer: Printer) -> CliResult {
     match command {
         PolicyCommand::Schema { tests, calendar } => {
             let schema = match (calendar, tests) {
@@ -93,7 +93,7 @@ fn read_policy_settings(config: &Path) -> Result<PolicySettings, Mistakes> {
 ///
 /// # Errors
 /// The files contain mistakes.
-pub fn load_policy_rules(config: &Path) -> Result<Rules, CliError> {
+pub(crate) fn load_policy_rules(config: &Path) -> Result<Rules, CliError> {
     let wrong = |mistakes: Mistakes| CliError::new(CliExit::Usage, mistakes.to_string());
     let settings = read_policy_settings(config).map_err(wrong)?;
     let mut mistakes = Mistakes::default();
@@ -123,7 +123,7 @@ fn report_test_outcomes(outcomes: &[policy_test::PolicyTestOutcome], notes: &[Mi
     if bad > 0 || outcomes.is_empty() { CliExit::Failed } else { CliExit::Done }
 }
 
-pub fn run_config_command(command: &ConfigCommand, global: &GlobalArgs, printer: Printer) -> CliResult {
+pub(crate) fn run_config_command(command: &ConfigCommand, global: &GlobalArgs, printer: Printer) -> CliResult {
     match command {
         ConfigCommand::Schema { tokens } => {
             let schema = if *tokens { schema_of::<TokensFile>() } else { schema_of::<ConfigFile>() };
@@ -212,7 +212,7 @@ fn format_health_codes(groups: &BTreeMap<HealthImpact, Vec<&str>>) -> String {
     out
 }
 
-pub fn write_man_pages(dir: &Path) -> CliResult {
+pub(crate) fn write_man_pages(dir: &Path) -> CliResult {
     std::fs::create_dir_all(dir)
         .and_then(|()| clap_mangen::generate_to(CliArgs::command(), dir))
         .map(|()| CliExit::Done)

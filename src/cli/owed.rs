@@ -12,7 +12,12 @@ use super::client::ServiceClient;
 use super::exit::{CliError, CliExit, CliResult};
 use super::{CASES_MAX, GlobalArgs, LocalBackend, Printer, store_location, text};
 
-pub async fn run_owed(global: &GlobalArgs, offline: bool, local: &dyn LocalBackend, printer: Printer) -> CliResult {
+pub(crate) async fn run_owed(
+    global: &GlobalArgs,
+    offline: bool,
+    local: &dyn LocalBackend,
+    printer: Printer,
+) -> CliResult {
     if offline && global.cluster.is_none() {
         let fleet = pitlane_config::find_fleet_store_locations(&global.config)
             .map_err(|text| CliError::new(CliExit::Usage, text))?;

@@ -11,7 +11,7 @@ use super::Printer;
 use super::exit::{CliError, CliExit, CliResult};
 use super::input;
 
-pub fn run_planner(file: &Path, output: Option<&Path>, canary: bool, printer: Printer) -> CliResult {
+pub(crate) fn run_planner(file: &Path, output: Option<&Path>, canary: bool, printer: Printer) -> CliResult {
     let name = input::display_name(file);
     let usage = |text: String| CliError::new(CliExit::Usage, text);
     let text = input::read_text(file)?;

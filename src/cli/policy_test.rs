@@ -28,7 +28,7 @@ use serde::Serialize;
 use super::calendar_test;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct PolicyTestOutcome {
+pub(crate) struct PolicyTestOutcome {
     pub file: String,
     pub test: String,
     /// The differences from the expectation; empty if the test passed.
@@ -55,7 +55,10 @@ struct ActualResult {
 ///
 /// # Errors
 /// A file cannot be read or contains mistakes.
-pub fn run_policy_tests(paths: &[PathBuf], notes: &mut Vec<Mistake>) -> Result<Vec<PolicyTestOutcome>, Mistakes> {
+pub(crate) fn run_policy_tests(
+    paths: &[PathBuf],
+    notes: &mut Vec<Mistake>,
+) -> Result<Vec<PolicyTestOutcome>, Mistakes> {
     let mut mistakes = Mistakes::default();
     let mut outcomes = Vec::new();
     if paths.is_empty() {

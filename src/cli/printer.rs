@@ -15,7 +15,7 @@ pub struct Printer {
 
 impl Printer {
     /// Prints the command's result: `value` in JSON mode, otherwise `text`. A closed pipe is ignored.
-    pub fn print_result(self, value: &(impl ToJson + ?Sized), text: impl FnOnce() -> String) {
+    pub(crate) fn print_result(self, value: &(impl ToJson + ?Sized), text: impl FnOnce() -> String) {
         let out = if self.json {
             let json = value.to_json().map(|json| indent_json(&json) + "\n").unwrap_or_default();
             self.escape_for_terminal(&json)
@@ -27,7 +27,7 @@ impl Printer {
 
     /// Escapes characters by which untrusted text could control the terminal. In JSON they occur only inside strings,
     /// so `\u` escapes keep it valid.
-    pub fn escape_for_terminal(self, out: &str) -> String {
+    pub(crate) fn escape_for_terminal(self, out: &str) -> String {
         if !self.json {
             return sanitize_for_terminal(out);
         }
@@ -44,7 +44,7 @@ impl Printer {
         safe
     }
 
-    pub fn print_schema(self, schema: &serde_json::Value) {
+    pub(crate) fn print_schema(self, schema: &serde_json::Value) {
         Printer { json: true }.print_result(schema, String::new);
     }
 
@@ -55,7 +55,7 @@ impl Printer {
     }
 
     /// Prints a message for people to standard error, also in JSON mode.
-    pub fn print_hint(self, text: &str) {
+    pub(crate) fn print_hint(self, text: &str) {
         let _ = writeln!(std::io::stderr(), "{}", sanitize_for_terminal(text));
     }
 }

@@ -15,34 +15,34 @@ const PLAIN_TEMPLATE: &str = "{prefix}\n{wide_msg}";
 
 /// Shows migration progress and the current wait in the last lines of a terminal. Without a terminal it prints plain
 /// lines.
-pub struct ProgressDisplay {
+pub(crate) struct ProgressDisplay {
     bar: Option<ProgressBar>,
     printer: Printer,
 }
 
 impl ProgressDisplay {
-    pub fn new(printer: Printer) -> Self {
+    pub(crate) fn new(printer: Printer) -> Self {
         let shown = !printer.json && std::io::stderr().is_terminal();
         let bar = shown.then(|| ProgressBar::new(0).with_style(bar_style(PLAIN_TEMPLATE)));
         // If the terminal cannot move its cursor, the bar is hidden and would swallow the lines printed through it.
         Self { bar: bar.filter(|bar| !bar.is_hidden()), printer }
     }
 
-    pub fn print_event(&self, text: &str, json: impl FnOnce() -> serde_json::Value) {
+    pub(crate) fn print_event(&self, text: &str, json: impl FnOnce() -> serde_json::Value) {
         match &self.bar {
             Some(bar) => bar.println(sanitize_for_terminal(text)),
             None => self.printer.print_event(text, json),
         }
     }
 
-    pub fn print_hint(&self, text: &str) {
+    pub(crate) fn print_hint(&self, text: &str) {
         match &self.bar {
             Some(bar) => bar.println(sanitize_for_terminal(text)),
             None => self.printer.print_hint(text),
         }
     }
 
-    pub fn show_case(&self, view: &CaseView) {
+    pub(crate) fn show_case(&self, view: &CaseView) {
         let Some(bar) = &self.bar else { return };
         let case = &view.case;
         bar.set_message(sanitize_for_terminal(

@@ -27,7 +27,7 @@ const REPLY_TIMEOUT: Duration = Duration::from_secs(60);
 const REPLY_POLL_INTERVAL: Duration = Duration::from_millis(300);
 
 /// Submits a request, then waits for and prints the reply. Returns the case that it concerns, if any.
-pub async fn request_and_await_reply(
+pub(crate) async fn request_and_await_reply(
     client: &ServiceClient,
     kind: &RequestKind,
     until: Option<&WaitDeadline>,
@@ -98,7 +98,7 @@ fn describe_pending_request(kind: &RequestKind) -> String {
 }
 
 /// Submits a request about an open case. With `--wait`, follows the case until it is closed.
-pub async fn request_for_case(
+pub(crate) async fn request_for_case(
     client: &ServiceClient,
     case: &CaseRef,
     what: impl FnOnce(CaseId) -> RequestKind,
@@ -136,7 +136,7 @@ fn describe_closing_blocker(case: &Case) -> Option<String> {
 
 /// Aborts a drain, unless the node was handed over. After that a technician may be working on it, and only they know
 /// whether the work is done or never began.
-pub async fn run_undrain(
+pub(crate) async fn run_undrain(
     client: &ServiceClient,
     case: &CaseRef,
     reason: &str,
@@ -159,7 +159,7 @@ pub async fn run_undrain(
 }
 
 /// Approves a plan. A hash prefix is expanded from the case, so that the request always carries the full hash.
-pub async fn approve_plan(client: &ServiceClient, case: CaseId, plan: &str, printer: Printer) -> CliResult {
+pub(crate) async fn approve_plan(client: &ServiceClient, case: CaseId, plan: &str, printer: Printer) -> CliResult {
     PlanHash::check_prefix_length(plan).map_err(|why| CliError::new(CliExit::Usage, why))?;
     let view: CaseView = client.get_json(&format!("/api/v1/cases/{case}?limit=1")).await?;
     let shown = match &view.case.phase {
@@ -185,7 +185,7 @@ pub async fn approve_plan(client: &ServiceClient, case: CaseId, plan: &str, prin
 }
 
 /// The exit status for a verdict: passed, blocked, or undecided because something could not be observed.
-pub fn exit_for_verdict(verdict: &Verdict) -> CliExit {
+pub(crate) fn exit_for_verdict(verdict: &Verdict) -> CliExit {
     if verdict.is_clear() {
         CliExit::Done
     } else if verdict.checks.iter().any(|check| check.answer == CheckAnswer::Block) {

@@ -23,7 +23,7 @@ use super::input;
 const LISTED_MAX: usize = 500;
 
 /// The cluster and the rules that alerts are resolved against.
-pub struct ResolveContext {
+pub(crate) struct ResolveContext {
     pub members: ClusterSnapshot,
     pub ceph: Option<CephView>,
     pub rules: Rules,
@@ -54,7 +54,7 @@ struct AlertResolution {
 impl_to_json!(AlertResolution);
 
 /// Resolves and prints every alert in the file.
-pub fn run_resolve(file: &Path, context: &ResolveContext, printer: Printer) -> CliResult {
+pub(crate) fn run_resolve(file: &Path, context: &ResolveContext, printer: Printer) -> CliResult {
     let CollectedAlerts { alerts, unreadable } = collect_alerts(&input::read_json(file, "it must be JSON")?);
     if alerts.is_empty() && unreadable.is_empty() {
         let text = "holds no alert; it must be a webhook's body, a listing of Alertmanager's API, or a recording";
@@ -233,7 +233,7 @@ fn parse_labels(json: &Value) -> Option<(Labels, Option<String>)> {
 ///
 /// # Errors
 /// The list is empty, or a name is not a valid Proxmox node name.
-pub fn parse_members(text: &str) -> Result<ClusterSnapshot, CliError> {
+pub(crate) fn parse_members(text: &str) -> Result<ClusterSnapshot, CliError> {
     let file = Path::new(text);
     let list = if file.is_file() { input::read_text(file)? } else { text.to_owned() };
     let mut nodes = BTreeMap::new();

@@ -89,7 +89,7 @@ pub enum RoundCommand {
     Report { round: String },
 }
 
-pub async fn run_round_command(
+pub(crate) async fn run_round_command(
     client: impl Fn() -> Result<ServiceClient, CliError>,
     command: &RoundCommand,
     printer: Printer,

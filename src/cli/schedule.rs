@@ -35,12 +35,12 @@ pub struct ProceedArgs {
     pub emergency: bool,
 }
 
-pub fn parse_time_arg(text: &str) -> Result<Time, String> {
+pub(crate) fn parse_time_arg(text: &str) -> Result<Time, String> {
     parse_typed_time(text, &TimeZone::system(), Time::now())
 }
 
 /// Schedules a drain. The current verdict is not checked: the node is evaluated when the date comes.
-pub async fn schedule_drain(client: &ServiceClient, args: &DrainArgs, at: Time, printer: Printer) -> CliResult {
+pub(crate) async fn schedule_drain(client: &ServiceClient, args: &DrainArgs, at: Time, printer: Printer) -> CliResult {
     let (node, reason) = (super::parse_node_name(&args.node)?, args.reason.clone());
     let request = RequestKind::Schedule { node, reason, yes: args.yes, at, lasts: args.date.lasts };
     let Some(case) = request::request_and_await_reply(client, &request, None, printer).await? else {
@@ -59,7 +59,7 @@ pub async fn schedule_drain(client: &ServiceClient, args: &DrainArgs, at: Time, 
     Ok(CliExit::Done)
 }
 
-pub async fn request_proceed(client: &ServiceClient, args: &ProceedArgs, printer: Printer) -> CliResult {
+pub(crate) async fn request_proceed(client: &ServiceClient, args: &ProceedArgs, printer: Printer) -> CliResult {
     let what = |case| RequestKind::Proceed { case, reason: args.reason.clone(), emergency: args.emergency };
     request::request_for_case(client, &args.case, what, None, printer).await
 }

@@ -4,19 +4,19 @@ use comfy_table::{ContentArrangement, Table, presets};
 use console::{Style, Term};
 
 /// The width in columns; `None` if standard output is not a terminal, in which case lines are not wrapped.
-pub fn terminal_width() -> Option<u16> {
+pub(crate) fn terminal_width() -> Option<u16> {
     Term::stdout().size_checked().map(|(_, columns)| columns)
 }
 
 /// A table without borders, so that other programs can parse it too.
-pub fn table_with_header<const N: usize>(header: [&str; N]) -> Table {
+pub(crate) fn table_with_header<const N: usize>(header: [&str; N]) -> Table {
     let mut table = plain_table();
     table.set_header(header);
     table
 }
 
 /// A table without borders and without a header.
-pub fn plain_table() -> Table {
+pub(crate) fn plain_table() -> Table {
     let mut table = Table::new();
     table.load_style(presets::NOTHING);
     match terminal_width() {
@@ -27,7 +27,7 @@ pub fn plain_table() -> Table {
 }
 
 /// Renders a table with no indentation and no trailing spaces.
-pub fn render_table(mut table: Table) -> String {
+pub(crate) fn render_table(mut table: Table) -> String {
     for column in table.column_iter_mut() {
         column.set_padding((0, 2));
     }
@@ -36,7 +36,7 @@ pub fn render_table(mut table: Table) -> String {
 
 /// Colours the verdict word at the start of each line, if colours are enabled. `text` must already be free of control
 /// characters.
-pub fn colorize_verdicts(text: &str) -> String {
+pub(crate) fn colorize_verdicts(text: &str) -> String {
     text.split_inclusive('\n').map(colorize_line).collect()
 }
 

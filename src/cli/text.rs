@@ -21,7 +21,7 @@ fn format_age(now: Time, then: Time) -> String {
     format!("{} ago", Period::secs(age_at(now, then).as_secs()))
 }
 
-pub fn format_plan(judged: &VerdictWithPlan) -> String {
+pub(crate) fn format_plan(judged: &VerdictWithPlan) -> String {
     if let Some(disks) = &judged.in_place {
         // Show the in-place plan first, because the case waits for it. The plan for a full drain follows as an
         // alternative.
@@ -37,7 +37,7 @@ pub fn format_plan(judged: &VerdictWithPlan) -> String {
 
 /// Lists why the plan cannot begin. A plan is also shown when the verdict is no, and could be mistaken for a yes
 /// without this list.
-pub fn format_plan_blockers(judged: &VerdictWithPlan) -> String {
+pub(crate) fn format_plan_blockers(judged: &VerdictWithPlan) -> String {
     let VerdictWithPlan { verdict, plan, .. } = judged.in_place.as_deref().unwrap_or(judged);
     if plan.is_none() || verdict.is_clear() {
         return String::new();
@@ -106,7 +106,7 @@ fn format_plan_effects(plan: &Plan) -> String {
     out
 }
 
-pub fn format_status(status: &ServiceStatus) -> String {
+pub(crate) fn format_status(status: &ServiceStatus) -> String {
     let now = status.now;
     let mut out = format!("pitlane {}, mode {}", status.version, status.mode);
     match status.turn_at {
@@ -165,7 +165,7 @@ pub fn format_status(status: &ServiceStatus) -> String {
 }
 
 /// Lists firing faults and unplaced alerts. Reports that all is well only if the data is fresh and complete.
-pub fn format_alerts_report(status: &ServiceStatus) -> String {
+pub(crate) fn format_alerts_report(status: &ServiceStatus) -> String {
     if let Some(holder) = &status.led_by {
         return format!("Not judged here: instance {holder} looks after the cluster; ask it.\n");
     }
@@ -206,7 +206,7 @@ fn format_alert_lines(status: &ServiceStatus) -> String {
     out
 }
 
-pub fn format_unreadable_deliveries(all: &UnreadableDeliveries) -> String {
+pub(crate) fn format_unreadable_deliveries(all: &UnreadableDeliveries) -> String {
     let mut out = format!("{} kept, the newest first.\n", all.count);
     for one in &all.newest {
         let (at, size) = (format_timestamp(one.at), one.size);
@@ -221,7 +221,7 @@ pub fn format_unreadable_deliveries(all: &UnreadableDeliveries) -> String {
 }
 
 /// Describes how the active configuration differs from the files on disk.
-pub fn format_active_config(config: &ActiveConfig, now: Time) -> String {
+pub(crate) fn format_active_config(config: &ActiveConfig, now: Time) -> String {
     let mut out = String::new();
     if let Some(refused) = &config.refused {
         out.push_str(&format!(
@@ -242,7 +242,7 @@ pub fn format_active_config(config: &ActiveConfig, now: Time) -> String {
     out
 }
 
-pub fn format_reload_result(config: &ActiveConfig, now: Time) -> String {
+pub(crate) fn format_reload_result(config: &ActiveConfig, now: Time) -> String {
     let good = config.refused.is_none();
     format!(
         "{}{}",
@@ -251,7 +251,7 @@ pub fn format_reload_result(config: &ActiveConfig, now: Time) -> String {
     )
 }
 
-pub fn format_cluster_list(lines: &[ClusterSummary]) -> String {
+pub(crate) fn format_cluster_list(lines: &[ClusterSummary]) -> String {
     let mut rows = table_with_header(["cluster", "mode", "open cases", "state"]);
     for line in lines {
         rows.add_row([line.name.to_string(), line.mode.to_string(), line.cases.to_string(), line.text.clone()]);
@@ -259,7 +259,7 @@ pub fn format_cluster_list(lines: &[ClusterSummary]) -> String {
     render_table(rows)
 }
 
-pub fn format_case_list(lines: &[CaseListEntry]) -> String {
+pub(crate) fn format_case_list(lines: &[CaseListEntry]) -> String {
     if lines.is_empty() {
         return "No cases.\n".to_owned();
     }
@@ -285,7 +285,7 @@ fn summarize_case(line: &CaseListEntry) -> String {
     lines.join("; ")
 }
 
-pub fn format_case(view: &CaseView) -> String {
+pub(crate) fn format_case(view: &CaseView) -> String {
     let (case, now) = (&view.case, view.now);
     let mut out =
         format!("Case {} of {}: {}, {}\n", case.id, case.node, case.phase.name(), format_age(now, case.phase.since()));
@@ -323,11 +323,11 @@ pub fn format_case(view: &CaseView) -> String {
 }
 
 /// Formats a time to the second: `2026-01-01 12:00:00Z`.
-pub fn format_time_for_people(at: Time) -> String {
+pub(crate) fn format_time_for_people(at: Time) -> String {
     at.strftime("%Y-%m-%d %H:%M:%SZ").to_string()
 }
 
-pub fn format_owed(all: &[OwedView]) -> String {
+pub(crate) fn format_owed(all: &[OwedView]) -> String {
     if all.is_empty() {
         return "Nothing is owed: nothing is held, no guest is away.\n".to_owned();
     }

@@ -14,7 +14,7 @@ const SAME_KIND_MAX: usize = 3;
 
 /// Formats a verdict to fit on one screen. `how` holds the command-line options to repeat in the suggested `--all`
 /// command.
-pub fn format_verdict_summary(verdict: &Verdict, how: &str) -> String {
+pub(crate) fn format_verdict_summary(verdict: &Verdict, how: &str) -> String {
     let clear = verdict.is_clear();
     let mut out = format_headline(verdict);
     let mut rows = plain_table();
@@ -34,7 +34,7 @@ pub fn format_verdict_summary(verdict: &Verdict, how: &str) -> String {
 }
 
 /// Formats every check, and the recovery card of every guest.
-pub fn format_full_verdict(verdict: &Verdict) -> String {
+pub(crate) fn format_full_verdict(verdict: &Verdict) -> String {
     let mut rows = table_with_header(["check", "answer", "age", "reading", "what to do"]);
     for check in &verdict.checks {
         let mut reading = vec![check.reading.clone()];

@@ -87,7 +87,7 @@ fn default_silence_lease() -> Period {
 }
 
 impl SilenceSettings {
-    pub fn to_rules(&self, cluster: String, mapping: &NodeMapping) -> SilenceRules {
+    pub(crate) fn to_rules(&self, cluster: String, mapping: &NodeMapping) -> SilenceRules {
         let label = self.label.as_ref().or(mapping.node_labels.first());
         SilenceRules {
             cluster,
@@ -100,7 +100,7 @@ impl SilenceSettings {
 }
 
 /// Checks the rules that span several keys of `prometheus` and `alertmanager`.
-pub fn check_alarm_sections(file: &mut SectionChecker) {
+pub(crate) fn check_alarm_sections(file: &mut SectionChecker) {
     if let Some(mut prometheus) = file.subsection("prometheus") {
         check_login(&mut prometheus, "url");
         check_tls_keys(&mut prometheus, "fingerprint");

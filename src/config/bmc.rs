@@ -50,7 +50,7 @@ pub struct BmcNode {
 }
 
 /// Checks the rules that span several keys of `bmc`.
-pub fn check_bmc_section(bmc: &mut SectionChecker) {
+pub(crate) fn check_bmc_section(bmc: &mut SectionChecker) {
     for name in bmc.child_keys("nodes") {
         let Some(mut node) = bmc.subsection(&format!("nodes.{name}")) else { continue };
         node.require_one_of(&["redfish", "ipmi"]);

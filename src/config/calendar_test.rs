@@ -51,7 +51,7 @@ pub fn parse_calendar_tests(text: &str, mistakes: &mut Mistakes) -> Option<Calen
 }
 
 /// Reports every test without an expectation, because such a test cannot fail.
-pub fn require_expectations(file: &mut SectionChecker, example: &str) {
+pub(crate) fn require_expectations(file: &mut SectionChecker, example: &str) {
     for i in 0..file.get_list("tests").len() {
         let key = format!("tests.{i}.expect");
         if file.has_valid(&key) && file.child_keys(&key).is_empty() {

@@ -14,13 +14,13 @@ use super::reader::parse_document;
 use super::section::SectionChecker;
 
 /// The file name suffix of a calendar.
-pub const CALENDAR_SUFFIX: &str = ".calendar.yaml";
+pub(crate) const CALENDAR_SUFFIX: &str = ".calendar.yaml";
 /// The file name suffix of a calendar's tests.
 pub const CALENDAR_TESTS_SUFFIX: &str = ".calendar.test.yaml";
 
 /// The calendars of one directory.
 #[derive(Clone, Debug, Default)]
-pub struct CalendarSet {
+pub(crate) struct CalendarSet {
     valid: BTreeMap<CalendarName, Calendar>,
     /// The names of invalid calendar files. They were already reported and must not be reported as missing too.
     invalid: BTreeSet<String>,
@@ -29,7 +29,7 @@ pub struct CalendarSet {
 impl CalendarSet {
     /// Parses `(name, text)` pairs and reports their mistakes. A text of `None` means that the file was unreadable,
     /// which was already reported.
-    pub fn from_files(files: &[(String, Option<String>)], mistakes: &mut Mistakes) -> Self {
+    pub(crate) fn from_files(files: &[(String, Option<String>)], mistakes: &mut Mistakes) -> Self {
         let mut all = Self::default();
         for (name, text) in files {
             mistakes.switch_to_file(name);
@@ -50,7 +50,7 @@ impl CalendarSet {
     }
 
     /// Looks up the calendar that a policy names, and reports a mistake in the policy if it does not exist.
-    pub fn find_for_policy(&self, name: &CalendarName, policy: &mut SectionChecker) -> Option<Calendar> {
+    pub(crate) fn find_for_policy(&self, name: &CalendarName, policy: &mut SectionChecker) -> Option<Calendar> {
         let found = self.valid.get(name).cloned();
         if found.is_none() && !self.invalid.contains(name.as_str()) {
             let known: Vec<&str> = self.valid.keys().map(CalendarName::as_str).collect();
@@ -68,7 +68,7 @@ impl CalendarSet {
         found
     }
 
-    pub fn into_list(self) -> Vec<Calendar> {
+    pub(crate) fn into_list(self) -> Vec<Calendar> {
         self.valid.into_values().collect()
     }
 }

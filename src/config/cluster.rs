@@ -125,7 +125,7 @@ fn default_ceph_client_name() -> String {
 }
 
 /// Checks the rules that span several keys of `proxmox`, `hand` and `ceph`.
-pub fn check_cluster_sections(file: &mut SectionChecker) {
+pub(crate) fn check_cluster_sections(file: &mut SectionChecker) {
     if let Some(mut proxmox) = file.subsection("proxmox") {
         check_proxmox(&mut proxmox);
     }

@@ -148,7 +148,7 @@ pub fn component_labels(name: &str) -> Option<&'static [&'static str]> {
 }
 
 /// The queries that show whether a part of this class is healthy.
-pub fn health_queries(name: &str) -> Vec<String> {
+pub(crate) fn health_queries(name: &str) -> Vec<String> {
     find_part_class(name).into_iter().flat_map(|class| class.queries).map(|query| expand_selectors(query)).collect()
 }
 
@@ -172,12 +172,12 @@ fn expand_selectors(query: &str) -> String {
 }
 
 /// The sensor query that applies if the policy sets none. `None` if no source covers this class.
-pub fn default_sensor_query(class: &str) -> Option<SensorQuery> {
+pub(crate) fn default_sensor_query(class: &str) -> Option<SensorQuery> {
     usable_sensor_query(class, SensorQuery { promql: health_queries(class), bmc: true })
 }
 
 /// Returns `sensor` if it has at least one source that can judge a part of this class.
-pub fn usable_sensor_query(class: &str, sensor: SensorQuery) -> Option<SensorQuery> {
+pub(crate) fn usable_sensor_query(class: &str, sensor: SensorQuery) -> Option<SensorQuery> {
     (!sensor.promql.is_empty() || sensor.bmc && is_listed_by_bmc(class)).then_some(sensor)
 }
 

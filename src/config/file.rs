@@ -137,7 +137,7 @@ pub struct SharedBudgetSettings {
 }
 
 /// Checks the rules that hold for every configuration file, whether of a cluster or of a fleet.
-pub fn check_config_file(document: &CheckedDocument, mistakes: &mut Mistakes) {
+pub(crate) fn check_config_file(document: &CheckedDocument, mistakes: &mut Mistakes) {
     let file = &mut SectionChecker::for_document(document, mistakes);
     check_cluster_name(file);
     cluster::check_cluster_sections(file);

@@ -18,7 +18,7 @@ const FILE_MAX: u64 = 4 << 20;
 
 /// The schema formats that mark a reference. Files with a format in `PRIVATE_FORMATS` should be readable only by the
 /// service.
-pub const REFERENCE_FORMATS: [&str; 15] = [
+pub(crate) const REFERENCE_FORMATS: [&str; 15] = [
     "path",
     "file",
     "private-file",
@@ -37,7 +37,7 @@ pub const REFERENCE_FORMATS: [&str; 15] = [
     "ssh-key-path",
     "known-hosts-path",
 ];
-pub const PRIVATE_FORMATS: [&str; 7] =
+pub(crate) const PRIVATE_FORMATS: [&str; 7] =
     ["private-file", "secret-file", "password-file", "api-token-file", "key-file", "key-path", "ssh-key-path"];
 
 /// A secret, which never shows itself in a log.
@@ -65,7 +65,7 @@ impl From<Pem> for Vec<u8> {
 }
 
 /// The value that replaces a reference in the configuration.
-pub struct ResolvedReference {
+pub(crate) struct ResolvedReference {
     pub text: String,
     /// A problem that is only noted. One component that may not work must not keep the service from starting, because
     /// the service may be holding a node.
@@ -83,7 +83,12 @@ impl From<String> for ResolvedReference {
 ///
 /// # Errors
 /// The reference cannot be resolved; the message says what to write instead.
-pub fn resolve_reference(key: &str, format: &str, name: &str, directory: &Path) -> Result<ResolvedReference, String> {
+pub(crate) fn resolve_reference(
+    key: &str,
+    format: &str,
+    name: &str,
+    directory: &Path,
+) -> Result<ResolvedReference, String> {
     let path = directory.join(name);
     let shown = path.display();
     let read = || read_text(&path).map_err(|why| why.to_string());
@@ -141,7 +146,7 @@ pub fn resolve_reference(key: &str, format: &str, name: &str, directory: &Path) 
 }
 
 /// Reads certificates or keys. Comments in the file may have any encoding.
-pub fn read_pem(path: &Path) -> Result<String, String> {
+pub(crate) fn read_pem(path: &Path) -> Result<String, String> {
     let bytes = read_bytes(path, FILE_MAX).map_err(|why| why.to_string())?;
     Ok(String::from_utf8_lossy(&encoding::strip_byte_order_mark(bytes)).into_owned())
 }
@@ -292,7 +297,7 @@ fn too_large_error(name: &str, max: u64) -> ReadTextError {
 ///
 /// # Errors
 /// The directory cannot be read.
-pub fn list_dir(dir: &Path) -> std::io::Result<Vec<PathBuf>> {
+pub(crate) fn list_dir(dir: &Path) -> std::io::Result<Vec<PathBuf>> {
     let entries = std::fs::read_dir(dir)?.map(|entry| entry.map(|entry| entry.path()));
     let mut paths = entries.collect::<std::io::Result<Vec<_>>>()?;
     paths.retain(|path| !path.file_name().is_some_and(|name| name.to_string_lossy().starts_with('.')));
@@ -301,13 +306,13 @@ pub fn list_dir(dir: &Path) -> std::io::Result<Vec<PathBuf>> {
 }
 
 /// Only files that end in `.yaml` are loaded from a configured directory.
-pub fn is_yaml(path: &Path) -> bool {
+pub(crate) fn is_yaml(path: &Path) -> bool {
     path.extension().is_some_and(|ending| ending == "yaml")
 }
 
 /// Finds files that are skipped only because of their suffix, each with a message that gives the right name: `fan.yml`,
 /// `fan.YAML`, and `fan.yaml.txt`, which Windows shows as `fan.yaml`.
-pub fn find_misnamed_files(paths: &[PathBuf]) -> impl Iterator<Item = (&Path, String)> {
+pub(crate) fn find_misnamed_files(paths: &[PathBuf]) -> impl Iterator<Item = (&Path, String)> {
     paths.iter().filter(|path| !is_yaml(path)).filter_map(|path| {
         let name = path.file_name()?.to_str()?;
         let lower = name.to_ascii_lowercase();

@@ -74,7 +74,7 @@ impl ServiceConfig {
     }
 }
 
-pub fn single_cluster_error(name: &str) -> String {
+pub(crate) fn single_cluster_error(name: &str) -> String {
     format!("there is one cluster, and its name is not {name}; leave --cluster out")
 }
 

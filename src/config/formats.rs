@@ -16,7 +16,7 @@ use super::wall_time::WallTime;
 ///
 /// # Errors
 /// The value does not match its format; the message says what to write.
-pub fn convert_by_format(schema: &Value, value: Value) -> Result<Value, String> {
+pub(crate) fn convert_by_format(schema: &Value, value: Value) -> Result<Value, String> {
     let format = schema["format"].as_str().unwrap_or_default();
     if format == "mbps" {
         return Ok(Value::from(value.as_u64().unwrap_or_default() * 125_000));
@@ -65,7 +65,7 @@ pub fn convert_by_format(schema: &Value, value: Value) -> Result<Value, String> 
 
 /// For a value that is obviously a slip, returns the value to use instead and a note. This is not a mistake, because a
 /// service that holds a node must start after an upgrade with a file that an older version accepted.
-pub fn correct_obvious_slip(schema: &Value, value: &Value) -> Option<(Value, String)> {
+pub(crate) fn correct_obvious_slip(schema: &Value, value: &Value) -> Option<(Value, String)> {
     let text = value.as_str()?;
     let (corrected, why) = match schema["format"].as_str()? {
         // Proxmox gives sizes in MiB, and a bare 2048 cannot sensibly mean bytes.
@@ -117,7 +117,7 @@ pub fn validate_cluster_name(text: &str) -> Result<(), String> {
 }
 
 /// Whether `url` is plain HTTP to another machine.
-pub fn is_unencrypted_remote(url: &str) -> bool {
+pub(crate) fn is_unencrypted_remote(url: &str) -> bool {
     let Ok(url) = url.parse::<http::Uri>() else { return false };
     let host = url.host().unwrap_or_default().trim_matches(['[', ']']);
     let here = host == "localhost" || host.parse::<IpAddr>().is_ok_and(|address| address.is_loopback());
@@ -226,9 +226,9 @@ pub fn format_size(bytes: u64) -> String {
 
 /// This and the following marker types give a `String` field its format in the schema.
 pub struct ClientName;
-pub struct MailAddress;
+pub(crate) struct MailAddress;
 pub struct Sha256;
-pub struct AlertmanagerUrl;
+pub(crate) struct AlertmanagerUrl;
 
 text_format!(WallTime, "Wall", "wall-time", "2026-03-30 07:00");
 text_format!(ClientName, "ClientName", "client-name", "alertmanager.example.org");

@@ -29,7 +29,7 @@ pub struct HttpSettings {
     pub tokens_file: Option<PathBuf>,
 }
 
-pub fn default_listen_address() -> SocketAddr {
+pub(crate) fn default_listen_address() -> SocketAddr {
     SocketAddr::from(([127, 0, 0, 1], 9690))
 }
 
@@ -83,7 +83,7 @@ impl TlsSettings {
 }
 
 /// Checks the rules that span several keys of `http`.
-pub fn check_http_section(http: &mut SectionChecker) {
+pub(crate) fn check_http_section(http: &mut SectionChecker) {
     let beyond = http.get::<SocketAddr>("listen").is_some_and(|listen| !listen.ip().is_loopback());
     if beyond && !http.is_written("tls") {
         http.report_mistake(
@@ -115,7 +115,7 @@ pub fn check_http_section(http: &mut SectionChecker) {
 }
 
 /// Checks that the private key matches the certificate.
-pub fn check_key_matches_cert(tls: &mut SectionChecker) {
+pub(crate) fn check_key_matches_cert(tls: &mut SectionChecker) {
     if let (Some(cert), Some(key)) = (tls.get_str("cert"), tls.get_str("key"))
         && let (Ok(cert), Ok(key)) = (files::read_pem(Path::new(cert)), files::read_pem(Path::new(key)))
         && let Err(why) = pem::validate_key_pair(&cert, &key)

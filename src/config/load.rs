@@ -64,14 +64,18 @@ pub fn load_cluster_config(path: &Path) -> Result<ClusterConfig, Mistakes> {
 }
 
 /// Parses one file and resolves its references. `named` is the position at which an unreadable file is reported.
-pub fn read_config_document(path: &Path, named: SourcePosition, mistakes: &mut Mistakes) -> Option<CheckedDocument> {
+pub(crate) fn read_config_document(
+    path: &Path,
+    named: SourcePosition,
+    mistakes: &mut Mistakes,
+) -> Option<CheckedDocument> {
     let text = files::read_text_or_report(path, named, mistakes)?;
     mistakes.switch_to_file(path.display().to_string());
     parse_and_resolve::<ConfigFile>(path.parent().unwrap_or(Path::new(".")), &text, mistakes)
 }
 
 /// Reports fleet settings in the file of a single cluster.
-pub fn reject_fleet_keys(document: &CheckedDocument, mistakes: &mut Mistakes) {
+pub(crate) fn reject_fleet_keys(document: &CheckedDocument, mistakes: &mut Mistakes) {
     let file = &mut SectionChecker::for_document(document, mistakes);
     if file.has_valid("clusters") {
         file.report_mistake("clusters", "this is the file of a fleet; name one of its clusters with --cluster");
@@ -89,7 +93,7 @@ pub fn reject_fleet_keys(document: &CheckedDocument, mistakes: &mut Mistakes) {
 
 /// Builds the configuration from a parsed file and the policies, tokens and templates that it names. The result is
 /// valid only if no mistakes were reported.
-pub fn build_cluster_config(mut document: CheckedDocument, mistakes: &mut Mistakes) -> Option<ClusterConfig> {
+pub(crate) fn build_cluster_config(mut document: CheckedDocument, mistakes: &mut Mistakes) -> Option<ClusterConfig> {
     let own_name = mistakes.current_file().to_owned();
     file::check_config_file(&document, mistakes);
     tickets::resolve_ticket_template(&mut document, mistakes);

@@ -28,7 +28,7 @@ const LOCATION_COLUMNS: [(&[&str], &str); 8] = [
 
 /// Rows for machines that are not nodes, such as switches, are accepted. Problems are only noted and never stop the
 /// service, because other programs write these tables and the service may be holding a node.
-pub fn parse_machine_table(text: &str, mistakes: &mut Mistakes) -> BTreeMap<NodeName, MachineDetails> {
+pub(crate) fn parse_machine_table(text: &str, mistakes: &mut Mistakes) -> BTreeMap<NodeName, MachineDetails> {
     let table = CsvTable::from_csv(text, mistakes);
     let (node, serial) = (table.find_column(&NODE_HEADERS), table.find_column(&SERIAL_HEADERS));
     let places: Vec<(usize, &str)> =

@@ -62,7 +62,7 @@ impl MailSettings {
 }
 
 /// Checks the rules that span several keys of `smtp`.
-pub fn check_smtp_section(smtp: &mut SectionChecker) {
+pub(crate) fn check_smtp_section(smtp: &mut SectionChecker) {
     smtp.forbid_both("password_file", "oauth_token_file");
     let secret = if smtp.is_written("oauth_token_file") { "oauth_token_file" } else { "password_file" };
     smtp.require_both_or_none("user", secret);

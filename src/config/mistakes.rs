@@ -16,7 +16,7 @@ impl SourcePosition {
     pub const START: Self = Self { line: 1, column: 1 };
 
     /// Converts a parser's position, whose lines count from 1 and columns from 0.
-    pub fn from_marker(line: usize, column_from_zero: usize) -> Self {
+    pub(crate) fn from_marker(line: usize, column_from_zero: usize) -> Self {
         Self { line: line.max(1), column: column_from_zero + 1 }
     }
 }
@@ -67,7 +67,7 @@ impl Mistakes {
     }
 
     /// The file to which new mistakes are attributed.
-    pub fn current_file(&self) -> &str {
+    pub(crate) fn current_file(&self) -> &str {
         &self.current_file
     }
 
@@ -77,7 +77,7 @@ impl Mistakes {
     }
 
     /// Attributes mistakes to `file` while `read` runs, then switches back.
-    pub fn with_file<T>(&mut self, file: &std::path::Path, read: impl FnOnce(&mut Self) -> T) -> T {
+    pub(crate) fn with_file<T>(&mut self, file: &std::path::Path, read: impl FnOnce(&mut Self) -> T) -> T {
         let here = std::mem::replace(&mut self.current_file, file.display().to_string());
         let found = read(self);
         self.current_file = here;
@@ -99,7 +99,7 @@ impl Mistakes {
         self.all.push(Mistake { key_path: path.to_owned(), is_null_value: value.is_null(), ..mistake });
     }
 
-    pub fn add_note(&mut self, place: SourcePosition, text: impl Into<String>) {
+    pub(crate) fn add_note(&mut self, place: SourcePosition, text: impl Into<String>) {
         self.notes.push(Mistake::new(&self.current_file, place, text));
     }
 
@@ -149,7 +149,7 @@ impl fmt::Display for Mistakes {
 }
 
 /// Returns the known word that is closest to `written`, if it is close enough to be a typo.
-pub fn closest_match<'a>(written: &str, known: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
+pub(crate) fn closest_match<'a>(written: &str, known: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
     let plain = |text: &str| -> String {
         text.chars().take(64).map(|c| if matches!(c, '-' | ' ') { '_' } else { c.to_ascii_lowercase() }).collect()
     };

@@ -58,7 +58,7 @@ fn sample_variables(used: &BTreeSet<String>, optional: &Value) -> TemplateVariab
 }
 
 /// Checks that every text renders, both with all optional variables and with none.
-pub fn check_notice_template(template: &NoticeTemplate, file: &mut SectionChecker) {
+pub(crate) fn check_notice_template(template: &NoticeTemplate, file: &mut SectionChecker) {
     for (path, text, form) in template_parts(template) {
         let used = used_variables(text);
         let (full, least) = (sample_variables(&used, &Value::from("x")), sample_variables(&used, &Value::from(())));
@@ -69,7 +69,7 @@ pub fn check_notice_template(template: &NoticeTemplate, file: &mut SectionChecke
 
 /// The settings that a channel must provide for this template: `token`, or names such as `values.topic`. Variables that
 /// the template can do without are not included.
-pub fn required_settings(template: &NoticeTemplate) -> BTreeSet<String> {
+pub(crate) fn required_settings(template: &NoticeTemplate) -> BTreeSet<String> {
     let mut needs = BTreeSet::new();
     for (_, text, form) in template_parts(template) {
         let used = used_variables(text);

@@ -71,7 +71,7 @@ pub struct ChannelSettings {
 }
 
 impl NotifySettings {
-    pub fn to_rules(&self) -> NotifyRules {
+    pub(crate) fn to_rules(&self) -> NotifyRules {
         let home = |channel: &ChannelSettings| match (&channel.node, channel.guest) {
             (Some(node), _) => Some(ChannelHost::Node(node.clone())),
             (None, guest) => guest.map(|id| ChannelHost::Guest(GuestId(id))),
@@ -89,7 +89,7 @@ impl NotifySettings {
 }
 
 /// Checks the rules that span several keys of `notify`.
-pub fn check_notify_section(file: &mut SectionChecker) {
+pub(crate) fn check_notify_section(file: &mut SectionChecker) {
     let channels = file.child_keys("notify.channels");
     for name in &channels {
         if !name.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '-' | '_')) || name.len() > 63 {
@@ -109,7 +109,7 @@ pub fn check_notify_section(file: &mut SectionChecker) {
 }
 
 /// Replaces each channel's template name with the parsed template, or with null if the template cannot be loaded.
-pub fn resolve_notice_templates(document: &mut CheckedDocument, mistakes: &mut Mistakes) {
+pub(crate) fn resolve_notice_templates(document: &mut CheckedDocument, mistakes: &mut Mistakes) {
     let mut file = SectionChecker::for_document(document, mistakes);
     let mut read = Vec::new();
     for name in file.child_keys("notify.channels") {
@@ -157,7 +157,7 @@ fn load_channel_template(channel: &mut SectionChecker) -> Option<Value> {
 }
 
 /// Checks that the channels named in policies exist; otherwise a page would be lost when it is needed.
-pub fn check_policy_channels(policies: &[Policy], document: &CheckedDocument, mistakes: &mut Mistakes) {
+pub(crate) fn check_policy_channels(policies: &[Policy], document: &CheckedDocument, mistakes: &mut Mistakes) {
     let channels = document.json["notify"]["channels"].as_object();
     let channels: Vec<&str> = channels.into_iter().flat_map(|all| all.keys().map(String::as_str)).collect();
     for policy in policies {

@@ -30,7 +30,7 @@ pub struct OwnLocationSettings {
     outside: Option<bool>,
 }
 
-pub fn detect_own_location(declared: Option<&OwnLocationSettings>) -> OwnLocation {
+pub(crate) fn detect_own_location(declared: Option<&OwnLocationSettings>) -> OwnLocation {
     let declared = match declared {
         Some(OwnLocationSettings { vmid: Some(vmid), .. }) => DeclaredLocation::Guest(GuestId(*vmid)),
         Some(OwnLocationSettings { node: Some(node), .. }) => DeclaredLocation::Node(node.clone()),
@@ -41,7 +41,7 @@ pub fn detect_own_location(declared: Option<&OwnLocationSettings>) -> OwnLocatio
 }
 
 /// Checks that `self` declares exactly one location.
-pub fn check_self_section(own: &mut SectionChecker) {
+pub(crate) fn check_self_section(own: &mut SectionChecker) {
     own.require_one_of(&["vmid", "node", "outside"]);
     if own.get("outside") == Some(false) {
         own.report_mistake("outside", "then where? Write vmid: N or node: NAME");

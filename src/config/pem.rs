@@ -9,7 +9,7 @@ use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::sign::CertifiedKey;
 
-pub const CERTIFICATE_BEGIN: &str = "-----BEGIN CERTIFICATE-----";
+pub(crate) const CERTIFICATE_BEGIN: &str = "-----BEGIN CERTIFICATE-----";
 /// The first line of an OpenSSH private key. OpenSSH needs this line and `SSH_END` exactly so, with Unix line endings.
 const SSH_BEGIN: &str = "-----BEGIN OPENSSH PRIVATE KEY-----\n";
 const SSH_END: &str = "\n-----END OPENSSH PRIVATE KEY-----\n";
@@ -18,7 +18,7 @@ const SSH_UNENCRYPTED_PREFIX: &str = "b3BlbnNzaC1rZXktdjEAAAAABG5vbmU";
 
 /// # Errors
 /// `pem` holds no certificate, or one that cannot be parsed.
-pub fn validate_certificates(pem: &str, file: &Path) -> Result<(), String> {
+pub(crate) fn validate_certificates(pem: &str, file: &Path) -> Result<(), String> {
     let shown = file.display();
     let mut found = RootCertStore::empty();
     for certificate in CertificateDer::pem_slice_iter(pem.as_bytes()) {
@@ -40,7 +40,7 @@ pub fn validate_certificates(pem: &str, file: &Path) -> Result<(), String> {
 ///
 /// # Errors
 /// The first certificate is missing or cannot be parsed.
-pub fn validate_chain(pem: &str, file: &Path) -> Result<Option<String>, String> {
+pub(crate) fn validate_chain(pem: &str, file: &Path) -> Result<Option<String>, String> {
     let Err(why) = validate_certificates(pem, file) else { return Ok(None) };
     let second = pem.match_indices(CERTIFICATE_BEGIN).nth(1).map_or(pem.len(), |(at, _)| at);
     validate_certificates(&pem[..second], file).map(|()| Some(why))
@@ -48,7 +48,7 @@ pub fn validate_chain(pem: &str, file: &Path) -> Result<Option<String>, String> 
 
 /// # Errors
 /// `pem` holds no readable private key, or one that needs a passphrase.
-pub fn validate_private_key(pem: &str, file: &Path) -> Result<(), String> {
+pub(crate) fn validate_private_key(pem: &str, file: &Path) -> Result<(), String> {
     let shown = file.display();
     if pem.contains("-----BEGIN ENCRYPTED PRIVATE KEY") || pem.contains("Proc-Type: 4,ENCRYPTED") {
         return Err(format!("{shown} is locked with a password; write the key without one"));
@@ -64,7 +64,7 @@ pub fn validate_private_key(pem: &str, file: &Path) -> Result<(), String> {
 
 /// # Errors
 /// The key belongs to another certificate, or TLS does not support its type.
-pub fn validate_key_pair(certificates: &str, key: &str) -> Result<(), String> {
+pub(crate) fn validate_key_pair(certificates: &str, key: &str) -> Result<(), String> {
     let chain: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(certificates.as_bytes()).collect();
     // An unparsable certificate or key was already reported at its own setting.
     let (Ok(chain), Ok(key)) = (chain, PrivateKeyDer::from_pem_slice(key.as_bytes())) else { return Ok(()) };
@@ -81,7 +81,7 @@ pub fn validate_key_pair(certificates: &str, key: &str) -> Result<(), String> {
 ///
 /// # Errors
 /// Explains why ssh would reject the key; ssh itself only says "error in libcrypto".
-pub fn validate_ssh_key(text: &str, file: &Path) -> Result<(), String> {
+pub(crate) fn validate_ssh_key(text: &str, file: &Path) -> Result<(), String> {
     let shown = file.display();
     if text.starts_with("PuTTY-User-Key-File") {
         return Err(format!("{shown} is PuTTY's; write it for OpenSSH: puttygen FILE -O private-openssh -o KEY"));

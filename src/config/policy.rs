@@ -26,7 +26,11 @@ pub fn parse_policy(text: &str, mistakes: &mut Mistakes) -> Option<Policy> {
 }
 
 /// Parses a policy file that may refer to one of `calendars`. Returns `None` after reporting its mistakes.
-pub fn parse_policy_with_calendars(text: &str, calendars: &CalendarSet, mistakes: &mut Mistakes) -> Option<Policy> {
+pub(crate) fn parse_policy_with_calendars(
+    text: &str,
+    calendars: &CalendarSet,
+    mistakes: &mut Mistakes,
+) -> Option<Policy> {
     let before = mistakes.as_slice().len();
     let mut document = parse_document::<Policy>(text, mistakes)?;
     let file = &mut SectionChecker::for_document(&document, mistakes);

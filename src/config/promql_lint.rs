@@ -20,7 +20,7 @@ struct QueryScanner<'a> {
 }
 
 /// Returns one message for each mistake in `query`.
-pub fn find_query_mistakes(query: &str) -> Vec<String> {
+pub(crate) fn find_query_mistakes(query: &str) -> Vec<String> {
     let mut scan = QueryScanner {
         rest: query,
         braces: 0,

@@ -30,7 +30,7 @@ pub struct CheckedDocument {
 
 impl CheckedDocument {
     /// Deserializes the document; `None` if the schema check found mistakes.
-    pub fn deserialize_if_valid<T: DeserializeOwned>(&self, mistakes: &mut Mistakes) -> Option<T> {
+    pub(crate) fn deserialize_if_valid<T: DeserializeOwned>(&self, mistakes: &mut Mistakes) -> Option<T> {
         if !self.valid {
             return None;
         }
@@ -81,7 +81,7 @@ pub fn parse_document<T: JsonSchema>(text: &str, mistakes: &mut Mistakes) -> Opt
 }
 
 /// Parses and checks `text`, and resolves its references relative to `directory`.
-pub fn parse_and_resolve<T: JsonSchema>(
+pub(crate) fn parse_and_resolve<T: JsonSchema>(
     directory: &Path,
     text: &str,
     mistakes: &mut Mistakes,
@@ -327,7 +327,7 @@ impl<'s> SchemaChecker<'s, '_> {
 }
 
 /// Joins two parts of a dotted key path; either may be empty.
-pub fn join_key_path(path: &str, step: &str) -> String {
+pub(crate) fn join_key_path(path: &str, step: &str) -> String {
     if path.is_empty() || step.is_empty() { format!("{path}{step}") } else { format!("{path}.{step}") }
 }
 

@@ -14,7 +14,7 @@ use super::mistakes::Mistakes;
 use super::reader::{CheckedDocument, join_key_path};
 use super::yaml_tree::{YamlValue, path_segments};
 
-pub struct SectionChecker<'a> {
+pub(crate) struct SectionChecker<'a> {
     document: &'a CheckedDocument,
     path: String,
     mistakes: &'a mut Mistakes,
@@ -22,12 +22,12 @@ pub struct SectionChecker<'a> {
 
 impl<'a> SectionChecker<'a> {
     /// Covers the whole file.
-    pub fn for_document(document: &'a CheckedDocument, mistakes: &'a mut Mistakes) -> Self {
+    pub(crate) fn for_document(document: &'a CheckedDocument, mistakes: &'a mut Mistakes) -> Self {
         Self { document, path: String::new(), mistakes }
     }
 
     /// The group of keys under `key`, if it is present.
-    pub fn subsection(&mut self, key: &str) -> Option<SectionChecker<'_>> {
+    pub(crate) fn subsection(&mut self, key: &str) -> Option<SectionChecker<'_>> {
         if !self.has_valid(key) {
             return None;
         }
@@ -44,44 +44,44 @@ impl<'a> SectionChecker<'a> {
     }
 
     /// Whether `key` is present with a valid value.
-    pub fn has_valid(&self, key: &str) -> bool {
+    pub(crate) fn has_valid(&self, key: &str) -> bool {
         self.value_at(key).is_some()
     }
 
     /// Whether `key` is in the file at all, even with an invalid value or a misspelt name.
-    pub fn is_written(&self, key: &str) -> bool {
+    pub(crate) fn is_written(&self, key: &str) -> bool {
         let path = join_key_path(&self.path, key);
         self.document.root.find_path(&path).is_some() || self.document.misspelt.contains(&path)
     }
 
-    pub fn get<T: Deserialize<'a>>(&self, key: &str) -> Option<T> {
+    pub(crate) fn get<T: Deserialize<'a>>(&self, key: &str) -> Option<T> {
         T::deserialize(self.value_at(key)?).ok()
     }
 
-    pub fn get_str(&self, key: &str) -> Option<&'a str> {
+    pub(crate) fn get_str(&self, key: &str) -> Option<&'a str> {
         self.value_at(key)?.as_str()
     }
 
     /// The text as it is in the file, before a reference is resolved or a value converted.
-    pub fn raw_text(&self, key: &str) -> Option<&'a str> {
+    pub(crate) fn raw_text(&self, key: &str) -> Option<&'a str> {
         match &self.document.root.find_path(&join_key_path(&self.path, key))?.kind {
             YamlValue::Scalar { text, .. } => Some(text),
             _ => None,
         }
     }
 
-    pub fn get_list(&self, key: &str) -> &'a [Value] {
+    pub(crate) fn get_list(&self, key: &str) -> &'a [Value] {
         self.value_at(key).and_then(Value::as_array).map(Vec::as_slice).unwrap_or_default()
     }
 
     /// The keys of the group under `key`.
-    pub fn child_keys(&self, key: &str) -> Vec<&'a str> {
+    pub(crate) fn child_keys(&self, key: &str) -> Vec<&'a str> {
         let group = self.value_at(key).and_then(Value::as_object);
         group.into_iter().flat_map(|group| group.keys().map(String::as_str)).collect()
     }
 
     /// Reports a mistake at the position of `key`, or where it should be if it is missing.
-    pub fn report_mistake(&mut self, key: &str, text: impl Display) {
+    pub(crate) fn report_mistake(&mut self, key: &str, text: impl Display) {
         let path = join_key_path(&self.path, key);
         let place = self.document.root.nearest_node(&path).place;
         let text = if path.is_empty() { text.to_string() } else { format!("{path}: {text}") };
@@ -89,31 +89,31 @@ impl<'a> SectionChecker<'a> {
     }
 
     /// Adds a note about a value that is valid but may be unintended.
-    pub fn add_note(&mut self, key: &str, text: impl Display) {
+    pub(crate) fn add_note(&mut self, key: &str, text: impl Display) {
         let path = join_key_path(&self.path, key);
         self.mistakes.add_note(self.document.root.nearest_node(&path).place, format!("{path}: {text}"));
     }
 
     /// Attributes mistakes to the referenced `file` while `read` runs.
-    pub fn with_file<T>(&mut self, file: &Path, read: impl FnOnce(&mut Mistakes) -> T) -> T {
+    pub(crate) fn with_file<T>(&mut self, file: &Path, read: impl FnOnce(&mut Mistakes) -> T) -> T {
         self.mistakes.with_file(file, read)
     }
 
     /// Requires exactly one of `keys`.
-    pub fn require_one_of(&mut self, keys: &[&str]) {
+    pub(crate) fn require_one_of(&mut self, keys: &[&str]) {
         let written = keys.iter().filter(|key| self.is_written(key)).count();
         if written != 1 {
             self.report_mistake("", format!("write one of {}", keys.join(", ")));
         }
     }
 
-    pub fn forbid_both(&mut self, one: &str, other: &str) {
+    pub(crate) fn forbid_both(&mut self, one: &str, other: &str) {
         if self.has_valid(one) && self.has_valid(other) {
             self.report_mistake(other, format!("write {one} or {other}, not both: which one should count?"));
         }
     }
 
-    pub fn require_both_or_none(&mut self, one: &str, other: &str) {
+    pub(crate) fn require_both_or_none(&mut self, one: &str, other: &str) {
         for (here, lacks) in [(one, other), (other, one)] {
             if self.has_valid(here) && !self.is_written(lacks) {
                 self.report_mistake(here, format!("it needs {lacks} beside it"));
@@ -122,7 +122,7 @@ impl<'a> SectionChecker<'a> {
     }
 
     /// Requires that no two entries of `list` have the same value for `key`.
-    pub fn require_unique(&mut self, list: &str, key: &str) {
+    pub(crate) fn require_unique(&mut self, list: &str, key: &str) {
         let mut seen = BTreeSet::new();
         for (i, item) in self.get_list(list).iter().enumerate() {
             if let Some(value) = item[key].as_str().filter(|value| !seen.insert(*value)) {
@@ -133,7 +133,7 @@ impl<'a> SectionChecker<'a> {
 
     /// Reports each of `secrets` that would be sent over plain HTTP to another machine. The key `url` holds one address
     /// or a list.
-    pub fn require_https_for_secrets(&mut self, url: &str, secrets: &[&str]) {
+    pub(crate) fn require_https_for_secrets(&mut self, url: &str, secrets: &[&str]) {
         let mut urls = self.get_str(url).into_iter().chain(self.get_list(url).iter().filter_map(Value::as_str));
         let Some(open) = urls.find(|url| is_unencrypted_remote(url)) else { return };
         for key in secrets {

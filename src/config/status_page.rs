@@ -111,7 +111,7 @@ impl PublicSettings {
 }
 
 /// Checks the rules that span several keys of `public`.
-pub fn check_public_section(public: &mut SectionChecker) {
+pub(crate) fn check_public_section(public: &mut SectionChecker) {
     let services = (0..public.get_list("services").len()).map(|i| format!("services.{i}"));
     for key in services.chain(["provider", "copy.pull", "copy.push"].map(str::to_owned)) {
         if public.get_str(&key).is_some_and(|text| text.trim().is_empty()) {

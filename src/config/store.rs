@@ -12,7 +12,7 @@ use super::files::{self, Pem, Secret};
 use super::formats::{Sha256, validate_cluster_name};
 use super::section::SectionChecker;
 
-pub fn default_state_dir() -> PathBuf {
+pub(crate) fn default_state_dir() -> PathBuf {
     "/var/lib/pitlane".into()
 }
 
@@ -105,7 +105,7 @@ fn default_instance_lease() -> Period {
 }
 
 /// Checks the rules that span several keys of `store`.
-pub fn check_store_section(file: &mut SectionChecker) {
+pub(crate) fn check_store_section(file: &mut SectionChecker) {
     let state = file.get_str("state").map_or_else(default_state_dir, PathBuf::from);
     if let Some(dir) = file.get_str("store.backup.dir").map(Path::new) {
         if dir == state {
@@ -121,7 +121,7 @@ pub fn check_store_section(file: &mut SectionChecker) {
 }
 
 /// Checks `store.postgres` as far as possible without connecting to the database.
-pub fn check_database(file: &mut SectionChecker) {
+pub(crate) fn check_database(file: &mut SectionChecker) {
     if !file.has_valid("store.postgres") {
         return;
     }

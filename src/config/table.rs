@@ -7,14 +7,14 @@ use super::mistakes::{Mistakes, SourcePosition};
 
 const DELIMITERS: [u8; 4] = [b',', b';', b'\t', b'|'];
 
-pub struct CsvTable {
+pub(crate) struct CsvTable {
     /// The column names, in lower case.
     pub headers: Vec<String>,
     pub rows: Vec<(SourcePosition, StringRecord)>,
 }
 
 impl CsvTable {
-    pub fn from_csv(text: &str, mistakes: &mut Mistakes) -> Self {
+    pub(crate) fn from_csv(text: &str, mistakes: &mut Mistakes) -> Self {
         // Excel may declare its delimiter in a first line such as `sep=;`.
         let (skipped, text) = match text.split_once('\n') {
             Some((first, rest)) if first.starts_with("sep=") => (1, rest),
@@ -47,7 +47,7 @@ impl CsvTable {
     }
 
     /// The index of the column with the first of `names` that the table has.
-    pub fn find_column(&self, names: &[&str]) -> Option<usize> {
+    pub(crate) fn find_column(&self, names: &[&str]) -> Option<usize> {
         names.iter().find_map(|name| self.headers.iter().position(|head| head.replace('_', " ") == *name))
     }
 }

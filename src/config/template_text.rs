@@ -16,12 +16,12 @@ macro_rules! shipped {
 }
 pub(super) use shipped;
 
-pub fn find_shipped_template(written: &str, shipped: &[(&str, &'static str)]) -> Option<&'static str> {
+pub(crate) fn find_shipped_template(written: &str, shipped: &[(&str, &'static str)]) -> Option<&'static str> {
     shipped.iter().find(|(name, _)| *name == written).map(|(_, text)| *text)
 }
 
 /// The message for a name that is neither a shipped template nor a readable file.
-pub fn unknown_template_message(written: &str, why: &str, shipped: &[(&str, &str)]) -> String {
+pub(crate) fn unknown_template_message(written: &str, why: &str, shipped: &[(&str, &str)]) -> String {
     let names: Vec<&str> = shipped.iter().map(|(name, _)| *name).collect();
     match closest_match(written, names.iter().copied()) {
         Some(name) => format!("there is no template {written}; did you mean {name}?"),
@@ -31,16 +31,16 @@ pub fn unknown_template_message(written: &str, why: &str, shipped: &[(&str, &str
 
 /// The format that a rendered text must have.
 #[derive(Clone, Copy, PartialEq)]
-pub enum RenderFormat {
+pub(crate) enum RenderFormat {
     Plain,
     Json,
 }
 
 /// The variables that a template text may use.
-pub type TemplateVariables = BTreeMap<&'static str, Value>;
+pub(crate) type TemplateVariables = BTreeMap<&'static str, Value>;
 
 /// Renders `text` with sample values, and reports a failure at the key `path`.
-pub fn check_renders(
+pub(crate) fn check_renders(
     file: &mut SectionChecker,
     path: &str,
     text: &str,
@@ -54,7 +54,7 @@ pub fn check_renders(
 
 /// # Errors
 /// The text cannot be rendered, or the result should be JSON and is not.
-pub fn try_render(text: &str, variables: &TemplateVariables, form: RenderFormat) -> Result<(), String> {
+pub(crate) fn try_render(text: &str, variables: &TemplateVariables, form: RenderFormat) -> Result<(), String> {
     let filled = template_environment(form).render_str(text, variables).map_err(|error| {
         let may: Vec<&str> = variables.keys().copied().collect();
         let why = error.detail().map_or_else(|| error.kind().to_string(), str::to_owned);
@@ -72,7 +72,7 @@ pub fn try_render(text: &str, variables: &TemplateVariables, form: RenderFormat)
 }
 
 /// The variables that a text uses, such as `title` or `values.topic`.
-pub fn used_variables(text: &str) -> BTreeSet<String> {
+pub(crate) fn used_variables(text: &str) -> BTreeSet<String> {
     let env = template_environment(RenderFormat::Plain);
     let names = env.template_from_str(text).map(|text| text.undeclared_variables(true));
     names.unwrap_or_default().into_iter().collect()

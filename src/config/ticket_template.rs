@@ -24,7 +24,7 @@ pub const SHIPPED_TICKET_TEMPLATES: [(&str, &str); 9] = shipped!(
 );
 
 /// `values` and `secrets` are the variable names that the configuration provides to the template.
-pub fn check_ticket_template(
+pub(crate) fn check_ticket_template(
     template: &TicketTemplate,
     values: &[String],
     secrets: &[String],

@@ -123,7 +123,7 @@ const KEYS_BY_KIND: [(&str, &[&str], &[&str]); 4] = [
 ];
 
 /// Checks the rules that span several keys of `tickets`.
-pub fn check_tickets_section(tickets: &mut SectionChecker) {
+pub(crate) fn check_tickets_section(tickets: &mut SectionChecker) {
     if tickets.is_written("kind") && !tickets.has_valid("kind") {
         // With an invalid `kind`, the other keys cannot be checked.
         return;
@@ -178,7 +178,7 @@ fn check_unique_status_words(file: &mut SectionChecker) {
 }
 
 /// Replaces the template's name with the parsed template, or with null if it is invalid or not needed.
-pub fn resolve_ticket_template(document: &mut CheckedDocument, mistakes: &mut Mistakes) {
+pub(crate) fn resolve_ticket_template(document: &mut CheckedDocument, mistakes: &mut Mistakes) {
     let mut file = SectionChecker::for_document(document, mistakes);
     let Some(mut tickets) = file.subsection("tickets").filter(|tickets| tickets.has_valid("template")) else { return };
     let read = if tickets.get_str("kind") == Some("http") { load_named_template(&mut tickets) } else { None };

@@ -29,13 +29,13 @@ fn find_invisible_char(text: &str) -> Option<(usize, String)> {
 }
 
 /// Finds an invisible character in an unquoted key.
-pub fn find_key_mistake(key: &str, place: SourcePosition) -> Option<(SourcePosition, String)> {
+pub(crate) fn find_key_mistake(key: &str, place: SourcePosition) -> Option<(SourcePosition, String)> {
     find_invisible_char(key).map(|(at, what)| (SourcePosition { column: place.column + at, ..place }, what))
 }
 
 /// If `text` has invisible characters or stands in curly quotes, returns a message and the corrected text. `plain`
 /// means that it was unquoted.
-pub fn correct_scalar(text: &str, plain: bool) -> Option<(String, String)> {
+pub(crate) fn correct_scalar(text: &str, plain: bool) -> Option<(String, String)> {
     if text.is_ascii() {
         return None;
     }
@@ -52,7 +52,7 @@ pub fn correct_scalar(text: &str, plain: bool) -> Option<(String, String)> {
 }
 
 /// Looks for a known pitfall that explains why the parser stopped at `stopped`.
-pub fn diagnose_parse_error(text: &str, stopped: SourcePosition) -> Option<(SourcePosition, String)> {
+pub(crate) fn diagnose_parse_error(text: &str, stopped: SourcePosition) -> Option<(SourcePosition, String)> {
     let read: Vec<&str> = text.lines().take(stopped.line).collect();
     for (i, line) in read.iter().enumerate().rev().filter(|(_, line)| !line.trim_start().starts_with('#')) {
         if let Some((at, what)) = find_invisible_char(line).filter(|(at, _)| is_separator_position(line, *at)) {

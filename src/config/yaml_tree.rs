@@ -47,12 +47,12 @@ impl YamlNode {
     }
 
     /// The node at a dotted path such as `prove.soak` or `hand.members.0.port`, if it exists.
-    pub fn find_path(&self, path: &str) -> Option<&YamlNode> {
+    pub(crate) fn find_path(&self, path: &str) -> Option<&YamlNode> {
         path_segments(path).try_fold(self, Self::find_child)
     }
 
     /// The node at a dotted path, or the nearest existing node on the way to it.
-    pub fn nearest_node(&self, path: &str) -> &YamlNode {
+    pub(crate) fn nearest_node(&self, path: &str) -> &YamlNode {
         path_segments(path).fold(self, |node, step| node.find_child(step).unwrap_or(node))
     }
 
@@ -65,7 +65,7 @@ impl YamlNode {
     }
 
     /// Names the kind of value, for error messages.
-    pub fn describe_kind(&self) -> &'static str {
+    pub(crate) fn describe_kind(&self) -> &'static str {
         match self.kind {
             YamlValue::Scalar { .. } if self.is_null() => "nothing",
             YamlValue::Scalar { .. } => "a single value",
@@ -76,12 +76,12 @@ impl YamlNode {
 }
 
 /// Splits a dotted path. The empty path has no segments and means the root.
-pub fn path_segments(path: &str) -> impl Iterator<Item = &str> {
+pub(crate) fn path_segments(path: &str) -> impl Iterator<Item = &str> {
     path.split('.').filter(|step| !step.is_empty())
 }
 
 /// Parses one document. Returns `None` after reporting invalid or unsupported YAML. An empty file yields an empty map.
-pub fn parse_yaml(text: &str, mistakes: &mut Mistakes) -> Option<YamlNode> {
+pub(crate) fn parse_yaml(text: &str, mistakes: &mut Mistakes) -> Option<YamlNode> {
     let mut builder = TreeBuilder {
         parser: Parser::new_from_str(text),
         text,

@@ -16,7 +16,7 @@ use pitlane_model::time::age_at;
 use super::view::DecisionView;
 
 /// The case's faults that an earlier case repaired within the policy's window.
-pub fn recurring_faults(case: &Case, view: &DecisionView) -> Vec<RecurringFault> {
+pub(crate) fn recurring_faults(case: &Case, view: &DecisionView) -> Vec<RecurringFault> {
     let one = |fault: &FaultKey| {
         let memory = &view.fault_policy(case, fault).ok()?.memory;
         let served = |earlier: &&ArchivedCase| {
@@ -41,7 +41,7 @@ pub fn recurring_faults(case: &Case, view: &DecisionView) -> Vec<RecurringFault>
 
 /// How often an alarm drained the case's node within the window. `None` if no limit is configured or a person requested
 /// the case.
-pub fn recent_alarm_drains(case: Option<&Case>, view: &DecisionView) -> Option<u32> {
+pub(crate) fn recent_alarm_drains(case: Option<&Case>, view: &DecisionView) -> Option<u32> {
     let bound = view.rules.budgets.attempts_per_node.as_ref()?;
     let case = case.filter(|case| matches!(case.origin, CaseOrigin::Alarm { .. }))?;
     let counts = |earlier: &&ArchivedCase| {

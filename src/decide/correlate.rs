@@ -54,7 +54,7 @@ struct PolicyPeriod<'a> {
 
 /// Finds all current storms. `faults` must include those of closed cases, so that one node's recovery does not dissolve
 /// the storm for the others.
-pub fn find_storms(faults: &[Fault], rules: &Rules, now: Time) -> Vec<AlarmStorm> {
+pub(crate) fn find_storms(faults: &[Fault], rules: &Rules, now: Time) -> Vec<AlarmStorm> {
     let mut groups: BTreeMap<(&str, Option<&String>), Vec<PolicyPeriod>> = BTreeMap::new();
     for fault in faults {
         let Some(policy) = rules.find_policy(&fault.policy) else { continue };
@@ -176,7 +176,7 @@ fn fault_periods(fault: &Fault, policy: &Policy, now: Time) -> Vec<FaultPeriod> 
 }
 
 /// When the fault's latest period began: the first firing after it was quiet for `clears_after`.
-pub fn latest_period_start(fault: &Fault, policy: &Policy, now: Time) -> Time {
+pub(crate) fn latest_period_start(fault: &Fault, policy: &Policy, now: Time) -> Time {
     fault_periods(fault, policy, now).last().map_or(now, |spell| spell.began)
 }
 

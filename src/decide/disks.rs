@@ -19,7 +19,7 @@ const INVENTORY_AGE_MAX: Duration = Duration::from_secs(150);
 
 /// An identified disk and the OSDs on it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct OsdDisk {
+pub(crate) struct OsdDisk {
     /// Never empty.
     pub osds: BTreeSet<OsdId>,
     /// For the technician: name, bay, model, serial, as far as they are known.
@@ -30,7 +30,7 @@ pub struct OsdDisk {
 ///
 /// # Errors
 /// The disk is not observed or cannot be identified, it has no OSD, or its OSD belongs to another host.
-pub fn find_faulty_disk(key: &FaultKey, view: &DecisionView) -> Result<OsdDisk, Wait> {
+pub(crate) fn find_faulty_disk(key: &FaultKey, view: &DecisionView) -> Result<OsdDisk, Wait> {
     match OsdId::from_daemon_name(&key.component) {
         Some(osd) => find_disk_by_osd(key, osd, view),
         None => find_disk_by_name(key, view),
@@ -41,7 +41,7 @@ pub fn find_faulty_disk(key: &FaultKey, view: &DecisionView) -> Result<OsdDisk, 
 ///
 /// # Errors
 /// Ceph is not observed, or some of the OSDs are down.
-pub fn check_osds_up(disk: &OsdDisk, view: &DecisionView) -> Result<(), Wait> {
+pub(crate) fn check_osds_up(disk: &OsdDisk, view: &DecisionView) -> Result<(), Wait> {
     let ceph = view.ceph_status()?;
     let is_up_and_in = |id: &&OsdId| ceph.osds.get(id).is_some_and(|osd| osd.up && osd.r#in);
     let down: Vec<OsdId> = disk.osds.iter().filter(|id| !is_up_and_in(id)).copied().collect();

@@ -16,7 +16,7 @@ use super::view::DecisionView;
 ///
 /// # Errors
 /// A guest is on the node, or that cannot be determined.
-pub fn observe_empty(node: &NodeName, view: &DecisionView) -> Result<EmptyObservation, Wait> {
+pub(crate) fn observe_empty(node: &NodeName, view: &DecisionView) -> Result<EmptyObservation, Wait> {
     let cluster = view.cluster()?;
     view.ensure_guests_visible()?;
     let second = view.second_snapshot(node)?;
@@ -54,7 +54,7 @@ pub fn observe_empty(node: &NodeName, view: &DecisionView) -> Result<EmptyObserv
 }
 
 /// The guests that a member lists on the node and does not show as stopped.
-pub fn active_guests_on(snapshot: &ClusterSnapshot, node: &NodeName) -> BTreeSet<GuestId> {
+pub(crate) fn active_guests_on(snapshot: &ClusterSnapshot, node: &NodeName) -> BTreeSet<GuestId> {
     snapshot
         .guests_on(node)
         .filter(|(_, guest)| guest.power != PowerState::Stopped && !guest.template)
@@ -64,7 +64,7 @@ pub fn active_guests_on(snapshot: &ClusterSnapshot, node: &NodeName) -> BTreeSet
 
 /// The guests that went down with the case's node. After an orderly shutdown they are shown as stopped, so guests that
 /// were running count too, unless pitlane or their owner had stopped them.
-pub fn stranded_guests(snapshot: &ClusterSnapshot, case: &Case) -> BTreeSet<GuestId> {
+pub(crate) fn stranded_guests(snapshot: &ClusterSnapshot, case: &Case) -> BTreeSet<GuestId> {
     let there = |id: &GuestId| snapshot.guests.get(id).is_some_and(|guest| guest.node == case.node);
     let ran = case.owed.guests.iter().filter(|(id, debt)| {
         let stopped_by_us = matches!(debt.at, GuestLocation::ShutDown | GuestLocation::Leaving { to: None, .. });

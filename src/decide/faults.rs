@@ -40,7 +40,12 @@ const UNPLACED_MAX: usize = 1000;
 ///
 /// The result is marked incomplete if a firing alert names only a Ceph daemon while Ceph is not observed: a fault on an
 /// unknown node must not look like no fault.
-pub fn derive_faults(seen: &Observed, cluster: ResolverCluster, rules: &Rules, past: &[ClosedCase]) -> DerivedFaults {
+pub(crate) fn derive_faults(
+    seen: &Observed,
+    cluster: ResolverCluster,
+    rules: &Rules,
+    past: &[ClosedCase],
+) -> DerivedFaults {
     let mut unseen = None;
     let (mut faults, mut correlatable) = (EpisodesByFault::default(), EpisodesByFault::default());
     let mut repaired = EpisodesByFault::default();
@@ -84,7 +89,7 @@ pub fn derive_faults(seen: &Observed, cluster: ResolverCluster, rules: &Rules, p
 
 /// The result while the cluster's members are unknown: every firing alert is listed as unplaced, so that none seems to
 /// have ended.
-pub fn faults_without_cluster(seen: &Observed, why: Wait) -> DerivedFaults {
+pub(crate) fn faults_without_cluster(seen: &Observed, why: Wait) -> DerivedFaults {
     let mut derived = DerivedFaults { unseen: Some(why), ..DerivedFaults::default() };
     for episode in seen.episodes.iter().filter(|episode| episode.is_firing()) {
         derived.unplaced.add_alert(episode, UnmappedReason::ClusterUnseen);
@@ -176,14 +181,14 @@ pub fn fault_confirmation(fault: &Fault, policy: &Policy, now: Time) -> Option<J
 }
 
 /// The number of the fault's episodes within the policy's window, as far as Alertmanager showed them.
-pub fn episodes_in_window(fault: &Fault, policy: &Policy, now: Time) -> u32 {
+pub(crate) fn episodes_in_window(fault: &Fault, policy: &Policy, now: Time) -> u32 {
     let window = jiff::SignedDuration::try_from(policy.confirm.within.0).unwrap_or(jiff::SignedDuration::MAX);
     let since = now.saturating_sub(window).unwrap_or(Time::MIN);
     u32::try_from(fault.count_episodes_since(since)).unwrap_or(u32::MAX)
 }
 
 /// Drops the fraction of a second, for display.
-pub fn whole_seconds(span: std::time::Duration) -> Period {
+pub(crate) fn whole_seconds(span: std::time::Duration) -> Period {
     Period::secs(span.as_secs())
 }
 

@@ -18,7 +18,7 @@ use pitlane_model::seen::Seen;
 use pitlane_model::time::{Period, Time, time_after};
 use pitlane_model::verdict::{CheckAnswer, CheckName, Verdict, VerdictCheck};
 
-pub fn secs_after_noon(secs: u64) -> Time {
+pub(crate) fn secs_after_noon(secs: u64) -> Time {
     let noon: Time = "2026-03-01T12:00:00Z".parse().expect("an instant");
     time_after(noon, std::time::Duration::from_secs(secs))
 }
@@ -28,7 +28,7 @@ pub const NOW: u64 = 100_000;
 
 /// Rules with one policy, for power supplies. Three nodes within ten minutes are a storm, and a fault clears after an
 /// hour of quiet.
-pub fn test_rules() -> Rules {
+pub(crate) fn test_rules() -> Rules {
     let confirm = ConfirmRule {
         steady_for: Period::mins(5),
         or_episodes: 3,
@@ -87,7 +87,7 @@ pub fn test_rules() -> Rules {
 }
 
 /// The nodes `pve1` to `pve4`, with 100 GiB of memory each.
-pub fn observed_cluster() -> Observed {
+pub(crate) fn observed_cluster() -> Observed {
     let now = secs_after_noon(NOW);
     let capacity = NodeCapacity { cores: 32, memory: 100 << 30, memory_used: 0, uptime: NOW };
     let row = NodeStatus { online: true, address: None, capacity: Some(capacity), storages: BTreeMap::new() };
@@ -114,7 +114,7 @@ pub fn observed_cluster() -> Observed {
 }
 
 /// Applies `change` to both members' snapshots of the cluster.
-pub fn change_snapshots(seen: &mut Observed, change: impl Fn(&mut ClusterSnapshot)) {
+pub(crate) fn change_snapshots(seen: &mut Observed, change: impl Fn(&mut ClusterSnapshot)) {
     for snapshot in [&mut seen.pve.first, &mut seen.pve.second] {
         if let Seen::Known { value, .. } = snapshot {
             change(value);
@@ -122,12 +122,12 @@ pub fn change_snapshots(seen: &mut Observed, change: impl Fn(&mut ClusterSnapsho
     }
 }
 
-pub fn set_nodes_offline(seen: &mut Observed, nodes: &[&str]) {
+pub(crate) fn set_nodes_offline(seen: &mut Observed, nodes: &[&str]) {
     let off = |row: &mut NodeStatus| row.online = false;
     change_snapshots(seen, |snapshot| nodes.iter().for_each(|node| snapshot.nodes.get_mut(*node).map_or((), off)));
 }
 
-pub fn node_detail_with(tasks: Vec<PveTask>) -> NodeDetail {
+pub(crate) fn node_detail_with(tasks: Vec<PveTask>) -> NodeDetail {
     NodeDetail {
         live: BTreeMap::new(),
         tasks,
@@ -139,7 +139,7 @@ pub fn node_detail_with(tasks: Vec<PveTask>) -> NodeDetail {
 }
 
 /// A task that migrates guest 7 off `pve2`. `ended` holds its end time and exit status.
-pub fn migration_task(started: u64, ended: Option<(u64, &str)>) -> PveTask {
+pub(crate) fn migration_task(started: u64, ended: Option<(u64, &str)>) -> PveTask {
     PveTask {
         upid: pitlane_model::ids::Upid(format!("UPID:pve2:{started}")),
         node: "pve2".into(),
@@ -151,7 +151,7 @@ pub fn migration_task(started: u64, ended: Option<(u64, &str)>) -> PveTask {
 }
 
 /// A running virtual machine with 1 GiB of memory.
-pub fn running_vm_on(node: &str) -> Guest {
+pub(crate) fn running_vm_on(node: &str) -> Guest {
     Guest {
         name: "c".into(),
         kind: GuestKind::Qemu,
@@ -169,7 +169,7 @@ pub fn running_vm_on(node: &str) -> Guest {
 }
 
 /// Case 1, for `pve2`, opened at noon.
-pub fn case_in_phase(phase: Phase) -> Case {
+pub(crate) fn case_in_phase(phase: Phase) -> Case {
     let origin = CaseOrigin::Person { by: "alice".into(), reason: "fan".into(), yes: true };
     Case {
         id: CaseId(1),
@@ -194,12 +194,12 @@ pub fn case_in_phase(phase: Phase) -> Case {
 }
 
 /// A plan for `pve2` without any moves.
-pub fn empty_test_plan() -> Plan {
+pub(crate) fn empty_test_plan() -> Plan {
     super::plan::empty_plan(&"pve2".into())
 }
 
 /// The phase of a drain that began at `since` with this plan.
-pub fn draining_phase(since: u64, plan: Plan) -> Phase {
+pub(crate) fn draining_phase(since: u64, plan: Plan) -> Phase {
     let answer = CheckAnswer::Pass;
     let pass = VerdictCheck { name: CheckName::Quorum, answer, reading: String::new(), age: None, reasons: Vec::new() };
     let verdict =

@@ -6,23 +6,23 @@ mod scheduler;
 
 use std::collections::BTreeSet;
 
-pub use forecast::{HaForecast, forecast_ha_moves};
+pub(crate) use forecast::{HaForecast, forecast_ha_moves};
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{AffinityKind, ClusterSnapshot, GuestKind, HaNodeState, HaRules, HaView};
 use pitlane_model::text::words::format_list;
 use pitlane_model::wait::Wait;
-pub use scheduler::BasicScheduler;
+pub(crate) use scheduler::BasicScheduler;
 
 /// Whether HA moves this guest when its node enters maintenance. It moves only guests whose requested state is
 /// "started" and that are not in the error state.
-pub fn is_moved_by_ha(guest: GuestId, ha: &HaView, rules: &HaRules) -> bool {
+pub(crate) fn is_moved_by_ha(guest: GuestId, ha: &HaView, rules: &HaRules) -> bool {
     ha.services.get(&guest).is_some_and(|service| service.state != ERROR_STATE)
         && rules.resources.get(&guest).is_some_and(|r| r.requested == "started")
 }
 
 /// Whether a person has disabled the guest's failback (`nofailback` of its group in Proxmox 8). HA then leaves it where
 /// maintenance put it.
-pub fn is_failback_disabled(guest: GuestId, rules: &HaRules) -> bool {
+pub(crate) fn is_failback_disabled(guest: GuestId, rules: &HaRules) -> bool {
     rules.resources.get(&guest).is_some_and(|resource| !resource.failback)
 }
 
@@ -31,14 +31,14 @@ const ERROR_STATE: &str = "error";
 
 /// The commands that take a guest out of HA's error state, which HA never leaves by itself. `None` if the guest is not
 /// in that state.
-pub fn error_state_remedy(guest: GuestId, kind: GuestKind, ha: &HaView) -> Option<String> {
+pub(crate) fn error_state_remedy(guest: GuestId, kind: GuestKind, ha: &HaView) -> Option<String> {
     let service = ha.services.get(&guest)?;
     let set = format!("ha-manager set {} --state", ha_resource_id(guest, kind));
     (service.state == ERROR_STATE).then(|| format!("{set} disabled, mend it, then {set} started"))
 }
 
 /// HA's name for a guest: `vm:101`, `ct:200`.
-pub fn ha_resource_id(guest: GuestId, kind: GuestKind) -> String {
+pub(crate) fn ha_resource_id(guest: GuestId, kind: GuestKind) -> String {
     match kind {
         GuestKind::Qemu => format!("vm:{guest}"),
         GuestKind::Lxc => format!("ct:{guest}"),
@@ -46,7 +46,7 @@ pub fn ha_resource_id(guest: GuestId, kind: GuestKind) -> String {
 }
 
 /// Whether HA ignores this guest, so that it moves like a guest without HA.
-pub fn is_ignored_by_ha(guest: GuestId, rules: &HaRules) -> bool {
+pub(crate) fn is_ignored_by_ha(guest: GuestId, rules: &HaRules) -> bool {
     rules.resources.get(&guest).is_some_and(|resource| resource.requested == "ignored")
 }
 
@@ -78,7 +78,13 @@ pub fn candidate_nodes(
 }
 
 /// Whether HA would leave this guest on `node`. If its rules prefer another node, HA would move the guest away again.
-pub fn may_stay_on(guest: GuestId, node: &NodeName, cluster: &ClusterSnapshot, ha: &HaView, rules: &HaRules) -> bool {
+pub(crate) fn may_stay_on(
+    guest: GuestId,
+    node: &NodeName,
+    cluster: &ClusterSnapshot,
+    ha: &HaView,
+    rules: &HaRules,
+) -> bool {
     let none_leaves = NodeName::from("");
     candidate_nodes(guest, &none_leaves, cluster, ha, rules).is_ok_and(|open| open.contains(node))
 }
@@ -109,7 +115,7 @@ fn usable_nodes<'a>(leaving: &NodeName, cluster: &'a ClusterSnapshot, ha: &HaVie
 ///
 /// # Errors
 /// There is no such node; the error says why.
-pub fn allowed_by_node_rules<'a>(
+pub(crate) fn allowed_by_node_rules<'a>(
     guest: GuestId,
     usable: &BTreeSet<&'a NodeName>,
     rules: &HaRules,

@@ -26,7 +26,7 @@ use super::view::DecisionView;
 ///
 /// # Errors
 /// The faults are unknown.
-pub fn find_confirmed_fault<'a>(
+pub(crate) fn find_confirmed_fault<'a>(
     case: &Case,
     view: &DecisionView<'a>,
 ) -> Result<Option<(FaultKey, JournalEvent, &'a Policy)>, Wait> {
@@ -45,12 +45,12 @@ pub fn find_confirmed_fault<'a>(
 }
 
 /// The initial in-place state for a new case, if its policy asks for service in place.
-pub fn initial_state(policy: &Policy) -> Option<InPlaceRepair> {
+pub(crate) fn initial_state(policy: &Policy) -> Option<InPlaceRepair> {
     (policy.respond.action == FaultResponse::InPlace).then(InPlaceRepair::default)
 }
 
 /// Whether the case is in progress as a service in place.
-pub fn is_under_way(case: &Case) -> bool {
+pub(crate) fn is_under_way(case: &Case) -> bool {
     case.in_place.is_some()
         && match &case.phase {
             Phase::HandedOver { handover, .. } | Phase::Proving { handover, .. } => {
@@ -63,7 +63,7 @@ pub fn is_under_way(case: &Case) -> bool {
 
 /// Turns a service in place into a drain, with a new verdict, if a fault that needs the whole node is confirmed. Flags
 /// that are set stay set. If the faults are unknown nothing changes; the phase makes its own checks.
-pub fn turn_into_drain(turn: &mut CaseContext) {
+pub(crate) fn turn_into_drain(turn: &mut CaseContext) {
     if !is_under_way(&turn.case) {
         return;
     }
@@ -79,7 +79,7 @@ pub fn turn_into_drain(turn: &mut CaseContext) {
 
 /// Turns a service in place into a drain, because of a request or a fault. An existing work order mentions only the
 /// disk, so it is reopened.
-pub fn take_the_whole_node(turn: &mut CaseContext, why: &str) {
+pub(crate) fn take_the_whole_node(turn: &mut CaseContext, why: &str) {
     turn.case.in_place = None;
     // Letting Ceph heal around one disk does not mean that the whole host should go down without noout.
     turn.case.heal = false;
@@ -93,7 +93,7 @@ pub fn take_the_whole_node(turn: &mut CaseContext, why: &str) {
 ///
 /// # Errors
 /// A disk cannot be identified, or has no OSD.
-pub fn find_disks_to_service(case: &Case, view: &DecisionView) -> Result<InPlaceRepair, Wait> {
+pub(crate) fn find_disks_to_service(case: &Case, view: &DecisionView) -> Result<InPlaceRepair, Wait> {
     let known = case.in_place.clone().unwrap_or_default();
     let mut found = known.clone();
     for key in faults_to_service(case, &known, view)? {
@@ -132,7 +132,7 @@ fn faults_to_service(case: &Case, known: &InPlaceRepair, view: &DecisionView) ->
 ///
 /// # Errors
 /// Ceph is not observed, or OSDs are down or missing.
-pub fn check_osds_back(
+pub(crate) fn check_osds_back(
     case: &Case,
     osds: &BTreeSet<OsdId>,
     beside: &BTreeSet<OsdId>,

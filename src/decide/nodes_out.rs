@@ -13,7 +13,7 @@ use super::view::{DecisionView, HostFlagOwner};
 ///
 /// # Errors
 /// The cluster, HA or Ceph is not observed.
-pub fn observed_nodes_out(view: &DecisionView) -> Result<BTreeSet<NodeName>, Wait> {
+pub(crate) fn observed_nodes_out(view: &DecisionView) -> Result<BTreeSet<NodeName>, Wait> {
     let cluster = view.cluster()?;
     let members = &cluster.nodes;
     let offline = members.iter().filter(|(_, row)| !row.online);
@@ -45,7 +45,7 @@ pub fn observed_nodes_out(view: &DecisionView) -> Result<BTreeSet<NodeName>, Wai
 }
 
 /// The other nodes that are offline, fenced, in maintenance, flagged noout, have OSDs down, or are held by a case.
-pub fn other_nodes_out(node: &NodeName, view: &DecisionView) -> Result<BTreeSet<NodeName>, Wait> {
+pub(crate) fn other_nodes_out(node: &NodeName, view: &DecisionView) -> Result<BTreeSet<NodeName>, Wait> {
     let mut out = observed_nodes_out(view)?;
     out.extend(view.nodes_held_by_other_cases(node).into_iter().cloned());
     out.remove(node);
@@ -57,7 +57,7 @@ pub fn other_nodes_out(node: &NodeName, view: &DecisionView) -> Result<BTreeSet<
 ///
 /// # Errors
 /// Too many nodes are out, or that cannot be determined.
-pub fn check_nodes_out_budget(node: &NodeName, view: &DecisionView) -> Result<(), Wait> {
+pub(crate) fn check_nodes_out_budget(node: &NodeName, view: &DecisionView) -> Result<(), Wait> {
     let (out, max) = (other_nodes_out(node, view)?, view.rules.budgets.nodes_out_max);
     // Lowering the budget to zero does not stop a running drain while no other node is out.
     if out.is_empty() || u32::try_from(out.len()).unwrap_or(u32::MAX) < max {

@@ -9,7 +9,10 @@ use pitlane_model::wait::Wait;
 use super::view::DecisionView;
 
 /// Finds pitlane's own guest on the node, by the configured id or by the MAC address of one of its network cards.
-pub fn find_own_guest<'a>(node: &NodeName, view: &DecisionView<'a>) -> Result<Option<(GuestId, &'a Guest)>, Wait> {
+pub(crate) fn find_own_guest<'a>(
+    node: &NodeName,
+    view: &DecisionView<'a>,
+) -> Result<Option<(GuestId, &'a Guest)>, Wait> {
     let own = &view.rules.own;
     for (id, guest) in view.cluster()?.guests.iter().filter(|(_, guest)| &guest.node == node) {
         if own.declared == DeclaredLocation::Guest(*id) {
@@ -24,13 +27,13 @@ pub fn find_own_guest<'a>(node: &NodeName, view: &DecisionView<'a>) -> Result<Op
 }
 
 /// Whether pitlane can move its own guest and keep running meanwhile. In a round no operator is there to move it.
-pub fn may_move_itself(id: GuestId, guest: &Guest, plan: &Plan) -> bool {
+pub(crate) fn may_move_itself(id: GuestId, guest: &Guest, plan: &Plan) -> bool {
     guest.kind == GuestKind::Qemu && (plan.ha.contains_key(&id) || plan.moves.iter().any(|step| step.guest == id))
 }
 
 /// Makes pitlane's own guest move first and alone, so that no flag is set yet if its move fails. HA moves its guests in
 /// its own order.
-pub fn move_own_guest_first(plan: &mut Plan, view: &DecisionView) -> Result<(), Wait> {
+pub(crate) fn move_own_guest_first(plan: &mut Plan, view: &DecisionView) -> Result<(), Wait> {
     let own = find_own_guest(&plan.node, view)?.map(|(id, _)| id);
     if let Some(at) = plan.moves.iter().position(|step| Some(step.guest) == own) {
         plan.moves[..=at].rotate_right(1);

@@ -15,7 +15,7 @@ use super::view::DecisionView;
 
 /// The planned targets of other cases' guests. Guests bound for `leaving` are left out, because their drain will find
 /// another target.
-pub fn promised_targets(leaving: &NodeName, view: &DecisionView) -> BTreeMap<GuestId, NodeName> {
+pub(crate) fn promised_targets(leaving: &NodeName, view: &DecisionView) -> BTreeMap<GuestId, NodeName> {
     let Ok(cluster) = view.cluster() else { return BTreeMap::new() };
     let mut all = BTreeMap::new();
     for case in view.state.cases.iter().filter(|case| &case.node != leaving) {

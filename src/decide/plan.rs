@@ -22,7 +22,7 @@ use super::view::DecisionView;
 
 /// A plan, together with the guests that it cannot move or place.
 #[derive(Clone, Debug, PartialEq)]
-pub struct PlanWithProblems {
+pub(crate) struct PlanWithProblems {
     pub plan: Plan,
     /// Guests that cannot leave the node by any method.
     pub stuck: Vec<Wait>,
@@ -37,13 +37,13 @@ pub struct PlanWithProblems {
 }
 
 /// Whether a person reads this case's plan before it is carried out.
-pub fn is_reviewed_by_person(case: Option<&Case>, policy: &Policy, rules: &Rules) -> bool {
+pub(crate) fn is_reviewed_by_person(case: Option<&Case>, policy: &Policy, rules: &Rules) -> bool {
     let person = case.is_none_or(|case| matches!(case.origin, CaseOrigin::Person { .. }));
     person || rules.effective_mode(policy) != AutomationMode::Act
 }
 
 /// A plan that does nothing.
-pub fn empty_plan(node: &NodeName) -> Plan {
+pub(crate) fn empty_plan(node: &NodeName) -> Plan {
     Plan {
         node: node.clone(),
         maintenance: false,
@@ -64,7 +64,7 @@ pub fn empty_plan(node: &NodeName) -> Plan {
 ///
 /// # Errors
 /// Something that the plan needs is not observed.
-pub fn plan_drain(
+pub(crate) fn plan_drain(
     node: &NodeName,
     case: Option<&Case>,
     policy: &Policy,
@@ -74,10 +74,10 @@ pub fn plan_drain(
 }
 
 /// The reason given when a guest gets a new target after a failed move.
-pub const MOVE_FAILED: &str = "its move there failed";
+pub(crate) const MOVE_FAILED: &str = "its move there failed";
 
 /// What replanning during a drain keeps from the previous plan.
-pub struct PriorPlan<'a> {
+pub(crate) struct PriorPlan<'a> {
     pub approved: &'a Plan,
     /// The moves of the most recent plan.
     pub moves: &'a [PlannedMigration],
@@ -97,7 +97,7 @@ impl PriorPlan<'_> {
 
 /// The nodes from which replanning may choose a new target.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum TargetScope {
+pub(crate) enum TargetScope {
     /// Any target of the approved plan, which a person has already agreed to.
     Approved,
     Anywhere,
@@ -108,7 +108,7 @@ pub enum TargetScope {
 ///
 /// # Errors
 /// Something that the plan needs is not observed.
-pub fn replan_drain(
+pub(crate) fn replan_drain(
     case: &Case,
     policy: &Policy,
     view: &DecisionView,
@@ -383,7 +383,7 @@ fn check_size_known(id: GuestId, guest: &Guest) -> Result<(), Wait> {
 
 /// HA maintenance keeps HA from moving guests back onto the node. It is needed only if HA is in use, and possible only
 /// with the helper.
-pub fn needs_maintenance(view: &DecisionView) -> Result<bool, Wait> {
+pub(crate) fn needs_maintenance(view: &DecisionView) -> Result<bool, Wait> {
     Ok(view.rules.helper == HelperSetup::Installed && view.ha_status()?.is_in_use())
 }
 

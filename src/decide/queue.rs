@@ -15,7 +15,7 @@ use super::turn::CaseContext;
 const ALWAYS_PLANNED_CASES: usize = 8;
 
 /// Whether the case was opened by an alarm, holds nothing, and is waiting to begin.
-pub fn is_queueable(case: &Case) -> bool {
+pub(crate) fn is_queueable(case: &Case) -> bool {
     let preparing = matches!(case.phase, Phase::Preparing { .. });
     preparing && matches!(case.origin, CaseOrigin::Alarm { .. }) && case.owed.is_settled()
 }
@@ -24,7 +24,7 @@ pub fn is_queueable(case: &Case) -> bool {
 ///
 /// # Errors
 /// The budgets allow no further node out, and enough other cases are ahead.
-pub fn check_queue_position(turn: &CaseContext) -> Result<(), Wait> {
+pub(crate) fn check_queue_position(turn: &CaseContext) -> Result<(), Wait> {
     if turn.queue_position < ALWAYS_PLANNED_CASES || !is_queueable(&turn.case) {
         return Ok(());
     }
@@ -41,7 +41,7 @@ pub fn check_queue_position(turn: &CaseContext) -> Result<(), Wait> {
 
 /// Whether the case was queued in the last turn and still needs no detailed read. `before` is the number of cases ahead
 /// of it.
-pub fn is_queued(case: &Case, before: usize) -> bool {
+pub(crate) fn is_queued(case: &Case, before: usize) -> bool {
     let behind = match &case.wait {
         Some(Wait::Verdict { reasons }) => reasons.iter().any(|wait| matches!(wait, Wait::Queued { .. })),
         Some(Wait::OtherDrainFirst { .. }) => true,

@@ -23,7 +23,7 @@ const MAX_READS: usize = 32;
 ///
 /// # Errors
 /// A required fact cannot be observed.
-pub fn movable_residents(
+pub(crate) fn movable_residents(
     leaving: &NodeName,
     policy: &Policy,
     agreed: bool,
@@ -46,7 +46,7 @@ pub fn movable_residents(
 ///
 /// # Errors
 /// A required fact cannot be observed.
-pub fn residents_to_read(
+pub(crate) fn residents_to_read(
     leaving: &NodeName,
     placement: &GuestPlacement,
     view: &DecisionView,

@@ -5,7 +5,7 @@
 //! serials; an instance that is a member's address or name; the host of the named Ceph daemon. If two methods disagree,
 //! that is a conflict and is never acted on. [`explain_resolution`] lists every method that was tried.
 
-pub mod ambiguous_hosts;
+pub(crate) mod ambiguous_hosts;
 mod exporters;
 pub mod unknown_domain;
 
@@ -47,7 +47,11 @@ pub struct ResolveStep {
 ///
 /// # Errors
 /// The labels name no member, or two different ones.
-pub fn resolve_node(labels: &Labels, rules: &Rules, cluster: ResolverCluster) -> Result<NodeName, UnmappedReason> {
+pub(crate) fn resolve_node(
+    labels: &Labels,
+    rules: &Rules,
+    cluster: ResolverCluster,
+) -> Result<NodeName, UnmappedReason> {
     search_node(labels, rules, cluster, None)
 }
 

@@ -27,7 +27,7 @@ use super::view::DecisionView;
 const VERDICT_LEAD_TIME: Duration = Duration::from_secs(12 * 3600);
 
 /// Returns the time until the case's date, or zero if it has none.
-pub fn time_until_date(case: &Case, now: Time) -> Duration {
+pub(crate) fn time_until_date(case: &Case, now: Time) -> Duration {
     let date = case.schedule.pending_date().filter(|_| matches!(case.phase, Phase::Preparing { .. }));
     date.map_or(Duration::ZERO, |date| age_at(date.begins, now))
 }
@@ -36,7 +36,7 @@ pub fn time_until_date(case: &Case, now: Time) -> Duration {
 ///
 /// # Errors
 /// The date was missed.
-pub fn check_date_not_missed(turn: &mut CaseContext) -> Result<(), Wait> {
+pub(crate) fn check_date_not_missed(turn: &mut CaseContext) -> Result<(), Wait> {
     escalate_new_faults(turn);
     match turn.case.schedule.pending_date() {
         Some(date) if is_date_missed(date, &turn.case, turn.view) => {
@@ -48,7 +48,7 @@ pub fn check_date_not_missed(turn: &mut CaseContext) -> Result<(), Wait> {
 
 /// # Errors
 /// The case's date has not come yet, or the clock cannot be trusted.
-pub fn ensure_date_reached(case: &Case, view: &DecisionView) -> Result<(), Wait> {
+pub(crate) fn ensure_date_reached(case: &Case, view: &DecisionView) -> Result<(), Wait> {
     match case.schedule.pending_date() {
         Some(date) if view.now < date.begins => Err(Wait::Scheduled { begins: date.begins }),
         Some(_) if !is_clock_trusted(view) => Err(Wait::ClocksDisagree),
@@ -61,7 +61,7 @@ pub fn ensure_date_reached(case: &Case, view: &DecisionView) -> Result<(), Wait>
 ///
 /// # Errors
 /// What the case waits for.
-pub fn tolerate_early_refusal(
+pub(crate) fn tolerate_early_refusal(
     refusal: Wait,
     planned: &Result<PlanWithProblems, Wait>,
     turn: &CaseContext,
@@ -77,7 +77,7 @@ pub fn tolerate_early_refusal(
 }
 
 /// Applies the approval of an earlier plan to this plan, if it covers this plan's effects.
-pub fn carry_over_approval(turn: &mut CaseContext, plan: &Plan) {
+pub(crate) fn carry_over_approval(turn: &mut CaseContext, plan: &Plan) {
     let Some(given) = covering_approval(&turn.case, plan, turn.view).cloned() else { return };
     if let Phase::Preparing { approval, shown, .. } = &mut turn.case.phase {
         *shown = Some(plan.approval_hash());
@@ -88,7 +88,7 @@ pub fn carry_over_approval(turn: &mut CaseContext, plan: &Plan) {
 }
 
 /// Stores which effects this approval covers. If the harm to guests has grown, the operator's waivers are dropped.
-pub fn store_approved_effects(turn: &mut CaseContext, plan: &Plan, approval: Option<&PlanApproval>) {
+pub(crate) fn store_approved_effects(turn: &mut CaseContext, plan: &Plan, approval: Option<&PlanApproval>) {
     let schedule = &turn.case.schedule;
     let needed = schedule.pending_date().is_some() && covering_approval(&turn.case, plan, turn.view).is_none();
     let Some(approval) = approval.filter(|_| needed).cloned() else { return };
@@ -101,7 +101,7 @@ pub fn store_approved_effects(turn: &mut CaseContext, plan: &Plan, approval: Opt
 }
 
 /// Records that the drain begins with this plan.
-pub fn record_drain_start(turn: &mut CaseContext, plan: &Plan) {
+pub(crate) fn record_drain_start(turn: &mut CaseContext, plan: &Plan) {
     if let Some(ApprovedEffect { approval, .. }) = turn.case.schedule.approved.take()
         && approval.hash != plan.approval_hash()
     {
@@ -119,12 +119,12 @@ pub fn record_drain_start(turn: &mut CaseContext, plan: &Plan) {
 }
 
 /// Returns the guests that this plan affects noticeably, with the harm to each.
-pub fn harm_by_guest(plan: &Plan, view: &DecisionView) -> BTreeMap<GuestId, GuestHarm> {
+pub(crate) fn harm_by_guest(plan: &Plan, view: &DecisionView) -> BTreeMap<GuestId, GuestHarm> {
     let guests = PlanEffect::from_plan(plan, view.cluster().ok()).guests.into_iter();
     guests.map(|(id, guest)| (id, harm_of_fate(guest.fate))).filter(|(_, harm)| *harm > GuestHarm::Nothing).collect()
 }
 
-pub fn harm_of_fate(fate: GuestFate) -> GuestHarm {
+pub(crate) fn harm_of_fate(fate: GuestFate) -> GuestHarm {
     match fate {
         GuestFate::KeepsRunning | GuestFate::WasOff => GuestHarm::Nothing,
         GuestFate::Restarts => GuestHarm::Restart,
@@ -177,6 +177,6 @@ fn escalate_new_faults(turn: &mut CaseContext) {
 }
 
 /// Returns the fault's policy if, by that policy, the fault is currently confirmed.
-pub fn confirming_policy<'a>(fault: &Fault, view: &DecisionView<'a>) -> Option<&'a Policy> {
+pub(crate) fn confirming_policy<'a>(fault: &Fault, view: &DecisionView<'a>) -> Option<&'a Policy> {
     view.rules.find_policy(&fault.policy).filter(|policy| fault_confirmation(fault, policy, view.now).is_some())
 }

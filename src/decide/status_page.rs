@@ -22,7 +22,7 @@ const ESTIMATE_MARGIN: Duration = Duration::from_secs(10 * 60);
 
 /// The case's public record with any new update added; `None` if nothing is public yet. `plan` is the approved plan, if
 /// this turn has one.
-pub fn updated_maintenance(
+pub(crate) fn updated_maintenance(
     before: Option<&PublicMaintenance>,
     plan: Option<&Plan>,
     case: &Case,
@@ -41,7 +41,7 @@ pub fn updated_maintenance(
 }
 
 /// The first update: it announces the case's date, or says that the work begins immediately.
-pub fn first_update(case: &Case, view: &DecisionView) -> MaintenanceUpdate {
+pub(crate) fn first_update(case: &Case, view: &DecisionView) -> MaintenanceUpdate {
     let time_box = view.case_policy(case).map_or(UPDATE_INTERVAL, |policy| policy.respond.time_box.0);
     let date = case.schedule.pending_date();
     MaintenanceUpdate {

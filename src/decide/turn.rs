@@ -59,17 +59,17 @@ impl<'a> CaseContext<'a> {
     }
 
     /// Returns a view that includes the migrations that begin in this turn, for computing free capacity.
-    pub fn view_with_new_moves(&self) -> DecisionView<'a> {
+    pub(crate) fn view_with_new_moves(&self) -> DecisionView<'a> {
         DecisionView { new_moves: self.new_moves.clone(), ..self.view.clone() }
     }
 
     /// Returns a `GivingBack` phase that begins in this turn.
-    pub fn giving_back_phase(&self, why: CaseEnding, handover: Option<Handover>) -> Phase {
+    pub(crate) fn giving_back_phase(&self, why: CaseEnding, handover: Option<Handover>) -> Phase {
         Phase::GivingBack { since: self.view.now, why, clean_since: None, handover, course: Vec::new() }
     }
 
     /// Returns a `HandedOver` phase that begins in this turn.
-    pub fn handed_over_phase(&self, handover: Handover, cancelled: Option<CaseCancellation>) -> Phase {
+    pub(crate) fn handed_over_phase(&self, handover: Handover, cancelled: Option<CaseCancellation>) -> Phase {
         Phase::HandedOver { since: self.view.now, handover, claim: None, cancelled }
     }
 
@@ -79,7 +79,7 @@ impl<'a> CaseContext<'a> {
 
     /// Plans a step, unless it was done or tried a moment ago, and returns whether it was planned. `settle` is how long
     /// its effect takes to become visible.
-    pub fn plan_step(&mut self, key: &StepKey, action: StepAction, settle: Duration) -> bool {
+    pub(crate) fn plan_step(&mut self, key: &StepKey, action: StepAction, settle: Duration) -> bool {
         let id = StepId::new(self.case.id, key);
         let due = self.is_step_due(&id, settle);
         if due {
@@ -114,22 +114,22 @@ impl<'a> CaseContext<'a> {
 
     /// Fails if the mode has become `observe` while the case is open: then nothing more is taken from the cluster.
     /// Giving back is always allowed.
-    pub fn ensure_not_observe_only(&self) -> Result<(), Wait> {
+    pub(crate) fn ensure_not_observe_only(&self) -> Result<(), Wait> {
         let policy = self.view.case_policy(&self.case)?;
         if self.view.rules.effective_mode(policy) == AutomationMode::Observe { Err(Wait::ObserveOnly) } else { Ok(()) }
     }
 
-    pub fn last_attempt(&self, key: &StepKey) -> Option<&'a StepAttempt> {
+    pub(crate) fn last_attempt(&self, key: &StepKey) -> Option<&'a StepAttempt> {
         self.view.state.ledger.get(&StepId::new(self.case.id, key))
     }
 
     /// Whether the step was tried since the phase began. Callers use it to journal a repeated step only once.
-    pub fn was_tried_in_phase(&self, key: &StepKey) -> bool {
+    pub(crate) fn was_tried_in_phase(&self, key: &StepKey) -> bool {
         self.last_attempt(key).is_some_and(|attempt| attempt.at >= self.case.phase.since())
     }
 
     /// Returns how often a step was tried since an operator last requested a retry.
-    pub fn attempt_count(&self, key: &StepKey) -> u32 {
+    pub(crate) fn attempt_count(&self, key: &StepKey) -> u32 {
         let id = StepId::new(self.case.id, key);
         self.view.state.ledger.get(&id).map_or(0, |last| self.attempts_since_retry(&id, last))
     }
@@ -139,19 +139,19 @@ impl<'a> CaseContext<'a> {
     }
 
     /// Returns the number of attempts if the last one failed, and otherwise zero.
-    pub fn failed_attempt_count(&self, key: &StepKey) -> u32 {
+    pub(crate) fn failed_attempt_count(&self, key: &StepKey) -> u32 {
         let failed = |attempt: &&StepAttempt| matches!(attempt.outcome, StepOutcome::Failed { .. });
         self.last_attempt(key).filter(failed).map_or(0, |_| self.attempt_count(key))
     }
 
     /// Returns the outcome of a completed one-time step, or `None` if the step is not known to have happened.
-    pub fn completed_outcome(&self, key: &StepKey) -> Option<&'a StepOutcome> {
+    pub(crate) fn completed_outcome(&self, key: &StepKey) -> Option<&'a StepOutcome> {
         let attempt = self.last_attempt(key)?;
         matches!(attempt.outcome, StepOutcome::Done { .. }).then_some(&attempt.outcome)
     }
 
     /// Returns a wait with the error, for the status line, if the step's last attempt failed.
-    pub fn step_failure(&self, key: &StepKey) -> Option<Wait> {
+    pub(crate) fn step_failure(&self, key: &StepKey) -> Option<Wait> {
         match &self.last_attempt(key)?.outcome {
             StepOutcome::Failed { trouble: error } => {
                 Some(Wait::StepFails { effect: key.clone(), error: error.to_string() })
@@ -161,7 +161,7 @@ impl<'a> CaseContext<'a> {
     }
 
     /// Stores what the case waits for, and writes a journal entry if the reason is new.
-    pub fn set_wait(&mut self, wait: Wait) {
+    pub(crate) fn set_wait(&mut self, wait: Wait) {
         let old = self.case.wait.as_ref();
         // A wait for a detailed read is never journaled, and is replaced by whatever that read shows.
         let same_depth = |old: &&Wait| old.needs_detailed_read() == wait.needs_detailed_read();

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::time::Duration;
 
-pub use ceph::HostFlagOwner;
+pub(crate) use ceph::HostFlagOwner;
 pub(super) use ceph::unknown_daemon_host;
 use pitlane_model::alert::silence::SilencesView;
 use pitlane_model::case::Case;
@@ -68,12 +68,12 @@ impl<'a> DecisionView<'a> {
     }
 
     /// Whether the cluster was observed without interruption since that time. Anything may have happened during a gap.
-    pub fn is_watched_since(&self, since: Time) -> bool {
+    pub(crate) fn is_watched_since(&self, since: Time) -> bool {
         // A time in the future dates from before our clock was set back.
         since >= self.seen.watching_since && since <= self.now
     }
 
-    pub fn require_fresh<T>(&self, source: ReadingSource, seen: &'a Seen<T>) -> Result<&'a T, Wait> {
+    pub(crate) fn require_fresh<T>(&self, source: ReadingSource, seen: &'a Seen<T>) -> Result<&'a T, Wait> {
         seen.fresh_value(self.now, self.rules.limits.fresh_for.0).map_err(|why| Wait::CannotSee { source, why })
     }
 
@@ -83,7 +83,7 @@ impl<'a> DecisionView<'a> {
     }
 
     /// Returns a second member's snapshot, or `None` if fewer than two members other than `without` are online.
-    pub fn second_snapshot(&self, without: &NodeName) -> Result<Option<&'a ClusterSnapshot>, Wait> {
+    pub(crate) fn second_snapshot(&self, without: &NodeName) -> Result<Option<&'a ClusterSnapshot>, Wait> {
         let others = self.cluster()?.nodes.iter().filter(|(name, row)| row.online && *name != without).count();
         if others < 2 {
             return Ok(None);
@@ -91,7 +91,7 @@ impl<'a> DecisionView<'a> {
         require_quorum(self.require_fresh(ReadingSource::SecondMember, &self.seen.pve.second)?).map(Some)
     }
 
-    pub fn ha_status(&self) -> Result<&'a HaView, Wait> {
+    pub(crate) fn ha_status(&self) -> Result<&'a HaView, Wait> {
         self.require_fresh(ReadingSource::Ha, &self.seen.pve.ha)
     }
 
@@ -99,7 +99,7 @@ impl<'a> DecisionView<'a> {
         self.require_fresh(ReadingSource::HaRules, &self.seen.pve.ha_rules)
     }
 
-    pub fn node_detail(&self, node: &NodeName) -> Result<&'a NodeDetail, Wait> {
+    pub(crate) fn node_detail(&self, node: &NodeName) -> Result<&'a NodeDetail, Wait> {
         match self.seen.pve.nodes.get(node) {
             Some(seen) => self.require_fresh(ReadingSource::Node, seen),
             None => Err(not_read_yet(ReadingSource::Node)),
@@ -115,7 +115,7 @@ impl<'a> DecisionView<'a> {
     }
 
     /// Accepts any age, because the observation already drops readings older than the round allows.
-    pub fn node_software(&self, node: &NodeName) -> Result<&'a NodeSoftware, Wait> {
+    pub(crate) fn node_software(&self, node: &NodeName) -> Result<&'a NodeSoftware, Wait> {
         let (source, seen) = (ReadingSource::Software, self.seen.software.get(node));
         seen.ok_or_else(|| not_read_yet(source))?
             .fresh_value(self.now, Duration::MAX)
@@ -123,7 +123,7 @@ impl<'a> DecisionView<'a> {
     }
 
     /// Returns the backups, replication and processors that were read for this node.
-    pub fn node_survey(&self, node: &NodeName) -> Result<&'a NodeSurvey, Wait> {
+    pub(crate) fn node_survey(&self, node: &NodeName) -> Result<&'a NodeSurvey, Wait> {
         let survey = self.seen.surveys.get(node).ok_or_else(|| not_read_yet(ReadingSource::Survey))?;
         let old = age_at(self.now, survey.asked_at);
         if old <= SURVEY_MAX_AGE {
@@ -138,7 +138,7 @@ impl<'a> DecisionView<'a> {
     ///
     /// # Errors
     /// The privilege is missing, or the privileges are unknown.
-    pub fn ensure_guests_visible(&self) -> Result<(), Wait> {
+    pub(crate) fn ensure_guests_visible(&self) -> Result<(), Wait> {
         let (privilege, path) = ("VM.Audit", "/vms");
         if self.require_fresh(ReadingSource::Privileges, &self.seen.pve.privileges)?.has_privilege(privilege, path) {
             return Ok(());
@@ -148,19 +148,19 @@ impl<'a> DecisionView<'a> {
 
     /// Returns the alerts that Alertmanager lists. They may be older than other facts: Alertmanager is polled every 30
     /// s at most, and its list already lags by a scrape and a rule evaluation.
-    pub fn listed_alarms(&self) -> Result<&'a AlarmsView, Wait> {
+    pub(crate) fn listed_alarms(&self) -> Result<&'a AlarmsView, Wait> {
         let fresh = self.seen.alarms.fresh_value(self.now, ALARMS_MAX_AGE);
         fresh.map_err(|why| Wait::CannotSee { source: ReadingSource::Alarms, why })
     }
 
     /// Returns our silences in Alertmanager, with the same age limit as its alerts.
-    pub fn own_silences(&self) -> Result<&'a SilencesView, Wait> {
+    pub(crate) fn own_silences(&self) -> Result<&'a SilencesView, Wait> {
         let fresh = self.seen.silences.fresh_value(self.now, ALARMS_MAX_AGE);
         fresh.map_err(|why| Wait::CannotSee { source: ReadingSource::Alarms, why })
     }
 
     /// Returns the reasons why some alerts may be unknown or unresolved, each with its remedy.
-    pub fn alert_visibility_problems(&self) -> Vec<String> {
+    pub(crate) fn alert_visibility_problems(&self) -> Vec<String> {
         let mut all = Vec::from_iter(self.derived.unseen.clone());
         if self.rules.alarms != AlarmsSetup::Delivered {
             all.extend(self.listed_alarms().err());
@@ -172,14 +172,14 @@ impl<'a> DecisionView<'a> {
         all
     }
 
-    pub fn all_faults(&self) -> Result<&[Fault], Wait> {
+    pub(crate) fn all_faults(&self) -> Result<&[Fault], Wait> {
         match &self.derived.unseen {
             Some(wait) => Err(wait.clone()),
             None => Ok(&self.derived.faults),
         }
     }
 
-    pub fn find_fault(&self, key: &FaultKey) -> Result<Option<&Fault>, Wait> {
+    pub(crate) fn find_fault(&self, key: &FaultKey) -> Result<Option<&Fault>, Wait> {
         // Faults are sorted by key. The binary search matters, because a case may have a hundred thousand.
         let faults = self.all_faults()?;
         Ok(faults.binary_search_by(|fault| fault.key.cmp(key)).ok().map(|at| &faults[at]))
@@ -187,12 +187,12 @@ impl<'a> DecisionView<'a> {
 
     /// Returns a firing fault that keeps the case's node from returning to service: one of the case's own, or of a kind
     /// that drains nodes.
-    pub fn first_blocking_fault(&self, case: &Case) -> Result<Option<&Fault>, Wait> {
+    pub(crate) fn first_blocking_fault(&self, case: &Case) -> Result<Option<&Fault>, Wait> {
         Ok(self.blocking_faults(case)?.into_iter().next())
     }
 
     /// Returns all firing faults that keep the case's node from returning to service.
-    pub fn blocking_faults(&self, case: &Case) -> Result<Vec<&Fault>, Wait> {
+    pub(crate) fn blocking_faults(&self, case: &Case) -> Result<Vec<&Fault>, Wait> {
         let drains = |fault: &Fault| {
             self.rules.find_policy(&fault.policy).is_some_and(|policy| policy.respond.action.needs_case())
         };
@@ -202,12 +202,12 @@ impl<'a> DecisionView<'a> {
         Ok(self.all_faults()?.iter().filter(of_case).collect())
     }
 
-    pub fn case_policy(&self, case: &Case) -> Result<&'a Policy, Wait> {
+    pub(crate) fn case_policy(&self, case: &Case) -> Result<&'a Policy, Wait> {
         self.rules.find_policy(&case.policy).ok_or_else(|| Wait::PolicyGone { policy: case.policy.clone() })
     }
 
     /// Returns the policy that applies to one fault of a case; see [`Rules::policy_for_fault`].
-    pub fn fault_policy(&self, case: &Case, fault: &FaultKey) -> Result<&'a Policy, Wait> {
+    pub(crate) fn fault_policy(&self, case: &Case, fault: &FaultKey) -> Result<&'a Policy, Wait> {
         self.rules
             .policy_for_fault(&case.policy, &fault.class)
             .ok_or_else(|| Wait::PolicyGone { policy: case.policy.clone() })
@@ -215,23 +215,23 @@ impl<'a> DecisionView<'a> {
 
     /// Returns the measured or default migration rates. They are for forecasts and ordering, never for safety
     /// decisions.
-    pub fn migration_rates(&self) -> &'a MigrationRates {
+    pub(crate) fn migration_rates(&self) -> &'a MigrationRates {
         &self.state.rates
     }
 
     /// Returns the nodes that are out of service, or being drained, because of another case.
-    pub fn nodes_held_by_other_cases(&self, node: &NodeName) -> BTreeSet<&'a NodeName> {
+    pub(crate) fn nodes_held_by_other_cases(&self, node: &NodeName) -> BTreeSet<&'a NodeName> {
         self.state.cases.iter().filter(|c| &c.node != node && c.is_holding_node()).map(|c| &c.node).collect()
     }
 
     /// Returns the nodes that are off, or may be switched off at any moment, because of another case.
-    pub fn nodes_off_for_other_cases(&self, node: &NodeName) -> BTreeSet<&NodeName> {
+    pub(crate) fn nodes_off_for_other_cases(&self, node: &NodeName) -> BTreeSet<&NodeName> {
         let whole = self.state.cases.iter().filter(|c| c.in_place.is_none());
         whole.filter(|c| &c.node != node && c.is_holding_node()).map(|c| &c.node).collect()
     }
 
     /// Returns the person or file that has paused pitlane, if it is paused.
-    pub fn paused_by(&self) -> Option<String> {
+    pub(crate) fn paused_by(&self) -> Option<String> {
         if self.seen.kill_file {
             return Some("the kill file".to_owned());
         }
@@ -243,6 +243,6 @@ fn require_quorum(snapshot: &ClusterSnapshot) -> Result<&ClusterSnapshot, Wait> 
     if snapshot.quorate { Ok(snapshot) } else { Err(Wait::NoQuorum { member: snapshot.member.clone() }) }
 }
 
-pub fn not_read_yet(source: ReadingSource) -> Wait {
+pub(crate) fn not_read_yet(source: ReadingSource) -> Wait {
     Wait::CannotSee { source, why: UnseenReason::NotAsked }
 }

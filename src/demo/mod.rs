@@ -52,7 +52,7 @@ const ALERTS_TOKEN: &str = "demo-alerts";
 
 /// The demo's command-line options.
 #[derive(Clone, Debug, Default)]
-pub struct DemoOptions {
+pub(crate) struct DemoOptions {
     /// Simulated seconds per real second.
     pub speed: Option<f64>,
     /// Whether to keep serving after the scripted maintenance.
@@ -67,7 +67,7 @@ pub struct DemoOptions {
 ///
 /// # Errors
 /// Setup failed, or something was still owed at the end.
-pub async fn run_demo(options: DemoOptions) -> anyhow::Result<()> {
+pub(crate) async fn run_demo(options: DemoOptions) -> anyhow::Result<()> {
     if let Some(speed) = options.speed.filter(|speed| !(0.1..=60.0).contains(speed)) {
         bail!("a speed of {speed} is not possible; write a number from 0.1 to 60 (20 if you write none)");
     }

@@ -20,7 +20,7 @@ macro_rules! out {
     ($teller:expr, $($words:tt)*) => { $teller.write_line(&format!($($words)*)) };
 }
 
-pub struct DemoNarrator {
+pub(crate) struct DemoNarrator {
     json: bool,
     /// Whether the reader has closed standard output.
     closed: Cell<bool>,
@@ -33,7 +33,7 @@ pub struct DemoNarrator {
 }
 
 impl DemoNarrator {
-    pub fn new(json: bool, colour: bool) -> Self {
+    pub(crate) fn new(json: bool, colour: bool) -> Self {
         Self {
             json,
             closed: Cell::new(false),
@@ -45,7 +45,7 @@ impl DemoNarrator {
     }
 
     /// Whether the reader has closed standard output, in which case the demo stops.
-    pub fn is_output_closed(&self) -> bool {
+    pub(crate) fn is_output_closed(&self) -> bool {
         self.closed.get()
     }
 
@@ -55,11 +55,11 @@ impl DemoNarrator {
         }
     }
 
-    pub fn last_printed_seq(&self) -> u64 {
+    pub(crate) fn last_printed_seq(&self) -> u64 {
         self.seq
     }
 
-    pub fn print_intro(&mut self, world: &SimCluster, case: Option<&Case>) {
+    pub(crate) fn print_intro(&mut self, world: &SimCluster, case: Option<&Case>) {
         self.now = world.now;
         let running = world.guests.values().filter(|guest| guest.is_active()).count();
         let text = format!(
@@ -76,7 +76,7 @@ impl DemoNarrator {
     }
 
     /// Reports that the scripted case is over and that a case opened by the user is still open.
-    pub fn print_user_case_open(&mut self, case: &Case) {
+    pub(crate) fn print_user_case_open(&mut self, case: &Case) {
         self.print_event(
             "cluster",
             &format!(
@@ -87,11 +87,11 @@ impl DemoNarrator {
     }
 
     /// Prints an action of the simulated people.
-    pub fn print_actor_event(&mut self, text: &str) {
+    pub(crate) fn print_actor_event(&mut self, text: &str) {
         self.print_event("people", text);
     }
 
-    pub fn print_journal_entries(&mut self, entries: &[(u64, JournalEntry)]) {
+    pub(crate) fn print_journal_entries(&mut self, entries: &[(u64, JournalEntry)]) {
         for (seq, entry) in entries {
             self.seq = *seq;
             self.now = entry.at;
@@ -111,7 +111,7 @@ impl DemoNarrator {
     }
 
     /// Prints the verdict's checks once when the node may leave and, in JSON mode, the progress of migrations.
-    pub fn print_verdict_and_progress(&mut self, snapshot: &TurnSnapshot) {
+    pub(crate) fn print_verdict_and_progress(&mut self, snapshot: &TurnSnapshot) {
         self.now = self.now.max(snapshot.observed.at);
         for verdict in snapshot.display.verdicts.values() {
             if !self.verdict_printed && verdict.is_clear() {
@@ -145,7 +145,7 @@ impl DemoNarrator {
     }
 
     /// Prints what pitlane did, and anything that was left behind.
-    pub fn print_summary(&mut self, case: &Case, world: &SimCluster, wrong: &[String]) {
+    pub(crate) fn print_summary(&mut self, case: &Case, world: &SimCluster, wrong: &[String]) {
         let did = world.count_effects_by(SimActor::Pitlane);
         let by_ha = case.owed.guests.values().filter(|debt| debt.ha).count();
         let times = |kind: &str| did.get(kind).copied().unwrap_or(0);
@@ -175,7 +175,7 @@ impl DemoNarrator {
     }
 
     /// Prints the addresses and commands for exploring the running demo.
-    pub fn print_serving_help(&self, address: SocketAddr, status_page: SocketAddr, secret: &str, token: &Path) {
+    pub(crate) fn print_serving_help(&self, address: SocketAddr, status_page: SocketAddr, secret: &str, token: &Path) {
         if self.json {
             out!(
                 self,

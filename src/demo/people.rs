@@ -29,7 +29,7 @@ const SOAK_SKIP_SECS: u64 = 10;
 /// Booting takes a minute; then the technician watches the display for a while.
 const BOOT_SECS: u64 = 150;
 
-pub struct DemoActors {
+pub(crate) struct DemoActors {
     http: HttpClient,
     url: String,
     alerts: String,
@@ -38,7 +38,7 @@ pub struct DemoActors {
 }
 
 impl DemoActors {
-    pub fn new(url: String, alerts: &str, operator: &str, technician: &str) -> anyhow::Result<Self> {
+    pub(crate) fn new(url: String, alerts: &str, operator: &str, technician: &str) -> anyhow::Result<Self> {
         let (alerts, operator, technician) = (alerts.to_owned(), operator.to_owned(), technician.to_owned());
         // Plain HTTP on loopback needs no certificates, and a machine may have none.
         let settings = HttpClientSettings { trust: TlsTrust::Authorities(Vec::new()), ..HttpClientSettings::default() };
@@ -47,7 +47,7 @@ impl DemoActors {
 
     /// Performs the actors' next action. Returns how many simulated seconds may be skipped, if nothing will happen for
     /// a while.
-    pub async fn perform_next_action(
+    pub(crate) async fn perform_next_action(
         &mut self,
         case: Option<&Case>,
         ports: &SimulatedPorts,

@@ -17,7 +17,7 @@ use pitlane_sim::world::audit::AuditExpectations;
 use pitlane_sim::world::{GIB, SimRunState};
 
 /// The node whose fan fails.
-pub const FAULTY_NODE: &str = "pve2";
+pub(crate) const FAULTY_NODE: &str = "pve2";
 /// The eight guests of each node: three managed by HA, two containers and one stopped. On the faulty node, one also has
 /// a local disk and one a passed-through device.
 const GUEST_NAMES: [&str; 8] = ["shop", "mail", "db", "web", "wiki", "cache", "build", "archive"];
@@ -31,7 +31,7 @@ fn machine_locations() -> BTreeMap<NodeName, MachineDetails> {
     (1..=5).map(|n| (format!("pve{n}").as_str().into(), machine(n))).collect()
 }
 
-pub fn job_sheet_settings(secret: &str, pages: String, photos: PathBuf) -> JobSheetSettings {
+pub(crate) fn job_sheet_settings(secret: &str, pages: String, photos: PathBuf) -> JobSheetSettings {
     let mut jobs = JobSheetSettings::new(secret, Some(pages));
     jobs.machines = machine_locations();
     jobs.phone = Some("+44 1632 960123".to_owned());
@@ -39,7 +39,7 @@ pub fn job_sheet_settings(secret: &str, pages: String, photos: PathBuf) -> JobSh
     jobs
 }
 
-pub fn build_demo_cluster() -> SimCluster {
+pub(crate) fn build_demo_cluster() -> SimCluster {
     let mut builder = SimCluster::builder(5).with_ceph(2);
     let mut ha = Vec::new();
     for node in 1..=5_u32 {
@@ -76,7 +76,7 @@ pub fn build_demo_cluster() -> SimCluster {
 }
 
 /// The shipped policies, adjusted for the demo: an operator approves the plan, and the soak is shortened to 20 minutes.
-pub fn demo_rules() -> Rules {
+pub(crate) fn demo_rules() -> Rules {
     let mut mistakes = Mistakes::default();
     let mut policies = policy::load_policies(None, &mut mistakes);
     for policy in &mut policies {
@@ -99,12 +99,12 @@ pub fn demo_rules() -> Rules {
 
 /// The expected end state: all guests on their home nodes and nothing held. The work order is on the built-in board, so
 /// the simulation has none.
-pub fn expected_end_state() -> AuditExpectations {
+pub(crate) fn expected_end_state() -> AuditExpectations {
     AuditExpectations::default()
 }
 
 /// Writes the operator's token to a file, for use from another shell, and returns its path.
-pub fn write_operator_token(dir: &Path, secret: &str) -> anyhow::Result<PathBuf> {
+pub(crate) fn write_operator_token(dir: &Path, secret: &str) -> anyhow::Result<PathBuf> {
     let token = dir.join("operator.token");
     std::fs::write(&token, format!("{secret}\n")).context("writing the operator's token")?;
     Ok(token)

@@ -13,7 +13,7 @@ use tokio_util::sync::CancellationToken;
 use crate::service::status_page::StatusPagePublisher;
 
 /// Serves the status page until `stop` is cancelled, and returns its address.
-pub async fn serve_status_page(app: WebContext, stop: &CancellationToken) -> std::io::Result<SocketAddr> {
+pub(crate) async fn serve_status_page(app: WebContext, stop: &CancellationToken) -> std::io::Result<SocketAddr> {
     let listening = BoundListener::bind(SocketAddr::from(([127, 0, 0, 1], 0)), None).await?;
     let (address, texts) = (listening.address, texts::shipped_texts());
     let provider = HostingProvider {

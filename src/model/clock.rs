@@ -42,7 +42,7 @@ pub struct MisdatedRange {
 }
 
 impl ClockStatus {
-    pub fn is_default(&self) -> bool {
+    pub(crate) fn is_default(&self) -> bool {
         *self == Self::default()
     }
 

@@ -203,7 +203,7 @@ impl OsdId {
 
 impl PlanHash {
     /// The shortest hash prefix that identifies a plan, on the command line, in the API and in decisions.
-    pub const PREFIX_LEN_MIN: usize = 12;
+    pub(crate) const PREFIX_LEN_MIN: usize = 12;
 
     /// # Errors
     /// Fails with a remedy if the prefix is too short.

@@ -15,7 +15,7 @@ use super::verdict::Verdict;
 
 /// The minimum time between two observations of an empty node. Closer ones prove nothing, because Proxmox's lists lag
 /// by seconds.
-pub const EMPTY_APART_MIN: Duration = Duration::from_secs(12);
+pub(crate) const EMPTY_APART_MIN: Duration = Duration::from_secs(12);
 
 /// Proof that a node may be drained: the verdict was clear, and the plan is approved if that is required.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -34,7 +34,7 @@ impl DrainClearance {
     }
 
     /// A clearance for a new plan that was approved while the node was already being drained.
-    pub fn with_approved_plan(&self, plan: Plan, approval: PlanApproval) -> Option<Self> {
+    pub(crate) fn with_approved_plan(&self, plan: Plan, approval: PlanApproval) -> Option<Self> {
         (approval.hash == plan.approval_hash() && plan.node == self.plan.node).then_some(Self {
             plan,
             at: approval.at,
@@ -73,7 +73,7 @@ impl DrainedProof {
         (apart && !first.members.is_empty() && !second.members.is_empty()).then_some(Self { first, second })
     }
 
-    pub fn proved_at(&self) -> Time {
+    pub(crate) fn proved_at(&self) -> Time {
         self.second.at
     }
 }

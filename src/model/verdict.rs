@@ -73,7 +73,7 @@ pub enum CheckAnswer {
 }
 
 impl CheckAnswer {
-    pub fn is_blocking(self) -> bool {
+    pub(crate) fn is_blocking(self) -> bool {
         matches!(self, Self::Block | Self::Unknown)
     }
 }

@@ -17,9 +17,9 @@ pub type StorageIndex = usize;
 pub type DeviceIndex = usize;
 
 /// Memory is counted in MiB, and network rates in Mbit/s.
-pub const MBIT_PER_MIB: f64 = 8.388_608;
+pub(crate) const MBIT_PER_MIB: f64 = 8.388_608;
 /// The share of its rate at which a migration still progresses while the guest is throttled for writing too fast.
-pub const THROTTLED_GAIN: f64 = 0.2;
+pub(crate) const THROTTLED_GAIN: f64 = 0.2;
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct PlannerInstance {
@@ -176,7 +176,7 @@ pub enum PlannerAffinityKind {
 
 /// What a move costs, regardless of its target.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub struct MoveCost {
+pub(crate) struct MoveCost {
     /// Seconds of overhead that need no network.
     pub fixed: f64,
     /// Mbit of disk data, which is sent once.
@@ -188,7 +188,7 @@ pub struct MoveCost {
 }
 
 impl PlannerInstance {
-    pub fn move_cost(&self, guest: &PlannerGuest) -> MoveCost {
+    pub(crate) fn move_cost(&self, guest: &PlannerGuest) -> MoveCost {
         let local: i64 = guest.disks.iter().filter(|(at, _)| !self.storages[*at].shared).map(|(_, mib)| mib).sum();
         let p = &self.params;
         let disk = local as f64 * MBIT_PER_MIB * p.disk_slower;
@@ -202,7 +202,7 @@ impl PlannerInstance {
     }
 
     /// The most that a node's guests may have, in thousandths of a vCPU.
-    pub fn millicpu_limit(&self, node: NodeIndex) -> i64 {
+    pub(crate) fn millicpu_limit(&self, node: NodeIndex) -> i64 {
         (self.nodes[node].cores * self.params.cpu_overcommit * 1000.0 + 1e-6) as i64
     }
 
@@ -228,7 +228,7 @@ impl PlannerInstance {
 
 impl MoveCost {
     /// The Mbit that are sent at best, at a constant `rate` in Mbit/s.
-    pub fn mbit_sent_at(&self, rate: f64) -> f64 {
+    pub(crate) fn mbit_sent_at(&self, rate: f64) -> f64 {
         if self.memory == 0.0 {
             return self.disk;
         }
@@ -236,21 +236,21 @@ impl MoveCost {
     }
 
     /// The move's duration in seconds at a constant `rate` in Mbit/s.
-    pub fn secs_at_rate(&self, rate: f64) -> f64 {
+    pub(crate) fn secs_at_rate(&self, rate: f64) -> f64 {
         self.fixed + self.mbit_sent_at(rate) / rate
     }
 
-    pub fn needs_network(&self) -> bool {
+    pub(crate) fn needs_network(&self) -> bool {
         self.disk > 0.0 || self.memory > 0.0
     }
 }
 
 /// The rate at which the memory left to send shrinks, in Mbit/s.
-pub fn net_transfer_rate(rate: f64, dirty: f64) -> f64 {
+pub(crate) fn net_transfer_rate(rate: f64, dirty: f64) -> f64 {
     (rate - dirty).max(THROTTLED_GAIN * rate)
 }
 
 /// Whether a guest that rewrites its memory at `dirty` is slowed down while it is sent at `rate`.
-pub fn is_throttled(rate: f64, dirty: f64) -> bool {
+pub(crate) fn is_throttled(rate: f64, dirty: f64) -> bool {
     dirty > rate * (1.0 - THROTTLED_GAIN) + 1e-6
 }

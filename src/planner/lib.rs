@@ -21,7 +21,7 @@ pub use check::{MoveAdmission, PlanCheckResult, PlanViolation, check_plan};
 pub use instance::PlannerInstance;
 use instance::{GuestIndex, NodeIndex, PlanKind, PlannerMoveMethod};
 use load::{AffinityIndex, ClusterLoad, NOWHERE};
-pub use lower_bound::duration_lower_bound;
+pub(crate) use lower_bound::duration_lower_bound;
 use n_plus_one::HaGuests;
 pub use options::{HaMoveModel, PlannerOptions, SearchEffort};
 use order::OrderedMove;

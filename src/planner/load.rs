@@ -9,12 +9,12 @@ use super::instance::{
 use super::outcome::UnplacedReason;
 
 /// The location of a guest that is not assigned to any node.
-pub const NOWHERE: NodeIndex = usize::MAX;
+pub(crate) const NOWHERE: NodeIndex = usize::MAX;
 /// The free space recorded for a storage that the node does not have.
 const ABSENT: i64 = i64::MIN / 4;
 
 #[derive(Clone, Debug)]
-pub struct ClusterLoad<'a> {
+pub(crate) struct ClusterLoad<'a> {
     pub inst: &'a PlannerInstance,
     /// Each node's free MiB; negative if it is already too full.
     pub memory: Vec<i64>,
@@ -30,7 +30,7 @@ pub struct ClusterLoad<'a> {
 
 /// The strict affinity rules of each guest, indexed once per plan.
 #[derive(Clone, Debug)]
-pub struct AffinityIndex {
+pub(crate) struct AffinityIndex {
     apart: Vec<Vec<u32>>,
     together: Vec<Vec<u32>>,
     /// Keep-together rules whose guests are currently on different nodes.
@@ -38,7 +38,7 @@ pub struct AffinityIndex {
 }
 
 impl AffinityIndex {
-    pub fn from_instance(inst: &PlannerInstance) -> Self {
+    pub(crate) fn from_instance(inst: &PlannerInstance) -> Self {
         let none = vec![Vec::new(); inst.guests.len()];
         let mut ties = Self { apart: none.clone(), together: none.clone(), split: none };
         for (at, rule) in inst.rules.iter().enumerate().filter(|(_, rule)| rule.strict) {
@@ -62,7 +62,7 @@ impl AffinityIndex {
         ties
     }
 
-    pub fn kept_apart_from<'a>(
+    pub(crate) fn kept_apart_from<'a>(
         &'a self,
         inst: &'a PlannerInstance,
         guest: GuestIndex,
@@ -73,7 +73,7 @@ impl AffinityIndex {
 
     /// The nodes of the other members of keep-together groups that these guests were split from, as by an interrupted
     /// plan.
-    pub fn nodes_of_split_partners(&self, inst: &PlannerInstance, guests: &[GuestIndex]) -> Vec<NodeIndex> {
+    pub(crate) fn nodes_of_split_partners(&self, inst: &PlannerInstance, guests: &[GuestIndex]) -> Vec<NodeIndex> {
         let rules = guests.iter().flat_map(|g| &self.split[*g]);
         let members = rules.flat_map(|rule| &inst.rules[*rule as usize].guests);
         let others = members.filter(|g| !guests.contains(g));
@@ -81,7 +81,7 @@ impl AffinityIndex {
     }
 
     /// All guests that must stay together with this one, including itself, in ascending order.
-    pub fn together_group(&self, inst: &PlannerInstance, guest: GuestIndex) -> Vec<GuestIndex> {
+    pub(crate) fn together_group(&self, inst: &PlannerInstance, guest: GuestIndex) -> Vec<GuestIndex> {
         let mut all = vec![guest];
         let mut next = 0;
         while next < all.len() {
@@ -101,7 +101,7 @@ impl AffinityIndex {
 
 impl<'a> ClusterLoad<'a> {
     /// The load before anything moves.
-    pub fn from_instance(inst: &'a PlannerInstance) -> Self {
+    pub(crate) fn from_instance(inst: &'a PlannerInstance) -> Self {
         let (s, d) = (inst.storages.len(), inst.devices.len());
         let mut load = Self {
             inst,
@@ -130,12 +130,12 @@ impl<'a> ClusterLoad<'a> {
         load
     }
 
-    pub fn assign_guest(&mut self, guest: GuestIndex, node: NodeIndex) {
+    pub(crate) fn assign_guest(&mut self, guest: GuestIndex, node: NodeIndex) {
         self.account_guest(guest, node, 1);
         self.place[guest] = node;
     }
 
-    pub fn unassign_guest(&mut self, guest: GuestIndex) {
+    pub(crate) fn unassign_guest(&mut self, guest: GuestIndex) {
         let node = self.place[guest];
         if node != NOWHERE {
             self.account_guest(guest, node, -1);
@@ -144,7 +144,7 @@ impl<'a> ClusterLoad<'a> {
     }
 
     /// Adds (`sign` 1) or removes (`sign` -1) the guest's resources on `node`.
-    pub fn account_guest(&mut self, at: GuestIndex, node: NodeIndex, sign: i64) {
+    pub(crate) fn account_guest(&mut self, at: GuestIndex, node: NodeIndex, sign: i64) {
         let inst = self.inst;
         let guest = &inst.guests[at];
         if guest.running {
@@ -159,16 +159,16 @@ impl<'a> ClusterLoad<'a> {
         }
     }
 
-    pub fn free_devices(&self, node: NodeIndex, device: usize) -> i64 {
+    pub(crate) fn free_devices(&self, node: NodeIndex, device: usize) -> i64 {
         self.devices[node * self.inst.devices.len() + device]
     }
 
-    pub fn has_devices_for(&self, at: GuestIndex, node: NodeIndex) -> bool {
+    pub(crate) fn has_devices_for(&self, at: GuestIndex, node: NodeIndex) -> bool {
         self.inst.guests[at].devices.iter().all(|(device, count)| self.free_devices(node, *device) >= *count)
     }
 
     /// Why `node` could not accept the guest even if it were empty.
-    pub fn permanent_refusal(&self, at: GuestIndex, node: NodeIndex) -> Option<UnplacedReason> {
+    pub(crate) fn permanent_refusal(&self, at: GuestIndex, node: NodeIndex) -> Option<UnplacedReason> {
         let (inst, guest) = (self.inst, &self.inst.guests[at]);
         let there = &inst.nodes[node];
         if guest.way == PlannerMoveMethod::No {
@@ -190,7 +190,12 @@ impl<'a> ClusterLoad<'a> {
     }
 
     /// Why `node` does not accept the guest under the current load. The guest itself may be on any other node.
-    pub fn refusal_reason(&self, ties: &AffinityIndex, at: GuestIndex, node: NodeIndex) -> Option<UnplacedReason> {
+    pub(crate) fn refusal_reason(
+        &self,
+        ties: &AffinityIndex,
+        at: GuestIndex,
+        node: NodeIndex,
+    ) -> Option<UnplacedReason> {
         let inst = self.inst;
         if let Some(why) = self.permanent_refusal(at, node)
             && why != UnplacedReason::Memory
@@ -209,7 +214,7 @@ impl<'a> ClusterLoad<'a> {
     }
 
     /// The resource of which `node` has too little for the guest.
-    pub fn missing_resource(&self, at: GuestIndex, node: NodeIndex) -> Option<UnplacedReason> {
+    pub(crate) fn missing_resource(&self, at: GuestIndex, node: NodeIndex) -> Option<UnplacedReason> {
         let inst = self.inst;
         let guest = &inst.guests[at];
         let s = inst.storages.len();

@@ -3,7 +3,7 @@
 use super::instance::{PlanKind, PlannerInstance, PlannerMoveMethod, PlannerNodeRole};
 
 /// The lower bound in seconds, over the guests for which `counts` is true.
-pub fn duration_lower_bound(inst: &PlannerInstance, counts: impl Fn(usize) -> bool) -> f64 {
+pub(crate) fn duration_lower_bound(inst: &PlannerInstance, counts: impl Fn(usize) -> bool) -> f64 {
     let p = &inst.params;
     let back = inst.kind == PlanKind::Return;
     let slots = if back { p.slots_in } else { p.slots_out }.max(1) as f64;

@@ -11,7 +11,7 @@ use super::load::{AffinityIndex, ClusterLoad};
 
 /// The HA guests of all nodes, sorted once per placement for repeated N+1 checks.
 #[derive(Clone, Debug)]
-pub struct HaGuests {
+pub(crate) struct HaGuests {
     remaining: Vec<NodeIndex>,
     /// Each node's position in name order, used to break ties.
     rank: Vec<u32>,
@@ -20,7 +20,7 @@ pub struct HaGuests {
 }
 
 impl HaGuests {
-    pub fn from_instance(inst: &PlannerInstance) -> Self {
+    pub(crate) fn from_instance(inst: &PlannerInstance) -> Self {
         let mut names: Vec<NodeIndex> = (0..inst.nodes.len()).collect();
         names.sort_by(|a, b| inst.nodes[*a].id.cmp(&inst.nodes[*b].id));
         let mut rank = vec![0; names.len()];
@@ -37,7 +37,7 @@ impl HaGuests {
     }
 
     /// Remaining nodes whose loss could not be absorbed.
-    pub fn fragile_nodes(&self, load: &ClusterLoad, ties: &AffinityIndex) -> Vec<NodeIndex> {
+    pub(crate) fn fragile_nodes(&self, load: &ClusterLoad, ties: &AffinityIndex) -> Vec<NodeIndex> {
         let mut lost: Vec<Vec<GuestIndex>> = vec![Vec::new(); load.inst.nodes.len()];
         for guest in &self.order {
             if let Some(there) = lost.get_mut(load.place[*guest]) {
@@ -61,7 +61,12 @@ impl HaGuests {
     }
 
     /// The guests of the `lost` node that could not restart anywhere, by whichever of the two heuristics leaves fewer.
-    pub fn unrestartable_guests(&self, load: &ClusterLoad, ties: &AffinityIndex, lost: NodeIndex) -> Vec<GuestIndex> {
+    pub(crate) fn unrestartable_guests(
+        &self,
+        load: &ClusterLoad,
+        ties: &AffinityIndex,
+        lost: NodeIndex,
+    ) -> Vec<GuestIndex> {
         let there: Vec<GuestIndex> = self.order.iter().copied().filter(|g| load.place[*g] == lost).collect();
         let mut finder = RestartSearch::new(self, load, ties);
         let mut least = there.clone();

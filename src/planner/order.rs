@@ -10,7 +10,7 @@ use super::outcome::UnplacedReason;
 
 /// A move, and the guests that must have left its target before it starts.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct OrderedMove {
+pub(crate) struct OrderedMove {
     pub guest: GuestIndex,
     pub to: NodeIndex,
     pub after: Vec<GuestIndex>,
@@ -21,7 +21,7 @@ pub struct OrderedMove {
 /// Orders the moves so that they can be carried out. Also returns the guests whose moves fit into no order.
 ///
 /// The `running` moves come first; `moves` gives the final node of each other guest.
-pub fn order_moves(
+pub(crate) fn order_moves(
     inst: &PlannerInstance,
     ties: &AffinityIndex,
     running: &[(GuestIndex, NodeIndex)],

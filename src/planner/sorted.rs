@@ -5,7 +5,7 @@ use super::outcome::{PlannedMove, PlannerResult, UnplacedGuest};
 use super::{InvalidPlan, PlannerOptions};
 
 /// Plans with nodes and guests sorted by name, and maps the result back to their original indices.
-pub fn plan_in_name_order(
+pub(crate) fn plan_in_name_order(
     inst: &PlannerInstance,
     wishes: &PlannerOptions,
     planner: impl Fn(&PlannerInstance, &PlannerOptions) -> Result<PlannerResult, InvalidPlan>,

@@ -15,7 +15,7 @@ use super::{Ports, lease};
 const ACTION_TIMEOUT: Duration = Duration::from_secs(75);
 
 /// Executes the steps one at a time, in order.
-pub async fn execute_steps(ports: &Ports, steps: &[Step]) {
+pub(crate) async fn execute_steps(ports: &Ports, steps: &[Step]) {
     for step in steps {
         let span = info_span!("step", case.id = %step.case, step.id = %step.id);
         let outcome = execute_step(ports, step).instrument(span).await;
@@ -31,7 +31,7 @@ pub async fn execute_steps(ports: &Ports, steps: &[Step]) {
 }
 
 /// Ends pitlane's silences that no case owes. Failures are retried when the silence is next observed.
-pub async fn end_leaked_silences(ports: &Ports, leaked: &BTreeSet<String>) {
+pub(crate) async fn end_leaked_silences(ports: &Ports, leaked: &BTreeSet<String>) {
     let Some(alarms) = &ports.alarms else { return };
     for id in leaked {
         if super::observe::has_kill_file(ports).await || !lease::may_start_action(&*ports.lease) {

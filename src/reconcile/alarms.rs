@@ -24,7 +24,7 @@ const POLLS_APART: Duration = Duration::from_secs(30);
 ///
 /// # Errors
 /// Fails if the store cannot be read or written.
-pub async fn read_alerts(
+pub(crate) async fn read_alerts(
     ports: &Ports,
     rules: &Rules,
     before: &Observed,

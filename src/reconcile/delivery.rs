@@ -89,7 +89,7 @@ impl NoticeDelivery {
     }
 
     /// Sends a notice that cannot be stored, bypassing the outbox. Returns the channels that did not accept it.
-    pub async fn send_directly(&self, notice: &Notice, to: &BTreeSet<ChannelName>) -> BTreeSet<ChannelName> {
+    pub(crate) async fn send_directly(&self, notice: &Notice, to: &BTreeSet<ChannelName>) -> BTreeSet<ChannelName> {
         let channels = Arc::clone(&self.channels.borrow());
         let each = to.iter().map(|name| {
             let channel = channels.get(name).cloned();

@@ -18,7 +18,7 @@ use pitlane_model::time::{Time, age_at};
 use super::Ports;
 
 /// The minimum time between inventories. More frequent requests can overload a BMC.
-pub const INVENTORY_APART: Duration = Duration::from_secs(60);
+pub(crate) const INVENTORY_APART: Duration = Duration::from_secs(60);
 
 /// Reads the parts of the nodes in the read plan, from Proxmox and from the BMC.
 pub(super) async fn read_inventories(

@@ -35,7 +35,7 @@ const EPISODES_KEPT: Duration = Duration::from_secs(7 * 24 * 3600);
 ///
 /// # Errors
 /// Fails only if the store cannot be used.
-pub async fn observe_all(
+pub(crate) async fn observe_all(
     ports: &Ports,
     rules: &Rules,
     read_plan: &ReadPlan,

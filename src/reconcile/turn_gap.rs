@@ -13,18 +13,18 @@ const BURST_TURNS_MAX: f64 = 10.0;
 const PAUSE_MAX: Duration = Duration::from_secs(1);
 
 /// A token bucket for turns: a few may follow each other quickly, and further ones are spaced out.
-pub struct TurnGap {
+pub(crate) struct TurnGap {
     tokens: f64,
     at: Instant,
 }
 
 impl TurnGap {
-    pub fn starting_at(now: Instant) -> Self {
+    pub(crate) fn starting_at(now: Instant) -> Self {
         Self { tokens: BURST_TURNS_MAX, at: now }
     }
 
     /// How long to wait after a turn that ran from `began` until `now`.
-    pub fn pause_after_turn(&mut self, began: Instant, now: Instant) -> Duration {
+    pub(crate) fn pause_after_turn(&mut self, began: Instant, now: Instant) -> Duration {
         let since = now.saturating_duration_since(self.at).as_secs_f64();
         self.tokens = (self.tokens + since / TURNS_APART.as_secs_f64()).min(BURST_TURNS_MAX);
         self.at = now;

@@ -16,7 +16,7 @@ use crate::service::telemetry::BackupMetrics;
 ///
 /// # Errors
 /// Its metrics cannot be registered, which is a bug.
-pub fn start_backup_task(
+pub(crate) fn start_backup_task(
     config: &ClusterConfig,
     context: &ClusterContext,
     reconciler: &Arc<Reconciler>,

@@ -26,7 +26,7 @@ use crate::service::telemetry::ServiceMetrics;
 
 /// What the clusters of one process share.
 #[derive(Clone)]
-pub struct ProcessContext {
+pub(crate) struct ProcessContext {
     pub clock: Arc<dyn Clock>,
     pub rate_limiter: Arc<pitlane_web::RateLimiter>,
     pub reload: Arc<ReloadHandle>,
@@ -43,7 +43,7 @@ pub struct ProcessContext {
 }
 
 /// The running parts that belong to one cluster.
-pub struct ClusterService {
+pub(crate) struct ClusterService {
     /// The cluster's name in a fleet; `None` if the service manages a single cluster.
     pub name: Option<ClusterName>,
     pub context: ClusterContext,
@@ -69,7 +69,7 @@ impl ClusterService {
     ///
     /// # Errors
     /// The state is unusable, or the configuration is invalid.
-    pub fn open(
+    pub(crate) fn open(
         config: &ClusterConfig,
         metrics: Arc<ServiceMetrics>,
         process: &ProcessContext,
@@ -130,7 +130,7 @@ impl ClusterService {
     }
 
     /// The cluster's PostgreSQL store; `None` with SQLite.
-    pub fn shared_store(&self) -> Option<&SharedClusterStore> {
+    pub(crate) fn shared_store(&self) -> Option<&SharedClusterStore> {
         match &self.ownership {
             DecisionAuthority::Lease(shared, _) => Some(shared),
             DecisionAuthority::File(_) => None,
@@ -138,12 +138,12 @@ impl ClusterService {
     }
 
     /// Locks the cluster's identity according to the current configuration.
-    pub fn lock_identity(&self) -> MutexGuard<'_, ClusterIdentity> {
+    pub(crate) fn lock_identity(&self) -> MutexGuard<'_, ClusterIdentity> {
         self.identity.lock_ignoring_poison()
     }
 
     /// Spawns the cluster's loop and its background tasks.
-    pub fn spawn_tasks(&self, stop: &CancellationToken) -> JoinSet<()> {
+    pub(crate) fn spawn_tasks(&self, stop: &CancellationToken) -> JoinSet<()> {
         let leadership = self.leadership.clone();
         let span = self.context.tracing_span();
         tokio::spawn(

@@ -7,7 +7,7 @@ use pitlane_net::tls::{ClientCertificate, TlsTrust};
 
 use super::usage_error;
 
-pub fn build_http_auth(LoginSettings { token, user, password }: LoginSettings) -> HttpAuth {
+pub(crate) fn build_http_auth(LoginSettings { token, user, password }: LoginSettings) -> HttpAuth {
     match (token, user.zip(password)) {
         (Some(token), _) => HttpAuth::Bearer(token.0),
         (None, Some((user, password))) => HttpAuth::Basic { user, password: password.0 },
@@ -16,11 +16,11 @@ pub fn build_http_auth(LoginSettings { token, user, password }: LoginSettings) -
 }
 
 /// The server certificates that a section of the configuration trusts.
-pub fn build_tls_trust(section: &str, ca: Option<Pem>, fingerprints: &[String]) -> Result<TlsTrust, CliError> {
+pub(crate) fn build_tls_trust(section: &str, ca: Option<Pem>, fingerprints: &[String]) -> Result<TlsTrust, CliError> {
     TlsTrust::from_config(ca.map(Into::into), fingerprints).map_err(|e| usage_error(format!("{section}: {e}")))
 }
 
 /// The client certificate, if both the certificate and its key are configured.
-pub fn build_client_certificate(settings: ClientCertificateSettings) -> Option<ClientCertificate> {
+pub(crate) fn build_client_certificate(settings: ClientCertificateSettings) -> Option<ClientCertificate> {
     Some(ClientCertificate { chain: settings.cert?.into(), key: settings.key?.0.into_bytes() })
 }

@@ -46,7 +46,7 @@ pub fn build_mailing(
     Ok(Some(Arc::new(LetterPorts { customers: Box::new(source), channels, records, letterhead, test_to })))
 }
 
-pub struct CustomerListSource {
+pub(crate) struct CustomerListSource {
     location: ListLocation,
     reader: CustomerListReader,
     cache: Mutex<ListCache>,
@@ -67,7 +67,7 @@ struct ListCache {
 impl CustomerListSource {
     /// # Errors
     /// The `customers` section of the configuration is invalid.
-    pub fn from_config(config: &ClusterConfig) -> Result<Option<Self>, CliError> {
+    pub(crate) fn from_config(config: &ClusterConfig) -> Result<Option<Self>, CliError> {
         let (Some(settings), Some(reader)) =
             (config.customers.clone(), CustomerListReader::from_config(config, config.texts.clone()))
         else {

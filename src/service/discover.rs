@@ -17,7 +17,10 @@ use crate::service::usage_error;
 
 /// # Errors
 /// The token file or the address is invalid, or the cluster cannot be read.
-pub async fn discover_cluster(args: &DiscoverArgs, clock: Arc<dyn Clock>) -> Result<DiscoveredCluster, DiscoveryError> {
+pub(crate) async fn discover_cluster(
+    args: &DiscoverArgs,
+    clock: Arc<dyn Clock>,
+) -> Result<DiscoveredCluster, DiscoveryError> {
     let unseen = |why: String| CliError::new(CliExit::Unseen, why);
     let file = &args.api_token_file;
     let text = read_secret(file)

@@ -25,7 +25,7 @@ use super::{count_alert_delivery, unavailable_clusters, usage_error};
 ///
 /// # Errors
 /// A running cluster is missing from the configuration.
-pub fn build_service_router(
+pub(crate) fn build_service_router(
     service: &ServiceConfig,
     cluster_services: &Arc<Vec<ClusterService>>,
     hooks: Vec<Router>,

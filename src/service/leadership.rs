@@ -27,7 +27,7 @@ use super::store_handles::StoreHandles;
 use super::{Adapters, ClusterContext, notify};
 
 /// Whether this instance decides for one cluster, and the loop that does so.
-pub struct Leadership {
+pub(crate) struct Leadership {
     context: ClusterContext,
     snapshot: watch::Sender<Arc<TurnSnapshot>>,
     /// Sends notices directly, bypassing the outbox, with or without the lease.
@@ -47,7 +47,7 @@ struct CurrentSetup {
 
 /// One reconcile loop, from acquiring the lease until its end.
 #[derive(Clone)]
-pub struct LeaderTerm {
+pub(crate) struct LeaderTerm {
     pub reconciler: Arc<Reconciler>,
     delivery: Arc<NoticeDelivery>,
     stored: StoreHandles,
@@ -57,7 +57,7 @@ pub struct LeaderTerm {
 
 impl Leadership {
     /// Creates the leadership state without starting a loop.
-    pub fn new(context: ClusterContext, adapters: Adapters, rules: Rules, channels: NoticeChannels) -> Self {
+    pub(crate) fn new(context: ClusterContext, adapters: Adapters, rules: Rules, channels: NoticeChannels) -> Self {
         let direct_delivery = Arc::new(notify::build_delivery(channels.clone(), &context, &context.stored));
         let mailing = watch::Sender::new(adapters.mailing());
         let current = Mutex::new(CurrentSetup { adapters, rules, channels, term: None });
@@ -72,7 +72,7 @@ impl Leadership {
 
     /// Creates the loop for a new term, which writes through `stored` and its lease. `wakes` is the cluster's wake
     /// counter so far.
-    pub fn start_term(&self, stored: StoreHandles, wakes: u64) -> LeaderTerm {
+    pub(crate) fn start_term(&self, stored: StoreHandles, wakes: u64) -> LeaderTerm {
         let mut current = self.lock_setup();
         // Discard the previous loop's observations, so that they are not mistaken for this loop's.
         self.clear_observations(None);
@@ -90,7 +90,7 @@ impl Leadership {
     }
 
     /// Marks the end of the term, once the lease is lost or released.
-    pub fn end_term(&self) {
+    pub(crate) fn end_term(&self) {
         self.lock_setup().term = None;
         self.context.metrics.set_leading(false);
         self.clear_observations(Some("the lease of the cluster ended".to_owned()));
@@ -106,26 +106,26 @@ impl Leadership {
     }
 
     /// Sets what the front ends display while no loop runs in this instance.
-    pub fn publish_snapshot(&self, snapshot: TurnSnapshot) {
+    pub(crate) fn publish_snapshot(&self, snapshot: TurnSnapshot) {
         self.snapshot.send_replace(Arc::new(snapshot));
     }
 
     /// Displays why the cluster's state is unknown, while no loop runs in this instance.
-    pub fn publish_failure(&self, why: String) {
+    pub(crate) fn publish_failure(&self, why: String) {
         self.snapshot.send_modify(|snapshot| Arc::make_mut(snapshot).failing = Some(why));
     }
 
-    pub fn subscribe_snapshot(&self) -> watch::Receiver<Arc<TurnSnapshot>> {
+    pub(crate) fn subscribe_snapshot(&self) -> watch::Receiver<Arc<TurnSnapshot>> {
         self.snapshot.subscribe()
     }
 
     /// The wake counter at the start of the current term, or `None` if this instance does not lead.
-    pub fn wakes_at_term_start(&self) -> Option<u64> {
+    pub(crate) fn wakes_at_term_start(&self) -> Option<u64> {
         self.lock_setup().term.as_ref().map(|term| term.wakes)
     }
 
     /// The handles for acting as the leader; `None` without the lease or in observe mode.
-    pub fn leader_handles(&self) -> Option<LeaderHandles> {
+    pub(crate) fn leader_handles(&self) -> Option<LeaderHandles> {
         let current = self.lock_setup();
         let term = current.term.as_ref().filter(|_| current.rules.mode != AutomationMode::Observe)?;
         Some(LeaderHandles {
@@ -136,13 +136,13 @@ impl Leadership {
     }
 
     /// The channels that page people; none in observe mode.
-    pub fn paging_channels(&self) -> Vec<ChannelName> {
+    pub(crate) fn paging_channels(&self) -> Vec<ChannelName> {
         let rules = &self.lock_setup().rules;
         if rules.mode == AutomationMode::Observe { Vec::new() } else { rules.notify.page.clone() }
     }
 
     /// Applies a new configuration to the running loop from its next turn on, and to all later loops.
-    pub fn replace_config(&self, adapters: Adapters, rules: Rules, channels: NoticeChannels) {
+    pub(crate) fn replace_config(&self, adapters: Adapters, rules: Rules, channels: NoticeChannels) {
         let mut current = self.lock_setup();
         self.mailing.send_replace(adapters.mailing());
         self.direct_delivery.replace_channels(channels.clone());
@@ -160,7 +160,7 @@ impl Leadership {
 
 impl LeaderTerm {
     /// Spawns the term's reconcile loop and its notice delivery.
-    pub fn spawn_tasks(&self, leadership: &Leadership, stop: &CancellationToken) -> JoinSet<()> {
+    pub(crate) fn spawn_tasks(&self, leadership: &Leadership, stop: &CancellationToken) -> JoinSet<()> {
         let span = leadership.context.tracing_span();
         let (reconciler, delivery, wake) =
             (self.reconciler.clone(), self.delivery.clone(), self.reconciler.delivery_signal());
@@ -191,7 +191,7 @@ impl LiveQueries for Leadership {
 impl Leadership {
     /// Checks the clock of an instance without the lease, which timestamps requests and posts but runs no turns that
     /// would check it.
-    pub async fn check_clock(&self) {
+    pub(crate) async fn check_clock(&self) {
         self.reconciler_for_queries().check_clock().await;
     }
 

@@ -27,7 +27,7 @@ const LOAD_QUIET_EVERY: Duration = Duration::from_secs(60);
 const CLOCK_CHECK_EVERY: Duration = Duration::from_secs(5);
 
 /// Acquires the cluster's lease whenever it is free, and manages the cluster while holding it.
-pub async fn run_lease_loop(
+pub(crate) async fn run_lease_loop(
     shared: SharedClusterStore,
     mut leases: LeaseWatch,
     leadership: Arc<Leadership>,

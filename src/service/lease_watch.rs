@@ -15,7 +15,7 @@ use tokio_util::sync::CancellationToken;
 
 /// The lease of one cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct LeaseState {
+pub(crate) struct LeaseState {
     /// `None` if the lease is free.
     pub holder: Option<String>,
     /// The cluster's wake counter, which never resets.
@@ -26,11 +26,11 @@ type LeasePollResult = Result<BTreeMap<ClusterName, LeaseState>, PortError>;
 
 /// The latest state of all leases. Cheap to clone; each clone receives every later state.
 #[derive(Clone)]
-pub struct LeaseWatch(watch::Receiver<Option<Arc<LeasePollResult>>>);
+pub(crate) struct LeaseWatch(watch::Receiver<Option<Arc<LeasePollResult>>>);
 
 impl LeaseWatch {
     /// Spawns a task that polls the database until `stop` is cancelled.
-    pub fn spawn_polling(database: PostgresFleet, stop: CancellationToken) -> Self {
+    pub(crate) fn spawn_polling(database: PostgresFleet, stop: CancellationToken) -> Self {
         let (sender, receiver) = watch::channel(None);
         tokio::spawn(async move {
             let pause = database.leases().lease_duration() / 4;
@@ -49,7 +49,7 @@ impl LeaseWatch {
     ///
     /// # Errors
     /// The database did not answer.
-    pub async fn next_state(&mut self, cluster: &ClusterName) -> Result<LeaseState, PortError> {
+    pub(crate) async fn next_state(&mut self, cluster: &ClusterName) -> Result<LeaseState, PortError> {
         loop {
             if self.0.changed().await.is_err() {
                 // The sender was dropped, so the process is shutting down.

@@ -21,7 +21,7 @@ use pitlane_ports::ArchivePort;
 
 use super::{SystemClock, checks, discover, recovery, standalone, status_page, store_command, store_handles};
 
-pub struct InProcessBackend;
+pub(crate) struct InProcessBackend;
 
 #[async_trait]
 impl LocalBackend for InProcessBackend {

@@ -70,11 +70,11 @@ impl Clock for SystemClock {
     }
 }
 
-pub fn usage_error(text: impl Into<String>) -> CliError {
+pub(crate) fn usage_error(text: impl Into<String>) -> CliError {
     CliError::new(CliExit::Usage, text)
 }
 
-pub fn failure_error(what: &str, error: impl std::fmt::Display) -> CliError {
+pub(crate) fn failure_error(what: &str, error: impl std::fmt::Display) -> CliError {
     CliError::new(CliExit::Failed, format!("{what}: {error}"))
 }
 
@@ -83,7 +83,7 @@ fn load_service_config(global: &GlobalArgs) -> Result<ServiceConfig, CliError> {
 }
 
 /// Implements `pitlane run`: serves until SIGTERM or SIGINT. SIGHUP reloads the configuration.
-pub async fn run_service(global: &GlobalArgs) -> CliResult {
+pub(crate) async fn run_service(global: &GlobalArgs) -> CliResult {
     // Install the signal handlers first: a stop signal may arrive as soon as readiness is reported.
     let mut stop = StopSignals::install_handlers()?;
     let service = load_service_config(global)?;
@@ -109,7 +109,7 @@ pub async fn run_service(global: &GlobalArgs) -> CliResult {
 }
 
 /// Implements `drain --standalone`: starts the service on a loopback port, and runs one drain through its API.
-pub async fn drain_standalone(global: &GlobalArgs, args: &DrainArgs) -> CliResult {
+pub(crate) async fn drain_standalone(global: &GlobalArgs, args: &DrainArgs) -> CliResult {
     let mut config = load_service_config(global)?.find_cluster(global.cluster.as_deref()).map_err(usage_error)?.clone();
     start_logging(&config, global, LevelFilter::WARN);
     let token = random_hex::<32>();
@@ -179,7 +179,7 @@ impl StopSignals {
 
 /// The parts of a cluster's service that survive a configuration reload.
 #[derive(Clone)]
-pub struct ClusterContext {
+pub(crate) struct ClusterContext {
     /// The cluster's name in a fleet; `None` if the service manages a single cluster.
     pub cluster: Option<ClusterName>,
     /// The store as it can be used without the cluster's lease: for reading and for recording input.
@@ -199,7 +199,7 @@ pub struct ClusterContext {
 
 impl ClusterContext {
     /// A tracing span that labels log lines with the cluster's name in a fleet.
-    pub fn tracing_span(&self) -> tracing::Span {
+    pub(crate) fn tracing_span(&self) -> tracing::Span {
         match &self.cluster {
             Some(name) => tracing::info_span!("cluster", cluster.name = %name),
             None => tracing::Span::none(),
@@ -207,7 +207,7 @@ impl ClusterContext {
     }
 
     /// Builds the router for the operators' API and pages and for the webhooks, from this configuration.
-    pub fn build_router(
+    pub(crate) fn build_router(
         &self,
         config: &ClusterConfig,
         hook: axum::Router,
@@ -277,7 +277,7 @@ fn count_alert_delivery(metrics: &ServiceMetrics, answer: &IntakeOutcome) {
 }
 
 /// Builds the listener's TLS configuration and its known client certificates; `None` if TLS is not configured.
-pub fn build_server_tls(
+pub(crate) fn build_server_tls(
     config: &ClusterConfig,
 ) -> Result<Option<(Arc<rustls::ServerConfig>, CertificateClients)>, CliError> {
     let Some(tls) = &config.http.tls else { return Ok(None) };

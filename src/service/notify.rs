@@ -20,7 +20,11 @@ use super::store_handles::StoreHandles;
 use super::{ClusterContext, usage_error};
 
 /// Builds the background delivery of notices, which works only while the lease in `stored` is held.
-pub fn build_delivery(channels: NoticeChannels, context: &ClusterContext, stored: &StoreHandles) -> NoticeDelivery {
+pub(crate) fn build_delivery(
+    channels: NoticeChannels,
+    context: &ClusterContext,
+    stored: &StoreHandles,
+) -> NoticeDelivery {
     let metrics = context.metrics.clone();
     let on_result = Arc::new(move |_: &ChannelName, sent: &Result<(), PortError>| metrics.count_notice_attempt(sent));
     NoticeDelivery::new(stored.outbox.clone(), channels, context.clock.clone(), on_result)
@@ -31,7 +35,10 @@ pub fn build_delivery(channels: NoticeChannels, context: &ClusterContext, stored
 ///
 /// # Errors
 /// A channel's configuration is invalid.
-pub fn build_channels(config: &ClusterConfig, cluster: Option<&ClusterName>) -> Result<NoticeChannels, CliError> {
+pub(crate) fn build_channels(
+    config: &ClusterConfig,
+    cluster: Option<&ClusterName>,
+) -> Result<NoticeChannels, CliError> {
     let channels = config.notify.channels.iter();
     channels.map(|(name, settings)| Ok((name.clone(), build_notifier(name, settings, config, cluster)?))).collect()
 }
@@ -63,7 +70,7 @@ impl Notifier for ClusterNotifier {
 }
 
 /// Sends a test notice to each channel, and returns the results.
-pub async fn send_test_notices(config: &ClusterConfig) -> Vec<(ChannelName, Result<(), PortError>)> {
+pub(crate) async fn send_test_notices(config: &ClusterConfig) -> Vec<(ChannelName, Result<(), PortError>)> {
     let at = Time::now();
     // Use a new id each time, so that no receiver drops the notice as a duplicate.
     let notice = Notice {
@@ -105,7 +112,7 @@ fn build_notifier(
 ///
 /// # Errors
 /// A channel's configuration is invalid.
-pub fn build_customer_channels(
+pub(crate) fn build_customer_channels(
     config: &ClusterConfig,
 ) -> Result<BTreeMap<ChannelName, Arc<dyn CustomerChannel>>, CliError> {
     let channels = config.notify.channels.iter();
@@ -176,7 +183,7 @@ fn cluster_pages_url(public_url: &str, cluster: Option<&ClusterName>) -> String 
 ///
 /// # Errors
 /// A fingerprint is malformed.
-pub fn build_smtp_config(mail: &MailSettings, section: &str) -> Result<SmtpConfig, CliError> {
+pub(crate) fn build_smtp_config(mail: &MailSettings, section: &str) -> Result<SmtpConfig, CliError> {
     let (port, login) = (mail.port(), mail.to_login());
     let MailSettings { host, tls, ca_pem, fingerprint, from, to, .. } = mail.clone();
     let trust = build_tls_trust(section, ca_pem, fingerprint.as_slice())?;

@@ -21,7 +21,7 @@ use super::{SystemClock, standalone};
 ///
 /// # Errors
 /// The store cannot be read.
-pub async fn offline_recovery_view(
+pub(crate) async fn offline_recovery_view(
     state: &StoreLocation,
     config: Option<&ClusterConfig>,
     query: &RecoveryQuery,

@@ -16,7 +16,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
-pub use cluster_identity::ClusterIdentity;
+pub(crate) use cluster_identity::ClusterIdentity;
 use futures::future::join_all;
 use pitlane_cli::CliError;
 use pitlane_config::{
@@ -45,7 +45,7 @@ const RELOAD_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// The settings that take effect only after a restart.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct FixedSettings {
+pub(crate) struct FixedSettings {
     listen: SocketAddr,
     uses_tls: bool,
     /// For each cluster, the address of its public listener and whether it uses TLS.
@@ -60,7 +60,7 @@ pub struct FixedSettings {
 }
 
 impl FixedSettings {
-    pub fn from_service(service: &ServiceConfig) -> Self {
+    pub(crate) fn from_service(service: &ServiceConfig) -> Self {
         let front = service.process_config();
         let names = || service.clusters().iter().filter_map(|config| config.cluster.clone()).collect();
         let public =
@@ -118,19 +118,19 @@ impl FixedSettings {
 }
 
 /// Requests reloads, and reports the status of the configuration in force.
-pub struct ReloadHandle {
+pub(crate) struct ReloadHandle {
     request_sender: mpsc::Sender<oneshot::Sender<()>>,
     status: watch::Sender<ActiveConfig>,
     metrics: Arc<ServiceMetrics>,
 }
 
 /// The receiving end of the reload requests, owned by the reload task.
-pub struct ReloadRequests {
+pub(crate) struct ReloadRequests {
     requests: mpsc::Receiver<oneshot::Sender<()>>,
     reload: Arc<ReloadHandle>,
 }
 
-pub fn reload_channel(since: Time, metrics: Arc<ServiceMetrics>) -> (Arc<ReloadHandle>, ReloadRequests) {
+pub(crate) fn reload_channel(since: Time, metrics: Arc<ServiceMetrics>) -> (Arc<ReloadHandle>, ReloadRequests) {
     let (request_sender, requests) = mpsc::channel(QUEUED_RELOADS_MAX);
     let now = ActiveConfig { since, needs_restart: Vec::new(), tickets_lack: Vec::new(), refused: None };
     metrics.record_config_status(&now);
@@ -140,13 +140,13 @@ pub fn reload_channel(since: Time, metrics: Arc<ServiceMetrics>) -> (Arc<ReloadH
 
 impl ReloadHandle {
     /// When the current configuration took effect.
-    pub fn in_force_since(&self) -> Time {
+    pub(crate) fn in_force_since(&self) -> Time {
         self.status.borrow().since
     }
 
     /// Records the ticket system's problems with the configuration that took effect at `since`. Ignored if a newer
     /// configuration is in force.
-    pub fn record_ticket_problems(&self, since: Time, lacks: Vec<String>) {
+    pub(crate) fn record_ticket_problems(&self, since: Time, lacks: Vec<String>) {
         self.status.send_if_modified(|now| {
             let current = now.since == since;
             if current {
@@ -178,7 +178,7 @@ impl ConfigPort for ReloadHandle {
 }
 
 /// The task that performs reloads, one at a time.
-pub struct Reloader {
+pub(crate) struct Reloader {
     pub path: PathBuf,
     pub fixed: FixedSettings,
     pub cluster_services: Arc<Vec<ClusterService>>,
@@ -209,7 +209,7 @@ struct NewClusterSetup {
 
 impl Reloader {
     /// Reloads on each SIGHUP or request, until `stop` is cancelled.
-    pub async fn run_reload_loop(self, mut requests: ReloadRequests, stop: CancellationToken) {
+    pub(crate) async fn run_reload_loop(self, mut requests: ReloadRequests, stop: CancellationToken) {
         let this = Arc::new(self);
         let Ok(mut hangup) = signal(SignalKind::hangup()) else {
             tracing::error!("SIGHUP cannot be heard; the configuration is read again by `pitlane reload` alone");

@@ -10,7 +10,10 @@ use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
 /// Logs missing or excessive privileges and expiring pinned certificates whenever the findings change.
-pub async fn log_privilege_and_pin_warnings(mut snapshot: watch::Receiver<Arc<TurnSnapshot>>, stop: CancellationToken) {
+pub(crate) async fn log_privilege_and_pin_warnings(
+    mut snapshot: watch::Receiver<Arc<TurnSnapshot>>,
+    stop: CancellationToken,
+) {
     let mut lines = TokenRights::default();
     let mut pins_logged = Vec::new();
     loop {

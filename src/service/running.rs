@@ -27,7 +27,7 @@ use crate::service::telemetry::ServiceMetrics;
 /// How long shutdown waits for running turns to finish.
 const STOP_TIMEOUT: Duration = Duration::from_secs(20);
 
-pub struct RunningService {
+pub(crate) struct RunningService {
     pub address: SocketAddr,
     stop: CancellationToken,
     cluster_services: Arc<Vec<ClusterService>>,
@@ -36,7 +36,7 @@ pub struct RunningService {
 
 /// The parts of a fleet that belong to no single cluster.
 #[derive(Clone)]
-pub struct FleetParts {
+pub(crate) struct FleetParts {
     /// Stores the alerts that match no cluster. With SQLite, its file lock also locks the fleet.
     pub refused: StoreHandles,
     pub metrics: Arc<ServiceMetrics>,
@@ -50,7 +50,7 @@ impl RunningService {
     /// # Errors
     /// The state directory is unusable, the port is in use, or the configuration is invalid. In a fleet, a cluster with
     /// unusable state is reported and skipped, and the others start.
-    pub async fn start_service(
+    pub(crate) async fn start_service(
         service: ServiceConfig,
         listen: SocketAddr,
         path: Option<PathBuf>,
@@ -157,7 +157,7 @@ impl RunningService {
     }
 
     /// Returns once every cluster's loop has begun its first turn.
-    pub async fn wait_for_first_turns(&self) {
+    pub(crate) async fn wait_for_first_turns(&self) {
         for cluster_service in self.cluster_services.iter() {
             // Ignore the error: it means that the loop has ended, which its task reports.
             let _ = cluster_service.begun.clone().wait_for(|begun| *begun).await;
@@ -166,7 +166,7 @@ impl RunningService {
 
     /// Lets running turns finish, so that no step is interrupted. A turn that exceeds the timeout is abandoned, which
     /// is as safe as a crash because every step is saved before it is executed.
-    pub async fn shut_down(self) -> CliExit {
+    pub(crate) async fn shut_down(self) -> CliExit {
         self.stop.cancel();
         let ended = futures::future::join_all(self.tasks.into_iter().map(join_without_panics));
         match tokio::time::timeout(STOP_TIMEOUT, ended).await {

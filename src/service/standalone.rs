@@ -32,7 +32,7 @@ const STORE_TIMEOUT: Duration = Duration::from_secs(3);
 ///
 /// # Errors
 /// The configuration is invalid, or the cluster cannot be observed.
-pub async fn compute_verdicts(
+pub(crate) async fn compute_verdicts(
     config: &ClusterConfig,
     state: Option<&StoreLocation>,
     only: Option<&NodeName>,

@@ -23,7 +23,7 @@ const NO_CLUSTER: &str = "*";
 
 /// One cluster's store, as each of its ports, with the lease that permits writing. Cheap to clone.
 #[derive(Clone)]
-pub struct StoreHandles {
+pub(crate) struct StoreHandles {
     pub store: Arc<dyn StorePort>,
     pub inbox: Arc<dyn AlertInbox>,
     pub outbox: Arc<dyn NoticeOutbox>,
@@ -57,23 +57,23 @@ impl StoreHandles {
     }
 
     /// Wraps an SQLite store, whose file lock serves as the lease.
-    pub fn from_sqlite(store: &SqliteStore, fleet: Option<Arc<dyn SharedBudgetPort>>) -> Self {
+    pub(crate) fn from_sqlite(store: &SqliteStore, fleet: Option<Arc<dyn SharedBudgetPort>>) -> Self {
         Self::from_store(store, Arc::new(store.ticket_board()), fleet, Arc::new(FileLock))
     }
 
     /// Wraps a PostgreSQL store without a lease, for the command line, which only reads.
-    pub fn from_postgres_without_lease(store: &PostgresStore) -> Self {
+    pub(crate) fn from_postgres_without_lease(store: &PostgresStore) -> Self {
         Self::from_store(store, Arc::new(store.ticket_board()), None, Arc::new(NoLease))
     }
 
     /// Wraps an in-memory store, for commands that observe the cluster once.
-    pub fn from_memory_store(store: &MemoryStore) -> Self {
+    pub(crate) fn from_memory_store(store: &MemoryStore) -> Self {
         Self::from_store(store, Arc::new(store.ticket_board()), None, Arc::new(FileLock))
     }
 }
 
 /// The configured retention of closed cases and journal entries.
-pub fn retention_periods(config: &ClusterConfig) -> RetentionPeriods {
+pub(crate) fn retention_periods(config: &ClusterConfig) -> RetentionPeriods {
     RetentionPeriods {
         closed_cases: config.store.keep.closed_cases.map(|period| period.0),
         journal: config.store.keep.journal.map(|period| period.0),
@@ -82,7 +82,7 @@ pub fn retention_periods(config: &ClusterConfig) -> RetentionPeriods {
 
 /// One cluster in a PostgreSQL database that several instances share.
 #[derive(Clone)]
-pub struct SharedClusterStore {
+pub(crate) struct SharedClusterStore {
     pub database: PostgresFleet,
     pub cluster: ClusterName,
     pub clock: Arc<dyn Clock>,
@@ -96,7 +96,7 @@ impl SharedClusterStore {
     ///
     /// # Errors
     /// The cluster has no name.
-    pub fn handles_without_lease(&self) -> Result<StoreHandles, CliError> {
+    pub(crate) fn handles_without_lease(&self) -> Result<StoreHandles, CliError> {
         self.handles_with_lease(Arc::new(NoLease)).map_err(usage_error)
     }
 
@@ -104,7 +104,7 @@ impl SharedClusterStore {
     ///
     /// # Errors
     /// The cluster has no name.
-    pub fn handles_with_lease(&self, lease: Arc<dyn LeaseCheck>) -> Result<StoreHandles, String> {
+    pub(crate) fn handles_with_lease(&self, lease: Arc<dyn LeaseCheck>) -> Result<StoreHandles, String> {
         let store = self.database.cluster_store(&self.cluster, lease.clone(), self.clock.clone());
         let store = store.map_err(|e| e.full_message())?;
         store.set_retention(self.retention);
@@ -118,7 +118,10 @@ impl SharedClusterStore {
 ///
 /// # Errors
 /// Never in practice, since the cluster name is a valid constant.
-pub fn unmatched_alert_store(database: &PostgresFleet, clock: &Arc<dyn Clock>) -> Result<StoreHandles, CliError> {
+pub(crate) fn unmatched_alert_store(
+    database: &PostgresFleet,
+    clock: &Arc<dyn Clock>,
+) -> Result<StoreHandles, CliError> {
     let (cluster, clock) = (ClusterName::from(NO_CLUSTER), clock.clone());
     SharedClusterStore {
         database: database.clone(),
@@ -134,7 +137,7 @@ pub fn unmatched_alert_store(database: &PostgresFleet, clock: &Arc<dyn Clock>) -
 ///
 /// # Errors
 /// The database is unreachable or unusable.
-pub async fn connect_configured_database(config: &ClusterConfig) -> Result<Option<PostgresFleet>, CliError> {
+pub(crate) async fn connect_configured_database(config: &ClusterConfig) -> Result<Option<PostgresFleet>, CliError> {
     let Some(database) = &config.store.postgres else { return Ok(None) };
     let connected = connect_postgres(database).await;
     connected.map(Some).map_err(|e| match e {
@@ -147,7 +150,7 @@ pub async fn connect_configured_database(config: &ClusterConfig) -> Result<Optio
 ///
 /// # Errors
 /// The database is unreachable or unusable.
-pub async fn connect_postgres(database: &PostgresSettings) -> Result<PostgresFleet, StoreError> {
+pub(crate) async fn connect_postgres(database: &PostgresSettings) -> Result<PostgresFleet, StoreError> {
     PostgresFleet::connect(&postgres_settings(database)?).await
 }
 
@@ -177,7 +180,7 @@ fn new_holder_id() -> String {
 ///
 /// # Errors
 /// The database is unreachable or unusable.
-pub async fn open_postgres_reader(
+pub(crate) async fn open_postgres_reader(
     database: &PostgresSettings,
     cluster: &ClusterName,
 ) -> Result<PostgresStore, StoreError> {

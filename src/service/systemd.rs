@@ -17,13 +17,13 @@ use tokio::sync::watch;
 use crate::service::telemetry::ServiceMetrics;
 
 /// Records the loop's metrics, and feeds systemd's watchdog each time.
-pub struct WatchdogMetrics {
+pub(crate) struct WatchdogMetrics {
     metrics: Arc<ServiceMetrics>,
     begun: watch::Sender<bool>,
 }
 
 /// Wraps the metrics. The returned receiver becomes `true` when the first turn has begun.
-pub fn metrics_with_watchdog(metrics: Arc<ServiceMetrics>) -> (Arc<WatchdogMetrics>, watch::Receiver<bool>) {
+pub(crate) fn metrics_with_watchdog(metrics: Arc<ServiceMetrics>) -> (Arc<WatchdogMetrics>, watch::Receiver<bool>) {
     let (begun, receiver) = watch::channel(false);
     (Arc::new(WatchdogMetrics { metrics, begun }), receiver)
 }
@@ -64,16 +64,16 @@ fn status_line(snapshot: &TurnSnapshot) -> String {
 }
 
 /// Tells systemd that the listener is up and the first turn has begun, or that a reload has finished.
-pub fn notify_ready() {
+pub(crate) fn notify_ready() {
     notify_systemd(&[NotifyState::Ready]);
 }
 
-pub fn notify_stopping() {
+pub(crate) fn notify_stopping() {
     notify_systemd(&[NotifyState::Stopping]);
 }
 
 /// Tells systemd that a reload has begun; [`notify_ready`] ends it.
-pub fn notify_reloading() {
+pub(crate) fn notify_reloading() {
     match NotifyState::monotonic_usec_now() {
         Ok(now) => notify_systemd(&[NotifyState::Reloading, now]),
         // Send nothing: systemd requires the timestamp in a reload notification.

@@ -13,8 +13,8 @@ mod tests;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-pub use backups::BackupMetrics;
-pub use logging::{LogLineFormat, init_logging};
+pub(crate) use backups::BackupMetrics;
+pub(crate) use logging::{LogLineFormat, init_logging};
 use pitlane_model::api::views::{ActiveConfig, TurnSnapshot};
 use pitlane_model::case::PhaseName;
 use pitlane_model::seen::PortError;
@@ -27,7 +27,7 @@ use prometheus::{
 
 /// The outcome of an alert webhook delivery.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum AlertDeliveryOutcome {
+pub(crate) enum AlertDeliveryOutcome {
     Stored,
     /// Stored, but Alertmanager had truncated the list of alerts.
     Truncated,
@@ -85,7 +85,7 @@ impl ServiceMetrics {
     ///
     /// # Errors
     /// As for [`ServiceMetrics::new`].
-    pub fn for_fleet() -> MetricResult<Self> {
+    pub(crate) fn for_fleet() -> MetricResult<Self> {
         let metrics = Self::new()?;
         metrics.registry.unregister(Box::new(metrics.last_turn.clone()))?;
         metrics.registry.unregister(Box::new(metrics.leads.clone()))?;
@@ -97,7 +97,7 @@ impl ServiceMetrics {
     ///
     /// # Errors
     /// As for [`ServiceMetrics::new`].
-    pub fn for_cluster(cluster: Option<&str>) -> MetricResult<Self> {
+    pub(crate) fn for_cluster(cluster: Option<&str>) -> MetricResult<Self> {
         let labels = cluster.map(|name| [("cluster".to_owned(), name.to_owned())].into());
         let registry = Registry::new_custom(None, labels)?;
         let counter = |name: &str, help: &str| -> MetricResult<IntCounter> {
@@ -193,13 +193,13 @@ impl ServiceMetrics {
     }
 
     /// All metrics in Prometheus's text format.
-    pub fn encode_text(&self) -> String {
+    pub(crate) fn encode_text(&self) -> String {
         prometheus::TextEncoder::new().encode_to_string(&self.registry.gather()).unwrap_or_default()
     }
 
     /// Records whether this instance leads the cluster. If not, resets the cluster's gauges: they would never be
     /// updated, and a node in maintenance would inhibit alerts forever.
-    pub fn set_leading(&self, leads: bool) {
+    pub(crate) fn set_leading(&self, leads: bool) {
         self.leads.set(i64::from(leads));
         if !leads {
             self.update_gauges(&TurnSnapshot::before_first_turn());
@@ -274,11 +274,11 @@ impl ServiceMetrics {
     }
 
     /// Counts one attempt to deliver a notice.
-    pub fn count_notice_attempt(&self, sent: &Result<(), PortError>) {
+    pub(crate) fn count_notice_attempt(&self, sent: &Result<(), PortError>) {
         self.notices.with_label_values(&[sent.as_ref().err().map_or("done", PortError::metric_label)]).inc();
     }
 
-    pub fn count_alert_delivery(&self, outcome: AlertDeliveryOutcome) {
+    pub(crate) fn count_alert_delivery(&self, outcome: AlertDeliveryOutcome) {
         let outcome = match outcome {
             AlertDeliveryOutcome::Stored => "stored",
             AlertDeliveryOutcome::Truncated => "truncated",
@@ -291,14 +291,14 @@ impl ServiceMetrics {
     }
 
     /// Records the result of loading the configuration, at startup or on a reload.
-    pub fn record_config_status(&self, config: &ActiveConfig) {
+    pub(crate) fn record_config_status(&self, config: &ActiveConfig) {
         self.config_good.set(i64::from(config.refused.is_none()));
         self.config_read.set(config.since.as_millisecond() as f64 / 1000.0);
         self.config_restart.set(config.needs_restart.len() as i64);
     }
 
     /// Counts the new, resolved and already known alerts of a stored delivery.
-    pub fn count_ingested_alerts(&self, ingested: &IngestCounts) {
+    pub(crate) fn count_ingested_alerts(&self, ingested: &IngestCounts) {
         for (outcome, n) in [("new", ingested.new), ("resolved", ingested.resolved), ("known", ingested.known)] {
             self.episodes.with_label_values(&[outcome]).inc_by(n as u64);
         }

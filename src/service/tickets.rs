@@ -24,7 +24,7 @@ const CONFIG_CHECK_TIMEOUT: Duration = Duration::from_secs(10);
 const SETUP_CHECK_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The team's ticket system, and the webhook by which it signals changes.
-pub struct TicketSetup {
+pub(crate) struct TicketSetup {
     team: TeamBackend,
     /// An empty router if no webhook is configured.
     pub hook: Router,
@@ -40,7 +40,7 @@ enum TeamBackend {
 
 impl TicketSetup {
     /// Builds the ticket port from this board and the team's system.
-    pub fn port_with_board(&self, board: Arc<dyn TicketPort>) -> Arc<dyn TicketPort> {
+    pub(crate) fn port_with_board(&self, board: Arc<dyn TicketPort>) -> Arc<dyn TicketPort> {
         match &self.team {
             TeamBackend::BoardOnly => board,
             TeamBackend::System(team) => Arc::new(MirroredTickets { board, team: team.clone() }),
@@ -51,7 +51,7 @@ impl TicketSetup {
 
 /// # Errors
 /// The configuration is invalid. The ticket system need not be reachable: the service starts without it.
-pub fn build_ticket_setup(
+pub(crate) fn build_ticket_setup(
     config: &ClusterConfig,
     board: Arc<dyn TicketPort>,
     clock: Arc<dyn Clock>,
@@ -85,7 +85,7 @@ pub fn build_ticket_setup(
 
 /// Returns and logs the configured items that the ticket system lacks, so that they are found at startup instead of
 /// during a drain.
-pub async fn check_ticket_configuration(team_tickets: &TeamTickets) -> Vec<String> {
+pub(crate) async fn check_ticket_configuration(team_tickets: &TeamTickets) -> Vec<String> {
     let lacks = match tokio::time::timeout(CONFIG_CHECK_TIMEOUT, team_tickets.check_configuration()).await {
         Ok(lacks) => lacks,
         Err(_) => vec![format!("the system did not answer within {} s", CONFIG_CHECK_TIMEOUT.as_secs())],
@@ -102,7 +102,7 @@ pub async fn check_ticket_configuration(team_tickets: &TeamTickets) -> Vec<Strin
 
 /// Checks the ticket system's setup for an operator's test, without creating anything. Returns `None` if only the
 /// built-in board is used.
-pub async fn check_ticket_setup(config: &ClusterConfig, clock: Arc<dyn Clock>) -> Option<TicketSetupReport> {
+pub(crate) async fn check_ticket_setup(config: &ClusterConfig, clock: Arc<dyn Clock>) -> Option<TicketSetupReport> {
     let settings = config.tickets.as_ref()?;
     if let Some(mail) = &settings.smtp {
         let saw = format!("mail to {}: nothing can be asked beforehand, and no letter was sent", mail.to.join(", "));

@@ -29,7 +29,7 @@ use crate::service::telemetry::ServiceMetrics;
 ///
 /// # Errors
 /// Its metrics cannot be registered.
-pub fn placeholder_member(name: &ClusterName, mode: AutomationMode, why: &str) -> Result<FleetMember, CliError> {
+pub(crate) fn placeholder_member(name: &ClusterName, mode: AutomationMode, why: &str) -> Result<FleetMember, CliError> {
     let body = serde_json::json!({ "error": format!("cluster {name} is not served: {why}") });
     let router = Router::new().fallback(move || async move { (StatusCode::SERVICE_UNAVAILABLE, Json(body)) });
     let last_turn = TurnSnapshot { failing: Some(why.to_owned()), ..TurnSnapshot::before_first_turn() };
@@ -42,7 +42,7 @@ pub fn placeholder_member(name: &ClusterName, mode: AutomationMode, why: &str) -
 ///
 /// # Errors
 /// A channel's configuration is invalid.
-pub fn page_for_unserved_clusters(
+pub(crate) fn page_for_unserved_clusters(
     service: &ServiceConfig,
     fleet_parts: &FleetParts,
     stop: &CancellationToken,
@@ -71,7 +71,7 @@ pub fn page_for_unserved_clusters(
 
 /// Finds state directories of clusters without a configuration file, most likely after a rename. Their debts would
 /// otherwise be ignored silently.
-pub fn find_orphaned_states(state: &Path, clusters: &[ClusterConfig]) -> BTreeMap<String, String> {
+pub(crate) fn find_orphaned_states(state: &Path, clusters: &[ClusterConfig]) -> BTreeMap<String, String> {
     let Ok(dirs) = std::fs::read_dir(cluster_state_dir(state, "")) else { return BTreeMap::new() };
     let mut left = BTreeMap::new();
     for dir in dirs.filter_map(|dir| Some(dir.ok()?.path())) {
@@ -93,7 +93,7 @@ pub fn find_orphaned_states(state: &Path, clusters: &[ClusterConfig]) -> BTreeMa
 
 /// Releases the budget slots of clusters that are not configured, which nothing else would release. Unless this is the
 /// only instance it just logs them, since another instance may have a newer configuration.
-pub async fn release_orphaned_slots(
+pub(crate) async fn release_orphaned_slots(
     service: &ServiceConfig,
     fleet_parts: &FleetParts,
     budgets: &dyn SharedBudgetPort,

@@ -17,7 +17,7 @@ use super::cluster_service::ClusterService;
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Polls the wake counters and wakes the affected loops, until `stop` is cancelled.
-pub async fn poll_wake_counters(
+pub(crate) async fn poll_wake_counters(
     database: PostgresFleet,
     cluster_services: Arc<Vec<ClusterService>>,
     stop: CancellationToken,

@@ -30,7 +30,7 @@ const HELPER_REQUEST_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The adapters for all external systems. They last until the configuration is reloaded, and are shared by the
 /// cluster's successive loops.
-pub struct Adapters {
+pub(crate) struct Adapters {
     /// The ports, with the store handles that need no lease.
     ports: Ports,
     tickets: TicketSetup,
@@ -39,7 +39,7 @@ pub struct Adapters {
 
 impl Adapters {
     /// The ports for a loop that writes through `stored` and its lease.
-    pub fn ports_for(&self, stored: &StoreHandles) -> Ports {
+    pub(crate) fn ports_for(&self, stored: &StoreHandles) -> Ports {
         Ports {
             tickets: Arc::new(JobLinkTickets {
                 tickets: self.tickets.port_with_board(stored.board.clone()),
@@ -52,24 +52,24 @@ impl Adapters {
         }
     }
 
-    pub fn mailing(&self) -> Option<Arc<LetterPorts>> {
+    pub(crate) fn mailing(&self) -> Option<Arc<LetterPorts>> {
         self.ports.mailing.clone()
     }
 
     /// The router of the ticket system's webhook; empty if none is configured.
-    pub fn ticket_webhook_router(&self) -> axum::Router {
+    pub(crate) fn ticket_webhook_router(&self) -> axum::Router {
         self.tickets.hook.clone()
     }
 
     /// The external ticket system, if it is one whose configuration can be checked.
-    pub fn ticket_system(&self) -> Option<Arc<TeamTickets>> {
+    pub(crate) fn ticket_system(&self) -> Option<Arc<TeamTickets>> {
         self.tickets.ticket_system.clone()
     }
 }
 
 /// # Errors
 /// The configuration is invalid. The external systems need not be reachable.
-pub fn build_adapters(config: &ClusterConfig, context: &ClusterContext) -> Result<Adapters, CliError> {
+pub(crate) fn build_adapters(config: &ClusterConfig, context: &ClusterContext) -> Result<Adapters, CliError> {
     let (stored, clock) = (&context.stored, context.clock.clone());
     let board = stored.board.clone();
     let tickets = tickets::build_ticket_setup(config, board.clone(), clock.clone(), context.wake.clone())?;

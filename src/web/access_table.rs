@@ -18,7 +18,7 @@ use super::rate_limit::{PeerAddress, RateLimiter};
 
 /// The credentials and the right that a route requires.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum RouteAccess {
+pub(crate) enum RouteAccess {
     /// No credentials: the route shows nothing about the cluster, or checks a secret of its own.
     Open,
     /// A bearer token or a known certificate.
@@ -29,7 +29,7 @@ pub enum RouteAccess {
 
 /// One route in the access table, with its path exactly as in the router.
 #[derive(Clone, Copy, Debug)]
-pub struct AccessEntry {
+pub(crate) struct AccessEntry {
     pub method: &'static str,
     pub path: &'static str,
     pub access: RouteAccess,
@@ -53,7 +53,7 @@ pub(crate) struct AccessGate {
 
 impl AccessGate {
     /// The path prefix of these routes, as a browser sees it.
-    pub fn base_path(&self) -> String {
+    pub(crate) fn base_path(&self) -> String {
         self.cluster.as_ref().map_or_else(String::new, |cluster| format!("/clusters/{cluster}"))
     }
 }
@@ -67,7 +67,7 @@ fn find_route_access(table: &[AccessEntry], method: &Method, path: &str) -> Opti
 }
 
 /// Middleware that attaches the authenticated caller to the request, or else refuses it.
-pub async fn enforce_access(
+pub(crate) async fn enforce_access(
     State(RouteGuard { gate, table }): State<RouteGuard>,
     mut request: Request,
     next: Next,

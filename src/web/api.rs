@@ -35,7 +35,7 @@ const VERDICT_TIMEOUT: Duration = Duration::from_secs(15);
 pub const LIST_MAX: usize = 1_000;
 
 #[derive(Deserialize)]
-pub struct PageQuery {
+pub(crate) struct PageQuery {
     #[serde(default)]
     after: u64,
     limit: Option<usize>,
@@ -58,11 +58,11 @@ const UNREADABLE_MAX: usize = 100;
 
 type JsonResult<T> = Result<Json<T>, HttpRefusal>;
 
-pub async fn get_status(State(shared): State<WebState>, who: Caller) -> Json<ServiceStatus> {
+pub(crate) async fn get_status(State(shared): State<WebState>, who: Caller) -> Json<ServiceStatus> {
     Json(build_status(&shared, &who).await)
 }
 
-pub async fn build_status(shared: &WebState, who: &Caller) -> ServiceStatus {
+pub(crate) async fn build_status(shared: &WebState, who: &Caller) -> ServiceStatus {
     let snapshot = shared.last_turn.borrow().clone();
     let now = shared.clock.now();
     let turns = snapshot.is_loop_alive(now);
@@ -130,22 +130,25 @@ fn truncate_long_labels(fault: &Fault) -> Fault {
 }
 
 /// The state of every member as of the last turn.
-pub async fn get_nodes(State(shared): State<WebState>) -> Json<Vec<NodeSummary>> {
+pub(crate) async fn get_nodes(State(shared): State<WebState>) -> Json<Vec<NodeSummary>> {
     let snapshot = shared.last_turn.borrow().clone();
     Json(snapshot.node_summaries(|node| shared.recent_verdicts.last_verdict(node)))
 }
 
 /// The parts that failed recently, with the times of their failures.
-pub async fn get_faults(State(shared): State<WebState>) -> Json<Vec<PartHistory>> {
+pub(crate) async fn get_faults(State(shared): State<WebState>) -> Json<Vec<PartHistory>> {
     Json(shared.last_turn.borrow().clone().part_histories())
 }
 
-pub async fn get_verdict(State(shared): State<WebState>, Path(node): Path<String>) -> JsonResult<VerdictWithPlan> {
+pub(crate) async fn get_verdict(
+    State(shared): State<WebState>,
+    Path(node): Path<String>,
+) -> JsonResult<VerdictWithPlan> {
     fresh_verdict(&shared, &node).await.map(Json)
 }
 
 /// Reads the cluster and computes a verdict for `node`, within 15 s.
-pub async fn fresh_verdict(shared: &WebState, node: &str) -> Result<VerdictWithPlan, HttpRefusal> {
+pub(crate) async fn fresh_verdict(shared: &WebState, node: &str) -> Result<VerdictWithPlan, HttpRefusal> {
     let node = parse_node_name(node)?;
     let _turn = shared.rate_limiter.acquire_query_permit()?;
     match tokio::time::timeout(VERDICT_TIMEOUT, shared.live_queries.assess_node(&node)).await {
@@ -174,14 +177,14 @@ fn require_member(judged: VerdictWithPlan, shared: &WebState) -> Result<VerdictW
     Err(HttpRefusal::Malformed(format!("{node} is not a member of this cluster{members}")))
 }
 
-pub async fn get_unreadable_deliveries(
+pub(crate) async fn get_unreadable_deliveries(
     State(shared): State<WebState>,
     Query(page): Query<PageQuery>,
 ) -> JsonResult<UnreadableDeliveries> {
     Ok(Json(shared.archive.list_unreadable(page.capped_limit().min(UNREADABLE_MAX)).await?))
 }
 
-pub fn parse_node_name(text: &str) -> Result<NodeName, HttpRefusal> {
+pub(crate) fn parse_node_name(text: &str) -> Result<NodeName, HttpRefusal> {
     let fine = |c: char| c.is_ascii_alphanumeric() || c == '-';
     if (1..=63).contains(&text.len()) && text.chars().all(fine) {
         return Ok(NodeName::from(text));
@@ -189,7 +192,7 @@ pub fn parse_node_name(text: &str) -> Result<NodeName, HttpRefusal> {
     Err(HttpRefusal::Malformed("that is no node's name; write it as Proxmox shows it, such as pve1".into()))
 }
 
-pub async fn get_cases(
+pub(crate) async fn get_cases(
     State(shared): State<WebState>,
     Query(page): Query<PageQuery>,
 ) -> JsonResult<Vec<CaseListEntry>> {
@@ -199,7 +202,7 @@ pub async fn get_cases(
     Ok(Json(cases.iter().map(|case| CaseListEntry::from_case(case, now).with_time_box(&snapshot.display)).collect()))
 }
 
-pub async fn get_case(
+pub(crate) async fn get_case(
     State(shared): State<WebState>,
     Path(id): Path<u64>,
     Query(page): Query<PageQuery>,
@@ -209,12 +212,12 @@ pub async fn get_case(
 }
 
 /// Loads one case with its whole journal.
-pub async fn load_case_view(shared: &WebState, id: CaseId) -> Result<CaseView, HttpRefusal> {
+pub(crate) async fn load_case_view(shared: &WebState, id: CaseId) -> Result<CaseView, HttpRefusal> {
     let journal = load_case_journal(shared, id).await?;
     build_case_view(shared, id, journal).await
 }
 
-pub async fn load_case_journal(shared: &WebState, id: CaseId) -> Result<Vec<(u64, JournalEntry)>, HttpRefusal> {
+pub(crate) async fn load_case_journal(shared: &WebState, id: CaseId) -> Result<Vec<(u64, JournalEntry)>, HttpRefusal> {
     let mut journal = Vec::new();
     for _ in 0..JOURNAL_PAGES_MAX {
         let after = journal.last().map_or(0, |(seq, _)| *seq);
@@ -263,11 +266,11 @@ fn power_off_clearance(snapshot: &TurnSnapshot, case: &Case, now: Time) -> Resul
 }
 
 /// Serves the OpenAPI description.
-pub async fn get_openapi_spec() -> impl IntoResponse {
+pub(crate) async fn get_openapi_spec() -> impl IntoResponse {
     ([(header::CONTENT_TYPE, "application/yaml")], include_str!("../../docs/openapi.yaml"))
 }
 
-pub async fn get_journal(
+pub(crate) async fn get_journal(
     State(shared): State<WebState>,
     Query(page): Query<PageQuery>,
 ) -> JsonResult<Vec<JournalLine>> {
@@ -276,12 +279,12 @@ pub async fn get_journal(
 }
 
 /// Reads the archive instead of the last turn, so that debts are reported even if the loop is stuck.
-pub async fn get_owed(State(shared): State<WebState>) -> JsonResult<Vec<OwedView>> {
+pub(crate) async fn get_owed(State(shared): State<WebState>) -> JsonResult<Vec<OwedView>> {
     let cases = shared.archive.list_cases(LIST_MAX).await?;
     Ok(Json(cases.iter().filter_map(OwedView::from_case).collect()))
 }
 
-pub async fn get_observed(State(shared): State<WebState>) -> JsonResult<RecordedTurn> {
+pub(crate) async fn get_observed(State(shared): State<WebState>) -> JsonResult<RecordedTurn> {
     let snapshot = shared.last_turn.borrow().clone();
     if let Some(holder) = &snapshot.led_by {
         return Err(HttpRefusal::Missing(format!("look here: instance {holder} looks after the cluster; ask it")));

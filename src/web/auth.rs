@@ -44,7 +44,7 @@ impl AcceptedTokens {
 
     /// # Errors
     /// [`HttpRefusal::WrongToken`] if the token is unknown.
-    pub fn identify_caller(&self, token: &str) -> Result<Caller, HttpRefusal> {
+    pub(crate) fn identify_caller(&self, token: &str) -> Result<Caller, HttpRefusal> {
         // Reject an empty token even if a configured hash matches it.
         if token.trim().is_empty() || token.len() > TOKEN_MAX {
             return Err(HttpRefusal::WrongToken);
@@ -80,14 +80,14 @@ impl Caller {
 }
 
 /// The token in the `Authorization` header; an empty one counts as absent.
-pub fn bearer_token(headers: &HeaderMap) -> Option<&str> {
+pub(crate) fn bearer_token(headers: &HeaderMap) -> Option<&str> {
     let value = headers.get(header::AUTHORIZATION)?.to_str().ok()?;
     let (scheme, token) = value.split_once(' ')?;
     scheme.eq_ignore_ascii_case("bearer").then(|| token.trim()).filter(|token| !token.is_empty())
 }
 
 /// The token in the console's cookie; an empty one counts as absent.
-pub fn cookie_token(headers: &HeaderMap) -> Option<&str> {
+pub(crate) fn cookie_token(headers: &HeaderMap) -> Option<&str> {
     let all = headers.get_all(header::COOKIE).iter().filter_map(|value| value.to_str().ok());
     all.flat_map(|value| value.split(';'))
         .filter_map(|pair| pair.trim().split_once('='))

@@ -34,7 +34,7 @@ impl CertificateClients {
     }
 
     /// Finds the configured client that the certificate names. The chain was already verified in the handshake.
-    pub fn identify_client(&self, chain: Option<&[CertificateDer<'_>]>) -> Option<KnownClient> {
+    pub(crate) fn identify_client(&self, chain: Option<&[CertificateDer<'_>]>) -> Option<KnownClient> {
         let leaf = ParsedCertificate::try_from(chain?.first()?).ok()?;
         let found = self.known.iter().find(|(name, _)| verify_server_name(&leaf, name).is_ok())?;
         Some(found.1.clone())

@@ -41,7 +41,7 @@ pub enum HttpRefusal {
 }
 
 impl HttpRefusal {
-    pub fn status_code(&self) -> StatusCode {
+    pub(crate) fn status_code(&self) -> StatusCode {
         match self {
             Self::NoToken | Self::WrongToken => StatusCode::UNAUTHORIZED,
             Self::NotAllowed { .. } | Self::OtherCluster(_) | Self::OtherSite | Self::Closed => StatusCode::FORBIDDEN,
@@ -87,17 +87,17 @@ impl IntoResponse for HttpRefusal {
     }
 }
 
-pub async fn route_not_found(uri: Uri) -> HttpRefusal {
+pub(crate) async fn route_not_found(uri: Uri) -> HttpRefusal {
     HttpRefusal::Missing(format!("page {:?}", uri.path()))
 }
 
-pub async fn method_not_allowed() -> Response {
+pub(crate) async fn method_not_allowed() -> Response {
     let body = Json(json!({"error": "this address does not take that method"}));
     (StatusCode::METHOD_NOT_ALLOWED, body).into_response()
 }
 
 /// The response after a handler panicked. The service keeps running, and the log has the location.
-pub fn panic_response(_: Box<dyn Any + Send>) -> Response {
+pub(crate) fn panic_response(_: Box<dyn Any + Send>) -> Response {
     let body = Json(json!({"error": "pitlane made a mistake answering this; its log says where"}));
     (StatusCode::INTERNAL_SERVER_ERROR, body).into_response()
 }

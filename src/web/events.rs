@@ -27,7 +27,7 @@ const PAGE_SIZE: usize = 100;
 const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(15);
 
 #[derive(Deserialize)]
-pub struct EventsQuery {
+pub(crate) struct EventsQuery {
     /// The stream starts after this entry; by default, with the next entry that is written.
     after: Option<u64>,
 }
@@ -42,7 +42,7 @@ struct JournalFollower {
     buffered: VecDeque<JournalLine>,
 }
 
-pub async fn stream_journal_events(
+pub(crate) async fn stream_journal_events(
     State(shared): State<WebState>,
     Query(from): Query<EventsQuery>,
     headers: HeaderMap,

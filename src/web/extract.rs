@@ -8,7 +8,7 @@ use serde::de::DeserializeOwned;
 use super::error::HttpRefusal;
 
 /// Extracts the query string.
-pub struct Query<T>(pub T);
+pub(crate) struct Query<T>(pub T);
 
 impl<T: DeserializeOwned, S: Send + Sync> FromRequestParts<S> for Query<T> {
     type Rejection = HttpRefusal;

@@ -9,12 +9,12 @@ use axum::response::IntoResponse;
 
 use super::WebState;
 
-pub async fn get_liveness() -> &'static str {
+pub(crate) async fn get_liveness() -> &'static str {
     "ok\n"
 }
 
 /// This endpoint needs no token, so the reason names only a kind of error, never an address or a name.
-pub async fn get_readiness(State(shared): State<WebState>) -> (StatusCode, String) {
+pub(crate) async fn get_readiness(State(shared): State<WebState>) -> (StatusCode, String) {
     let snapshot = shared.last_turn.borrow().clone();
     let no = |why: String| (StatusCode::SERVICE_UNAVAILABLE, format!("{why}\n"));
     // The error may contain paths, so it appears only in the authenticated status.
@@ -42,11 +42,11 @@ pub async fn get_readiness(State(shared): State<WebState>) -> (StatusCode, Strin
     }
 }
 
-pub async fn get_metrics(State(shared): State<WebState>) -> impl IntoResponse {
+pub(crate) async fn get_metrics(State(shared): State<WebState>) -> impl IntoResponse {
     encode_metrics(&shared.registry.gather())
 }
 
-pub fn encode_metrics(families: &[prometheus::proto::MetricFamily]) -> impl IntoResponse + use<> {
+pub(crate) fn encode_metrics(families: &[prometheus::proto::MetricFamily]) -> impl IntoResponse + use<> {
     let text = prometheus::TextEncoder::new().encode_to_string(families).unwrap_or_default();
     ([(header::CONTENT_TYPE, "text/plain; version=0.0.4")], text)
 }

@@ -16,9 +16,9 @@ use super::error::HttpRefusal;
 use super::extract::Path;
 
 /// The most bytes of one photo; the largest from a phone are smaller.
-pub const SIZE_MAX: usize = 20 << 20;
+pub(crate) const SIZE_MAX: usize = 20 << 20;
 /// The most bytes of one upload form.
-pub const FORM_MAX: usize = 100 << 20;
+pub(crate) const FORM_MAX: usize = 100 << 20;
 const PHOTOS_MAX: usize = 30;
 
 /// The accepted image formats: the offset of the magic bytes, those bytes, the file extension and the MIME type.
@@ -38,7 +38,7 @@ fn case_photo_dir(shared: &WebState, case: CaseId) -> Option<PathBuf> {
 }
 
 /// The file names of a case's photos, oldest first.
-pub fn list_case_photos(shared: &WebState, case: CaseId) -> Vec<String> {
+pub(crate) fn list_case_photos(shared: &WebState, case: CaseId) -> Vec<String> {
     case_photo_dir(shared, case).map(|dir| list_photo_files(&dir)).unwrap_or_default()
 }
 
@@ -57,7 +57,7 @@ fn photo_mime_type(name: &str) -> Option<&'static str> {
 }
 
 /// Stores the photos of an upload form. Returns the names of those stored, and the error that stopped the rest.
-pub async fn store_uploaded_photos(
+pub(crate) async fn store_uploaded_photos(
     shared: &WebState,
     case: CaseId,
     mut form: Multipart,
@@ -146,7 +146,7 @@ async fn remove_orphaned_photos(shared: &WebState, current_case: CaseId) {
     }
 }
 
-pub async fn serve_photo(
+pub(crate) async fn serve_photo(
     State(shared): State<WebState>,
     Path((case, name)): Path<(u64, String)>,
 ) -> Result<Response, HttpRefusal> {

@@ -22,10 +22,10 @@ use super::error::HttpRefusal;
 
 /// A client's IP address. IPv6 addresses are reduced to their /64 prefix, which one customer usually holds whole.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub struct PeerAddress(IpAddr);
+pub(crate) struct PeerAddress(IpAddr);
 
 impl PeerAddress {
-    pub fn from_ip(address: IpAddr) -> Self {
+    pub(crate) fn from_ip(address: IpAddr) -> Self {
         Self(match address.to_canonical() {
             IpAddr::V6(six) => {
                 let [a, b, c, d, ..] = six.segments();
@@ -45,15 +45,15 @@ impl Default for PeerAddress {
 
 /// The parameters of a token bucket: the burst size and the sustained rate per second.
 #[derive(Clone, Copy, Debug)]
-pub struct BucketRate {
+pub(crate) struct BucketRate {
     pub burst: f64,
     pub per_sec: f64,
 }
 
 /// The limit per person. Ten console tabs send one request per second, a waiting command two, and a fast script about
 /// fifty.
-pub const PERSON_RATE: BucketRate = BucketRate { burst: 500.0, per_sec: 100.0 };
-pub const WRONG_TOKEN_RATE: BucketRate = BucketRate { burst: 10.0, per_sec: 1.0 / 6.0 };
+pub(crate) const PERSON_RATE: BucketRate = BucketRate { burst: 500.0, per_sec: 100.0 };
+pub(crate) const WRONG_TOKEN_RATE: BucketRate = BucketRate { burst: 10.0, per_sec: 1.0 / 6.0 };
 
 /// The most addresses tracked; beyond that, those idle for longest are dropped.
 const PEERS_MAX: usize = 4096;
@@ -148,7 +148,12 @@ impl RateLimiter {
     /// # Errors
     /// [`HttpRefusal::WrongToken`]; or, while the address is locked out, [`HttpRefusal::TooOften`], which does not
     /// reveal whether the token was right.
-    pub fn authenticate(&self, peer: PeerAddress, access: &AcceptedTokens, token: &str) -> Result<Caller, HttpRefusal> {
+    pub(crate) fn authenticate(
+        &self,
+        peer: PeerAddress,
+        access: &AcceptedTokens,
+        token: &str,
+    ) -> Result<Caller, HttpRefusal> {
         self.authenticate_at(peer, access, token, Instant::now())
     }
 
@@ -191,7 +196,7 @@ impl RateLimiter {
     ///
     /// # Errors
     /// [`HttpRefusal::TooManyQueries`] if all permits are in use.
-    pub fn acquire_query_permit(&self) -> Result<SemaphorePermit<'_>, HttpRefusal> {
+    pub(crate) fn acquire_query_permit(&self) -> Result<SemaphorePermit<'_>, HttpRefusal> {
         self.live_queries.try_acquire().map_err(|_| HttpRefusal::TooManyQueries)
     }
 
@@ -199,7 +204,7 @@ impl RateLimiter {
     ///
     /// # Errors
     /// [`HttpRefusal::TooOften`] if the limit is exceeded.
-    pub fn count_request(&self, who: &Caller) -> Result<(), HttpRefusal> {
+    pub(crate) fn count_request(&self, who: &Caller) -> Result<(), HttpRefusal> {
         if who.role == Role::Alerts {
             return Ok(());
         }

@@ -19,24 +19,24 @@ const REFRESH_AFTER: Duration = Duration::from_secs(300);
 const REFRESH_BATCH_MAX: usize = 10;
 
 #[derive(Default)]
-pub struct RecentVerdicts {
+pub(crate) struct RecentVerdicts {
     last: Mutex<BTreeMap<NodeName, LastVerdict>>,
     refreshing: AtomicBool,
 }
 
 impl RecentVerdicts {
-    pub fn store_verdict(&self, verdict: &Verdict) {
+    pub(crate) fn store_verdict(&self, verdict: &Verdict) {
         let mut last = self.last.lock_ignoring_poison();
         last.insert(verdict.node.clone(), LastVerdict::from(verdict));
     }
 
-    pub fn last_verdict(&self, node: &NodeName) -> Option<LastVerdict> {
+    pub(crate) fn last_verdict(&self, node: &NodeName) -> Option<LastVerdict> {
         self.last.lock_ignoring_poison().get(node).cloned()
     }
 }
 
 /// Refreshes the oldest verdicts in a background task.
-pub fn refresh_old_verdicts(shared: &WebState, nodes: &[NodeSummary]) {
+pub(crate) fn refresh_old_verdicts(shared: &WebState, nodes: &[NodeSummary]) {
     let now = shared.clock.now();
     let old = |line: &&NodeSummary| line.verdict.as_ref().is_none_or(|verdict| age_at(now, verdict.at) > REFRESH_AFTER);
     let there = |line: &&NodeSummary| !line.out && line.state != NodeDisplayState::NotSeen;

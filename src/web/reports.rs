@@ -21,29 +21,29 @@ const SPAN_DEFAULT: &str = "30d";
 const REPORTS_MAX: usize = 200;
 
 #[derive(Deserialize)]
-pub struct ReportPeriodQuery {
+pub(crate) struct ReportPeriodQuery {
     since: Option<String>,
 }
 
 impl ReportPeriodQuery {
-    pub fn since_or_default(&self) -> &str {
+    pub(crate) fn since_or_default(&self) -> &str {
         self.since.as_deref().unwrap_or(SPAN_DEFAULT)
     }
 }
 
-pub async fn get_case_report(
+pub(crate) async fn get_case_report(
     State(shared): State<WebState>,
     Path(id): Path<u64>,
 ) -> Result<Json<CaseReport>, HttpRefusal> {
     load_case_report(&shared, CaseId(id)).await.map(Json)
 }
 
-pub async fn load_case_report(shared: &WebState, id: CaseId) -> Result<CaseReport, HttpRefusal> {
+pub(crate) async fn load_case_report(shared: &WebState, id: CaseId) -> Result<CaseReport, HttpRefusal> {
     let case = shared.archive.find_case(id).await?.ok_or_else(|| HttpRefusal::Missing(format!("case {id}")))?;
     build_case_report(shared, &case).await
 }
 
-pub async fn get_reports(
+pub(crate) async fn get_reports(
     State(shared): State<WebState>,
     Query(span): Query<ReportPeriodQuery>,
 ) -> Result<Json<CaseReportList>, HttpRefusal> {
@@ -51,7 +51,10 @@ pub async fn get_reports(
 }
 
 /// Summarizes every case that was open at any time in the period, which ends now.
-pub async fn load_period_reports(shared: &WebState, span: &ReportPeriodQuery) -> Result<CaseReportList, HttpRefusal> {
+pub(crate) async fn load_period_reports(
+    shared: &WebState,
+    span: &ReportPeriodQuery,
+) -> Result<CaseReportList, HttpRefusal> {
     let since: Period = span
         .since_or_default()
         .parse()

@@ -33,7 +33,7 @@ const KEY_MAX: usize = 200;
 const REPLY_WITHIN: Duration = Duration::from_secs(5);
 const REPLY_POLL_INTERVAL: Duration = Duration::from_millis(250);
 
-pub async fn post_request(
+pub(crate) async fn post_request(
     State(shared): State<WebState>,
     who: Caller,
     headers: HeaderMap,
@@ -51,7 +51,7 @@ pub async fn post_request(
     Ok((StatusCode::ACCEPTED, Json(receipt)))
 }
 
-pub fn parse_idempotency_key(headers: &HeaderMap) -> Result<Option<&str>, HttpRefusal> {
+pub(crate) fn parse_idempotency_key(headers: &HeaderMap) -> Result<Option<&str>, HttpRefusal> {
     match headers.get("idempotency-key").map(|key| key.to_str()) {
         None => Ok(None),
         Some(Ok(key)) if (1..=KEY_MAX).contains(&key.len()) => Ok(Some(key)),
@@ -61,7 +61,10 @@ pub fn parse_idempotency_key(headers: &HeaderMap) -> Result<Option<&str>, HttpRe
 
 /// In a fleet, callers limited to some clusters are refused, because a reload affects all and reports the mistakes of
 /// all files.
-pub async fn post_reload(State(shared): State<WebState>, who: Caller) -> Result<Json<ActiveConfig>, HttpRefusal> {
+pub(crate) async fn post_reload(
+    State(shared): State<WebState>,
+    who: Caller,
+) -> Result<Json<ActiveConfig>, HttpRefusal> {
     if who.clusters.is_some() {
         return Err(HttpRefusal::Closed);
     }
@@ -69,7 +72,7 @@ pub async fn post_reload(State(shared): State<WebState>, who: Caller) -> Result<
 }
 
 /// Reloads the configuration. If it has mistakes, they are returned and the active configuration stays in force.
-pub async fn reload_configuration(
+pub(crate) async fn reload_configuration(
     configuration: Option<&Arc<dyn ConfigPort>>,
     who: &Caller,
 ) -> Result<Json<ActiveConfig>, HttpRefusal> {
@@ -104,7 +107,7 @@ pub async fn submit_request(
 
 /// Waits briefly for the reply, so that the page after a form already shows the result. The request stays stored if no
 /// reply arrives in time.
-pub async fn wait_for_reply(shared: &WebState, receipt: &RequestReceipt) -> Option<RequestReply> {
+pub(crate) async fn wait_for_reply(shared: &WebState, receipt: &RequestReceipt) -> Option<RequestReply> {
     let mut turns = shared.last_turn.clone();
     turns.mark_unchanged();
     let asked = async {
@@ -174,7 +177,7 @@ fn validate_round_request(kind: &RoundRequest) -> Result<&str, HttpRefusal> {
     Ok(text)
 }
 
-pub async fn get_request_reply(
+pub(crate) async fn get_request_reply(
     State(shared): State<WebState>,
     Path(request): Path<String>,
 ) -> Result<Json<RequestStatus>, HttpRefusal> {

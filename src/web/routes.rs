@@ -13,54 +13,64 @@ use tower_http::timeout::TimeoutLayer;
 use super::access_table::{AccessEntry, AccessGate, RouteAccess, RouteGuard, enforce_access};
 
 /// Routes with the access that each requires. `S` is the state of their handlers.
-pub struct Routes<S> {
+pub(crate) struct Routes<S> {
     router: Router<S>,
     pub table: Vec<AccessEntry>,
 }
 
 impl<S: Clone + Send + Sync + 'static> Routes<S> {
-    pub fn new() -> Self {
+    pub(crate) fn new() -> Self {
         Self { router: Router::new(), table: Vec::new() }
     }
 
-    pub fn get<T: 'static>(mut self, path: &'static str, access: RouteAccess, handler: impl Handler<T, S>) -> Self {
+    pub(crate) fn get<T: 'static>(
+        mut self,
+        path: &'static str,
+        access: RouteAccess,
+        handler: impl Handler<T, S>,
+    ) -> Self {
         self.router = self.router.route(path, get(handler));
         self.table.push(AccessEntry { method: "GET", path, access });
         self
     }
 
-    pub fn post<T: 'static>(mut self, path: &'static str, access: RouteAccess, handler: impl Handler<T, S>) -> Self {
+    pub(crate) fn post<T: 'static>(
+        mut self,
+        path: &'static str,
+        access: RouteAccess,
+        handler: impl Handler<T, S>,
+    ) -> Self {
         self.router = self.router.route(path, post(handler));
         self.table.push(AccessEntry { method: "POST", path, access });
         self
     }
 
     /// Gives access to a route of the `webhooks` that are passed to [`Self::into_guarded_router`].
-    pub fn allow_webhook(mut self, path: &'static str, access: RouteAccess) -> Self {
+    pub(crate) fn allow_webhook(mut self, path: &'static str, access: RouteAccess) -> Self {
         self.table.push(AccessEntry { method: "POST", path, access });
         self
     }
 
-    pub fn merge(mut self, other: Self) -> Self {
+    pub(crate) fn merge(mut self, other: Self) -> Self {
         self.router = self.router.merge(other.router);
         self.table.extend(other.table);
         self
     }
 
     /// Limits the request size and the response time of the routes that were added so far.
-    pub fn with_limits(self, body_max: usize, timeout: Duration) -> Self {
+    pub(crate) fn with_limits(self, body_max: usize, timeout: Duration) -> Self {
         let timeout = TimeoutLayer::with_status_code(StatusCode::GATEWAY_TIMEOUT, timeout);
         self.map_router(|router| router.layer(DefaultBodyLimit::max(body_max)).layer(timeout))
     }
 
     /// Changes the router, for example to add a fallback. A route that is added this way is closed to everybody.
-    pub fn map_router(mut self, change: impl FnOnce(Router<S>) -> Router<S>) -> Self {
+    pub(crate) fn map_router(mut self, change: impl FnOnce(Router<S>) -> Router<S>) -> Self {
         self.router = change(self.router);
         self
     }
 
     /// Puts the access check in front of these routes and of `webhooks`, which adapters build.
-    pub fn into_guarded_router(self, state: S, gate: AccessGate, webhooks: Router) -> Router {
+    pub(crate) fn into_guarded_router(self, state: S, gate: AccessGate, webhooks: Router) -> Router {
         let guard = from_fn_with_state(RouteGuard { gate, table: self.table.into() }, enforce_access);
         self.router.layer(guard.clone()).with_state(state).merge(webhooks.layer(guard))
     }

@@ -27,7 +27,7 @@ const FINGERPRINT_MAX: usize = 200;
 pub(super) struct AlertListVisitor<T, F>(F, PhantomData<T>);
 
 impl<T, F: FnMut(T) -> Result<(), String>> AlertListVisitor<T, F> {
-    pub fn with_callback(take: F) -> Self {
+    pub(crate) fn with_callback(take: F) -> Self {
         Self(take, PhantomData)
     }
 }
@@ -79,7 +79,7 @@ impl RawAlert {
     }
 
     /// Converts the alert to an episode that has not ended.
-    pub fn to_firing_episode(&self, received_at: Time) -> Result<AlertEpisode, String> {
+    pub(crate) fn to_firing_episode(&self, received_at: Time) -> Result<AlertEpisode, String> {
         let labels = self.nonempty_labels()?;
         let start = parse_time_field(&self.starts_at, "startsAt")?
             .filter(|start| *start >= START_MIN)

@@ -5,7 +5,7 @@ use reqwest::{Method, Url};
 
 /// One call below `/api/v2/`.
 #[derive(Clone, Copy, Debug)]
-pub enum AlertmanagerCall<'a> {
+pub(crate) enum AlertmanagerCall<'a> {
     /// Lists the firing alerts.
     Alerts,
     /// Lists the names of the configured receivers.
@@ -18,7 +18,7 @@ pub enum AlertmanagerCall<'a> {
 }
 
 impl AlertmanagerCall<'_> {
-    pub fn http_method(self) -> Method {
+    pub(crate) fn http_method(self) -> Method {
         match self {
             Self::Alerts | Self::Receivers | Self::Silences => Method::GET,
             Self::SetSilence => Method::POST,
@@ -27,7 +27,7 @@ impl AlertmanagerCall<'_> {
     }
 
     /// Returns `None` if a silence ID is not safe to put in a path.
-    pub fn request_url(self, api: &Url) -> Option<Url> {
+    pub(crate) fn request_url(self, api: &Url) -> Option<Url> {
         match self {
             Self::Alerts => api.join("alerts").ok(),
             Self::Receivers => api.join("receivers").ok(),
@@ -41,7 +41,7 @@ impl AlertmanagerCall<'_> {
     }
 
     /// Returns every call that pitlane can make to Alertmanager.
-    pub fn list_calls() -> Vec<ExternalCall> {
+    pub(crate) fn list_calls() -> Vec<ExternalCall> {
         let api = Url::parse("http://alertmanager/api/v2/").expect("an address");
         let describe = |call: AlertmanagerCall| {
             let effect = if call.http_method() == Method::GET { CallEffect::Read } else { CallEffect::Change };

@@ -31,7 +31,7 @@ pub struct ClusterDirectory {
 
 /// Why an alert cannot be assigned to a cluster, as a message for operators.
 #[derive(Debug, PartialEq, Eq)]
-pub enum NoCluster {
+pub(crate) enum NoCluster {
     /// The alert matches no cluster, or more than one.
     Refused(String),
     /// The alert may belong to a cluster whose members are not known yet.
@@ -48,7 +48,7 @@ impl ClusterDirectory {
     ///
     /// # Errors
     /// The alert does not identify exactly one cluster.
-    pub fn cluster_for_alert(&self, labels: &Labels) -> Result<&ClusterName, NoCluster> {
+    pub(crate) fn cluster_for_alert(&self, labels: &Labels) -> Result<&ClusterName, NoCluster> {
         if let Some((label, named)) = self.find_cluster_label(labels) {
             let known = self.clusters.keys().find(|name| name.as_str() == named);
             return known.ok_or_else(|| {
@@ -108,7 +108,7 @@ impl SharedDirectory {
         *self.0.write_ignoring_poison() = Arc::new(directory);
     }
 
-    pub fn current_directory(&self) -> Arc<ClusterDirectory> {
+    pub(crate) fn current_directory(&self) -> Arc<ClusterDirectory> {
         self.0.read_ignoring_poison().clone()
     }
 }

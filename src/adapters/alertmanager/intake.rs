@@ -78,7 +78,7 @@ impl WebhookIntake {
     }
 
     /// Receives and stores one delivery. `declared` is its Content-Length, if it has one.
-    pub async fn receive_delivery<S, E>(
+    pub(crate) async fn receive_delivery<S, E>(
         &self,
         store: &dyn AlertInbox,
         wake: &Notify,

@@ -19,7 +19,7 @@ mod silences;
 mod sorter;
 
 pub use alerts::compute_fingerprint;
-pub use calls::AlertmanagerCall;
+pub(crate) use calls::AlertmanagerCall;
 pub use directory::{ClusterAlarms, ClusterDirectory, HasNode, SharedDirectory};
 pub use error::PollError;
 pub use intake::{IntakeLimits, IntakeOutcome, WebhookIntake};

@@ -42,7 +42,7 @@ impl<T: Clone + Send + Sync + 'static> BackgroundReader<T> {
     }
 
     /// Returns the last result, and starts a new read with `ask` if one is due.
-    pub fn latest_result<F>(&self, ask: impl FnOnce() -> F) -> Seen<T>
+    pub(crate) fn latest_result<F>(&self, ask: impl FnOnce() -> F) -> Seen<T>
     where
         F: Future<Output = Seen<T>> + Send + 'static,
     {
@@ -69,7 +69,7 @@ impl<T: Clone + Send + Sync + 'static> BackgroundReader<T> {
     }
 
     /// Drops the last result and any read in progress. Call it after a change that makes them wrong.
-    pub fn invalidate(&self) {
+    pub(crate) fn invalidate(&self) {
         let mut state = self.state.lock_ignoring_poison();
         *state = ReaderState { last: Seen::NotAsked, reading: None };
     }

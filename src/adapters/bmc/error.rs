@@ -52,7 +52,7 @@ pub enum BmcError {
 
 impl BmcError {
     /// Whether the BMC is answering, and refused only this one resource.
-    pub fn is_single_resource_error(&self) -> bool {
+    pub(crate) fn is_single_resource_error(&self) -> bool {
         matches!(self, Self::Licence { .. } | Self::Forbidden { .. } | Self::Status { .. })
     }
 }

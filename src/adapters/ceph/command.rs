@@ -31,7 +31,7 @@ pub enum CephCommand {
 impl CephCommand {
     /// Returns the arguments, spelled out in full: the client completes abbreviations, so a short form might change its
     /// meaning.
-    pub fn to_args(&self) -> Vec<String> {
+    pub(crate) fn to_args(&self) -> Vec<String> {
         let fixed = |words: &[&str]| words.iter().map(|&w| w.to_owned()).collect();
         match self {
             Self::QuorumStatus => fixed(&["quorum_status"]),
@@ -117,7 +117,7 @@ impl CephCommand {
 }
 
 /// Whether a name is safe as an argument, so that the client cannot read it as an option, a list or a pattern.
-pub fn is_plain_name(name: &str) -> bool {
+pub(crate) fn is_plain_name(name: &str) -> bool {
     (1..=128).contains(&name.len())
         && name.starts_with(|c: char| c.is_ascii_alphanumeric())
         && name.chars().all(|c| c.is_ascii_alphanumeric() || "._-".contains(c))

@@ -44,7 +44,7 @@ pub enum CephError {
 
 impl CephError {
     /// Classifies the output of a client that exited with a code other than 0.
-    pub fn from_output(command: &str, answer: &CephOutput) -> Self {
+    pub(crate) fn from_output(command: &str, answer: &CephOutput) -> Self {
         let stderr = answer.stderr.as_str();
         let (command, text) = (command.to_owned(), last_error_line(stderr));
         let connecting = stderr.contains("error connecting to the cluster");
@@ -63,7 +63,7 @@ impl CephError {
     }
 
     /// Whether the requested change may have happened despite this error.
-    pub fn may_have_taken_effect(&self) -> bool {
+    pub(crate) fn may_have_taken_effect(&self) -> bool {
         match self {
             Self::TooSlow { .. } | Self::BadResponse { .. } => true,
             Self::Client { source, .. } => !matches!(source, ChildError::Missing { .. } | ChildError::Start { .. }),

@@ -16,7 +16,7 @@ use super::wire::{OsdTreeResponse, RawOsdMetadata, RawTreeNode};
 ///
 /// # Errors
 /// The tree is inconsistent.
-pub fn osds_from_tree(tree: &OsdTreeResponse) -> Result<BTreeMap<OsdId, Osd>, CephError> {
+pub(crate) fn osds_from_tree(tree: &OsdTreeResponse) -> Result<BTreeMap<OsdId, Osd>, CephError> {
     let garbled = |why: String| CephError::BadResponse { command: CephCommand::OsdTree.command_line(), why };
     let parents: BTreeMap<i64, &RawTreeNode> = tree
         .nodes
@@ -58,24 +58,24 @@ fn find_host_bucket<'a>(start: &'a RawTreeNode, parents: &BTreeMap<i64, &'a RawT
 }
 
 /// Whether a host bucket has exactly this name. Racks, roots, OSDs and device classes do not count.
-pub fn is_host_bucket(tree: &OsdTreeResponse, name: &HostName) -> bool {
+pub(crate) fn is_host_bucket(tree: &OsdTreeResponse, name: &HostName) -> bool {
     tree.nodes.iter().any(|node| node.kind == "host" && node.name == name.0)
 }
 
 /// Returns the OSDs with a CRUSH weight of zero.
-pub fn zero_weight_osds(tree: &OsdTreeResponse) -> BTreeSet<OsdId> {
+pub(crate) fn zero_weight_osds(tree: &OsdTreeResponse) -> BTreeSet<OsdId> {
     let nothing = tree.nodes.iter().filter(|node| node.kind == "osd" && node.crush_weight == Some(0.0));
     nothing.filter_map(|node| u32::try_from(node.id).ok().map(OsdId)).collect()
 }
 
 /// The host bucket of each member that has exactly one.
-pub type BucketByMember = BTreeMap<NodeName, HostName>;
+pub(crate) type BucketByMember = BTreeMap<NodeName, HostName>;
 /// The buckets of each member that has several, such as `pve1` and `pve1-ssd` split by disk type.
-pub type SplitBuckets = BTreeMap<NodeName, BTreeSet<HostName>>;
+pub(crate) type SplitBuckets = BTreeMap<NodeName, BTreeSet<HostName>>;
 
 /// A bucket whose OSDs run on two machines, for example after a disk was moved, is ambiguous and appears in neither
 /// map.
-pub fn map_members_to_buckets(
+pub(crate) fn map_members_to_buckets(
     osds: &BTreeMap<OsdId, Osd>,
     metadata: &[RawOsdMetadata],
     tree: &OsdTreeResponse,
@@ -107,7 +107,7 @@ pub fn map_members_to_buckets(
 }
 
 /// A member's name is the first label of its host name, but some machines report the full name.
-pub fn short_host_name(hostname: &str) -> &str {
+pub(crate) fn short_host_name(hostname: &str) -> &str {
     hostname.split('.').next().unwrap_or_default()
 }
 

@@ -11,7 +11,7 @@ const MIXED: &str = "mixed";
 
 /// # Errors
 /// A pool's rule or erasure profile is not in the map. Guessing its copies could lose data.
-pub fn parse_pools(dump: &OsdDumpResponse, rules: &[RawCrushRule]) -> Result<Vec<CephPool>, CephError> {
+pub(crate) fn parse_pools(dump: &OsdDumpResponse, rules: &[RawCrushRule]) -> Result<Vec<CephPool>, CephError> {
     dump.pools.iter().map(|pool| parse_pool(pool, dump, rules)).collect()
 }
 

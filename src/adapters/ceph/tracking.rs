@@ -19,7 +19,7 @@ const MAX_OBSERVATION_GAP: Duration = Duration::from_secs(300);
 
 /// Tracks when noout appeared on each host, which Ceph does not record.
 #[derive(Default)]
-pub struct NooutTracker {
+pub(crate) struct NooutTracker {
     last_observed_at: Option<Time>,
     /// `None` for a flag that was set while we were not observing.
     since: BTreeMap<HostName, Option<Time>>,
@@ -27,7 +27,7 @@ pub struct NooutTracker {
 
 impl NooutTracker {
     /// Compares this observation with the previous one, and fills in `view.noout_since`.
-    pub fn update_noout_times(&mut self, view: &mut CephView, at: Time) {
+    pub(crate) fn update_noout_times(&mut self, view: &mut CephView, at: Time) {
         let watched =
             self.last_observed_at.is_some_and(|before| before <= at && age_at(at, before) <= MAX_OBSERVATION_GAP);
         let marked: BTreeSet<&HostName> = view.host_flags.keys().filter(|host| view.has_noout(host)).collect();
@@ -41,7 +41,7 @@ impl NooutTracker {
 }
 
 /// Returns the daemons that are not named after a machine with OSDs, by kind, each with its address if the map has one.
-pub fn unlocated_daemons(
+pub(crate) fn unlocated_daemons(
     quorum: &QuorumStatusResponse,
     mgrs: &MgrDumpResponse,
     filesystems: Option<&FsDumpResponse>,
@@ -68,7 +68,7 @@ pub fn unlocated_daemons(
 }
 
 /// Maps daemons such as `mon.a` to the host name in their metadata, or else to their address.
-pub fn daemon_machines(
+pub(crate) fn daemon_machines(
     kind: &str,
     daemons: &BTreeMap<String, Option<String>>,
     metadata: &[RawDaemonMetadata],

@@ -13,7 +13,7 @@ use super::wire::{
 use super::{hosts, pools};
 
 /// The responses of one observation.
-pub struct CephResponses {
+pub(crate) struct CephResponses {
     pub quorum: QuorumStatusResponse,
     pub tree: OsdTreeResponse,
     pub dump: OsdDumpResponse,
@@ -30,7 +30,7 @@ pub struct CephResponses {
 impl CephResponses {
     /// # Errors
     /// Data that decisions depend on is missing or inconsistent.
-    pub fn into_view(self) -> Result<CephView, CephError> {
+    pub(crate) fn into_view(self) -> Result<CephView, CephError> {
         let mut osds = hosts::osds_from_tree(&self.tree)?;
         for (id, osd) in &mut osds {
             let metadata = self.metadata.iter().find(|m| m.id == i64::from(id.0));

@@ -12,25 +12,25 @@ use super::command::CephCommand;
 use super::error::CephError;
 
 /// Parses a command's output. The client prints a line feed before some outputs.
-pub fn parse_output<T: DeserializeOwned>(command: &CephCommand, text: &str) -> Result<T, CephError> {
+pub(crate) fn parse_output<T: DeserializeOwned>(command: &CephCommand, text: &str) -> Result<T, CephError> {
     serde_json::from_str(text.trim())
         .map_err(|e| CephError::BadResponse { command: command.command_line(), why: e.to_string() })
 }
 
 #[derive(Debug, Deserialize)]
-pub struct QuorumStatusResponse {
+pub(crate) struct QuorumStatusResponse {
     /// The only sign of a lost quorum is that this is empty or a minority.
     pub quorum_names: BTreeSet<String>,
     pub monmap: RawMonMap,
 }
 
 #[derive(Debug, Deserialize)]
-pub struct RawMonMap {
+pub(crate) struct RawMonMap {
     pub mons: Vec<RawDaemon>,
 }
 
 #[derive(Debug, Deserialize)]
-pub struct RawDaemon {
+pub(crate) struct RawDaemon {
     pub name: String,
     /// An address such as `192.0.2.11:6789/0`; only monitors have one.
     #[serde(default)]
@@ -38,14 +38,14 @@ pub struct RawDaemon {
 }
 
 impl RawDaemon {
-    pub fn ip_address(&self) -> Option<String> {
+    pub(crate) fn ip_address(&self) -> Option<String> {
         let (host, _) = self.public_addr.as_deref()?.rsplit_once(':')?;
         Some(host.trim_matches(['[', ']']).to_owned())
     }
 }
 
 #[derive(Debug, Deserialize)]
-pub struct CephStatusResponse {
+pub(crate) struct CephStatusResponse {
     pub health: RawHealth,
     pub quorum_names: BTreeSet<String>,
     pub pgmap: RawPgMap,
@@ -55,57 +55,57 @@ pub struct CephStatusResponse {
 
 impl CephStatusResponse {
     /// Whether the status explicitly lists no filesystem. A missing field proves nothing.
-    pub fn serves_no_filesystem(&self) -> bool {
+    pub(crate) fn serves_no_filesystem(&self) -> bool {
         self.fsmap.as_ref().and_then(|map| map.by_rank.as_ref()).is_some_and(Vec::is_empty)
     }
 }
 
 /// The part of the filesystem map that shows whether `fs dump` is needed.
 #[derive(Debug, Deserialize)]
-pub struct RawFsMap {
+pub(crate) struct RawFsMap {
     pub by_rank: Option<Vec<serde_json::Value>>,
 }
 
 #[derive(Debug, Deserialize)]
-pub struct FsDumpResponse {
+pub(crate) struct FsDumpResponse {
     pub standbys: Vec<RawDaemon>,
     pub filesystems: Vec<RawFilesystem>,
 }
 
 impl FsDumpResponse {
     /// Returns the names of all metadata servers, active or standby.
-    pub fn mds_names(&self) -> Vec<&str> {
+    pub(crate) fn mds_names(&self) -> Vec<&str> {
         let serving = self.filesystems.iter().flat_map(|fs| fs.mdsmap.info.values().map(|mds| &mds.name));
         self.standbys.iter().map(|mds| &mds.name).chain(serving).map(String::as_str).collect()
     }
 }
 
 #[derive(Debug, Deserialize)]
-pub struct RawFilesystem {
+pub(crate) struct RawFilesystem {
     pub mdsmap: RawMdsMap,
 }
 
 #[derive(Debug, Deserialize)]
-pub struct RawMdsMap {
+pub(crate) struct RawMdsMap {
     pub fs_name: String,
     /// The metadata servers, keyed by their ID.
     pub info: BTreeMap<String, RawMdsInfo>,
 }
 
 #[derive(Debug, Deserialize)]
-pub struct RawMdsInfo {
+pub(crate) struct RawMdsInfo {
     pub name: String,
     /// Such as `up:active`, `up:standby-replay` or `up:rejoin`.
     pub state: String,
 }
 
 #[derive(Debug, Deserialize)]
-pub struct RawHealth {
+pub(crate) struct RawHealth {
     pub checks: BTreeMap<String, RawHealthCheck>,
 }
 
 #[derive(Debug, Deserialize)]
-pub struct RawHealthCheck {
+pub(crate) struct RawHealthCheck {
     pub severity: String,
     pub summary: RawCheckSummary,
     #[serde(default)]
@@ -113,12 +113,12 @@ pub struct RawHealthCheck {
 }
 
 #[derive(Debug, Deserialize)]
-pub struct RawCheckSummary {
+pub(crate) struct RawCheckSummary {
     pub message: String,
 }
 
 #[derive(Debug, Deserialize)]
-pub struct RawPgMap {
+pub(crate) struct RawPgMap {
     /// Absent while there is no pool.
     #[serde(default)]
     pub pgs_by_state: Vec<RawPgState>,
@@ -126,18 +126,18 @@ pub struct RawPgMap {
 }
 
 #[derive(Debug, Deserialize)]
-pub struct RawPgState {
+pub(crate) struct RawPgState {
     pub state_name: String,
     pub count: u64,
 }
 
 #[derive(Debug, Deserialize)]
-pub struct OsdTreeResponse {
+pub(crate) struct OsdTreeResponse {
     pub nodes: Vec<RawTreeNode>,
 }
 
 #[derive(Debug, Deserialize)]
-pub struct RawTreeNode {
+pub(crate) struct RawTreeNode {
     /// Buckets count downwards from -1, OSDs upwards from 0.
     pub id: i64,
     pub name: String,
@@ -157,7 +157,7 @@ pub struct RawTreeNode {
 }
 
 #[derive(Debug, Deserialize)]
-pub struct OsdDumpResponse {
+pub(crate) struct OsdDumpResponse {
     /// The cluster flags as text, such as `noout,sortbitwise`. Newer releases also send them as `flags_set`.
     pub flags: Option<String>,
     pub flags_set: Option<BTreeSet<String>>,
@@ -176,12 +176,12 @@ pub struct OsdDumpResponse {
 
 /// The part of `osd dump` that is needed to read a host's flag back.
 #[derive(Debug, Deserialize)]
-pub struct OsdFlagsResponse {
+pub(crate) struct OsdFlagsResponse {
     pub crush_node_flags: BTreeMap<String, BTreeSet<String>>,
 }
 
 #[derive(Debug, Deserialize)]
-pub struct RawOsd {
+pub(crate) struct RawOsd {
     pub osd: i64,
     /// The map epoch of the OSD's last start.
     pub up_from: Option<u64>,
@@ -191,7 +191,7 @@ pub struct RawOsd {
 }
 
 #[derive(Debug, Deserialize)]
-pub struct RawPool {
+pub(crate) struct RawPool {
     pub pool_name: String,
     /// 1 for a replicated pool, 3 for an erasure-coded one.
     #[serde(rename = "type")]
@@ -204,7 +204,7 @@ pub struct RawPool {
 }
 
 #[derive(Debug, Deserialize)]
-pub struct MgrDumpResponse {
+pub(crate) struct MgrDumpResponse {
     pub available: bool,
     pub active_name: String,
     pub standbys: Vec<RawDaemon>,
@@ -212,17 +212,17 @@ pub struct MgrDumpResponse {
 
 impl MgrDumpResponse {
     /// Returns `None` while a new manager is still starting and cannot answer yet.
-    pub fn active_manager(&self) -> Option<&str> {
+    pub(crate) fn active_manager(&self) -> Option<&str> {
         (self.available && !self.active_name.is_empty()).then_some(self.active_name.as_str())
     }
 
-    pub fn has_standby(&self, name: &str) -> bool {
+    pub(crate) fn has_standby(&self, name: &str) -> bool {
         self.standbys.iter().any(|s| s.name == name)
     }
 }
 
 #[derive(Clone, Debug, Deserialize)]
-pub struct RawOsdMetadata {
+pub(crate) struct RawOsdMetadata {
     pub id: i64,
     /// Absent for an OSD that never started.
     pub hostname: Option<String>,
@@ -232,31 +232,31 @@ pub struct RawOsdMetadata {
 
 /// One entry of `mon metadata`, `mgr metadata` or `mds metadata`.
 #[derive(Debug, Deserialize)]
-pub struct RawDaemonMetadata {
+pub(crate) struct RawDaemonMetadata {
     pub name: String,
     pub hostname: Option<String>,
 }
 
 #[derive(Debug, Deserialize)]
-pub struct OsdDfResponse {
+pub(crate) struct OsdDfResponse {
     pub nodes: Vec<RawOsdUsage>,
 }
 
 #[derive(Debug, Deserialize)]
-pub struct RawOsdUsage {
+pub(crate) struct RawOsdUsage {
     pub id: i64,
     /// The number of placement groups that the OSD holds.
     pub pgs: u64,
 }
 
 #[derive(Clone, Debug, Deserialize)]
-pub struct RawCrushRule {
+pub(crate) struct RawCrushRule {
     pub rule_id: i64,
     pub steps: Vec<RawRuleStep>,
 }
 
 #[derive(Clone, Debug, Deserialize)]
-pub struct RawRuleStep {
+pub(crate) struct RawRuleStep {
     pub op: String,
     #[serde(default)]
     pub num: i64,
@@ -268,7 +268,7 @@ pub struct RawRuleStep {
 }
 
 #[derive(Debug, Deserialize)]
-pub struct OkToStopResponse {
+pub(crate) struct OkToStopResponse {
     pub ok_to_stop: bool,
     #[serde(deserialize_with = "ids")]
     pub osds: BTreeSet<u32>,

@@ -8,7 +8,7 @@ use pitlane_model::seen::PortError;
 use crate::child::{ChildError, ChildOutput, last_error_line};
 
 #[derive(Debug, thiserror::Error)]
-pub enum HelperError {
+pub(crate) enum HelperError {
     #[error("no member with pitlane-hand is configured")]
     NoMembers,
     #[error("no member is left to ask: {0}")]
@@ -44,7 +44,7 @@ pub enum HelperError {
 
 impl HelperError {
     /// Classifies an exit code other than 0.
-    pub fn from_output(member: &NodeName, asked: &str, output: &ChildOutput) -> Self {
+    pub(crate) fn from_output(member: &NodeName, asked: &str, output: &ChildOutput) -> Self {
         let member = member.clone();
         let text = last_error_line(&output.stderr);
         let text = text.trim_start_matches("pitlane-hand: ").trim_start_matches("pitlane-work: ").to_owned();
@@ -64,12 +64,12 @@ impl HelperError {
     /// Whether the helper was not reached, so that another member may be asked. That is never so once it has answered,
     /// because a refusal must not be bypassed by asking elsewhere. A connection lost midway counts as not reached:
     /// every verb is idempotent, so repeating it on another member is safe.
-    pub fn is_unreachable(&self) -> bool {
+    pub(crate) fn is_unreachable(&self) -> bool {
         matches!(self, Self::Connection { .. } | Self::KeyRefused { .. } | Self::WrongHostKey { .. })
     }
 
     /// Whether the requested change may have happened despite this error.
-    pub fn may_have_taken_effect(&self) -> bool {
+    pub(crate) fn may_have_taken_effect(&self) -> bool {
         matches!(self, Self::ToolTooSlow { .. } | Self::TooSlow { .. })
     }
 }

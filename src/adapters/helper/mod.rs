@@ -15,7 +15,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use async_trait::async_trait;
-pub use error::HelperError;
+pub(crate) use error::HelperError;
 use futures::stream::{self, StreamExt as _};
 use pitlane_model::ids::{HostName, NodeName};
 use pitlane_model::observed::{HelperVersion, HelperView};
@@ -27,7 +27,7 @@ use pitlane_ports::{Clock, HelperPort};
 use serde::Deserialize;
 pub use ssh::{HelperConfig, HelperMember};
 use tokio::time::Instant;
-pub use verb::HelperVerb;
+pub(crate) use verb::HelperVerb;
 use verb::switch_argument;
 
 /// The version of the script next to this file. It increases with each change that must be installed on the members.

@@ -20,7 +20,12 @@ pub async fn read_software(config: &HelperConfig, node: &NodeName) -> Result<Nod
     }
 }
 
-pub async fn start_job(config: &HelperConfig, node: &NodeName, id: &str, job: &HelperJob) -> Result<(), PortError> {
+pub(crate) async fn start_job(
+    config: &HelperConfig,
+    node: &NodeName,
+    id: &str,
+    job: &HelperJob,
+) -> Result<(), PortError> {
     let verb = match job {
         HelperJob::Upgrade { hash } => HelperVerb::Upgrade { id: validate_name(id)?, hash: validate_hash(hash)? },
         HelperJob::Script { name, hash } => {

@@ -61,7 +61,7 @@ const SSH_OPTIONS: [&str; 15] = [
 
 impl HelperConfig {
     /// Runs a command on one member. Any exit code is returned as output.
-    pub async fn run_over_ssh(
+    pub(crate) async fn run_over_ssh(
         &self,
         member: &HelperMember,
         command: &[&str],
@@ -87,7 +87,7 @@ impl HelperConfig {
 
 /// Applies the helper's own rule for names before sending one, because a name with a space would become two arguments
 /// on the member.
-pub fn is_plain_name(name: &str) -> bool {
+pub(crate) fn is_plain_name(name: &str) -> bool {
     (1..=63).contains(&name.len())
         && name.starts_with(|c: char| c.is_ascii_alphanumeric())
         && name.chars().all(|c| c.is_ascii_alphanumeric() || c == '.' || c == '-')

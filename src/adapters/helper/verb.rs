@@ -5,7 +5,7 @@ use pitlane_model::step::OnOff;
 
 /// One request to the helper. The caller must validate the names in it.
 #[derive(Clone, Copy, Debug)]
-pub enum HelperVerb<'a> {
+pub(crate) enum HelperVerb<'a> {
     Show,
     /// Switches HA maintenance mode for a node.
     Maintenance(OnOff, &'a str),
@@ -29,7 +29,7 @@ pub enum HelperVerb<'a> {
 }
 
 impl<'a> HelperVerb<'a> {
-    pub fn to_args(self) -> Vec<&'a str> {
+    pub(crate) fn to_args(self) -> Vec<&'a str> {
         match self {
             Self::Show => vec!["show"],
             Self::Maintenance(to, node) => vec!["maintenance", switch_argument(to), node],
@@ -58,7 +58,7 @@ impl<'a> HelperVerb<'a> {
     }
 
     /// Returns every request that pitlane can send to the helper.
-    pub fn list_calls() -> Vec<ExternalCall> {
+    pub(crate) fn list_calls() -> Vec<ExternalCall> {
         use OnOff::{Off, On};
         let all = [
             HelperVerb::Show,
@@ -84,7 +84,7 @@ impl<'a> HelperVerb<'a> {
     }
 }
 
-pub fn switch_argument(to: OnOff) -> &'static str {
+pub(crate) fn switch_argument(to: OnOff) -> &'static str {
     match to {
         OnOff::On => "on",
         OnOff::Off => "off",

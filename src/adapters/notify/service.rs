@@ -81,7 +81,7 @@ impl From<ServiceChannelError> for PortError {
 }
 
 /// Whether the same request may succeed later.
-pub fn is_temporary_failure(status: StatusCode) -> bool {
+pub(crate) fn is_temporary_failure(status: StatusCode) -> bool {
     status.is_server_error() || status == StatusCode::TOO_MANY_REQUESTS
 }
 

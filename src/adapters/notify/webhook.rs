@@ -82,7 +82,7 @@ impl WebhookChannel {
 ///
 /// # Errors
 /// The token or the certificates are configured wrongly.
-pub fn webhook_client(config: &WebhookConfig) -> Result<HttpClient, WebhookError> {
+pub(crate) fn webhook_client(config: &WebhookConfig) -> Result<HttpClient, WebhookError> {
     let deadline = config.limit.unwrap_or(DEFAULT_TIMEOUT);
     Ok(HttpClient::new(HttpClientSettings {
         trust: config.trust.clone(),

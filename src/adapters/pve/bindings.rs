@@ -15,7 +15,7 @@ pub(super) const DRIVE_KEY_PREFIXES: [&str; 6] = ["ide", "sata", "scsi", "virtio
 
 /// The devices, volumes and networks that one guest uses on its node.
 #[derive(Debug, Default, PartialEq, Eq)]
-pub struct GuestBindings {
+pub(crate) struct GuestBindings {
     pub devices: BTreeSet<String>,
     /// The size in bytes of each local volume.
     pub local_disks: BTreeMap<String, u64>,
@@ -32,7 +32,7 @@ pub struct GuestBindings {
     pub unreplicated: BTreeSet<String>,
 }
 
-pub fn find_bindings(
+pub(crate) fn find_bindings(
     kind: GuestKind,
     config: &RawGuestConfig,
     storages: &BTreeMap<String, StorageStatus>,
@@ -58,7 +58,7 @@ pub fn find_bindings(
 
 /// Whether a volume is a generated cloud-init drive, on any storage (`local:120/vm-120-cloudinit.qcow2`). It migrates
 /// with the guest and is no obstacle.
-pub fn is_cloudinit_drive(volume: &str) -> bool {
+pub(crate) fn is_cloudinit_drive(volume: &str) -> bool {
     let name = volume.rsplit([':', '/']).next().unwrap_or(volume);
     let generated = name.strip_prefix("vm-").and_then(|rest| rest.split_once('-'));
     generated.is_some_and(|(id, rest)| {

@@ -45,13 +45,13 @@ pub fn cluster_resources() -> PveCall<Vec<ResourceRow>> {
     PveCall::get(&["cluster", "resources"])
 }
 /// Lists the running and recent tasks of all members.
-pub fn cluster_tasks() -> PveCall<Vec<TaskRow>> {
+pub(crate) fn cluster_tasks() -> PveCall<Vec<TaskRow>> {
     PveCall::get(&["cluster", "tasks"])
 }
 pub fn cluster_members() -> PveCall<Vec<ClusterMemberRow>> {
     PveCall::get(&["cluster", "config", "nodes"])
 }
-pub fn qdevice_status() -> PveCall<QdeviceResponse> {
+pub(crate) fn qdevice_status() -> PveCall<QdeviceResponse> {
     PveCall::get(&["cluster", "config", "qdevice"])
 }
 pub fn cluster_options() -> PveCall<ClusterOptionsResponse> {
@@ -112,25 +112,25 @@ pub fn storage_backups(node: &str, storage: &str) -> PveCall<Vec<BackupRow>> {
 pub fn replication_jobs(node: &str) -> PveCall<Vec<ReplicationJobRow>> {
     PveCall::on_node(Method::GET, node, &["replication"])
 }
-pub fn node_disks(node: &str) -> PveCall<Vec<DiskRow>> {
+pub(crate) fn node_disks(node: &str) -> PveCall<Vec<DiskRow>> {
     PveCall::on_node(Method::GET, node, &["disks", "list"])
 }
 /// Lists the configured network interfaces, and whether each exists.
-pub fn node_network(node: &str) -> PveCall<Vec<NetworkRow>> {
+pub(crate) fn node_network(node: &str) -> PveCall<Vec<NetworkRow>> {
     PveCall::on_node(Method::GET, node, &["network"])
 }
 /// Lists bridges and virtual networks, on both 8.4 and 9.x. One on which the token lacks SDN.Audit is omitted.
-pub fn node_bridges(node: &str) -> PveCall<Vec<NetworkRow>> {
+pub(crate) fn node_bridges(node: &str) -> PveCall<Vec<NetworkRow>> {
     node_network(node).with_param("type", "any_bridge")
 }
 /// Lists the storages that guests can use. The node checks each of them for this request.
-pub fn node_storages(node: &str) -> PveCall<Vec<super::wire::StorageStatusRow>> {
+pub(crate) fn node_storages(node: &str) -> PveCall<Vec<super::wire::StorageStatusRow>> {
     PveCall::on_node(Method::GET, node, &["storage"])
         .with_param("enabled", "1")
         .with_param("content", "images,rootdir,iso,snippets")
 }
 /// Lists the QEMU machine versions that the node can run.
-pub fn node_machines(node: &str) -> PveCall<Vec<MachineRow>> {
+pub(crate) fn node_machines(node: &str) -> PveCall<Vec<MachineRow>> {
     PveCall::on_node(Method::GET, node, &["capabilities", "qemu", "machines"])
 }
 /// Lists a node's guests, with QEMU's own status for each running VM.
@@ -142,7 +142,7 @@ pub fn node_guests(node: &str, kind: GuestKind) -> PveCall<Vec<GuestRow>> {
 // --- A guest ---
 
 /// Reads the configuration that a running guest was started with.
-pub fn guest_running_config(at: GuestOnNode<'_>) -> PveCall<RawGuestConfig> {
+pub(crate) fn guest_running_config(at: GuestOnNode<'_>) -> PveCall<RawGuestConfig> {
     guest_config(at).with_param("current", "1")
 }
 /// Reads the configuration including pending changes, which the guest's next start applies.

@@ -62,16 +62,16 @@ pub struct MemberRoute {
 
 impl MemberRoute {
     /// Allows every member except these nodes.
-    pub fn avoiding<'a>(nodes: impl IntoIterator<Item = &'a NodeName>) -> MemberRoute {
+    pub(crate) fn avoiding<'a>(nodes: impl IntoIterator<Item = &'a NodeName>) -> MemberRoute {
         MemberRoute { avoid: nodes.into_iter().map(NodeName::to_string).collect(), only: None }
     }
 
     /// Returns a copy of the route that allows only this member.
-    pub fn only_through(&self, node: &str) -> MemberRoute {
+    pub(crate) fn only_through(&self, node: &str) -> MemberRoute {
         MemberRoute { avoid: self.avoid.clone(), only: Some(node.to_owned()) }
     }
 
-    pub fn allows_endpoint(&self, endpoint: &PveEndpoint) -> bool {
+    pub(crate) fn allows_endpoint(&self, endpoint: &PveEndpoint) -> bool {
         !self.avoid.contains(&endpoint.node) && self.only.as_ref().is_none_or(|only| *only == endpoint.node)
     }
 }

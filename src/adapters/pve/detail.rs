@@ -15,7 +15,7 @@ use super::{
 };
 
 /// The responses of one node about itself.
-pub struct NodeResponses {
+pub(crate) struct NodeResponses {
     pub qemu: Vec<wire::GuestRow>,
     pub lxc: Vec<wire::GuestRow>,
     pub tasks: Vec<wire::TaskRow>,
@@ -25,7 +25,7 @@ pub struct NodeResponses {
 }
 
 /// `now` is our clock at the time when the node's clock was read.
-pub fn node_detail(name: &NodeName, answers: &NodeResponses, now: Time) -> NodeDetail {
+pub(crate) fn node_detail(name: &NodeName, answers: &NodeResponses, now: Time) -> NodeDetail {
     let rows = answers.qemu.iter().chain(&answers.lxc);
     let live = rows.filter_map(|row| Some((guest_id(row.vmid)?, parse_power(Some(&row.status))))).collect();
     let clock_ahead = answers.time.time.0 - now.as_second();
@@ -72,7 +72,7 @@ fn service_state(row: &wire::ServiceRow) -> Option<(String, bool)> {
 }
 
 /// Returns `None` for a row whose task ID or start time cannot be parsed.
-pub fn task_from_row(member: &NodeName, row: &wire::TaskRow) -> Option<PveTask> {
+pub(crate) fn task_from_row(member: &NodeName, row: &wire::TaskRow) -> Option<PveTask> {
     let name: super::ParsedUpid = row.upid.parse().ok()?;
     let started = Time::from_second(name.start_secs).ok()?;
     let ended = row
@@ -84,7 +84,7 @@ pub fn task_from_row(member: &NodeName, row: &wire::TaskRow) -> Option<PveTask> 
 }
 
 /// Returns a guest's state from its own status or, to save a call per guest, from its row in the node's list.
-pub fn live_state(kind: GuestKind, row: &wire::GuestRow) -> GuestLiveState {
+pub(crate) fn live_state(kind: GuestKind, row: &wire::GuestRow) -> GuestLiveState {
     let owned = |text: &Option<wire::PerlString>| text.as_ref().map(|text| text.0.clone());
     GuestLiveState {
         power: match parse_power(Some(&row.status)) {
@@ -181,7 +181,7 @@ fn add_preconditions(
     }
 }
 
-pub fn describe_obstacles(obstacles: &wire::RawTargetObstacles) -> String {
+pub(crate) fn describe_obstacles(obstacles: &wire::RawTargetObstacles) -> String {
     let storages = obstacles.unavailable_storages.0.iter().map(|name| format!("storage {name} is not available there"));
     let devices = obstacles.unavailable_resources.0.iter().map(|name| format!("device {name} is not mapped there"));
     let guests = obstacles.blocking_ha_resources.iter().map(|resource| {
@@ -193,7 +193,7 @@ pub fn describe_obstacles(obstacles: &wire::RawTargetObstacles) -> String {
 
 impl NodeResponses {
     /// Returns the state of every guest that the node lists.
-    pub fn live_states(&self) -> BTreeMap<GuestId, GuestLiveState> {
+    pub(crate) fn live_states(&self) -> BTreeMap<GuestId, GuestLiveState> {
         let of = |kind, rows: &[wire::GuestRow]| -> Vec<(GuestId, GuestLiveState)> {
             rows.iter().filter_map(|row| Some((guest_id(row.vmid)?, live_state(kind, row)))).collect()
         };

@@ -8,7 +8,7 @@ use pitlane_model::time::Time;
 use super::bindings;
 use super::wire::RawGuestConfig;
 
-pub fn identity_from_config(kind: GuestKind, config: &RawGuestConfig) -> GuestIdentity {
+pub(crate) fn identity_from_config(kind: GuestKind, config: &RawGuestConfig) -> GuestIdentity {
     let option = |key: &str, name: &str| config.get(key)?.split(',').find_map(|part| part.strip_prefix(name));
     GuestIdentity {
         ctime: option("meta", "ctime=").and_then(|secs| Time::from_second(secs.parse().ok()?).ok()),

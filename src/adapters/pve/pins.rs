@@ -35,7 +35,7 @@ struct PinnedMember {
 
 impl PinMonitor {
     /// Members that are not trusted by a pin are ignored.
-    pub fn add_member(&self, endpoint: &PveEndpoint, at: Option<SocketAddr>, trust: &TlsTrust) {
+    pub(crate) fn add_member(&self, endpoint: &PveEndpoint, at: Option<SocketAddr>, trust: &TlsTrust) {
         if matches!(trust, TlsTrust::Pinned(_)) {
             let member = PinnedMember { url: endpoint.base.clone(), at, trust: trust.clone() };
             let mut watched = self.lock_state();
@@ -45,7 +45,7 @@ impl PinMonitor {
     }
 
     /// Returns the last results without waiting. If they are old, a new check starts in the background.
-    pub fn latest_states(&self) -> BTreeMap<NodeName, PinState> {
+    pub(crate) fn latest_states(&self) -> BTreeMap<NodeName, PinState> {
         let mut watched = self.lock_state();
         if !watched.members.is_empty() && watched.read_at.is_none_or(|at| at.elapsed() >= CHECK_INTERVAL) {
             watched.read_at = Some(Instant::now());
@@ -56,7 +56,7 @@ impl PinMonitor {
     }
 
     /// Checks all members immediately. One that does not answer keeps its last result.
-    pub async fn check_all_pins(&self) -> BTreeMap<NodeName, PinState> {
+    pub(crate) async fn check_all_pins(&self) -> BTreeMap<NodeName, PinState> {
         let members = self.lock_state().members.clone();
         let readings = members.into_iter().map(|(node, member)| async move {
             Some((node, fetch_pin_state(&member.url, member.at, &member.trust).await?))

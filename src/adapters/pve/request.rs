@@ -45,13 +45,13 @@ impl<T> PveCall<T> {
         PveCall { executes_on: Some(node.to_owned()), ..PveCall::new(method, &path) }
     }
 
-    pub fn with_param(mut self, name: &'static str, value: impl fmt::Display) -> PveCall<T> {
+    pub(crate) fn with_param(mut self, name: &'static str, value: impl fmt::Display) -> PveCall<T> {
         self.parameters.push((name, value.to_string()));
         self
     }
 
     /// Adds the parameter only if it has a value.
-    pub fn with_optional_param(self, name: &'static str, value: Option<impl fmt::Display>) -> PveCall<T> {
+    pub(crate) fn with_optional_param(self, name: &'static str, value: Option<impl fmt::Display>) -> PveCall<T> {
         match value {
             Some(value) => self.with_param(name, value),
             None => self,
@@ -59,7 +59,7 @@ impl<T> PveCall<T> {
     }
 
     /// Whether the call only reads, so that repeating it is harmless.
-    pub fn is_read(&self) -> bool {
+    pub(crate) fn is_read(&self) -> bool {
         self.method == Method::GET
     }
 
@@ -67,7 +67,7 @@ impl<T> PveCall<T> {
     ///
     /// # Errors
     /// [`PveError::Setup`] when the token is not a valid header value.
-    pub fn to_http(&self, token: &ApiToken) -> Result<http::Request<Bytes>, PveError> {
+    pub(crate) fn to_http(&self, token: &ApiToken) -> Result<http::Request<Bytes>, PveError> {
         let setup = |e: http::Error| PveError::Setup { what: format!("writing the request {self}"), source: e.into() };
         let parameters = encode_form(&self.parameters);
         let in_query = matches!(self.method, Method::GET | Method::DELETE);

@@ -8,7 +8,7 @@ use pitlane_model::observed::{FileRole, GuestKind, GuestRequirements, ResourceMa
 use super::bindings::{DRIVE_KEY_PREFIXES, DriveSetting, is_cloudinit_drive};
 use super::wire::{PreconditionsResponse, RawGuestConfig};
 
-pub fn parse_requirements(kind: GuestKind, config: &RawGuestConfig) -> GuestRequirements {
+pub(crate) fn parse_requirements(kind: GuestKind, config: &RawGuestConfig) -> GuestRequirements {
     let files = required_files(config);
     if kind == GuestKind::Lxc {
         return GuestRequirements { files, ..GuestRequirements::default() };
@@ -29,7 +29,7 @@ pub fn parse_requirements(kind: GuestKind, config: &RawGuestConfig) -> GuestRequ
 
 /// Records on which nodes each resource mapping is missing. For a token without `Mapping.Audit`, the migration
 /// preconditions are the only source of that.
-pub fn add_nodes_of_mappings(requirements: &mut GuestRequirements, preconditions: &PreconditionsResponse) {
+pub(crate) fn add_nodes_of_mappings(requirements: &mut GuestRequirements, preconditions: &PreconditionsResponse) {
     // Early 8.x releases list no nodes for a running guest.
     if preconditions.allowed_nodes.is_none() && preconditions.not_allowed_nodes.is_empty() {
         return;

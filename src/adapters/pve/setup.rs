@@ -10,7 +10,7 @@ use super::bindings::{self, DRIVE_KEY_PREFIXES, DriveSetting};
 use super::views::is_flag_set;
 use super::wire::{BackupJobRow, PerlBool, PerlString, RawGuestConfig};
 
-pub fn parse_guest_setup(kind: GuestKind, config: &RawGuestConfig) -> GuestSetup {
+pub(crate) fn parse_guest_setup(kind: GuestKind, config: &RawGuestConfig) -> GuestSetup {
     let order = |part: &str| part.trim_start_matches("order=").parse().ok();
     let network = config.numbered_entries("net").chain(config.numbered_entries("ipconfig"));
     let mut setup = GuestSetup {
@@ -64,7 +64,7 @@ fn drive_options(value: &str) -> Option<String> {
 }
 
 /// Selects guests as vzdump does: by pool, else by list, else all.
-pub fn backup_job_from_row(row: &BackupJobRow) -> BackupJob {
+pub(crate) fn backup_job_from_row(row: &BackupJobRow) -> BackupJob {
     let ids = |list: &Option<PerlString>| {
         list.iter().flat_map(|list| list.split([',', ';', ' '])).filter_map(|id| id.parse().ok().map(GuestId)).collect()
     };

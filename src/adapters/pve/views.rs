@@ -13,7 +13,7 @@ use pitlane_model::time::Time;
 use super::wire::{self, PerlBool, PerlInt, PerlStat};
 
 /// Converts a guest's listed status. A paused guest counts as running, because it occupies its node just the same.
-pub fn parse_power(status: Option<&str>) -> PowerState {
+pub(crate) fn parse_power(status: Option<&str>) -> PowerState {
     match status {
         Some("running" | "paused" | "prelaunch" | "postmigrate" | "inmigrate" | "suspended") => PowerState::Running,
         Some("stopped") => PowerState::Stopped,
@@ -22,7 +22,7 @@ pub fn parse_power(status: Option<&str>) -> PowerState {
 }
 
 /// Combines the HA resources with the rules of Proxmox 9 and any remaining groups of Proxmox 8.
-pub fn build_ha_rules(
+pub(crate) fn build_ha_rules(
     resources: &[wire::HaResourceRow],
     rules: &[wire::HaRuleRow],
     groups: &[wire::HaGroupRow],
@@ -63,7 +63,7 @@ pub fn build_ha_rules(
 
 /// Whether HA's basic scheduler counts only HA-managed guests. It does before release 9.1.7, the first with ha-manager
 /// 5.1.2 or later.
-pub fn counts_managed_only(release: &str) -> bool {
+pub(crate) fn counts_managed_only(release: &str) -> bool {
     let numbers: Vec<u32> = release.split(['.', '-', '~']).map_while(|n| n.parse().ok()).collect();
     !numbers.is_empty() && numbers < vec![9, 1, 7]
 }
@@ -97,7 +97,7 @@ fn parse_node_priorities(nodes: &wire::PerlList) -> BTreeMap<NodeName, i64> {
 }
 
 /// A disconnected quorum device still counts towards the expected votes.
-pub fn build_votes(members: &[wire::ClusterMemberRow], qdevice: &wire::QdeviceResponse) -> CorosyncVotes {
+pub(crate) fn build_votes(members: &[wire::ClusterMemberRow], qdevice: &wire::QdeviceResponse) -> CorosyncVotes {
     let votes = |member: &wire::ClusterMemberRow| member.quorum_votes.map_or(1, |n| u32::try_from(n.0).unwrap_or(0));
     let nodes: BTreeMap<_, _> =
         members.iter().map(|member| (NodeName::from(member.node.0.as_str()), votes(member))).collect();
@@ -107,7 +107,7 @@ pub fn build_votes(members: &[wire::ClusterMemberRow], qdevice: &wire::QdeviceRe
 
 /// Proxmox omits a path on which nothing is granted, so the parent path would seem to apply even if it does not
 /// propagate. The relevant branches are therefore always listed explicitly.
-pub fn build_privileges(permissions: &wire::PermissionsResponse) -> TokenPrivileges {
+pub(crate) fn build_privileges(permissions: &wire::PermissionsResponse) -> TokenPrivileges {
     let of = |privileges: &wire::PerlMap<PerlBool>| privileges.keys().cloned().collect::<BTreeSet<String>>();
     let mut granted: BTreeMap<_, _> =
         permissions.0.iter().map(|(path, privileges)| (path.clone(), of(privileges))).collect();
@@ -120,7 +120,7 @@ pub fn build_privileges(permissions: &wire::PermissionsResponse) -> TokenPrivile
 }
 
 /// Parses an HA resource ID such as `vm:101` or `ct:200`.
-pub fn guest_id_from_sid(sid: &str) -> Option<GuestId> {
+pub(crate) fn guest_id_from_sid(sid: &str) -> Option<GuestId> {
     let (kind, id) = sid.split_once(':')?;
     if !matches!(kind, "vm" | "ct") {
         return None;
@@ -133,29 +133,29 @@ pub fn guest_id(vmid: PerlInt) -> Option<GuestId> {
 }
 
 /// Converts Unix time; `None` for zero, which Proxmox writes for "never".
-pub fn time_from_secs(secs: Option<PerlInt>) -> Option<Time> {
+pub(crate) fn time_from_secs(secs: Option<PerlInt>) -> Option<Time> {
     Time::from_second(secs?.0).ok().filter(|time| time.as_second() > 0)
 }
 
-pub fn is_flag_set(flag: Option<PerlBool>) -> bool {
+pub(crate) fn is_flag_set(flag: Option<PerlBool>) -> bool {
     flag.is_some_and(|flag| flag.0)
 }
 
-pub fn stat_as_u64(stat: Option<PerlStat>) -> u64 {
+pub(crate) fn stat_as_u64(stat: Option<PerlStat>) -> u64 {
     stat.and_then(|stat| stat.0).map_or(0, |x| x.max(0.0) as u64)
 }
 
 /// Converts a number of cores; a fraction of a core counts as a whole one.
-pub fn stat_as_cores(stat: Option<PerlStat>) -> u32 {
+pub(crate) fn stat_as_cores(stat: Option<PerlStat>) -> u32 {
     stat.and_then(|stat| stat.0).map_or(0, |x| x.max(0.0).ceil() as u32)
 }
 
-pub fn int_as_secs(int: Option<PerlInt>) -> u64 {
+pub(crate) fn int_as_secs(int: Option<PerlInt>) -> u64 {
     int.map_or(0, |n| u64::try_from(n.0).unwrap_or(0))
 }
 
 /// Returns the guests that have a running migration task in this list.
-pub fn migrating_guests(rows: &[wire::TaskRow]) -> BTreeSet<GuestId> {
+pub(crate) fn migrating_guests(rows: &[wire::TaskRow]) -> BTreeSet<GuestId> {
     let moves = |row: &&wire::TaskRow| {
         row.exit_status().is_none() && row.kind.as_deref().is_some_and(|kind| matches!(kind, "qmigrate" | "vzmigrate"))
     };

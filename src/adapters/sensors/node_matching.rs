@@ -46,7 +46,7 @@ impl NodeMatchers {
 
     /// Rewrites the query to match the node by each alternative label, joined with `or`. Returns `None` if the query
     /// does not select by the label `node`.
-    pub fn fallback_query(&self, template: &str, node: &NodeName) -> Option<String> {
+    pub(crate) fn fallback_query(&self, template: &str, node: &NodeName) -> Option<String> {
         let name = format!("(?i:{}){}", regex::escape(node.as_str()), self.domain);
         let hosts = self.addresses.get(node).into_iter().flatten().chain([&name]).cloned();
         let hosts = hosts.collect::<Vec<_>>().join("|");

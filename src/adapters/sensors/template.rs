@@ -84,13 +84,13 @@ pub fn fill_placeholders(template: &str, fault: &FaultKey) -> Result<String, Que
 }
 
 /// Whether the template contains `{{ component }}`, and so selects exactly the part that an alert names.
-pub fn has_component_placeholder(template: &str) -> bool {
+pub(crate) fn has_component_placeholder(template: &str) -> bool {
     let inside = |rest: &str| rest.split("}}").next().is_some_and(|name| name.trim() == "component");
     template.split("{{").skip(1).any(inside)
 }
 
 /// Rewrites the template to match every component instead of the one that an alert names.
-pub fn query_for_all_parts(template: &str) -> String {
+pub(crate) fn query_for_all_parts(template: &str) -> String {
     let any = template.replace(r#"="{{ component }}""#, r#"=~".+""#).replace("='{{ component }}'", "=~'.+'");
     any.replace("{{ component }}", ".*")
 }

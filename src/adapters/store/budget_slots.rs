@@ -9,11 +9,11 @@ use super::documents::{format_timestamp, parse_timestamp};
 use super::error::StoreError;
 use super::sql::{SqlQuery, SqlRow, SqlTransaction, query};
 
-pub fn select_all() -> SqlQuery {
+pub(crate) fn select_all() -> SqlQuery {
     query!("SELECT budget, cluster, node, case_id, since FROM places ORDER BY budget, cluster, node")
 }
 
-pub fn parse_slots(rows: &[SqlRow]) -> Result<Vec<BudgetSlot>, StoreError> {
+pub(crate) fn parse_slots(rows: &[SqlRow]) -> Result<Vec<BudgetSlot>, StoreError> {
     let one = |row: &SqlRow| {
         Ok(BudgetSlot {
             budget: BudgetName(row.get_text(0)?.to_owned()),

@@ -19,7 +19,7 @@ use super::sql::{SqlQuery, SqlRow, SqlTransaction, query};
 ///
 /// # Errors
 /// [`StoreError::Conflict`] if another decision was saved first.
-pub fn save_cases(
+pub(crate) fn save_cases(
     tx: &mut dyn SqlTransaction,
     meta: &mut MetaTable,
     decision: &TurnDecision,
@@ -72,30 +72,30 @@ macro_rules! select {
     };
 }
 
-pub fn select_all() -> SqlQuery {
+pub(crate) fn select_all() -> SqlQuery {
     select!("ORDER BY id")
 }
 
-pub fn select_open() -> SqlQuery {
+pub(crate) fn select_open() -> SqlQuery {
     select!("AND closed_at IS NULL ORDER BY id")
 }
 
 /// Selects the cases closed at or after `at`, in order of closing.
-pub fn select_closed_since(at: &str) -> SqlQuery {
+pub(crate) fn select_closed_since(at: &str) -> SqlQuery {
     select!("AND closed_at >= ?2 ORDER BY closed_at, id", at)
 }
 
 /// Selects open cases before closed ones, newest first within each group.
-pub fn select_newest(limit: usize) -> SqlQuery {
+pub(crate) fn select_newest(limit: usize) -> SqlQuery {
     select!("ORDER BY closed_at IS NOT NULL, id DESC LIMIT ?2", limit)
 }
 
-pub fn select_by_id(id: CaseId) -> SqlQuery {
+pub(crate) fn select_by_id(id: CaseId) -> SqlQuery {
     select!("AND id = ?2", id.0)
 }
 
 /// Parses the rows of one of the `select_*` queries into cases, each with the time at which it began to drain.
-pub fn parse_cases(rows: &[SqlRow]) -> Result<Vec<(Case, Option<Time>)>, StoreError> {
+pub(crate) fn parse_cases(rows: &[SqlRow]) -> Result<Vec<(Case, Option<Time>)>, StoreError> {
     let one = |row: &SqlRow| {
         let case = CaseRow {
             id: row.get_u64(0)?,

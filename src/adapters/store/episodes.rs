@@ -59,7 +59,7 @@ pub fn sync_active_alerts(
 }
 
 /// Loads the episodes that are still firing or ended after `since`, ordered by start.
-pub fn load_episodes_since(tx: &mut dyn SqlTransaction, since: Time) -> Result<Vec<AlertEpisode>, StoreError> {
+pub(crate) fn load_episodes_since(tx: &mut dyn SqlTransaction, since: Time) -> Result<Vec<AlertEpisode>, StoreError> {
     reload_episodes_since(tx, since, &[])
 }
 
@@ -221,7 +221,7 @@ fn bind_episode(text: &'static str, episode: &AlertEpisode) -> Result<SqlQuery, 
 }
 
 /// Parses a row with the columns fingerprint, starts_at, ends_at, received_at, labels and seal.
-pub fn parse_episode(row: &SqlRow) -> Result<AlertEpisode, StoreError> {
+pub(crate) fn parse_episode(row: &SqlRow) -> Result<AlertEpisode, StoreError> {
     let (fingerprint, starts_at, ends_at) = (row.get_text(0)?, row.get_text(1)?, row.get_optional_text(2)?);
     let (received_at, labels) = (row.get_text(3)?, row.get_text(4)?);
     let read = || {

@@ -39,7 +39,7 @@ pub struct InspectionReport {
 
 /// # Errors
 /// The first problem found.
-pub fn inspect_store(tx: &mut dyn SqlTransaction) -> Result<InspectionReport, StoreError> {
+pub(crate) fn inspect_store(tx: &mut dyn SqlTransaction) -> Result<InspectionReport, StoreError> {
     // Load the state exactly as the loop does, since the loop stops on anything that it cannot read.
     state::load_state(tx, Time::UNIX_EPOCH)?;
     let entry = |entry: &super::hash_chain::JournalRow| {

@@ -23,7 +23,7 @@ const BEGIN_KEY: &str = "journal_begin";
 const PAGE_SIZE: usize = 2_000;
 
 /// Appends after the recorded head instead of the last row, so that a truncation stays detectable.
-pub fn append_entries(
+pub(crate) fn append_entries(
     tx: &mut dyn SqlTransaction,
     meta: &mut MetaTable,
     entries: &[JournalEntry],
@@ -49,7 +49,7 @@ pub fn append_entries(
 }
 
 /// Reads the entries numbered above `after`, oldest first: those of `case`, or all if it is `None`.
-pub fn read_entries(
+pub(crate) fn read_entries(
     tx: &mut dyn SqlTransaction,
     case: Option<CaseId>,
     after: u64,
@@ -74,13 +74,13 @@ pub fn read_entries(
 }
 
 /// The last entry's number, or 0 if the journal is empty.
-pub fn read_last_seq(tx: &mut dyn SqlTransaction) -> Result<u64, StoreError> {
+pub(crate) fn read_last_seq(tx: &mut dyn SqlTransaction) -> Result<u64, StoreError> {
     Ok(recorded_head(&MetaTable::load(tx)?)?.seq)
 }
 
 /// Exports entries as JSON lines, each with its own hash and the previous one, so that the hash can be recomputed.
 /// Entries that break the chain are included, since the export may be meant to show them.
-pub fn export_json_lines(
+pub(crate) fn export_json_lines(
     tx: &mut dyn SqlTransaction,
     case: Option<CaseId>,
     after: u64,
@@ -111,7 +111,7 @@ pub fn export_json_lines(
 ///
 /// # Errors
 /// [`StoreError::Journal`] names the first entry that breaks the chain.
-pub fn verify_chain(
+pub(crate) fn verify_chain(
     tx: &mut dyn SqlTransaction,
     mut each: impl FnMut(&JournalRow) -> Result<(), StoreError>,
 ) -> Result<JournalHead, StoreError> {
@@ -141,7 +141,7 @@ pub fn verify_chain(
 ///
 /// # Errors
 /// [`StoreError::Journal`] if the entries break the chain; they are kept as evidence.
-pub fn mark_expired_entries(
+pub(crate) fn mark_expired_entries(
     tx: &mut dyn SqlTransaction,
     meta: &mut MetaTable,
     horizon: &str,

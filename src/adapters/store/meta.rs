@@ -19,13 +19,13 @@ pub struct MetaTable {
 }
 
 impl MetaTable {
-    pub fn select_all() -> SqlQuery {
+    pub(crate) fn select_all() -> SqlQuery {
         query!("SELECT key, value FROM meta WHERE cluster = ?1")
     }
 
     /// # Errors
     /// The checksum does not match. Failing here keeps a new checksum from being written over corrupt entries.
-    pub fn from_rows(rows: &[SqlRow]) -> Result<Self, StoreError> {
+    pub(crate) fn from_rows(rows: &[SqlRow]) -> Result<Self, StoreError> {
         let mut entries = BTreeMap::new();
         for row in rows {
             entries.insert(row.get_text(0)?.to_owned(), row.get_text(1)?.to_owned());
@@ -55,7 +55,7 @@ impl MetaTable {
         self.changed.push(key.to_owned());
     }
 
-    pub fn save_changes(&mut self, tx: &mut dyn SqlTransaction) -> Result<(), StoreError> {
+    pub(crate) fn save_changes(&mut self, tx: &mut dyn SqlTransaction) -> Result<(), StoreError> {
         let changed = std::mem::take(&mut self.changed);
         for key in &changed {
             match self.get(key) {
@@ -74,7 +74,7 @@ impl MetaTable {
         }
     }
 
-    pub fn set_next_case(&mut self, number: u64) {
+    pub(crate) fn set_next_case(&mut self, number: u64) {
         self.set(NEXT_CASE_KEY, Some(number.to_string()));
     }
 

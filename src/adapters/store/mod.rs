@@ -35,9 +35,9 @@ mod work_orders;
 pub use error::StoreError;
 pub use hash_chain::JournalHead;
 pub use inspect::InspectionReport;
+pub(crate) use postgres::validate_postgres_url;
 pub use postgres::{
     ImportedCluster, LEASE_DURATION, PostgresBudgets, PostgresFleet, PostgresLeases, PostgresOptions, PostgresStore,
-    validate_postgres_url,
 };
 pub use pruning::RetentionPeriods;
 pub use sql_store::SqlStore;

@@ -17,7 +17,7 @@ use super::sql::{SqlQuery, SqlRow, SqlTransaction, query};
 /// How many undelivered notices are read per channel; the rest are read in a later pass.
 const READ_MAX: usize = 1_000;
 
-pub fn save_notices(tx: &mut dyn SqlTransaction, notices: &[Notice]) -> Result<(), StoreError> {
+pub(crate) fn save_notices(tx: &mut dyn SqlTransaction, notices: &[Notice]) -> Result<(), StoreError> {
     if notices.is_empty() {
         return Ok(());
     }
@@ -54,7 +54,7 @@ pub fn save_notices(tx: &mut dyn SqlTransaction, notices: &[Notice]) -> Result<(
 }
 
 /// Selects the ids of notices created since `horizon` or belonging to open cases.
-pub fn select_known_ids(horizon: &str) -> SqlQuery {
+pub(crate) fn select_known_ids(horizon: &str) -> SqlQuery {
     query!(
         "SELECT id FROM notices WHERE cluster = ?1 AND at >= ?2
          UNION SELECT notices.id FROM notices JOIN cases ON cases.cluster = notices.cluster AND cases.id = notices.case_id
@@ -63,11 +63,11 @@ pub fn select_known_ids(horizon: &str) -> SqlQuery {
     )
 }
 
-pub fn parse_known_ids(rows: &[SqlRow]) -> Result<BTreeSet<NoticeId>, StoreError> {
+pub(crate) fn parse_known_ids(rows: &[SqlRow]) -> Result<BTreeSet<NoticeId>, StoreError> {
     rows.iter().map(|row| Ok(NoticeId(row.get_text(0)?.to_owned()))).collect()
 }
 
-pub fn select_failing_deliveries() -> SqlQuery {
+pub(crate) fn select_failing_deliveries() -> SqlQuery {
     query!(
         "SELECT channel, notice, outcome FROM deliveries
          JOIN notices ON notices.cluster = deliveries.cluster AND notices.id = deliveries.notice
@@ -77,7 +77,7 @@ pub fn select_failing_deliveries() -> SqlQuery {
 }
 
 /// Returns, for each failing channel, its oldest undelivered notice and the error.
-pub fn parse_failing_deliveries(rows: &[SqlRow]) -> Result<BTreeMap<ChannelName, FailingChannel>, StoreError> {
+pub(crate) fn parse_failing_deliveries(rows: &[SqlRow]) -> Result<BTreeMap<ChannelName, FailingChannel>, StoreError> {
     let mut silent = BTreeMap::new();
     for row in rows {
         let (channel, notice) = (row.get_text(0)?.to_owned(), row.get_text(1)?.to_owned());
@@ -90,7 +90,7 @@ pub fn parse_failing_deliveries(rows: &[SqlRow]) -> Result<BTreeMap<ChannelName,
     Ok(silent)
 }
 
-pub fn load_undelivered(tx: &mut dyn SqlTransaction) -> Result<Vec<UndeliveredNotice>, StoreError> {
+pub(crate) fn load_undelivered(tx: &mut dyn SqlTransaction) -> Result<Vec<UndeliveredNotice>, StoreError> {
     let owed = query!(
         "SELECT doc, channel, tries, at FROM (
              SELECT notices.doc AS doc, channel, tries, deliveries.at AS at, seq,
@@ -110,7 +110,7 @@ pub fn load_undelivered(tx: &mut dyn SqlTransaction) -> Result<Vec<UndeliveredNo
 }
 
 /// Records the result of one delivery attempt. A completed delivery is never changed.
-pub fn record_delivery_attempt(
+pub(crate) fn record_delivery_attempt(
     tx: &mut dyn SqlTransaction,
     id: &NoticeId,
     channel: &ChannelName,
@@ -139,7 +139,7 @@ pub fn record_delivery_attempt(
 
 /// The statements that delete up to `at_once` notices from before `horizon` that are fully delivered and belong to no
 /// open case.
-pub fn pruning_queries(horizon: &str, at_once: usize) -> [SqlQuery; 2] {
+pub(crate) fn pruning_queries(horizon: &str, at_once: usize) -> [SqlQuery; 2] {
     [
         query!(
             "DELETE FROM deliveries WHERE cluster = ?1 AND notice IN (SELECT id FROM notices WHERE cluster = ?1 AND at < ?2

@@ -34,7 +34,7 @@ pub struct RetentionPeriods {
 }
 
 /// Whether the last pruning was at least an hour ago. Setting the clock back only delays the next one.
-pub fn is_pruning_due(meta: &MetaTable, now: Time) -> bool {
+pub(crate) fn is_pruning_due(meta: &MetaTable, now: Time) -> bool {
     let last = meta.get(PRUNED_AT).and_then(|text| text.parse::<Time>().ok());
     last.is_none_or(|last| now >= time_after(last, PRUNE_INTERVAL))
 }
@@ -77,7 +77,7 @@ const EXPIRED_EPISODES: [(&str, &str); 2] = [
 const EXPIRED_REQUESTS: (&str, &str) = old!("requests", "id", "requests WHERE cluster = ?1 AND replied_at < ?2");
 
 /// Deletes one batch of expired rows. If more remain, pruning stays due and the next turn continues.
-pub fn prune_expired(tx: &mut dyn SqlTransaction, keep: RetentionPeriods, now: Time) -> Result<(), StoreError> {
+pub(crate) fn prune_expired(tx: &mut dyn SqlTransaction, keep: RetentionPeriods, now: Time) -> Result<(), StoreError> {
     let mut meta = MetaTable::load(tx)?;
     let horizon = timestamp_before(now, DECISION_HISTORY);
     let mut more = false;

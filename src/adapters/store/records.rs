@@ -17,7 +17,7 @@ macro_rules! select {
     };
 }
 
-pub fn save_records(tx: &mut dyn SqlTransaction, writes: &[RecordWrite]) -> Result<(), StoreError> {
+pub(crate) fn save_records(tx: &mut dyn SqlTransaction, writes: &[RecordWrite]) -> Result<(), StoreError> {
     writes.iter().try_for_each(|RecordWrite { kind, key, case, pending, doc }| {
         tx.execute(match doc {
             None => query!("DELETE FROM records WHERE cluster = ?1 AND kind = ?2 AND key = ?3", kind, key),
@@ -36,7 +36,7 @@ pub fn save_records(tx: &mut dyn SqlTransaction, writes: &[RecordWrite]) -> Resu
     })
 }
 
-pub fn load_documents(
+pub(crate) fn load_documents(
     tx: &mut dyn SqlTransaction,
     kind: &str,
     select: &RecordFilter,
@@ -69,20 +69,20 @@ pub(super) fn delete_up_to(tx: &mut dyn SqlTransaction, kind: &str, last: &str) 
     tx.execute(query!("DELETE FROM records WHERE cluster = ?1 AND kind = ?2 AND key <= ?3", kind, last))
 }
 
-pub fn select_for_open_cases() -> SqlQuery {
+pub(crate) fn select_for_open_cases() -> SqlQuery {
     select!("AND case_id IN (SELECT id FROM cases WHERE cluster = ?1 AND closed_at IS NULL)")
 }
 
-pub fn select_by_kinds([first, second, third]: [&str; 3]) -> SqlQuery {
+pub(crate) fn select_by_kinds([first, second, third]: [&str; 3]) -> SqlQuery {
     select!("AND kind IN (?2, ?3, ?4)", first, second, third)
 }
 
-pub fn select_pending(kind: &str) -> SqlQuery {
+pub(crate) fn select_pending(kind: &str) -> SqlQuery {
     select!("AND kind = ?2 AND pending = 1", kind)
 }
 
 /// Parses the rows of kind `R` and skips all others.
-pub fn parse_records<R: Record>(rows: &[SqlRow]) -> Result<Vec<R>, StoreError> {
+pub(crate) fn parse_records<R: Record>(rows: &[SqlRow]) -> Result<Vec<R>, StoreError> {
     let mut all = Vec::new();
     for row in rows {
         if row.get_text(0)? == R::KIND {
@@ -92,12 +92,12 @@ pub fn parse_records<R: Record>(rows: &[SqlRow]) -> Result<Vec<R>, StoreError> {
     Ok(all)
 }
 
-pub fn verify_checksums(tx: &mut dyn SqlTransaction) -> Result<(), StoreError> {
+pub(crate) fn verify_checksums(tx: &mut dyn SqlTransaction) -> Result<(), StoreError> {
     tx.for_each_row(select!(""), &mut |row| verified_document(row).map(drop))
 }
 
 /// The statement that deletes the records of cases closed before `horizon`.
-pub fn pruning_query(horizon: &str) -> SqlQuery {
+pub(crate) fn pruning_query(horizon: &str) -> SqlQuery {
     query!(
         "DELETE FROM records WHERE cluster = ?1 AND case_id IN (SELECT id FROM cases WHERE cluster = ?1 AND closed_at < ?2)",
         horizon,

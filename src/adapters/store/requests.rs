@@ -16,7 +16,7 @@ use super::work_orders;
 const WAITING_MAX: usize = 1000;
 
 /// Stores a request. Repeating the same request with the same id and author has no effect.
-pub fn save_request(tx: &mut dyn SqlTransaction, request: &OperatorRequest) -> Result<(), StoreError> {
+pub(crate) fn save_request(tx: &mut dyn SqlTransaction, request: &OperatorRequest) -> Result<(), StoreError> {
     let what = format!("request {}", request.id);
     if let Some(row) =
         tx.query_first_row(query!("SELECT doc FROM requests WHERE cluster = ?1 AND id = ?2", &request.id.0))?
@@ -44,18 +44,18 @@ pub fn save_request(tx: &mut dyn SqlTransaction, request: &OperatorRequest) -> R
     ))
 }
 
-pub fn load_reply(tx: &mut dyn SqlTransaction, id: &RequestId) -> Result<Option<RequestReply>, StoreError> {
+pub(crate) fn load_reply(tx: &mut dyn SqlTransaction, id: &RequestId) -> Result<Option<RequestReply>, StoreError> {
     let row = tx.query_first_row(query!("SELECT reply FROM requests WHERE cluster = ?1 AND id = ?2", &id.0))?;
     let doc = row.as_ref().map(|row| row.get_optional_text(0)).transpose()?.flatten();
     doc.map(|doc| from_json(&format!("the reply to request {id}"), doc)).transpose()
 }
 
-pub fn select_unanswered() -> SqlQuery {
+pub(crate) fn select_unanswered() -> SqlQuery {
     query!("SELECT id, at, doc, seal FROM requests WHERE cluster = ?1 AND replied_at IS NULL ORDER BY at, id")
 }
 
 /// Parses rows with the columns id, at, doc and seal.
-pub fn parse_requests(rows: &[SqlRow]) -> Result<Vec<OperatorRequest>, StoreError> {
+pub(crate) fn parse_requests(rows: &[SqlRow]) -> Result<Vec<OperatorRequest>, StoreError> {
     let one = |row: &SqlRow| {
         let (id, at, doc) = (row.get_text(0)?, row.get_text(1)?, row.get_text(2)?);
         let what = format!("request {id}");
@@ -71,7 +71,7 @@ pub fn parse_requests(rows: &[SqlRow]) -> Result<Vec<OperatorRequest>, StoreErro
 ///
 /// # Errors
 /// [`StoreError::Conflict`] if a request is already answered or does not exist.
-pub fn save_replies(
+pub(crate) fn save_replies(
     tx: &mut dyn SqlTransaction,
     replies: &BTreeMap<RequestId, RequestReply>,
     at: Time,

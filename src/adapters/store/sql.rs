@@ -30,7 +30,7 @@ macro_rules! query {
 pub(super) use query;
 
 impl SqlQuery {
-    pub fn for_update(self) -> Self {
+    pub(crate) fn for_update(self) -> Self {
         Self { for_update: true, ..self }
     }
 }
@@ -125,11 +125,11 @@ impl From<[u8; 32]> for SqlValue {
 pub struct SqlRow(pub Vec<SqlValue>);
 
 impl SqlRow {
-    pub fn get_text(&self, column: usize) -> Result<&str, StoreError> {
+    pub(crate) fn get_text(&self, column: usize) -> Result<&str, StoreError> {
         self.get_optional_text(column)?.ok_or_else(|| column_type_error(column))
     }
 
-    pub fn get_optional_text(&self, column: usize) -> Result<Option<&str>, StoreError> {
+    pub(crate) fn get_optional_text(&self, column: usize) -> Result<Option<&str>, StoreError> {
         match self.0.get(column) {
             Some(SqlValue::Text(text)) => Ok(Some(text)),
             Some(SqlValue::Null(_)) => Ok(None),
@@ -137,7 +137,7 @@ impl SqlRow {
         }
     }
 
-    pub fn get_i64(&self, column: usize) -> Result<i64, StoreError> {
+    pub(crate) fn get_i64(&self, column: usize) -> Result<i64, StoreError> {
         match self.0.get(column) {
             Some(SqlValue::Number(number)) => Ok(*number),
             _ => Err(column_type_error(column)),
@@ -145,22 +145,22 @@ impl SqlRow {
     }
 
     /// Reads a number that is never written as negative. A negative value means corruption, and is an error.
-    pub fn get_u64(&self, column: usize) -> Result<u64, StoreError> {
+    pub(crate) fn get_u64(&self, column: usize) -> Result<u64, StoreError> {
         u64::try_from(self.get_i64(column)?).map_err(|_| column_type_error(column))
     }
 
-    pub fn get_optional_u64(&self, column: usize) -> Result<Option<u64>, StoreError> {
+    pub(crate) fn get_optional_u64(&self, column: usize) -> Result<Option<u64>, StoreError> {
         match self.0.get(column) {
             Some(SqlValue::Null(_)) => Ok(None),
             _ => self.get_u64(column).map(Some),
         }
     }
 
-    pub fn get_bytes(&self, column: usize) -> Result<&[u8], StoreError> {
+    pub(crate) fn get_bytes(&self, column: usize) -> Result<&[u8], StoreError> {
         self.get_optional_bytes(column)?.ok_or_else(|| column_type_error(column))
     }
 
-    pub fn get_optional_bytes(&self, column: usize) -> Result<Option<&[u8]>, StoreError> {
+    pub(crate) fn get_optional_bytes(&self, column: usize) -> Result<Option<&[u8]>, StoreError> {
         match self.0.get(column) {
             Some(SqlValue::Bytes(bytes)) => Ok(Some(bytes)),
             Some(SqlValue::Null(_)) => Ok(None),

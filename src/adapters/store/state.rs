@@ -27,7 +27,7 @@ const PAUSE_KEY: &str = "pause";
 ///
 /// # Errors
 /// [`StoreError::Conflict`] if the stored state has changed since the decision read it.
-pub fn save_decision(tx: &mut dyn SqlTransaction, decision: &TurnDecision, at: Time) -> Result<(), StoreError> {
+pub(crate) fn save_decision(tx: &mut dyn SqlTransaction, decision: &TurnDecision, at: Time) -> Result<(), StoreError> {
     let mut meta = MetaTable::load(tx)?;
     cases::save_cases(tx, &mut meta, decision)?;
     steps::save_as_owed(tx, &decision.steps, at)?;
@@ -99,7 +99,7 @@ pub fn list_cases(tx: &mut dyn SqlTransaction, limit: usize) -> Result<Vec<Case>
     Ok(cases::parse_cases(&rows)?.into_iter().map(|(case, _)| case).collect())
 }
 
-pub fn load_case(tx: &mut dyn SqlTransaction, id: CaseId) -> Result<Option<Case>, StoreError> {
+pub(crate) fn load_case(tx: &mut dyn SqlTransaction, id: CaseId) -> Result<Option<Case>, StoreError> {
     let rows = tx.query_rows(cases::select_by_id(id))?;
     Ok(cases::parse_cases(&rows)?.pop().map(|(case, _)| case))
 }

@@ -12,7 +12,7 @@ use super::documents::{format_timestamp, from_json, parse_timestamp, to_json};
 use super::error::StoreError;
 use super::sql::{SqlQuery, SqlRow, SqlTransaction, query};
 
-pub fn save_as_owed(tx: &mut dyn SqlTransaction, steps: &[Step], at: Time) -> Result<(), StoreError> {
+pub(crate) fn save_as_owed(tx: &mut dyn SqlTransaction, steps: &[Step], at: Time) -> Result<(), StoreError> {
     let mut tries: BTreeMap<&StepId, u32> = BTreeMap::new();
     let known = tx.query_batch(steps.iter().map(|step| select_by_id(&step.id)).collect())?;
     for (step, row) in steps.iter().zip(known) {
@@ -25,7 +25,7 @@ pub fn save_as_owed(tx: &mut dyn SqlTransaction, steps: &[Step], at: Time) -> Re
 }
 
 /// Records the outcome of a step that was saved as owed.
-pub fn record_outcome(
+pub(crate) fn record_outcome(
     tx: &mut dyn SqlTransaction,
     id: &StepId,
     at: Time,
@@ -55,11 +55,11 @@ fn upsert_step(id: &StepId, case: u64, tries: u32, at: Time, outcome: &StepOutco
     ))
 }
 
-pub fn select_all() -> SqlQuery {
+pub(crate) fn select_all() -> SqlQuery {
     query!("SELECT id, tries, at, outcome, case_id, seal FROM steps WHERE cluster = ?1")
 }
 
-pub fn select_for_open_cases() -> SqlQuery {
+pub(crate) fn select_for_open_cases() -> SqlQuery {
     query!(
         "SELECT steps.id, tries, at, outcome, case_id, steps.seal FROM steps
          JOIN cases ON cases.cluster = steps.cluster AND cases.id = case_id
@@ -67,12 +67,12 @@ pub fn select_for_open_cases() -> SqlQuery {
     )
 }
 
-pub fn select_for_case(case: CaseId) -> SqlQuery {
+pub(crate) fn select_for_case(case: CaseId) -> SqlQuery {
     query!("SELECT id, tries, at, outcome, case_id, seal FROM steps WHERE cluster = ?1 AND case_id = ?2", case.0)
 }
 
 /// Parses the rows of `select_all`, `select_for_open_cases` or `select_for_case`, and verifies their checksums.
-pub fn parse_attempts(rows: &[SqlRow]) -> Result<AttemptLog, StoreError> {
+pub(crate) fn parse_attempts(rows: &[SqlRow]) -> Result<AttemptLog, StoreError> {
     let mut ledger = BTreeMap::new();
     for row in rows {
         let (id, tries, at, outcome) = (row.get_text(0)?, read_tries(row, 1)?, row.get_text(2)?, row.get_text(3)?);

@@ -17,7 +17,7 @@ const ROWS_MAX: i64 = 1000;
 const SHOWN_BYTES_MAX: usize = 4 * 1024;
 
 /// The part of a body that is stored.
-pub fn truncate_body(body: &[u8]) -> &[u8] {
+pub(crate) fn truncate_body(body: &[u8]) -> &[u8] {
     &body[..body.len().min(BYTES_MAX)]
 }
 
@@ -44,7 +44,7 @@ pub fn save_unreadable(
 }
 
 /// Loads the number of stored deliveries and the `newest` most recent ones.
-pub fn load_unreadable(tx: &mut dyn SqlTransaction, newest: usize) -> Result<UnreadableDeliveries, StoreError> {
+pub(crate) fn load_unreadable(tx: &mut dyn SqlTransaction, newest: usize) -> Result<UnreadableDeliveries, StoreError> {
     let answers = tx.query_batch(vec![
         query!("SELECT count(*) FROM poison WHERE cluster = ?1"),
         query!("SELECT at, why, size, body FROM poison WHERE cluster = ?1 ORDER BY id DESC LIMIT ?2", newest),

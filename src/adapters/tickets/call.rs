@@ -13,13 +13,13 @@ use super::error::{TicketError, sanitize_message};
 /// The timeout of a whole call. Request Tracker takes up to a second, and the loop allows 11 s for a read.
 const CALL_TIMEOUT: Duration = Duration::from_secs(9);
 
-pub struct TicketHttpClient {
+pub(crate) struct TicketHttpClient {
     client: HttpClient,
     pub system: String,
 }
 
 /// A ticket system's response, with any status.
-pub struct TicketResponse {
+pub(crate) struct TicketResponse {
     pub status: StatusCode,
     pub etag: Option<String>,
     /// `Some(Null)` if the body was empty; `None` if it was not JSON.
@@ -31,7 +31,11 @@ impl TicketHttpClient {
     ///
     /// # Errors
     /// The certificates cannot be read.
-    pub fn new(system: &str, trust: TlsTrust, certificate: Option<ClientCertificate>) -> Result<Self, TicketError> {
+    pub(crate) fn new(
+        system: &str,
+        trust: TlsTrust,
+        certificate: Option<ClientCertificate>,
+    ) -> Result<Self, TicketError> {
         let client = HttpClient::new(HttpClientSettings {
             trust,
             certificate,
@@ -44,7 +48,7 @@ impl TicketHttpClient {
 
     /// # Errors
     /// There was no response, or its status is 401, 429 or 5xx. Every other response is returned as `Ok`.
-    pub async fn send_request(
+    pub(crate) async fn send_request(
         &self,
         doing: &'static str,
         method: Method,
@@ -75,7 +79,7 @@ impl TicketHttpClient {
         }
     }
 
-    pub fn bad_response(&self, why: impl Into<String>) -> TicketError {
+    pub(crate) fn bad_response(&self, why: impl Into<String>) -> TicketError {
         TicketError::BadResponse { system: self.system.clone(), why: why.into() }
     }
 }
@@ -86,7 +90,7 @@ impl TicketResponse {
     /// # Errors
     /// The status is not 2xx, or the body is not JSON. `extract_reason` picks the displayable reason out of an error
     /// body.
-    pub fn into_success_body(
+    pub(crate) fn into_success_body(
         self,
         caller: &TicketHttpClient,
         doing: &'static str,

@@ -47,7 +47,7 @@ fn uncertainty_suffix(failure: &HttpCallError) -> &'static str {
 
 impl TicketError {
     /// Whether the failed call may nevertheless have taken effect.
-    pub fn may_have_taken_effect(&self) -> bool {
+    pub(crate) fn may_have_taken_effect(&self) -> bool {
         match self {
             Self::Call { failure, .. } => !failure.was_certainly_not_sent(),
             Self::Unavailable { .. } | Self::BadResponse { .. } => true,
@@ -81,6 +81,6 @@ impl From<TicketError> for PortError {
 }
 
 /// Removes control characters from untrusted text and truncates it for a status line.
-pub fn sanitize_message(text: &str) -> String {
+pub(crate) fn sanitize_message(text: &str) -> String {
     text.chars().map(|c| if c.is_control() { ' ' } else { c }).take(200).collect::<String>().trim().to_owned()
 }

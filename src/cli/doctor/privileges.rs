@@ -11,14 +11,14 @@ const INIT_REMEDY: &str = "pitlane init MEMBER gives it";
 const BACKUPS_REMEDY: &str = "the commands are in docs/ACCESS.md#backups";
 
 /// A privilege that the token lacks.
-pub struct LackingPrivilege {
+pub(crate) struct LackingPrivilege {
     /// Whether a feature that is in use depends on the privilege.
     pub needed: bool,
     /// A message that names the privilege, the consequence and the remedy.
     pub text: String,
 }
 
-pub fn find_lacking_privileges(config: &ClusterConfig, privileges: &TokenPrivileges) -> Vec<LackingPrivilege> {
+pub(crate) fn find_lacking_privileges(config: &ClusterConfig, privileges: &TokenPrivileges) -> Vec<LackingPrivilege> {
     let mut all = Vec::new();
     let mut add = |needed, what: &str, remedy: &str| {
         all.push(LackingPrivilege { needed, text: format!("the token of Proxmox lacks {what}; {remedy}") });
@@ -52,7 +52,7 @@ pub fn find_lacking_privileges(config: &ClusterConfig, privileges: &TokenPrivile
 }
 
 /// Whether the configuration requires checking backups before a drain.
-pub fn requires_backups(config: &ClusterConfig) -> bool {
+pub(crate) fn requires_backups(config: &ClusterConfig) -> bool {
     config.rules.limits.recovery.required == BackupRequired::Yes
 }
 

@@ -16,7 +16,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 #[derive(Clone, Debug, Serialize)]
-pub struct BundledFile {
+pub(crate) struct BundledFile {
     pub path: String,
     pub about: String,
     #[serde(skip)]
@@ -48,10 +48,10 @@ const EXAMPLE: &str = include_str!("../../../docs/pitlane.example.yaml");
 const SYSTEMD_UNIT: &str = include_str!("../../../docs/pitlane.service");
 const ROUND_EXAMPLE: &str = include_str!("../../../docs/round.example.yaml");
 const WORK_SCRIPT: &str = include_str!("../../adapters/helper/pitlane-work");
-pub const HELPER_SCRIPT: &str = include_str!("../../adapters/helper/pitlane-hand");
+pub(crate) const HELPER_SCRIPT: &str = include_str!("../../adapters/helper/pitlane-hand");
 
 /// All bundled files, in the order in which they are listed.
-pub fn bundled_files() -> Vec<BundledFile> {
+pub(crate) fn bundled_files() -> Vec<BundledFile> {
     let file = |path: &str, about: &str, text: &'static str| BundledFile {
         path: path.to_owned(),
         about: about.to_owned(),

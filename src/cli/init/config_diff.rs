@@ -16,7 +16,7 @@ const DISCOVERED_KEYS: [&str; 8] = [
     "http.tokens_file",
 ];
 
-pub fn differing_keys(existing: &str, found: &str) -> Vec<&'static str> {
+pub(crate) fn differing_keys(existing: &str, found: &str) -> Vec<&'static str> {
     let [existing, found] = [existing, found].map(|text| {
         parse_document::<ConfigFile>(text, &mut Mistakes::default()).map_or(Value::Null, |document| document.json)
     });

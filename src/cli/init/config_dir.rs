@@ -10,7 +10,7 @@ use crate::exit::{CliError, CliExit};
 /// The system user that the package creates.
 const SERVICE_USER: &str = "pitlane";
 
-pub struct ConfigDir {
+pub(crate) struct ConfigDir {
     dir: PathBuf,
     /// User and group ID of the service; `None` unless this process runs as root and that user exists.
     owner: Option<(u32, u32)>,
@@ -21,7 +21,7 @@ impl ConfigDir {
     ///
     /// # Errors
     /// The directory cannot be written.
-    pub fn open(dir: &Path) -> Result<Self, CliError> {
+    pub(crate) fn open(dir: &Path) -> Result<Self, CliError> {
         let root = fs::metadata("/proc/self").is_ok_and(|me| std::os::unix::fs::MetadataExt::uid(&me) == 0);
         let owner =
             root.then(|| fs::read_to_string("/etc/passwd").ok().and_then(|text| parse_service_ids(&text))).flatten();
@@ -35,21 +35,21 @@ impl ConfigDir {
     }
 
     /// Wraps an existing directory whose files stay owned by the current user.
-    pub fn for_current_user(dir: &Path) -> Self {
+    pub(crate) fn for_current_user(dir: &Path) -> Self {
         Self { dir: dir.to_owned(), owner: None }
     }
 
-    pub fn path(&self, name: &str) -> PathBuf {
+    pub(crate) fn path(&self, name: &str) -> PathBuf {
         self.dir.join(name)
     }
 
-    pub fn has_file(&self, name: &str) -> bool {
+    pub(crate) fn has_file(&self, name: &str) -> bool {
         self.path(name).exists()
     }
 
     /// # Errors
     /// The file cannot be written.
-    pub fn write_file(&self, name: &str, text: &str, secret: bool) -> Result<(), CliError> {
+    pub(crate) fn write_file(&self, name: &str, text: &str, secret: bool) -> Result<(), CliError> {
         let path = self.path(name);
         let mode = if secret { 0o600 } else { 0o644 };
         atomic_file::write_atomically(&path, text, mode, self.owner).map_err(|why| self.write_error(&path, &why))
@@ -57,7 +57,7 @@ impl ConfigDir {
 
     /// # Errors
     /// The file exists and cannot be removed.
-    pub fn remove_file(&self, name: &str) -> Result<(), CliError> {
+    pub(crate) fn remove_file(&self, name: &str) -> Result<(), CliError> {
         let path = self.path(name);
         match fs::remove_file(&path) {
             Err(why) if why.kind() != std::io::ErrorKind::NotFound => Err(self.write_error(&path, &why)),
@@ -67,7 +67,7 @@ impl ConfigDir {
 
     /// # Errors
     /// The owner of the file cannot be changed.
-    pub fn chown_to_service(&self, path: &Path) -> Result<(), CliError> {
+    pub(crate) fn chown_to_service(&self, path: &Path) -> Result<(), CliError> {
         let Some((user, group)) = self.owner else { return Ok(()) };
         chown(path, Some(user), Some(group)).map_err(|why| self.write_error(path, &why))
     }

@@ -8,14 +8,18 @@ use super::config_dir::ConfigDir;
 use super::{GlobalArgs, config_diff};
 use crate::exit::CliError;
 
-pub struct WrittenConfig {
+pub(crate) struct WrittenConfig {
     /// The file that holds the discovered configuration.
     pub file: PathBuf,
     /// A message that tells the user what was written.
     pub text: String,
 }
 
-pub fn write_discovered_config(global: &GlobalArgs, place: &ConfigDir, text: &str) -> Result<WrittenConfig, CliError> {
+pub(crate) fn write_discovered_config(
+    global: &GlobalArgs,
+    place: &ConfigDir,
+    text: &str,
+) -> Result<WrittenConfig, CliError> {
     let name = global.config.file_name();
     let name = name.map_or_else(|| "pitlane.yaml".into(), |name| name.to_string_lossy().into_owned());
     let file = place.path(&name);

@@ -11,7 +11,7 @@ use crate::LocalBackend;
 use crate::args::DiscoverArgs;
 
 /// The valid domains that `hostname -d` printed on the members, in lower case.
-pub fn member_domains(sections: &BTreeMap<String, String>) -> BTreeSet<String> {
+pub(crate) fn member_domains(sections: &BTreeMap<String, String>) -> BTreeSet<String> {
     let is_domain = |text: &String| {
         text.split('.').all(|label| !label.is_empty() && label.chars().all(|c| c.is_ascii_alphanumeric() || c == '-'))
     };
@@ -25,7 +25,7 @@ pub fn member_domains(sections: &BTreeMap<String, String>) -> BTreeSet<String> {
 /// Returns each member's URL if all of them are reachable under the name in their certificate and trusted by this
 /// machine's authorities. Such certificates need no pin, so renewing them is harmless. Otherwise returns nothing,
 /// because all members must be trusted in the same way.
-pub async fn find_trusted_urls(
+pub(crate) async fn find_trusted_urls(
     config_dir: &ConfigDir,
     sections: &BTreeMap<String, String>,
     local: &dyn LocalBackend,
@@ -46,7 +46,7 @@ pub async fn find_trusted_urls(
 }
 
 /// The arguments for reaching `url` with this machine's certificate authorities.
-pub fn discover_args_for_url(config_dir: &ConfigDir, url: &str) -> DiscoverArgs {
+pub(crate) fn discover_args_for_url(config_dir: &ConfigDir, url: &str) -> DiscoverArgs {
     DiscoverArgs {
         endpoint: url.to_owned(),
         api_token_file: config_dir.path("secrets/proxmox"),

@@ -14,7 +14,7 @@ use crate::client::default_token_file;
 use crate::exit::CliError;
 
 /// Writes `tokens.yaml` unless it exists. Returns the path of the user's token file if `tokens.yaml` was written.
-pub fn register_first_operator(place: &ConfigDir) -> Result<Option<PathBuf>, CliError> {
+pub(crate) fn register_first_operator(place: &ConfigDir) -> Result<Option<PathBuf>, CliError> {
     let Some(file) = default_token_file().filter(|_| !place.has_file("tokens.yaml")) else { return Ok(None) };
     if !file.exists() {
         write_new_token(&file)?;

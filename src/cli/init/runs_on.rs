@@ -13,7 +13,7 @@ use crate::exit::CliError;
 const QUESTION: &str = "pitlane must not drain the node that it runs on. Is this machine outside of the cluster?
 Write y; or its ID if it is a guest of the cluster; or its name if it is a member. Enter leaves it open: ";
 
-pub async fn determine_own_location(
+pub(crate) async fn determine_own_location(
     global: &GlobalArgs,
     args: &InitArgs,
     members: &[&NodeName],

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 /// Returns the sections by name, or `None` if the output has no sections or is truncated.
-pub fn parse_sections(text: &str) -> Option<BTreeMap<String, String>> {
+pub(crate) fn parse_sections(text: &str) -> Option<BTreeMap<String, String>> {
     let (mut parts, mut name) = (BTreeMap::new(), None::<String>);
     for line in text.lines().map(str::trim_end) {
         match (line.strip_prefix("--- "), &name) {

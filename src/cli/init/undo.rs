@@ -24,7 +24,7 @@ const QUESTION: &str = "as root, pitlane will remove:
 If pitlane also runs on another machine, it loses its access, too.
 Every command of it: pitlane init --undo --print";
 
-pub async fn run_init_undo(
+pub(crate) async fn run_init_undo(
     global: &GlobalArgs,
     args: &InitArgs,
     place: &ConfigDir,

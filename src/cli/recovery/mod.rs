@@ -96,7 +96,7 @@ enum RecoveryCommand {
     },
 }
 
-pub async fn run_recovery_command(
+pub(crate) async fn run_recovery_command(
     global: &GlobalArgs,
     args: &RecoveryArgs,
     local: &dyn LocalBackend,

@@ -10,14 +10,14 @@ const WITHOUT_SERVICE: &str = "This plan was read without the service, so it doe
     begin`, `off`, `done` and `skip` need the service. Where the commands are comments, remove the # only when the cluster has quorum \
     and you have seen that the node is off. Leave out guests that you have brought back already.";
 
-pub struct RecoverySource<'a> {
+pub(crate) struct RecoverySource<'a> {
     pub global: &'a GlobalArgs,
     pub local: &'a dyn LocalBackend,
     pub offline: bool,
 }
 
 impl RecoverySource<'_> {
-    pub async fn read_view(&self, query: &RecoveryQuery, printer: Printer) -> Result<RecoveryView, CliError> {
+    pub(crate) async fn read_view(&self, query: &RecoveryQuery, printer: Printer) -> Result<RecoveryView, CliError> {
         if self.offline {
             return self.read_view_from_store(query, printer).await;
         }

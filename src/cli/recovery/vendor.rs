@@ -39,7 +39,7 @@ pub struct VendorArgs {
     delivered: bool,
 }
 
-pub async fn run_vendor_command(client: &ServiceClient, args: &VendorArgs, printer: Printer) -> CliResult {
+pub(crate) async fn run_vendor_command(client: &ServiceClient, args: &VendorArgs, printer: Printer) -> CliResult {
     let VendorArgs { case, number, opened, promised, by, ask: next, at, delivered } = args.clone();
     let entry =
         Box::new(VendorEntry { number, opened_at: opened, promised, promised_by: by, next, next_at: at, delivered });

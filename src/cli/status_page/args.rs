@@ -76,7 +76,7 @@ pub struct PostArgs {
 }
 
 impl PostArgs {
-    pub fn to_draft(&self) -> PostDraft {
+    pub(crate) fn to_draft(&self) -> PostDraft {
         let Self { text, say, next, eta, title, impact, services, incident, corrects, lead, allow_names, .. } =
             self.clone();
         PostDraft {

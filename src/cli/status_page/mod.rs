@@ -32,7 +32,7 @@ pub trait StatusPageCopy: Send + Sync {
     fn write_site(&self, site: &StatusPageData, now: Time) -> Result<(), CliError>;
 }
 
-pub async fn run_news_command(
+pub(crate) async fn run_news_command(
     global: &GlobalArgs,
     command: &NewsCommand,
     local: &dyn LocalBackend,

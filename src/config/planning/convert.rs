@@ -11,7 +11,7 @@ use super::wire::{GuestFile, InstanceFile, NodeFile, NodeStateFile};
 
 /// A mistake in an instance file: the dotted key path, and a message that says what to write.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct InstanceMistake {
+pub(crate) struct InstanceMistake {
     pub path: String,
     pub text: String,
 }
@@ -31,7 +31,7 @@ struct NameIndexes<'a> {
 
 /// # Errors
 /// Unknown names, invalid sizes and contradictions.
-pub fn convert_instance(file: &InstanceFile) -> Result<PlannerInstance, Vec<InstanceMistake>> {
+pub(crate) fn convert_instance(file: &InstanceFile) -> Result<PlannerInstance, Vec<InstanceMistake>> {
     let mut mistakes = InstanceMistakes(Vec::new());
     let of_nodes = file.nodes.iter().flat_map(|node| node.devices.keys());
     let of_guests = file.guests.iter().flat_map(|guest| guest.devices.keys());

@@ -17,7 +17,7 @@ enum InstanceFormat {
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(title = "pitlane plan instance")]
-pub struct InstanceFile {
+pub(crate) struct InstanceFile {
     #[expect(dead_code, reason = "another format is refused when it is read")]
     format: InstanceFormat,
     pub id: String,
@@ -42,7 +42,7 @@ pub struct InstanceFile {
 
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub struct ParamsFile {
+pub(crate) struct ParamsFile {
     /// vCPUs allowed per core.
     #[schemars(extend("exclusiveMinimum" = 0))]
     pub cpu_overcommit: f64,
@@ -68,13 +68,13 @@ pub struct ParamsFile {
 
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub struct StorageFile {
+pub(crate) struct StorageFile {
     pub shared: bool,
 }
 
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub struct NodeFile {
+pub(crate) struct NodeFile {
     pub id: String,
     /// Cores.
     #[schemars(range(min = 0))]
@@ -96,7 +96,7 @@ pub struct NodeFile {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub enum NodeStateFile {
+pub(crate) enum NodeStateFile {
     Online,
     Drain,
     Maintenance,
@@ -105,7 +105,7 @@ pub enum NodeStateFile {
 
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub struct GuestFile {
+pub(crate) struct GuestFile {
     pub id: String,
     #[serde(rename = "type")]
     #[expect(dead_code, reason = "`migrate` says what follows from it")]
@@ -152,7 +152,7 @@ enum GuestKindFile {
 
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub struct RuleFile {
+pub(crate) struct RuleFile {
     pub id: String,
     #[serde(rename = "type")]
     pub kind: PlannerAffinityKind,

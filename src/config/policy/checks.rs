@@ -13,7 +13,7 @@ const QUERY_PLACEHOLDERS: [&str; 2] = ["node", "component"];
 /// The names allowed inside `{{ … }}` in a work order.
 const WORK_ORDER_PLACEHOLDERS: [&str; 3] = ["node", "component", "returns"];
 
-pub fn check_policy(file: &mut SectionChecker) {
+pub(crate) fn check_policy(file: &mut SectionChecker) {
     if file.is_written("calendar") {
         let text = format!(
             "this is a calendar, and its file's name says that it is a policy; let the name end in {CALENDAR_SUFFIX}"

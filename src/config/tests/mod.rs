@@ -10,7 +10,7 @@ use std::sync::LazyLock;
 use super::{ClusterConfig, Mistakes, load_cluster_config};
 
 /// A self-signed certificate and its key.
-pub static CERTIFICATE: LazyLock<(String, String)> = LazyLock::new(|| {
+pub(crate) static CERTIFICATE: LazyLock<(String, String)> = LazyLock::new(|| {
     let made = rcgen::generate_simple_self_signed(["localhost".to_owned()]).expect("made");
     (made.cert.pem(), made.signing_key.serialize_pem())
 });
@@ -20,10 +20,10 @@ pub const SSH_KEY: &str =
     "-----BEGIN OPENSSH PRIVATE KEY-----\nb3BlbnNzaC1rZXktdjEAAAAABG5vbmU\n-----END OPENSSH PRIVATE KEY-----\n";
 
 /// A part of a valid file, its replacement, and the message expected as a result.
-pub type FileEdit = (&'static str, &'static str, &'static str);
+pub(crate) type FileEdit = (&'static str, &'static str, &'static str);
 
 /// Applies each edit to `good`, and asserts that it causes the expected message and no other.
-pub fn assert_each_reported_once(good: &str, changes: &[FileEdit], mistakes_in: impl Fn(&str) -> String) {
+pub(crate) fn assert_each_reported_once(good: &str, changes: &[FileEdit], mistakes_in: impl Fn(&str) -> String) {
     let mut wrong = Vec::new();
     for (from, to, expected) in changes {
         assert!(good.contains(from), "{from:?} is not in the good file");
@@ -36,7 +36,7 @@ pub fn assert_each_reported_once(good: &str, changes: &[FileEdit], mistakes_in: 
 }
 
 /// Loads `config` from a temporary directory that also holds `files`.
-pub fn load_with_files(config: &str, files: &[(&str, &str)]) -> Result<ClusterConfig, Mistakes> {
+pub(crate) fn load_with_files(config: &str, files: &[(&str, &str)]) -> Result<ClusterConfig, Mistakes> {
     let dir = tempfile::tempdir().expect("a directory");
     let (certificate, key) = &*CERTIFICATE;
     let common = [("pitlane.yaml", config), ("ca.pem", certificate), ("ca.key", key), ("ssh", SSH_KEY)];
@@ -47,7 +47,7 @@ pub fn load_with_files(config: &str, files: &[(&str, &str)]) -> Result<ClusterCo
 }
 
 /// Returns the notes for a configuration that is expected to load.
-pub fn notes_with_files(config: &str, files: &[(&str, &str)]) -> String {
+pub(crate) fn notes_with_files(config: &str, files: &[(&str, &str)]) -> String {
     match load_with_files(config, files) {
         Ok(config) => config.notes.iter().map(|note| format!("{note}\n")).collect(),
         Err(mistakes) => format!("refused\n{mistakes}"),
@@ -55,7 +55,7 @@ pub fn notes_with_files(config: &str, files: &[(&str, &str)]) -> String {
 }
 
 /// Returns the mistakes of a configuration that is expected to be refused.
-pub fn mistakes_with_files(config: &str, files: &[(&str, &str)]) -> String {
+pub(crate) fn mistakes_with_files(config: &str, files: &[(&str, &str)]) -> String {
     match load_with_files(config, files) {
         Ok(_) => format!("nothing is wrong with\n{config}"),
         Err(mistakes) => mistakes.to_string(),

@@ -10,7 +10,7 @@ use crate::view::DecisionView;
 
 /// The part of Ceph that stops working when a node fails.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum CephStoppage {
+pub(crate) enum CephStoppage {
     Monitors {
         left: usize,
         monitors: usize,
@@ -34,7 +34,7 @@ pub(super) fn obstacle_to_power_off(node: &NodeName, view: &DecisionView) -> Res
 }
 
 /// How many copies of the pool's worst-affected placement group remain while the host is down.
-pub fn copies_after_leaving(ceph: &CephView, pool: &CephPool, host: Option<&HostName>) -> u32 {
+pub(crate) fn copies_after_leaving(ceph: &CephView, pool: &CephPool, host: Option<&HostName>) -> u32 {
     copies_without(pool, host.map(|host| count_pool_osds(ceph, pool, ceph.osds_on_host(host).map(|(id, _)| id))))
 }
 
@@ -44,7 +44,7 @@ fn copies_without(pool: &CephPool, lost: impl IntoIterator<Item = u32>) -> u32 {
 }
 
 /// For each node, what would stop in Ceph if it failed in addition to the members and hosts that are already down.
-pub fn stoppages_by_failed_node<'a>(
+pub(crate) fn stoppages_by_failed_node<'a>(
     ceph: &CephView,
     nodes: &'a BTreeMap<NodeName, NodeStatus>,
 ) -> BTreeMap<&'a NodeName, Vec<CephStoppage>> {
@@ -99,7 +99,7 @@ fn monitor_quorum_loss(
 }
 
 /// Counts those of `osds` that may hold copies of the pool. OSDs that are marked out or have no weight hold none.
-pub fn count_pool_osds<'a>(ceph: &CephView, pool: &CephPool, osds: impl Iterator<Item = &'a OsdId>) -> u32 {
+pub(crate) fn count_pool_osds<'a>(ceph: &CephView, pool: &CephPool, osds: impl Iterator<Item = &'a OsdId>) -> u32 {
     let of_class = |osd: &Osd| pool.class.is_none() || osd.class.is_none() || osd.class == pool.class;
     let holds =
         |id: &&OsdId| ceph.osds.get(id).is_some_and(|osd| osd.r#in && of_class(osd)) && !ceph.weightless.contains(id);
@@ -108,14 +108,14 @@ pub fn count_pool_osds<'a>(ceph: &CephView, pool: &CephPool, osds: impl Iterator
 
 /// The most copies of one placement group that one host can hold. With a custom bucket type or an ambiguous CRUSH rule
 /// the worst is assumed: one copy on each of the host's OSDs.
-pub fn max_copies_on_host(pool: &CephPool, osds: u32) -> u32 {
+pub(crate) fn max_copies_on_host(pool: &CephPool, osds: u32) -> u32 {
     let spread = is_host_level_or_above(&pool.failure_domain);
     let most = if spread { 1 } else { pool.per_host.unwrap_or(u32::MAX) };
     pool.size.min(osds).min(most)
 }
 
 /// The fewest copies or shards from which the pool's data can still be read.
-pub fn min_copies_for_data(pool: &CephPool) -> u32 {
+pub(crate) fn min_copies_for_data(pool: &CephPool) -> u32 {
     match pool.kind {
         PoolKind::Replicated => 1,
         PoolKind::Erasure { data } => data,

@@ -8,7 +8,7 @@ use pitlane_model::wait::{ReadingSource, Wait};
 use crate::view::DecisionView;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub struct VoteCount {
+pub(crate) struct VoteCount {
     pub left: u32,
     pub total: u32,
     /// The most votes that any one remaining member has.
@@ -19,7 +19,7 @@ pub struct VoteCount {
 
 impl VoteCount {
     /// Counts the remaining votes. `stays` tells whether a member is online and will remain so.
-    pub fn from_votes(votes: &CorosyncVotes, stays: impl Fn(&NodeName) -> bool) -> Self {
+    pub(crate) fn from_votes(votes: &CorosyncVotes, stays: impl Fn(&NodeName) -> bool) -> Self {
         let staying = votes.nodes.iter().filter(|(node, _)| stays(node)).map(|(_, votes)| *votes);
         Self {
             left: staying.clone().sum::<u32>() + votes.current_qdevice_votes(),
@@ -29,16 +29,16 @@ impl VoteCount {
         }
     }
 
-    pub fn has_majority(self) -> bool {
+    pub(crate) fn has_majority(self) -> bool {
         self.left * 2 > self.total
     }
 
     /// The count after the remaining member with the most votes is lost as well.
-    pub fn after_another_loss(self) -> Self {
+    pub(crate) fn after_another_loss(self) -> Self {
         Self { left: self.left - self.largest, largest: 0, ..self }
     }
 
-    pub fn quorum_obstacle(self) -> Option<Wait> {
+    pub(crate) fn quorum_obstacle(self) -> Option<Wait> {
         (!self.has_majority()).then_some(Wait::QuorumAtRisk { votes_left: self.left, votes_total: self.total })
     }
 }
@@ -47,7 +47,7 @@ impl VoteCount {
 ///
 /// # Errors
 /// The votes are not observed.
-pub fn votes_after_leaving(node: &NodeName, view: &DecisionView) -> Result<VoteCount, Wait> {
+pub(crate) fn votes_after_leaving(node: &NodeName, view: &DecisionView) -> Result<VoteCount, Wait> {
     let (cluster, votes) = (view.cluster()?, view.require_fresh(ReadingSource::Votes, &view.seen.pve.votes)?);
     // Another node that is handed over still votes, but may be switched off at any moment.
     let off = view.nodes_off_for_other_cases(node);

@@ -12,7 +12,7 @@ const WITHOUT_OWN_COPIES: [&str; 9] = ["nfs", "cifs", "iscsi", "iscsidirect", "z
 
 /// Whether the storage may keep its copies on the members. A shared directory or a third-party plugin could be
 /// anything, so it counts until the configuration says who serves it.
-pub fn may_be_on_members(name: &str, store: &StorageDefinition, rules: &RecoveryRules) -> bool {
+pub(crate) fn may_be_on_members(name: &str, store: &StorageDefinition, rules: &RecoveryRules) -> bool {
     let declared = rules.served_outside.contains(name)
         || rules.served_by.contains_key(name)
         || rules.served_by_node.contains_key(name);

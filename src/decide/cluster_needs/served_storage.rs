@@ -19,7 +19,7 @@ use crate::view::{DecisionView, not_read_yet};
 pub const READING_AGE_MAX: Duration = Duration::from_secs(600);
 
 /// A storage that a node, or a running guest on it, serves.
-pub struct ServedStorage<'a> {
+pub(crate) struct ServedStorage<'a> {
     pub name: &'a str,
     store: &'a StorageDefinition,
     /// The guest that serves the storage; `None` if the node itself does.
@@ -29,7 +29,7 @@ pub struct ServedStorage<'a> {
 impl ServedStorage<'_> {
     /// Whether the drain interrupts the storage. `stopping` lists the virtual machines that cannot migrate live. A
     /// container always restarts when it moves, also under HA.
-    pub fn is_interrupted(&self, stopping: &BTreeSet<GuestId>, cluster: &ClusterSnapshot) -> bool {
+    pub(crate) fn is_interrupted(&self, stopping: &BTreeSet<GuestId>, cluster: &ClusterSnapshot) -> bool {
         let is_container = |id| cluster.guests.get(&id).is_some_and(|guest| guest.kind == GuestKind::Lxc);
         self.guest.is_none_or(|id| stopping.contains(&id) || is_container(id))
     }
@@ -38,7 +38,7 @@ impl ServedStorage<'_> {
     ///
     /// # Errors
     /// No guest is known to use it, but some guest could not be read.
-    pub fn obstacle_to_interruption(&self, node: &NodeName, view: &DecisionView) -> Result<Option<Wait>, Wait> {
+    pub(crate) fn obstacle_to_interruption(&self, node: &NodeName, view: &DecisionView) -> Result<Option<Wait>, Wait> {
         let (mut disks, mut cd_images, mut unread) = (Vec::new(), Vec::new(), None);
         let possible = running_guests(view.cluster()?).filter(|(id, guest)| {
             may_be_open(self.store) && self.store.is_available_on(&guest.node) && Some(*id) != self.guest
@@ -66,7 +66,7 @@ impl ServedStorage<'_> {
 ///
 /// # Errors
 /// The configuration is not observed.
-pub fn storage_layout<'a>(node: &NodeName, view: &DecisionView<'a>) -> Result<Option<&'a ClusterLayout>, Wait> {
+pub(crate) fn storage_layout<'a>(node: &NodeName, view: &DecisionView<'a>) -> Result<Option<&'a ClusterLayout>, Wait> {
     match &view.seen.storage.layout {
         Seen::NotAsked if view.seen.pve.nodes.contains_key(node) => Ok(None),
         layout => recent_reading(Some(layout), view).map(Some),
@@ -77,7 +77,7 @@ pub fn storage_layout<'a>(node: &NodeName, view: &DecisionView<'a>) -> Result<Op
 ///
 /// # Errors
 /// The storages or the node's addresses are not observed.
-pub fn storages_served_on<'a>(node: &NodeName, view: &DecisionView<'a>) -> Result<Vec<ServedStorage<'a>>, Wait> {
+pub(crate) fn storages_served_on<'a>(node: &NodeName, view: &DecisionView<'a>) -> Result<Vec<ServedStorage<'a>>, Wait> {
     let Some(layout) = storage_layout(node, view)? else { return Ok(Vec::new()) };
     let needs_addresses = layout.stores.values().any(|store| store.server.is_some() && may_be_open(store));
     if needs_addresses && view.cluster()?.is_online(node) {
@@ -90,7 +90,7 @@ pub fn storages_served_on<'a>(node: &NodeName, view: &DecisionView<'a>) -> Resul
 ///
 /// # Errors
 /// Running guests would lose a storage, or that cannot be determined.
-pub fn check_leaving(node: &NodeName, stopping: &BTreeSet<GuestId>, view: &DecisionView) -> Result<(), Wait> {
+pub(crate) fn check_leaving(node: &NodeName, stopping: &BTreeSet<GuestId>, view: &DecisionView) -> Result<(), Wait> {
     first_obstacle(node, view, |served, cluster| served.guest.is_some() && served.is_interrupted(stopping, cluster))?
         .map_or(Ok(()), Err)
 }
@@ -99,7 +99,7 @@ pub fn check_leaving(node: &NodeName, stopping: &BTreeSet<GuestId>, view: &Decis
 ///
 /// # Errors
 /// It cannot be determined whether running guests use a storage that it serves.
-pub fn obstacle_to_restart(id: GuestId, on: &NodeName, view: &DecisionView) -> Result<Option<Wait>, Wait> {
+pub(crate) fn obstacle_to_restart(id: GuestId, on: &NodeName, view: &DecisionView) -> Result<Option<Wait>, Wait> {
     first_obstacle(on, view, |served, _| served.guest == Some(id))
 }
 
@@ -140,7 +140,7 @@ fn may_be_open(store: &StorageDefinition) -> bool {
 }
 
 /// The names of those `stores` whose server is the node itself.
-pub fn storages_served_by(
+pub(crate) fn storages_served_by(
     node: &NodeName,
     stores: &BTreeMap<String, StorageDefinition>,
     cluster: &ClusterSnapshot,

@@ -7,7 +7,7 @@ use crate::view::DecisionView;
 
 /// Whether the node is an offline spare and no guest went down with it. A spare that is on, or failed while it ran
 /// guests, is treated like any other node.
-pub fn is_off_on_purpose(node: &NodeName, cluster: &ClusterSnapshot, view: &DecisionView) -> bool {
+pub(crate) fn is_off_on_purpose(node: &NodeName, cluster: &ClusterSnapshot, view: &DecisionView) -> bool {
     if !view.rules.budgets.spare_nodes.contains(node) || cluster.is_online(node) {
         return false;
     }

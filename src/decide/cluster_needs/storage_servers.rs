@@ -8,14 +8,14 @@ use pitlane_model::observed::{NodeStatus, StorageDefinition};
 use pitlane_model::recovery::RecoveryRules;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum StorageServer {
+pub(crate) enum StorageServer {
     Node(NodeName),
     Guest(GuestId),
 }
 
 /// A host's address or name, normalised for comparison.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum ServerHost {
+pub(crate) enum ServerHost {
     Address(IpAddr),
     /// The first DNS label in lower case, because members do not report their domain.
     Name(String),
@@ -23,7 +23,7 @@ pub enum ServerHost {
 
 impl ServerHost {
     /// Accepts a port, as in an iSCSI portal, and a prefix length, as in a guest's configuration.
-    pub fn parse(text: &str) -> Self {
+    pub(crate) fn parse(text: &str) -> Self {
         let text = text.trim().split('/').next().unwrap_or_default();
         let host = match text.strip_prefix('[') {
             Some(bracketed) => bracketed.split(']').next(),
@@ -34,7 +34,7 @@ impl ServerHost {
         host.parse().map_or_else(|_| Self::Name(host.split('.').next().unwrap_or(host).to_lowercase()), Self::Address)
     }
 
-    pub fn is_loopback(&self) -> bool {
+    pub(crate) fn is_loopback(&self) -> bool {
         match self {
             Self::Address(address) => address.is_loopback(),
             Self::Name(name) => name == "localhost",
@@ -47,14 +47,14 @@ impl ServerHost {
 }
 
 /// A guest that may be a storage server.
-pub struct ServerCandidate<'a> {
+pub(crate) struct ServerCandidate<'a> {
     pub id: GuestId,
     pub name: &'a str,
     /// The addresses in the guest's configuration. An address that is set inside the guest is unknown.
     pub addresses: Vec<&'a str>,
 }
 
-pub struct ServerFinder<'a> {
+pub(crate) struct ServerFinder<'a> {
     pub stores: &'a BTreeMap<String, StorageDefinition>,
     pub rules: &'a RecoveryRules,
     pub nodes: &'a BTreeMap<NodeName, NodeStatus>,
@@ -65,7 +65,7 @@ pub struct ServerFinder<'a> {
 
 impl<'a> ServerFinder<'a> {
     /// Maps each storage that a member or one of `guests` serves to its server.
-    pub fn find_all_servers(&self) -> BTreeMap<&'a str, StorageServer> {
+    pub(crate) fn find_all_servers(&self) -> BTreeMap<&'a str, StorageServer> {
         let shared = self.stores.iter().filter(|(_, store)| store.shared);
         shared.filter_map(|(name, store)| Some((name.as_str(), self.find_server(name, store)?))).collect()
     }
@@ -97,7 +97,7 @@ impl<'a> ServerFinder<'a> {
         (server.is_some() || self.rules.served_outside.contains(name)).then_some(server)
     }
 
-    pub fn find_member(&self, host: &ServerHost) -> Option<&'a NodeName> {
+    pub(crate) fn find_member(&self, host: &ServerHost) -> Option<&'a NodeName> {
         let mut rows = self.nodes.iter();
         let listed = rows.find(|(name, row)| {
             host.matches_text(name.as_str()) || row.address.as_deref().is_some_and(|one| host.matches_text(one))

@@ -15,13 +15,13 @@ use pitlane_model::wait::{ReadingSource, Wait};
 use crate::schedule::harm_of_fate;
 use crate::view::DecisionView;
 
-pub struct AffectedCustomers<'a> {
+pub(crate) struct AffectedCustomers<'a> {
     pub owners: BTreeMap<&'a CustomerId, GuestOwner<'a>>,
     /// Guests that are interrupted and have no known owner.
     pub unowned: Vec<GuestId>,
 }
 
-pub struct GuestOwner<'a> {
+pub(crate) struct GuestOwner<'a> {
     pub customer: &'a Customer,
     pub guests: GuestEffects,
     pub rule: EffectRule,
@@ -29,7 +29,7 @@ pub struct GuestOwner<'a> {
 
 impl<'a> AffectedCustomers<'a> {
     /// Returns `None` if no customers are configured, and an error if the owners cannot be determined.
-    pub fn from_plan(plan: &Plan, case: &Case, view: &DecisionView<'a>) -> Option<Result<Self, Wait>> {
+    pub(crate) fn from_plan(plan: &Plan, case: &Case, view: &DecisionView<'a>) -> Option<Result<Self, Wait>> {
         view.rules.customers.as_ref().map(|rules| Self::group_by_owner(plan, rules, case, view))
     }
 
@@ -58,7 +58,7 @@ impl<'a> AffectedCustomers<'a> {
     }
 
     /// The owners who get letters.
-    pub fn recipients(&self) -> impl Iterator<Item = &GuestOwner<'a>> {
+    pub(crate) fn recipients(&self) -> impl Iterator<Item = &GuestOwner<'a>> {
         self.owners.values().filter(|GuestOwner { customer, guests, rule }| {
             let promised = customer.notice.is_some() && worst_harm(guests) > GuestHarm::Nothing;
             !rule.announce.is_empty() || customer.all_work || promised
@@ -66,11 +66,11 @@ impl<'a> AffectedCustomers<'a> {
     }
 }
 
-pub fn customer_list<'a>(view: &DecisionView<'a>) -> Result<&'a CustomerList, Wait> {
+pub(crate) fn customer_list<'a>(view: &DecisionView<'a>) -> Result<&'a CustomerList, Wait> {
     view.require_fresh(ReadingSource::Customers, &view.seen.customers).map(|list| &**list)
 }
 
-pub fn rule_for_harm(harm: GuestHarm, rules: &CustomerRules, case: &Case, view: &DecisionView) -> EffectRule {
+pub(crate) fn rule_for_harm(harm: GuestHarm, rules: &CustomerRules, case: &Case, view: &DecisionView) -> EffectRule {
     rules.rule_for(harm, view.case_policy(case).ok().and_then(|policy| policy.customers.as_ref()))
 }
 

@@ -18,7 +18,7 @@ use crate::view::DecisionView;
 
 /// Why a customer holds the work up.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum CustomerHold {
+pub(crate) enum CustomerHold {
     Objection,
     Call,
     Silence(NoAnswerRule),
@@ -27,7 +27,7 @@ pub enum CustomerHold {
 /// # Errors
 /// The work may not begin. Missing answers are reported from `call_before` on, so that the operator has time to
 /// telephone.
-pub fn check_customer_consent(turn: &CaseContext, plan: &Plan) -> Result<(), Wait> {
+pub(crate) fn check_customer_consent(turn: &CaseContext, plan: &Plan) -> Result<(), Wait> {
     let (case, view, schedule) = (&turn.case, turn.view, &turn.case.schedule);
     let (Some(rules), Some(audience)) = (&view.rules.customers, AffectedCustomers::from_plan(plan, case, view)) else {
         return Ok(());
@@ -70,7 +70,7 @@ pub fn check_customer_consent(turn: &CaseContext, plan: &Plan) -> Result<(), Wai
 
 /// The customers who hold the work up. An objection counts even if its customer is missing from the current list or
 /// plan.
-pub fn awaited_customers<'a>(
+pub(crate) fn awaited_customers<'a>(
     audience: &AffectedCustomers<'a>,
     case: &Case,
     view: &DecisionView<'a>,

@@ -24,7 +24,7 @@ use crate::view::DecisionView;
 const REMINDER_GAP: Duration = Duration::from_secs(3600);
 
 /// Writes the letters that are due. `audience` comes from the approved plan, if this turn has one.
-pub fn write_due_letters(
+pub(crate) fn write_due_letters(
     turn: &mut CaseContext,
     update: &MaintenanceUpdate,
     audience: Option<&AffectedCustomers>,
@@ -54,7 +54,7 @@ pub fn write_due_letters(
 }
 
 /// The first letter to each recipient.
-pub fn draft_first_letters(
+pub(crate) fn draft_first_letters(
     update: &MaintenanceUpdate,
     audience: &AffectedCustomers,
     case: &Case,

@@ -12,14 +12,14 @@ use super::{BasicScheduler, counted_nodes, is_moved_by_ha, usable_nodes};
 
 /// What HA will do with the guests of one node.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct HaForecast {
+pub(crate) struct HaForecast {
     pub to: BTreeMap<GuestId, NodeName>,
     /// Guests that HA will silently leave where they are, with the reason.
     pub stalls: BTreeMap<GuestId, String>,
 }
 
 /// Simulates one cycle of the HA manager for the guests on `leaving`. `None` if the scheduler cannot be predicted.
-pub fn forecast_ha_moves(
+pub(crate) fn forecast_ha_moves(
     leaving: &NodeName,
     cluster: &ClusterSnapshot,
     ha: &HaView,

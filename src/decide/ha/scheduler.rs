@@ -11,7 +11,7 @@ use super::forecast::HaForecast;
 use super::{allowed_by_node_rules, ha_resource_id};
 
 /// A model of HA's `basic` scheduler, with the running guests' locations before HA moves any.
-pub struct BasicScheduler<'a> {
+pub(crate) struct BasicScheduler<'a> {
     rules: &'a HaRules,
     /// For each HA guest, its current node and, while it moves, its target.
     places: BTreeMap<GuestId, Vec<&'a NodeName>>,
@@ -21,7 +21,7 @@ pub struct BasicScheduler<'a> {
 impl<'a> BasicScheduler<'a> {
     /// `unmanaged` yields the node of each running guest outside HA. Returns `None` if the datacenter uses another
     /// scheduler, which weighs load that changes by the second.
-    pub fn new(
+    pub(crate) fn new(
         rules: &'a HaRules,
         places: BTreeMap<GuestId, Vec<&'a NodeName>>,
         unmanaged: impl Iterator<Item = &'a NodeName>,
@@ -38,7 +38,7 @@ impl<'a> BasicScheduler<'a> {
     }
 
     /// Simulates one cycle of the HA manager that moves these guests to the `usable` nodes.
-    pub fn distribute_guests(
+    pub(crate) fn distribute_guests(
         &self,
         guests: impl Iterator<Item = (GuestId, GuestKind)>,
         usable: &BTreeSet<&'a NodeName>,

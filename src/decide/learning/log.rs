@@ -25,7 +25,7 @@ const MIGRATION_SECS_MAX: i64 = 7 * 24 * 3600;
 /// does when it exceeds the stream's rate.
 ///
 /// Returns `None` if the migration failed or the log is not a migration's.
-pub fn parse_migration_log(task: &PveTask, ended: Time, log: &TaskLog) -> Option<MeasuredMigration> {
+pub(crate) fn parse_migration_log(task: &PveTask, ended: Time, log: &TaskLog) -> Option<MeasuredMigration> {
     let mut reading = LogParser::default();
     for line in &log.lines {
         let (at, text) = split_timestamp(line);

@@ -5,7 +5,7 @@ use jiff::civil::DateTime;
 
 /// Splits a line into its timestamp, in seconds of the node's local time, and the rest. Only differences between
 /// timestamps are meaningful, and only if the clock was not set back.
-pub fn split_timestamp(line: &str) -> (Option<i64>, &str) {
+pub(crate) fn split_timestamp(line: &str) -> (Option<i64>, &str) {
     const TIMESTAMP_LEN: usize = "2026-01-01 00:00:00".len();
     let Some((stamp, rest)) = line.split_at_checked(TIMESTAMP_LEN) else { return (None, line) };
     match DateTime::strptime("%Y-%m-%d %H:%M:%S", stamp) {
@@ -15,7 +15,7 @@ pub fn split_timestamp(line: &str) -> (Option<i64>, &str) {
 }
 
 /// Parses a size like `80.6 MiB` or `512.0 B`, with or without `/s`. Returns the bytes and the rest of the text.
-pub fn parse_size(text: &str) -> Option<(u64, &str)> {
+pub(crate) fn parse_size(text: &str) -> Option<(u64, &str)> {
     let (number, rest) = text.split_at(text.find(|c: char| !c.is_ascii_digit() && c != '.')?);
     let rest = rest.trim_start_matches(' ');
     let (unit, rest) = rest.split_at(rest.find(|c: char| !c.is_ascii_alphabetic()).unwrap_or(rest.len()));
@@ -26,7 +26,7 @@ pub fn parse_size(text: &str) -> Option<(u64, &str)> {
 }
 
 /// Parses a duration like `1h 2m 3s` or `5s` into seconds.
-pub fn parse_duration_secs(text: &str) -> Option<u64> {
+pub(crate) fn parse_duration_secs(text: &str) -> Option<u64> {
     let mut secs: u64 = 0;
     let mut any = false;
     for word in text.split([' ', ',']).take_while(|word| word.starts_with(|c: char| c.is_ascii_digit())) {

@@ -15,7 +15,7 @@ use crate::view::DecisionView;
 ///
 /// # Errors
 /// A required fact cannot be observed.
-pub fn failback_method(
+pub(crate) fn failback_method(
     id: GuestId,
     guest: &Guest,
     detail: &GuestDetail,

@@ -10,7 +10,7 @@ mod obstacle;
 mod replicas;
 mod targets;
 
-pub use failback::failback_method;
+pub(crate) use failback::failback_method;
 pub use obstacle::MigrationObstacle;
 use pitlane_model::ids::GuestId;
 use pitlane_model::observed::{ClusterSnapshot, Guest, GuestDetail, GuestKind, PowerState};
@@ -18,13 +18,13 @@ use pitlane_model::plan::MoveMethod;
 use pitlane_model::rules::{ContainerPolicy, ImmovablePolicy, Policy};
 use pitlane_model::text::words::format_list;
 use pitlane_model::wait::Wait;
-pub use targets::MigrationTargets;
+pub(crate) use targets::MigrationTargets;
 
 use super::view::DecisionView;
 use super::{ha, placement};
 
 /// The lock of a guest whose memory was saved to disk. Such a guest is off, and is left alone.
-pub const HIBERNATED: &str = "suspended";
+pub(crate) const HIBERNATED: &str = "suspended";
 
 /// How a guest leaves its node in a drain.
 #[derive(Clone, Debug, PartialEq)]

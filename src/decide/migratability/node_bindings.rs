@@ -18,7 +18,7 @@ use crate::view::DecisionView;
 const SNAPSHOT_PRESERVING_STORAGES: [&str; 2] = ["zfspool", "btrfs"];
 
 /// Returns what binds a guest to its node whether it is running or stopped.
-pub fn binding_in_any_state(needs: &GuestNeeds, detail: &GuestDetail) -> Option<MigrationObstacle> {
+pub(crate) fn binding_in_any_state(needs: &GuestNeeds, detail: &GuestDetail) -> Option<MigrationObstacle> {
     if let Some(unmet) = placement::find_binding(needs) {
         return Some(MigrationObstacle::new(unmet.reason, unmet.remedy));
     }
@@ -36,7 +36,7 @@ pub fn binding_in_any_state(needs: &GuestNeeds, detail: &GuestDetail) -> Option<
 ///
 /// # Errors
 /// A storage type matters and cannot be observed.
-pub fn binding_while_running(
+pub(crate) fn binding_while_running(
     needs: &GuestNeeds,
     detail: &GuestDetail,
     survey_node: &NodeName,
@@ -59,7 +59,7 @@ pub fn binding_while_running(
 
 /// The API token cannot check whether other nodes have a local hook script, and without the script the guest does not
 /// start there.
-pub fn hookscript_obstacle(script: &str) -> MigrationObstacle {
+pub(crate) fn hookscript_obstacle(script: &str) -> MigrationObstacle {
     MigrationObstacle::new(
         format!(
             "its hook script {script} is on storage that the nodes do not share, and without it nothing starts elsewhere"

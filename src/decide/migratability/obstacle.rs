@@ -16,12 +16,12 @@ impl MigrationObstacle {
         Self { why: why.into(), help: help.into() }
     }
 
-    pub fn into_wait(self, guest: GuestId) -> Wait {
+    pub(crate) fn into_wait(self, guest: GuestId) -> Wait {
         Wait::Unmovable { guest, help: self.special_help(), why: self.why }
     }
 
     /// Returns `None` if the standard advice applies.
-    pub fn special_help(&self) -> Option<String> {
+    pub(crate) fn special_help(&self) -> Option<String> {
         (!self.help.is_empty()).then(|| self.help.clone())
     }
 }

@@ -9,7 +9,7 @@ use pitlane_model::observed::{GuestDetail, GuestKind, ReplicationJob};
 use super::obstacle::MigrationObstacle;
 
 /// A VM whose replication jobs all fail cannot migrate. A container can still be copied in full to other nodes.
-pub fn failed_replication_obstacle(kind: GuestKind, detail: &GuestDetail) -> Option<MigrationObstacle> {
+pub(crate) fn failed_replication_obstacle(kind: GuestKind, detail: &GuestDetail) -> Option<MigrationObstacle> {
     let failing = detail.replicas.first().filter(|_| {
         kind == GuestKind::Qemu && !detail.local_disks.is_empty() && detail.replicas.iter().all(|job| job.failed > 0)
     })?;
@@ -22,7 +22,7 @@ pub fn failed_replication_obstacle(kind: GuestKind, detail: &GuestDetail) -> Opt
 }
 
 /// Returns why replication keeps a running guest from migrating to `node`.
-pub fn replication_refusal(node: &NodeName, kind: GuestKind, detail: &GuestDetail) -> Option<String> {
+pub(crate) fn replication_refusal(node: &NodeName, kind: GuestKind, detail: &GuestDetail) -> Option<String> {
     if detail.local_disks.is_empty() || detail.replicas.is_empty() {
         return None;
     }
@@ -40,6 +40,6 @@ pub fn replication_refusal(node: &NodeName, kind: GuestKind, detail: &GuestDetai
 }
 
 /// Whether the replication job that a migration to `node` would run first has failed.
-pub fn is_replication_failing_to(node: &NodeName, detail: &GuestDetail) -> bool {
+pub(crate) fn is_replication_failing_to(node: &NodeName, detail: &GuestDetail) -> bool {
     detail.replicas.iter().any(|job| job.failed > 0 && job.target.as_ref() == Some(node))
 }

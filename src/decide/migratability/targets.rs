@@ -14,7 +14,7 @@ use crate::placement::{self, ArrivalMethod, GuestNeeds, NodeOffer, UnmetRequirem
 use crate::view::DecisionView;
 
 /// Checks which of the other nodes can take one guest.
-pub struct MigrationTargets<'a> {
+pub(crate) struct MigrationTargets<'a> {
     needs: GuestNeeds<'a>,
     row: &'a Guest,
     detail: &'a GuestDetail,
@@ -30,7 +30,7 @@ impl<'a> MigrationTargets<'a> {
     ///
     /// # Errors
     /// The cluster cannot be observed.
-    pub fn for_drain(
+    pub(crate) fn for_drain(
         id: GuestId,
         row: &'a Guest,
         detail: &'a GuestDetail,
@@ -50,7 +50,7 @@ impl<'a> MigrationTargets<'a> {
     ///
     /// # Errors
     /// The cluster cannot be observed.
-    pub fn for_failback(
+    pub(crate) fn for_failback(
         id: GuestId,
         row: &'a Guest,
         detail: &'a GuestDetail,
@@ -79,33 +79,33 @@ impl<'a> MigrationTargets<'a> {
 
     /// Adapts the check to a migration by HA, which forces a replicated guest to any node unless it has snapshots. The
     /// verdict checks the host processor separately.
-    pub fn with_ha_migration(mut self) -> Self {
+    pub(crate) fn with_ha_migration(mut self) -> Self {
         (self.moved_by_ha, self.needs.compares_host_processor) = (true, false);
         self
     }
 
     /// Adapts the check to a restart by HA after the guest's next node fails.
-    pub fn with_ha_restart(mut self) -> Self {
+    pub(crate) fn with_ha_restart(mut self) -> Self {
         self.needs.arrival = ArrivalMethod::StartByHa;
         self.with_ha_migration()
     }
 
-    pub fn guest_needs(&self) -> &GuestNeeds<'a> {
+    pub(crate) fn guest_needs(&self) -> &GuestNeeds<'a> {
         &self.needs
     }
 
-    pub fn node_offer(&self, node: &NodeName) -> Option<NodeOffer<'a>> {
+    pub(crate) fn node_offer(&self, node: &NodeName) -> Option<NodeOffer<'a>> {
         let (name, row) = self.cluster.nodes.get_key_value(node)?;
         Some(NodeOffer::from_survey(name, row, self.survey))
     }
 
     /// Returns every other node that cannot take the guest, with the reason.
-    pub fn refusing_nodes(&self) -> BTreeMap<NodeName, MigrationObstacle> {
+    pub(crate) fn refusing_nodes(&self) -> BTreeMap<NodeName, MigrationObstacle> {
         let others = self.cluster.nodes.keys().filter(|node| **node != self.row.node);
         others.filter_map(|node| self.refusal_by_node(node).map(|why| (node.clone(), why))).collect()
     }
 
-    pub fn refusal_by_node(&self, node: &NodeName) -> Option<MigrationObstacle> {
+    pub(crate) fn refusal_by_node(&self, node: &NodeName) -> Option<MigrationObstacle> {
         if let Some(why) = self.detail.refused.get(node).cloned().or_else(|| self.refusal_by_replication(node)) {
             return Some(MigrationObstacle::new(why, ""));
         }
@@ -117,7 +117,7 @@ impl<'a> MigrationTargets<'a> {
 
     /// Returns the requirements that cannot be verified on the node. `snippets_everywhere` means that, by the policy,
     /// every node has the local snippets.
-    pub fn unverified_needs(&self, node: &NodeName, snippets_everywhere: bool) -> Vec<UnmetRequirement> {
+    pub(crate) fn unverified_needs(&self, node: &NodeName, snippets_everywhere: bool) -> Vec<UnmetRequirement> {
         let mut needs = self.needs.clone();
         needs.local_snippets.retain(|_| !snippets_everywhere);
         self.node_offer(node).map_or_else(Vec::new, |offer| placement::find_doubts(&needs, &offer))

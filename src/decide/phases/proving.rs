@@ -42,7 +42,7 @@ pub(super) fn run_proving(turn: &mut CaseContext) -> Result<Phase, Wait> {
 }
 
 /// Restarts the soak, or the wait for a clean Ceph, after a gap in observation.
-pub fn reset_soak_timer(case: &mut Case) {
+pub(crate) fn reset_soak_timer(case: &mut Case) {
     if let Phase::Proving { good_since: since, .. } | Phase::GivingBack { clean_since: since, .. } = &mut case.phase {
         *since = None;
     }
@@ -205,7 +205,7 @@ pub(super) fn return_to_technician(turn: &mut CaseContext, why: &str) -> Option<
 }
 
 /// The current result of every check of the proof, for display. The decision itself stops at the first failure.
-pub fn proof_check_results(turn: &CaseContext) -> Vec<ProofCheckStatus> {
+pub(crate) fn proof_check_results(turn: &CaseContext) -> Vec<ProofCheckStatus> {
     let Phase::Proving { cancelled, .. } = &turn.case.phase else { return Vec::new() };
     let Ok(policy) = turn.view.case_policy(&turn.case) else { return Vec::new() };
     let about_the_part = |check: &ProofCheck| matches!(check, ProofCheck::AlertsClear | ProofCheck::SensorsOk);

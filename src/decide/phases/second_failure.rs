@@ -16,7 +16,7 @@ use crate::view::DecisionView;
 ///
 /// # Errors
 /// The cluster or Ceph is not observed.
-pub fn find_second_failure(case: &Case, view: &DecisionView) -> Result<Option<Wait>, Wait> {
+pub(crate) fn find_second_failure(case: &Case, view: &DecisionView) -> Result<Option<Wait>, Wait> {
     let cluster = view.cluster()?;
     // A node that another case holds is no failure; the budget allowed it.
     let ours = view.nodes_held_by_other_cases(&case.node);

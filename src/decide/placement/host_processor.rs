@@ -10,7 +10,7 @@ use super::{ArrivalMethod, GuestNeeds, NodeOffer, UnmetRequirement};
 /// The most features that a reason names; the rest are only counted.
 const NAMED_FEATURES_MAX: usize = 3;
 
-pub fn check_host_processor(guest: &GuestNeeds, node: &NodeOffer) -> Option<UnmetRequirement> {
+pub(crate) fn check_host_processor(guest: &GuestNeeds, node: &NodeOffer) -> Option<UnmetRequirement> {
     let is_live = guest.arrival == ArrivalMethod::LiveMigration;
     if !is_live || !guest.compares_host_processor || !sees_host_processor(guest.requirements) {
         return None;
@@ -37,13 +37,13 @@ pub fn check_host_processor(guest: &GuestNeeds, node: &NodeOffer) -> Option<Unme
     })
 }
 
-pub fn sees_host_processor(requirements: &GuestRequirements) -> bool {
+pub(crate) fn sees_host_processor(requirements: &GuestRequirements) -> bool {
     matches!(requirements.cpu.as_deref(), Some("host" | "max"))
 }
 
 /// The features that a guest sees on `source` and would certainly miss on `target`. Between equal models only
 /// instruction sets count, which microcode or the BIOS can disable; other differences mostly come from the kernels.
-pub fn missing_features<'a>(source: &'a NodeCapabilities, target: &'a NodeCapabilities) -> Vec<&'a str> {
+pub(crate) fn missing_features<'a>(source: &'a NodeCapabilities, target: &'a NodeCapabilities) -> Vec<&'a str> {
     let is_same_model = !source.model.is_empty() && source.model == target.model;
     let mut missing = missing_visible_flags(source, target);
     missing.retain(|flag| !is_same_model || is_instruction_set(flag));
@@ -55,7 +55,7 @@ pub(super) fn missing_visible_flags<'a>(source: &'a NodeCapabilities, target: &'
 }
 
 /// Formats flags as in `the processor features avx2, bmi1, bmi2 and 4 more`.
-pub fn describe_features(flags: &[&str]) -> String {
+pub(crate) fn describe_features(flags: &[&str]) -> String {
     match flags {
         [one] => format!("the processor feature {one}"),
         few if few.len() <= NAMED_FEATURES_MAX => format!("the processor features {}", few.join(", ")),

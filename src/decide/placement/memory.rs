@@ -16,7 +16,7 @@ const USE_PARTS: u64 = 8;
 
 /// A node's free memory under both limits, in bytes. A negative value means that it is already too full.
 #[derive(Clone, Debug)]
-pub struct MemoryRoom {
+pub(crate) struct MemoryRoom {
     by_size: i128,
     by_use: i128,
     /// An extra margin for plans: [`MemoryUse::steady`] minus the last reading.
@@ -29,7 +29,7 @@ pub struct MemoryRoom {
 
 /// What a guest takes of each limit, in bytes.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct MemoryDemand {
+pub(crate) struct MemoryDemand {
     pub by_size: u64,
     pub by_use: u64,
 }
@@ -37,7 +37,7 @@ pub struct MemoryDemand {
 impl MemoryDemand {
     /// The demand of a guest on a node other than its home node. It may grow there, so its full share counts even if it
     /// uses less.
-    pub fn for_arrival(kind: GuestKind, configured: u64, used: u64, packing: &PackingRules) -> Self {
+    pub(crate) fn for_arrival(kind: GuestKind, configured: u64, used: u64, packing: &PackingRules) -> Self {
         let part = (configured / USE_PARTS).max(1);
         let used = used.div_ceil(part).saturating_mul(part).min(configured);
         let cost = share_of_size_limit(kind, configured, packing).max(packing.memory_cost(kind, used));
@@ -45,19 +45,19 @@ impl MemoryDemand {
     }
 
     /// The demand of a guest that returns to its home node. Only its real use has to fit there, as it did before.
-    pub fn for_return(guest: &Guest, packing: &PackingRules) -> Self {
+    pub(crate) fn for_return(guest: &Guest, packing: &PackingRules) -> Self {
         Self { by_use: guest.memory_used, ..Self::for_arrival(guest.kind, guest.memory, guest.memory_used, packing) }
     }
 }
 
 /// What a running guest counts against the limit by size, overhead included.
-pub fn share_of_size_limit(kind: GuestKind, configured: u64, packing: &PackingRules) -> u64 {
+pub(crate) fn share_of_size_limit(kind: GuestKind, configured: u64, packing: &PackingRules) -> u64 {
     packing.memory_cost(kind, (configured as f64 / packing.memory_overcommit) as u64)
 }
 
 impl MemoryRoom {
     /// The node's free memory before its guests are deducted with [`MemoryRoom::count_resident`].
-    pub fn new(capacity: NodeCapacity, measured: Option<&MemoryUse>, packing: &PackingRules) -> Self {
+    pub(crate) fn new(capacity: NodeCapacity, measured: Option<&MemoryUse>, packing: &PackingRules) -> Self {
         let reported = MemoryUse::from_capacity(capacity);
         let MemoryUse { bytes, steady, host, .. } = *measured.unwrap_or(&reported);
         let held = bytes.saturating_sub(packing.reclaimable_memory);
@@ -79,39 +79,39 @@ impl MemoryRoom {
     }
 
     /// Deducts a guest that runs on the node, from the limit by size only: its use is already in the node's figure.
-    pub fn count_resident(&mut self, share: u64) {
+    pub(crate) fn count_resident(&mut self, share: u64) {
         self.by_size -= i128::from(share);
     }
 
-    pub fn reserve_memory(&mut self, demand: MemoryDemand) {
+    pub(crate) fn reserve_memory(&mut self, demand: MemoryDemand) {
         self.by_size -= i128::from(demand.by_size);
         self.by_use -= i128::from(demand.by_use);
     }
 
     /// Raises the limit by size to at least `sizes`, so that a node takes back its guests even if it was overcommitted
     /// before the drain.
-    pub fn allow_at_least(&mut self, sizes: u64) {
+    pub(crate) fn allow_at_least(&mut self, sizes: u64) {
         let more = (i128::from(sizes) - self.limit).max(0);
         self.limit += more;
         self.by_size += more;
     }
 
     /// The most that the guests' configured sizes may add up to.
-    pub fn size_limit(&self) -> i128 {
+    pub(crate) fn size_limit(&self) -> i128 {
         self.limit
     }
 
-    pub fn left_by_size(&self) -> i128 {
+    pub(crate) fn left_by_size(&self) -> i128 {
         self.by_size
     }
 
     /// The memory that a plan may assign to arriving guests.
-    pub fn available_for_plan(&self) -> i128 {
+    pub(crate) fn available_for_plan(&self) -> i128 {
         self.by_size + self.free_beyond_size_limit().min(0)
     }
 
     /// How much more is really free than the limit by size allows. Negative if real use is the lower limit.
-    pub fn free_beyond_size_limit(&self) -> i128 {
+    pub(crate) fn free_beyond_size_limit(&self) -> i128 {
         let exact = self.by_use - self.by_size;
         if exact < 0 { exact - self.rounding } else { (exact - self.rounding).max(0) }
     }
@@ -119,20 +119,20 @@ impl MemoryRoom {
     /// The limit up to which the planner may fill this node, if at most `most_arriving` bytes can arrive. Real use
     /// counts only if it can matter, so that on a spacious cluster the plan depends on the configuration alone and
     /// stays the same in every turn.
-    pub fn limit_for_plan(&self, most_arriving: u64) -> i128 {
+    pub(crate) fn limit_for_plan(&self, most_arriving: u64) -> i128 {
         let has_room_for_all = self.by_use - self.rounding >= i128::from(most_arriving);
         self.limit + if has_room_for_all { 0 } else { self.free_beyond_size_limit().min(0) }
     }
 
     /// The bytes that are missing for this demand; `None` if it fits.
-    pub fn missing_bytes(&self, demand: MemoryDemand) -> Option<u64> {
+    pub(crate) fn missing_bytes(&self, demand: MemoryDemand) -> Option<u64> {
         let short = (i128::from(demand.by_size) - self.by_size).max(i128::from(demand.by_use) - self.by_use);
         u64::try_from(short).ok().filter(|short| *short > 0)
     }
 
     /// For example `memory: 512 MiB short, with 60.0 GiB of 62.0 GiB assigned to guests and 12.0 GiB of 64.0 GiB in
     /// use`.
-    pub fn describe_shortfall(&self, mib: i128) -> String {
+    pub(crate) fn describe_shortfall(&self, mib: i128) -> String {
         let bytes = |amount: i128| format_size(u64::try_from(amount).unwrap_or(0));
         format!(
             "memory: {mib} MiB short, with {} of {} assigned to guests and {} of {} in use",
@@ -144,7 +144,7 @@ impl MemoryRoom {
     }
 
     /// A clause for a remedy, naming the setting that may make room for a guest that uses `guest_uses` bytes.
-    pub fn setting_that_may_help(&self, guest_uses: u64) -> Option<&'static str> {
+    pub(crate) fn setting_that_may_help(&self, guest_uses: u64) -> Option<&'static str> {
         let host_uses_more_than_reserved =
             self.free_beyond_size_limit() < -i128::from(self.total / HEADROOM_PARTS) - self.rounding;
         if host_uses_more_than_reserved {

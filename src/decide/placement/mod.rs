@@ -18,7 +18,7 @@ mod machine_revision;
 mod mappings;
 pub mod memory;
 mod needs;
-pub mod proxmox_version;
+pub(crate) mod proxmox_version;
 pub mod storages;
 #[cfg(test)]
 mod tests;
@@ -26,7 +26,7 @@ mod threads;
 mod visible_flags;
 mod volume_owner;
 
-pub use needs::{ArrivalMethod, GuestNeeds, NodeOffer};
+pub(crate) use needs::{ArrivalMethod, GuestNeeds, NodeOffer};
 use pitlane_model::ids::NodeName;
 
 /// Checks for what ties a guest to its node, whatever the other nodes offer.
@@ -48,7 +48,7 @@ const REQUIREMENTS: [fn(&GuestNeeds, &NodeOffer) -> Option<UnmetRequirement>; 9]
 
 /// A requirement that is not met, or may not be.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct UnmetRequirement {
+pub(crate) struct UnmetRequirement {
     /// For a binding, a full clause about the guest. Otherwise a phrase that follows the node's name: `has no bridge
     /// vmbr7`.
     pub reason: String,
@@ -68,22 +68,22 @@ impl UnmetRequirement {
     }
 
     /// Prefixes the reason with the node's name.
-    pub fn with_node_name(self, node: &NodeName) -> Self {
+    pub(crate) fn with_node_name(self, node: &NodeName) -> Self {
         Self { reason: format!("{node} {}", self.reason), ..self }
     }
 }
 
 /// Why no other node can take the guest.
-pub fn find_binding(guest: &GuestNeeds) -> Option<UnmetRequirement> {
+pub(crate) fn find_binding(guest: &GuestNeeds) -> Option<UnmetRequirement> {
     BINDINGS.iter().find_map(|check| check(guest))
 }
 
 /// Why the guest would not run on this node.
-pub fn find_obstacle(guest: &GuestNeeds, node: &NodeOffer) -> Option<UnmetRequirement> {
+pub(crate) fn find_obstacle(guest: &GuestNeeds, node: &NodeOffer) -> Option<UnmetRequirement> {
     REQUIREMENTS.iter().filter_map(|check| check(guest, node)).find(|unmet| unmet.is_certain)
 }
 
 /// The requirements that this node may not meet, where pitlane cannot tell.
-pub fn find_doubts(guest: &GuestNeeds, node: &NodeOffer) -> Vec<UnmetRequirement> {
+pub(crate) fn find_doubts(guest: &GuestNeeds, node: &NodeOffer) -> Vec<UnmetRequirement> {
     REQUIREMENTS.iter().filter_map(|check| check(guest, node)).filter(|unmet| !unmet.is_certain).collect()
 }

@@ -12,7 +12,7 @@ use pitlane_model::recovery::{ClusterSetup, GuestRecoveryInfo};
 
 /// How the guest would get to the other node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ArrivalMethod {
+pub(crate) enum ArrivalMethod {
     LiveMigration,
     /// A container that restarts there, or a stopped guest that its owner may start there.
     OfflineMigration,
@@ -24,7 +24,7 @@ pub enum ArrivalMethod {
 }
 
 #[derive(Clone, Debug)]
-pub struct GuestNeeds<'a> {
+pub(crate) struct GuestNeeds<'a> {
     pub id: GuestId,
     pub kind: GuestKind,
     pub arrival: ArrivalMethod,
@@ -49,7 +49,7 @@ pub struct GuestNeeds<'a> {
 
 /// A CD image on storage that the nodes do not share, or the node's own drive.
 #[derive(Clone, Copy, Debug)]
-pub struct LocalCd<'a> {
+pub(crate) struct LocalCd<'a> {
     pub image: &'a str,
     /// The drive that holds the image; `None` if it is not known to be in one.
     pub drive: Option<&'a str>,
@@ -57,7 +57,7 @@ pub struct LocalCd<'a> {
 }
 
 #[derive(Clone, Copy, Debug)]
-pub struct NodeOffer<'a> {
+pub(crate) struct NodeOffer<'a> {
     pub name: &'a NodeName,
     pub row: &'a NodeStatus,
     /// `None` if the node's processor, packages and bridges are unknown.
@@ -66,7 +66,7 @@ pub struct NodeOffer<'a> {
 
 impl<'a> GuestNeeds<'a> {
     /// The hook script is left out, because the policy decides whether such a guest moves (`decide::way`).
-    pub fn for_migration(id: GuestId, row: &'a Guest, detail: &'a GuestDetail, source: NodeOffer<'a>) -> Self {
+    pub(crate) fn for_migration(id: GuestId, row: &'a Guest, detail: &'a GuestDetail, source: NodeOffer<'a>) -> Self {
         let is_live = row.kind == GuestKind::Qemu && detail.current_power(row.power) != PowerState::Stopped;
         let is_shared = |volume: &str| source.row.storages.get(storage_of(volume)).is_some_and(|one| one.shared);
         let snippets = files_with_role(&detail.requirements, FileRole::CloudInitSnippet);
@@ -97,7 +97,7 @@ impl<'a> GuestNeeds<'a> {
     }
 
     /// The needs for a start on the guest's existing disks. `arrival` is one of the two starts after a failure.
-    pub fn for_recovery(
+    pub(crate) fn for_recovery(
         recovery_info: &'a GuestRecoveryInfo,
         cluster: &'a ClusterSetup,
         arrival: ArrivalMethod,
@@ -136,18 +136,18 @@ impl<'a> GuestNeeds<'a> {
         }
     }
 
-    pub fn is_after_failure(&self) -> bool {
+    pub(crate) fn is_after_failure(&self) -> bool {
         matches!(self.arrival, ArrivalMethod::StartByHand | ArrivalMethod::StartByHa)
     }
 }
 
 impl<'a> NodeOffer<'a> {
-    pub fn from_survey(name: &'a NodeName, row: &'a NodeStatus, survey: Option<&'a NodeSurvey>) -> Self {
+    pub(crate) fn from_survey(name: &'a NodeName, row: &'a NodeStatus, survey: Option<&'a NodeSurvey>) -> Self {
         Self { name, row, machine: survey.and_then(|survey| survey.machines.get(name)?.last_value()) }
     }
 
     /// `None` if the processor's features are unknown.
-    pub fn known_processor(&self) -> Option<&'a NodeCapabilities> {
+    pub(crate) fn known_processor(&self) -> Option<&'a NodeCapabilities> {
         self.machine.filter(|machine| !machine.flags.is_empty())
     }
 }

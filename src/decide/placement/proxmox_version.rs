@@ -12,13 +12,13 @@ pub(super) fn check_proxmox_version(guest: &GuestNeeds, node: &NodeOffer) -> Opt
 }
 
 /// Why a running virtual machine must not migrate from `source` to `target`.
-pub fn version_conflict(source: &NodeCapabilities, target: &NodeCapabilities) -> Option<String> {
+pub(crate) fn version_conflict(source: &NodeCapabilities, target: &NodeCapabilities) -> Option<String> {
     is_older_release(&target.version, &source.version)
         .then(|| format!("runs Proxmox {}, older than {}", target.version, source.version))
 }
 
 /// Compares only major and minor version: within `9.2`, guests migrate in both directions.
-pub fn is_older_release(one: &str, other: &str) -> bool {
+pub(crate) fn is_older_release(one: &str, other: &str) -> bool {
     let numbers = |text: &str| -> Option<(u32, u32)> {
         let mut parts = text.split('.');
         Some((parts.next()?.parse().ok()?, parts.next()?.parse().ok()?))

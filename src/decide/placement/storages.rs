@@ -37,17 +37,17 @@ pub(super) fn check_storages_active(guest: &GuestNeeds, node: &NodeOffer) -> Opt
 
 /// Whether the node has this storage but cannot use it. The cluster's list shows that only after five minutes; the node
 /// itself reports it at once.
-pub fn is_storage_down(node: &NodeOffer, storage: &str) -> bool {
+pub(crate) fn is_storage_down(node: &NodeOffer, storage: &str) -> bool {
     let by_the_node = || node.machine.is_some_and(|machine| machine.storages_down.contains(storage));
     node.row.storages.get(storage).is_some_and(|listed| listed.inactive || by_the_node())
 }
 
 /// The storages that the cluster's list shows as usable on this node.
-pub fn active_storages(row: &NodeStatus) -> BTreeSet<&str> {
+pub(crate) fn active_storages(row: &NodeStatus) -> BTreeSet<&str> {
     row.storages.iter().filter(|(_, storage)| !storage.inactive).map(|(name, _)| name.as_str()).collect()
 }
 
 /// Whether the node's storage rows are meaningful. They are all unknown if it is offline or its status daemon hangs.
-pub fn is_reporting(row: &NodeStatus) -> bool {
+pub(crate) fn is_reporting(row: &NodeStatus) -> bool {
     row.online && row.capacity.is_some()
 }

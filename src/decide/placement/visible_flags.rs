@@ -110,10 +110,10 @@ const INSTRUCTION_SETS: [&str; 20] = [
     "xsave",
 ];
 
-pub fn is_visible_to_guests(flag: &str) -> bool {
+pub(crate) fn is_visible_to_guests(flag: &str) -> bool {
     !KERNEL_FLAGS.contains(&flag) && !HOST_MANAGEMENT_FLAGS.contains(&flag)
 }
 
-pub fn is_instruction_set(flag: &str) -> bool {
+pub(crate) fn is_instruction_set(flag: &str) -> bool {
     INSTRUCTION_SETS.iter().any(|set| flag.starts_with(set))
 }

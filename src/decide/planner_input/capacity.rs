@@ -16,7 +16,7 @@ use crate::placement::memory::{self, MemoryDemand, MemoryRoom};
 use crate::view::DecisionView;
 
 /// The targets of guests that are moving, whoever moves them. They count on both nodes until they have arrived.
-pub fn moves_in_progress(view: &DecisionView) -> BTreeMap<GuestId, NodeName> {
+pub(crate) fn moves_in_progress(view: &DecisionView) -> BTreeMap<GuestId, NodeName> {
     let mut all = BTreeMap::new();
     for (id, debt) in view.state.cases.iter().flat_map(|case| &case.owed.guests) {
         match &debt.at {
@@ -38,7 +38,7 @@ pub fn moves_in_progress(view: &DecisionView) -> BTreeMap<GuestId, NodeName> {
 
 /// The resources that a guest needs on its target.
 #[derive(Clone, Debug)]
-pub struct ResourceNeed {
+pub(crate) struct ResourceNeed {
     pub memory: MemoryDemand,
     pub cpus: u32,
     /// Bytes needed on each local storage.
@@ -46,12 +46,22 @@ pub struct ResourceNeed {
 }
 
 /// What `guest` needs on its target when it leaves by this method.
-pub fn need_on_target(guest: &Guest, detail: &GuestDetail, how: MoveMethod, packing: &PackingRules) -> ResourceNeed {
+pub(crate) fn need_on_target(
+    guest: &Guest,
+    detail: &GuestDetail,
+    how: MoveMethod,
+    packing: &PackingRules,
+) -> ResourceNeed {
     need_with_memory(arrival_memory_demand(guest, packing), guest, detail, how)
 }
 
 /// What `guest` needs on its home node when it returns.
-pub fn need_at_home(guest: &Guest, detail: &GuestDetail, how: MoveMethod, packing: &PackingRules) -> ResourceNeed {
+pub(crate) fn need_at_home(
+    guest: &Guest,
+    detail: &GuestDetail,
+    how: MoveMethod,
+    packing: &PackingRules,
+) -> ResourceNeed {
     need_with_memory(MemoryDemand::for_return(guest, packing), guest, detail, how)
 }
 
@@ -61,7 +71,7 @@ fn need_with_memory(memory: MemoryDemand, guest: &Guest, detail: &GuestDetail, h
 }
 
 /// The bytes that a move copies to each local storage. A replica already occupies its space, and is not counted.
-pub fn disk_bytes_by_storage(detail: &GuestDetail) -> BTreeMap<String, u64> {
+pub(crate) fn disk_bytes_by_storage(detail: &GuestDetail) -> BTreeMap<String, u64> {
     let mut disks = BTreeMap::new();
     for (volume, bytes) in detail.disks_to_copy() {
         let storage = storage_of(volume).to_owned();
@@ -72,7 +82,7 @@ pub fn disk_bytes_by_storage(detail: &GuestDetail) -> BTreeMap<String, u64> {
 
 /// A node's free capacity.
 #[derive(Clone, Debug)]
-pub struct NodeRoom {
+pub(crate) struct NodeRoom {
     pub memory: MemoryRoom,
     /// The node's vCPU limit, in hundredths of a vCPU. `cpus` is what is left of it.
     pub cpus_max: i128,
@@ -81,18 +91,18 @@ pub struct NodeRoom {
 }
 
 /// The nodes that can accept guests, with their free capacity.
-pub type NodeRooms = BTreeMap<NodeName, NodeRoom>;
+pub(crate) type NodeRooms = BTreeMap<NodeName, NodeRoom>;
 /// The nodes that cannot accept guests, with the reason.
-pub type ClosedNodes = BTreeMap<NodeName, String>;
+pub(crate) type ClosedNodes = BTreeMap<NodeName, String>;
 
 /// The memory that a running guest takes on the node that it moves to.
-pub fn arrival_memory_demand(guest: &Guest, packing: &PackingRules) -> MemoryDemand {
+pub(crate) fn arrival_memory_demand(guest: &Guest, packing: &PackingRules) -> MemoryDemand {
     MemoryDemand::for_arrival(guest.kind, guest.memory, guest.memory_used, packing)
 }
 
 /// The nodes that can accept guests from `leaving`, with their free capacity, and those that cannot, with the reason.
 /// Guests that are moving to a node already count there in full.
-pub fn target_rooms(leaving: &NodeName, view: &DecisionView) -> Result<(NodeRooms, ClosedNodes), Wait> {
+pub(crate) fn target_rooms(leaving: &NodeName, view: &DecisionView) -> Result<(NodeRooms, ClosedNodes), Wait> {
     let mut rooms = NodeRooms::new();
     let mut closed = ClosedNodes::new();
     let taken_by_others = view.nodes_held_by_other_cases(leaving);
@@ -116,7 +126,7 @@ pub fn target_rooms(leaving: &NodeName, view: &DecisionView) -> Result<(NodeRoom
 
 /// A node's free capacity for returning guests, or why it accepts none. It takes back what it ran before, even if it
 /// was overcommitted then; only memory that is really in use can keep a guest out.
-pub fn room_at_home(node: &NodeName, view: &DecisionView) -> Result<Result<NodeRoom, String>, Wait> {
+pub(crate) fn room_at_home(node: &NodeName, view: &DecisionView) -> Result<Result<NodeRoom, String>, Wait> {
     let mut room = match free_capacity(node, guests_by_node(view)?.get(node), view)? {
         Ok(room) => room,
         closed => return Ok(closed),
@@ -216,7 +226,7 @@ fn guests_by_node<'a>(view: &DecisionView<'a>) -> Result<BTreeMap<NodeName, Node
 
 impl NodeRoom {
     /// Why the node has no room for `need`; `None` if it fits.
-    pub fn refusal_reason(&self, need: &ResourceNeed) -> Option<String> {
+    pub(crate) fn refusal_reason(&self, need: &ResourceNeed) -> Option<String> {
         // A stopped guest needs no memory and no vCPUs, however full the node is.
         let runs = need.memory.by_size > 0;
         if let Some(short) = self.memory.missing_bytes(need.memory).filter(|_| runs) {
@@ -235,7 +245,7 @@ impl NodeRoom {
         None
     }
 
-    pub fn reserve_capacity(&mut self, need: &ResourceNeed) {
+    pub(crate) fn reserve_capacity(&mut self, need: &ResourceNeed) {
         self.memory.reserve_memory(need.memory);
         self.cpus -= i128::from(need.cpus) * 100;
         self.reserve_disk_space(&need.disks);

@@ -11,7 +11,7 @@ mod real_memory_use;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-pub use capacity::{
+pub(crate) use capacity::{
     ClosedNodes, NodeRoom, NodeRooms, ResourceNeed, moves_in_progress, need_at_home, need_on_target, room_at_home,
     target_rooms,
 };
@@ -26,7 +26,7 @@ use super::view::DecisionView;
 
 /// Which guests move, and where they may go.
 #[derive(Clone, Debug, Default)]
-pub struct PlacementRequest {
+pub(crate) struct PlacementRequest {
     /// The node to be emptied. If `None`, the guests return to their [`PlacementRequest::homes`].
     pub leaving: Option<NodeName>,
     /// Guests that move, how, and who moves them. All others stay where they are.
@@ -50,7 +50,7 @@ pub struct PlacementRequest {
 
 /// How a guest leaves its node, as far as placement is concerned.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum GuestDeparture {
+pub(crate) enum GuestDeparture {
     Ours(MoveMethod),
     /// HA moves the guest to one of these nodes.
     Ha(BTreeSet<NodeName>),
@@ -62,7 +62,7 @@ pub enum GuestDeparture {
 
 /// The cluster as two planner instances with the same nodes and guests, and the mapping from their indices to names.
 #[derive(Clone, Debug)]
-pub struct LivePlanInput {
+pub(crate) struct LivePlanInput {
     /// The instance without figures that vary between readings. It alone determines where guests go.
     placing: PlannerInstance,
     /// The instance with current readings, used to time the moves.
@@ -79,7 +79,7 @@ pub struct LivePlanInput {
 
 /// The planner's result, with guest ids and node names.
 #[derive(Clone, Debug, Default)]
-pub struct GuestPlacement {
+pub(crate) struct GuestPlacement {
     /// The moves in the order in which they may start. HA's guests are included, running moves are not.
     pub hops: Vec<PlacedMove>,
     /// Guests without a target, with each node's reason for refusing them.
@@ -93,7 +93,7 @@ pub struct GuestPlacement {
 
 /// One move of a placement.
 #[derive(Clone, Debug, PartialEq)]
-pub struct PlacedMove {
+pub(crate) struct PlacedMove {
     pub guest: GuestId,
     pub to: NodeName,
     /// Guests whose moves end before this one begins.
@@ -109,7 +109,7 @@ pub struct PlacedMove {
 ///
 /// # Errors
 /// Something that it needs is not observed, or the planner's own check rejected its result.
-pub fn place_guests(request: &PlacementRequest, view: &DecisionView) -> Result<GuestPlacement, Wait> {
+pub(crate) fn place_guests(request: &PlacementRequest, view: &DecisionView) -> Result<GuestPlacement, Wait> {
     let mut live = LivePlanInput::from_request(request, view)?;
     let quick = live.run_planner()?;
     // Only a crowded cluster needs the long search; the quick one is enough for most.

@@ -26,7 +26,7 @@ pub(super) fn check_budgets(q: &CheckContext) -> VerdictCheck {
 ///
 /// # Errors
 /// The facts needed are not observed.
-pub fn blocking_budgets(case: &Case, view: &DecisionView) -> Result<Vec<Wait>, Wait> {
+pub(crate) fn blocking_budgets(case: &Case, view: &DecisionView) -> Result<Vec<Wait>, Wait> {
     Ok(evaluate_budgets(&case.node, Some(case), view)?.reasons)
 }
 

@@ -38,7 +38,7 @@ fn evaluate_channels(q: &CheckContext) -> Result<CheckResult, Wait> {
 ///
 /// # Errors
 /// The cluster is not observed.
-pub fn channels_on<'a>(node: &NodeName, view: &DecisionView<'a>) -> Result<Vec<&'a ChannelName>, Wait> {
+pub(crate) fn channels_on<'a>(node: &NodeName, view: &DecisionView<'a>) -> Result<Vec<&'a ChannelName>, Wait> {
     let cluster = view.cluster()?;
     let here = |home: &ChannelHost| match home {
         ChannelHost::Node(home) => home == node,

@@ -35,18 +35,18 @@ impl CheckResult {
         Self { reading: reading.into(), reasons: Vec::new(), warnings: Vec::new() }
     }
 
-    pub fn add_blocker(&mut self, reason: Wait) {
+    pub(crate) fn add_blocker(&mut self, reason: Wait) {
         self.reasons.push(reason);
     }
 
-    pub fn add_warning(&mut self, reason: Wait) {
+    pub(crate) fn add_warning(&mut self, reason: Wait) {
         self.warnings.push(reason);
     }
 }
 
 impl CheckContext<'_> {
     /// Turns a check's result into a named check with the age of its source. An error becomes "unknown".
-    pub fn finish_check<T>(
+    pub(crate) fn finish_check<T>(
         &self,
         name: CheckName,
         source: &Seen<T>,
@@ -73,7 +73,7 @@ impl CheckContext<'_> {
     }
 
     /// A check that does not apply. `reading` says why.
-    pub fn not_applicable(&self, name: CheckName, reading: &str) -> VerdictCheck {
+    pub(crate) fn not_applicable(&self, name: CheckName, reading: &str) -> VerdictCheck {
         VerdictCheck {
             name,
             answer: CheckAnswer::NotApplicable,
@@ -84,12 +84,12 @@ impl CheckContext<'_> {
     }
 
     /// The debts of every case for this node, including cases other than the one being checked.
-    pub fn debts_for_node(&self) -> impl Iterator<Item = &Owed> {
+    pub(crate) fn debts_for_node(&self) -> impl Iterator<Item = &Owed> {
         let stored = self.view.state.cases.iter().filter(|case| &case.node == self.node);
         self.case.into_iter().chain(stored).map(|case| &case.owed)
     }
 
-    pub fn plan_result(&self) -> Result<&PlanWithProblems, Wait> {
+    pub(crate) fn plan_result(&self) -> Result<&PlanWithProblems, Wait> {
         self.planned.as_ref().map_err(Wait::clone)
     }
 }

@@ -24,7 +24,7 @@ use crate::resolve::unknown_domain;
 use crate::view::{DecisionView, HostFlagOwner};
 
 /// Runs every check that applies, and returns the verdict with its plan, which only sets noout.
-pub fn judge_in_place(case: &Case, view: &DecisionView) -> (Verdict, Result<(Plan, InPlaceRepair), Wait>) {
+pub(crate) fn judge_in_place(case: &Case, view: &DecisionView) -> (Verdict, Result<(Plan, InPlaceRepair), Wait>) {
     let unplanned = Wait::CannotSee { source: ReadingSource::Guest, why: UnseenReason::NotAsked };
     let q = CheckContext { node: &case.node, case: Some(case), view, planned: Err(unplanned) };
     let disks = find_disks_to_service(case, view);

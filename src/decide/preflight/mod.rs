@@ -27,8 +27,8 @@ mod redundancy;
 mod storage;
 mod window;
 
-pub use budgets::blocking_budgets;
-pub use channel::channels_on;
+pub(crate) use budgets::blocking_budgets;
+pub(crate) use channel::channels_on;
 use context::CheckContext;
 pub(super) use in_place::judge_in_place;
 use pitlane_model::case::Case;
@@ -43,7 +43,7 @@ use super::plan::{PlanWithProblems, plan_drain};
 use super::view::DecisionView;
 
 /// Runs every check for `node`, and returns the verdict with its plan.
-pub fn verdict_and_plan(
+pub(crate) fn verdict_and_plan(
     node: &NodeName,
     case: Option<&Case>,
     policy: &Policy,

@@ -11,7 +11,7 @@ use super::commands;
 use super::facts::RecoveryFacts;
 
 /// The commands for root on `node`, to be run once the guest's configuration file is there.
-pub fn adjustment_commands(
+pub(crate) fn adjustment_commands(
     restore: &GuestRestore,
     node: &NodeName,
     outage: &Outage,
@@ -117,13 +117,13 @@ impl GuestAdjuster<'_> {
 }
 
 /// A storage that a guest serves counts although it is inactive, because the plan waits for that guest.
-pub fn has_storage(node: &NodeName, storage: &str, loss: &LostResources, facts: &RecoveryFacts) -> bool {
+pub(crate) fn has_storage(node: &NodeName, storage: &str, loss: &LostResources, facts: &RecoveryFacts) -> bool {
     let row = facts.nodes.get(node).and_then(|node| node.storages.get(storage));
     row.is_some_and(|row| !row.inactive || facts.servers.contains_key(storage)) && !loss.storages.contains(storage)
 }
 
 /// The commands that attach these disks under their old keys, with their old options.
-pub fn attach_commands<'d>(
+pub(crate) fn attach_commands<'d>(
     recovery_info: &GuestRecoveryInfo,
     disks: impl IntoIterator<Item = &'d GuestDisk>,
 ) -> Vec<String> {
@@ -142,13 +142,13 @@ pub fn attach_commands<'d>(
     if is_container { with_protection_lifted(recovery_info, commands.collect()) } else { commands.collect() }
 }
 
-pub fn eject_command(recovery_info: &GuestRecoveryInfo, drive: &str) -> String {
+pub(crate) fn eject_command(recovery_info: &GuestRecoveryInfo, drive: &str) -> String {
     format!("qm set {} --{} none,media=cdrom", recovery_info.guest, shell_word(drive))
 }
 
 /// A command that empties a restored machine's CD drives, except the cloud-init drive and the `kept` images. A backup
 /// may name images that are on another node or were deleted since.
-pub fn eject_images_command<'i>(id: &str, kept: impl IntoIterator<Item = &'i String>) -> String {
+pub(crate) fn eject_images_command<'i>(id: &str, kept: impl IntoIterator<Item = &'i String>) -> String {
     let kept: String = kept.into_iter().map(|image| format!(" -e {}", shell_word(image))).collect();
     let others = format!("grep -vF -e ': none,' -e vm-{id}-cloudinit{kept}");
     let keys = r"sed -nE 's/^((ide|sata|scsi)[0-9]+): .*media=cdrom.*/\1/p'";

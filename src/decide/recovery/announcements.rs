@@ -31,7 +31,7 @@ use crate::view::DecisionView;
 /// message, up to 16 hours.
 const MARGIN: Duration = Duration::from_secs(15 * 60);
 
-pub fn announce_outage(outage: &mut Outage, earlier: &[Outage], facts: &RecoveryFacts, out: &mut TurnDecision) {
+pub(crate) fn announce_outage(outage: &mut Outage, earlier: &[Outage], facts: &RecoveryFacts, out: &mut TurnDecision) {
     let view = facts.view;
     if !outage.response.was_begun()
         || !view.rules.public
@@ -67,7 +67,7 @@ pub fn announce_outage(outage: &mut Outage, earlier: &[Outage], facts: &Recovery
 }
 
 /// Returns the forecast without the guests whose commands may not be run yet.
-pub fn announceable_forecast(outage: &Outage, earlier: &[Outage], facts: &RecoveryFacts) -> RecoveryForecast {
+pub(crate) fn announceable_forecast(outage: &Outage, earlier: &[Outage], facts: &RecoveryFacts) -> RecoveryForecast {
     let (mut back, cleared) = (
         forecast::forecast_recovery(outage, earlier, facts.view.now, facts),
         power_off_evidence::may_run_commands(outage, facts.view),

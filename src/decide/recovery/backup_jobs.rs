@@ -9,7 +9,10 @@ use super::backups::LostResources;
 use super::facts::RecoveryFacts;
 
 /// Returns the jobs that select the guest. If the API token cannot see a pool, every guest is assumed to be in it.
-pub fn jobs_selecting_guest<'a>(recovery_info: &GuestRecoveryInfo, facts: &RecoveryFacts<'a>) -> Vec<&'a BackupJob> {
+pub(crate) fn jobs_selecting_guest<'a>(
+    recovery_info: &GuestRecoveryInfo,
+    facts: &RecoveryFacts<'a>,
+) -> Vec<&'a BackupJob> {
     let names = |job: &&BackupJob| match &job.guests {
         JobGuests::AllBut(excluded) => !excluded.contains(&recovery_info.guest),
         JobGuests::Listed(listed) => listed.contains(&recovery_info.guest),
@@ -21,13 +24,13 @@ pub fn jobs_selecting_guest<'a>(recovery_info: &GuestRecoveryInfo, facts: &Recov
     facts.cluster.jobs.iter().flatten().filter(names).collect()
 }
 
-pub fn is_enabled_on(job: &BackupJob, node: &NodeName) -> bool {
+pub(crate) fn is_enabled_on(job: &BackupJob, node: &NodeName) -> bool {
     job.enabled && job.node.as_ref().is_none_or(|only| only == node)
 }
 
 /// `backed_up` means that a good backup is listed; a missing job is then no finding, because another program may make
 /// the backups.
-pub fn backup_job_finding(
+pub(crate) fn backup_job_finding(
     recovery_info: &GuestRecoveryInfo,
     loss: &LostResources,
     backed_up: bool,

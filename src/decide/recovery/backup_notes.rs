@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum NotesSubject {
+pub(crate) enum NotesSubject {
     ThisGuest,
     AnotherGuest,
     Nobody,
@@ -13,7 +13,7 @@ pub enum NotesSubject {
 const GUEST_NAME: &str = "{{guestname}}";
 
 /// `names` are the guest's current and former names. `templates` come from the jobs that write to the backup's storage.
-pub fn subject_of_notes(notes: &str, names: &[&str], templates: &BTreeSet<String>) -> NotesSubject {
+pub(crate) fn subject_of_notes(notes: &str, names: &[&str], templates: &BTreeSet<String>) -> NotesSubject {
     let notes = notes.trim().to_lowercase();
     let (naming, others): (Vec<_>, Vec<_>) =
         templates.iter().map(|template| first_line(template)).partition(|template| template.contains(GUEST_NAME));

@@ -25,7 +25,7 @@ pub fn backups_requested_at(state: &StoredState) -> Option<Time> {
     state.outages.iter().filter_map(|outage| outage.backups_requested_at).max()
 }
 
-pub fn is_reading_due(state: &StoredState, read_at: Option<Time>, now: Time) -> bool {
+pub(crate) fn is_reading_due(state: &StoredState, read_at: Option<Time>, now: Time) -> bool {
     let needs_backup = |restore: &GuestRestore| {
         restore.recovery_info.runs
             && is_not_started(restore)
@@ -47,7 +47,7 @@ fn is_not_started(restore: &GuestRestore) -> bool {
 
 /// Ends the outage's wait once the lists have been read or take too long. The guests that waited are then planned
 /// again.
-pub fn observe_backup_reading(outage: &mut Outage, facts: &RecoveryFacts) {
+pub(crate) fn observe_backup_reading(outage: &mut Outage, facts: &RecoveryFacts) {
     let Some(requested_at) = outage.backups_requested_at else { return };
     let view = facts.view;
     if !is_answered(requested_at, facts.cluster.read_at, view.now) {
@@ -79,14 +79,14 @@ fn depends_on_backups(restore: &GuestRestore, since: Time, facts: &RecoveryFacts
         }
 }
 
-pub fn is_waiting_for_backups(restore: &GuestRestore, outage: &Outage, facts: &RecoveryFacts) -> bool {
+pub(crate) fn is_waiting_for_backups(restore: &GuestRestore, outage: &Outage, facts: &RecoveryFacts) -> bool {
     outage.backups_requested_at.is_some_and(|at| is_within_last(facts.view.now, at, WAIT_MAX.0))
         && outage.affects_guest(&restore.recovery_info)
         && depends_on_backups(restore, outage.since, facts)
 }
 
 /// The placeholder that the plan shows for a guest that waits for the backup lists.
-pub fn waiting_line(restore: &GuestRestore, outage: &Outage, facts: &RecoveryFacts) -> Option<GuestRestoreView> {
+pub(crate) fn waiting_line(restore: &GuestRestore, outage: &Outage, facts: &RecoveryFacts) -> Option<GuestRestoreView> {
     let text = format!("The backups are being read again. That takes seconds, and at most {WAIT_MAX}.");
     is_waiting_for_backups(restore, outage, facts).then(|| GuestRestoreView {
         guest: restore.recovery_info.guest,
@@ -103,7 +103,7 @@ pub fn waiting_line(restore: &GuestRestore, outage: &Outage, facts: &RecoveryFac
 }
 
 /// Notes for a guest's entry: when the backup lists were read, and which could not be read.
-pub fn backup_list_notes(restore: &GuestRestore, outage: &Outage, facts: &RecoveryFacts) -> Vec<String> {
+pub(crate) fn backup_list_notes(restore: &GuestRestore, outage: &Outage, facts: &RecoveryFacts) -> Vec<String> {
     if !depends_on_backups(restore, outage.since, facts) {
         return Vec::new();
     }

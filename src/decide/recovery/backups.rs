@@ -16,20 +16,20 @@ use pitlane_model::time::{Period, Time, age_at};
 use super::ownership::{BackupOwner, BackupOwnership};
 
 /// What a failure takes away: a node with all its local storages, and the shared `storages`.
-pub struct LostResources {
+pub(crate) struct LostResources {
     pub node: NodeName,
     /// Shared storages whose server is that node.
     pub served: BTreeSet<String>,
     pub storages: BTreeSet<String>,
 }
 
-pub struct BackupStores<'a> {
+pub(crate) struct BackupStores<'a> {
     pub stores: &'a BTreeMap<String, StorageDefinition>,
     pub privileges: &'a TokenPrivileges,
     pub limits: &'a RecoveryLimits,
 }
 
-pub struct BackupChoice<'c> {
+pub(crate) struct BackupChoice<'c> {
     pub best: Option<&'c BackupCopy>,
     /// Why the best backup may belong to another guest.
     pub doubt: Option<String>,
@@ -38,7 +38,7 @@ pub struct BackupChoice<'c> {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum BackupFlaw {
+pub(crate) enum BackupFlaw {
     #[error("{0}")]
     OutOfReach(String),
     #[error("its verification failed")]
@@ -57,7 +57,7 @@ pub enum BackupFlaw {
 
 impl BackupChoice<'_> {
     /// Notes on skipped and doubtful backups, for the guest's entry in a recovery plan.
-    pub fn plan_notes(&self) -> Vec<String> {
+    pub(crate) fn plan_notes(&self) -> Vec<String> {
         let passed_over = self.passed_over.iter().map(|(copy, flaw)| format!("not {}: {flaw}", copy.backup.volume));
         let doubt = self.best.zip(self.doubt.as_ref());
         let doubt = doubt.map(|(copy, why)| format!("its backup {} may be another guest's: {why}", copy.backup.volume));
@@ -68,7 +68,7 @@ impl BackupChoice<'_> {
 impl BackupStores<'_> {
     /// Prefers a verified backup that is recent enough and has all disks to a newer unverified one. `veto` gives the
     /// caller's own reasons to reject a backup.
-    pub fn choose_backup<'c>(
+    pub(crate) fn choose_backup<'c>(
         &self,
         owner: &BackupOwner,
         copies: &'c [BackupCopy],
@@ -101,7 +101,13 @@ impl BackupStores<'_> {
     }
 
     /// Summarises the choice for the guest's card.
-    pub fn last_backup(&self, guest: GuestId, choice: &BackupChoice, loss: &LostResources, now: Time) -> LastBackup {
+    pub(crate) fn last_backup(
+        &self,
+        guest: GuestId,
+        choice: &BackupChoice,
+        loss: &LostResources,
+        now: Time,
+    ) -> LastBackup {
         let unseen = |survives: bool| {
             let names = self.stores.keys().filter(|name| self.shared_fate_reason(name, loss).is_none() == survives);
             names.into_iter().find_map(|name| {
@@ -159,7 +165,7 @@ impl BackupStores<'_> {
     }
 
     /// Why this storage may hold backups of the guest that are not listed.
-    pub fn why_unlisted(&self, name: &str, guest: GuestId) -> Option<String> {
+    pub(crate) fn why_unlisted(&self, name: &str, guest: GuestId) -> Option<String> {
         match &self.stores.get(name)?.backups {
             Seen::NotAsked => None,
             Seen::Unknown { why } => Some(format!("{name}: {why}")),
@@ -182,7 +188,7 @@ impl BackupStores<'_> {
     }
 
     /// Why this storage's content would be lost together with the guest.
-    pub fn shared_fate_reason(&self, name: &str, loss: &LostResources) -> Option<String> {
+    pub(crate) fn shared_fate_reason(&self, name: &str, loss: &LostResources) -> Option<String> {
         let (store, LostResources { node, served, storages }) = (self.stores.get(name)?, loss);
         if !store.shared {
             return store.is_available_on(node).then(|| format!("that lies on {node} itself"));
@@ -210,7 +216,7 @@ fn may_decrypt(key: Option<&str>, encrypted_with: Option<&str>) -> bool {
 
 /// Why storages may be missing from the list. Proxmox silently omits those that the token may not see, so a non-empty
 /// list proves nothing.
-pub fn why_storages_hidden(privileges: &TokenPrivileges) -> Option<String> {
+pub(crate) fn why_storages_hidden(privileges: &TokenPrivileges) -> Option<String> {
     let sees = ["Datastore.Audit", "Datastore.AllocateSpace"];
     let sees_all = sees.iter().any(|privilege| privileges.has_privilege(privilege, "/storage"));
     (!sees_all).then(|| "our token lacks Datastore.Audit on /storage".to_owned())

@@ -16,7 +16,7 @@ use crate::placement::{self, ArrivalMethod, GuestNeeds, NodeOffer, UnmetRequirem
 use crate::requests::MANUAL_POLICY;
 
 #[derive(Clone)]
-pub struct RecoveryCapacity<'a> {
+pub(crate) struct RecoveryCapacity<'a> {
     facts: &'a RecoveryFacts<'a>,
     /// The free memory of each node that can take guests.
     memory: BTreeMap<&'a NodeName, MemoryRoom>,
@@ -28,7 +28,7 @@ pub struct RecoveryCapacity<'a> {
 }
 
 impl<'a> RecoveryCapacity<'a> {
-    pub fn new(facts: &'a RecoveryFacts<'a>) -> Self {
+    pub(crate) fn new(facts: &'a RecoveryFacts<'a>) -> Self {
         let (view, packing) = (facts.view, &facts.view.rules.packing);
         let held = |node: &NodeName| {
             view.state.cases.iter().any(|case| {
@@ -57,14 +57,14 @@ impl<'a> RecoveryCapacity<'a> {
 
     /// Returns the other nodes that can take guests, those with the most unassigned memory first. Actual memory use is
     /// ignored, because the targets would otherwise change with every poll.
-    pub fn other_nodes_by_free_memory(&self, node: &NodeName) -> Vec<&'a NodeName> {
+    pub(crate) fn other_nodes_by_free_memory(&self, node: &NodeName) -> Vec<&'a NodeName> {
         let mut others: Vec<_> = self.ranked_other_nodes(node).collect();
         others.sort();
         others.into_iter().map(|(_, other)| other).collect()
     }
 
     /// Returns the first of [`Self::other_nodes_by_free_memory`] without sorting.
-    pub fn other_node_with_most_free_memory(&self, node: &NodeName) -> Option<&'a NodeName> {
+    pub(crate) fn other_node_with_most_free_memory(&self, node: &NodeName) -> Option<&'a NodeName> {
         self.ranked_other_nodes(node).min().map(|(_, other)| other)
     }
 
@@ -73,20 +73,23 @@ impl<'a> RecoveryCapacity<'a> {
         others.map(|(other, room)| (-room.left_by_size(), *other))
     }
 
-    pub fn is_in_service(&self, node: &NodeName) -> bool {
+    pub(crate) fn is_in_service(&self, node: &NodeName) -> bool {
         self.memory.contains_key(node)
     }
 
     /// Whether the node has every storage that the guest uses, or will have it once the guest that serves it is
     /// recovered.
-    pub fn can_reach_disks(&self, recovery_info: &GuestRecoveryInfo, node: &NodeName) -> bool {
+    pub(crate) fn can_reach_disks(&self, recovery_info: &GuestRecoveryInfo, node: &NodeName) -> bool {
         recovery_info.setup.disks.iter().all(|disk| {
             self.free_space(node, disk.storage_name()).is_some() || self.facts.servers.contains_key(disk.storage_name())
         })
     }
 
     /// Whether the planned target is still in service and has the storage that the guest needs.
-    pub fn is_target_still_usable(&self, GuestRestore { recovery_info, restore_plan, .. }: &GuestRestore) -> bool {
+    pub(crate) fn is_target_still_usable(
+        &self,
+        GuestRestore { recovery_info, restore_plan, .. }: &GuestRestore,
+    ) -> bool {
         restore_plan.target.as_ref().is_none_or(|node| {
             self.is_in_service(node)
                 && match &restore_plan.way {
@@ -100,7 +103,7 @@ impl<'a> RecoveryCapacity<'a> {
     }
 
     /// Returns the free bytes after reservations, or `None` if the node cannot use the storage.
-    pub fn free_space(&self, node: &NodeName, storage: &str) -> Option<u64> {
+    pub(crate) fn free_space(&self, node: &NodeName, storage: &str) -> Option<u64> {
         let row = self.facts.nodes.get(node)?.storages.get(storage).filter(|row| !row.inactive)?;
         Some(
             row.free
@@ -114,7 +117,7 @@ impl<'a> RecoveryCapacity<'a> {
     }
 
     /// Returns what the guest needs in order to start from its existing disks.
-    pub fn guest_needs<'w>(&self, recovery_info: &'w GuestRecoveryInfo, arrival: ArrivalMethod) -> GuestNeeds<'w>
+    pub(crate) fn guest_needs<'w>(&self, recovery_info: &'w GuestRecoveryInfo, arrival: ArrivalMethod) -> GuestNeeds<'w>
     where
         'a: 'w,
     {
@@ -127,7 +130,7 @@ impl<'a> RecoveryCapacity<'a> {
     }
 
     /// Returns what the guest needs in order to start after a restore, apart from a storage for its disks.
-    pub fn guest_needs_after_restore<'w>(&self, recovery_info: &'w GuestRecoveryInfo) -> GuestNeeds<'w>
+    pub(crate) fn guest_needs_after_restore<'w>(&self, recovery_info: &'w GuestRecoveryInfo) -> GuestNeeds<'w>
     where
         'a: 'w,
     {
@@ -138,7 +141,7 @@ impl<'a> RecoveryCapacity<'a> {
     }
 
     /// Returns why the guest would not start on `node`, worded as a complete clause.
-    pub fn start_obstacle(
+    pub(crate) fn start_obstacle(
         &self,
         recovery_info: &GuestRecoveryInfo,
         needs: &GuestNeeds,
@@ -150,7 +153,11 @@ impl<'a> RecoveryCapacity<'a> {
     }
 
     /// Returns the memory that `node` lacks for the guest, if any. A stopped guest needs none.
-    pub fn memory_obstacle(&self, recovery_info: &GuestRecoveryInfo, node: &NodeName) -> Option<UnmetRequirement> {
+    pub(crate) fn memory_obstacle(
+        &self,
+        recovery_info: &GuestRecoveryInfo,
+        node: &NodeName,
+    ) -> Option<UnmetRequirement> {
         let demand = self.memory_demand(recovery_info);
         let short = i128::from(demand.by_size) - self.memory.get(node).map_or(0, MemoryRoom::available_for_plan);
         let short = u64::try_from(short).ok().filter(|short| recovery_info.runs && *short > 0)?;
@@ -161,12 +168,12 @@ impl<'a> RecoveryCapacity<'a> {
     }
 
     /// Returns a requirement that `node` does not meet. Free memory is not considered.
-    pub fn unmet_requirement(&self, needs: &GuestNeeds, node: &NodeName) -> Option<UnmetRequirement> {
+    pub(crate) fn unmet_requirement(&self, needs: &GuestNeeds, node: &NodeName) -> Option<UnmetRequirement> {
         placement::find_obstacle(needs, &self.node_offer(node)?).map(|unmet| unmet.with_node_name(node))
     }
 
     /// Returns the reasons why the guest might not start on `node`.
-    pub fn start_doubts(&self, needs: &GuestNeeds, node: &NodeName) -> Vec<UnmetRequirement> {
+    pub(crate) fn start_doubts(&self, needs: &GuestNeeds, node: &NodeName) -> Vec<UnmetRequirement> {
         let mut all = self.node_offer(node).map_or_else(Vec::new, |offer| placement::find_doubts(needs, &offer));
         let whole_devices = needs.requirements.mappings.values().filter(|mapping| !mapping.shareable);
         all.extend(whole_devices.filter_map(|mapping| {
@@ -201,7 +208,7 @@ impl<'a> RecoveryCapacity<'a> {
 
     /// Returns the node on which HA is expected to start the guest: its scheduler's choice, or else the allowed node
     /// with the most free memory.
-    pub fn expected_ha_target(&self, recovery_info: &GuestRecoveryInfo) -> Option<NodeName> {
+    pub(crate) fn expected_ha_target(&self, recovery_info: &GuestRecoveryInfo) -> Option<NodeName> {
         self.ha.predicted_node(recovery_info).cloned().or_else(|| {
             let candidates = self.ha.allowed_nodes(recovery_info).ok()?;
             self.other_nodes_by_free_memory(&recovery_info.node)
@@ -212,14 +219,17 @@ impl<'a> RecoveryCapacity<'a> {
     }
 
     /// Reserves the memory, devices and storage that this guest's recovery will use.
-    pub fn reserve_for_guest(&mut self, GuestRestore { recovery_info, restore_plan, progress, .. }: &GuestRestore) {
+    pub(crate) fn reserve_for_guest(
+        &mut self,
+        GuestRestore { recovery_info, restore_plan, progress, .. }: &GuestRestore,
+    ) {
         if progress.is_open() {
             self.reserve_for_plan(recovery_info, restore_plan);
         }
     }
 
     /// Reserves on the plan's target, or on the node that HA is expected to choose.
-    pub fn reserve_for_plan(&mut self, recovery_info: &GuestRecoveryInfo, plan: &RestorePlan) {
+    pub(crate) fn reserve_for_plan(&mut self, recovery_info: &GuestRecoveryInfo, plan: &RestorePlan) {
         let by_ha = || (plan.way == RestoreMethod::Ha).then(|| self.expected_ha_target(recovery_info)).flatten();
         if let Some(target) = plan.target.clone().or_else(by_ha) {
             self.reserve_on_node(recovery_info, plan, &target);
@@ -227,7 +237,7 @@ impl<'a> RecoveryCapacity<'a> {
     }
 
     /// Reserves on `target`, whichever node the plan names.
-    pub fn reserve_on_node(&mut self, recovery_info: &GuestRecoveryInfo, plan: &RestorePlan, target: &NodeName) {
+    pub(crate) fn reserve_on_node(&mut self, recovery_info: &GuestRecoveryInfo, plan: &RestorePlan, target: &NodeName) {
         if recovery_info.runs && plan.obstacle.is_none() {
             let demand = self.memory_demand(recovery_info);
             if let Some(room) = self.memory.get_mut(target) {

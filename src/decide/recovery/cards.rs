@@ -13,7 +13,7 @@ use super::restore_planner::RestorePlanner;
 use super::{forecast, plan};
 
 /// The cards of one node or of all nodes, the worst first.
-pub fn guest_cards(only: Option<&NodeName>, facts: &RecoveryFacts) -> Vec<GuestCard> {
+pub(crate) fn guest_cards(only: Option<&NodeName>, facts: &RecoveryFacts) -> Vec<GuestCard> {
     let (rooms, mut cards) = (RecoveryCapacity::new(facts), Vec::new());
     for node in facts.nodes.keys().filter(|node| only.is_none_or(|only| only == *node)) {
         cards.extend(cards_of_outage(plan::hypothetical_outage(node, &rooms, facts), &rooms, facts));
@@ -25,7 +25,7 @@ pub fn guest_cards(only: Option<&NodeName>, facts: &RecoveryFacts) -> Vec<GuestC
 }
 
 /// The cards of the guests in a hypothetical outage.
-pub fn cards_of_outage(outage: Outage, capacity: &RecoveryCapacity, facts: &RecoveryFacts) -> Vec<GuestCard> {
+pub(crate) fn cards_of_outage(outage: Outage, capacity: &RecoveryCapacity, facts: &RecoveryFacts) -> Vec<GuestCard> {
     let (forecast, since) = (forecast::forecast_recovery(&outage, &[], outage.since, facts), outage.since);
     let to_card = |restore: GuestRestore| {
         let back_at = forecast.get(&restore.recovery_info.guest);

@@ -107,7 +107,7 @@ fn differs_from_row(recovery_info: &GuestRecoveryInfo, row: &Guest) -> bool {
 
 /// Returns the updated catalog, or `None` if the cluster's guest list cannot be trusted or the storages have never been
 /// read.
-pub fn updated_catalog(
+pub(crate) fn updated_catalog(
     old: &RecoveryCatalog,
     mut readings: CatalogReadings,
     view: &DecisionView,
@@ -183,7 +183,7 @@ fn updated_guest_info(
 
 /// Returns nothing for a node that does not report. If its status daemon hangs, all its rows are unknown, which says
 /// nothing about its storages.
-pub fn inactive_storages(node: &NodeName, cluster: &ClusterSnapshot) -> BTreeSet<String> {
+pub(crate) fn inactive_storages(node: &NodeName, cluster: &ClusterSnapshot) -> BTreeSet<String> {
     let reporting = cluster.nodes.get(node).filter(|row| crate::placement::storages::is_reporting(row));
     reporting
         .iter()

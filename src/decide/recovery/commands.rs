@@ -14,7 +14,7 @@ use super::find_backup::find_backup_commands;
 const PARKED_TIME_FORMAT: &str = "%Y%m%d%H%M";
 
 /// Wraps the commands into one block for root's shell on `node`.
-pub fn shell_block(node: &NodeName, commands: impl IntoIterator<Item = String>) -> Vec<String> {
+pub(crate) fn shell_block(node: &NodeName, commands: impl IntoIterator<Item = String>) -> Vec<String> {
     let here = format!("test \"$(hostname -s)\" = {}", shell_word(node.as_str()));
     let mut block = vec!["( set -e; trap 'echo \"STOPPED at: $BASH_COMMAND\"' ERR".to_owned()];
     block.extend([here].into_iter().chain(commands).map(|command| format!("  {command}")));
@@ -24,7 +24,7 @@ pub fn shell_block(node: &NodeName, commands: impl IntoIterator<Item = String>) 
 
 /// The block that recovers one guest. `listed` means that its configuration file is still in the folder of
 /// `line.folder`; `locked`, that a dead task left its lock.
-pub fn recovery_block(
+pub(crate) fn recovery_block(
     restore: &GuestRestore,
     target: &NodeName,
     listed: bool,
@@ -71,7 +71,7 @@ pub fn recovery_block(
 }
 
 /// The rest of a block that stopped after the guest had reached `node`. `None` if only the start is left.
-pub fn remaining_block(
+pub(crate) fn remaining_block(
     restore: &GuestRestore,
     node: &NodeName,
     outage: &Outage,
@@ -116,7 +116,7 @@ fn free_cloudinit_commands(recovery_info: &GuestRecoveryInfo, storage: &str) -> 
     ]
 }
 
-pub fn config_path(recovery_info: &GuestRecoveryInfo, node: &NodeName) -> String {
+pub(crate) fn config_path(recovery_info: &GuestRecoveryInfo, node: &NodeName) -> String {
     shell_word(&format!("/etc/pve/nodes/{node}/{}", relative_config_path(recovery_info)))
 }
 
@@ -126,19 +126,19 @@ fn relative_config_path(recovery_info: &GuestRecoveryInfo) -> String {
 }
 
 /// The guest's path in the API, for `pvesh`.
-pub fn api_path(recovery_info: &GuestRecoveryInfo, node: &NodeName) -> String {
+pub(crate) fn api_path(recovery_info: &GuestRecoveryInfo, node: &NodeName) -> String {
     let half = if recovery_info.kind == GuestKind::Lxc { "lxc" } else { "qemu" };
     shell_word(&format!("/nodes/{node}/{half}/{}", recovery_info.guest))
 }
 
 /// Each try gets its own name, so that no parked file replaces another.
-pub fn parked_path(recovery_info: &GuestRecoveryInfo, node: &NodeName, outage: &Outage, tries: usize) -> String {
+pub(crate) fn parked_path(recovery_info: &GuestRecoveryInfo, node: &NodeName, outage: &Outage, tries: usize) -> String {
     format!("{}.parked-{}-{tries}", config_path(recovery_info, node), outage.since.strftime(PARKED_TIME_FORMAT))
 }
 
 /// The parked file with the configuration from before the failure. After failed tries there may be several parked
 /// files.
-pub fn first_parked_path(restore: &GuestRestore, outage: &Outage) -> String {
+pub(crate) fn first_parked_path(restore: &GuestRestore, outage: &Outage) -> String {
     if restore.failed.is_empty() {
         return parked_path(&restore.recovery_info, &restore.folder, outage, 0);
     }
@@ -147,7 +147,7 @@ pub fn first_parked_path(restore: &GuestRestore, outage: &Outage) -> String {
 }
 
 /// Renames the configuration file away from `ID.conf`, which frees the ID and keeps the node from starting the guest.
-pub fn park_commands(restore: &GuestRestore, node: &NodeName, outage: &Outage) -> [String; 2] {
+pub(crate) fn park_commands(restore: &GuestRestore, node: &NodeName, outage: &Outage) -> [String; 2] {
     move_file_commands(
         &config_path(&restore.recovery_info, node),
         &parked_path(&restore.recovery_info, node, outage, restore.failed.len()),
@@ -155,7 +155,7 @@ pub fn park_commands(restore: &GuestRestore, node: &NodeName, outage: &Outage) -
 }
 
 /// Tests for the target first, because `mv -n` reports success even when it moves nothing.
-pub fn move_file_commands(from: &str, to: &str) -> [String; 2] {
+pub(crate) fn move_file_commands(from: &str, to: &str) -> [String; 2] {
     [format!("test ! -e {to}"), format!("mv {from} {to}")]
 }
 
@@ -165,17 +165,17 @@ pub fn start_command(recovery_info: &GuestRecoveryInfo) -> String {
 
 /// Disables the guest's replication jobs. After the move they would reverse direction, and their first run would
 /// overwrite the old disks.
-pub fn disable_replication_commands(recovery_info: &GuestRecoveryInfo) -> impl Iterator<Item = String> {
+pub(crate) fn disable_replication_commands(recovery_info: &GuestRecoveryInfo) -> impl Iterator<Item = String> {
     recovery_info.replicas.iter().map(|job| format!("pvesr disable {}", shell_word(&job.job)))
 }
 
-pub fn assert_offline_command(node: &NodeName) -> String {
+pub(crate) fn assert_offline_command(node: &NodeName) -> String {
     format!("grep -q {} /etc/pve/.members", shell_word(&format!("\"{node}\": .*\"online\": 0")))
 }
 
 /// Checks the guest's status, because the stop's own result is unreliable: it fails for a stopped container, and
 /// succeeds for a machine that hangs on its disks.
-pub fn ensure_stopped_commands(recovery_info: &GuestRecoveryInfo, node: &NodeName, stop: bool) -> Vec<String> {
+pub(crate) fn ensure_stopped_commands(recovery_info: &GuestRecoveryInfo, node: &NodeName, stop: bool) -> Vec<String> {
     let status = format!("{}/status", api_path(recovery_info, node));
     let check = format!("pvesh get {status}/current --output-format json | grep -q '\"status\":\"stopped\"'");
     stop.then(|| format!("pvesh create {status}/stop || true")).into_iter().chain([check]).collect()
@@ -215,14 +215,14 @@ fn assert_same_snapshot_commands(
 
 /// Restores into a free ID. The option that overwrites a guest would free its old disks and replicas before the first
 /// byte is copied.
-pub fn restore_command(kind: GuestKind, id: &str, to: &str) -> String {
+pub(crate) fn restore_command(kind: GuestKind, id: &str, to: &str) -> String {
     match kind {
         GuestKind::Qemu => format!("qmrestore \"$backup\" {id} --storage {}", shell_word(to)),
         GuestKind::Lxc => format!("pct restore {id} \"$backup\" --storage {}", shell_word(to)),
     }
 }
 
-pub fn set_ha_state_command(recovery_info: &GuestRecoveryInfo, state: &str) -> String {
+pub(crate) fn set_ha_state_command(recovery_info: &GuestRecoveryInfo, state: &str) -> String {
     format!(
         "ha-manager set {}:{} --state {state}",
         if recovery_info.kind == GuestKind::Lxc { "ct" } else { "vm" },

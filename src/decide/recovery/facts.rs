@@ -11,7 +11,7 @@ use super::node_loss::{NodeLosses, add_served_storages};
 use crate::cluster_needs::storage_servers::StorageServer;
 use crate::view::DecisionView;
 
-pub struct RecoveryFacts<'a> {
+pub(crate) struct RecoveryFacts<'a> {
     pub view: &'a DecisionView<'a>,
     pub rules: &'a RecoveryRules,
     pub guests: &'a BTreeMap<GuestId, GuestRecoveryInfo>,
@@ -23,7 +23,7 @@ pub struct RecoveryFacts<'a> {
 }
 
 impl<'a> RecoveryFacts<'a> {
-    pub fn new(catalog: &'a RecoveryCatalog, view: &'a DecisionView<'a>) -> Self {
+    pub(crate) fn new(catalog: &'a RecoveryCatalog, view: &'a DecisionView<'a>) -> Self {
         let (RecoveryCatalog { cluster, guests }, rules) = (catalog, &view.rules.recovery);
         let nodes = view.seen.pve.first.last_value().map_or(&cluster.nodes, |seen| &seen.nodes);
         let losses = NodeLosses::new(catalog, nodes, view);
@@ -35,7 +35,7 @@ impl<'a> RecoveryFacts<'a> {
         Self { view, rules, guests, cluster, nodes, servers, losses }
     }
 
-    pub fn backup_stores(&self) -> BackupStores<'a> {
+    pub(crate) fn backup_stores(&self) -> BackupStores<'a> {
         BackupStores {
             stores: &self.cluster.stores,
             privileges: &self.cluster.privileges,
@@ -43,13 +43,13 @@ impl<'a> RecoveryFacts<'a> {
         }
     }
 
-    pub fn loss_of_node(&self, node: &NodeName, storages: BTreeSet<String>) -> LostResources {
+    pub(crate) fn loss_of_node(&self, node: &NodeName, storages: BTreeSet<String>) -> LostResources {
         let served = self.losses.servers.keys().filter(|name| self.losses.is_served_by(name, node));
         LostResources { node: node.clone(), served: served.map(|name| (*name).to_owned()).collect(), storages }
     }
 
     /// A shared storage that other nodes still use is not lost; only this node's connection to it is.
-    pub fn loss_in_outage(&self, outage: &Outage) -> LostResources {
+    pub(crate) fn loss_in_outage(&self, outage: &Outage) -> LostResources {
         let used = |name: &String| {
             self.nodes.values().any(|row| row.online && row.storages.get(name).is_some_and(|one| !one.inactive))
         };
@@ -63,7 +63,11 @@ impl<'a> RecoveryFacts<'a> {
     }
 
     /// The disks that no other node can reach.
-    pub fn lost_disks<'w>(&self, recovery_info: &'w GuestRecoveryInfo, loss: &LostResources) -> Vec<&'w GuestDisk> {
+    pub(crate) fn lost_disks<'w>(
+        &self,
+        recovery_info: &'w GuestRecoveryInfo,
+        loss: &LostResources,
+    ) -> Vec<&'w GuestDisk> {
         let lost = |storage: &str| !self.cluster.is_shared(storage) || loss.storages.contains(storage);
         recovery_info.setup.disks.iter().filter(|disk| lost(disk.storage_name())).collect()
     }

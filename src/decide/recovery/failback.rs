@@ -5,7 +5,7 @@ mod migration;
 mod old_volumes;
 
 use old_volumes::old_cloudinit_drive;
-pub use old_volumes::old_cloudinit_warnings;
+pub(crate) use old_volumes::old_cloudinit_warnings;
 use pitlane_model::fault::Fault;
 use pitlane_model::observed::{ClusterSnapshot, Guest};
 use pitlane_model::recovery::{DataState, GuestRestore, Outage, RecoveryInstruction, RestoreMethod, RestoreResult};
@@ -24,7 +24,7 @@ fn has_left_data_behind(restore: &GuestRestore) -> bool {
 
 /// Whether migrating the guest back would overwrite or duplicate its old disks, or fail because of its old cloud-init
 /// drive.
-pub fn needs_manual_failback(restore: &GuestRestore, facts: Option<&RecoveryFacts>) -> bool {
+pub(crate) fn needs_manual_failback(restore: &GuestRestore, facts: Option<&RecoveryFacts>) -> bool {
     let is_shared = |storage: &str| facts.is_none_or(|facts| facts.cluster.is_shared(storage));
     has_left_data_behind(restore) || (!restore.recovery_info.ha && old_cloudinit_drive(restore, is_shared).is_some())
 }
@@ -36,7 +36,7 @@ fn has_left_home_node(restore: &GuestRestore) -> bool {
 /// Whether a drain should wait because operators are moving guests back to the returned node. Each arrival would change
 /// the drain plan and require a new approval. A case does not wait if it has a date or a firing alarm, or already owes
 /// something.
-pub fn is_delaying_drain(outage: &Outage, turn: &CaseContext) -> bool {
+pub(crate) fn is_delaying_drain(outage: &Outage, turn: &CaseContext) -> bool {
     let (view, case) = (turn.view, &turn.case);
     let is_home = |restore: &GuestRestore| {
         let row = view.cluster().ok().and_then(|cluster| cluster.guests.get(&restore.recovery_info.guest));
@@ -55,13 +55,17 @@ pub fn is_delaying_drain(outage: &Outage, turn: &CaseContext) -> bool {
 }
 
 /// Whether the guest has moved and has an enabled replication job, which will write to its old node.
-pub fn has_active_replication(restore: &GuestRestore, facts: &RecoveryFacts) -> bool {
+pub(crate) fn has_active_replication(restore: &GuestRestore, facts: &RecoveryFacts) -> bool {
     let moved = facts.guests.get(&restore.recovery_info.guest).filter(|now| now.node != restore.recovery_info.node);
     moved.is_some_and(|now| now.replicas.iter().any(|job| !job.disabled))
 }
 
 /// Returns the failback advice, which is empty once the node is back and nothing is left to do.
-pub fn failback_advice(outage: &Outage, cluster: &ClusterSnapshot, facts: &RecoveryFacts) -> Vec<RecoveryInstruction> {
+pub(crate) fn failback_advice(
+    outage: &Outage,
+    cluster: &ClusterSnapshot,
+    facts: &RecoveryFacts,
+) -> Vec<RecoveryInstruction> {
     let listed =
         outage.lines.iter().filter_map(|restore| Some((restore, cluster.guests.get(&restore.recovery_info.guest)?)));
     let (on_node, away): (Vec<_>, Vec<_>) = listed.partition(|(_, row)| row.node == outage.node);

@@ -7,7 +7,11 @@ use pitlane_model::time::{Time, format_timestamp};
 
 /// Returns commands that set `$backup`. They fail if the storage does not list the backup, or if its configuration
 /// belongs to another guest. `volume` is `None` if pitlane cannot list backups.
-pub fn find_backup_commands(recovery_info: &GuestRecoveryInfo, from: &str, volume: Option<&String>) -> Vec<String> {
+pub(crate) fn find_backup_commands(
+    recovery_info: &GuestRecoveryInfo,
+    from: &str,
+    volume: Option<&String>,
+) -> Vec<String> {
     let list = format!("pvesm list {} --content backup --vmid {}", shell_word(from), recovery_info.guest);
     let Some(volume) = volume else { return find_newest_commands(recovery_info, from, &list) };
     let mut commands = vec![

@@ -11,7 +11,7 @@ use super::backups::{BackupChoice, BackupFlaw, why_storages_hidden};
 use super::restore_planner::RestorePlanner;
 use super::{backup_jobs, verdict};
 
-pub struct CardInputs<'a> {
+pub(crate) struct CardInputs<'a> {
     /// Assumes the loss of the node and of all storages that the guest uses.
     pub finder: &'a RestorePlanner<'a>,
     pub choice: &'a BackupChoice<'a>,
@@ -27,7 +27,7 @@ fn some_finding(kind: FindingKind, text: String, remedy: &str) -> Option<Recover
 
 impl CardInputs<'_> {
     /// Returns all findings, the most harmful first.
-    pub fn findings(&self) -> Vec<RecoveryFinding> {
+    pub(crate) fn findings(&self) -> Vec<RecoveryFinding> {
         let RestorePlanner { will: recovery_info, loss, facts, .. } = self.finder;
         let job = backup_jobs::backup_job_finding(
             recovery_info,

@@ -14,17 +14,22 @@ use super::node_loss::has_no_forecast;
 /// An overdue restore is assumed to need its planned duration divided by this number, counted from the present.
 const OVERDUE_DIVISOR: u32 = 5;
 /// If HA has not restarted a guest this long after its node failed, HA counts as failed and no time is forecast.
-pub const HA_RESTART_TIMEOUT: Duration = Duration::from_secs(600);
+pub(crate) const HA_RESTART_TIMEOUT: Duration = Duration::from_secs(600);
 
 /// The time at which each guest runs again, where it is known.
-pub type RecoveryForecast = BTreeMap<GuestId, Time>;
+pub(crate) type RecoveryForecast = BTreeMap<GuestId, Time>;
 
 /// When each backup server is free (`None`: unknown). The key `None` stands for the operator who runs the commands.
 type RestoreQueues<'a> = BTreeMap<Option<&'a String>, Option<Time>>;
 
 /// Forecasts the recovery, assuming that the operators continue at `now`. The restores of the `earlier` outages run
 /// first.
-pub fn forecast_recovery(outage: &Outage, earlier: &[Outage], now: Time, facts: &RecoveryFacts) -> RecoveryForecast {
+pub(crate) fn forecast_recovery(
+    outage: &Outage,
+    earlier: &[Outage],
+    now: Time,
+    facts: &RecoveryFacts,
+) -> RecoveryForecast {
     let mut queues = RestoreQueues::new();
     for other in earlier.iter().filter(|other| other.response.was_begun() && other.is_cause_present()) {
         schedule_restores(other, now, &mut queues, facts);
@@ -92,7 +97,7 @@ fn backup_server<'a>(restore: &'a GuestRestore, facts: &RecoveryFacts<'a>) -> Op
 
 /// Whether `restore` must wait for `other`: all guests need `other`, or it serves a storage of `restore`, or it comes
 /// earlier in the owner's start order.
-pub fn must_wait_for(restore: &GuestRestore, other: &GuestRestore, facts: &RecoveryFacts) -> bool {
+pub(crate) fn must_wait_for(restore: &GuestRestore, other: &GuestRestore, facts: &RecoveryFacts) -> bool {
     let serves =
         |storage: &str| facts.servers.get(storage).is_some_and(|server| server.guest == other.recovery_info.guest);
     let order = |restore: &GuestRestore| restore.recovery_info.setup.start_order.unwrap_or(u32::MAX);

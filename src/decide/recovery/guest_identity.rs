@@ -14,7 +14,7 @@ const FORMER_NAMES_KEPT: usize = 5;
 
 /// Adds the known history to `current`, which has only name, kind and identity. Returns `true` if it is the guest whose
 /// recovery info is stored under `id`.
-pub fn fill_guest_history(id: GuestId, current: &mut KnownGuest, catalog: &RecoveryCatalog, now: Time) -> bool {
+pub(crate) fn fill_guest_history(id: GuestId, current: &mut KnownGuest, catalog: &RecoveryCatalog, now: Time) -> bool {
     let known = catalog.guests.get(&id).map(KnownGuest::from);
     let earlier = known.as_ref().or(catalog.cluster.destroyed_guests.get(&id));
     let same = earlier.and_then(|earlier| is_same_guest(earlier, current));
@@ -68,7 +68,11 @@ fn is_same_guest(earlier: &KnownGuest, current: &KnownGuest) -> Option<bool> {
 }
 
 /// Records the disks that were added to backups since `before` was read.
-pub fn record_added_disks(recovery_info: &mut GuestRecoveryInfo, before: &GuestRecoveryInfo, cluster: &ClusterSetup) {
+pub(crate) fn record_added_disks(
+    recovery_info: &mut GuestRecoveryInfo,
+    before: &GuestRecoveryInfo,
+    cluster: &ClusterSetup,
+) {
     let takes = |setup: &GuestSetup, key: &String| setup.disks.iter().any(|disk| disk.backed_up && &disk.key == key);
     // A disk that was only reattached under another key is already in the older backups.
     let had = |volume: &String| before.setup.disks.iter().any(|disk| disk.backed_up && &disk.volume == volume);
@@ -80,13 +84,18 @@ pub fn record_added_disks(recovery_info: &mut GuestRecoveryInfo, before: &GuestR
     history.added_disks.extend(added.map(|disk| (disk.key.clone(), read_at)));
 }
 
-pub fn setup_read_at(recovery_info: &GuestRecoveryInfo, cluster: &ClusterSetup) -> Option<Time> {
+pub(crate) fn setup_read_at(recovery_info: &GuestRecoveryInfo, cluster: &ClusterSetup) -> Option<Time> {
     recovery_info.history.setup_read_at.max(cluster.setups_read_at)
 }
 
 /// Records the guests that have left the recovery catalog as destroyed, and tracks the guests of the first poll whose
 /// configuration is still unread.
-pub fn record_missing_guests(old: &RecoveryCatalog, new: &mut RecoveryCatalog, cluster: &ClusterSnapshot, now: Time) {
+pub(crate) fn record_missing_guests(
+    old: &RecoveryCatalog,
+    new: &mut RecoveryCatalog,
+    cluster: &ClusterSnapshot,
+    now: Time,
+) {
     let RecoveryCatalog { cluster: setup, guests } = new;
     let gone = old.guests.iter().filter(|(id, _)| !guests.contains_key(id));
     setup

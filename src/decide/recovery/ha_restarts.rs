@@ -12,7 +12,7 @@ use super::facts::RecoveryFacts;
 use crate::ha::{self, BasicScheduler, HaForecast};
 use crate::placement::{ArrivalMethod, UnmetRequirement};
 
-pub struct HaRestarts<'a> {
+pub(crate) struct HaRestarts<'a> {
     /// `None` if the HA rules have never been read successfully.
     rules: Option<&'a HaRules>,
     in_service: BTreeSet<&'a NodeName>,
@@ -21,7 +21,7 @@ pub struct HaRestarts<'a> {
 }
 
 impl<'a> HaRestarts<'a> {
-    pub fn new(in_service: BTreeSet<&'a NodeName>, facts: &RecoveryFacts<'a>) -> Self {
+    pub(crate) fn new(in_service: BTreeSet<&'a NodeName>, facts: &RecoveryFacts<'a>) -> Self {
         let rules = facts.view.ha_rules().ok().or(facts.cluster.ha_rules.as_ref());
         let (managed, unmanaged): (Vec<&GuestRecoveryInfo>, Vec<_>) = facts
             .guests
@@ -48,7 +48,7 @@ impl<'a> HaRestarts<'a> {
     ///
     /// # Errors
     /// The reason, if there is no such node.
-    pub fn allowed_nodes(&self, recovery_info: &GuestRecoveryInfo) -> Result<BTreeSet<&'a NodeName>, String> {
+    pub(crate) fn allowed_nodes(&self, recovery_info: &GuestRecoveryInfo) -> Result<BTreeSet<&'a NodeName>, String> {
         if let Some(why) =
             self.forecasts.get(&recovery_info.node).and_then(|forecast| forecast.stalls.get(&recovery_info.guest))
         {
@@ -58,14 +58,14 @@ impl<'a> HaRestarts<'a> {
         ha::allowed_by_node_rules(recovery_info.guest, &others, self.rules.unwrap_or(&HaRules::default()))
     }
 
-    pub fn predicted_node(&self, recovery_info: &GuestRecoveryInfo) -> Option<&NodeName> {
+    pub(crate) fn predicted_node(&self, recovery_info: &GuestRecoveryInfo) -> Option<&NodeName> {
         self.forecasts.get(&recovery_info.node)?.to.get(&recovery_info.guest)
     }
 }
 
 /// Returns what certainly or possibly keeps HA from starting the guest. If its disks are local, `replicas` holds the
 /// only nodes that have them.
-pub fn find_obstacles(
+pub(crate) fn find_obstacles(
     recovery_info: &GuestRecoveryInfo,
     replicas: Option<&BTreeSet<&NodeName>>,
     rooms: &RecoveryCapacity,

@@ -22,7 +22,7 @@ const REMOVE_FROM_HA_TEXT: &str =
 
 /// Returns the recovery plan for the node's open outage or, if there is none, the plan for a hypothetical failure of
 /// the node.
-pub fn build_recovery_plan(node: &NodeName, facts: &RecoveryFacts) -> Option<RecoveryPlan> {
+pub(crate) fn build_recovery_plan(node: &NodeName, facts: &RecoveryFacts) -> Option<RecoveryPlan> {
     let (view, outages) = (facts.view, &facts.view.state.outages);
     let offline = facts.nodes.get(node).is_some_and(|row| !row.online);
     let Some(at) = outages

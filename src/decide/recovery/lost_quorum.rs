@@ -29,7 +29,7 @@ fn snapshot_without_quorum<'a>(view: &DecisionView<'a>) -> Option<&'a ClusterSna
 
 /// Opens an outage for a missing member, so that an operator's power-off confirmation can be stored in it. Otherwise
 /// outages are detected only with quorum.
-pub fn open_outage(node: &NodeName, all: &mut Vec<Outage>, facts: &RecoveryFacts) {
+pub(crate) fn open_outage(node: &NodeName, all: &mut Vec<Outage>, facts: &RecoveryFacts) {
     let is_missing = |cluster: &&ClusterSnapshot| cluster.nodes.get(node).is_some_and(|row| !row.online);
     let Some(cluster) = snapshot_without_quorum(facts.view).filter(is_missing) else { return };
     let at = all.iter().position(|outage| &outage.node == node && !outage.is_past()).unwrap_or(all.len());
@@ -43,7 +43,7 @@ pub fn open_outage(node: &NodeName, all: &mut Vec<Outage>, facts: &RecoveryFacts
 }
 
 /// Drops an operator's power-off confirmation if the member shows up or was not observed for too long.
-pub fn expire_off_confirmations(all: &mut [Outage], view: &DecisionView) {
+pub(crate) fn expire_off_confirmations(all: &mut [Outage], view: &DecisionView) {
     let Some(cluster) = snapshot_without_quorum(view) else { return };
     for outage in all.iter_mut().filter(|outage| outage.availability.seen_off_by().is_some()) {
         let unseen = age_at(view.now, outage.seen_at);
@@ -59,7 +59,7 @@ pub fn expire_off_confirmations(all: &mut [Outage], view: &DecisionView) {
 }
 
 /// Returns the next step for a cluster without quorum; `None` if it has quorum or cannot be observed.
-pub fn lost_quorum_advice(facts: &RecoveryFacts) -> Option<RecoveryInstruction> {
+pub(crate) fn lost_quorum_advice(facts: &RecoveryFacts) -> Option<RecoveryInstruction> {
     let (view, cluster) = (facts.view, snapshot_without_quorum(facts.view)?);
     let (present, missing): (Vec<_>, Vec<_>) = cluster.nodes.keys().partition(|node| cluster.is_online(node));
     missing.first()?;
@@ -92,7 +92,7 @@ pub fn lost_quorum_advice(facts: &RecoveryFacts) -> Option<RecoveryInstruction> 
 }
 
 /// Returns the advice for a plan printed in advance, if the failure of this node would cost quorum.
-pub fn advance_quorum_advice(node: &NodeName, facts: &RecoveryFacts) -> Option<RecoveryInstruction> {
+pub(crate) fn advance_quorum_advice(node: &NodeName, facts: &RecoveryFacts) -> Option<RecoveryInstruction> {
     let votes = facts.losses.quorum.get(node).filter(|_| snapshot_without_quorum(facts.view).is_none())?;
     let stays = |other: &&NodeName| *other != node && facts.nodes.get(*other).is_some_and(|row| row.online);
     let (present, missing): (Vec<_>, Vec<_>) = facts.nodes.keys().partition(stays);

@@ -17,7 +17,7 @@ use crate::cluster_needs::storage_servers::{ServerCandidate, ServerFinder, Serve
 use crate::view::DecisionView;
 
 /// What the cluster would lose with each single node.
-pub struct NodeLosses<'a> {
+pub(crate) struct NodeLosses<'a> {
     pub servers: BTreeMap<&'a str, StorageServer>,
     pub votes: Option<&'a CorosyncVotes>,
     /// The nodes whose failure costs quorum, with the votes that would be left.
@@ -27,7 +27,7 @@ pub struct NodeLosses<'a> {
 }
 
 impl<'a> NodeLosses<'a> {
-    pub fn new(
+    pub(crate) fn new(
         catalog: &'a RecoveryCatalog,
         nodes: &'a BTreeMap<NodeName, NodeStatus>,
         view: &'a DecisionView<'a>,
@@ -58,7 +58,7 @@ impl<'a> NodeLosses<'a> {
     }
 
     /// Returns a storage of the guest that Ceph stops if `node` dies, with the reason.
-    pub fn find_stopped_ceph_storage<'w>(
+    pub(crate) fn find_stopped_ceph_storage<'w>(
         &self,
         recovery_info: &'w GuestRecoveryInfo,
         node: &NodeName,
@@ -70,14 +70,14 @@ impl<'a> NodeLosses<'a> {
             .find_map(|disk| Some((disk.storage_name(), self.ceph.get(disk.storage_name())?.get(node)?)))
     }
 
-    pub fn is_served_by(&self, storage: &str, node: &NodeName) -> bool {
+    pub(crate) fn is_served_by(&self, storage: &str, node: &NodeName) -> bool {
         matches!(self.servers.get(storage), Some(StorageServer::Node(server)) if server == node)
     }
 }
 
 /// Saves the addresses, votes and Ceph layout, which cannot be read from a dead node or without quorum. A member that
 /// did not answer keeps its saved addresses.
-pub fn save_cluster_layout(
+pub(crate) fn save_cluster_layout(
     setup: &mut ClusterSetup,
     layout: ClusterLayout,
     mut interfaces: BTreeMap<NodeName, AddressSet>,
@@ -130,7 +130,7 @@ fn stopped_storages<'a>(
 
 /// Adds the disk storages that are lost with a dead node: those that the node serves, and those served by guests that
 /// lose their data.
-pub fn add_served_storages(loss: &mut LostResources, facts: &RecoveryFacts) {
+pub(crate) fn add_served_storages(loss: &mut LostResources, facts: &RecoveryFacts) {
     let holds_disks = |name: &str| facts.cluster.stores.get(name).is_some_and(|store| store.may_hold_disks());
     let of_node =
         facts.losses.servers.keys().filter(|name| holds_disks(name) && facts.losses.is_served_by(name, &loss.node));
@@ -146,7 +146,7 @@ pub fn add_served_storages(loss: &mut LostResources, facts: &RecoveryFacts) {
 
 /// Whether a guest that serves a storage loses its data. It cannot start elsewhere if it uses a device of its node;
 /// with local disks it needs a current replica.
-pub fn is_server_data_lost(server: &GuestRecoveryInfo, loss: &LostResources, facts: &RecoveryFacts) -> bool {
+pub(crate) fn is_server_data_lost(server: &GuestRecoveryInfo, loss: &LostResources, facts: &RecoveryFacts) -> bool {
     let is_hit = server.node == loss.node || server.has_disk_on(&loss.storages);
     let has_replica = server.replicas.iter().any(|job| job.is_current());
     let mut lost = facts.lost_disks(server, loss);
@@ -168,7 +168,7 @@ fn disk_servers_on_same_node<'f>(
 }
 
 /// Adjusts the plan's data age: shared disks are only as recent as the replica from which their server starts.
-pub fn with_server_replica_age(
+pub(crate) fn with_server_replica_age(
     way: RestorePlan,
     recovery_info: &GuestRecoveryInfo,
     loss: &LostResources,
@@ -187,7 +187,7 @@ pub fn with_server_replica_age(
 
 /// Whether the recovery time cannot be forecast: the guest waits for quorum or for Ceph, or HA tries to start it before
 /// an operator has started the server of its disks.
-pub fn has_no_forecast(
+pub(crate) fn has_no_forecast(
     recovery_info: &GuestRecoveryInfo,
     way: &RestorePlan,
     dead: &NodeName,
@@ -206,7 +206,7 @@ pub fn has_no_forecast(
 }
 
 /// Returns the shared storages that stop with the node, because the node or one of its guests serves them.
-pub fn storages_served_on(node: &NodeName, facts: &RecoveryFacts) -> BTreeSet<String> {
+pub(crate) fn storages_served_on(node: &NodeName, facts: &RecoveryFacts) -> BTreeSet<String> {
     let by_guest = |name: &str| facts.servers.get(name).is_some_and(|server| &server.node == node);
     let served = facts.losses.servers.keys().filter(|name| facts.losses.is_served_by(name, node) || by_guest(name));
     served.map(|name| (*name).to_owned()).collect()

@@ -17,7 +17,10 @@ use crate::cluster_needs::storage_servers::StorageServer;
 const ADD_VOTE_REMEDY: &str =
     "add a quorum device (pvecm qdevice setup) or a member, or bring back the votes that are missing";
 
-pub fn node_loss_findings(recovery_info: &GuestRecoveryInfo, facts: &RecoveryFacts) -> [Option<RecoveryFinding>; 4] {
+pub(crate) fn node_loss_findings(
+    recovery_info: &GuestRecoveryInfo,
+    facts: &RecoveryFacts,
+) -> [Option<RecoveryFinding>; 4] {
     [
         quorum_finding(recovery_info, facts),
         ceph_finding(recovery_info, facts),
@@ -114,7 +117,7 @@ fn unknown_copies_finding(recovery_info: &GuestRecoveryInfo, facts: &RecoveryFac
 }
 
 /// Returns the advice at the top of a dead node's plan, which names what stops on the other nodes.
-pub fn node_loss_advice(loss: &LostResources, facts: &RecoveryFacts) -> Vec<RecoveryInstruction> {
+pub(crate) fn node_loss_advice(loss: &LostResources, facts: &RecoveryFacts) -> Vec<RecoveryInstruction> {
     let node = &loss.node;
     let stopped = facts.losses.ceph.iter().filter_map(|(storage, stops)| Some((storage, stops.get(node)?)));
     let ceph = stopped.map(|(storage, stop)| {

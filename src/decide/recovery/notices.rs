@@ -65,7 +65,7 @@ pub(crate) fn notify_red_cards(new_cards: &[CardSummary], view: &DecisionView, o
     }
 }
 
-pub fn notify_restore_test_due(trial: &RestoreTestPlan, view: &DecisionView, out: &mut TurnDecision) {
+pub(crate) fn notify_restore_test_due(trial: &RestoreTestPlan, view: &DecisionView, out: &mut TurnDecision) {
     let title = format!("time to try a restore: {} ({})", trial.guest, trial.name);
     let does = "counts with the rate that you measure. recovery.trial_every sets how often it reminds you.";
     add_recovery_notice(
@@ -77,7 +77,7 @@ pub fn notify_restore_test_due(trial: &RestoreTestPlan, view: &DecisionView, out
     );
 }
 
-pub fn add_outage_notice(outage: &Outage, what: &JournalEvent, view: &DecisionView, out: &mut TurnDecision) {
+pub(crate) fn add_outage_notice(outage: &Outage, what: &JournalEvent, view: &DecisionView, out: &mut TurnDecision) {
     let node = &outage.node;
     let plan = format!("pitlane recovery {node}");
     let at_work = outage.guests_still_down().next().is_some()
@@ -134,7 +134,7 @@ fn describe_down_guests(outage: &Outage) -> String {
 }
 
 /// Sent once per outage, because the recovery plan lists all such replication jobs.
-pub fn notify_replication_reversal(
+pub(crate) fn notify_replication_reversal(
     outage: &Outage,
     restore: &GuestRestore,
     view: &DecisionView,
@@ -153,7 +153,7 @@ pub fn notify_replication_reversal(
 }
 
 /// Adds reminders about the vendor's case. They page a person only while guests are down.
-pub fn add_vendor_notices(entry: &VendorEntry, turn: &CaseContext, out: &mut TurnDecision) {
+pub(crate) fn add_vendor_notices(entry: &VendorEntry, turn: &CaseContext, out: &mut TurnDecision) {
     if crate::clock::is_time_unknown(turn.view) {
         return;
     }

@@ -37,7 +37,7 @@ const MAX_FAILBACK_TIME: Duration = Duration::from_secs(7 * 24 * 3600);
 /// An outage shortens the interval between turns only until it is this old.
 const MAX_FAST_POLLING_TIME: Duration = Duration::from_secs(2 * 24 * 3600);
 
-pub struct OutageTracker<'a> {
+pub(crate) struct OutageTracker<'a> {
     pub(super) view: &'a DecisionView<'a>,
     /// `None` if the recovery catalog was not read in this turn.
     pub(super) facts: Option<RecoveryFacts<'a>>,
@@ -59,7 +59,7 @@ fn suspect_nodes(cluster: &ClusterSnapshot) -> impl Iterator<Item = &NodeName> {
 
 impl<'a> OutageTracker<'a> {
     /// Updates the stored outages with this turn's observation of nodes, storages and guests.
-    pub fn from_observation(view: &'a DecisionView<'a>, out: &mut TurnDecision) -> Self {
+    pub(crate) fn from_observation(view: &'a DecisionView<'a>, out: &mut TurnDecision) -> Self {
         let facts = view.seen.recovery_catalog.last_value().map(|catalog| RecoveryFacts::new(catalog, view));
         let mut all = if view.rules.recovery.enabled { view.state.outages.clone() } else { Vec::new() };
         if let (Some(facts), Ok(cluster)) = (&facts, view.ensure_guests_visible().and(view.cluster())) {
@@ -84,7 +84,7 @@ impl<'a> OutageTracker<'a> {
 
     /// Completes the plans, writes journal entries and links each case to its outage. Call it after the requests are
     /// applied.
-    pub fn advance_outages(&mut self, turns: &mut [CaseContext], out: &mut TurnDecision) {
+    pub(crate) fn advance_outages(&mut self, turns: &mut [CaseContext], out: &mut TurnDecision) {
         for outage in self.all.iter_mut().filter(|outage| !outage.is_past()) {
             let turn = turns.iter_mut().find(|turn| {
                 turn.case.node == outage.node && (turn.case.is_holding_node() || outage.case == Some(turn.case.id))
@@ -135,7 +135,7 @@ impl<'a> OutageTracker<'a> {
 
     /// Writes the customer announcements and the outage records. Call it after the cases are decided. Returns `true` if
     /// the next turn should come soon.
-    pub fn finish_turn(mut self, out: &mut TurnDecision) -> bool {
+    pub(crate) fn finish_turn(mut self, out: &mut TurnDecision) -> bool {
         if let Some(facts) = &self.facts {
             for n in 0..self.all.len() {
                 let (earlier, rest) = self.all.split_at_mut(n);

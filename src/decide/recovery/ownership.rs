@@ -17,7 +17,7 @@ const OVERHEAD_BYTES: u64 = 1 << 30;
 const MAX_COMPRESSION_RATIO: u64 = 8;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum BackupOwnership {
+pub(crate) enum BackupOwnership {
     Own,
     /// One indicator suggests another guest. Such a backup is used only if there is no better one.
     Doubtful(String),
@@ -26,7 +26,7 @@ pub enum BackupOwnership {
 }
 
 /// The facts about a guest against which a backup is checked.
-pub struct BackupOwner {
+pub(crate) struct BackupOwner {
     pub guest: KnownGuest,
     /// The total size of the disks included in backups; `None` if unknown.
     pub bytes: Option<u64>,
@@ -35,15 +35,15 @@ pub struct BackupOwner {
 impl BackupOwner {
     /// With `has_devices` the size counts as unknown: a device may be a physical disk of the node, which backups
     /// include and whose size is not known.
-    pub fn new(guest: KnownGuest, bytes: u64, has_devices: bool) -> Self {
+    pub(crate) fn new(guest: KnownGuest, bytes: u64, has_devices: bool) -> Self {
         Self { guest, bytes: Some(bytes).filter(|bytes| *bytes > 0 && !has_devices) }
     }
 
-    pub fn from_recovery_info(recovery_info: &GuestRecoveryInfo) -> Self {
+    pub(crate) fn from_recovery_info(recovery_info: &GuestRecoveryInfo) -> Self {
         Self::new(recovery_info.into(), recovery_info.setup.backup_bytes(), !recovery_info.setup.devices.is_empty())
     }
 
-    pub fn classify_backup(&self, backup: &GuestBackup, store: Option<&StorageDefinition>) -> BackupOwnership {
+    pub(crate) fn classify_backup(&self, backup: &GuestBackup, store: Option<&StorageDefinition>) -> BackupOwnership {
         let guest = &self.guest;
         if backup.guest_kind().is_some_and(|kind| kind != guest.kind) {
             return BackupOwnership::Foreign("it is of another kind of guest".to_owned());

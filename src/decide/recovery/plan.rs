@@ -14,7 +14,7 @@ use super::node_loss::with_server_replica_age;
 use super::restore_planner::RestorePlanner;
 
 /// Returns a planned outage, as if the node had died when the recovery catalog was last read.
-pub fn hypothetical_outage(node: &NodeName, rooms: &RecoveryCapacity, facts: &RecoveryFacts) -> Outage {
+pub(crate) fn hypothetical_outage(node: &NodeName, rooms: &RecoveryCapacity, facts: &RecoveryFacts) -> Outage {
     let at = facts.cluster.read_at.unwrap_or(facts.view.now);
     let on_node = facts.guests.values().filter(|recovery_info| &recovery_info.node == node && !recovery_info.template);
     let mut outage = Outage {
@@ -28,7 +28,12 @@ pub fn hypothetical_outage(node: &NodeName, rooms: &RecoveryCapacity, facts: &Re
 
 /// Finds restore plans for the guests that have none. Existing plans stay unchanged, because an operator may be running
 /// their commands. `card_cache` replays the two passes of this function, so a change here must be made there too.
-pub fn complete_restore_plans(outage: &mut Outage, rooms: &mut RecoveryCapacity, facts: &RecoveryFacts, reorder: bool) {
+pub(crate) fn complete_restore_plans(
+    outage: &mut Outage,
+    rooms: &mut RecoveryCapacity,
+    facts: &RecoveryFacts,
+    reorder: bool,
+) {
     let (loss, at, offline) = (facts.loss_in_outage(outage), outage.since, outage.is_node_offline());
     let wanting = |restore: &GuestRestore| restore.progress.is_open() && !restore.has_restore_method();
     if reorder {

@@ -26,9 +26,14 @@ const MIN_RUNNING_TIME: Duration = Duration::from_secs(20);
 /// Turns are 10 s apart, so a shorter restore cannot be timed.
 const MIN_MEASURED_RESTORE: Duration = Duration::from_secs(60);
 /// If the node was not observed for longer than this, it may have been back in between.
-pub const MAX_OBSERVATION_GAP: Duration = Duration::from_secs(600);
+pub(crate) const MAX_OBSERVATION_GAP: Duration = Duration::from_secs(600);
 
-pub fn update_outage(outage: &mut Outage, cluster: &ClusterSnapshot, facts: &RecoveryFacts, out: &mut TurnDecision) {
+pub(crate) fn update_outage(
+    outage: &mut Outage,
+    cluster: &ClusterSnapshot,
+    facts: &RecoveryFacts,
+    out: &mut TurnDecision,
+) {
     let now = facts.view.now;
     let unseen = age_at(now, outage.seen_at);
     if unseen > MAX_OBSERVATION_GAP {
@@ -50,7 +55,7 @@ pub fn update_outage(outage: &mut Outage, cluster: &ClusterSnapshot, facts: &Rec
     }
 }
 
-pub fn update_outage_cause(outage: &mut Outage, cluster: &ClusterSnapshot, facts: &RecoveryFacts) {
+pub(crate) fn update_outage_cause(outage: &mut Outage, cluster: &ClusterSnapshot, facts: &RecoveryFacts) {
     let (node, before) = (outage.node.clone(), (outage.is_node_offline(), outage.storages.clone()));
     if cluster.is_online(&node) {
         // The node was off, so a storage that was declared lost may have been repaired. From here on, Proxmox's status
@@ -109,7 +114,7 @@ fn add_affected_guests(outage: &mut Outage, cluster: &ClusterSnapshot, facts: &R
     }
 }
 
-pub fn reset_unstarted_plans(outage: &mut Outage) {
+pub(crate) fn reset_unstarted_plans(outage: &mut Outage) {
     outage
         .lines
         .iter_mut()
@@ -203,13 +208,13 @@ fn reset_plan_if_stale(restore: &mut GuestRestore, managed: bool, facts: &Recove
     }
 }
 
-pub fn ha_state<'a>(guest: GuestId, facts: &RecoveryFacts<'a>) -> Option<&'a str> {
+pub(crate) fn ha_state<'a>(guest: GuestId, facts: &RecoveryFacts<'a>) -> Option<&'a str> {
     facts.view.ha_status().ok()?.services.get(&guest).map(|service| service.state.as_str())
 }
 
 /// Re-estimates the open restores from the measured rate of finished ones between the same storages. Time in which
 /// several restores ran counts once.
-pub fn update_restore_estimates(outage: &mut Outage, ended: usize, facts: &RecoveryFacts) {
+pub(crate) fn update_restore_estimates(outage: &mut Outage, ended: usize, facts: &RecoveryFacts) {
     let pair = |restore: &GuestRestore| match &restore.restore_plan.way {
         RestoreMethod::Restore { from, to, .. } => Some((from.clone(), to.clone())),
         _ => None,

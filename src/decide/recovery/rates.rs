@@ -14,7 +14,7 @@ use crate::view::DecisionView;
 const RESTORE_TESTS_AVERAGED: usize = 5;
 
 /// A measured rate takes precedence over a configured one.
-pub fn estimate_restore_time(bytes: u64, from: &str, to: &str, view: &DecisionView) -> RestoreTime {
+pub(crate) fn estimate_restore_time(bytes: u64, from: &str, to: &str, view: &DecisionView) -> RestoreTime {
     let (from, unknown) = (storage_of(from), |basis| RestoreTime { at_least: None, basis });
     match (measured_rate(from, to, view), configured_rate(from, to, view)) {
         _ if bytes == 0 => unknown("the size of its disks is not known".to_owned()),
@@ -24,7 +24,7 @@ pub fn estimate_restore_time(bytes: u64, from: &str, to: &str, view: &DecisionVi
     }
 }
 
-pub fn restore_time_at_rate(bytes: u64, rate: u64, origin: &str) -> RestoreTime {
+pub(crate) fn restore_time_at_rate(bytes: u64, rate: u64, origin: &str) -> RestoreTime {
     let at_least = Some(Period::secs((bytes / rate.max(1)).max(1)));
     RestoreTime { at_least, basis: format!("{} of disks at {}/s {origin}", format_size(bytes), format_size(rate)) }
 }

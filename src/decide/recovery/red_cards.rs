@@ -22,7 +22,7 @@ const REALERT_AFTER: Duration = Duration::from_secs(8 * 24 * 3600);
 /// hour.
 const SETTLE_TIME: Duration = Duration::from_secs(3600);
 
-pub fn alert_on_red_cards(
+pub(crate) fn alert_on_red_cards(
     catalog: &mut RecoveryCatalog,
     cards: &mut CardCache,
     view: &DecisionView,

@@ -32,7 +32,7 @@ struct RecoveryRequestHandler<'r> {
     out: &'r mut TurnDecision,
 }
 
-pub fn apply_recovery_request<'a>(
+pub(crate) fn apply_recovery_request<'a>(
     kind: &RecoveryRequest,
     by: &Person,
     outages: &mut OutageTracker<'a>,

@@ -4,7 +4,7 @@ mod first_choice;
 mod lost_disks;
 mod restore_target;
 
-pub use lost_disks::firmware_state_finding;
+pub(crate) use lost_disks::firmware_state_finding;
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::storage_of;
 use pitlane_model::recovery::{DataState, GuestRecoveryInfo, RestoreMethod, RestorePlan, RestoreTime, StartDoubt};
@@ -24,7 +24,7 @@ const HA_RESTART_TIME: Period = Period::mins(3);
 /// The time that an operator needs to paste the commands and see the guest start.
 const MANUAL_START_TIME: Period = Period::mins(1);
 
-pub struct RestorePlanner<'a> {
+pub(crate) struct RestorePlanner<'a> {
     pub will: &'a GuestRecoveryInfo,
     pub loss: &'a LostResources,
     /// When the fault occurred.
@@ -37,7 +37,7 @@ pub struct RestorePlanner<'a> {
 
 impl RestorePlanner<'_> {
     /// `by_ha` means that HA will start the guest on another node, whether or not its disks are there.
-    pub fn best_plan(&self, by_ha: bool) -> RestorePlan {
+    pub(crate) fn best_plan(&self, by_ha: bool) -> RestorePlan {
         let (recovery_info, lost) = (self.will, self.facts.lost_disks(self.will, self.loss));
         let of_ha = |data| RestorePlan::new(RestoreMethod::Ha, Some(HA_RESTART_TIME), data);
         let unread = !self.facts.guests.contains_key(&recovery_info.guest);
@@ -102,7 +102,7 @@ impl RestorePlanner<'_> {
         with_obstacles(RestorePlan { target: Some(node.clone()), ..way }, found)
     }
 
-    pub fn choose_backup(&self) -> BackupChoice<'_> {
+    pub(crate) fn choose_backup(&self) -> BackupChoice<'_> {
         self.facts.backup_stores().choose_backup(
             &BackupOwner::from_recovery_info(self.will),
             &self.will.backups,
@@ -122,7 +122,7 @@ impl RestorePlanner<'_> {
             .then(|| format!("its server is guest {}, whose disks are lost, too", server.id_and_name()))
     }
 
-    pub fn plan_restore(&self) -> RestorePlan {
+    pub(crate) fn plan_restore(&self) -> RestorePlan {
         let choice = self.choose_backup();
         let mut way = match (choice.best, self.guess_backup_storage()) {
             (Some(copy), _) => {
@@ -189,7 +189,7 @@ fn with_obstacles(mut way: RestorePlan, found: Vec<UnmetRequirement>) -> Restore
     way
 }
 
-pub fn set_restore_time(way: &mut RestorePlan, restore: RestoreTime) {
+pub(crate) fn set_restore_time(way: &mut RestorePlan, restore: RestoreTime) {
     way.takes =
         restore.at_least.map(|copying| Period::rounded_up_to_minutes(copying.0.saturating_add(MANUAL_START_TIME.0)));
     way.basis = Some(restore.basis);

@@ -26,7 +26,7 @@ const LIST_UNSAFE_KEYS: &str = r"sed -nE 's/^((net|hostpci|usb|parallel|virtiofs
 
 /// Plans a test of `guest`, or else of the guest that has gone longest without one. Ties go to guests that depend on a
 /// restore, then to the smallest.
-pub fn next_restore_test(guest: Option<GuestId>, facts: &RecoveryFacts) -> Option<RestoreTestPlan> {
+pub(crate) fn next_restore_test(guest: Option<GuestId>, facts: &RecoveryFacts) -> Option<RestoreTestPlan> {
     let wanted = |recovery_info: &&GuestRecoveryInfo| {
         guest.map_or(recovery_info.runs && !facts.rules.accept.contains(&recovery_info.guest), |guest| {
             guest == recovery_info.guest
@@ -98,7 +98,7 @@ fn plan_restore_test(
     Some(RestoreTestPlan { guest, name: recovery_info.name.clone(), from, to, steps })
 }
 
-pub fn remind_of_restore_test(catalog: &mut RecoveryCatalog, view: &DecisionView, out: &mut TurnDecision) {
+pub(crate) fn remind_of_restore_test(catalog: &mut RecoveryCatalog, view: &DecisionView, out: &mut TurnDecision) {
     let (every, reminded) = (view.rules.recovery.trial_every.0, *catalog.cluster.reminded_at.get_or_insert(view.now));
     let last = view.state.trials.iter().fold(reminded, |last, trial| last.max(trial.at));
     if every.is_zero()

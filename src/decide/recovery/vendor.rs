@@ -9,7 +9,7 @@ use pitlane_model::state::TurnDecision;
 use crate::turn::CaseContext;
 
 /// Returns the vendor entry of the case, including any update made in this turn.
-pub fn current_vendor_entry<'t>(turn: &'t CaseContext) -> Option<&'t VendorEntry> {
+pub(crate) fn current_vendor_entry<'t>(turn: &'t CaseContext) -> Option<&'t VendorEntry> {
     let noted = turn.journal.iter().rev().find_map(|note| match &note.what {
         JournalEvent::VendorNoted { entry, .. } => Some(entry),
         _ => None,
@@ -17,7 +17,7 @@ pub fn current_vendor_entry<'t>(turn: &'t CaseContext) -> Option<&'t VendorEntry
     noted.or_else(|| turn.view.state.vendor_entry(turn.case.id))
 }
 
-pub fn update_vendor_entry(
+pub(crate) fn update_vendor_entry(
     turn: &mut CaseContext,
     by: Person,
     update: &VendorEntry,

@@ -30,7 +30,7 @@ const SLOW_LIST_MAX_AGE: Duration = Duration::from_secs(20 * 60);
 ///
 /// # Errors
 /// The backups have not been read yet, or the cluster cannot be observed.
-pub fn verdict_cards(node: &NodeName, view: &DecisionView) -> Result<Vec<RecoverabilityCard>, Wait> {
+pub(crate) fn verdict_cards(node: &NodeName, view: &DecisionView) -> Result<Vec<RecoverabilityCard>, Wait> {
     let (survey, cluster, limits) = (view.node_survey(node)?, view.cluster()?, &view.rules.limits.recovery);
     let privileges = view.require_fresh(ReadingSource::Privileges, &view.seen.pve.privileges)?;
     let served =

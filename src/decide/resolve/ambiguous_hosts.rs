@@ -11,13 +11,13 @@ use pitlane_model::fault::UnmappedReason;
 use pitlane_model::rules::NodeMapping;
 
 /// The host names that alerts use with two different domains.
-pub struct AmbiguousHostNames<'a> {
+pub(crate) struct AmbiguousHostNames<'a> {
     mapping: &'a NodeMapping,
     names: BTreeSet<String>,
 }
 
 impl<'a> AmbiguousHostNames<'a> {
-    pub fn from_episodes(episodes: &[AlertEpisode], mapping: &'a NodeMapping) -> Self {
+    pub(crate) fn from_episodes(episodes: &[AlertEpisode], mapping: &'a NodeMapping) -> Self {
         let mut domains: BTreeMap<String, String> = BTreeMap::new();
         let mut names = BTreeSet::new();
         if mapping.site.domains.is_empty() {
@@ -33,7 +33,7 @@ impl<'a> AmbiguousHostNames<'a> {
     }
 
     /// Returns why this alert may be about another site's machine.
-    pub fn other_site_misfit(&self, labels: &Labels) -> Option<UnmappedReason> {
+    pub(crate) fn other_site_misfit(&self, labels: &Labels) -> Option<UnmappedReason> {
         if self.names.is_empty() {
             return None;
         }

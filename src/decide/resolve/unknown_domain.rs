@@ -30,7 +30,7 @@ pub fn needs_approval(case: &Case, view: &DecisionView) -> bool {
 
 /// Returns a plan warning if the case rests on an alert from an unknown domain, and no alert of our own would drain the
 /// node by itself.
-pub fn unknown_domain_warning(case: &Case, view: &DecisionView) -> Option<Wait> {
+pub(crate) fn unknown_domain_warning(case: &Case, view: &DecisionView) -> Option<Wait> {
     if !matches!(case.origin, CaseOrigin::Alarm { .. }) {
         return None;
     }
@@ -46,7 +46,7 @@ pub fn unknown_domain_warning(case: &Case, view: &DecisionView) -> Option<Wait> 
 }
 
 /// Whether the fault is confirmed even without the alerts from unknown domains.
-pub fn is_confirmed_by_own_alerts(fault: &Fault, view: &DecisionView) -> bool {
+pub(crate) fn is_confirmed_by_own_alerts(fault: &Fault, view: &DecisionView) -> bool {
     let own = fault.episodes.iter().filter(|episode| find_unknown_domain(&episode.labels, view).is_none());
     let own = Fault { episodes: own.cloned().collect(), ..fault.clone() };
     own.episodes.len() == fault.episodes.len()

@@ -19,7 +19,7 @@ use crate::time_box::is_clock_trusted;
 use crate::turn::CaseContext;
 use crate::view::DecisionView;
 
-pub fn ensure_not_halted(round: &Round) -> Result<(), Wait> {
+pub(crate) fn ensure_not_halted(round: &Round) -> Result<(), Wait> {
     match round.status.halt() {
         Some(halt) => Err(Wait::RoundHalted { round: round.name().to_owned(), why: halt.why.clone() }),
         None => Ok(()),
@@ -28,7 +28,11 @@ pub fn ensure_not_halted(round: &Round) -> Result<(), Wait> {
 
 /// Waits for other cases: a faulty node goes first, and so does planned work whose date comes before this node would be
 /// back.
-pub fn ensure_no_other_case_first(turn: &RoundContext, node: &NodeName, cases: &[CaseContext]) -> Result<(), Wait> {
+pub(crate) fn ensure_no_other_case_first(
+    turn: &RoundContext,
+    node: &NodeName,
+    cases: &[CaseContext],
+) -> Result<(), Wait> {
     let needs = time_needed_for_node(&turn.round, node);
     let comes_soon = |other: &Case| {
         time_until_date(other, turn.view.now) <= needs && !matches!(other.wait, Some(Wait::DateMissed { .. }))
@@ -46,7 +50,7 @@ pub fn ensure_no_other_case_first(turn: &RoundContext, node: &NodeName, cases: &
 
 /// Checks the mode, the first node's soak and the round's window. `case` is the node's case, if open; a date or an
 /// emergency that an operator gave it overrides the window.
-pub fn ensure_may_begin_now(turn: &RoundContext, node: &NodeName, case: Option<&Case>) -> Result<(), Wait> {
+pub(crate) fn ensure_may_begin_now(turn: &RoundContext, node: &NodeName, case: Option<&Case>) -> Result<(), Wait> {
     let (round, view) = (&turn.round, turn.view);
     let policy = view
         .rules
@@ -86,7 +90,7 @@ fn time_needed_for_node(round: &Round, node: &NodeName) -> std::time::Duration {
 ///
 /// # Errors
 /// A restart task is running, or the running tasks are unknown.
-pub fn ensure_no_service_restart(view: &DecisionView) -> Result<(), Wait> {
+pub(crate) fn ensure_no_service_restart(view: &DecisionView) -> Result<(), Wait> {
     let tasks = view.require_fresh(ReadingSource::Cluster, &view.seen.running_tasks)?;
     let restart = tasks.iter().find(|task| task.kind == "srvrestart");
     restart.map_or(Ok(()), |task| Err(Wait::ServicesRestart { node: task.node.clone() }))
@@ -94,7 +98,7 @@ pub fn ensure_no_service_restart(view: &DecisionView) -> Result<(), Wait> {
 
 /// Checks that the node can do the approved work. If it would get other packages, an adjusted plan is offered for
 /// approval.
-pub fn check_node_software<'a>(turn: &mut RoundContext<'a>, node: &NodeName) -> Result<&'a NodeSoftware, Wait> {
+pub(crate) fn check_node_software<'a>(turn: &mut RoundContext<'a>, node: &NodeName) -> Result<&'a NodeSoftware, Wait> {
     let view = turn.view;
     let software = view.node_software(node).map_err(|unseen| match view.cluster() {
         Ok(cluster) if !cluster.is_online(node) => node_unfit_wait(&turn.round, node, "it is offline".to_owned()),
@@ -131,7 +135,7 @@ fn node_unfit_wait(round: &Round, node: &NodeName, why: String) -> Wait {
 }
 
 /// Returns the round's approval as the approval of a node's drain plan, unless that plan has a new kind of downtime.
-pub fn approval_from_round(case: &Case, plan: &Plan, view: &DecisionView) -> Option<PlanApproval> {
+pub(crate) fn approval_from_round(case: &Case, plan: &Plan, view: &DecisionView) -> Option<PlanApproval> {
     let approved = view.state.round.as_ref().filter(|_| case.belongs_to_round())?.plan.approved()?;
     let covered = approved.plan.downtime.covers_downtime(&PlannedDowntime::from_plan(plan, view.cluster().ok()));
     covered.then(|| PlanApproval { hash: plan.approval_hash(), ..approved.approval.clone() })

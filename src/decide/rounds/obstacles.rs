@@ -16,7 +16,7 @@ use crate::view::DecisionView;
 
 /// Runs the same customer check that the node's case will face. If the customers cannot be listed, they count as
 /// affected.
-pub fn needs_announcement(plan: &Plan, view: &DecisionView) -> bool {
+pub(crate) fn needs_announcement(plan: &Plan, view: &DecisionView) -> bool {
     let origin = CaseOrigin::Person { by: "".into(), reason: String::new(), yes: false };
     // No real case has the number 0, so no existing letter is mistaken for one of this case.
     let case = new_case(CaseId(0), &plan.node, MANUAL_POLICY.into(), origin, Phase::new_preparing(view.now), view);
@@ -24,7 +24,7 @@ pub fn needs_announcement(plan: &Plan, view: &DecisionView) -> bool {
 }
 
 /// Returns the warnings for the round's plan.
-pub fn obstacle_warnings(round: &Round, view: &DecisionView) -> Vec<String> {
+pub(crate) fn obstacle_warnings(round: &Round, view: &DecisionView) -> Vec<String> {
     let at_work = || round.remaining_nodes().filter(|entry| entry.plan.as_ref().is_some_and(|plan| !plan.idle));
     let of_case = |case: &Case| {
         let (id, node) = (case.id, &case.node);

@@ -16,7 +16,7 @@ use crate::turn::CaseContext;
 use crate::view::DecisionView;
 
 /// Halts the round on a new alarm, or if a finished node goes down.
-pub fn halt_on_cluster_changes(turn: &mut RoundContext, cases: &[CaseContext]) {
+pub(crate) fn halt_on_cluster_changes(turn: &mut RoundContext, cases: &[CaseContext]) {
     let Ok(cluster) = turn.view.cluster() else { return };
     if !turn.round.plan.was_approved() {
         return;
@@ -76,7 +76,7 @@ fn detach_unrepaired_faults(case: &mut CaseContext) {
 }
 
 /// Updates the round from its case. Call it after the case is decided.
-pub fn update_round_from_case(turn: &mut RoundContext, case: &mut CaseContext) {
+pub(crate) fn update_round_from_case(turn: &mut RoundContext, case: &mut CaseContext) {
     detach_unrepaired_faults(case);
     let (Some(work), node) = (&case.case.work, &case.case.node) else { return };
     let Some(entry) = turn.round.node_mut(node) else { return };

@@ -15,7 +15,7 @@ use crate::turn::CaseContext;
 
 /// # Errors
 /// The reason why the case may not begin its drain or its next job.
-pub fn control_own_case(turn: &mut RoundContext, cases: &mut [CaseContext], own: usize) -> Result<(), Wait> {
+pub(crate) fn control_own_case(turn: &mut RoundContext, cases: &mut [CaseContext], own: usize) -> Result<(), Wait> {
     let case = &cases[own].case;
     if !matches!(case.phase, Phase::Preparing { .. }) || !case.owed.is_settled() {
         return control_begun_case(turn, &mut cases[own]);

@@ -25,7 +25,7 @@ use crate::requests::MANUAL_POLICY;
 use crate::view::DecisionView;
 
 /// The number of nodes whose guests are read in one observation. Each node costs several hundred API calls.
-pub const NODES_PER_READ: usize = 4;
+pub(crate) const NODES_PER_READ: usize = 4;
 
 /// Validates the round file and returns a round that is not planned yet.
 ///

@@ -16,7 +16,7 @@ const MAX_AGE_WAITING: Period = Period::mins(2);
 const MAX_AGE_CASE_OPEN: Period = Period::mins(1);
 const MAX_AGE_WORKING: Period = Period::secs(0);
 
-pub fn plan_round_reads(state: &StoredState, read_plan: &mut ReadPlan) {
+pub(crate) fn plan_round_reads(state: &StoredState, read_plan: &mut ReadPlan) {
     let Some(round) = &state.round else { return };
     if round.latest_plan().is_none() {
         read_plan.software.extend(round.remaining_nodes().map(|entry| (entry.node.clone(), MAX_AGE_PLANNING)));

@@ -19,7 +19,7 @@ use crate::view::DecisionView;
 ///
 /// # Errors
 /// Why the request is refused, and what to do instead.
-pub fn apply_round_request<'a>(
+pub(crate) fn apply_round_request<'a>(
     kind: &RoundRequest,
     by: &Person,
     current: &mut Option<RoundContext<'a>>,

@@ -26,7 +26,7 @@ impl<'a> RoundContext<'a> {
         Self { view, round, events: Vec::new() }
     }
 
-    pub fn round_name(&self) -> String {
+    pub(crate) fn round_name(&self) -> String {
         self.round.name().to_owned()
     }
 
@@ -35,7 +35,7 @@ impl<'a> RoundContext<'a> {
     }
 
     /// Stores what the round waits for, and writes a journal entry if the reason is new.
-    pub fn set_wait(&mut self, wait: Option<Wait>) {
+    pub(crate) fn set_wait(&mut self, wait: Option<Wait>) {
         let wait = super::gate::ensure_not_halted(&self.round).err().or(wait);
         let wait = wait.filter(|wait| !self.round.status.has_ended() && !wait.needs_detailed_read());
         if wait.as_ref().map(Wait::subject) == self.round.wait.as_ref().map(Wait::subject) {
@@ -48,20 +48,20 @@ impl<'a> RoundContext<'a> {
     }
 
     /// `node` is the node whose failure causes the halt, if any.
-    pub fn halt_round(&mut self, why: String, node: Option<NodeName>) {
+    pub(crate) fn halt_round(&mut self, why: String, node: Option<NodeName>) {
         self.record_event(JournalEvent::RoundHalted { round: self.round_name(), why: why.clone() });
         self.round.status.halt_for(why, node);
         self.set_wait(None);
     }
 
-    pub fn mark_node_skipped(&mut self, node: &NodeName, why: String) {
+    pub(crate) fn mark_node_skipped(&mut self, node: &NodeName, why: String) {
         self.record_event(JournalEvent::NodeSkipped { round: self.round_name(), node: node.clone(), why: why.clone() });
         if let Some(entry) = self.round.node_mut(node) {
             entry.state = RoundNodeState::Skipped { why };
         }
     }
 
-    pub fn end_round(&mut self, how: RoundEnding) {
+    pub(crate) fn end_round(&mut self, how: RoundEnding) {
         let round = &mut self.round;
         round.end_with(RoundEnd { at: self.view.now, how });
         let (name, done, nodes) = (round.name().to_owned(), round.completion_times().len(), round.nodes.len());
@@ -73,7 +73,7 @@ impl<'a> RoundContext<'a> {
     }
 
     /// Records one person's approval of the offered plan.
-    pub fn record_approval(&mut self, by: Person) {
+    pub(crate) fn record_approval(&mut self, by: Person) {
         let Some(offer) = self.round.plan.offer() else { return };
         let first_approver = offer.first_approver.clone();
         let (hash, at) = (offer.plan.approval_hash(&self.round.file), self.view.now);
@@ -96,19 +96,19 @@ impl<'a> RoundContext<'a> {
 
     /// # Errors
     /// A plan is offered and not approved yet. `differences` describes how it differs from the approved plan.
-    pub fn ensure_offer_approved(&self, differences: String) -> Result<(), Wait> {
+    pub(crate) fn ensure_offer_approved(&self, differences: String) -> Result<(), Wait> {
         let Some(offer) = self.round.plan.offer() else { return Ok(()) };
         let (hash, second) = (offer.plan.approval_hash(&self.round.file), offer.first_approver.is_some());
         Err(Wait::RoundApproval { round: self.round_name(), hash, news: differences, second })
     }
 
-    pub fn confirmed_firing_faults(&self) -> impl Iterator<Item = &'a Fault> + use<'a> {
+    pub(crate) fn confirmed_firing_faults(&self) -> impl Iterator<Item = &'a Fault> + use<'a> {
         let view = self.view;
         view.derived.faults.iter().filter(move |fault| fault.is_firing() && confirming_policy(fault, view).is_some())
     }
 
     /// Writes the events recorded so far to the journal, and sends their notices.
-    pub fn flush_events(&mut self, out: &mut TurnDecision) {
+    pub(crate) fn flush_events(&mut self, out: &mut TurnDecision) {
         let Self { view, round, events } = self;
         for what in events.drain(..) {
             notices::add_round_notice(round, &what, view, out);
@@ -119,7 +119,7 @@ impl<'a> RoundContext<'a> {
     }
 
     /// Adds the round's changes to the decision. Returns `true` if the next turn should come soon.
-    pub fn finish_turn(mut self, out: &mut TurnDecision) -> bool {
+    pub(crate) fn finish_turn(mut self, out: &mut TurnDecision) -> bool {
         self.flush_events(out);
         if self.view.state.round.as_ref() != Some(&self.round) {
             out.records.push(self.round.to_write());

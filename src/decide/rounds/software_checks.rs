@@ -14,12 +14,12 @@ const MAX_PACKAGE_LIST_AGE: u64 = 3 * 24 * 3600;
 const MAX_PACKAGES_NAMED: usize = 3;
 
 /// What this round would install on the node.
-pub fn pending_upgrade<'s>(file: &RoundFile, software: &'s NodeSoftware) -> Option<&'s PendingUpgrade> {
+pub(crate) fn pending_upgrade<'s>(file: &RoundFile, software: &'s NodeSoftware) -> Option<&'s PendingUpgrade> {
     software.upgrade.as_ref().filter(|_| file.work == RoundWork::Upgrade)
 }
 
 /// Returns why the round would reboot the node, or `None` if it would not.
-pub fn reboot_reason(file: &RoundFile, software: &NodeSoftware, view: &DecisionView) -> Option<String> {
+pub(crate) fn reboot_reason(file: &RoundFile, software: &NodeSoftware, view: &DecisionView) -> Option<String> {
     let due = software.reboot_reason_after(
         pending_upgrade(file, software).map_or(&PackageVersions::new(), |upgrade| &upgrade.installs),
     );
@@ -32,7 +32,7 @@ pub fn reboot_reason(file: &RoundFile, software: &NodeSoftware, view: &DecisionV
 }
 
 /// Returns a reboot reason if the node's OSDs run another Ceph version than the installed one.
-pub fn outdated_osds_reason(software: &NodeSoftware, view: &DecisionView) -> Option<String> {
+pub(crate) fn outdated_osds_reason(software: &NodeSoftware, view: &DecisionView) -> Option<String> {
     let host = view.crush_host(&software.node.as_deref()?.into()).ok()??;
     let installed = upstream_version(software.packages.get(CEPH_PACKAGE)?);
     let mut running = view
@@ -52,7 +52,7 @@ pub fn has_work(file: &RoundFile, software: &NodeSoftware, done: &WorkResult, vi
 }
 
 /// Returns the reasons why the work must not begin on the node.
-pub fn reasons_to_refuse(file: &RoundFile, software: &NodeSoftware) -> Vec<String> {
+pub(crate) fn reasons_to_refuse(file: &RoundFile, software: &NodeSoftware) -> Vec<String> {
     if software.upgrade.is_none() {
         return vec!["other work runs on it".to_owned()];
     }
@@ -85,7 +85,7 @@ pub fn reasons_to_refuse(file: &RoundFile, software: &NodeSoftware) -> Vec<Strin
     all
 }
 
-pub fn software_warnings(file: &RoundFile, software: &NodeSoftware, reboots: bool) -> Vec<String> {
+pub(crate) fn software_warnings(file: &RoundFile, software: &NodeSoftware, reboots: bool) -> Vec<String> {
     let mut all = Vec::new();
     if let Some(kernel) = &software.pinned_kernel {
         all.push(format!("kernel {kernel} is pinned, so no other one boots"));
@@ -107,14 +107,14 @@ pub fn software_warnings(file: &RoundFile, software: &NodeSoftware, reboots: boo
     all
 }
 
-pub fn describe_script_mismatch(file: &RoundFile, plan: &RoundPlan, software: &NodeSoftware) -> Option<String> {
+pub(crate) fn describe_script_mismatch(file: &RoundFile, plan: &RoundPlan, software: &NodeSoftware) -> Option<String> {
     let (name, hash) = software.scripts.get_key_value(file.script.as_ref()?)?;
     (plan.script.as_ref() != Some(hash)).then(|| format!("its script {name} differs from that of the plan"))
 }
 
 /// If the node would end up with other packages than planned, returns an adjusted plan and a description of the
 /// differences.
-pub fn find_package_mismatch(
+pub(crate) fn find_package_mismatch(
     file: &RoundFile,
     plan: &RoundPlan,
     software: &NodeSoftware,

@@ -14,7 +14,7 @@ use crate::view::DecisionView;
 
 /// Maps each running version, such as `Proxmox 9.2.11` or `Ceph 19.2.3`, to one host that runs it. Proxmox versions are
 /// known only in a turn that has a node survey.
-pub fn running_versions(view: &DecisionView) -> Result<BTreeMap<String, String>, Wait> {
+pub(crate) fn running_versions(view: &DecisionView) -> Result<BTreeMap<String, String>, Wait> {
     let machines = view.seen.surveys.values().flat_map(|survey| &survey.machines);
     let proxmox = machines.filter_map(|(node, machine)| {
         let version = Some(upstream_version(&machine.last_value()?.version)).filter(|version| !version.is_empty())?;
@@ -28,7 +28,7 @@ pub fn running_versions(view: &DecisionView) -> Result<BTreeMap<String, String>,
 }
 
 /// Returns why the running versions forbid the work on this node, if they do.
-pub fn version_refusal(
+pub(crate) fn version_refusal(
     round: &Round,
     plan: &RoundPlan,
     node: &NodeName,
@@ -48,7 +48,7 @@ pub fn version_refusal(
 }
 
 /// Returns the Proxmox and Ceph versions among some packages.
-pub fn product_versions<'p>(version_of: impl Fn(&str) -> Option<&'p String>) -> Vec<String> {
+pub(crate) fn product_versions<'p>(version_of: impl Fn(&str) -> Option<&'p String>) -> Vec<String> {
     let products = [("Proxmox", PROXMOX_PACKAGE), ("Ceph", CEPH_PACKAGE)].into_iter();
     products
         .filter_map(|(product, package)| Some(format!("{product} {}", upstream_version(version_of(package)?))))
@@ -56,7 +56,7 @@ pub fn product_versions<'p>(version_of: impl Fn(&str) -> Option<&'p String>) -> 
 }
 
 /// Returns a refusal if the OSDs would ever run three versions while these nodes are updated in this order.
-pub fn three_ceph_versions_refusal<'a>(
+pub(crate) fn three_ceph_versions_refusal<'a>(
     file: &RoundFile,
     nodes: impl IntoIterator<Item = (&'a NodeName, &'a NodeSoftware)>,
     view: &DecisionView<'a>,
@@ -84,7 +84,7 @@ pub fn three_ceph_versions_refusal<'a>(
 }
 
 /// Returns the nodes whose QEMU is at least the planned version. The set is empty if the plan does not change QEMU.
-pub fn nodes_with_new_hypervisor(round: &Round) -> BTreeSet<NodeName> {
+pub(crate) fn nodes_with_new_hypervisor(round: &Round) -> BTreeSet<NodeName> {
     let Some(planned) = round.plan.approved().map(|approved| &approved.plan.packages) else {
         return BTreeSet::new();
     };

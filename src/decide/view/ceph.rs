@@ -22,7 +22,7 @@ const NOOUT_FORGOTTEN_AFTER: Duration = Duration::from_secs(3600);
 
 /// Who is responsible for the flags on a CRUSH host.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum HostFlagOwner {
+pub(crate) enum HostFlagOwner {
     /// One of our cases holds the node.
     Ours,
     /// An operator is working on the node, or is about to.
@@ -32,7 +32,7 @@ pub enum HostFlagOwner {
 }
 
 impl<'a> DecisionView<'a> {
-    pub fn has_ceph(&self) -> bool {
+    pub(crate) fn has_ceph(&self) -> bool {
         self.rules.ceph == CephSetup::Hyperconverged
     }
 
@@ -50,7 +50,7 @@ impl<'a> DecisionView<'a> {
     ///
     /// # Errors
     /// The node's OSDs are spread over several hosts, or some host matches no member and may be this node's.
-    pub fn crush_host(&self, node: &NodeName) -> Result<Option<&'a HostName>, Wait> {
+    pub(crate) fn crush_host(&self, node: &NodeName) -> Result<Option<&'a HostName>, Wait> {
         if !self.has_ceph() {
             return Ok(None);
         }
@@ -66,14 +66,14 @@ impl<'a> DecisionView<'a> {
 
     /// Like [`DecisionView::crush_host`], but returns `None` if the node's OSDs are spread over several hosts. One
     /// check reports that, so the others need not.
-    pub fn crush_host_unless_split(&self, node: &NodeName) -> Result<Option<&'a HostName>, Wait> {
+    pub(crate) fn crush_host_unless_split(&self, node: &NodeName) -> Result<Option<&'a HostName>, Wait> {
         match self.crush_host(node) {
             Err(Wait::HostSplit { .. }) => Ok(None),
             host => host,
         }
     }
 
-    pub fn host_ok_to_stop(&self, host: &HostName) -> Result<&'a OkToStop, Wait> {
+    pub(crate) fn host_ok_to_stop(&self, host: &HostName) -> Result<&'a OkToStop, Wait> {
         match self.seen.ok_to_stop.get(host) {
             Some(seen) => self.require_fresh(ReadingSource::OkToStop, seen),
             None => Err(not_read_yet(ReadingSource::OkToStop)),
@@ -81,7 +81,7 @@ impl<'a> DecisionView<'a> {
     }
 
     /// Returns Ceph's `ok-to-stop` answer for these OSDs together, on a node whose disks are replaced in place.
-    pub fn osds_ok_to_stop(&self, node: &NodeName, osds: &BTreeSet<OsdId>) -> Result<&'a OkToStop, Wait> {
+    pub(crate) fn osds_ok_to_stop(&self, node: &NodeName, osds: &BTreeSet<OsdId>) -> Result<&'a OkToStop, Wait> {
         match self.seen.may_stop.get(node) {
             Some(seen) => {
                 let answer = self.require_fresh(ReadingSource::OkToStop, seen)?;
@@ -110,7 +110,7 @@ impl<'a> DecisionView<'a> {
     ///
     /// # Errors
     /// Some are not clean, or Ceph cannot be observed.
-    pub fn ensure_pgs_clean(&self) -> Result<(), Wait> {
+    pub(crate) fn ensure_pgs_clean(&self) -> Result<(), Wait> {
         let unclean = self.ceph_status()?.unclean_pgs();
         if unclean.is_empty() {
             return Ok(());
@@ -123,7 +123,7 @@ impl<'a> DecisionView<'a> {
     ///
     /// # Errors
     /// Some are not clean, or Ceph cannot be observed.
-    pub fn ensure_pgs_clean_for_node(&self, node: &NodeName) -> Result<(), Wait> {
+    pub(crate) fn ensure_pgs_clean_for_node(&self, node: &NodeName) -> Result<(), Wait> {
         // If the node's own OSDs are unknown, all placement groups must be clean.
         let Ok(Some(own)) = self.crush_host_unless_split(node) else { return self.ensure_pgs_clean() };
         let ceph = self.ceph_status()?;
@@ -141,7 +141,7 @@ impl<'a> DecisionView<'a> {
     ///
     /// # Errors
     /// Ceph or the cluster cannot be observed.
-    pub fn host_flag_owner(&self, node: &NodeName, host: &HostName) -> Result<Option<HostFlagOwner>, Wait> {
+    pub(crate) fn host_flag_owner(&self, node: &NodeName, host: &HostName) -> Result<Option<HostFlagOwner>, Wait> {
         let ceph = self.ceph_status()?;
         let Some(flags) = ceph.host_flags.get(host).filter(|flags| !flags.is_empty()) else {
             return Ok(None);
@@ -164,7 +164,7 @@ impl<'a> DecisionView<'a> {
     ///
     /// # Errors
     /// Ceph cannot be observed, or the majority depends on monitors whose machine is unknown.
-    pub fn monitors_left_without(&self, node: &NodeName) -> Result<usize, Wait> {
+    pub(crate) fn monitors_left_without(&self, node: &NodeName) -> Result<usize, Wait> {
         let ceph = self.ceph_status()?;
         let (mut stay, mut unknown) = (0, Vec::new());
         for monitor in &ceph.quorum {
@@ -186,7 +186,7 @@ impl<'a> DecisionView<'a> {
     ///
     /// # Errors
     /// Ceph or the cluster cannot be observed.
-    pub fn daemon_stops_with_node(&self, daemon: &str, node: &NodeName) -> Result<Option<bool>, Wait> {
+    pub(crate) fn daemon_stops_with_node(&self, daemon: &str, node: &NodeName) -> Result<Option<bool>, Wait> {
         let host = self.ceph_status()?.machines.get(daemon);
         let name = daemon.split_once('.').map_or(daemon, |(_, name)| name);
         let machine = host.map_or(name, String::as_str);

@@ -115,7 +115,7 @@ impl AlertEpisode {
     }
 
     /// Merges a polled listing of the same episode, which may reopen it.
-    pub fn merge_listing(&mut self, listed: &ListedAlert) {
+    pub(crate) fn merge_listing(&mut self, listed: &ListedAlert) {
         self.received_at = self.received_at.min(listed.episode.received_at);
         if self.is_reopened_by(listed) {
             self.ends_at = None;

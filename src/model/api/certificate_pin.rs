@@ -22,7 +22,7 @@ pub enum PinState {
 
 impl PinState {
     /// Whether the certificate was replaced or may be renewed soon.
-    pub fn needs_attention(&self, now: Time) -> bool {
+    pub(crate) fn needs_attention(&self, now: Time) -> bool {
         match self {
             Self::Matches { expires_at, .. } => *expires_at <= time_after(now, WARN_BEFORE),
             Self::Replaced { .. } => true,

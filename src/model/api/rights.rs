@@ -7,7 +7,7 @@ use crate::observed::TokenPrivileges;
 
 /// Privileges with which a token could destroy data or escalate its rights, each with an explanation. pitlane needs
 /// none of them, except for the two that are required to list backups.
-pub const DESTRUCTIVE_PRIVILEGES: [(&str, &str); 12] = [
+pub(crate) const DESTRUCTIVE_PRIVILEGES: [(&str, &str); 12] = [
     ("Sys.Modify", "stops foreign tasks, changes nodes, and removes parts of Ceph"),
     ("Sys.Console", "opens a root shell, and removes resources of HA"),
     ("Sys.AccessNetwork", "makes nodes fetch from addresses of its choice"),
@@ -27,7 +27,7 @@ const BACKUP_PRIVILEGES: [&str; 2] = ["VM.Backup", "Datastore.AllocateSpace"];
 
 /// Privileges without which a drain works, but less well. Each entry has the alternative privileges, the path, and the
 /// consequence of lacking them.
-pub const OPTIONAL_PRIVILEGES: [(&[&str], &str, &str); 3] = [
+pub(crate) const OPTIONAL_PRIVILEGES: [(&[&str], &str, &str); 3] = [
     (
         &["Datastore.Audit", "Datastore.AllocateSpace"],
         "/storage",

@@ -149,7 +149,7 @@ pub struct CalendarClosure {
 
 impl CalendarClosure {
     /// A key that identifies this closure and does not change from turn to turn.
-    pub fn stable_key(&self) -> String {
+    pub(crate) fn stable_key(&self) -> String {
         let opens = self.opens.as_ref().map_or_else(|| "never".to_owned(), |opens| opens.at.to_string());
         format!("{}/{opens}", self.calendar)
     }

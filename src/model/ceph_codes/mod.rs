@@ -83,7 +83,7 @@ pub fn health_impact(name: &str, muted: bool, benign: &BTreeSet<String>) -> Heal
 }
 
 /// What an operator can do about a health code.
-pub fn health_code_advice(name: &str) -> String {
+pub(crate) fn health_code_advice(name: &str) -> String {
     let accept = format!("add {name} to limits.ceph_benign");
     match find_health_code(name) {
         Some(CephHealthCode { impact: HealthImpact::No, remedy, .. }) => {

@@ -58,11 +58,11 @@ pub struct RateEstimate {
 }
 
 impl RateEstimate {
-    pub const fn from_default(value: u64) -> Self {
+    pub(crate) const fn from_default(value: u64) -> Self {
         Self { value, rests_on: 0 }
     }
 
-    pub fn is_measured(&self) -> bool {
+    pub(crate) fn is_measured(&self) -> bool {
         self.rests_on > 0
     }
 }
@@ -149,7 +149,7 @@ impl MigrationRates {
     }
 
     /// The observed limit of this node's outgoing migrations in bytes per second, if one was reached.
-    pub fn observed_network_limit(&self, from: &NodeName) -> Option<RateEstimate> {
+    pub(crate) fn observed_network_limit(&self, from: &NodeName) -> Option<RateEstimate> {
         self.wires.get(from).copied()
     }
 
@@ -273,7 +273,7 @@ impl fmt::Display for RoundedSeconds {
 }
 
 /// Displays a rate in bytes per second: `1.1 GiB/s`, `112 MiB/s`.
-pub struct BytesPerSecond(pub u64);
+pub(crate) struct BytesPerSecond(pub u64);
 
 impl fmt::Display for BytesPerSecond {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

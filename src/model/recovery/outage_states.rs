@@ -84,7 +84,7 @@ impl OutageResponse {
     }
 
     /// The operator who began the recovery, even if the outage was closed since.
-    pub fn begun_by(&self) -> Option<&Person> {
+    pub(crate) fn begun_by(&self) -> Option<&Person> {
         match self {
             Self::Unreported | Self::Reported => None,
             Self::Begun { by } => Some(by),

@@ -187,7 +187,7 @@ impl Round {
 }
 
 impl RoundNode {
-    pub fn done_at(&self) -> Option<Time> {
+    pub(crate) fn done_at(&self) -> Option<Time> {
         match self.state {
             RoundNodeState::Done { at, .. } => Some(at),
             _ => None,

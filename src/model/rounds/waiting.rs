@@ -17,7 +17,7 @@ pub(super) struct RoundBlocker {
 
 impl RoundBlocker {
     /// `own` is the round's current case, which is also in `cases`.
-    pub fn for_round(round: &Round, own: Option<&Case>, cases: &[Case]) -> Self {
+    pub(crate) fn for_round(round: &Round, own: Option<&Case>, cases: &[Case]) -> Self {
         if let Some(case) = own.filter(|case| is_case_stuck(case)) {
             let (what, remedy) = case.wait.as_ref().map(|wait| (wait.to_string(), wait.remedy_for(case.id))).unzip();
             return Self { what, remedy, needs_a_person: true };

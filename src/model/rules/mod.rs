@@ -188,7 +188,7 @@ pub struct AttemptLimit {
 
 impl AttemptLimit {
     /// If three drains in a month did not fix a machine, a fourth will not either.
-    pub fn default_limit() -> Option<Self> {
+    pub(crate) fn default_limit() -> Option<Self> {
         Some(Self { max: 3, within: Period::hours(30 * 24) })
     }
 }
@@ -382,12 +382,12 @@ pub struct PackingRules {
 /// How an amount of memory is written in the configuration, which is read as bytes.
 #[derive(JsonSchema)]
 #[schemars(inline, extend("format" = "size", "examples" = ["2GiB"]))]
-pub struct SizeText(pub String);
+pub(crate) struct SizeText(pub String);
 
 /// How the speed of a network is written in the configuration, which is read as bytes per second.
 #[derive(JsonSchema)]
 #[schemars(inline, extend("format" = "mbps"))]
-pub struct Mbps(pub u32);
+pub(crate) struct Mbps(pub u32);
 
 impl PackingRules {
     /// The bytes of its node's memory that a running guest needs, including overhead.

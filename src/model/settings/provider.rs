@@ -29,7 +29,7 @@ impl HostingProvider {
     }
 
     /// The URL of a maintenance's public page.
-    pub fn maintenance_url(&self, case: CaseId) -> String {
+    pub(crate) fn maintenance_url(&self, case: CaseId) -> String {
         format!("{}/m/{case}.html", self.url)
     }
 }

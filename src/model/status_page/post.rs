@@ -111,7 +111,7 @@ named! {
 
 impl Sentence {
     /// The progress that this sentence implies, or `None` if it leaves the progress unchanged.
-    pub fn implied_progress(self) -> Option<Progress> {
+    pub(crate) fn implied_progress(self) -> Option<Progress> {
         match self {
             Self::Known => Some(Progress::Investigating),
             Self::Found => Some(Progress::Identified),
@@ -165,7 +165,7 @@ impl StatusPost {
     }
 }
 
-pub fn length_error(field: &str, text: &str, max: usize) -> Option<String> {
+pub(crate) fn length_error(field: &str, text: &str, max: usize) -> Option<String> {
     let count = text.chars().count();
     (count > max).then(|| format!("{field}: it has {count} characters; write {max} at most"))
 }

@@ -8,7 +8,7 @@ use serde::{Deserialize, Deserializer};
 
 /// A deserialized string that is borrowed unless it had to be unescaped.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct BorrowedText<'a>(pub Cow<'a, str>);
+pub(crate) struct BorrowedText<'a>(pub Cow<'a, str>);
 
 impl AsRef<str> for BorrowedText<'_> {
     fn as_ref(&self) -> &str {

@@ -1,7 +1,7 @@
 //! Decoding, sanitizing, formatting and translating text.
 
 pub mod address;
-pub mod borrowed_text;
+pub(crate) mod borrowed_text;
 pub mod encoding;
 pub mod hex;
 pub mod icalendar;

@@ -26,7 +26,7 @@ pub fn one_line(text: &str) -> String {
 }
 
 /// Like [`one_line`], but also escapes Markdown links, images, code and HTML.
-pub fn escape_markdown(text: &str) -> String {
+pub(crate) fn escape_markdown(text: &str) -> String {
     let mut safe = String::with_capacity(text.len());
     for c in one_line(text).chars() {
         if matches!(c, '\\' | '`' | '*' | '[' | ']' | '<') {

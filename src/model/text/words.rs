@@ -30,7 +30,7 @@ pub fn format_guest_ids(ids: &[GuestId]) -> String {
 }
 
 /// Formats `OSD 3 and OSD 4`.
-pub fn format_osd_ids<'a>(ids: impl IntoIterator<Item = &'a OsdId>) -> String {
+pub(crate) fn format_osd_ids<'a>(ids: impl IntoIterator<Item = &'a OsdId>) -> String {
     format_list(ids.into_iter().map(|id| format!("OSD {id}")))
 }
 

@@ -4,7 +4,7 @@ use super::Wait;
 
 impl Wait {
     /// What would have happened without the check; `None` if there is nothing to add to the message.
-    pub fn prevented_harm(&self) -> Option<&'static str> {
+    pub(crate) fn prevented_harm(&self) -> Option<&'static str> {
         use Wait::*;
         Some(match self {
             CannotSee { .. } | NoQuorum { .. } | NoPgsCounted { .. } | HostUnknown { .. } => {

@@ -9,7 +9,7 @@ use crate::seen::UnseenReason;
 ///
 /// A verdict with several reasons takes the variant that is declared last.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum ResolvedBy {
+pub(crate) enum ResolvedBy {
     /// pitlane continues without help, and there is nothing that a person needs to do.
     Itself,
     /// Something that is under way has to end: a backup, a migration, Ceph's recovery, a read, or a budget's period.
@@ -50,7 +50,7 @@ impl Wait {
         }
     }
 
-    pub fn resolved_by(&self) -> ResolvedBy {
+    pub(crate) fn resolved_by(&self) -> ResolvedBy {
         match self {
             // The detailed read may change every reason, so nobody is called before it.
             Self::Verdict { .. } | Self::NotInPlaceNow { .. } if self.needs_detailed_read() => ResolvedBy::Time,

@@ -17,19 +17,19 @@ const WAIT_MAX: Duration = Duration::from_secs(300);
 
 /// The hosts (with port) that sent `Retry-After`, and until when each must not be called.
 #[derive(Default)]
-pub struct HostBackoff(Mutex<BTreeMap<String, Instant>>);
+pub(crate) struct HostBackoff(Mutex<BTreeMap<String, Instant>>);
 
 impl HostBackoff {
     /// # Errors
     /// The URL's host asked for a wait that has not ended yet.
-    pub fn check_wait_is_over(&self, url: &Url) -> Result<(), HttpCallError> {
+    pub(crate) fn check_wait_is_over(&self, url: &Url) -> Result<(), HttpCallError> {
         let now = Instant::now();
         let mut all = self.0.lock_ignoring_poison();
         all.retain(|_, until| *until > now);
         all.get(url.authority()).map_or(Ok(()), |until| Err(HttpCallError::RetryAfter(*until - now)))
     }
 
-    pub fn record_response(&self, url: &Url, status: StatusCode, headers: &HeaderMap) {
+    pub(crate) fn record_response(&self, url: &Url, status: StatusCode, headers: &HeaderMap) {
         if !matches!(status, StatusCode::TOO_MANY_REQUESTS | StatusCode::SERVICE_UNAVAILABLE) {
             return;
         }

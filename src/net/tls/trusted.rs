@@ -63,7 +63,7 @@ impl TrustedCertificates {
 
     /// # Errors
     /// The certificate is not trusted. The message includes its fingerprint.
-    pub fn verify_certificate(
+    pub(crate) fn verify_certificate(
         &self,
         leaf: &CertificateDer<'_>,
         intermediates: &[CertificateDer<'_>],

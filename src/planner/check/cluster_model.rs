@@ -8,7 +8,7 @@ use super::super::instance::{
 };
 use super::super::outcome::UnplacedReason;
 
-pub struct CheckCluster<'a> {
+pub(crate) struct CheckCluster<'a> {
     inst: &'a PlannerInstance,
     /// MiB in use on each node. `cpus` is in thousandths of a vCPU.
     pub memory: Vec<i64>,
@@ -25,7 +25,7 @@ pub struct CheckCluster<'a> {
 }
 
 impl<'a> CheckCluster<'a> {
-    pub fn new(inst: &'a PlannerInstance) -> Self {
+    pub(crate) fn new(inst: &'a PlannerInstance) -> Self {
         let mut world = Self {
             inst,
             memory: vec![0; inst.nodes.len()],
@@ -78,19 +78,19 @@ impl<'a> CheckCluster<'a> {
         }
     }
 
-    pub fn begin_move(&mut self, guest: GuestIndex, to: NodeIndex) {
+    pub(crate) fn begin_move(&mut self, guest: GuestIndex, to: NodeIndex) {
         self.account_resources(guest, to, 1);
         self.coming[guest] = Some(to);
     }
 
-    pub fn end_move(&mut self, guest: GuestIndex) {
+    pub(crate) fn end_move(&mut self, guest: GuestIndex) {
         if let Some(to) = self.coming[guest].take() {
             self.account_resources(guest, self.at[guest], -1);
             self.at[guest] = to;
         }
     }
 
-    pub fn stop_guest(&mut self, guest: GuestIndex) {
+    pub(crate) fn stop_guest(&mut self, guest: GuestIndex) {
         if !self.stopped[guest] {
             self.account_compute(guest, self.at[guest], -1);
             self.stopped[guest] = true;
@@ -98,7 +98,7 @@ impl<'a> CheckCluster<'a> {
     }
 
     /// Why the guest may not start moving to `to` in the current state.
-    pub fn refusal_reason(&self, guest: GuestIndex, to: NodeIndex) -> Option<UnplacedReason> {
+    pub(crate) fn refusal_reason(&self, guest: GuestIndex, to: NodeIndex) -> Option<UnplacedReason> {
         let (g, node) = (&self.inst.guests[guest], &self.inst.nodes[to]);
         if g.way == PlannerMoveMethod::No {
             return Some(UnplacedReason::Immovable);

@@ -52,7 +52,7 @@ impl MemoryBalance {
 }
 
 /// Standard deviation of memory use over the remaining nodes.
-pub fn memory_imbalance(board: &PlacementBoard) -> f64 {
+pub(crate) fn memory_imbalance(board: &PlacementBoard) -> f64 {
     let level = MemoryBalance::from_board(board);
     let mean = level.sum / level.count.max(1.0);
     let squares: f64 = board.inst.remaining_nodes().map(|n| (level.pressure[n] - mean).powi(2)).sum();
@@ -60,7 +60,7 @@ pub fn memory_imbalance(board: &PlacementBoard) -> f64 {
 }
 
 /// Balances memory use with single moves, swaps, and swaps of one unit for two. `veto` may reject each change.
-pub fn balance_memory(board: &mut PlacementBoard, veto: &mut dyn FnMut(&PlacementBoard) -> bool) {
+pub(crate) fn balance_memory(board: &mut PlacementBoard, veto: &mut dyn FnMut(&PlacementBoard) -> bool) {
     let mut units: Vec<UnitIndex> = (0..board.to_move)
         .filter(|u| board.units[*u].memory > 0 && board.at[*u] != NOWHERE && board.units[*u].targets.len() > 1)
         .collect();

@@ -9,11 +9,11 @@ use super::super::load::{AffinityIndex, ClusterLoad, NOWHERE};
 use super::super::options::PlannerOptions;
 
 /// Index into [`PlacementBoard::units`].
-pub type UnitIndex = usize;
+pub(crate) type UnitIndex = usize;
 
 /// Guests that must move together; usually a single guest.
 #[derive(Clone, Debug)]
-pub struct PlacementUnit {
+pub(crate) struct PlacementUnit {
     pub guests: Vec<GuestIndex>,
     pub home: NodeIndex,
     /// The memory of the unit's running guests in MiB. `cpus` is in thousandths of a vCPU.
@@ -34,7 +34,7 @@ pub struct PlacementUnit {
 }
 
 #[derive(Clone, Debug)]
-pub struct PlacementBoard<'a> {
+pub(crate) struct PlacementBoard<'a> {
     pub inst: &'a PlannerInstance,
     pub ties: &'a AffinityIndex,
     pub load: ClusterLoad<'a>,
@@ -65,7 +65,7 @@ pub struct PlacementBoard<'a> {
 
 /// A point in a board's undo log.
 #[derive(Clone, Copy, Debug)]
-pub struct BoardCheckpoint(usize);
+pub(crate) struct BoardCheckpoint(usize);
 
 const NO_UNIT: u32 = u32::MAX;
 /// An arrival before this share of the lower bound does not count as late.
@@ -73,7 +73,7 @@ const EARLY_ARRIVAL_SHARE: f64 = 0.9;
 
 impl<'a> PlacementBoard<'a> {
     /// The cluster's current state, with the units that have to move unassigned.
-    pub fn new(inst: &'a PlannerInstance, ties: &'a AffinityIndex, bound: f64, wishes: &PlannerOptions) -> Self {
+    pub(crate) fn new(inst: &'a PlannerInstance, ties: &'a AffinityIndex, bound: f64, wishes: &PlannerOptions) -> Self {
         let mut residents = vec![Vec::new(); inst.nodes.len()];
         for (at, guest) in inst.guests.iter().enumerate() {
             residents[guest.node].push(at);
@@ -185,7 +185,7 @@ impl<'a> PlacementBoard<'a> {
     }
 
     /// Whether `node` accepts the unit under the current load. Uses one unit of fuel.
-    pub fn fits_on(&mut self, unit: UnitIndex, node: NodeIndex) -> bool {
+    pub(crate) fn fits_on(&mut self, unit: UnitIndex, node: NodeIndex) -> bool {
         self.fuel -= 1;
         let u = &self.units[unit];
         if self.load.memory[node] - self.reserved[node] < u.memory && u.memory > 0 {
@@ -216,12 +216,12 @@ impl<'a> PlacementBoard<'a> {
     }
 
     /// Assigns the unit to `node`, wherever it was, and logs that for undoing.
-    pub fn assign_unit(&mut self, unit: UnitIndex, node: NodeIndex) {
+    pub(crate) fn assign_unit(&mut self, unit: UnitIndex, node: NodeIndex) {
         self.trail.push((unit, self.at[unit]));
         self.set_unit_node(unit, node);
     }
 
-    pub fn unassign_unit(&mut self, unit: UnitIndex) {
+    pub(crate) fn unassign_unit(&mut self, unit: UnitIndex) {
         self.trail.push((unit, self.at[unit]));
         self.set_unit_node(unit, NOWHERE);
     }
@@ -248,11 +248,11 @@ impl<'a> PlacementBoard<'a> {
         self.at[unit] = node;
     }
 
-    pub fn checkpoint(&self) -> BoardCheckpoint {
+    pub(crate) fn checkpoint(&self) -> BoardCheckpoint {
         BoardCheckpoint(self.trail.len())
     }
 
-    pub fn roll_back_to(&mut self, mark: BoardCheckpoint) {
+    pub(crate) fn roll_back_to(&mut self, mark: BoardCheckpoint) {
         while self.trail.len() > mark.0 {
             if let Some((unit, node)) = self.trail.pop() {
                 self.set_unit_node(unit, node);
@@ -261,21 +261,21 @@ impl<'a> PlacementBoard<'a> {
     }
 
     /// The units that have to move and are unassigned.
-    pub fn unplaced_units(&self) -> Vec<UnitIndex> {
+    pub(crate) fn unplaced_units(&self) -> Vec<UnitIndex> {
         (0..self.to_move).filter(|unit| self.at[*unit] == NOWHERE).collect()
     }
 
-    pub fn unplaced_guest_count(&self) -> usize {
+    pub(crate) fn unplaced_guest_count(&self) -> usize {
         self.unplaced_units().iter().map(|unit| self.units[*unit].guests.len()).sum()
     }
 
     /// The units that have to move and are assigned to `node`.
-    pub fn placed_on(&self, node: NodeIndex) -> Vec<UnitIndex> {
+    pub(crate) fn placed_on(&self, node: NodeIndex) -> Vec<UnitIndex> {
         (0..self.to_move).filter(|unit| self.at[*unit] == node).collect()
     }
 
     /// The units on `node` that could move to make room. They are created on first use.
-    pub fn residents_on(&mut self, node: NodeIndex) -> Vec<UnitIndex> {
+    pub(crate) fn residents_on(&mut self, node: NodeIndex) -> Vec<UnitIndex> {
         let mut units: Vec<UnitIndex> = Vec::new();
         for i in 0..self.residents[node].len() {
             let guest = self.residents[node][i];
@@ -298,7 +298,7 @@ impl<'a> PlacementBoard<'a> {
     }
 
     /// The guest's unit, created on first use; `None` if the guest cannot move.
-    pub fn unit_of_guest(&mut self, guest: GuestIndex) -> Option<UnitIndex> {
+    pub(crate) fn unit_of_guest(&mut self, guest: GuestIndex) -> Option<UnitIndex> {
         match self.unit_of[guest] {
             NO_UNIT if self.is_movable(guest) => Some(self.create_unit(guest)),
             NO_UNIT => None,
@@ -307,14 +307,14 @@ impl<'a> PlacementBoard<'a> {
     }
 
     /// The node's memory use with `more` MiB added, where 1 is full.
-    pub fn memory_pressure(&self, node: NodeIndex, more: i64) -> f64 {
+    pub(crate) fn memory_pressure(&self, node: NodeIndex, more: i64) -> f64 {
         let all = self.inst.nodes[node].memory.max(1);
         (all - self.load.memory[node] + more) as f64 / all as f64
     }
 
     /// When the unit and everything else planned for the node would have arrived, as a share of the lower bound; 0 if
     /// that is early enough not to matter.
-    pub fn arrival_lateness(&self, unit: UnitIndex, node: NodeIndex) -> f64 {
+    pub(crate) fn arrival_lateness(&self, unit: UnitIndex, node: NodeIndex) -> f64 {
         let u = &self.units[unit];
         if u.bits == 0.0 || self.bound <= 0.0 {
             return 0.0;
@@ -327,13 +327,13 @@ impl<'a> PlacementBoard<'a> {
     }
 
     /// The shortest time that the unit's move can take, in seconds.
-    pub fn min_move_secs(&self, unit: UnitIndex) -> f64 {
+    pub(crate) fn min_move_secs(&self, unit: UnitIndex) -> f64 {
         let u = &self.units[unit];
         u.bits / net_transfer_rate(self.inst.params.stream.min(self.inst.nodes[u.home].nic), u.dirty)
     }
 
     /// Restores the assignments `at`, which were copied from this board, and clears the undo log.
-    pub fn restore_assignments(&mut self, at: &[NodeIndex]) {
+    pub(crate) fn restore_assignments(&mut self, at: &[NodeIndex]) {
         for unit in 0..self.units.len() {
             let to = at.get(unit).copied().unwrap_or(self.units[unit].home);
             if self.at[unit] != to {

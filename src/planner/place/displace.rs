@@ -9,7 +9,7 @@ use super::board::{PlacementBoard, UnitIndex};
 use super::greedy::{FitStrategy, find_best_node};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum DisplaceScope {
+pub(crate) enum DisplaceScope {
     /// Only units that move anyway may be displaced.
     MustMove,
     /// Guests of other nodes may be displaced too.
@@ -20,7 +20,12 @@ pub enum DisplaceScope {
 const TRIED_MAX: usize = 40;
 
 /// Places an unassigned unit by displacing a chain of at most `depth` others. On failure the board is unchanged.
-pub fn place_by_displacing(board: &mut PlacementBoard, unit: UnitIndex, scope: DisplaceScope, depth: usize) -> bool {
+pub(crate) fn place_by_displacing(
+    board: &mut PlacementBoard,
+    unit: UnitIndex,
+    scope: DisplaceScope,
+    depth: usize,
+) -> bool {
     if let Some(node) = find_best_node(board, unit, FitStrategy::Tight) {
         board.assign_unit(unit, node);
         return true;
@@ -190,7 +195,7 @@ fn find_best_other_node(board: &mut PlacementBoard, unit: UnitIndex, not: NodeIn
 }
 
 /// Undoes moves that were meant to make room and turned out to be unnecessary.
-pub fn undo_needless_moves(board: &mut PlacementBoard) {
+pub(crate) fn undo_needless_moves(board: &mut PlacementBoard) {
     for unit in board.to_move..board.units.len() {
         let home = board.units[unit].home;
         let at = board.at[unit];

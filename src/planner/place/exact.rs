@@ -27,7 +27,7 @@ struct ExactSearch<'b, 'a> {
 
 /// Places all units that have to move, or restores the board and returns `false`. Only memory makes packings tight, so
 /// units without memory are placed afterwards.
-pub fn pack_exactly(board: &mut PlacementBoard) -> bool {
+pub(crate) fn pack_exactly(board: &mut PlacementBoard) -> bool {
     let all: Vec<UnitIndex> = (0..board.to_move).collect();
     let mut units: Vec<UnitIndex> = all.iter().copied().filter(|u| board.units[*u].memory > 0).collect();
     let mut nodes: Vec<NodeIndex> = units.iter().flat_map(|u| board.units[*u].targets.clone()).collect();

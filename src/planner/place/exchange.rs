@@ -7,7 +7,7 @@ use super::greedy::{FitStrategy, UnitOrder, place_greedily, sort_units};
 
 /// Unassigns a placed unit whenever that makes room for more guests than it contains. This terminates, because each
 /// exchange leaves fewer guests behind.
-pub fn exchange_large_for_small(board: &mut PlacementBoard, scope: DisplaceScope) {
+pub(crate) fn exchange_large_for_small(board: &mut PlacementBoard, scope: DisplaceScope) {
     while board.fuel > 0 && try_one_exchange(board, scope) {}
 }
 

@@ -5,7 +5,7 @@ use super::super::load::NOWHERE;
 use super::board::{PlacementBoard, UnitIndex};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum FitStrategy {
+pub(crate) enum FitStrategy {
     /// Choose the node with the lowest memory use, which balances the cluster.
     Even,
     /// Choose the smallest gap that is large enough, which preserves the large gaps.
@@ -13,7 +13,7 @@ pub enum FitStrategy {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum UnitOrder {
+pub(crate) enum UnitOrder {
     Largest,
     /// Smallest first, which leaves the fewest guests behind if not all fit.
     Smallest,
@@ -22,7 +22,7 @@ pub enum UnitOrder {
 }
 
 /// The order in which units are placed.
-pub fn sort_units(board: &PlacementBoard, mut units: Vec<UnitIndex>, by: UnitOrder) -> Vec<UnitIndex> {
+pub(crate) fn sort_units(board: &PlacementBoard, mut units: Vec<UnitIndex>, by: UnitOrder) -> Vec<UnitIndex> {
     let need = |u: &UnitIndex| {
         let service = &board.units[*u];
         (service.memory, service.cpus)
@@ -39,7 +39,7 @@ pub fn sort_units(board: &PlacementBoard, mut units: Vec<UnitIndex>, by: UnitOrd
 }
 
 /// Places the unassigned units in this order. A unit that fits nowhere stays unassigned.
-pub fn place_greedily(board: &mut PlacementBoard, order: &[UnitIndex], fit: FitStrategy) {
+pub(crate) fn place_greedily(board: &mut PlacementBoard, order: &[UnitIndex], fit: FitStrategy) {
     for unit in order {
         if board.at[*unit] == NOWHERE
             && let Some(node) = find_best_node(board, *unit, fit)
@@ -50,7 +50,7 @@ pub fn place_greedily(board: &mut PlacementBoard, order: &[UnitIndex], fit: FitS
 }
 
 /// The best node that accepts the unit: ranked by lateness of arrival, then by the unit's preference, then by `fit`.
-pub fn find_best_node(board: &mut PlacementBoard, unit: UnitIndex, fit: FitStrategy) -> Option<NodeIndex> {
+pub(crate) fn find_best_node(board: &mut PlacementBoard, unit: UnitIndex, fit: FitStrategy) -> Option<NodeIndex> {
     let memory = board.units[unit].memory;
     let mut found: Option<((f64, bool, f64), NodeIndex)> = None;
     for i in 0..board.units[unit].targets.len() {

@@ -15,12 +15,12 @@ mod greedy;
 mod spare;
 
 use balance::balance_memory;
-pub use balance::memory_imbalance;
-pub use board::{PlacementBoard, UnitIndex};
+pub(crate) use balance::memory_imbalance;
+pub(crate) use board::{PlacementBoard, UnitIndex};
 use displace::{DisplaceScope, place_by_displacing, undo_needless_moves};
 use exact::pack_exactly;
 use exchange::exchange_large_for_small;
-pub use greedy::{FitStrategy, find_best_node};
+pub(crate) use greedy::{FitStrategy, find_best_node};
 use greedy::{UnitOrder, place_greedily, sort_units};
 use spare::improve_n_plus_one;
 
@@ -40,7 +40,7 @@ const FUEL_SPREAD: u64 = 1_000_000;
 const CHAIN_MAX: usize = 3;
 
 /// Places every guest that can be placed. The rest stay unassigned on the returned board.
-pub fn place_all<'a>(
+pub(crate) fn place_all<'a>(
     inst: &'a PlannerInstance,
     ties: &'a AffinityIndex,
     bound: f64,

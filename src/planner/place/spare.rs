@@ -13,7 +13,11 @@ use super::greedy::{FitStrategy, UnitOrder, place_greedily, sort_units};
 const GAPS_MAX: usize = 16;
 
 /// Improves N+1 without leaving more guests behind. Returns `true` if the loss of any node can be absorbed.
-pub fn improve_n_plus_one(board: &mut PlacementBoard, ha_guests: &HaGuests, n_plus_one: PlannerNPlusOne) -> bool {
+pub(crate) fn improve_n_plus_one(
+    board: &mut PlacementBoard,
+    ha_guests: &HaGuests,
+    n_plus_one: PlannerNPlusOne,
+) -> bool {
     let fails = |board: &PlacementBoard| ha_guests.fragile_nodes(&board.load, board.ties);
     let mut failing = fails(board);
     if failing.is_empty() {

@@ -9,7 +9,7 @@ use super::network::NetworkSimulation;
 
 /// A candidate schedule: the values that the search varies.
 #[derive(Clone, Debug, PartialEq)]
-pub struct ScheduleCandidate {
+pub(crate) struct ScheduleCandidate {
     /// All jobs, in their preferred starting order.
     pub order: Vec<JobIndex>,
     /// One limit per job: a job with data to send starts only when fewer jobs than this are running in its lane.
@@ -20,7 +20,7 @@ pub struct ScheduleCandidate {
 
 /// How good a timetable is.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
-pub struct ScheduleScore {
+pub(crate) struct ScheduleScore {
     pub makespan: f64,
     pub throttled: f64,
     /// Seconds until the last move has ended, including moves that only make room.
@@ -29,14 +29,14 @@ pub struct ScheduleScore {
 
 impl ScheduleScore {
     /// Throttling harms a customer, so a throttled second weighs as much as ten seconds of drain time.
-    pub fn weighted_cost(&self) -> f64 {
+    pub(crate) fn weighted_cost(&self) -> f64 {
         self.makespan + 10.0 * self.throttled + 1e-4 * self.total
     }
 }
 
 /// When a job starts and ends, and which job's end allowed it to start.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub struct JobStart {
+pub(crate) struct JobStart {
     pub job: JobIndex,
     pub starts: f64,
     pub ends: f64,
@@ -46,7 +46,7 @@ pub struct JobStart {
 /// How far into a lane's queue to search for a job that can start, if the first ones wait for another node.
 const LOOK_AHEAD: usize = 6;
 
-pub struct ScheduleSimulator<'a> {
+pub(crate) struct ScheduleSimulator<'a> {
     workload: &'a ScheduleWorkload,
     flow: NetworkSimulation<'a>,
     queues: Vec<Vec<JobIndex>>,
@@ -66,7 +66,7 @@ enum SimulatedJobState {
 }
 
 impl<'a> ScheduleSimulator<'a> {
-    pub fn new(workload: &'a ScheduleWorkload) -> Self {
+    pub(crate) fn new(workload: &'a ScheduleWorkload) -> Self {
         Self {
             workload,
             flow: NetworkSimulation::new(workload),
@@ -81,7 +81,7 @@ impl<'a> ScheduleSimulator<'a> {
 
     /// Simulates a candidate. Gives up, with an infinite makespan, once it is certain to take longer than `limit`
     /// seconds.
-    pub fn simulate_candidate(
+    pub(crate) fn simulate_candidate(
         &mut self,
         candidate: &ScheduleCandidate,
         limit: f64,

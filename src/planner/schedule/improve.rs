@@ -19,7 +19,7 @@ const EVENTS_PER_JOB_PAIR: u64 = 30_000;
 /// A stage ends after at least this many events without improvement.
 const STALE_EVENTS_MIN: u64 = 100_000;
 
-pub fn search_best_schedule(
+pub(crate) fn search_best_schedule(
     workload: &ScheduleWorkload,
     bound: f64,
     patience: SearchEffort,

@@ -5,10 +5,10 @@ use super::super::options::HaMoveModel;
 use super::super::order::OrderedMove;
 
 /// Index into [`ScheduleWorkload::jobs`].
-pub type JobIndex = usize;
+pub(crate) type JobIndex = usize;
 
 #[derive(Clone, Debug)]
-pub struct MoveJob {
+pub(crate) struct MoveJob {
     pub guest: GuestIndex,
     pub from: NodeIndex,
     pub to: NodeIndex,
@@ -34,7 +34,7 @@ pub struct MoveJob {
 
 /// Everything that the scheduler needs from the instance.
 #[derive(Clone, Debug)]
-pub struct ScheduleWorkload {
+pub(crate) struct ScheduleWorkload {
     pub jobs: Vec<MoveJob>,
     /// The queues of jobs, one for each bottleneck node and direction.
     pub lanes: Vec<JobLane>,
@@ -50,7 +50,7 @@ pub struct ScheduleWorkload {
 }
 
 #[derive(Clone, Copy, Debug)]
-pub struct JobLane {
+pub(crate) struct JobLane {
     pub node: NodeIndex,
     /// Whether the lane holds jobs that arrive at the node, as opposed to jobs that leave it.
     pub inward: bool,
@@ -60,7 +60,7 @@ pub struct JobLane {
 }
 
 impl ScheduleWorkload {
-    pub fn from_moves(
+    pub(crate) fn from_moves(
         inst: &PlannerInstance,
         foreign: &HaMoveModel,
         moves: &[OrderedMove],

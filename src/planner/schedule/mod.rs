@@ -21,7 +21,7 @@ use super::outcome::PlannedMove;
 /// The moves with their dependencies, in starting order, with the total duration and the seconds for which guests are
 /// throttled.
 #[derive(Clone, Debug, Default)]
-pub struct MoveTimetable {
+pub(crate) struct MoveTimetable {
     pub moves: Vec<PlannedMove>,
     pub makespan: f64,
     pub throttled: f64,
@@ -29,7 +29,7 @@ pub struct MoveTimetable {
 
 impl MoveTimetable {
     /// Appends `part`, which starts `delay` seconds after this timetable ends, or at once if this one is empty.
-    pub fn append_after_delay(&mut self, part: Self, delay: f64) {
+    pub(crate) fn append_after_delay(&mut self, part: Self, delay: f64) {
         let last = |moves: &[PlannedMove]| moves.iter().map(|m| m.ends).fold(0.0, f64::max);
         let wave = self.moves.iter().map(|m| m.wave + 1).max().unwrap_or(0);
         let begins = if self.moves.is_empty() { 0.0 } else { last(&self.moves) + delay };
@@ -44,7 +44,7 @@ impl MoveTimetable {
     }
 }
 
-pub fn schedule_moves(
+pub(crate) fn schedule_moves(
     inst: &PlannerInstance,
     foreign: &HaMoveModel,
     moves: &[OrderedMove],
@@ -80,7 +80,7 @@ pub fn schedule_moves(
 
 /// Chooses the smallest guest that pitlane itself migrates live. If migration between the nodes is broken, that shows
 /// on the guest that matters least.
-pub fn choose_canary(inst: &PlannerInstance, moves: &[OrderedMove]) -> Option<GuestIndex> {
+pub(crate) fn choose_canary(inst: &PlannerInstance, moves: &[OrderedMove]) -> Option<GuestIndex> {
     let live = moves.iter().map(|m| m.guest).filter(|g| {
         let guest = &inst.guests[*g];
         guest.running

@@ -11,7 +11,7 @@ const SECS_DONE: f64 = 1e-9;
 const MBIT_DONE: f64 = 1e-6;
 
 #[derive(Clone, Copy, Debug)]
-pub struct RunningTransfer {
+pub(crate) struct RunningTransfer {
     pub job: JobIndex,
     fixed: f64,
     disk: f64,
@@ -19,7 +19,7 @@ pub struct RunningTransfer {
 }
 
 #[derive(Clone, Debug)]
-pub struct NetworkSimulation<'a> {
+pub(crate) struct NetworkSimulation<'a> {
     workload: &'a ScheduleWorkload,
     pub now: f64,
     pub running: Vec<RunningTransfer>,
@@ -41,7 +41,7 @@ pub struct NetworkSimulation<'a> {
 }
 
 impl<'a> NetworkSimulation<'a> {
-    pub fn new(workload: &'a ScheduleWorkload) -> Self {
+    pub(crate) fn new(workload: &'a ScheduleWorkload) -> Self {
         let nodes = workload.nics.len();
         Self {
             workload,
@@ -60,7 +60,7 @@ impl<'a> NetworkSimulation<'a> {
     }
 
     /// Resets the simulation, keeping its allocations.
-    pub fn reset(&mut self) {
+    pub(crate) fn reset(&mut self) {
         self.now = 0.0;
         self.throttled = 0.0;
         self.steps = 0;
@@ -70,7 +70,7 @@ impl<'a> NetworkSimulation<'a> {
         }
     }
 
-    pub fn start_job(&mut self, at: JobIndex) {
+    pub(crate) fn start_job(&mut self, at: JobIndex) {
         let job = &self.workload.jobs[at];
         self.out[job.from] += 1;
         self.into[job.to] += 1;
@@ -101,7 +101,7 @@ impl<'a> NetworkSimulation<'a> {
     }
 
     /// Advances to the next event, and puts the jobs that end then into `ended`. Does nothing if no job is running.
-    pub fn advance_to_next_event(&mut self, ended: &mut Vec<JobIndex>) {
+    pub(crate) fn advance_to_next_event(&mut self, ended: &mut Vec<JobIndex>) {
         ended.clear();
         self.rates.clear();
         let mut dt = f64::INFINITY;
@@ -168,7 +168,7 @@ impl<'a> NetworkSimulation<'a> {
     }
 
     /// Whether starting this job would throttle a migration, including itself, that would not be throttled on its own.
-    pub fn would_throttle(&self, at: JobIndex) -> bool {
+    pub(crate) fn would_throttle(&self, at: JobIndex) -> bool {
         let jobs = &self.workload.jobs;
         let new = &jobs[at];
         if !new.work.needs_network() {

@@ -12,12 +12,12 @@ use super::instance::{
 use super::{PlannerOptions, SearchEffort};
 
 /// Default options with the short search.
-pub fn quick_options() -> PlannerOptions {
+pub(crate) fn quick_options() -> PlannerOptions {
     PlannerOptions { effort: SearchEffort::Quick, ..PlannerOptions::default() }
 }
 
 /// A guest with `memory` MiB that migrates live and does not write to its memory.
-pub fn live_guest(id: &str, node: usize, memory: i64) -> PlannerGuest {
+pub(crate) fn live_guest(id: &str, node: usize, memory: i64) -> PlannerGuest {
     PlannerGuest {
         id: id.to_owned(),
         node,
@@ -38,12 +38,12 @@ pub fn live_guest(id: &str, node: usize, memory: i64) -> PlannerGuest {
     }
 }
 
-pub fn strict_rule(kind: PlannerAffinityKind, guests: &[usize]) -> PlannerAffinityRule {
+pub(crate) fn strict_rule(kind: PlannerAffinityKind, guests: &[usize]) -> PlannerAffinityRule {
     PlannerAffinityRule { id: "r".into(), kind, guests: guests.to_vec(), strict: true }
 }
 
 /// Nodes of 100 000 MiB and 10 Gbit/s; the first one leaves.
-pub fn test_instance(nodes: usize, guests: Vec<PlannerGuest>) -> PlannerInstance {
+pub(crate) fn test_instance(nodes: usize, guests: Vec<PlannerGuest>) -> PlannerInstance {
     let node = |at: usize| PlannerNode {
         id: format!("n{at:02}"),
         cores: 32.0,

@@ -20,12 +20,15 @@ pub(super) fn connect_proxmox(config: &ClusterConfig, clock: Arc<dyn Clock>) -> 
 }
 
 /// The API token's privileges, or `None` if the cluster does not respond.
-pub async fn fetch_privileges(config: &ClusterConfig, clock: Arc<dyn Clock>) -> Option<TokenPrivileges> {
+pub(crate) async fn fetch_privileges(config: &ClusterConfig, clock: Arc<dyn Clock>) -> Option<TokenPrivileges> {
     connect_proxmox(config, clock)?.fetch_privileges().await.ok()
 }
 
 /// The state of each pinned certificate, keyed by member name or by configuration key.
-pub async fn check_certificate_pins(config: &ClusterConfig, clock: Arc<dyn Clock>) -> BTreeMap<String, PinState> {
+pub(crate) async fn check_certificate_pins(
+    config: &ClusterConfig,
+    clock: Arc<dyn Clock>,
+) -> BTreeMap<String, PinState> {
     let mut servers: Vec<(String, &str, &[String])> = Vec::new();
     if let Some(prometheus) = &config.prometheus {
         servers.push(("prometheus".to_owned(), &prometheus.url, prometheus.fingerprint.as_slice()));
@@ -56,7 +59,7 @@ pub async fn check_certificate_pins(config: &ClusterConfig, clock: Arc<dyn Clock
 
 /// If the configured receiver gets no alerts at all, returns the names of firing alerts that concern a member and have
 /// a policy. Such alerts mean that the receiver is the wrong one or has no route.
-pub async fn find_unrouted_alerts(config: &ClusterConfig, clock: Arc<dyn Clock>) -> BTreeSet<String> {
+pub(crate) async fn find_unrouted_alerts(config: &ClusterConfig, clock: Arc<dyn Clock>) -> BTreeSet<String> {
     let mut unfiltered = config.clone();
     if unfiltered.file.alertmanager.as_mut().and_then(|settings| settings.receiver.take()).is_none() {
         return BTreeSet::new();

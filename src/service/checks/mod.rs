@@ -7,7 +7,7 @@ mod sensors;
 
 use std::sync::Arc;
 
-pub use inspection::check_certificate_pins;
+pub(crate) use inspection::check_certificate_pins;
 use pitlane_adapters::pve::ProxmoxAdapter;
 use pitlane_cli::{ConnectionTestResults, Diagnosis, SystemChecks, TicketCheckResult};
 use pitlane_config::ClusterConfig;
@@ -21,7 +21,7 @@ use pitlane_ports::Clock;
 
 use super::{notify, tickets, wiring};
 
-pub async fn test_connections(config: &ClusterConfig, clock: Arc<dyn Clock>) -> ConnectionTestResults {
+pub(crate) async fn test_connections(config: &ClusterConfig, clock: Arc<dyn Clock>) -> ConnectionTestResults {
     let (channels, systems, alertmanager) = tokio::join!(
         notify::send_test_notices(config),
         check_systems(config, clock.clone()),
@@ -30,7 +30,7 @@ pub async fn test_connections(config: &ClusterConfig, clock: Arc<dyn Clock>) -> 
     ConnectionTestResults { systems, channels, alertmanager }
 }
 
-pub async fn diagnose_systems(config: &ClusterConfig, clock: Arc<dyn Clock>) -> Diagnosis {
+pub(crate) async fn diagnose_systems(config: &ClusterConfig, clock: Arc<dyn Clock>) -> Diagnosis {
     let (systems, reachability, privileges, pins, unrouted_alerts) = tokio::join!(
         check_systems(config, clock.clone()),
         reachability::check_reachability(config, clock.clone()),

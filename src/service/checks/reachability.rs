@@ -16,9 +16,9 @@ use crate::service::customers::CustomerListSource;
 use crate::service::{failure_error, wiring};
 
 /// The result of each check, keyed by its section of the configuration.
-pub type ReachabilityResults = BTreeMap<String, Result<(), PortError>>;
+pub(crate) type ReachabilityResults = BTreeMap<String, Result<(), PortError>>;
 
-pub async fn check_reachability(config: &ClusterConfig, clock: Arc<dyn Clock>) -> ReachabilityResults {
+pub(crate) async fn check_reachability(config: &ClusterConfig, clock: Arc<dyn Clock>) -> ReachabilityResults {
     let unfit = |error: CliError| Err(PortError::NotConfigured(error.text));
     let (alertmanager, bmcs) =
         tokio::join!(check_alertmanager(config, clock.clone()), check_bmcs(config, clock.clone()));
@@ -34,7 +34,7 @@ pub async fn check_reachability(config: &ClusterConfig, clock: Arc<dyn Clock>) -
     answers
 }
 
-pub async fn check_alertmanager(config: &ClusterConfig, clock: Arc<dyn Clock>) -> Option<Result<(), PortError>> {
+pub(crate) async fn check_alertmanager(config: &ClusterConfig, clock: Arc<dyn Clock>) -> Option<Result<(), PortError>> {
     let alertmanagers = match wiring::build_alarm_port(config, clock) {
         Ok(alertmanagers) => alertmanagers?,
         Err(error) => return Some(Err(PortError::NotConfigured(error.text))),

@@ -11,7 +11,7 @@ use pitlane_model::seen::PortError;
 use pitlane_ports::{Clock, PvePort};
 
 /// Returns `None` if Prometheus or the cluster is not configured.
-pub async fn check_sensor_coverage(
+pub(crate) async fn check_sensor_coverage(
     config: &ClusterConfig,
     clock: Arc<dyn Clock>,
 ) -> Option<Result<SensorCoverage, PortError>> {

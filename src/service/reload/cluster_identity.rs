@@ -10,7 +10,7 @@ use pitlane_model::text::words::format_list;
 
 /// What identifies a cluster in its configuration, without contacting any member.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ClusterIdentity {
+pub(crate) struct ClusterIdentity {
     /// `None` if the cluster has no name, in which case no ticket carries one.
     name: Option<String>,
     /// The members that have a configured endpoint or a pinned certificate.
@@ -18,7 +18,7 @@ pub struct ClusterIdentity {
 }
 
 impl ClusterIdentity {
-    pub fn from_config(config: &ClusterConfig) -> Self {
+    pub(crate) fn from_config(config: &ClusterConfig) -> Self {
         let proxmox = config.proxmox.iter();
         let members = proxmox.flat_map(|pve| {
             pve.endpoints.iter().map(|endpoint| &endpoint.node).chain(pve.fingerprints.keys()).cloned()
@@ -27,7 +27,7 @@ impl ClusterIdentity {
     }
 
     /// Describes why `new` is a different cluster; `None` if it appears to be the same one.
-    pub fn describe_difference(&self, new: &Self) -> Option<String> {
+    pub(crate) fn describe_difference(&self, new: &Self) -> Option<String> {
         match (&self.name, &new.name) {
             (Some(old), Some(new)) if old != new => {
                 return Some(format!("name: the running configuration is of cluster {old}, this one of {new}"));
@@ -46,7 +46,7 @@ impl ClusterIdentity {
 }
 
 /// The error message for switching to a different cluster, or `None` if no case is open.
-pub fn refusal_if_cases_open(what: &str, open: &[Case]) -> Option<String> {
+pub(crate) fn refusal_if_cases_open(what: &str, open: &[Case]) -> Option<String> {
     let first = open.first()?;
     let more = match open.len() {
         1 => String::new(),

@@ -39,7 +39,11 @@ impl StatusPageCopier {
     }
 
     /// Syncs the copy periodically and whenever the page changes. Never returns.
-    pub async fn run_sync_loop(mut self, mut settings: watch::Receiver<Option<CopySettings>>, last_success: Gauge) {
+    pub(crate) async fn run_sync_loop(
+        mut self,
+        mut settings: watch::Receiver<Option<CopySettings>>,
+        last_success: Gauge,
+    ) {
         let page = self.publisher.page.clone();
         let mut editions = page.rendered.subscribe();
         loop {

@@ -26,7 +26,7 @@ use super::{ClusterService, failure_error, usage_error};
 
 /// The public routes and status page settings of one configuration; empty if it has no `public` section.
 #[derive(Default)]
-pub struct PublicSetup {
+pub(crate) struct PublicSetup {
     router: Router,
     settings: Option<StatusPageSettings>,
     copy: Option<CopySettings>,
@@ -36,7 +36,7 @@ pub struct PublicSetup {
 impl PublicSetup {
     /// # Errors
     /// The TLS certificate cannot be used.
-    pub fn from_config(config: &ClusterConfig, cluster_service: &ClusterService) -> Result<Self, CliError> {
+    pub(crate) fn from_config(config: &ClusterConfig, cluster_service: &ClusterService) -> Result<Self, CliError> {
         let Some(settings) = &config.public else { return Ok(Self::default()) };
         let tls = settings.tls.as_ref().map(|tls| pitlane_web::load_tls_config(&tls.cert, &tls.key, None));
         let tls = tls.transpose().map_err(|e| failure_error("public.tls", e))?;
@@ -55,7 +55,7 @@ impl PublicSetup {
     }
 }
 
-pub struct PublicListener {
+pub(crate) struct PublicListener {
     replace: RouterReplacer,
     renewal: TlsRenewer,
     page: Arc<StatusPageState>,
@@ -64,7 +64,7 @@ pub struct PublicListener {
 
 impl PublicListener {
     /// Applies a reloaded configuration.
-    pub fn apply_setup(&self, setup: PublicSetup) {
+    pub(crate) fn apply_setup(&self, setup: PublicSetup) {
         self.replace.replace_router(setup.router);
         self.page.settings.send_replace(setup.settings);
         self.page.changed.notify_one();
@@ -79,7 +79,7 @@ impl PublicListener {
 ///
 /// # Errors
 /// A port is in use, or a certificate cannot be used.
-pub async fn start_public_listeners(
+pub(crate) async fn start_public_listeners(
     service: &ServiceConfig,
     cluster_services: &[ClusterService],
     stop: &CancellationToken,

@@ -44,7 +44,7 @@ impl StatusPagePublisher {
     }
 
     /// Refreshes the page periodically and whenever it changes. Never returns.
-    pub async fn run_publish_loop(&self) {
+    pub(crate) async fn run_publish_loop(&self) {
         let mut failed = false;
         loop {
             let done = self.refresh_and_remind().await;

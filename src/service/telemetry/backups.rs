@@ -6,7 +6,7 @@ use prometheus::{Gauge, IntCounterVec, Opts, Registry};
 
 use super::MetricResult;
 
-pub struct BackupMetrics {
+pub(crate) struct BackupMetrics {
     outcomes: IntCounterVec,
     newest: Gauge,
 }
@@ -14,7 +14,7 @@ pub struct BackupMetrics {
 impl BackupMetrics {
     /// # Errors
     /// The metrics are already registered in `registry`.
-    pub fn new(registry: &Registry) -> MetricResult<Self> {
+    pub(crate) fn new(registry: &Registry) -> MetricResult<Self> {
         let help = "Copies of the store by outcome.";
         let outcomes = IntCounterVec::new(Opts::new("pitlane_store_backups_total", help), &["outcome"])?;
         let newest = Gauge::new(
@@ -30,15 +30,15 @@ impl BackupMetrics {
         Ok(Self { outcomes, newest })
     }
 
-    pub fn count_success(&self) {
+    pub(crate) fn count_success(&self) {
         self.outcomes.with_label_values(&["made"]).inc();
     }
 
-    pub fn count_failure(&self) {
+    pub(crate) fn count_failure(&self) {
         self.outcomes.with_label_values(&["failed"]).inc();
     }
 
-    pub fn set_newest_backup_time(&self, at: Time) {
+    pub(crate) fn set_newest_backup_time(&self, at: Time) {
         self.newest.set(at.as_second() as f64);
     }
 }

@@ -11,7 +11,7 @@ use tracing_subscriber::util::SubscriberInitExt as _;
 use tracing_subscriber::{Layer, Registry, fmt};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum LogLineFormat {
+pub(crate) enum LogLineFormat {
     Text,
     Json,
 }
@@ -21,7 +21,7 @@ const LOG_FILTER_VAR: &str = "PITLANE_LOG";
 
 /// Starts logging to stderr. The filter comes from `PITLANE_LOG` (`debug`, `pitlane=trace`, `warn,pitlane=debug`, …),
 /// or is `level` if that is not set. A second call has no effect.
-pub fn init_logging(lines: LogLineFormat, level: LevelFilter) {
+pub(crate) fn init_logging(lines: LogLineFormat, level: LevelFilter) {
     let wanted = std::env::var(LOG_FILTER_VAR).map(|wanted| wanted.parse::<Targets>());
     let filter = match &wanted {
         Ok(Ok(filter)) => filter.clone(),

@@ -7,12 +7,12 @@ use prometheus::{IntGaugeVec, Opts, Registry};
 use super::{MetricResult, replace_series};
 
 #[derive(Clone, Debug)]
-pub struct PinMetrics {
+pub(crate) struct PinMetrics {
     expires_at: IntGaugeVec,
 }
 
 impl PinMetrics {
-    pub fn new(registry: &Registry) -> MetricResult<Self> {
+    pub(crate) fn new(registry: &Registry) -> MetricResult<Self> {
         let help = "When the member's pinned certificate expires, seconds since 1970; 0 if it shows another one.";
         let options = Opts::new("pitlane_pinned_certificate_expiry_timestamp_seconds", help);
         let expires_at = IntGaugeVec::new(options, &["node"])?;
@@ -20,7 +20,7 @@ impl PinMetrics {
         Ok(Self { expires_at })
     }
 
-    pub fn update_from_snapshot(&self, snapshot: &TurnSnapshot) {
+    pub(crate) fn update_from_snapshot(&self, snapshot: &TurnSnapshot) {
         let seconds = |pin: &PinState| match pin {
             PinState::Matches { expires_at, .. } => expires_at.as_second(),
             PinState::Replaced { .. } => 0,

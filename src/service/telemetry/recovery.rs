@@ -8,14 +8,14 @@ use prometheus::{IntGaugeVec, Opts, Registry};
 use super::{MetricResult, replace_series};
 
 #[derive(Clone, Debug)]
-pub struct RecoveryMetrics {
+pub(crate) struct RecoveryMetrics {
     cards: IntGaugeVec,
     read_at: IntGaugeVec,
     down: IntGaugeVec,
 }
 
 impl RecoveryMetrics {
-    pub fn new(registry: &Registry) -> MetricResult<Self> {
+    pub(crate) fn new(registry: &Registry) -> MetricResult<Self> {
         let gauges = |name: &str, help: &str, labels: &[&str]| -> MetricResult<IntGaugeVec> {
             let metric = IntGaugeVec::new(Opts::new(name, help), labels)?;
             registry.register(Box::new(metric.clone()))?;
@@ -32,7 +32,7 @@ impl RecoveryMetrics {
         })
     }
 
-    pub fn update_from_state(&self, state: &StoredState) {
+    pub(crate) fn update_from_state(&self, state: &StoredState) {
         let counts = &state.card_counts;
         let cards = CardColour::ALL.into_iter().filter(|_| counts.read_at.is_some());
         replace_series(&self.cards, cards.map(|colour| (colour.name(), counts.count_of(colour) as i64)));

@@ -53,7 +53,7 @@ impl SharedSimCluster {
     }
 
     /// Calls `see` with read access to the simulated cluster.
-    pub fn read_cluster<T>(&self, see: impl FnOnce(&SimCluster) -> T) -> Result<T, SimStopped> {
+    pub(crate) fn read_cluster<T>(&self, see: impl FnOnce(&SimCluster) -> T) -> Result<T, SimStopped> {
         self.world.lock().map(|world| see(&world)).map_err(|_| self.stopped_error())
     }
 
@@ -98,7 +98,7 @@ pub(super) struct SimApi {
 
 impl SimApi {
     /// Converts a simulated duration to real time. Returns zero if the speed is 0.
-    pub fn real_duration(&self, delay: Duration) -> Duration {
+    pub(crate) fn real_duration(&self, delay: Duration) -> Duration {
         if self.shared.speed > 0.0 { delay.div_f64(self.shared.speed) } else { Duration::ZERO }
     }
 
@@ -108,7 +108,7 @@ impl SimApi {
         self.shared.read_cluster(|world| world.nodes.get(member).is_some_and(|node| node.is_powered())).unwrap_or(true)
     }
 
-    pub async fn wait_for_power_loss(&self, member: &NodeName) {
+    pub(crate) async fn wait_for_power_loss(&self, member: &NodeName) {
         let mut ticks = self.ticks.clone();
         while self.is_powered(member) {
             if ticks.changed().await.is_err() {

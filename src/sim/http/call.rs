@@ -31,16 +31,16 @@ impl SimApiCall<'_> {
     }
 
     /// Returns whether the token may see the guest. Lists silently omit other guests.
-    pub fn may_see_guest(&self, guest: GuestId) -> bool {
+    pub(crate) fn may_see_guest(&self, guest: GuestId) -> bool {
         self.token.has_privilege(&format!("/vms/{guest}"), &["VM.Audit"])
     }
 
     /// Returns whether the token may see the node's resource usage.
-    pub fn may_see_node(&self, node: &NodeName) -> bool {
+    pub(crate) fn may_see_node(&self, node: &NodeName) -> bool {
         self.token.has_privilege(&format!("/nodes/{node}"), &["Sys.Audit"])
     }
 
-    pub fn may_see_storage(&self, storage: &str) -> bool {
+    pub(crate) fn may_see_storage(&self, storage: &str) -> bool {
         self.token.has_privilege(&format!("/storage/{storage}"), &["Datastore.Audit", "Datastore.AllocateSpace"])
     }
 }

@@ -11,16 +11,16 @@ pub(super) struct CallParams(pub BTreeMap<String, Value>);
 
 impl CallParams {
     /// Returns a parameter as text, whatever its JSON type. Call this only after [`validate_params`].
-    pub fn get_text(&self, name: &str) -> Option<String> {
+    pub(crate) fn get_text(&self, name: &str) -> Option<String> {
         self.0.get(name).map(value_as_text)
     }
 
-    pub fn get_number(&self, name: &str) -> Option<i64> {
+    pub(crate) fn get_number(&self, name: &str) -> Option<i64> {
         self.get_text(name)?.parse().ok()
     }
 
     /// Returns whether a boolean parameter is true. An absent one is false.
-    pub fn is_true(&self, name: &str) -> bool {
+    pub(crate) fn is_true(&self, name: &str) -> bool {
         matches!(self.get_text(name).as_deref(), Some("1"))
     }
 }

@@ -27,7 +27,7 @@ pub(super) struct SimApiRequest {
 
 impl SimApiRequest {
     /// Returns the path as Proxmox prints it in errors, such as `/cluster/status`.
-    pub fn display_path(&self) -> String {
+    pub(crate) fn display_path(&self) -> String {
         format!("/{}", self.path.join("/"))
     }
 }

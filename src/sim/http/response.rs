@@ -24,12 +24,12 @@ pub(super) struct SimResponse {
 }
 
 impl SimResponse {
-    pub fn from_data(data: impl Into<Value>) -> Self {
+    pub(crate) fn from_data(data: impl Into<Value>) -> Self {
         Self::from_ok_body(json!({ "data": data.into() }))
     }
 
     /// Returns one page of a list that has `total` rows.
-    pub fn from_page(rows: Vec<Value>, total: usize) -> Self {
+    pub(crate) fn from_page(rows: Vec<Value>, total: usize) -> Self {
         Self::from_ok_body(json!({ "data": rows, "total": total }))
     }
 
@@ -38,7 +38,7 @@ impl SimResponse {
     }
 
     /// Returns an error as a Perl `die` produces it, with the text in both the reason phrase and the body.
-    pub fn from_error(status: u16, text: impl Into<String>) -> Self {
+    pub(crate) fn from_error(status: u16, text: impl Into<String>) -> Self {
         let text = text.into();
         let reason = text.lines().next().unwrap_or_default().to_owned();
         // Errors from the HTTP server itself have no trailing line feed; those from a `die` do.
@@ -48,7 +48,7 @@ impl SimResponse {
     }
 
     /// Returns a 400 response with an error text for each invalid parameter.
-    pub fn invalid_params(errors: BTreeMap<String, String>) -> Self {
+    pub(crate) fn invalid_params(errors: BTreeMap<String, String>) -> Self {
         let mut answer = Self::from_error(400, "Parameter verification failed.");
         if let Some(Value::Object(body)) = &mut answer.body {
             body.insert("errors".to_owned(), json!(errors));
@@ -56,30 +56,34 @@ impl SimResponse {
         answer
     }
 
-    pub fn invalid_param(name: &str, text: &str) -> Self {
+    pub(crate) fn invalid_param(name: &str, text: &str) -> Self {
         Self::invalid_params(BTreeMap::from([(name.to_owned(), text.to_owned())]))
     }
 
-    pub fn permission_denied(path: &str, privileges: &[&str]) -> Self {
+    pub(crate) fn permission_denied(path: &str, privileges: &[&str]) -> Self {
         Self::from_error(403, format!("Permission check failed ({path}, {})", privileges.join("|")))
     }
 
     /// Returns a response with only a reason phrase, as Proxmox sends for 401 and 59x.
-    pub fn without_body(status: u16, reason: &str, delay: Duration) -> Self {
+    pub(crate) fn without_body(status: u16, reason: &str, delay: Duration) -> Self {
         Self { status, reason: reason.to_owned(), body: None, delay }
     }
 
     /// Returns an error from the HTTP server itself, whose body is plain text instead of JSON.
-    pub fn plain_text_error(status: u16, text: &str) -> Self {
+    pub(crate) fn plain_text_error(status: u16, text: &str) -> Self {
         Self { body: Some(Value::from(text)), ..Self::without_body(status, text, Duration::ZERO) }
     }
 
-    pub fn with_delay(self, delay: Duration) -> Self {
+    pub(crate) fn with_delay(self, delay: Duration) -> Self {
         Self { delay, ..self }
     }
 
     /// Builds the HTTP response. `message` says whether the error text is repeated in the body, as newer servers do.
-    pub fn into_http_response(self, message: ErrorTextPlacement, last: LastOnConnection) -> Response<Full<Bytes>> {
+    pub(crate) fn into_http_response(
+        self,
+        message: ErrorTextPlacement,
+        last: LastOnConnection,
+    ) -> Response<Full<Bytes>> {
         let mut body = self.body;
         if let (ErrorTextPlacement::InReasonOnly, Some(Value::Object(map))) = (message, &mut body) {
             map.shift_remove("message");

@@ -29,7 +29,7 @@ pub(super) type RouteHandler = fn(&mut SimApiCall<'_>) -> CallResult;
 
 impl SimRoute {
     /// Returns the values of the path parameters if `path` matches this route.
-    pub fn match_path(&self, path: &[String]) -> Option<Vec<(&'static str, String)>> {
+    pub(crate) fn match_path(&self, path: &[String]) -> Option<Vec<(&'static str, String)>> {
         let parts: Vec<&'static str> = self.path.split('/').filter(|part| !part.is_empty()).collect();
         if parts.len() != path.len() {
             return None;
@@ -46,7 +46,7 @@ impl SimRoute {
     }
 
     /// Returns the path parameters, which are always required, followed by the listed ones.
-    pub fn all_params(&self) -> Vec<ParamSpec> {
+    pub(crate) fn all_params(&self) -> Vec<ParamSpec> {
         let listed = |name: &str| self.params.iter().any(|param| param.name == name);
         let in_path = self.path.split('/').filter_map(placeholder_name).filter(|name| !listed(name)).map(|name| {
             let kind = match name {
@@ -60,7 +60,7 @@ impl SimRoute {
     }
 
     /// Returns whether the call runs on the node named in the path, whichever member received it.
-    pub fn runs_on_named_node(&self) -> bool {
+    pub(crate) fn runs_on_named_node(&self) -> bool {
         self.path.starts_with("/nodes/{node}")
     }
 }

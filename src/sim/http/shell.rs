@@ -41,7 +41,7 @@ impl ShellOutput {
 
     /// Encodes the output so that a shell script can parse it. Each line starts with 1 (stdout), 2 (stderr) or 9
     /// (hangs), and the last with 0 (the exit code).
-    pub fn encode_lines(&self) -> String {
+    pub(crate) fn encode_lines(&self) -> String {
         let marked = |mark: &str, text: &str| text.lines().map(|line| format!("{mark}{line}\n")).collect::<String>();
         let hangs = if self.hangs { "9\n" } else { "" };
         format!("{}{}{hangs}0{}\n", marked("1", &self.stdout), marked("2", &self.stderr), self.exit_code)

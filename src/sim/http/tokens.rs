@@ -55,7 +55,7 @@ impl SimApiToken {
 
     /// Returns the data of `GET /access/permissions`: the privileges on each path with their propagate flag, which is
     /// always 1 here.
-    pub fn list_permissions(&self, path: Option<&str>) -> BTreeMap<String, BTreeMap<String, u8>> {
+    pub(crate) fn list_permissions(&self, path: Option<&str>) -> BTreeMap<String, BTreeMap<String, u8>> {
         const DEFAULT_PATHS: [&str; 8] =
             ["/", "/access", "/access/groups", "/nodes", "/pool", "/sdn", "/storage", "/vms"];
         let granted = self.rights.iter().flat_map(|rights| rights.keys().map(String::as_str));

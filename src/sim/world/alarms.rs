@@ -78,7 +78,7 @@ impl SimCluster {
     ///
     /// # Errors
     /// No Alertmanager responds.
-    pub fn read_silences(&self) -> Result<SilencesView, PortError> {
+    pub(crate) fn read_silences(&self) -> Result<SilencesView, PortError> {
         self.require_alertmanager()?;
         let ours = self.silences.iter().filter_map(|(id, set)| {
             let (mark, edited) = SilenceMark::parse_from_comment(&set.created_by, &set.comment, &set.matchers)?;
@@ -89,7 +89,7 @@ impl SimCluster {
     }
 
     /// Creates a silence for pitlane, or renews the active one with the same mark, as the real adapter does.
-    pub fn set_pitlane_silence(&mut self, silence: &DesiredSilence, until: Time) -> Result<(), PortError> {
+    pub(crate) fn set_pitlane_silence(&mut self, silence: &DesiredSilence, until: Time) -> Result<(), PortError> {
         self.check_kill_switch("setting a silence");
         let seen = self.read_silences()?;
         let lease = age_at(until, self.now);
@@ -154,7 +154,7 @@ impl SimCluster {
     ///
     /// # Errors
     /// None of them responds.
-    pub fn poll_alarms(&self) -> Result<AlarmsView, PortError> {
+    pub(crate) fn poll_alarms(&self) -> Result<AlarmsView, PortError> {
         let mut union: BTreeMap<EpisodeKey, ListedAlert> = BTreeMap::new();
         let living = self.alertmanagers.iter().filter(|member| !member.dead);
         for (episode, suppressed) in living.flat_map(|member| member.listed.values()) {

@@ -25,8 +25,8 @@ const SHARED_DISK_SIZE: u64 = 32 * GIB;
 /// The storage that the nightly job writes to.
 pub const NIGHTLY_STORAGE: &str = "pbs";
 /// The parent directory of all directory storages.
-pub const DIR_STORAGE_ROOT: &str = "/srv";
-pub const NIGHTLY_SERVER: &str = "10.99.9.1";
+pub(crate) const DIR_STORAGE_ROOT: &str = "/srv";
+pub(crate) const NIGHTLY_SERVER: &str = "10.99.9.1";
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct SimBackups {
@@ -116,7 +116,7 @@ impl SimCluster {
         survey
     }
 
-    pub fn survey_without_timeout(&self, node: &NodeName) -> NodeSurvey {
+    pub(crate) fn survey_without_timeout(&self, node: &NodeName) -> NodeSurvey {
         let at = self.now;
         let machine = |name: &NodeName| match self.has_privilege(&format!("/nodes/{name}"), "Sys.Audit") {
             true => Seen::known(self.machine_info(name), at),

@@ -20,11 +20,11 @@ use super::{
 
 pub const GIB: u64 = 1 << 30;
 /// The CPU type of a guest, unless a test sets another.
-pub const DEFAULT_CPU: &str = "x86-64-v2-AES";
+pub(crate) const DEFAULT_CPU: &str = "x86-64-v2-AES";
 /// The slot of a VM's CD drive.
-pub const CD_DRIVE: &str = "ide2";
+pub(crate) const CD_DRIVE: &str = "ide2";
 /// The bridge that every member has and every guest uses, unless a test sets another.
-pub const DEFAULT_BRIDGE: &str = "vmbr0";
+pub(crate) const DEFAULT_BRIDGE: &str = "vmbr0";
 /// A node's network speed: 10 Gbit/s.
 const NIC_BYTES_PER_SEC: u64 = 1_250_000_000;
 /// The bytes per second that one core of a typical processor can encrypt.
@@ -193,7 +193,7 @@ impl SimClusterBuilder {
         self
     }
 
-    pub fn with_qdevice(mut self, votes: u32) -> Self {
+    pub(crate) fn with_qdevice(mut self, votes: u32) -> Self {
         self.world.qdevice = votes;
         self
     }

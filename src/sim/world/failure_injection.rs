@@ -57,7 +57,7 @@ pub enum PortCall {
 
 impl PortCall {
     /// Returns whether the call changes the cluster, so that a lost response differs from a lost request.
-    pub fn is_write(self) -> bool {
+    pub(crate) fn is_write(self) -> bool {
         matches!(
             self,
             Self::PveMigrate
@@ -96,7 +96,7 @@ pub enum InjectedFailure {
 }
 
 impl InjectedFailure {
-    pub fn to_port_error(&self) -> PortError {
+    pub(crate) fn to_port_error(&self) -> PortError {
         match self {
             Self::Unreachable => PortError::Unreachable("no connection".to_owned()),
             Self::Refused(text) => PortError::Refused(text.clone()),
@@ -166,7 +166,7 @@ impl SimCluster {
     }
 
     /// Returns the failure to inject into this call, if any, and counts it as used. The ports call this once per call.
-    pub fn take_injected_failure(&mut self, call: PortCall) -> Option<InjectedFailure> {
+    pub(crate) fn take_injected_failure(&mut self, call: PortCall) -> Option<InjectedFailure> {
         let now = self.now;
         self.injected_failures.planned.retain(|s| s.times > 0 && now < s.until);
         if let Some(planned) = self.injected_failures.planned.iter_mut().find(|s| s.call == call) {

@@ -98,7 +98,7 @@ pub enum SimRunState {
 
 impl SimRunState {
     /// Returns QEMU's name for this state.
-    pub fn qemu_status(self) -> &'static str {
+    pub(crate) fn qemu_status(self) -> &'static str {
         match self {
             Self::Running => "running",
             Self::Stopped => "stopped",
@@ -110,7 +110,7 @@ impl SimRunState {
 
 /// A guest's `status` in `/cluster/resources`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum ListedStatus {
+pub(crate) enum ListedStatus {
     Running,
     Stopped,
     Postmigrate,
@@ -118,9 +118,9 @@ pub enum ListedStatus {
 }
 
 /// Roughly how far the cluster's resource list lags behind `status/current`.
-pub const LIST_LAG_SECS: u64 = 4;
+pub(crate) const LIST_LAG_SECS: u64 = 4;
 /// How long the resource list may still show `postmigrate` after a successful migration.
-pub const POSTMIGRATE_SECS: u64 = 15;
+pub(crate) const POSTMIGRATE_SECS: u64 = 15;
 
 impl SimGuest {
     /// Returns whether the guest occupies its node: it is running, or frozen in QEMU.
@@ -128,7 +128,7 @@ impl SimGuest {
         self.run != SimRunState::Stopped
     }
 
-    pub fn power_state(&self) -> PowerState {
+    pub(crate) fn power_state(&self) -> PowerState {
         if self.is_active() { PowerState::Running } else { PowerState::Stopped }
     }
 
@@ -137,11 +137,11 @@ impl SimGuest {
         self.hardware.topology.map_or(self.cpus, |(sockets, cores)| sockets * cores)
     }
 
-    pub fn has_host_cpu(&self) -> bool {
+    pub(crate) fn has_host_cpu(&self) -> bool {
         matches!(self.cpu.as_deref(), Some("host" | "max"))
     }
 
-    pub fn has_shared_directory(&self) -> bool {
+    pub(crate) fn has_shared_directory(&self) -> bool {
         self.hardware.mapped.keys().any(|key| key.starts_with("virtiofs"))
     }
 
@@ -153,7 +153,7 @@ impl SimGuest {
         }
     }
 
-    pub fn uptime_secs(&self, now: Time) -> u64 {
+    pub(crate) fn uptime_secs(&self, now: Time) -> u64 {
         self.started.filter(|_| self.is_active()).map_or(0, |since| age_at(now, since).as_secs())
     }
 }
@@ -165,7 +165,7 @@ impl SimCluster {
     }
 
     /// The status that `/cluster/resources` shows for a guest.
-    pub fn listed_status(&self, guest: GuestId) -> ListedStatus {
+    pub(crate) fn listed_status(&self, guest: GuestId) -> ListedStatus {
         let Some(g) = self.guests.get(&guest) else { return ListedStatus::Unknown };
         let expired = |since: Time| age_at(self.now, since).as_secs() >= ROWS_EXPIRE_SECS;
         let node = self.nodes.get(&g.node);
@@ -186,7 +186,7 @@ impl SimCluster {
     ///
     /// # Errors
     /// 500 "Configuration file ... does not exist" if it is on another node or does not exist.
-    pub fn find_guest_on(
+    pub(crate) fn find_guest_on(
         &self,
         node: &NodeName,
         guest: GuestId,

@@ -31,18 +31,18 @@ pub struct SimResourceMapping {
 }
 
 /// Features of every 64-bit processor, as Linux names them.
-pub const LEVEL_1_FLAGS: &str =
+pub(crate) const LEVEL_1_FLAGS: &str =
     "fpu vme de pse tsc msr pae mce cx8 apic sep mtrr pge mca cmov mmx fxsr sse sse2 syscall nx lm";
 /// The CPU flags that x86-64-v2 adds to the baseline. The following constants do the same for v3 and v4.
-pub const LEVEL_2_FLAGS: &str = "cx16 lahf_lm popcnt pni sse4_1 sse4_2 ssse3";
-pub const LEVEL_3_FLAGS: &str = "avx avx2 bmi1 bmi2 f16c fma abm movbe xsave";
-pub const LEVEL_4_FLAGS: &str = "avx512f avx512bw avx512cd avx512dq avx512vl";
+pub(crate) const LEVEL_2_FLAGS: &str = "cx16 lahf_lm popcnt pni sse4_1 sse4_2 ssse3";
+pub(crate) const LEVEL_3_FLAGS: &str = "avx avx2 bmi1 bmi2 f16c fma abm movbe xsave";
+pub(crate) const LEVEL_4_FLAGS: &str = "avx512f avx512bw avx512cd avx512dq avx512vl";
 /// Synthetic CPU flags that the kernel adds. Guests never see them.
 const KERNEL_FLAGS: [&str; 5] = ["pti", "constant_tsc", "nonstop_tsc", "cpuid_fault", "split_lock_detect"];
 
 /// Returns the CPU flags that QEMU needs to start a guest with this CPU model. Vendor-specific models are not
 /// simulated.
-pub fn flags_of_model(model: &str) -> impl Iterator<Item = &'static str> + use<> {
+pub(crate) fn flags_of_model(model: &str) -> impl Iterator<Item = &'static str> + use<> {
     let lists: &[&str] = match model {
         "x86-64-v2" => &[LEVEL_2_FLAGS],
         "x86-64-v2-AES" => &[LEVEL_2_FLAGS, "aes"],
@@ -60,6 +60,6 @@ pub fn flags_of_level(level: usize) -> BTreeSet<String> {
 }
 
 /// Returns a CPU flag that a guest with `cpu: host` would lose by moving from one processor to the other.
-pub fn find_lost_feature<'a>(from: &'a BTreeSet<String>, to: &'a BTreeSet<String>) -> Option<&'a String> {
+pub(crate) fn find_lost_feature<'a>(from: &'a BTreeSet<String>, to: &'a BTreeSet<String>) -> Option<&'a String> {
     from.difference(to).find(|flag| !KERNEL_FLAGS.contains(&flag.as_str()))
 }

@@ -14,7 +14,7 @@ impl SimCluster {
     ///
     /// # Errors
     /// The helper is not installed there, or the member is down.
-    pub fn require_helper_on(&self, via: &NodeName) -> Result<(), PortError> {
+    pub(crate) fn require_helper_on(&self, via: &NodeName) -> Result<(), PortError> {
         if !self.helper.contains(via) {
             return Err(PortError::NotConfigured(format!("the root helper is not installed on {via}")));
         }
@@ -28,7 +28,7 @@ impl SimCluster {
     ///
     /// # Errors
     /// The script refuses, or its tools fail.
-    pub fn helper_set_maintenance(
+    pub(crate) fn helper_set_maintenance(
         &mut self,
         by: SimActor,
         via: &NodeName,
@@ -60,7 +60,7 @@ impl SimCluster {
     ///
     /// # Errors
     /// The script refuses, or Ceph does not respond.
-    pub fn helper_set_noout(
+    pub(crate) fn helper_set_noout(
         &mut self,
         by: SimActor,
         via: &NodeName,
@@ -90,7 +90,7 @@ impl SimCluster {
     ///
     /// # Errors
     /// There is no standby, the name is not a manager, or Ceph does not respond.
-    pub fn helper_fail_mgr(&mut self, by: SimActor, via: &NodeName, mgr: &str) -> Result<(), PortError> {
+    pub(crate) fn helper_fail_mgr(&mut self, by: SimActor, via: &NodeName, mgr: &str) -> Result<(), PortError> {
         self.require_helper_on(via)?;
         self.require_helper_quorum(via)?;
         let seen = self.read_ceph()?;

@@ -60,7 +60,7 @@ impl SlowBmcInventory {
 
 impl SimBmc {
     /// Returns a BMC with six fans, two power supplies and four memory modules.
-    pub fn with_default_parts() -> Self {
+    pub(crate) fn with_default_parts() -> Self {
         let part = |text: &str, serial: Option<String>| HardwarePart {
             good: Some(true),
             text: text.to_owned(),
@@ -131,7 +131,7 @@ impl SimCluster {
     }
 
     /// Reads the parts that the node's operating system sees, through the member `via`.
-    pub fn read_os_inventory(&self, via: &NodeName, node: &NodeName) -> Result<PartInventory, PortError> {
+    pub(crate) fn read_os_inventory(&self, via: &NodeName, node: &NodeName) -> Result<PartInventory, PortError> {
         self.proxy_to_node(via, node)?;
         let none = || PortError::BadResponse(format!("{node} lists nothing"));
         self.machines.get(node).map(|machine| machine.os_inventory.clone()).ok_or_else(none)
@@ -143,7 +143,7 @@ impl SimCluster {
         if bmc.hangs { Err(PortError::TooSlow(format!("the BMC of {node} does not answer"))) } else { Ok(bmc) }
     }
 
-    pub fn read_bmc(&self, node: &NodeName) -> Result<BmcView, PortError> {
+    pub(crate) fn read_bmc(&self, node: &NodeName) -> Result<BmcView, PortError> {
         let bmc = self.require_bmc(node)?;
         let on = self.nodes.get(node).is_some_and(super::SimNode::is_powered);
         let lit = bmc.locate_targets().map(|target| {
@@ -154,7 +154,7 @@ impl SimCluster {
     }
 
     /// Returns the BMC's last completed inventory, with the time on pitlane's clock at which its read began.
-    pub fn read_bmc_inventory(&mut self, node: &NodeName) -> Result<(PartInventory, Time), PortError> {
+    pub(crate) fn read_bmc_inventory(&mut self, node: &NodeName) -> Result<(PartInventory, Time), PortError> {
         let (now, parts) = (self.now, self.require_bmc(node)?.parts.clone());
         let bmc = self.machines.get_mut(node).and_then(|machine| machine.bmc.as_mut());
         let last = bmc.and_then(|bmc| bmc.list.poll_inventory(now, &parts));

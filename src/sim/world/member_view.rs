@@ -56,7 +56,7 @@ impl SimCluster {
     }
 
     /// Returns whether the guest appears in the resource list that pitlane's token gets.
-    pub fn is_guest_listed(&self, guest: GuestId) -> bool {
+    pub(crate) fn is_guest_listed(&self, guest: GuestId) -> bool {
         self.has_privilege(&format!("/vms/{guest}"), "VM.Audit") && !self.unlisted.contains(&guest)
     }
 
@@ -181,7 +181,7 @@ impl SimCluster {
     }
 
     /// Returns the votes from `/cluster/config/nodes` and `/cluster/config/qdevice`.
-    pub fn configured_votes(&self) -> CorosyncVotes {
+    pub(crate) fn configured_votes(&self) -> CorosyncVotes {
         CorosyncVotes {
             nodes: self.nodes.iter().map(|(name, n)| (name.clone(), n.votes)).collect(),
             qdevice: self.qdevice,

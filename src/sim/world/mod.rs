@@ -16,7 +16,7 @@ pub mod migrate;
 mod migration_blockers;
 mod migration_end;
 mod migration_log;
-pub mod migration_progress;
+pub(crate) mod migration_progress;
 pub mod node;
 pub mod refusal;
 mod requirements;
@@ -27,11 +27,11 @@ mod start_checks;
 pub mod task;
 
 pub mod ceph;
-pub mod failure_injection;
+pub(crate) mod failure_injection;
 pub mod ha;
 pub mod helper;
 pub mod machine;
-pub mod member_view;
+pub(crate) mod member_view;
 mod members;
 pub mod safety;
 pub mod sensor;
@@ -186,7 +186,7 @@ impl SimCluster {
     }
 
     /// Converts a simulated time to pitlane's clock, as the adapters report it.
-    pub fn to_pitlane_clock(&self, at: Time) -> Time {
+    pub(crate) fn to_pitlane_clock(&self, at: Time) -> Time {
         at.saturating_add(SignedDuration::from_secs(self.our_clock)).unwrap_or(Time::MAX)
     }
 

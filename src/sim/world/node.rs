@@ -83,11 +83,11 @@ pub enum PartitionKind {
 }
 
 /// A dead node is listed as `offline` within about this time.
-pub const NOTICED_AFTER_SECS: u64 = 7;
+pub(crate) const NOTICED_AFTER_SECS: u64 = 7;
 /// The time from power-on until the node joins corosync.
 pub const BOOT_SECS: u64 = 60;
 /// How long the resource list keeps the usage and guest states of a node that has stopped reporting.
-pub const ROWS_EXPIRE_SECS: u64 = 300;
+pub(crate) const ROWS_EXPIRE_SECS: u64 = 300;
 /// Services that a healthy member runs.
 pub const SERVICES: [&str; 8] =
     ["corosync", "pve-cluster", "pvestatd", "pveproxy", "pvedaemon", "pve-ha-lrm", "pve-ha-crm", "chrony"];
@@ -101,17 +101,17 @@ impl SimNode {
     }
 
     /// Returns whether the node really is in the cluster's main partition.
-    pub fn is_joined(&self) -> bool {
+    pub(crate) fn is_joined(&self) -> bool {
         self.is_powered() && self.cut.is_none() && self.is_service_running("corosync")
     }
 
-    pub fn is_service_running(&self, service: &str) -> bool {
+    pub(crate) fn is_service_running(&self, service: &str) -> bool {
         self.is_powered() && self.services.get(service).copied().unwrap_or(false)
     }
 
     /// Returns a storage as `/cluster/resources` shows it. A failed storage keeps its last report there for five
     /// minutes.
-    pub fn listed_storage(&self, name: &str, has: StorageStatus, now: Time) -> StorageStatus {
+    pub(crate) fn listed_storage(&self, name: &str, has: StorageStatus, now: Time) -> StorageStatus {
         let is_recent = |at: &Time| age_at(now, *at).as_secs() < ROWS_EXPIRE_SECS;
         let inactive = has.inactive && !self.storages_failed_at.get(name).is_some_and(is_recent);
         StorageStatus { inactive, free: has.free.filter(|_| !inactive), ..has }
@@ -122,7 +122,7 @@ impl SimNode {
         self.version.starts_with("8.")
     }
 
-    pub fn uptime_secs(&self, now: Time) -> u64 {
+    pub(crate) fn uptime_secs(&self, now: Time) -> u64 {
         if self.is_powered() { age_at(now, self.since).as_secs() } else { 0 }
     }
 }
@@ -164,7 +164,7 @@ impl SimCluster {
     }
 
     /// Returns whether data can flow between the two members.
-    pub fn is_linked(&self, a: &NodeName, b: &NodeName) -> bool {
+    pub(crate) fn is_linked(&self, a: &NodeName, b: &NodeName) -> bool {
         let reachable =
             |n: &NodeName| self.nodes.get(n).is_some_and(|n| n.is_powered() && n.cut != Some(PartitionKind::Network));
         a == b || (reachable(a) && reachable(b))
@@ -174,7 +174,7 @@ impl SimCluster {
     ///
     /// # Errors
     /// 595 if it does not respond.
-    pub fn reach_member(&self, via: &NodeName) -> Result<&SimNode, SimRefusal> {
+    pub(crate) fn reach_member(&self, via: &NodeName) -> Result<&SimNode, SimRefusal> {
         self.nodes
             .get(via)
             .filter(|n| n.is_service_running("pveproxy") && n.answers_from <= self.now)
@@ -185,7 +185,7 @@ impl SimCluster {
     ///
     /// # Errors
     /// 595 if either of the two cannot be reached, and 500 if `node` is not a member.
-    pub fn proxy_to_node(&self, via: &NodeName, node: &NodeName) -> Result<&SimNode, SimRefusal> {
+    pub(crate) fn proxy_to_node(&self, via: &NodeName, node: &NodeName) -> Result<&SimNode, SimRefusal> {
         self.reach_member(via)?;
         if !self.nodes.contains_key(node) {
             return Err(SimRefusal::server_error(format!("no such cluster node '{node}'")));

@@ -15,27 +15,27 @@ pub struct SimRefusal {
 
 impl SimRefusal {
     /// Returns the 500 that a Perl `die` produces. It describes the cluster's state and is not an API outage.
-    pub fn server_error(text: impl Into<String>) -> Self {
+    pub(crate) fn server_error(text: impl Into<String>) -> Self {
         Self { status: 500, text: text.into(), parameter: None }
     }
 
-    pub fn invalid_param(name: &'static str, text: impl Into<String>) -> Self {
+    pub(crate) fn invalid_param(name: &'static str, text: impl Into<String>) -> Self {
         Self { status: 400, text: text.into(), parameter: Some(name) }
     }
 
-    pub fn permission_denied(path: &str, privilege: &str) -> Self {
+    pub(crate) fn permission_denied(path: &str, privilege: &str) -> Self {
         Self { status: 403, text: format!("Permission check failed ({path}, {privilege})"), parameter: None }
     }
 
-    pub fn no_route() -> Self {
+    pub(crate) fn no_route() -> Self {
         Self { status: 595, text: "No route to host".into(), parameter: None }
     }
 
-    pub fn no_quorum() -> Self {
+    pub(crate) fn no_quorum() -> Self {
         Self::server_error("cluster not ready - no quorum?")
     }
 
-    pub fn guest_locked(lock: &str) -> Self {
+    pub(crate) fn guest_locked(lock: &str) -> Self {
         Self::server_error(format!("VM is locked ({lock})"))
     }
 }

@@ -8,7 +8,7 @@ use super::{SimActor, SimCluster, SimRefusal};
 pub type SimPrivileges = BTreeMap<String, BTreeSet<String>>;
 
 /// Returns the privileges on `path`. Only the deepest entry that covers the path counts.
-pub fn effective_privileges<'a>(rights: &'a SimPrivileges, path: &str) -> Option<&'a BTreeSet<String>> {
+pub(crate) fn effective_privileges<'a>(rights: &'a SimPrivileges, path: &str) -> Option<&'a BTreeSet<String>> {
     let below = |at: &str| path.strip_prefix(at).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'));
     let covering = rights.iter().filter(|(at, _)| *at == "/" || below(at));
     covering.max_by_key(|(at, _)| at.len()).map(|(_, privileges)| privileges)

@@ -40,7 +40,7 @@ use super::task::SimTaskWork;
 use super::{SimActor, SimCluster, SimNode, SimNodeState, SimRunState};
 
 /// How old a reading may be when pitlane acts on it.
-pub const READING_AGE_MAX_SECS: u64 = 15;
+pub(crate) const READING_AGE_MAX_SECS: u64 = 15;
 /// A noout that a person set counts as forgotten if the host's OSDs are still up after this long.
 const NOOUT_FORGOTTEN_SECS: u64 = 3600;
 

@@ -18,7 +18,7 @@ use super::safety::READING_AGE_MAX_SECS;
 use super::{SimCluster, SimGuest, SimRunState};
 
 /// The drive that holds a CD image from a shared storage.
-pub const SHARED_CD_DRIVE: &str = "ide0";
+pub(crate) const SHARED_CD_DRIVE: &str = "ide0";
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct SimServedStorages {
@@ -154,7 +154,7 @@ impl SimCluster {
     }
 
     /// Returns the content of `storage.cfg` and `corosync.conf`, as `via` reports it.
-    pub fn cluster_layout(&self, via: &NodeName) -> ClusterLayout {
+    pub(crate) fn cluster_layout(&self, via: &NodeName) -> ClusterLayout {
         let listed = self.survey_node(via).stores.last_value().cloned().unwrap_or_default();
         let configured = listed.into_iter().filter(|(name, _)| !name.contains('@'));
         ClusterLayout {

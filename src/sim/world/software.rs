@@ -18,7 +18,7 @@ use super::node::BOOT_SECS;
 use super::task::{TaskEndAction, TimedTask};
 use super::{SimActor, SimCluster, SimNodeState};
 
-pub const DEFAULT_KERNEL: &str = "6.17.2-1-pve";
+pub(crate) const DEFAULT_KERNEL: &str = "6.17.2-1-pve";
 /// The machine revision that comes with a new `qemu-server`.
 const NEW_REVISION: &str = "pc-q35-11.0+pve2";
 
@@ -143,7 +143,7 @@ impl SimCluster {
     ///
     /// # Errors
     /// The script refuses the job, or cannot be reached.
-    pub fn begin_work_job(&mut self, node: &NodeName, id: &str, job: &HelperJob) -> Result<(), PortError> {
+    pub(crate) fn begin_work_job(&mut self, node: &NodeName, id: &str, job: &HelperJob) -> Result<(), PortError> {
         if self.read_software(node)?.jobs.contains_key(id) {
             return Ok(());
         }

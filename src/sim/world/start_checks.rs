@@ -23,7 +23,7 @@ impl SimCluster {
 
     /// Returns why the incoming side of a live migration would not start on node `name`. It reuses the guest's
     /// cloud-init drive, so it needs no snippet.
-    pub fn incoming_refusal(&self, id: GuestId, name: &NodeName) -> Option<String> {
+    pub(crate) fn incoming_refusal(&self, id: GuestId, name: &NodeName) -> Option<String> {
         let (guest, node) = (self.guests.get(&id)?, self.nodes.get(name)?);
         self.common_start_refusal(id, guest, name, node).or_else(|| {
             let machine = match &guest.machine {
@@ -115,7 +115,7 @@ impl SimCluster {
     }
 
     /// The keys of the guest's mapped resources that the node does not have.
-    pub fn missing_mappings(&self, guest: &SimGuest, name: &NodeName) -> Vec<String> {
+    pub(crate) fn missing_mappings(&self, guest: &SimGuest, name: &NodeName) -> Vec<String> {
         let has = |mapping: &String| self.mappings.get(mapping).is_some_and(|one| one.nodes.contains(name));
         guest.hardware.mapped.iter().filter(|(_, mapping)| !has(mapping)).map(|(key, _)| key.clone()).collect()
     }

@@ -63,7 +63,7 @@ pub(crate) enum TaskEndAction {
 }
 
 /// The `exitstatus` of a task that was killed, or whose node lost power.
-pub const UNEXPECTED_STATUS: &str = "unexpected status";
+pub(crate) const UNEXPECTED_STATUS: &str = "unexpected status";
 /// Proxmox's task index keeps about this many tasks per node, and drops the oldest.
 const KEPT_PER_NODE_MAX: usize = 500;
 
@@ -82,7 +82,7 @@ impl SimTask {
     }
 
     /// Returns the user that the task runs as: `pitlane@pve!ctl` or `root@pam`.
-    pub fn user_id(&self) -> &'static str {
+    pub(crate) fn user_id(&self) -> &'static str {
         user_id_of(self.by)
     }
 }
@@ -99,7 +99,7 @@ impl SimCluster {
     ///
     /// # Errors
     /// 595 while the node is down.
-    pub fn list_tasks_on(&self, via: &NodeName, node: &NodeName) -> Result<Vec<&SimTask>, SimRefusal> {
+    pub(crate) fn list_tasks_on(&self, via: &NodeName, node: &NodeName) -> Result<Vec<&SimTask>, SimRefusal> {
         self.proxy_to_node(via, node)?;
         let listed =
             |task: &&SimTask| &task.node == node && (task.is_running() || !self.injected_failures.ended_tasks_missing);
@@ -110,7 +110,7 @@ impl SimCluster {
     ///
     /// # Errors
     /// 400 "no such task" if the task is not on that node, and 595 while the node is down.
-    pub fn find_task(&self, via: &NodeName, node: &NodeName, upid: &Upid) -> Result<&SimTask, SimRefusal> {
+    pub(crate) fn find_task(&self, via: &NodeName, node: &NodeName, upid: &Upid) -> Result<&SimTask, SimRefusal> {
         self.proxy_to_node(via, node)?;
         self.tasks
             .iter()
@@ -185,7 +185,7 @@ impl SimCluster {
     }
 
     /// Kills a task's worker. It logs no final status, and a migration leaves its lock.
-    pub fn kill_worker(&mut self, upid: &Upid) {
+    pub(crate) fn kill_worker(&mut self, upid: &Upid) {
         let now = self.now;
         if let Some(task) = self.tasks.iter_mut().find(|t| &t.upid == upid && t.is_running()) {
             // Proxmox reports "unexpected status" for a task whose log has no final status line.

@@ -46,7 +46,7 @@ impl SimTicketSystem {
     }
 
     /// Returns the case's latest work order.
-    pub fn latest_order(&self, case: CaseId) -> Option<&SimWorkOrder> {
+    pub(crate) fn latest_order(&self, case: CaseId) -> Option<&SimWorkOrder> {
         self.find_latest_order(case).map(|(_, order)| order)
     }
 
@@ -83,7 +83,7 @@ impl SimCluster {
     ///
     /// # Errors
     /// There is no work order for the case.
-    pub fn write_to_order(
+    pub(crate) fn write_to_order(
         &mut self,
         key: &StepId,
         case: CaseId,
@@ -159,7 +159,7 @@ impl SimCluster {
 
 /// What pitlane writes to a work order after it was opened.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum OrderMessage {
+pub(crate) enum OrderMessage {
     Reopen,
     Comment,
     Close,

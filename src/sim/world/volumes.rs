@@ -31,7 +31,7 @@ pub struct SimGuestVolumes {
 
 impl SimGuestVolumes {
     /// Returns the disk with the key and `backup` option that were set for its volume.
-    pub fn with_overrides(&self, disk: GuestDisk) -> GuestDisk {
+    pub(crate) fn with_overrides(&self, disk: GuestDisk) -> GuestDisk {
         GuestDisk {
             key: self.keys.get(&disk.volume).cloned().unwrap_or(disk.key),
             backed_up: self.backup.get(&disk.volume).copied().unwrap_or(disk.backed_up),

@@ -24,7 +24,7 @@ use crate::error::HttpRefusal;
 use crate::extract::{Path, Query};
 use crate::photos;
 
-pub async fn show_case_page(
+pub(crate) async fn show_case_page(
     State(shared): State<WebState>,
     ConsoleUser(who): ConsoleUser,
     Path(id): Path<u64>,

@@ -10,7 +10,7 @@ use pitlane_ports::random_hex;
 use crate::auth::Caller;
 
 /// Renders a form that sends a request about the case. `fields` follows the hidden idempotency key.
-pub fn render_case_form(base: &str, case: CaseId, ask: &str, class: &str, fields: Markup) -> Markup {
+pub(crate) fn render_case_form(base: &str, case: CaseId, ask: &str, class: &str, fields: Markup) -> Markup {
     html! {
         form class=[(!class.is_empty()).then_some(class)] method="post" action={ (base) "/cases/" (case) "/" (ask) } {
             input type="hidden" name="key" value=(random_hex::<16>());
@@ -20,12 +20,12 @@ pub fn render_case_form(base: &str, case: CaseId, ask: &str, class: &str, fields
 }
 
 /// A case can be called off only once, and only before it starts giving back.
-pub fn may_call_off(who: &Caller, case: &Case) -> bool {
+pub(crate) fn may_call_off(who: &Caller, case: &Case) -> bool {
     let ends_itself = matches!(case.phase, Phase::GivingBack { .. } | Phase::Closed { .. });
     !ends_itself && case.pending_cancellation().is_none() && who.role.has_right(AccessRight::Operate)
 }
 
-pub fn render_call_off_form(base: &str, case: &Case, class: &str) -> Markup {
+pub(crate) fn render_call_off_form(base: &str, case: &Case, class: &str) -> Markup {
     render_case_form(
         base,
         case.id,
@@ -42,7 +42,7 @@ pub fn render_call_off_form(base: &str, case: &Case, class: &str) -> Markup {
 }
 
 /// The form that closes the case instead of approving its plan.
-pub fn render_decline_card(base: &str, who: &Caller, case: &Case) -> Markup {
+pub(crate) fn render_decline_card(base: &str, who: &Caller, case: &Case) -> Markup {
     html! {
         @if case.approvable_plan().is_some() && who.role.has_right(AccessRight::Operate) {
             section.card { h2 { "Not now?" } (render_case_form(base, case.id, "abort", "", html! {
@@ -53,7 +53,7 @@ pub fn render_decline_card(base: &str, who: &Caller, case: &Case) -> Markup {
     }
 }
 
-pub fn render_other_actions(base: &str, who: &Caller, case: &Case) -> Markup {
+pub(crate) fn render_other_actions(base: &str, who: &Caller, case: &Case) -> Markup {
     let may = |right| case.is_open() && who.role.has_right(right);
     let troubled = case.owed.tries.len() + case.owed.unhealthy.len();
     html! {

@@ -17,7 +17,7 @@ use super::marks::StatusMark;
 use super::{formatting, words};
 use crate::auth::Caller;
 
-pub fn render_case_banner(base: &str, who: &Caller, seen: &CaseView, plan: Option<&Plan>, now: Time) -> Markup {
+pub(crate) fn render_case_banner(base: &str, who: &Caller, seen: &CaseView, plan: Option<&Plan>, now: Time) -> Markup {
     let case = &seen.case;
     let (mark, title, text) = banner_content(seen, plan, now);
     // Offer approval only if the plan is shown on this page.
@@ -47,12 +47,12 @@ pub fn render_case_banner(base: &str, who: &Caller, seen: &CaseView, plan: Optio
 }
 
 /// False in mode `observe`, where an approval would do nothing at first and start the work unexpectedly later.
-pub fn may_begin(case: &Case) -> bool {
+pub(crate) fn may_begin(case: &Case) -> bool {
     !matches!(case.wait, Some(Wait::ObserveOnly))
 }
 
 /// The question that an approval answers.
-pub fn approval_question(case: &Case, plan: Option<&Plan>) -> String {
+pub(crate) fn approval_question(case: &Case, plan: Option<&Plan>) -> String {
     let node = &case.node;
     if case.in_place.is_some() {
         return format!("May a disk of {node} be changed while the node works on?");
@@ -64,7 +64,7 @@ pub fn approval_question(case: &Case, plan: Option<&Plan>) -> String {
 }
 
 /// Describes what is happening while no operator has to act.
-pub fn describe_current_work(case: &Case) -> String {
+pub(crate) fn describe_current_work(case: &Case) -> String {
     let node = &case.node;
     let what = match (&case.phase, case.in_place.is_some()) {
         _ if let Some(work) = case.active_helper_work() => format!("{node} {}", work.describe_activity()),

@@ -32,7 +32,7 @@ struct TimelinePhase<'a> {
     entries: Vec<&'a JournalLine>,
 }
 
-pub fn render_case_timeline(seen: &CaseView, now: Time) -> Markup {
+pub(crate) fn render_case_timeline(seen: &CaseView, now: Time) -> Markup {
     let case = &seen.case;
     let parts = split_into_phases(case, &seen.story);
     let here = case.phase.name();

@@ -16,7 +16,7 @@ use super::{formatting, words};
 use crate::WebState;
 use crate::auth::Caller;
 
-pub fn render_technician_card(shared: &WebState, who: &Caller, seen: &CaseView, now: Time) -> Markup {
+pub(crate) fn render_technician_card(shared: &WebState, who: &Caller, seen: &CaseView, now: Time) -> Markup {
     let case = &seen.case;
     let claim = match &case.phase {
         Phase::HandedOver { claim, .. } => claim.as_ref(),
@@ -88,7 +88,7 @@ fn render_power_off_status(seen: &CaseView, now: Time) -> Markup {
 }
 
 /// Renders the time box, with the latest times for finishing the work and for calling it off.
-pub fn render_time_left(case: &Case, time_box: &TimeBox, now: Time) -> Markup {
+pub(crate) fn render_time_left(case: &Case, time_box: &TimeBox, now: Time) -> Markup {
     let all = time_box.within.0.as_secs().max(1);
     let used = age_at(now, time_box.since).as_secs().min(all);
     let x = |at: Time| formatting::format_percent(age_at(at, time_box.since).as_secs().min(all), all);

@@ -20,14 +20,14 @@ use crate::extract::Query;
 const CASES_MAX: usize = 200;
 
 #[derive(Deserialize)]
-pub struct CaseListQuery {
+pub(crate) struct CaseListQuery {
     request: Option<String>,
     /// A search text for node and part names.
     #[serde(default)]
     q: String,
 }
 
-pub async fn show_case_list(
+pub(crate) async fn show_case_list(
     State(shared): State<WebState>,
     ConsoleUser(who): ConsoleUser,
     Query(asked): Query<CaseListQuery>,
@@ -111,7 +111,7 @@ fn render_phase_tag(case: &Case) -> Markup {
     }
 }
 
-pub fn ending_label(ending: &CaseEnding) -> (StatusMark, &'static str) {
+pub(crate) fn ending_label(ending: &CaseEnding) -> (StatusMark, &'static str) {
     match ending {
         CaseEnding::Returned => (StatusMark::Good, "Back in service"),
         CaseEnding::RepairedInPlace => (StatusMark::Good, "Disk served"),
@@ -122,7 +122,7 @@ pub fn ending_label(ending: &CaseEnding) -> (StatusMark, &'static str) {
 }
 
 /// How many seconds the case has been open, or was open.
-pub fn case_duration_secs(case: &Case, now: Time) -> u64 {
+pub(crate) fn case_duration_secs(case: &Case, now: Time) -> u64 {
     let end = if case.is_open() { now } else { case.phase.since() };
     age_at(end, case.opened_at).as_secs()
 }

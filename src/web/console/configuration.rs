@@ -14,7 +14,7 @@ use crate::auth::Caller;
 const MISTAKES_SHOWN: usize = 20;
 
 /// Empty unless the user may reload the configuration.
-pub fn render_configuration_card(base: &str, who: &Caller, config: Option<&ActiveConfig>, now: Time) -> Markup {
+pub(crate) fn render_configuration_card(base: &str, who: &Caller, config: Option<&ActiveConfig>, now: Time) -> Markup {
     let may = who.role.has_right(AccessRight::Operate) && who.clusters.is_none();
     let Some(config) = config.filter(|_| may) else { return html! {} };
     html! {

@@ -13,7 +13,7 @@ use crate::WebState;
 use crate::auth::Caller;
 
 /// The date and duration fields of the `/drain` form.
-pub fn render_date_fields(required: bool, now: Time) -> Markup {
+pub(crate) fn render_date_fields(required: bool, now: Time) -> Markup {
     let zone = TimeZone::system().iana_name().map_or_else(|| formatting::format_zone(now), str::to_owned);
     html! {
         label { "It begins at " small.dim { (zone) } input type="datetime-local" name="at" required[required]; }
@@ -22,7 +22,7 @@ pub fn render_date_fields(required: bool, now: Time) -> Markup {
 }
 
 /// Empty unless the case is still preparing a drain.
-pub fn render_date_card(shared: &WebState, who: &Caller, case: &Case, now: Time) -> Markup {
+pub(crate) fn render_date_card(shared: &WebState, who: &Caller, case: &Case, now: Time) -> Markup {
     let (base, date, customers) = (shared.base_path(), case.schedule.pending_date(), shared.rules.customers.is_some());
     let operates = who.role.has_right(AccessRight::Operate);
     let waits = matches!(case.phase, Phase::Preparing { .. }) && case.in_place.is_none();

@@ -23,7 +23,7 @@ struct NodeTimeline<'a> {
     out: Vec<(u64, u64)>,
 }
 
-pub fn render_day_timeline<'a>(
+pub(crate) fn render_day_timeline<'a>(
     nodes: &'a [NodeSummary],
     parts: &[PartHistory],
     cases: impl Iterator<Item = &'a Case> + Clone,

@@ -15,7 +15,7 @@ use crate::auth::Caller;
 use crate::error::HttpRefusal;
 
 /// Renders a refusal inside the normal layout, for a logged-in user.
-pub fn render_refusal_page(shared: &WebState, who: &Caller, refusal: &HttpRefusal) -> Response {
+pub(crate) fn render_refusal_page(shared: &WebState, who: &Caller, refusal: &HttpRefusal) -> Response {
     let about = PageMeta { title: "Not possible", tab: NavTab::None, shape: None };
     (refusal.status_code(), render_page(shared, who, &about, render_refusal_body(&shared.base_path(), refusal)))
         .into_response()
@@ -33,7 +33,7 @@ fn render_refusal_body(base: &str, refusal: &HttpRefusal) -> Markup {
 }
 
 /// Middleware that replaces a JSON refusal with an HTML page if the client accepts HTML.
-pub async fn refusals_to_html(State(gate): State<AccessGate>, request: Request, next: Next) -> Response {
+pub(crate) async fn refusals_to_html(State(gate): State<AccessGate>, request: Request, next: Next) -> Response {
     let accepts = request.headers().get(header::ACCEPT).and_then(|value| value.to_str().ok());
     let browser = accepts.is_some_and(|types| types.contains("text/html"));
     let mut response = next.run(request).await;

@@ -13,7 +13,7 @@ use super::{formatting, words};
 const SPAN_MIN: jiff::SignedDuration = jiff::SignedDuration::from_hours(1);
 const MARKS_MAX: usize = 100;
 
-pub fn render_fault_evidence(case: &Case, story: &[JournalLine], parts: &[PartHistory], now: Time) -> Markup {
+pub(crate) fn render_fault_evidence(case: &Case, story: &[JournalLine], parts: &[PartHistory], now: Time) -> Markup {
     let parts: Vec<&PartHistory> = parts.iter().filter(|history| case.faults.contains(&history.part)).collect();
     let first = parts.iter().filter_map(|history| history.failed.first()).map(|failure| failure.from).min();
     let Some(first) = first else { return html! {} };

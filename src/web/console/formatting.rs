@@ -11,7 +11,7 @@ use pitlane_model::time::{Period, Time, age_at};
 static ZONE: LazyLock<TimeZone> = LazyLock::new(TimeZone::system);
 
 /// Formats the local time zone, such as `Europe/Berlin (UTC+01:00)`.
-pub fn format_zone(now: Time) -> String {
+pub(crate) fn format_zone(now: Time) -> String {
     let offset = now.to_zoned(ZONE.clone()).strftime("%:z").to_string();
     let offset = if offset == "+00:00" { "UTC".to_owned() } else { format!("UTC{offset}") };
     match ZONE.iana_name() {
@@ -21,7 +21,7 @@ pub fn format_zone(now: Time) -> String {
 }
 
 /// Renders a time such as `14:05`, with the date if it is not today.
-pub fn render_time(now: Time, at: Time) -> Markup {
+pub(crate) fn render_time(now: Time, at: Time) -> Markup {
     render_time_element(now, at, &format_time(now, at))
 }
 
@@ -32,38 +32,38 @@ fn format_time(now: Time, at: Time) -> String {
 }
 
 /// Renders a time such as `14:05:31`.
-pub fn render_time_with_seconds(now: Time, at: Time) -> Markup {
+pub(crate) fn render_time_with_seconds(now: Time, at: Time) -> Markup {
     render_time_element(now, at, &at.to_zoned(ZONE.clone()).strftime("%H:%M:%S").to_string())
 }
 
 /// Formats a time such as `14:00`, never with a date.
-pub fn format_time_of_day(at: Time) -> String {
+pub(crate) fn format_time_of_day(at: Time) -> String {
     at.to_zoned(ZONE.clone()).strftime("%H:%M").to_string()
 }
 
 /// Renders a date such as `9 Dec`.
-pub fn render_short_date(now: Time, at: Time) -> Markup {
+pub(crate) fn render_short_date(now: Time, at: Time) -> Markup {
     render_time_element(now, at, &at.to_zoned(ZONE.clone()).strftime("%-d %b").to_string())
 }
 
 /// Renders a time and its age, such as `14:05, 12 min ago`.
-pub fn render_time_and_age(now: Time, at: Time) -> Markup {
+pub(crate) fn render_time_and_age(now: Time, at: Time) -> Markup {
     html! { (render_time(now, at)) ", " (format_time_ago(now, at)) }
 }
 
 /// Formats an age such as `12 min ago`.
-pub fn format_time_ago(now: Time, at: Time) -> String {
+pub(crate) fn format_time_ago(now: Time, at: Time) -> String {
     format!("{} ago", format_rough_duration(age_at(now, at).as_secs()))
 }
 
 /// Formats a date such as `Friday 18 December 2026`.
-pub fn format_long_date(at: Time) -> String {
+pub(crate) fn format_long_date(at: Time) -> String {
     at.to_zoned(ZONE.clone()).strftime("%A %-d %B %Y").to_string()
 }
 
 /// Reformats the timestamps and durations inside a text: `2026-12-18T14:05:31Z` becomes `14:05`, and `5m21s` becomes `5
 /// min 21 s`.
-pub fn humanize_times(now: Time, text: &str) -> String {
+pub(crate) fn humanize_times(now: Time, text: &str) -> String {
     let said = |word: &str| {
         if let Ok(at) = word.parse::<Time>() {
             return Some(format_time(now, at));
@@ -86,7 +86,7 @@ fn render_time_element(now: Time, at: Time, words: &str) -> Markup {
 
 /// Formats a duration such as `40 s`, `1 min 43 s`, `3 h 20 min` or `9 days`. A no-break space keeps number and unit
 /// together.
-pub fn format_duration(secs: u64) -> String {
+pub(crate) fn format_duration(secs: u64) -> String {
     match (secs / 60, secs % 60) {
         (minutes @ 1..10, 0) => format!("{minutes}\u{a0}min"),
         (minutes @ 1..10, secs) => format!("{minutes}\u{a0}min {secs}\u{a0}s"),
@@ -95,23 +95,23 @@ pub fn format_duration(secs: u64) -> String {
 }
 
 /// Like [`format_duration`], but rounded to minutes from two minutes on.
-pub fn format_rough_duration(secs: u64) -> String {
+pub(crate) fn format_rough_duration(secs: u64) -> String {
     const DAY: u64 = 24 * 3600;
     let words = if secs >= 2 * DAY { format!("{} days", secs / DAY) } else { RoundedSeconds(secs).to_string() };
     words.replace(' ', "\u{a0}")
 }
 
 /// Formats two byte counts, such as `42 of 128 GiB`.
-pub fn format_memory_usage(used: u64, all: u64) -> String {
+pub(crate) fn format_memory_usage(used: u64, all: u64) -> String {
     format!("{} of {}\u{a0}GiB", round_to_gib(used), round_to_gib(all))
 }
 
-pub fn round_to_gib(bytes: u64) -> u64 {
+pub(crate) fn round_to_gib(bytes: u64) -> u64 {
     (bytes + (1 << 29)) >> 30
 }
 
 /// Formats a fraction as a percentage for SVG positions and widths.
-pub fn format_percent(part: u64, whole: u64) -> String {
+pub(crate) fn format_percent(part: u64, whole: u64) -> String {
     format!("{:.1}%", 100.0 * part as f64 / whole.max(1) as f64)
 }
 

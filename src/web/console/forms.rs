@@ -22,7 +22,7 @@ use crate::requests::{self, submit_request, wait_for_reply};
 
 #[derive(Default, Deserialize)]
 #[serde(default)]
-pub struct RequestForm {
+pub(crate) struct RequestForm {
     /// An idempotency key that is generated with the page, so that sending the form twice stores one request.
     key: String,
     plan: String,
@@ -36,7 +36,7 @@ pub struct RequestForm {
     lasts: String,
 }
 
-pub async fn submit_case_form(
+pub(crate) async fn submit_case_form(
     State(shared): State<WebState>,
     FormSender(who): FormSender,
     Path((case, kind)): Path<(u64, String)>,
@@ -59,7 +59,7 @@ pub async fn submit_case_form(
     submit_and_redirect(&shared, &who, kind, &fields.key, &format!("/cases/{case}")).await
 }
 
-pub async fn submit_drain_form(
+pub(crate) async fn submit_drain_form(
     State(shared): State<WebState>,
     FormSender(who): FormSender,
     Form(fields): Form<RequestForm>,
@@ -87,7 +87,7 @@ pub async fn submit_drain_form(
     Ok(Redirect::to(&format!("{}/cases{case}?request={}", shared.base_path(), receipt.request)))
 }
 
-pub async fn submit_pause_form(
+pub(crate) async fn submit_pause_form(
     State(shared): State<WebState>,
     FormSender(who): FormSender,
     Form(fields): Form<RequestForm>,
@@ -95,7 +95,7 @@ pub async fn submit_pause_form(
     submit_and_redirect(&shared, &who, RequestKind::Pause { reason: fields.text }, &fields.key, "/").await
 }
 
-pub async fn submit_resume_form(
+pub(crate) async fn submit_resume_form(
     State(shared): State<WebState>,
     FormSender(who): FormSender,
     Form(fields): Form<RequestForm>,
@@ -104,7 +104,7 @@ pub async fn submit_resume_form(
 }
 
 /// Reloads the configuration and redirects to the overview, which shows the result.
-pub async fn submit_reload_form(
+pub(crate) async fn submit_reload_form(
     State(shared): State<WebState>,
     FormSender(who): FormSender,
 ) -> Result<Redirect, HttpRefusal> {
@@ -113,7 +113,7 @@ pub async fn submit_reload_form(
 }
 
 /// Stores the request and redirects to `page`, which shows the reply.
-pub async fn submit_and_redirect(
+pub(crate) async fn submit_and_redirect(
     shared: &WebState,
     who: &Caller,
     kind: RequestKind,
@@ -125,11 +125,11 @@ pub async fn submit_and_redirect(
     Ok(Redirect::to(&format!("{}{page}?request={}", shared.base_path(), receipt.request)))
 }
 
-pub fn idempotency_key(text: &str) -> Option<&str> {
+pub(crate) fn idempotency_key(text: &str) -> Option<&str> {
     (!text.is_empty()).then_some(text)
 }
 
 /// Renders a form with a fresh idempotency key, so that sending it twice stores one request.
-pub fn render_keyed_form(action: &str, fields: Markup) -> Markup {
+pub(crate) fn render_keyed_form(action: &str, fields: Markup) -> Markup {
     html! { form method="post" action=(action) { input type="hidden" name="key" value=(random_hex::<16>()); (fields) } }
 }

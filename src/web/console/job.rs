@@ -27,7 +27,7 @@ use crate::photos;
 const NOTES_SHOWN: usize = 20;
 
 #[derive(Default, Deserialize)]
-pub struct JobSheetQuery {
+pub(crate) struct JobSheetQuery {
     /// `sent` after the technician's input was stored.
     #[serde(default)]
     said: String,
@@ -36,7 +36,7 @@ pub struct JobSheetQuery {
 }
 
 /// Finds the open case for a job code. A closed case gets the same error as an unknown code.
-pub async fn find_case_by_code(shared: &WebState, code: &str) -> Result<CaseView, HttpRefusal> {
+pub(crate) async fn find_case_by_code(shared: &WebState, code: &str) -> Result<CaseView, HttpRefusal> {
     let ended = || HttpRefusal::Missing("such job, or it is over".to_owned());
     let id = shared.jobs.case_for_code(code).ok_or_else(ended)?;
     let seen = load_case_view(shared, id).await.map_err(|refusal| match refusal {
@@ -46,7 +46,7 @@ pub async fn find_case_by_code(shared: &WebState, code: &str) -> Result<CaseView
     if seen.case.is_open() && seen.case.owed.work_order.is_some() { Ok(seen) } else { Err(ended()) }
 }
 
-pub async fn show_job_sheet(
+pub(crate) async fn show_job_sheet(
     State(shared): State<WebState>,
     Path(code): Path<String>,
     Query(asked): Query<JobSheetQuery>,
@@ -58,7 +58,7 @@ pub async fn show_job_sheet(
 }
 
 /// Renders an error page that links back to the job sheet of `code`.
-pub fn render_job_refusal(shared: &WebState, code: &str, refusal: &HttpRefusal) -> Response {
+pub(crate) fn render_job_refusal(shared: &WebState, code: &str, refusal: &HttpRefusal) -> Response {
     let main = html! {
         section.card { h1 { "That did not work" } p { (words::to_sentence(&refusal.to_string(), 600)) "." }
             p { a.btn.main href={ (shared.base_path()) "/job/" (code) } { "Back to the sheet" } } }
@@ -67,7 +67,7 @@ pub fn render_job_refusal(shared: &WebState, code: &str, refusal: &HttpRefusal) 
     (refusal.status_code(), markup).into_response()
 }
 
-pub fn render_job_unavailable(shared: &WebState, refusal: &HttpRefusal) -> Response {
+pub(crate) fn render_job_unavailable(shared: &WebState, refusal: &HttpRefusal) -> Response {
     let main = html! {
         section.card {
             @if refusal.status_code() == StatusCode::NOT_FOUND {

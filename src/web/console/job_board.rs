@@ -17,7 +17,7 @@ use super::{formatting, words};
 /// How long a clearance may be relied on. The banner prints the resulting time, for browsers without JavaScript.
 const CLEARANCE_VALID_FOR: std::time::Duration = std::time::Duration::from_secs(60);
 
-pub struct JobBanner {
+pub(crate) struct JobBanner {
     pub mark: StatusMark,
     title: &'static str,
     text: Markup,
@@ -30,14 +30,14 @@ fn new_banner(mark: StatusMark, title: &'static str, text: Markup) -> JobBanner 
 }
 
 /// What the banner needs to know in addition to the case.
-pub struct BannerContext<'a> {
+pub(crate) struct BannerContext<'a> {
     pub place: &'a str,
     pub cluster: Option<&'a ClusterSnapshot>,
     /// The other instance that leads the cluster, if any. This instance can then give no clearance.
     pub led_by: Option<&'a str>,
 }
 
-pub fn choose_job_banner(seen: &CaseView, around: &BannerContext<'_>) -> JobBanner {
+pub(crate) fn choose_job_banner(seen: &CaseView, around: &BannerContext<'_>) -> JobBanner {
     let (node, place) = (&seen.case.node, around.place);
     let at_the_machine = matches!(seen.case.phase, Phase::HandedOver { claim: None, .. });
     if at_the_machine && around.led_by.is_some() {
@@ -125,7 +125,7 @@ fn soak_period(story: &[JournalLine]) -> Option<Period> {
 }
 
 impl JobBanner {
-    pub fn render_banner(&self, now: Time) -> Markup {
+    pub(crate) fn render_banner(&self, now: Time) -> Markup {
         html! {
             section class={ "board screen " (self.mark.css_class()) } data-live="board" {
                 (self.mark.render_icon()) h1 { (self.title) } p { (self.text) }
@@ -146,7 +146,7 @@ impl JobBanner {
 }
 
 /// Lists the checks of the proof in words for the technician.
-pub fn render_proof_checks(lines: &[ProofCheckStatus]) -> Markup {
+pub(crate) fn render_proof_checks(lines: &[ProofCheckStatus]) -> Markup {
     html! {
         div data-live="proof" { @if !lines.is_empty() {
             @let repaired = lines.iter().all(|line| line.why.is_none());

@@ -25,7 +25,7 @@ use crate::{WebState, photos};
 
 const SENT_QUERY: &str = "?said=sent";
 
-pub async fn submit_job_form(
+pub(crate) async fn submit_job_form(
     State(shared): State<WebState>,
     Path((code, what)): Path<(String, String)>,
     headers: HeaderMap,
@@ -38,7 +38,7 @@ pub async fn submit_job_form(
     respond_to_submission(&shared, &code, said.await)
 }
 
-pub async fn upload_job_photos(
+pub(crate) async fn upload_job_photos(
     State(shared): State<WebState>,
     Path(code): Path<String>,
     headers: HeaderMap,

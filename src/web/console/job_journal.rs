@@ -13,12 +13,12 @@ use super::words;
 use crate::WebState;
 
 /// The name under which the journal records whoever uses the job sheet.
-pub const TECHNICIAN: &str = "technician at the machine";
+pub(crate) const TECHNICIAN: &str = "technician at the machine";
 /// The start of a checklist step in the shipped policies. It is left out if the sheet checks the serial number itself.
 const SERIAL_STEP: &str = "Compare the serial number on the sheet";
 
 /// The title of the work order; `None` if the policy sets none or was removed.
-pub fn work_order_title(shared: &WebState, seen: &CaseView) -> Option<String> {
+pub(crate) fn work_order_title(shared: &WebState, seen: &CaseView) -> Option<String> {
     let policy = shared.rules.find_policy(&seen.case.policy)?;
     let title =
         fill_work_order_text(&policy.work_order.title, &seen.case, &policy.class, &recurring_faults(&seen.story));
@@ -26,7 +26,7 @@ pub fn work_order_title(shared: &WebState, seen: &CaseView) -> Option<String> {
 }
 
 /// The policy's checklist, between the standard steps for switching the machine off and on.
-pub fn checklist_steps(shared: &WebState, seen: &CaseView) -> Vec<String> {
+pub(crate) fn checklist_steps(shared: &WebState, seen: &CaseView) -> Vec<String> {
     let case = &seen.case;
     let Some(policy) = shared.rules.find_policy(&case.policy) else { return Vec::new() };
     let returned = recurring_faults(&seen.story);
@@ -58,7 +58,7 @@ fn recurring_faults(story: &[JournalLine]) -> Vec<RecurringFault> {
 }
 
 /// The steps ticked since the last handover or broken proof.
-pub fn completed_steps(story: &[JournalLine]) -> BTreeSet<&str> {
+pub(crate) fn completed_steps(story: &[JournalLine]) -> BTreeSet<&str> {
     let mut done = BTreeSet::new();
     for line in story {
         match &line.note.what {
@@ -79,7 +79,7 @@ pub fn completed_steps(story: &[JournalLine]) -> BTreeSet<&str> {
 }
 
 /// Whether the technician is at the right machine; `None` if not reported since the handover.
-pub fn is_at_right_machine(story: &[JournalLine]) -> Option<bool> {
+pub(crate) fn is_at_right_machine(story: &[JournalLine]) -> Option<bool> {
     story.iter().rev().find_map(|line| match &line.note.what {
         JournalEvent::HandedOver { .. } | JournalEvent::HandedOverInPlace { .. } => Some(None),
         JournalEvent::Remark { text, .. } if JobNote::from_stored(text) == JobNote::RightMachine => Some(Some(true)),
@@ -94,7 +94,7 @@ pub fn is_at_right_machine(story: &[JournalLine]) -> Option<bool> {
 
 /// The technician's question that still needs an answer. A note by somebody else closes it, and so does the end of the
 /// work.
-pub fn unanswered_call(story: &[JournalLine]) -> Option<&str> {
+pub(crate) fn unanswered_call(story: &[JournalLine]) -> Option<&str> {
     let last = story.iter().rev().find(|line| match &line.note.what {
         JournalEvent::Remark { by, .. } => by.as_str() != TECHNICIAN,
         JournalEvent::HelpRequested { .. }

@@ -7,7 +7,7 @@ use qrcode::{Color, QrCode};
 
 use crate::WebState;
 
-pub fn render_print_warning(shared: &WebState, case: CaseId) -> Markup {
+pub(crate) fn render_print_warning(shared: &WebState, case: CaseId) -> Markup {
     let (link, phone) = (shared.jobs.sheet_url(case), &shared.jobs.phone);
     html! {
         section.card.paper { div.where {
@@ -26,7 +26,7 @@ pub fn render_print_warning(shared: &WebState, case: CaseId) -> Markup {
     }
 }
 
-pub fn render_qr_code(text: &str) -> Markup {
+pub(crate) fn render_qr_code(text: &str) -> Markup {
     let Ok(code) = QrCode::new(text) else { return html! {} };
     let width = code.width();
     let dark = code.to_colors().into_iter().enumerate().filter(|(_, color)| *color == Color::Dark);

@@ -71,7 +71,7 @@ const STATIONS: [LaneStation; 6] = [
 ];
 
 /// The name of a phase in the console.
-pub fn phase_label(phase: PhaseName) -> &'static str {
+pub(crate) fn phase_label(phase: PhaseName) -> &'static str {
     match phase {
         PhaseName::Stranded => "Stranded",
         PhaseName::Closed => "Closed",
@@ -80,7 +80,7 @@ pub fn phase_label(phase: PhaseName) -> &'static str {
 }
 
 /// The name of a phase for this case. In a round, the helper does the work instead of a technician.
-pub fn case_phase_label(case: &Case, phase: PhaseName) -> &'static str {
+pub(crate) fn case_phase_label(case: &Case, phase: PhaseName) -> &'static str {
     match case.worker() {
         Worker::Helper(_) if phase == PhaseName::HandedOver && case.owed.work_order.is_none() => "At work",
         Worker::Helper(_) | Worker::Technician => phase_label(phase),
@@ -88,7 +88,7 @@ pub fn case_phase_label(case: &Case, phase: PhaseName) -> &'static str {
 }
 
 /// The status mark of a case in the lane and in lists.
-pub fn case_mark(case: &Case) -> StatusMark {
+pub(crate) fn case_mark(case: &Case) -> StatusMark {
     match case.phase.name() {
         PhaseName::Stranded => StatusMark::Stop,
         _ if case.needs_a_person() => StatusMark::ActionNeeded,
@@ -98,7 +98,7 @@ pub fn case_mark(case: &Case) -> StatusMark {
 }
 
 /// Renders the lane with every open case at its station.
-pub fn render_lane(base: &str, cases: &[Case], now: Time) -> Markup {
+pub(crate) fn render_lane(base: &str, cases: &[Case], now: Time) -> Markup {
     html! {
         ol.lane {
             @for station in &STATIONS {

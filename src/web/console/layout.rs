@@ -15,7 +15,7 @@ use crate::WebState;
 use crate::auth::Caller;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum NavTab {
+pub(crate) enum NavTab {
     Overview,
     Cases,
     Reports,
@@ -25,7 +25,7 @@ pub enum NavTab {
     None,
 }
 
-pub struct PageMeta<'a> {
+pub(crate) struct PageMeta<'a> {
     pub title: &'a str,
     pub tab: NavTab,
     /// Identifies the set of forms on the page. When it changes, live.js has the whole page reloaded. `None` turns live
@@ -34,7 +34,7 @@ pub struct PageMeta<'a> {
 }
 
 /// Renders a page of one cluster for a logged-in user.
-pub fn render_page(shared: &WebState, who: &Caller, page: &PageMeta<'_>, main: Markup) -> Markup {
+pub(crate) fn render_page(shared: &WebState, who: &Caller, page: &PageMeta<'_>, main: Markup) -> Markup {
     let (base, now) = (shared.base_path(), shared.clock.now());
     let snapshot = shared.last_turn.borrow().clone();
     let tab = |tab: NavTab, to: &str, name: &str| {
@@ -79,12 +79,12 @@ fn cluster_display_name(shared: &WebState, snapshot: &TurnSnapshot) -> Option<St
 }
 
 /// Renders a page without navigation, such as the login or an error page.
-pub fn render_bare_page(base: &str, title: &str, main: Markup) -> Markup {
+pub(crate) fn render_bare_page(base: &str, title: &str, main: Markup) -> Markup {
     render_html_document(base, title, None, html! { main #main.tiny { (main) } })
 }
 
 /// Renders the layout of a technician's job sheet. An empty `shape` turns live updates off.
-pub fn render_sheet_layout(shared: &WebState, title: &str, shape: &str, main: Markup) -> Markup {
+pub(crate) fn render_sheet_layout(shared: &WebState, title: &str, shape: &str, main: Markup) -> Markup {
     let phone = shared.jobs.phone.as_deref();
     let call = |class: &str| html! { @if let Some(phone) = phone { a class=(class) href={ "tel:" (dialable_number(phone)) } { "Call the operator" } } };
     let body = html! {
@@ -99,11 +99,11 @@ pub fn render_sheet_layout(shared: &WebState, title: &str, shape: &str, main: Ma
 }
 
 /// Reduces a phone number to the characters for a `tel:` link.
-pub fn dialable_number(phone: &str) -> String {
+pub(crate) fn dialable_number(phone: &str) -> String {
     phone.chars().filter(|c| c.is_ascii_digit() || *c == '+').collect()
 }
 
-pub fn render_fleet_layout(title: &str, who: &Caller, shape: &str, main: Markup) -> Markup {
+pub(crate) fn render_fleet_layout(title: &str, who: &Caller, shape: &str, main: Markup) -> Markup {
     let body = html! {
         header.top { div { a.logo href="/" { (render_logo()) "pitlane" } } }
         p.stale role="status" { "pitlane does not answer. What you see may be old." }

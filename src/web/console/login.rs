@@ -20,7 +20,7 @@ use crate::rate_limit::PeerAddress;
 const SESSION_SECS: u32 = 12 * 3600;
 
 /// The caller of a console page. The access guard has already checked that they may view it.
-pub struct ConsoleUser(pub Caller);
+pub(crate) struct ConsoleUser(pub Caller);
 
 impl<S: Sync> FromRequestParts<S> for ConsoleUser {
     type Rejection = HttpRefusal;
@@ -31,7 +31,7 @@ impl<S: Sync> FromRequestParts<S> for ConsoleUser {
 }
 
 /// The caller who submits a form of the console. Extracting it checks that the form came from pitlane's own pages.
-pub struct FormSender(pub Caller);
+pub(crate) struct FormSender(pub Caller);
 
 impl<S: Sync> FromRequestParts<S> for FormSender {
     type Rejection = HttpRefusal;
@@ -48,7 +48,7 @@ impl<S: Sync> FromRequestParts<S> for FormSender {
 ///
 /// # Errors
 /// [`HttpRefusal::OtherSite`] if the request came from elsewhere.
-pub fn require_same_site(headers: &HeaderMap) -> Result<(), HttpRefusal> {
+pub(crate) fn require_same_site(headers: &HeaderMap) -> Result<(), HttpRefusal> {
     let text = |name: &str| headers.get(name).and_then(|value| value.to_str().ok());
     if let Some(site) = text("sec-fetch-site") {
         return if matches!(site, "same-origin" | "none") { Ok(()) } else { Err(HttpRefusal::OtherSite) };
@@ -59,7 +59,7 @@ pub fn require_same_site(headers: &HeaderMap) -> Result<(), HttpRefusal> {
     }
 }
 
-pub async fn show_login_page(State(gate): State<AccessGate>) -> Response {
+pub(crate) async fn show_login_page(State(gate): State<AccessGate>) -> Response {
     render_login_form(&gate, false).into_response()
 }
 
@@ -87,11 +87,11 @@ fn render_login_form(gate: &AccessGate, wrong: bool) -> Markup {
 }
 
 #[derive(Deserialize)]
-pub struct LoginForm {
+pub(crate) struct LoginForm {
     token: String,
 }
 
-pub async fn log_in(
+pub(crate) async fn log_in(
     State(gate): State<AccessGate>,
     peer: Option<Extension<PeerAddress>>,
     headers: HeaderMap,
@@ -116,7 +116,7 @@ pub async fn log_in(
     Ok(redirect_with_cookie(&gate, token, SESSION_SECS, "/"))
 }
 
-pub async fn log_out(State(gate): State<AccessGate>, headers: HeaderMap) -> Result<Response, HttpRefusal> {
+pub(crate) async fn log_out(State(gate): State<AccessGate>, headers: HeaderMap) -> Result<Response, HttpRefusal> {
     require_same_site(&headers)?;
     Ok(redirect_with_cookie(&gate, "", 0, "/login"))
 }

@@ -4,7 +4,7 @@ use maud::{Markup, PreEscaped, html};
 
 /// A status, shown as an icon and a CSS class from style.css.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum StatusMark {
+pub(crate) enum StatusMark {
     /// Healthy, or in service.
     Good,
     /// pitlane or the technician is at work.
@@ -23,7 +23,7 @@ pub enum StatusMark {
 }
 
 impl StatusMark {
-    pub fn css_class(self) -> &'static str {
+    pub(crate) fn css_class(self) -> &'static str {
         match self {
             Self::Good => "ok",
             Self::Working => "pit",
@@ -34,7 +34,7 @@ impl StatusMark {
         }
     }
 
-    pub fn render_icon(self) -> Markup {
+    pub(crate) fn render_icon(self) -> Markup {
         render_svg_icon(match self {
             Self::Good => r#"<circle cx="12" cy="12" r="9"/><path d="m8 12.4 2.8 2.8L16 9.6"/>"#,
             Self::Working => {
@@ -55,23 +55,23 @@ impl StatusMark {
     }
 
     /// Renders the icon and `words` as a framed badge.
-    pub fn render_tag(self, words: &str) -> Markup {
+    pub(crate) fn render_tag(self, words: &str) -> Markup {
         html! { span class={ "tag " (self.css_class()) } { (self.render_icon()) (words) } }
     }
 
     /// Renders the icon and `words` for use inside a sentence.
-    pub fn render_inline(self, words: &str) -> Markup {
+    pub(crate) fn render_inline(self, words: &str) -> Markup {
         html! { span class={ "say " (self.css_class()) } { (self.render_icon()) (words) } }
     }
 }
 
 /// The arrow between a guest and its target node.
-pub fn render_arrow() -> Markup {
+pub(crate) fn render_arrow() -> Markup {
     render_svg_icon(r#"<path d="M4 12h15M13 6l6 6-6 6"/>"#)
 }
 
 /// The logo: a lane with a dip, and a node in the dip.
-pub fn render_logo() -> Markup {
+pub(crate) fn render_logo() -> Markup {
     html! {
         svg viewBox="0 0 44 24" fill="none" stroke="currentColor" stroke-width="3.2" stroke-linecap="round" aria-hidden="true" {
             path d="M2 7C10 7 9 20 17 20H27C35 20 34 7 42 7" {}

@@ -51,10 +51,10 @@ use crate::access_table::RouteAccess::{Open, Page};
 use crate::routes::Routes;
 
 const UPLOAD_TIMEOUT: Duration = Duration::from_secs(600);
-pub const STYLE: &str = include_str!("style.css");
+pub(crate) const STYLE: &str = include_str!("style.css");
 const SCRIPT: &str = include_str!("live.js");
 
-pub fn console_routes() -> Routes<WebState> {
+pub(crate) fn console_routes() -> Routes<WebState> {
     Routes::new()
         .get("/", Page(View), overview::show_overview)
         .get("/style.css", Open, serve_stylesheet)
@@ -88,17 +88,17 @@ pub fn console_routes() -> Routes<WebState> {
 }
 
 /// Photo uploads get their own size and time limits, because they are large and often sent over a weak network.
-pub fn upload_routes() -> Routes<WebState> {
+pub(crate) fn upload_routes() -> Routes<WebState> {
     Routes::new()
         // The handler checks the code in the path.
         .post("/job/{code}/photo", Open, job_forms::upload_job_photos)
         .with_limits(photos::FORM_MAX, UPLOAD_TIMEOUT)
 }
 
-pub async fn serve_stylesheet() -> impl IntoResponse {
+pub(crate) async fn serve_stylesheet() -> impl IntoResponse {
     ([(header::CONTENT_TYPE, "text/css; charset=utf-8")], STYLE)
 }
 
-pub async fn serve_live_script() -> impl IntoResponse {
+pub(crate) async fn serve_live_script() -> impl IntoResponse {
     ([(header::CONTENT_TYPE, "text/javascript; charset=utf-8")], SCRIPT)
 }

@@ -7,7 +7,7 @@ use pitlane_model::time::{Time, age_at};
 use super::formatting;
 
 /// `until` is the end of the phase that the moves belong to, or `None` while it is running.
-pub fn render_moves_chart(moves: &[GuestMove], since: Time, until: Option<Time>, now: Time) -> Markup {
+pub(crate) fn render_moves_chart(moves: &[GuestMove], since: Time, until: Option<Time>, now: Time) -> Markup {
     let expected = moves.iter().filter_map(|one| one.expected);
     let end = until.unwrap_or_else(|| expected.map(|(_, ends)| ends).fold(now, Time::max));
     let span = age_at(end, since).as_secs().max(1);

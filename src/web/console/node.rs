@@ -30,12 +30,12 @@ const CASES_READ: usize = 200;
 const CASES_SHOWN: usize = 8;
 
 #[derive(Deserialize)]
-pub struct NodeQuery {
+pub(crate) struct NodeQuery {
     node: String,
 }
 
 /// Serves the node's page at its alternative address `/verdict?node=NAME`.
-pub async fn show_node_page_by_query(
+pub(crate) async fn show_node_page_by_query(
     state: State<WebState>,
     who: ConsoleUser,
     Query(which): Query<NodeQuery>,
@@ -43,7 +43,7 @@ pub async fn show_node_page_by_query(
     show_node_page(state, who, Path(which.node)).await
 }
 
-pub async fn show_node_page(
+pub(crate) async fn show_node_page(
     State(shared): State<WebState>,
     ConsoleUser(who): ConsoleUser,
     Path(name): Path<String>,
@@ -228,7 +228,7 @@ fn render_other_node_out(base: &str, wait: &Wait, last: &TurnSnapshot) -> Markup
 }
 
 /// A collapsed table of all checks, with their counts in the summary line.
-pub fn render_checks_table(checks: &[VerdictCheck]) -> Markup {
+pub(crate) fn render_checks_table(checks: &[VerdictCheck]) -> Markup {
     let of = |answer: CheckAnswer| checks.iter().filter(|check| check.answer == answer).count();
     let others = [
         (of(CheckAnswer::Warn), "with a warning"),

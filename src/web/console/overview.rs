@@ -32,7 +32,7 @@ const CLOSED_SHOWN: usize = 4;
 /// The most cases whose journal is searched for a technician's question.
 const JOURNALS_READ: usize = 5;
 
-pub async fn show_overview(
+pub(crate) async fn show_overview(
     State(shared): State<WebState>,
     ConsoleUser(who): ConsoleUser,
     Query(asked): Query<RequestQuery>,

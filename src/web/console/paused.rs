@@ -11,12 +11,12 @@ use super::{formatting, words};
 use crate::auth::Caller;
 
 /// Whether pitlane is paused by a request or by the kill file.
-pub fn is_paused(snapshot: &TurnSnapshot) -> bool {
+pub(crate) fn is_paused(snapshot: &TurnSnapshot) -> bool {
     snapshot.state.paused.is_some() || snapshot.observed.kill_file
 }
 
 /// Returns `None` if pitlane is not paused.
-pub fn render_paused_banner(base: &str, who: &Caller, snapshot: &TurnSnapshot, now: Time) -> Option<Markup> {
+pub(crate) fn render_paused_banner(base: &str, who: &Caller, snapshot: &TurnSnapshot, now: Time) -> Option<Markup> {
     let holds = snapshot.state.cases.iter().any(|case| !case.owed.is_settled());
     let still = html! { " It begins nothing new." @if holds { " What it holds stays held." } };
     let Some(pause) = &snapshot.state.paused else {

@@ -38,7 +38,7 @@ fn fate_label_plural(fate: GuestFate) -> &'static str {
 }
 
 /// `cluster` is the latest snapshot, which provides guest names and memory sizes.
-pub fn render_plan(plan: &Plan, cluster: Option<&ClusterSnapshot>) -> Markup {
+pub(crate) fn render_plan(plan: &Plan, cluster: Option<&ClusterSnapshot>) -> Markup {
     let effect = PlanEffect::from_plan(plan, cluster);
     let of = |ids: &mut dyn Iterator<Item = &GuestId>| -> Vec<&AffectedGuest> {
         ids.filter_map(|id| effect.guests.get(id)).collect()
@@ -122,7 +122,7 @@ fn render_guest_chips(all: &[&AffectedGuest]) -> Markup {
 }
 
 /// Lists what an operator should know before approving. Guests that are affected in the same way share one line.
-pub fn render_plan_warnings<'a>(
+pub(crate) fn render_plan_warnings<'a>(
     node: &NodeName,
     all: impl Iterator<Item = &'a Wait>,
     snapshot: &TurnSnapshot,

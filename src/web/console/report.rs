@@ -30,19 +30,19 @@ use crate::reports::{ReportPeriodQuery, load_case_report, load_period_reports};
 /// A format in which a report can be downloaded, to be sent or attached to a ticket.
 #[derive(Clone, Copy, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum ReportFormat {
+pub(crate) enum ReportFormat {
     Markdown,
     Json,
     PostMortem,
 }
 
 #[derive(Deserialize)]
-pub struct ReportFormatQuery {
+pub(crate) struct ReportFormatQuery {
     #[serde(rename = "as")]
     form: Option<ReportFormat>,
 }
 
-pub async fn show_case_report(
+pub(crate) async fn show_case_report(
     State(shared): State<WebState>,
     ConsoleUser(who): ConsoleUser,
     Path(id): Path<u64>,
@@ -67,7 +67,7 @@ pub async fn show_case_report(
     )
 }
 
-pub async fn show_report_list(
+pub(crate) async fn show_report_list(
     State(shared): State<WebState>,
     ConsoleUser(who): ConsoleUser,
     Query(span): Query<ReportPeriodQuery>,

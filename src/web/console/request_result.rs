@@ -11,11 +11,11 @@ use crate::WebState;
 use crate::error::HttpRefusal;
 
 #[derive(Deserialize)]
-pub struct RequestQuery {
+pub(crate) struct RequestQuery {
     pub request: Option<String>,
 }
 
-pub async fn render_request_result(shared: &WebState, request: Option<String>) -> Result<Markup, HttpRefusal> {
+pub(crate) async fn render_request_result(shared: &WebState, request: Option<String>) -> Result<Markup, HttpRefusal> {
     let Some(id) = request else { return Ok(html! {}) };
     let reply = shared.store.find_reply(&RequestId(id)).await?;
     let (mark, text) = match reply {

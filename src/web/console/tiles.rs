@@ -20,7 +20,7 @@ const PIPS_MAX: usize = 24;
 const REASON_CHARS_MAX: usize = 60;
 const FAULT_CHARS_MAX: usize = 120;
 
-pub fn node_state_label(line: &NodeSummary) -> (StatusMark, &'static str) {
+pub(crate) fn node_state_label(line: &NodeSummary) -> (StatusMark, &'static str) {
     match line.state {
         NodeDisplayState::InService => (StatusMark::Good, "In service"),
         NodeDisplayState::NeedsPerson => (StatusMark::ActionNeeded, "Needs you"),
@@ -42,7 +42,7 @@ fn text_for_phase(line: &NodeSummary, leaves: &'static str, comes: &'static str,
 }
 
 /// While `paused` is true, no tile says that its node may leave, whatever the verdict.
-pub fn render_node_tiles(base: &str, nodes: &[NodeSummary], paused: bool, now: Time) -> Markup {
+pub(crate) fn render_node_tiles(base: &str, nodes: &[NodeSummary], paused: bool, now: Time) -> Markup {
     let fold = nodes.len() >= FOLD_FROM;
     let (calm, marked): (Vec<&NodeSummary>, Vec<&NodeSummary>) =
         nodes.iter().partition(|line| fold && line.state == NodeDisplayState::InService);
@@ -110,7 +110,7 @@ fn render_may_leave(base: &str, line: &NodeSummary, paused: bool, now: Time) -> 
     html! { (mark.render_inline(word)) " " small { @if *answer == VerdictOutcome::NotNow { (truncate_line(why, REASON_CHARS_MAX)) } @else { (formatting::format_time_ago(now, *at)) } } }
 }
 
-pub fn may_leave_label(answer: VerdictOutcome) -> (StatusMark, &'static str) {
+pub(crate) fn may_leave_label(answer: VerdictOutcome) -> (StatusMark, &'static str) {
     match answer {
         VerdictOutcome::Yes => (StatusMark::Good, "Yes"),
         VerdictOutcome::No => (StatusMark::Stop, "No"),
@@ -119,7 +119,7 @@ pub fn may_leave_label(answer: VerdictOutcome) -> (StatusMark, &'static str) {
     }
 }
 
-pub fn describe_guest_count(load: &NodeLoad) -> String {
+pub(crate) fn describe_guest_count(load: &NodeLoad) -> String {
     match load.stopped {
         0 => format_count(load.guests, "guest"),
         off => format!("{}, {off} off", format_count(load.guests, "guest")),
@@ -127,7 +127,7 @@ pub fn describe_guest_count(load: &NodeLoad) -> String {
 }
 
 /// The start offset of each length when they are laid end to end.
-pub fn start_offsets(lengths: impl Iterator<Item = u64>) -> impl Iterator<Item = u64> {
+pub(crate) fn start_offsets(lengths: impl Iterator<Item = u64>) -> impl Iterator<Item = u64> {
     lengths.scan(0, |sum, length| {
         let start = *sum;
         *sum += length;
@@ -136,7 +136,7 @@ pub fn start_offsets(lengths: impl Iterator<Item = u64>) -> impl Iterator<Item =
 }
 
 /// Renders a stacked bar. Each part is a size and a CSS class.
-pub fn render_stacked_bar(parts: &[(u64, &str)], whole: u64) -> Markup {
+pub(crate) fn render_stacked_bar(parts: &[(u64, &str)], whole: u64) -> Markup {
     let starts = start_offsets(parts.iter().map(|(part, _)| *part));
     html! {
         svg.bar aria-hidden="true" {

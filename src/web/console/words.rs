@@ -20,7 +20,7 @@ const REASON_MAX: usize = 160;
 const MESSAGE_MAX: usize = 600;
 
 /// The faulty parts, such as `fan FAN3 and fan FAN4`, or the reason that an operator gave.
-pub fn case_subject(case: &Case) -> String {
+pub(crate) fn case_subject(case: &Case) -> String {
     match &case.origin {
         CaseOrigin::Person { reason, .. } if !reason.trim().is_empty() => truncate_line(reason, REASON_MAX),
         _ if case.faults.is_empty() => "maintenance".to_owned(),
@@ -41,7 +41,7 @@ pub fn truncate_line(text: &str, max: usize) -> String {
 const COMMANDS: [&str; 7] = ["pitlane", "ceph", "chronyc", "ha-manager", "pct", "qm", "systemctl"];
 
 /// Truncates `text` and capitalizes its first word, unless that is a name or a command.
-pub fn to_sentence(text: &str, max: usize) -> String {
+pub(crate) fn to_sentence(text: &str, max: usize) -> String {
     let line = truncate_line(text, max);
     let first = line.split(' ').next().unwrap_or_default();
     let name = COMMANDS.contains(&first) || first.chars().any(|c| !c.is_ascii_lowercase());
@@ -52,13 +52,13 @@ pub fn to_sentence(text: &str, max: usize) -> String {
 }
 
 /// A guest's name, or its ID if the name is unknown.
-pub fn guest_display_name(id: GuestId, cluster: Option<&ClusterSnapshot>) -> String {
+pub(crate) fn guest_display_name(id: GuestId, cluster: Option<&ClusterSnapshot>) -> String {
     let known = cluster.and_then(|cluster| cluster.guests.get(&id));
     known.map_or_else(|| format!("guest {id}"), |guest| one_line(&guest.name))
 }
 
 /// Adds the name after each guest ID in `text`: `container 405 (cache4)`, `guests 4 (a) and 5 (b)`.
-pub fn add_guest_names(text: &str, cluster: Option<&ClusterSnapshot>) -> String {
+pub(crate) fn add_guest_names(text: &str, cluster: Option<&ClusterSnapshot>) -> String {
     let Some(cluster) = cluster else { return text.to_owned() };
     let mut guests = false;
     let mut words = Vec::new();
@@ -77,12 +77,12 @@ pub fn add_guest_names(text: &str, cluster: Option<&ClusterSnapshot>) -> String 
 }
 
 /// Prepares a journal or verdict message for display: adds guest names, reformats times and capitalizes it.
-pub fn humanize_message(text: &str, cluster: Option<&ClusterSnapshot>, now: Time) -> String {
+pub(crate) fn humanize_message(text: &str, cluster: Option<&ClusterSnapshot>, now: Time) -> String {
     formatting::humanize_times(now, &to_sentence(&add_guest_names(text, cluster), MESSAGE_MAX))
 }
 
 /// Formats a journal entry. Text that a person wrote is left unchanged.
-pub fn format_journal_entry(line: &JournalLine, now: Time) -> String {
+pub(crate) fn format_journal_entry(line: &JournalLine, now: Time) -> String {
     use JournalEvent::*;
     let persons = matches!(
         line.note.what,
@@ -100,7 +100,7 @@ pub fn format_journal_entry(line: &JournalLine, now: Time) -> String {
 }
 
 /// What an operator can do about a wait; empty if it resolves by itself.
-pub fn describe_remedy(wait: &Wait, case: Option<&Case>) -> String {
+pub(crate) fn describe_remedy(wait: &Wait, case: Option<&Case>) -> String {
     if !wait.has_advice() {
         return String::new();
     }
@@ -115,7 +115,7 @@ pub fn describe_remedy(wait: &Wait, case: Option<&Case>) -> String {
 }
 
 /// Lists what pitlane still owes the cluster for these cases.
-pub fn render_debts(cases: &[Case], now: Time) -> Markup {
+pub(crate) fn render_debts(cases: &[Case], now: Time) -> Markup {
     let lines: Vec<Markup> = cases.iter().flat_map(|case| render_case_debts(case, now)).collect();
     html! {
         @if lines.is_empty() { p.dim { "Nothing is held." } }
@@ -158,7 +158,7 @@ fn render_case_debts(case: &Case, now: Time) -> Vec<Markup> {
 }
 
 /// Renders, collapsed, the shell commands that undo the debts by hand.
-pub fn render_manual_undo(cases: &[Case]) -> Markup {
+pub(crate) fn render_manual_undo(cases: &[Case]) -> Markup {
     let shell: Vec<String> = cases.iter().filter_map(OwedView::from_case).flat_map(|owed| owed.shell).collect();
     html! {
         @if !shell.is_empty() {

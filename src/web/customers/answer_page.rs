@@ -9,7 +9,7 @@ use pitlane_model::time::format_timestamp;
 use crate::console::StatusMark;
 use crate::public::PublicLayout;
 
-pub struct AnswerPage<'a> {
+pub(crate) struct AnswerPage<'a> {
     pub wording: LetterWording<'a>,
     /// The customer's current answer.
     pub answer: Option<&'a CustomerAnswer>,
@@ -21,7 +21,7 @@ pub struct AnswerPage<'a> {
 }
 
 impl AnswerPage<'_> {
-    pub fn render_page(&self, provider: &HostingProvider) -> Markup {
+    pub(crate) fn render_page(&self, provider: &HostingProvider) -> Markup {
         let LetterWording { letter, language, zone, .. } = self.wording;
         let frame = PublicLayout { provider, language, zone, root: "../" };
         let (title, asks) = (self.wording.title(), letter.update.stage == MaintenanceStage::Announced);

@@ -31,9 +31,9 @@ use crate::{WebContext, WebState};
 /// Replaces the customer's token in a preview, so that an operator cannot answer as the customer.
 const PREVIEW_TOKEN: &str = "preview";
 
-pub type CaseCustomerPath = Path<(u64, CustomerId)>;
+pub(crate) type CaseCustomerPath = Path<(u64, CustomerId)>;
 
-pub fn customer_api_routes() -> Routes<WebState> {
+pub(crate) fn customer_api_routes() -> Routes<WebState> {
     Routes::new()
         // These routes reveal customers' names and addresses, so they need at least the right to approve letters.
         .get("/api/v1/cases/{case}/customers", Api(Approve), get_customer_ledger)
@@ -69,7 +69,7 @@ impl WebContext {
     }
 }
 
-pub async fn get_customer_ledger(
+pub(crate) async fn get_customer_ledger(
     State(shared): State<WebState>,
     Path(case): Path<u64>,
 ) -> Result<Json<CustomerLedger>, HttpRefusal> {
@@ -89,7 +89,7 @@ pub async fn get_customer_ledger(
     )))
 }
 
-pub async fn get_letter_preview(
+pub(crate) async fn get_letter_preview(
     State(shared): State<WebState>,
     Path((case, id)): CaseCustomerPath,
 ) -> Result<Json<LetterPreview>, HttpRefusal> {
@@ -98,7 +98,7 @@ pub async fn get_letter_preview(
 }
 
 /// Sends the preview to the test recipient.
-pub async fn send_test_letter(
+pub(crate) async fn send_test_letter(
     State(shared): State<WebState>,
     Path((case, id)): CaseCustomerPath,
 ) -> Result<Json<CustomerRoute>, HttpRefusal> {
@@ -165,7 +165,7 @@ async fn post_customer_answer(
     get_customer_ledger(State(shared), Path(case)).await
 }
 
-pub async fn record_answer_by_operator(
+pub(crate) async fn record_answer_by_operator(
     shared: &WebState,
     who: &Caller,
     case: CaseId,
@@ -202,7 +202,7 @@ pub async fn record_answer_by_operator(
     Ok(())
 }
 
-pub async fn export_customer_data(
+pub(crate) async fn export_customer_data(
     State(shared): State<WebState>,
     Path(id): Path<CustomerId>,
 ) -> Result<Json<CustomerData>, HttpRefusal> {
@@ -220,7 +220,7 @@ pub async fn export_customer_data(
 }
 
 /// Deletes everything stored about a customer, and returns the number of deleted letters.
-pub async fn delete_customer_data(
+pub(crate) async fn delete_customer_data(
     State(shared): State<WebState>,
     Path(id): Path<CustomerId>,
 ) -> Result<Json<usize>, HttpRefusal> {

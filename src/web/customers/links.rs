@@ -30,7 +30,7 @@ use crate::public::PublicWebState;
 /// How long a link stays valid after the work has ended.
 const EXPIRES_AFTER: Duration = Duration::from_secs(30 * 24 * 3600);
 
-pub fn customer_link_routes() -> Router<Arc<PublicWebState>> {
+pub(crate) fn customer_link_routes() -> Router<Arc<PublicWebState>> {
     let unlisted = async |mut response: Response| {
         response.headers_mut().insert("x-robots-tag", HeaderValue::from_static("noindex"));
         response

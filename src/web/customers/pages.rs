@@ -24,7 +24,7 @@ use crate::extract::Path;
 use crate::json::Json;
 use crate::routes::Routes;
 
-pub fn customer_page_routes() -> Routes<WebState> {
+pub(crate) fn customer_page_routes() -> Routes<WebState> {
     Routes::new()
         // These routes reveal customers' names and addresses, so they need at least the right to approve letters.
         .get("/cases/{case}/customers", Page(Approve), show_customer_list)
@@ -36,7 +36,7 @@ pub fn customer_page_routes() -> Routes<WebState> {
 }
 
 /// The summary on the case page. It contains no customer names, because every role can read that page.
-pub async fn render_customers_card(shared: &WebState, who: &Caller, case: CaseId) -> Markup {
+pub(crate) async fn render_customers_card(shared: &WebState, who: &Caller, case: CaseId) -> Markup {
     let summary = match api::get_customer_ledger(State(shared.clone()), Path(case.0)).await {
         Ok(Json(ledger)) => ledger.summary_sentences().join(" "),
         Err(HttpRefusal::Missing(_)) => return html! {},

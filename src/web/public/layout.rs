@@ -8,7 +8,7 @@ use pitlane_model::text::translations::LanguageTexts;
 use pitlane_model::time::{Time, format_timestamp};
 
 #[derive(Clone, Copy)]
-pub struct PublicLayout<'a> {
+pub(crate) struct PublicLayout<'a> {
     pub provider: &'a HostingProvider,
     pub language: &'a LanguageTexts,
     pub zone: &'a TimeZone,
@@ -17,12 +17,12 @@ pub struct PublicLayout<'a> {
 }
 
 impl PublicLayout<'_> {
-    pub fn render_page(&self, title: &str, main: Markup) -> Markup {
+    pub(crate) fn render_page(&self, title: &str, main: Markup) -> Markup {
         self.render_page_at("", title, main, html! {})
     }
 
     /// `path` selects the highlighted navigation link; `footer` holds additional links.
-    pub fn render_page_at(&self, path: &str, title: &str, main: Markup, footer: Markup) -> Markup {
+    pub(crate) fn render_page_at(&self, path: &str, title: &str, main: Markup, footer: Markup) -> Markup {
         let Self { provider, language, zone, root } = *self;
         let tab = |to: &str, key| html! { a href={ (root) (to) } aria-current=[(path == to).then_some("page")] { (language.raw_text(key)) } };
         let page = html! {
@@ -55,11 +55,11 @@ impl PublicLayout<'_> {
     }
 
     /// Renders a time with weekday, date and time zone.
-    pub fn render_moment(&self, at: Time) -> Markup {
+    pub(crate) fn render_moment(&self, at: Time) -> Markup {
         html! { time datetime=(format_timestamp(at)) { (self.language.format_date_time(at, self.zone)) } }
     }
 
-    pub fn render_time_window(&self, begins: Time, ends: Time) -> Markup {
+    pub(crate) fn render_time_window(&self, begins: Time, ends: Time) -> Markup {
         html! { time datetime=(format_timestamp(begins)) { (self.language.format_time_range(begins, ends, self.zone)) } }
     }
 }

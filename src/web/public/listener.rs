@@ -73,20 +73,20 @@ fn raise_open_file_limit() -> u64 {
 }
 
 #[derive(Clone)]
-pub struct MainRuntime {
+pub(crate) struct MainRuntime {
     handle: Handle,
     slots: Arc<Semaphore>,
 }
 
 impl MainRuntime {
-    pub fn capture_current() -> Self {
+    pub(crate) fn capture_current() -> Self {
         Self { handle: Handle::current(), slots: Arc::new(Semaphore::new(STORE_REQUESTS_MAX)) }
     }
 }
 
 /// Middleware that runs a handler on the main runtime, because a low-priority thread must not hold the store's locks or
 /// own its connections.
-pub async fn run_on_main_runtime(State(main): State<MainRuntime>, request: Request, next: Next) -> Response {
+pub(crate) async fn run_on_main_runtime(State(main): State<MainRuntime>, request: Request, next: Next) -> Response {
     let answer = async {
         // Read the body first, so that a slow client does not hold a slot.
         let (parts, body) = request.into_parts();

@@ -11,7 +11,7 @@ use axum::http::{HeaderValue, StatusCode, header};
 use axum::middleware::{from_fn_with_state, map_response};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
-pub use layout::PublicLayout;
+pub(crate) use layout::PublicLayout;
 pub use listener::spawn_public_listener;
 use maud::html;
 use pitlane_model::settings::provider::HostingProvider;
@@ -48,7 +48,7 @@ async fn serve_status_page(State(public): State<Arc<PublicWebState>>, request: R
 
 impl PublicWebState {
     /// Renders an error page for `path` that shows only the translated text of `key`.
-    pub fn render_error_page(&self, path: &str, status: StatusCode, key: &str) -> Response {
+    pub(crate) fn render_error_page(&self, path: &str, status: StatusCode, key: &str) -> Response {
         let (provider, language) = (&self.provider, self.texts.language_or_default(&self.provider.language));
         let root = "../".repeat(path.matches('/').count().clamp(1, 9) - 1);
         let frame = PublicLayout { provider, language, zone: provider.zone.time_zone(), root: &root };

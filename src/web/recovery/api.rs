@@ -10,7 +10,7 @@ use crate::error::HttpRefusal;
 use crate::extract::Query;
 use crate::json::Json;
 
-pub async fn get_recovery(
+pub(crate) async fn get_recovery(
     State(shared): State<WebState>,
     who: Caller,
     Query(query): Query<RecoveryQuery>,
@@ -18,7 +18,7 @@ pub async fn get_recovery(
     load_recovery_view(&shared, &who, &query).await.map(Json)
 }
 
-pub async fn load_recovery_view(
+pub(crate) async fn load_recovery_view(
     shared: &WebState,
     who: &Caller,
     query: &RecoveryQuery,

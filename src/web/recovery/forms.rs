@@ -19,7 +19,7 @@ use crate::extract::Path;
 
 #[derive(Default, Deserialize)]
 #[serde(default)]
-pub struct RecoveryForm {
+pub(crate) struct RecoveryForm {
     key: String,
     text: String,
     guest: u32,
@@ -28,7 +28,7 @@ pub struct RecoveryForm {
     failed: Option<String>,
 }
 
-pub async fn submit_outage_form(
+pub(crate) async fn submit_outage_form(
     State(shared): State<WebState>,
     FormSender(who): FormSender,
     Path((node, kind)): Path<(String, String)>,
@@ -51,7 +51,7 @@ pub async fn submit_outage_form(
     submit_and_redirect(&shared, &who, RequestKind::Recovery(kind), &key, &page).await
 }
 
-pub async fn submit_restore_test_form(
+pub(crate) async fn submit_restore_test_form(
     State(shared): State<WebState>,
     FormSender(who): FormSender,
     Form(fields): Form<RecoveryForm>,
@@ -72,7 +72,7 @@ pub async fn submit_restore_test_form(
     .await
 }
 
-pub fn render_restore_test_form(base: &str, trial: &RestoreTestPlan) -> Markup {
+pub(crate) fn render_restore_test_form(base: &str, trial: &RestoreTestPlan) -> Markup {
     render_keyed_form(
         &format!("{base}/recovery"),
         html! {
@@ -85,11 +85,11 @@ pub fn render_restore_test_form(base: &str, trial: &RestoreTestPlan) -> Markup {
     )
 }
 
-pub fn render_begin_recovery_form(address: &str) -> Markup {
+pub(crate) fn render_begin_recovery_form(address: &str) -> Markup {
     render_keyed_form(&format!("{address}/begin"), html! { button.btn.main { "Begin the recovery" } })
 }
 
-pub fn render_confirm_off_form(address: &str) -> Markup {
+pub(crate) fn render_confirm_off_form(address: &str) -> Markup {
     render_keyed_form(
         &format!("{address}/off"),
         html! {
@@ -99,7 +99,7 @@ pub fn render_confirm_off_form(address: &str) -> Markup {
     )
 }
 
-pub fn render_mark_guest_form(address: &str, line: &GuestRestoreView) -> Markup {
+pub(crate) fn render_mark_guest_form(address: &str, line: &GuestRestoreView) -> Markup {
     let fields = html! {
         input type="hidden" name="guest" value=(line.guest);
         label { "Why, if it failed or is skipped" textarea name="text" rows="1" maxlength="400" {} }
@@ -112,7 +112,7 @@ pub fn render_mark_guest_form(address: &str, line: &GuestRestoreView) -> Markup 
     html! { details.fold.screen { summary { "Mark " (line.name) } (render_keyed_form(&format!("{address}/done"), fields)) } }
 }
 
-pub fn render_other_recovery_forms(address: &str, outage: bool) -> Markup {
+pub(crate) fn render_other_recovery_forms(address: &str, outage: bool) -> Markup {
     let lost = html! {
         p { "Proxmox may list a dead storage as available. This opens the case, and tells customers and the status page." }
         label { "Its name" input name="text" maxlength="400" required; }

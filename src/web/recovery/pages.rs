@@ -28,7 +28,7 @@ const CARDS_SHOWN: usize = 200;
 const FINDINGS_SHOWN: usize = 50;
 const TRIALS_SHOWN: usize = 5;
 
-pub fn recovery_page_routes() -> Routes<WebState> {
+pub(crate) fn recovery_page_routes() -> Routes<WebState> {
     Routes::new()
         .get("/recovery", Page(View), show_recovery_overview)
         .post("/recovery", Page(Operate), forms::submit_restore_test_form)
@@ -89,7 +89,7 @@ fn card_colour_mark(colour: CardColour) -> StatusMark {
     }
 }
 
-pub fn render_findings(view: &RecoveryView) -> Markup {
+pub(crate) fn render_findings(view: &RecoveryView) -> Markup {
     let names: std::collections::BTreeMap<GuestId, &str> =
         view.cards.iter().map(|card| (card.guest, card.name.as_str())).collect();
     let all = view.grouped_findings();
@@ -101,7 +101,7 @@ pub fn render_findings(view: &RecoveryView) -> Markup {
     } } } }
 }
 
-pub fn render_card_table(base: &str, all: &[GuestCard], now: Time) -> Markup {
+pub(crate) fn render_card_table(base: &str, all: &[GuestCard], now: Time) -> Markup {
     html! { @if !all.is_empty() { section.card { h2 { "If its node died now" } table.stack {
         thead { tr { th { "Guest" } th { "Card" } th { "Way back" } th { "Back in" } th { "Lost" } th { "Backup" } th { "Plan" } } }
         tbody { @for card in all { tr {

@@ -20,7 +20,7 @@ use crate::console::request_result::{RequestQuery, render_request_result};
 use crate::error::HttpRefusal;
 use crate::extract::{Path, Query};
 
-pub async fn show_restore_plan(
+pub(crate) async fn show_restore_plan(
     State(shared): State<WebState>,
     ConsoleUser(who): ConsoleUser,
     Path(node): Path<NodeName>,
@@ -74,7 +74,7 @@ fn restore_plan_shape(plan: &RecoveryPlan) -> String {
     format!("recovery {:x}", hasher.finish())
 }
 
-pub fn render_advice(advice: &RecoveryInstruction) -> Markup {
+pub(crate) fn render_advice(advice: &RecoveryInstruction) -> Markup {
     html! { div.advice { p.whole { (advice.text) } @if !advice.commands.is_empty() { pre { (advice.commands.join("\n")) "\n" } } } }
 }
 

@@ -25,7 +25,7 @@ use crate::extract::Path;
 
 #[derive(Default, Deserialize)]
 #[serde(default)]
-pub struct VendorForm {
+pub(crate) struct VendorForm {
     key: String,
     number: Option<String>,
     opened_at: String,
@@ -36,7 +36,7 @@ pub struct VendorForm {
     delivered: Option<String>,
 }
 
-pub async fn submit_vendor_form(
+pub(crate) async fn submit_vendor_form(
     State(shared): State<WebState>,
     FormSender(who): FormSender,
     Path(case): Path<u64>,
@@ -68,7 +68,7 @@ pub async fn submit_vendor_form(
 }
 
 /// The card is empty until something about the vendor is recorded.
-pub fn render_vendor_clock(shared: &WebState, case: CaseId) -> Markup {
+pub(crate) fn render_vendor_clock(shared: &WebState, case: CaseId) -> Markup {
     let (snapshot, now) = (shared.last_turn.borrow().clone(), shared.clock.now());
     html! { section.card data-live="vendor" { @if let Some(entry) = snapshot.state.vendor_entry(case) {
         div.head { h2 { "The vendor" } @if !entry.delivered && entry.promised_by.is_some_and(|by| by < now) { (StatusMark::Warning.render_tag("late")) } }
@@ -76,7 +76,7 @@ pub fn render_vendor_clock(shared: &WebState, case: CaseId) -> Markup {
     } } }
 }
 
-pub fn render_vendor_card(shared: &WebState, who: &Caller, case: &Case) -> Markup {
+pub(crate) fn render_vendor_card(shared: &WebState, who: &Caller, case: &Case) -> Markup {
     let fields = html! {
         p { small { "What you leave empty stays as it is." } }
         @for (name, label, time, when) in [

@@ -22,7 +22,7 @@ use crate::{BODY_MAX, WebState};
 const PLANNING_TIMEOUT: Duration = Duration::from_secs(300);
 const LISTED_MAX: usize = 50;
 
-pub fn round_api_routes() -> Routes<WebState> {
+pub(crate) fn round_api_routes() -> Routes<WebState> {
     Routes::new()
         .get("/api/v1/rounds", Api(View), async |State(shared): State<WebState>| list_round_views(&shared).await.map(Json))
         // A POST, but it only computes a plan and changes nothing.
@@ -33,12 +33,12 @@ pub fn round_api_routes() -> Routes<WebState> {
 }
 
 /// Returns the rounds newest first.
-pub async fn list_round_views(shared: &WebState) -> Result<Vec<RoundView>, HttpRefusal> {
+pub(crate) async fn list_round_views(shared: &WebState) -> Result<Vec<RoundView>, HttpRefusal> {
     Ok(load_all_rounds(shared).await?.iter().take(LISTED_MAX).map(|round| build_round_view(shared, round)).collect())
 }
 
 /// The round in progress, as of the last turn.
-pub fn current_round_view(shared: &WebState) -> Option<RoundView> {
+pub(crate) fn current_round_view(shared: &WebState) -> Option<RoundView> {
     let snapshot = shared.last_turn.borrow().clone();
     snapshot.state.round.as_ref().map(|round| build_round_view(shared, round))
 }
@@ -65,7 +65,7 @@ async fn get_round_report(
     build_round_report(&shared, &find_round_by_name(&shared, &name).await?).await.map(Json)
 }
 
-pub async fn build_round_report(shared: &WebState, round: &Round) -> Result<RoundReport, HttpRefusal> {
+pub(crate) async fn build_round_report(shared: &WebState, round: &Round) -> Result<RoundReport, HttpRefusal> {
     let mut cases = Vec::new();
     for entry in &round.nodes {
         for id in &entry.cases {
@@ -77,13 +77,13 @@ pub async fn build_round_report(shared: &WebState, round: &Round) -> Result<Roun
 }
 
 /// Finds the newest round with this name.
-pub async fn find_round_by_name(shared: &WebState, name: &str) -> Result<Round, HttpRefusal> {
+pub(crate) async fn find_round_by_name(shared: &WebState, name: &str) -> Result<Round, HttpRefusal> {
     let found: Vec<Round> = shared.records.read_records(RecordFilter::Prefix(name.replace('\0', ""))).await?;
     let newest = found.into_iter().rfind(|round| round.has_name_or_key(name));
     newest.ok_or_else(|| HttpRefusal::Missing(format!("round {name:?}")))
 }
 
-pub fn build_round_view(shared: &WebState, round: &Round) -> RoundView {
+pub(crate) fn build_round_view(shared: &WebState, round: &Round) -> RoundView {
     RoundView::from_round(round, &shared.last_turn.borrow().state.cases, &shared.rules.rounds, shared.clock.now())
 }
 

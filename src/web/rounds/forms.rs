@@ -23,7 +23,7 @@ use crate::requests::{submit_request, wait_for_reply};
 
 #[derive(Default, Deserialize)]
 #[serde(default)]
-pub struct RoundForm {
+pub(crate) struct RoundForm {
     key: String,
     plan: String,
     text: String,
@@ -41,7 +41,7 @@ pub struct RoundForm {
     other_packages: Option<String>,
 }
 
-pub async fn submit_new_round_form(
+pub(crate) async fn submit_new_round_form(
     State(shared): State<WebState>,
     FormSender(who): FormSender,
     Form(fields): Form<RoundForm>,
@@ -86,7 +86,7 @@ fn parse_round_form(fields: &RoundForm) -> Result<RoundFile, String> {
     if wrong.is_empty() { Ok(file) } else { Err(wrong.join(". Also: ")) }
 }
 
-pub async fn submit_round_action(
+pub(crate) async fn submit_round_action(
     State(shared): State<WebState>,
     FormSender(who): FormSender,
     Path((round, kind)): Path<(String, String)>,
@@ -107,7 +107,7 @@ pub async fn submit_round_action(
 }
 
 /// The form is prefilled with the settings of the last round.
-pub fn render_new_round_form(shared: &WebState, last: Option<&RoundFile>) -> Markup {
+pub(crate) fn render_new_round_form(shared: &WebState, last: Option<&RoundFile>) -> Markup {
     let usual = RoundFile::new("", RoundWork::Upgrade);
     let last = last.unwrap_or(&usual);
     let FirstNodes { soak: first_soak, .. } = last.first;
@@ -151,7 +151,7 @@ pub fn render_new_round_form(shared: &WebState, last: Option<&RoundFile>) -> Mar
 }
 
 /// Renders the button that approves or resumes a waiting round.
-pub fn render_continue_button(base: &str, who: &Caller, round: &RoundView) -> Markup {
+pub(crate) fn render_continue_button(base: &str, who: &Caller, round: &RoundView) -> Markup {
     let to = |ask: &str| format!("{base}/rounds/{}/{ask}", round.id);
     html! {
         @if let Some(hash) = round.to_approve.as_ref().filter(|_| who.role.has_right(AccessRight::Approve)) {
@@ -162,7 +162,7 @@ pub fn render_continue_button(base: &str, who: &Caller, round: &RoundView) -> Ma
     }
 }
 
-pub fn render_round_controls(base: &str, round: &RoundView) -> Markup {
+pub(crate) fn render_round_controls(base: &str, round: &RoundView) -> Markup {
     let reason = html! { label { "Reason" input name="text" required maxlength="400"; } };
     let node = html! { label { "Node" select name="node" required { option value="" { "Choose one" }
     @for line in &round.nodes { option selected[line.state == NodeProgressState::Stuck] { (line.node) } } } } };

@@ -21,7 +21,7 @@ use crate::error::HttpRefusal;
 use crate::extract::{Path, Query};
 use crate::routes::Routes;
 
-pub fn round_page_routes() -> Routes<WebState> {
+pub(crate) fn round_page_routes() -> Routes<WebState> {
     Routes::new()
         .get("/rounds", Page(View), show_round_list)
         .post("/rounds", Page(Operate), forms::submit_new_round_form)
@@ -53,7 +53,7 @@ async fn show_round_list(
 }
 
 /// Renders a round's status line and the state of each of its nodes.
-pub fn render_round_card(base: &str, round: &RoundView, now: Time) -> Markup {
+pub(crate) fn render_round_card(base: &str, round: &RoundView, now: Time) -> Markup {
     html! {
         section.card data-live=(round.id) {
             div.head { h2 { a href={ (base) "/rounds/" (round.id) } { "Round " (formatting::humanize_times(now, &round.line)) } }
@@ -142,7 +142,7 @@ fn render_round_nodes(base: &str, round: &RoundView, now: Time) -> Markup {
 }
 
 /// Renders the last output lines of a failed job.
-pub fn render_job_output(lines: &[String]) -> Markup {
+pub(crate) fn render_job_output(lines: &[String]) -> Markup {
     html! { @if !lines.is_empty() { pre tabindex="0" { (lines.join("\n")) } } }
 }
 

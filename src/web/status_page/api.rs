@@ -27,11 +27,11 @@ const SHIFTS_SHOWN: usize = 10;
 
 type RequestBody = Result<Bytes, BytesRejection>;
 
-pub async fn get_status_page(State(shared): State<WebState>) -> Result<Json<StatusPageView>, HttpRefusal> {
+pub(crate) async fn get_status_page(State(shared): State<WebState>) -> Result<Json<StatusPageView>, HttpRefusal> {
     load_status_page_view(&shared).await.map(Json)
 }
 
-pub async fn post_status_update(
+pub(crate) async fn post_status_update(
     State(shared): State<WebState>,
     who: Caller,
     headers: HeaderMap,
@@ -41,7 +41,7 @@ pub async fn post_status_update(
     publish_post(&shared, &who, &draft, parse_idempotency_key(&headers)?).await.map(Json)
 }
 
-pub async fn post_shift(
+pub(crate) async fn post_shift(
     State(shared): State<WebState>,
     who: Caller,
     headers: HeaderMap,
@@ -51,7 +51,7 @@ pub async fn post_shift(
     hand_over_shift(&shared, &who, &draft, parse_idempotency_key(&headers)?).await.map(Json)
 }
 
-pub async fn post_merged_posts(
+pub(crate) async fn post_merged_posts(
     State(shared): State<WebState>,
     who: Caller,
     body: RequestBody,
@@ -71,7 +71,7 @@ pub async fn post_merged_posts(
     Ok(Json(json!({"added": added})))
 }
 
-pub async fn load_status_page_view(shared: &WebState) -> Result<StatusPageView, HttpRefusal> {
+pub(crate) async fn load_status_page_view(shared: &WebState) -> Result<StatusPageView, HttpRefusal> {
     let site = shared.records.load_status_page(require_page_settings(shared)?, shared.clock.now()).await?;
     let mut shifts: Vec<OperatorShift> = shared.records.read_records(RecordFilter::All).await?;
     shifts.sort_by_key(|shift| std::cmp::Reverse(shift.at));
@@ -79,7 +79,7 @@ pub async fn load_status_page_view(shared: &WebState) -> Result<StatusPageView, 
     Ok(StatusPageView { now: shared.clock.now(), site, shifts, copy: shared.status_page.copy.borrow().clone() })
 }
 
-pub async fn publish_post(
+pub(crate) async fn publish_post(
     shared: &WebState,
     who: &Caller,
     draft: &PostDraft,
@@ -99,7 +99,7 @@ pub async fn publish_post(
     }
 }
 
-pub async fn hand_over_shift(
+pub(crate) async fn hand_over_shift(
     shared: &WebState,
     who: &Caller,
     draft: &ShiftDraft,
@@ -157,7 +157,7 @@ fn idempotent_record_id(who: &Caller, draft: &impl Serialize, key: Option<&str>)
     hex::encode(&hash[..ID_BYTES])
 }
 
-pub fn parse_json_body<T: FromJson>(body: RequestBody, example: &str) -> Result<T, HttpRefusal> {
+pub(crate) fn parse_json_body<T: FromJson>(body: RequestBody, example: &str) -> Result<T, HttpRefusal> {
     T::from_json(&body?)
         .map_err(|why| HttpRefusal::Malformed(format!("the body cannot be read ({why}); send for example {example}")))
 }

@@ -8,7 +8,7 @@ use serde::Deserialize;
 /// The form fields as pairs, because every ticked service uses the same field name.
 #[derive(Deserialize)]
 #[serde(transparent)]
-pub struct PostFormFields(Vec<(String, String)>);
+pub(crate) struct PostFormFields(Vec<(String, String)>);
 
 impl PostFormFields {
     fn get_all(&self, name: &str) -> Vec<String> {
@@ -16,11 +16,11 @@ impl PostFormFields {
         filled.map(|(_, value)| value.trim().to_owned()).collect()
     }
 
-    pub fn get(&self, name: &str) -> Option<String> {
+    pub(crate) fn get(&self, name: &str) -> Option<String> {
         self.get_all(name).pop()
     }
 
-    pub fn to_draft(&self) -> Result<PostDraft, String> {
+    pub(crate) fn to_draft(&self) -> Result<PostDraft, String> {
         Ok(PostDraft {
             incident: self.get("incident"),
             corrects: self.get("corrects"),
@@ -38,7 +38,7 @@ impl PostFormFields {
 }
 
 /// A draft that can be published unchanged, so that the first post of an incident is not delayed by writing.
-pub fn new_incident_draft() -> PostDraft {
+pub(crate) fn new_incident_draft() -> PostDraft {
     PostDraft {
         incident: Some("new".to_owned()),
         say: Some(Sentence::Known),
@@ -47,18 +47,18 @@ pub fn new_incident_draft() -> PostDraft {
     }
 }
 
-pub fn follow_up_draft(latest: &StatusPost) -> PostDraft {
+pub(crate) fn follow_up_draft(latest: &StatusPost) -> PostDraft {
     let StatusPost { incident, title, impact, services, .. } = latest.clone();
     let say = (!latest.is_open()).then_some(Sentence::PostMortem);
     PostDraft { incident: Some(incident), say, title, impact: Some(impact), services, ..PostDraft::default() }
 }
 
-pub fn render_post_form(base: &str, site: &StatusPageData, draft: &PostDraft) -> Markup {
+pub(crate) fn render_post_form(base: &str, site: &StatusPageData, draft: &PostDraft) -> Markup {
     render_post_form_with(base, site, draft, html! {})
 }
 
 /// The post form after a refusal, with a checkbox that allows names of nodes, guests and customers.
-pub fn render_rejected_post_form(base: &str, site: &StatusPageData, draft: &PostDraft) -> Markup {
+pub(crate) fn render_rejected_post_form(base: &str, site: &StatusPageData, draft: &PostDraft) -> Markup {
     let allow = html! { label.pick {
         input type="checkbox" name="allow_names" checked[draft.allow_names];
         span { "Allow names of nodes, guests and customers" }
@@ -101,7 +101,7 @@ fn render_scope_fields(site: &StatusPageData, draft: &PostDraft) -> Markup {
     }
 }
 
-pub fn render_correction_form(base: &str, post: &StatusPost) -> Markup {
+pub(crate) fn render_correction_form(base: &str, post: &StatusPost) -> Markup {
     html! { form method="post" action={ (base) "/news/post" } {
         input type="hidden" name="key" value=(random_hex::<16>());
         input type="hidden" name="corrects" value=(post.id);
@@ -110,7 +110,7 @@ pub fn render_correction_form(base: &str, post: &StatusPost) -> Markup {
     } }
 }
 
-pub fn render_shift_form(base: &str) -> Markup {
+pub(crate) fn render_shift_form(base: &str) -> Markup {
     html! { form method="post" action={ (base) "/news/shift" } {
         input type="hidden" name="key" value=(random_hex::<16>());
         label { "Next lead " small { "Customers see this name." } input name="lead" required maxlength=(NAME_MAX); }

@@ -23,7 +23,7 @@ use crate::error::HttpRefusal;
 const POSTS_SHOWN: usize = 5;
 const RESOLVED_SHOWN: usize = 3;
 
-pub async fn show_status_page_editor(
+pub(crate) async fn show_status_page_editor(
     State(shared): State<WebState>,
     ConsoleUser(who): ConsoleUser,
 ) -> Result<Markup, HttpRefusal> {
@@ -57,7 +57,7 @@ pub async fn show_status_page_editor(
     ))
 }
 
-pub async fn submit_post_form(
+pub(crate) async fn submit_post_form(
     State(shared): State<WebState>,
     FormSender(who): FormSender,
     Form(fields): Form<PostFormFields>,
@@ -69,7 +69,7 @@ pub async fn submit_post_form(
     }
 }
 
-pub async fn submit_shift_form(
+pub(crate) async fn submit_shift_form(
     State(shared): State<WebState>,
     FormSender(who): FormSender,
     Form(fields): Form<PostFormFields>,
@@ -100,7 +100,7 @@ async fn show_rejected_post(
 }
 
 /// The reminder of the next status update, shown in the header of every page while an incident is open.
-pub fn render_update_reminder(shared: &WebState, now: Time) -> Markup {
+pub(crate) fn render_update_reminder(shared: &WebState, now: Time) -> Markup {
     let promise =
         shared.status_page.rendered.borrow().as_ref().and_then(|edition| edition.site.next_promised_post(now));
     let Some(promise) = promise else { return html! {} };

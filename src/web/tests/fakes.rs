@@ -34,14 +34,14 @@ use crate::{AcceptedTokens, WebContext};
 pub const NOON: &str = "2026-01-01T12:00:00Z";
 
 /// Returns the time `secs` seconds after [`NOON`].
-pub fn after_noon(secs: u64) -> Time {
+pub(crate) fn after_noon(secs: u64) -> Time {
     time_after(NOON.parse().expect("a valid instant"), std::time::Duration::from_secs(secs))
 }
 
-pub struct WebTestClock(Mutex<Time>);
+pub(crate) struct WebTestClock(Mutex<Time>);
 
 impl WebTestClock {
-    pub fn set_time(&self, now: Time) {
+    pub(crate) fn set_time(&self, now: Time) {
         *self.0.lock().expect("no test panics holding it") = now;
     }
 }
@@ -140,7 +140,7 @@ fn manual_policy() -> Policy {
     }
 }
 
-pub struct WebFixture {
+pub(crate) struct WebFixture {
     pub app: WebContext,
     pub store: Arc<FakeWebStore>,
     pub clock: Arc<WebTestClock>,
@@ -149,18 +149,18 @@ pub struct WebFixture {
 
 impl WebFixture {
     /// Makes the last turn report the cluster as unreachable.
-    pub fn make_cluster_unreachable(&self, why: &str) {
+    pub(crate) fn make_cluster_unreachable(&self, why: &str) {
         let why = PortError::Unreachable(why.into());
         self.snapshot_sender.send_modify(|snapshot| Arc::make_mut(snapshot).observed.pve.first = why.into());
     }
 
     /// Makes case 7 wait for approval of a plan with one migration and one shutdown.
-    pub fn wait_for_approval(&mut self) {
+    pub(crate) fn wait_for_approval(&mut self) {
         self.wait_for_approval_with_guest("web1");
     }
 
     /// Like `wait_for_approval`, with `name` as the name of the migrated guest and as the reason for the shutdown.
-    pub fn wait_for_approval_with_guest(&mut self, name: &str) {
+    pub(crate) fn wait_for_approval_with_guest(&mut self, name: &str) {
         let step = PlannedMigration {
             guest: GuestId(101),
             name: name.into(),
@@ -198,12 +198,12 @@ impl WebFixture {
     }
 
     /// Puts case 7 into `phase`.
-    pub fn set_phase(&self, phase: Phase) {
+    pub(crate) fn set_phase(&self, phase: Phase) {
         *self.store.phase.lock().expect("no test panics holding it") = Some(phase);
     }
 
     /// Sets the wait of case 7, both in the store and in the last turn's snapshot.
-    pub fn set_wait(&self, wait: Wait) {
+    pub(crate) fn set_wait(&self, wait: Wait) {
         *self.store.wait.lock().expect("no test panics holding it") = Some(wait);
         self.snapshot_sender.send_modify(|snapshot| {
             Arc::make_mut(&mut Arc::make_mut(snapshot).state).cases = vec![self.store.current_case()]
@@ -211,7 +211,7 @@ impl WebFixture {
     }
 
     /// Uses `name` for all untrusted text: guests, faults, people, reasons, notes, machine locations and the cluster.
-    pub fn set_all_untrusted_text(&mut self, name: &str) {
+    pub(crate) fn set_all_untrusted_text(&mut self, name: &str) {
         *self.store.untrusted_text.lock().expect("no test panics holding it") = name.to_owned();
         let case = self.store.current_case();
         let guest = Guest {
@@ -248,7 +248,7 @@ impl WebFixture {
     }
 
     /// Clears the published plans, as if a turn that makes a new plan were still running.
-    pub fn clear_plans(&self) {
+    pub(crate) fn clear_plans(&self) {
         self.snapshot_sender.send_modify(|snapshot| Arc::make_mut(snapshot).display.plans.clear());
     }
 }
@@ -265,7 +265,7 @@ fn token_per_role() -> Vec<KnownToken> {
         .to_vec()
 }
 
-pub fn web_fixture() -> WebFixture {
+pub(crate) fn web_fixture() -> WebFixture {
     let store = Arc::new(FakeWebStore::default());
     let clock = Arc::new(WebTestClock(Mutex::new(after_noon(0))));
     let mut last_turn = TurnSnapshot::before_first_turn();

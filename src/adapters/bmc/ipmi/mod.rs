@@ -163,7 +163,7 @@ impl IpmiClient {
 
     /// # Errors
     /// See [`BmcError`]; after a timeout the LED may have been switched anyway.
-    pub async fn switch_locator_led(&self, target: &LocateTarget, to: OnOff) -> Result<(), BmcError> {
+    pub(crate) async fn switch_locator_led(&self, target: &LocateTarget, to: OnOff) -> Result<(), BmcError> {
         if *target != LocateTarget::Chassis || !self.read_status().await?.lit.contains_key(target) {
             return Err(BmcError::NoLocatorLed(target.to_string()));
         }

@@ -61,19 +61,22 @@ impl RedfishHttp {
         Ok(Self { client, base: config.url, bmc_lock })
     }
 
-    pub fn begin_batch(&self) -> RequestBatch<'_> {
+    pub(crate) fn begin_batch(&self) -> RequestBatch<'_> {
         RequestBatch { http: self, requests: AtomicUsize::new(0), unanswered: AtomicUsize::new(0) }
     }
 }
 
 impl RequestBatch<'_> {
     /// Returns `None` if the resource does not exist.
-    pub async fn get_resource(&self, path: &str) -> Result<Option<Value>, BmcError> {
+    pub(crate) async fn get_resource(&self, path: &str) -> Result<Option<Value>, BmcError> {
         Ok(self.get_resource_with_etag(path).await?.map(|(value, _)| value))
     }
 
     /// Returns a resource and its ETag, which a change to the resource must send back.
-    pub async fn get_resource_with_etag(&self, path: &str) -> Result<Option<(Value, Option<HeaderValue>)>, BmcError> {
+    pub(crate) async fn get_resource_with_etag(
+        &self,
+        path: &str,
+    ) -> Result<Option<(Value, Option<HeaderValue>)>, BmcError> {
         self.requests.fetch_add(1, Ordering::Relaxed);
         self.check_limits()?;
         let response = self.send_request(READ, path, None, None).await?;
@@ -94,7 +97,7 @@ impl RequestBatch<'_> {
 
     /// # Errors
     /// The BMC has stopped answering, or its tree has too many resources; the whole batch then fails.
-    pub fn check_limits(&self) -> Result<(), BmcError> {
+    pub(crate) fn check_limits(&self) -> Result<(), BmcError> {
         if self.requests.load(Ordering::Relaxed) > MAX_RESOURCES {
             return Err(BmcError::BadResponse(format!("its tree has more than {MAX_RESOURCES} resources")));
         }
@@ -106,7 +109,7 @@ impl RequestBatch<'_> {
     }
 
     /// Returns the linked resource, or `None` if there is no link or the resource does not exist.
-    pub async fn follow_link(&self, link: &Value) -> Result<Option<Value>, BmcError> {
+    pub(crate) async fn follow_link(&self, link: &Value) -> Result<Option<Value>, BmcError> {
         match link["@odata.id"].as_str() {
             Some(path) => self.get_resource(path).await,
             None => Ok(None),
@@ -114,17 +117,20 @@ impl RequestBatch<'_> {
     }
 
     /// Returns all members of the linked collection, in order. A missing collection counts as empty.
-    pub async fn collection_members(&self, link: &Value) -> Result<Vec<Value>, BmcError> {
+    pub(crate) async fn collection_members(&self, link: &Value) -> Result<Vec<Value>, BmcError> {
         self.member_results(link).await?.into_iter().collect()
     }
 
     /// Returns one result per member of the linked collection, so that an unreadable member does not affect the others.
-    pub async fn member_results(&self, link: &Value) -> Result<Vec<Result<Value, BmcError>>, BmcError> {
+    pub(crate) async fn member_results(&self, link: &Value) -> Result<Vec<Result<Value, BmcError>>, BmcError> {
         Ok(self.named_member_results(link).await?.into_iter().map(|(_, member)| member).collect())
     }
 
     /// Returns one result per member of the linked collection, each with the last segment of the member's path.
-    pub async fn named_member_results(&self, link: &Value) -> Result<Vec<(String, Result<Value, BmcError>)>, BmcError> {
+    pub(crate) async fn named_member_results(
+        &self,
+        link: &Value,
+    ) -> Result<Vec<(String, Result<Value, BmcError>)>, BmcError> {
         let mut links = Vec::new();
         let mut page = self.follow_link(link).await?;
         for _ in 0..COLLECTION_PAGES_MAX {
@@ -142,7 +148,7 @@ impl RequestBatch<'_> {
     }
 
     /// Reads every linked resource. They are listed, so a missing one is an error.
-    pub async fn follow_links(&self, links: &[Value]) -> Vec<(String, Result<Value, BmcError>)> {
+    pub(crate) async fn follow_links(&self, links: &[Value]) -> Vec<(String, Result<Value, BmcError>)> {
         let mut all = Vec::with_capacity(links.len());
         for link in links {
             let path = link["@odata.id"].as_str().unwrap_or_default();
@@ -155,7 +161,7 @@ impl RequestBatch<'_> {
 
     /// Changes a resource. BMCs that guard against lost updates require the ETag that was read. Some return a weak tag
     /// (`W/"…"`) but accept only a strong one, and some accept none, so each form is tried.
-    pub async fn patch(&self, path: &str, change: &Value, tag: Option<HeaderValue>) -> Result<(), BmcError> {
+    pub(crate) async fn patch(&self, path: &str, change: &Value, tag: Option<HeaderValue>) -> Result<(), BmcError> {
         let weak = tag.as_ref().and_then(|tag| tag.to_str().ok()?.strip_prefix("W/"));
         let strong = weak.and_then(|tag| HeaderValue::from_str(tag).ok());
         let mut tags = vec![None];

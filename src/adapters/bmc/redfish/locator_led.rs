@@ -20,7 +20,7 @@ enum LedProperty {
 
 impl LocatorLed {
     /// Returns `None` if the resource has no LED, or its state cannot be read; pitlane never lights such an LED.
-    pub fn from_resource(resource: &Value) -> Option<Self> {
+    pub(crate) fn from_resource(resource: &Value) -> Option<Self> {
         let switch = |on| if on { OnOff::On } else { OnOff::Off };
         if let Some(active) = resource[CURRENT_PROPERTY].as_bool() {
             return Some(Self { state: switch(active), property: LedProperty::Current });
@@ -41,7 +41,7 @@ impl LocatorLed {
         Some(Self { state, property: LedProperty::Deprecated { on, off } })
     }
 
-    pub fn patch_body(&self, to: OnOff) -> Value {
+    pub(crate) fn patch_body(&self, to: OnOff) -> Value {
         match (&self.property, to) {
             (LedProperty::Current, to) => json!({ CURRENT_PROPERTY: to == OnOff::On }),
             (LedProperty::Deprecated { on, .. }, OnOff::On) => json!({ DEPRECATED_PROPERTY: on }),

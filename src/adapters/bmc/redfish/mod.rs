@@ -133,7 +133,7 @@ impl RedfishClient {
 
     /// # Errors
     /// See [`BmcError`]; after a timeout the LED may have been switched anyway.
-    pub async fn switch_locator_led(&self, target: &LocateTarget, to: OnOff) -> Result<(), BmcError> {
+    pub(crate) async fn switch_locator_led(&self, target: &LocateTarget, to: OnOff) -> Result<(), BmcError> {
         with_timeout(LOCATE_TIMEOUT, async {
             let batch = self.http.begin_batch();
             let no_led = || BmcError::NoLocatorLed(target.to_string());

@@ -26,7 +26,7 @@ pub(super) struct DriveBay {
 
 impl InventoryBuilder {
     /// Adds a part. If its slot name is taken, a number is appended.
-    pub fn add_part(&mut self, kind: PartKind, slot: &str, part: HardwarePart) -> PartKey {
+    pub(crate) fn add_part(&mut self, kind: PartKind, slot: &str, part: HardwarePart) -> PartKey {
         let mut key = PartKey::new(kind, slot);
         let mut n = 1;
         while self.inventory.parts.contains_key(&key) {
@@ -54,7 +54,7 @@ impl InventoryBuilder {
     }
 
     /// Records that the list may be incomplete for these kinds of part.
-    pub fn mark_unknown(&mut self, kinds: &[PartKind], why: &BmcError) {
+    pub(crate) fn mark_unknown(&mut self, kinds: &[PartKind], why: &BmcError) {
         for kind in kinds {
             self.inventory.unseen.entry(*kind).or_insert_with(|| why.to_string());
         }
@@ -76,7 +76,7 @@ impl InventoryBuilder {
         self.ok_or_mark_unknown(kinds, answer).flatten()
     }
 
-    pub fn into_inventory_and_bays(self) -> (PartInventory, BTreeMap<PartKey, DriveBay>) {
+    pub(crate) fn into_inventory_and_bays(self) -> (PartInventory, BTreeMap<PartKey, DriveBay>) {
         (self.inventory, self.bays)
     }
 }

@@ -27,7 +27,7 @@ pub struct ClusterStatusRow {
 }
 
 impl ClusterStatusResponse {
-    pub fn cluster_row(&self) -> Option<&ClusterStatusRow> {
+    pub(crate) fn cluster_row(&self) -> Option<&ClusterStatusRow> {
         self.0.iter().find(|row| &*row.kind == "cluster")
     }
 
@@ -90,22 +90,22 @@ pub struct ClusterMemberRow {
 /// The response of `/cluster/config/qdevice`; an empty object if there is no quorum device.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(transparent)]
-pub struct QdeviceResponse(pub PerlMap<PerlString>);
+pub(crate) struct QdeviceResponse(pub PerlMap<PerlString>);
 
 impl QdeviceResponse {
-    pub fn is_configured(&self) -> bool {
+    pub(crate) fn is_configured(&self) -> bool {
         !self.0.is_empty()
     }
 
     /// Whether the device gives its votes to the contacted member. Even when connected, it may give them to nobody.
-    pub fn is_casting_vote(&self) -> bool {
+    pub(crate) fn is_casting_vote(&self) -> bool {
         let field = |key: &str| self.0.get(key).map(|text| &**text);
         field("State") == Some("Connected") && field("Last poll call").is_none_or(|call| call.ends_with("(cast vote)"))
     }
 
     /// Derives the device's votes, which the API does not report. For an even number of nodes `pvecm` configures one
     /// vote. For an odd number it configures none, and corosync then uses one less than the nodes' total, `together`.
-    pub fn vote_count(&self, nodes: usize, together: u32) -> u32 {
+    pub(crate) fn vote_count(&self, nodes: usize, together: u32) -> u32 {
         let splits_evenly = match self.0.get("Algorithm").map(|name| &**name) {
             Some(name) => name == "Fifty-Fifty split",
             None => nodes.is_multiple_of(2),
@@ -128,17 +128,17 @@ pub struct ClusterOptionsResponse {
 
 impl ClusterOptionsResponse {
     /// Whether HA chooses nodes by counting guests, which is its default.
-    pub fn uses_basic_scheduler(&self) -> bool {
+    pub(crate) fn uses_basic_scheduler(&self) -> bool {
         self.crs.as_ref().and_then(|crs| crs.0.get("ha")).is_none_or(|word| &**word == "basic")
     }
 
     /// Returns how many migrations HA runs at a time from one node.
-    pub fn max_ha_workers(&self) -> Option<u32> {
+    pub(crate) fn max_ha_workers(&self) -> Option<u32> {
         self.max_workers.and_then(|workers| u32::try_from(workers.0).ok()).filter(|workers| *workers > 0)
     }
 
     /// Returns the bandwidth limit of one migration in bytes per second. The option is in KiB/s, and 0 means no limit.
-    pub fn migration_bandwidth_limit(&self) -> Option<u64> {
+    pub(crate) fn migration_bandwidth_limit(&self) -> Option<u64> {
         let fields = &self.bwlimit.as_ref()?.0;
         let kib: f64 = fields.get("migration").or(fields.get("default"))?.parse().ok()?;
         (kib > 0.0).then_some((kib * 1024.0) as u64)

@@ -45,7 +45,7 @@ impl RawGuestConfig {
     }
 
     /// Returns the numbered keys with one prefix, such as `hostpci0` and `hostpci1`, with their values.
-    pub fn numbered_entries<'a>(&'a self, family: &'a str) -> impl Iterator<Item = (&'a str, &'a str)> {
+    pub(crate) fn numbered_entries<'a>(&'a self, family: &'a str) -> impl Iterator<Item = (&'a str, &'a str)> {
         self.0.keys().filter_map(move |key| {
             let number = key.strip_prefix(family)?;
             let is_number = !number.is_empty() && number.bytes().all(|b| b.is_ascii_digit());

@@ -6,7 +6,7 @@ use super::{PerlBool, PerlInt, PerlStat, PerlString};
 
 /// A row of `/nodes/N/disks/list`. A value that smartctl could not read is the text `unknown`, not a missing field.
 #[derive(Debug, Clone, Deserialize)]
-pub struct DiskRow {
+pub(crate) struct DiskRow {
     pub devpath: PerlString,
     pub serial: Option<PerlString>,
     pub model: Option<PerlString>,
@@ -24,7 +24,7 @@ pub struct DiskRow {
 
 /// A row of `/nodes/N/network`.
 #[derive(Debug, Clone, Deserialize)]
-pub struct NetworkRow {
+pub(crate) struct NetworkRow {
     pub iface: PerlString,
     /// `eth` for a physical interface.
     #[serde(rename = "type")]
@@ -39,7 +39,7 @@ pub struct NetworkRow {
 
 /// A row of `/nodes/N/capabilities/qemu/machines`.
 #[derive(Debug, Clone, Deserialize)]
-pub struct MachineRow {
+pub(crate) struct MachineRow {
     /// A machine version, such as `pc-q35-11.0+pve1`.
     pub id: PerlString,
 }

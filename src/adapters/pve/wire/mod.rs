@@ -20,22 +20,22 @@ mod task;
 pub use access::{PermissionsResponse, VersionResponse};
 pub use backup_job::BackupJobRow;
 pub use ceph::PveCephStatusResponse;
-pub use cluster::{ClusterMemberRow, ClusterOptionsResponse, ClusterStatusResponse, QdeviceResponse, ResourceRow};
+pub(crate) use cluster::QdeviceResponse;
+pub use cluster::{ClusterMemberRow, ClusterOptionsResponse, ClusterStatusResponse, ResourceRow};
 pub use guest::{GuestRow, RawGuestConfig};
 pub use ha::{HaGroupRow, HaResourceRow, HaRuleRow, ManagerStatusResponse, RawServiceStatus};
-pub use hardware::{DiskRow, MachineRow, NetworkRow};
+pub(crate) use hardware::{DiskRow, MachineRow, NetworkRow};
 pub use lenient::{PerlBool, PerlInt, PerlList, PerlMap, PerlShortString, PerlStat, PerlString};
 pub use migrate::{PreconditionsResponse, RawTargetObstacles};
-pub use node::{
-    BackupRow, NodeStatusResponse, NodeTimeResponse, ReplicationJobRow, ServiceRow, StorageConfigRow, StorageStatusRow,
-};
+pub(crate) use node::StorageStatusRow;
+pub use node::{BackupRow, NodeStatusResponse, NodeTimeResponse, ReplicationJobRow, ServiceRow, StorageConfigRow};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 pub use task::{TaskLogRow, TaskRow};
 
 /// The wrapper `{"data": …, "total": …}` around every response.
 #[derive(Debug, Deserialize)]
-pub struct ResponseEnvelope<T> {
+pub(crate) struct ResponseEnvelope<T> {
     pub data: T,
     /// The total number of rows, regardless of any limit.
     pub total: Option<u64>,
@@ -44,7 +44,7 @@ pub struct ResponseEnvelope<T> {
 impl<T: DeserializeOwned> ResponseEnvelope<T> {
     /// # Errors
     /// A message that says what could not be parsed; it never quotes the body.
-    pub fn from_body(body: &[u8]) -> Result<ResponseEnvelope<T>, String> {
+    pub(crate) fn from_body(body: &[u8]) -> Result<ResponseEnvelope<T>, String> {
         if body.is_empty() {
             return Err("the body is empty".to_owned());
         }

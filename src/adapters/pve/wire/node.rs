@@ -55,13 +55,13 @@ pub struct ServiceRow {
 
 /// A row of `/nodes/N/storage`.
 #[derive(Debug, Clone, Deserialize)]
-pub struct StorageStatusRow {
+pub(crate) struct StorageStatusRow {
     pub storage: PerlString,
     pub active: Option<PerlBool>,
 }
 
 impl StorageStatusRow {
-    pub fn inactive_storage_names(rows: impl Iterator<Item = Self>) -> std::collections::BTreeSet<String> {
+    pub(crate) fn inactive_storage_names(rows: impl Iterator<Item = Self>) -> std::collections::BTreeSet<String> {
         rows.filter(|row| row.active == Some(PerlBool(false))).map(|row| row.storage.0).collect()
     }
 }

@@ -24,4 +24,5 @@ pub use cluster::PostgresStore;
 pub use fleet::PostgresFleet;
 pub use import::ImportedCluster;
 pub use lease::PostgresLeases;
-pub use settings::{LEASE_DURATION, PostgresOptions, validate_postgres_url};
+pub(crate) use settings::validate_postgres_url;
+pub use settings::{LEASE_DURATION, PostgresOptions};

@@ -52,7 +52,7 @@ pub(super) struct ConnectOptions {
 ///
 /// # Errors
 /// The message says what to write instead.
-pub fn validate_postgres_url(url: &str) -> Result<(), StoreError> {
+pub(crate) fn validate_postgres_url(url: &str) -> Result<(), StoreError> {
     parse_database_url(url).map(drop)
 }
 

@@ -37,7 +37,7 @@ impl BackupDirectory {
     ///
     /// # Errors
     /// The directory cannot be read. A missing directory counts as empty.
-    pub fn newest_backup_time(&self, now: Time) -> Result<Option<Time>, StoreError> {
+    pub(crate) fn newest_backup_time(&self, now: Time) -> Result<Option<Time>, StoreError> {
         Ok(self.list_backups()?.into_iter().map(|(at, _)| at).filter(|at| *at <= now).max())
     }
 
@@ -46,7 +46,11 @@ impl BackupDirectory {
     /// # Errors
     /// There is not enough space, the store is corrupt, or the file cannot be written. No backup was removed in that
     /// case.
-    pub fn back_up_and_rotate(&self, state: &Path, now: Time) -> Result<(PathBuf, InspectionReport), StoreError> {
+    pub(crate) fn back_up_and_rotate(
+        &self,
+        state: &Path,
+        now: Time,
+    ) -> Result<(PathBuf, InspectionReport), StoreError> {
         if !self.dir.exists() {
             let made = DirBuilder::new().mode(0o700).create(&self.dir);
             made.map_err(|e| self.directory_error(format!("it cannot be made: {e}")))?;

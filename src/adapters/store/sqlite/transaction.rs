@@ -14,7 +14,7 @@ use crate::store::episode_cache::{ChangeCursor, EpisodeChanges};
 use crate::store::sql::{NullType, SqlQuery, SqlRow, SqlTransaction, SqlValue, query};
 
 /// Runs statements within a transaction that the caller begins and ends.
-pub struct SqliteTransaction<'c> {
+pub(crate) struct SqliteTransaction<'c> {
     conn: &'c Connection,
     /// The current operation, for error messages.
     doing: &'static str,
@@ -26,11 +26,11 @@ pub struct SqliteTransaction<'c> {
 }
 
 impl<'c> SqliteTransaction<'c> {
-    pub fn new(conn: &'c Connection, doing: &'static str) -> Self {
+    pub(crate) fn new(conn: &'c Connection, doing: &'static str) -> Self {
         Self { conn, doing, cluster: None, change_log: None }
     }
 
-    pub fn for_cluster(conn: &'c Connection, doing: &'static str, cluster: &'c str) -> Self {
+    pub(crate) fn for_cluster(conn: &'c Connection, doing: &'static str, cluster: &'c str) -> Self {
         Self { conn, doing, cluster: Some(cluster), change_log: None }
     }
 

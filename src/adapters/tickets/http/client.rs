@@ -22,7 +22,7 @@ const LOGOUT_TRIES: u32 = 5;
 /// The pause between logout attempts, unless the server sent `Retry-After`.
 const LOGOUT_PAUSE: Duration = Duration::from_secs(5);
 
-pub struct TemplatedClient {
+pub(crate) struct TemplatedClient {
     pub http: TicketHttpClient,
     url: String,
     template: TicketTemplate,
@@ -31,7 +31,7 @@ pub struct TemplatedClient {
 }
 
 impl TemplatedClient {
-    pub fn new(config: HttpTicketConfig) -> Result<Self, TicketError> {
+    pub(crate) fn new(config: HttpTicketConfig) -> Result<Self, TicketError> {
         let system = config.template.system.clone();
         if !matches!(config.url.scheme(), "http" | "https") {
             return Err(TicketError::Setup(format!("{} is no address of {system}", config.url)));
@@ -46,12 +46,12 @@ impl TemplatedClient {
     }
 
     /// The template variables without the secrets, for text that people see.
-    pub fn public_variables(&self) -> BTreeMap<&'static str, TemplateValue> {
+    pub(crate) fn public_variables(&self) -> BTreeMap<&'static str, TemplateValue> {
         BTreeMap::from([("values", self.values.clone())])
     }
 
     /// Sends the request, within a login session if the template has one, and returns the response body.
-    pub async fn send_in_session(
+    pub(crate) async fn send_in_session(
         self: &Arc<Self>,
         doing: &'static str,
         request: &RequestTemplate,

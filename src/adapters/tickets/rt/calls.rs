@@ -6,7 +6,7 @@ use reqwest::Method;
 
 /// One call below `REST/2.0/`.
 #[derive(Clone, Copy, Debug)]
-pub enum RtCall<'a> {
+pub(crate) enum RtCall<'a> {
     Version,
     Queue(&'a str),
     Search,
@@ -19,7 +19,7 @@ pub enum RtCall<'a> {
 }
 
 impl RtCall<'_> {
-    pub fn http_method(self) -> Method {
+    pub(crate) fn http_method(self) -> Method {
         match self {
             Self::Version | Self::Queue(_) | Self::Search | Self::Read(_) | Self::Comments(_) => Method::GET,
             Self::Create | Self::Comment(_) => Method::POST,
@@ -27,7 +27,7 @@ impl RtCall<'_> {
         }
     }
 
-    pub fn path(self) -> String {
+    pub(crate) fn path(self) -> String {
         match self {
             Self::Version => "rt".to_owned(),
             Self::Queue(name) => format!("queue/{}", percent_encode(name)),
@@ -52,7 +52,7 @@ impl RtCall<'_> {
     }
 
     /// Lists the calls that pitlane can make to Request Tracker.
-    pub fn list_calls() -> Vec<ExternalCall> {
+    pub(crate) fn list_calls() -> Vec<ExternalCall> {
         let all = [
             RtCall::Version,
             RtCall::Queue("QUEUE"),

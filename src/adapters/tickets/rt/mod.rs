@@ -17,7 +17,7 @@ mod wire;
 use std::time::Duration;
 
 use async_trait::async_trait;
-pub use calls::RtCall;
+pub(crate) use calls::RtCall;
 use pitlane_model::observed::WorkOrderStatus;
 use pitlane_model::settings::tickets::TicketStatusNames;
 use pitlane_net::tls::{ClientCertificate, TlsTrust};

@@ -4,7 +4,7 @@ use serde_json::Value;
 
 /// The fields of an RT ticket that pitlane uses.
 #[derive(Debug, PartialEq, Eq)]
-pub struct RawRtTicket {
+pub(crate) struct RawRtTicket {
     pub number: u64,
     pub subject: String,
     pub status: String,
@@ -15,7 +15,7 @@ pub struct RawRtTicket {
 }
 
 /// Parses a ticket from a search result or from a single read. `field` is the correlation field's name.
-pub fn parse_ticket(body: &Value, field: &str) -> Option<RawRtTicket> {
+pub(crate) fn parse_ticket(body: &Value, field: &str) -> Option<RawRtTicket> {
     let text = |value: &Value| match value {
         Value::String(text) => Some(text.clone()),
         Value::Number(n) => Some(n.to_string()),
@@ -37,36 +37,36 @@ pub fn parse_ticket(body: &Value, field: &str) -> Option<RawRtTicket> {
 }
 
 /// Parses an id written as `7` or `"7"`.
-pub fn parse_id(value: &Value) -> Option<u64> {
+pub(crate) fn parse_id(value: &Value) -> Option<u64> {
     match value {
         Value::String(digits) => digits.parse().ok(),
         other => other.as_u64(),
     }
 }
 
-pub fn result_items(body: &Value) -> Option<&Vec<Value>> {
+pub(crate) fn result_items(body: &Value) -> Option<&Vec<Value>> {
     body["items"].as_array()
 }
 
 /// The names of the custom fields that a queue's tickets have.
-pub fn custom_field_names(queue: &Value) -> Vec<String> {
+pub(crate) fn custom_field_names(queue: &Value) -> Vec<String> {
     let fields = queue["TicketCustomFields"].as_array();
     fields.into_iter().flatten().filter_map(|f| f["name"].as_str()).map(str::to_owned).collect()
 }
 
-pub fn lifecycle_name(queue: &Value) -> Option<String> {
+pub(crate) fn lifecycle_name(queue: &Value) -> Option<String> {
     queue["Lifecycle"].as_str().map(str::to_owned)
 }
 
 /// The statuses to which the ticket can change, according to its lifecycle links.
-pub fn next_statuses(ticket: &Value) -> Vec<String> {
+pub(crate) fn next_statuses(ticket: &Value) -> Vec<String> {
     let links = ticket["_hyperlinks"].as_array().into_iter().flatten();
     let of_lifecycle = links.filter(|link| link["ref"] == "lifecycle");
     of_lifecycle.filter_map(|link| link["to"].as_str()).map(str::to_owned).collect()
 }
 
 /// Escapes text for a quoted string in a search query.
-pub fn escape_query_string(text: &str) -> String {
+pub(crate) fn escape_query_string(text: &str) -> String {
     text.replace('\\', "\\\\").replace('\'', "\\'")
 }
 

@@ -15,7 +15,7 @@ use crate::planner_input::{ClosedNodes, NodeRooms, ResourceNeed, moves_in_progre
 use crate::turn::CaseContext;
 
 /// The state of a drain's moves during one turn.
-pub struct DrainProgress {
+pub(crate) struct DrainProgress {
     /// The approved plan.
     pub plan: Plan,
     /// The current moves: the approved ones, or the result of the last replanning.
@@ -38,7 +38,7 @@ pub struct DrainProgress {
 }
 
 impl DrainProgress {
-    pub fn from_turn(turn: &CaseContext) -> Result<Option<Self>, Wait> {
+    pub(crate) fn from_turn(turn: &CaseContext) -> Result<Option<Self>, Wait> {
         let Phase::Draining { clearance, course, failed_at, .. } = &turn.case.phase else { return Ok(None) };
         let plan = clearance.plan().clone();
         let moves = if course.is_empty() { plan.moves.clone() } else { course.clone() };
@@ -60,17 +60,17 @@ impl DrainProgress {
         }))
     }
 
-    pub fn planned_move(&self, id: GuestId) -> Option<&PlannedMigration> {
+    pub(crate) fn planned_move(&self, id: GuestId) -> Option<&PlannedMigration> {
         self.moves.iter().find(|m| m.guest == id)
     }
 
     /// The node on which the plan expects the guest before its move.
-    pub fn home_node(&self, id: GuestId) -> &NodeName {
+    pub(crate) fn home_node(&self, id: GuestId) -> &NodeName {
         self.planned_move(id).and_then(|m| m.from.as_ref()).unwrap_or(&self.plan.node)
     }
 
     /// The guests that have not moved yet, in the order of the moves. Guests that are not in the plan come last.
-    pub fn remaining_guests(&self, turn: &CaseContext) -> Result<Vec<(GuestId, Guest)>, Wait> {
+    pub(crate) fn remaining_guests(&self, turn: &CaseContext) -> Result<Vec<(GuestId, Guest)>, Wait> {
         let place = |id: &GuestId| self.moves.iter().position(|m| m.guest == *id).unwrap_or(usize::MAX);
         let cluster = turn.view.cluster()?;
         let here = cluster.guests.iter().filter(|(id, guest)| &guest.node == self.home_node(**id));
@@ -81,13 +81,13 @@ impl DrainProgress {
 
     /// Whether the guest moves before HA maintenance begins. The canary and guests that make room do, because HA waits
     /// for no other move.
-    pub fn moves_before_maintenance(&self, id: GuestId) -> bool {
+    pub(crate) fn moves_before_maintenance(&self, id: GuestId) -> bool {
         self.plan.canary == Some(id) || self.planned_move(id).is_some_and(|m| m.from.is_some())
     }
 
     /// Whether a move that has to end before this guest's is running or about to start. If no move is running at all,
     /// no guest waits, because the plan's forecast may be wrong.
-    pub fn has_pending_predecessor(&self, turn: &CaseContext, id: GuestId) -> bool {
+    pub(crate) fn has_pending_predecessor(&self, turn: &CaseContext, id: GuestId) -> bool {
         let Some(planned) = self.planned_move(id) else { return false };
         if self.slots.is_idle() {
             return false;
@@ -100,7 +100,7 @@ impl DrainProgress {
     }
 
     /// Why the target does not accept a guest, and whether that may resolve itself.
-    pub fn target_refusal(&self, to: &NodeName, need: &ResourceNeed) -> Option<MoveRefusal> {
+    pub(crate) fn target_refusal(&self, to: &NodeName, need: &ResourceNeed) -> Option<MoveRefusal> {
         let why = match self.rooms.get(to) {
             Some(room) => room.refusal_reason(need)?,
             None => self.closed.get(to).cloned().unwrap_or_else(|| "no member".to_owned()),
@@ -111,7 +111,7 @@ impl DrainProgress {
 
     /// Whether the guest's move to its target has failed and the approved plan has an untried target. The canary keeps
     /// its target, because it tests the path that the other guests will take.
-    pub fn may_try_other_target(&self, id: GuestId) -> bool {
+    pub(crate) fn may_try_other_target(&self, id: GuestId) -> bool {
         let (Some(failed), Some(planned)) = (self.failed_at.get(&id), self.planned_move(id)) else { return false };
         let untried = self.plan.target_nodes().into_iter().any(|node| !failed.contains(node));
         let canary = self.plan.canary == Some(id);
@@ -119,7 +119,7 @@ impl DrainProgress {
     }
 
     /// Takes a slot and reserves capacity on the target for a move that starts in this turn.
-    pub fn record_started_move(&mut self, from: &NodeName, to: &NodeName, need: &ResourceNeed) {
+    pub(crate) fn record_started_move(&mut self, from: &NodeName, to: &NodeName, need: &ResourceNeed) {
         self.slots.record_started_move(from, to);
         if let Some(room) = self.rooms.get_mut(to) {
             room.reserve_capacity(need);
@@ -127,7 +127,7 @@ impl DrainProgress {
     }
 }
 
-pub enum MoveRefusal {
+pub(crate) enum MoveRefusal {
     /// A move to the target is running, so its free capacity may still change.
     Temporary,
     Permanent(String),

@@ -35,7 +35,7 @@ use retarget::{record_failed_target, retarget_failed_moves};
 use unmigrated_guests::{shut_down_guest, watch_ha_guest};
 
 /// Moves every guest of the plan off the node. Returns `Ok` when no guest is left that has to go.
-pub fn evacuate_guests(turn: &mut CaseContext) -> Result<(), Wait> {
+pub(crate) fn evacuate_guests(turn: &mut CaseContext) -> Result<(), Wait> {
     if !turn.view.cluster()?.is_online(&turn.case.node) {
         return Ok(());
     }
@@ -58,7 +58,7 @@ pub fn evacuate_guests(turn: &mut CaseContext) -> Result<(), Wait> {
 
 /// Migrates the canary alone, then the guests on other nodes that have to make room. This comes before HA maintenance,
 /// because HA waits for no other move. Returns `Ok` when they have all left.
-pub fn migrate_canary_and_make_room(turn: &mut CaseContext) -> Result<(), Wait> {
+pub(crate) fn migrate_canary_and_make_room(turn: &mut CaseContext) -> Result<(), Wait> {
     let (node, cluster) = (turn.case.node.clone(), turn.view.cluster()?);
     if !cluster.is_online(&node) {
         // An empty node may already be switched off, and then no guest needs room. With guests on it, the node is dead
@@ -95,7 +95,7 @@ pub fn migrate_canary_and_make_room(turn: &mut CaseContext) -> Result<(), Wait> 
 
 /// The last check before HA maintenance, in which HA moves all its guests without asking. Making room may have taken
 /// hours.
-pub fn check_ha_guests_still_fit(turn: &mut CaseContext) -> Result<(), Wait> {
+pub(crate) fn check_ha_guests_still_fit(turn: &mut CaseContext) -> Result<(), Wait> {
     let Phase::Draining { clearance, .. } = &turn.case.phase else { return Ok(()) };
     let has_maintenance =
         turn.view.ha_status()?.is_maintenance_requested(&turn.case.node) || turn.case.owed.maintenance.is_some();
@@ -151,7 +151,7 @@ fn settle_earlier_moves(turn: &mut CaseContext) -> Result<(), Wait> {
 
 /// Records every guest of the plan as owed before anything is changed. In maintenance HA moves its guests by itself,
 /// and a guest that left unrecorded would never be returned.
-pub fn record_guest_homes(turn: &mut CaseContext) -> Result<(), Wait> {
+pub(crate) fn record_guest_homes(turn: &mut CaseContext) -> Result<(), Wait> {
     let node = turn.case.node.clone();
     let Phase::Draining { clearance, .. } = &turn.case.phase else { return Ok(()) };
     let plan = clearance.plan().clone();

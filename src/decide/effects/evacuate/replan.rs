@@ -20,7 +20,7 @@ use crate::turn::CaseContext;
 ///
 /// # Errors
 /// Something that the planner needs is not observed.
-pub fn replan_lost_targets(
+pub(crate) fn replan_lost_targets(
     turn: &mut CaseContext,
     course: &mut DrainProgress,
 ) -> Result<(BTreeSet<GuestId>, Vec<Wait>), Wait> {
@@ -53,7 +53,7 @@ pub fn replan_lost_targets(
 
 /// Makes `moves` the drain's current moves, and journals each changed target with its reason. Returns the guests whose
 /// target changed.
-pub fn adopt_moves(
+pub(crate) fn adopt_moves(
     turn: &mut CaseContext,
     course: &mut DrainProgress,
     moves: Vec<PlannedMigration>,

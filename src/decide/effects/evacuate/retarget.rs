@@ -18,7 +18,7 @@ use crate::plan::{MOVE_FAILED, PlanWithProblems, PriorPlan, TargetScope, replan_
 use crate::turn::CaseContext;
 
 /// Records the target of the failed move that was requested at `since`.
-pub fn record_failed_target(turn: &mut CaseContext, course: &mut DrainProgress, id: GuestId, since: Time) {
+pub(crate) fn record_failed_target(turn: &mut CaseContext, course: &mut DrainProgress, id: GuestId, since: Time) {
     let cancelled = turn.last_attempt(&StepKey::CancelMigration(id)).is_some_and(|attempt| attempt.at >= since);
     let to = match turn.case.owed.guests.get(&id).map(|debt| &debt.at) {
         Some(GuestLocation::Leaving { to: Some(to), .. }) if !cancelled => to.clone(),
@@ -32,7 +32,7 @@ pub fn record_failed_target(turn: &mut CaseContext, course: &mut DrainProgress, 
 
 /// Seeks other targets for guests whose planned target has failed. Returns the guests that may start: to a new target,
 /// or to the same one if every alternative would take another guest's place.
-pub fn retarget_failed_moves(turn: &mut CaseContext, course: &mut DrainProgress) -> BTreeSet<GuestId> {
+pub(crate) fn retarget_failed_moves(turn: &mut CaseContext, course: &mut DrainProgress) -> BTreeSet<GuestId> {
     let mut wanting = std::mem::take(&mut course.seek_other_target);
     let retried = wanting.clone();
     course.no_other_target.extend(&retried);

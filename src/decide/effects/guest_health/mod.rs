@@ -41,7 +41,7 @@ enum GuestHealth {
 
 /// In every phase, adds unhealthy guests and their nodes' tasks to the read plan, and also guests that may be
 /// migrating.
-pub fn plan_guest_reads(state: &StoredState, read_plan: &mut ReadPlan) {
+pub(crate) fn plan_guest_reads(state: &StoredState, read_plan: &mut ReadPlan) {
     for case in &state.cases {
         for (id, unhealthy) in &case.owed.unhealthy {
             read_plan.guests.insert(*id);
@@ -55,7 +55,7 @@ pub fn plan_guest_reads(state: &StoredState, read_plan: &mut ReadPlan) {
 
 /// Checks the health of every guest that is owed a return. Runs while pitlane is paused too, because reporting changes
 /// nothing in the cluster.
-pub fn observe_guests(turn: &mut CaseContext) {
+pub(crate) fn observe_guests(turn: &mut CaseContext) {
     // If no member answers, keep what is recorded.
     let Some(cluster) = turn.view.seen.pve.first.last_value() else { return };
     let debts: Vec<(GuestId, GuestDebt)> = turn.case.owed.guests.iter().map(|(id, debt)| (*id, debt.clone())).collect();

@@ -58,7 +58,7 @@ pub(crate) fn restart_on_target(turn: &mut CaseContext, id: GuestId, guest: &Gue
 }
 
 /// Restarts guests that are known to be down on their target, for phases without moves in which that node went down.
-pub fn restart_evacuated_guests(turn: &mut CaseContext) {
+pub(crate) fn restart_evacuated_guests(turn: &mut CaseContext) {
     let Ok(cluster) = turn.view.cluster() else { return };
     let down: Vec<GuestId> = turn.case.owed.unhealthy.keys().copied().collect();
     for id in down {
@@ -92,7 +92,7 @@ pub(crate) fn restart_on_home_node(turn: &mut CaseContext, id: GuestId, guest: &
 ///
 /// # Errors
 /// Some guests are still being started.
-pub fn restart_guests_on_home_node(turn: &mut CaseContext) -> Result<(), Wait> {
+pub(crate) fn restart_guests_on_home_node(turn: &mut CaseContext) -> Result<(), Wait> {
     // If the cluster is not observed, the verdict reports that.
     let Ok(cluster) = turn.view.cluster() else { return Ok(()) };
     let here = cluster.guests.iter().filter(|(id, _)| turn.case.owed.guests.contains_key(id));
@@ -133,7 +133,7 @@ fn was_left_locked(turn: &CaseContext, id: GuestId, guest: &Guest) -> bool {
 ///
 /// # Errors
 /// There is such a guest.
-pub fn check_down_guests_reported(turn: &CaseContext) -> Result<(), Wait> {
+pub(crate) fn check_down_guests_reported(turn: &CaseContext) -> Result<(), Wait> {
     let cluster = turn.view.cluster()?;
     for (id, debt) in turn.case.owed.guests_to_return() {
         let reported = turn.case.owed.unhealthy.get(&id).is_some_and(|ill| ill.told);

@@ -38,7 +38,7 @@ pub(super) fn new_debt(turn: &CaseContext, reason: &str) -> Debt {
 
 /// Fails the active Ceph manager over first. If it went down with the node, PG states would still show "clean" for most
 /// of a minute.
-pub fn fail_over_mgr(turn: &mut CaseContext) -> Result<(), Wait> {
+pub(crate) fn fail_over_mgr(turn: &mut CaseContext) -> Result<(), Wait> {
     if !turn.view.has_ceph() {
         return Ok(());
     }
@@ -66,7 +66,7 @@ fn check_budget_for_new_flag(turn: &CaseContext) -> Result<(), Wait> {
 }
 
 /// Keeps the node in HA maintenance. Does nothing if HA manages no guests, or if a person has already set it.
-pub fn hold_maintenance(turn: &mut CaseContext) -> Result<(), Wait> {
+pub(crate) fn hold_maintenance(turn: &mut CaseContext) -> Result<(), Wait> {
     let ha = turn.view.ha_status()?;
     let node = turn.case.node.clone();
     let wanted = match &turn.case.phase {
@@ -120,7 +120,7 @@ pub fn hold_maintenance(turn: &mut CaseContext) -> Result<(), Wait> {
 }
 
 /// Keeps noout set on the host, so that Ceph waits for its OSDs instead of rebalancing.
-pub fn hold_noout(turn: &mut CaseContext) -> Result<(), Wait> {
+pub(crate) fn hold_noout(turn: &mut CaseContext) -> Result<(), Wait> {
     let Some(host) = turn.view.crush_host(&turn.case.node)?.cloned() else { return Ok(()) };
     let set = turn.view.ceph_status()?.has_noout(&host);
     let ours = turn.case.owed.noout.clone().is_some_and(|(_, debt)| may_be_set_by_us(turn, &debt, &SET_NOOUT));
@@ -161,7 +161,7 @@ fn was_cleared_by_us(turn: &CaseContext, flag_step: fn(OnOff) -> StepKey) -> boo
 
 /// After the hand-over, keeps set the flags that were set when the node left, even if a person clears them. Nothing new
 /// is set for a node that died.
-pub fn hold_flags(turn: &mut CaseContext) -> Result<(), Wait> {
+pub(crate) fn hold_flags(turn: &mut CaseContext) -> Result<(), Wait> {
     let handover = match &turn.case.phase {
         Phase::HandedOver { handover, .. } | Phase::Proving { handover, .. } => Some(handover),
         _ => None,
@@ -179,7 +179,7 @@ pub fn hold_flags(turn: &mut CaseContext) -> Result<(), Wait> {
 }
 
 /// Clears pitlane's noout, and drops the debt once the flag is observed to be gone.
-pub fn release_noout(turn: &mut CaseContext) -> Result<(), Wait> {
+pub(crate) fn release_noout(turn: &mut CaseContext) -> Result<(), Wait> {
     let Some((host, debt)) = turn.case.owed.noout.clone() else { return Ok(()) };
     if !turn.view.ceph_status()?.has_noout(&host) {
         if may_still_take_effect(turn, &debt, &SET_NOOUT) {
@@ -203,7 +203,7 @@ pub fn release_noout(turn: &mut CaseContext) -> Result<(), Wait> {
 }
 
 /// Ends pitlane's HA maintenance, and drops the debt once it is observed to be over.
-pub fn release_maintenance(turn: &mut CaseContext) -> Result<(), Wait> {
+pub(crate) fn release_maintenance(turn: &mut CaseContext) -> Result<(), Wait> {
     let Some(debt) = turn.case.owed.maintenance.clone() else { return Ok(()) };
     let node = turn.case.node.clone();
     let ha = turn.view.ha_status()?;

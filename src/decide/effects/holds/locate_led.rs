@@ -26,7 +26,7 @@ const LED_SETTLE_TIME: Duration = Duration::from_secs(20);
 ///
 /// # Errors
 /// Why an LED stays dark. This is only displayed; nothing waits for the LED.
-pub fn light_locate_leds(turn: &mut CaseContext) -> Result<(), Wait> {
+pub(crate) fn light_locate_leds(turn: &mut CaseContext) -> Result<(), Wait> {
     if !turn.view.case_policy(&turn.case)?.respond.locate {
         return Ok(());
     }
@@ -60,7 +60,7 @@ pub fn light_locate_leds(turn: &mut CaseContext) -> Result<(), Wait> {
 }
 
 /// Switches off the LEDs that pitlane lit, and drops each debt once its LED is observed to be off.
-pub fn switch_off_locate_leds(turn: &mut CaseContext) -> Result<(), Wait> {
+pub(crate) fn switch_off_locate_leds(turn: &mut CaseContext) -> Result<(), Wait> {
     let targets: Vec<LocateTarget> = turn.case.owed.locate.keys().cloned().collect();
     if targets.is_empty() {
         return Ok(());
@@ -92,7 +92,7 @@ pub fn switch_off_locate_leds(turn: &mut CaseContext) -> Result<(), Wait> {
 
 /// Drops the LED debts without switching anything off, because a person asked for it or the machine is gone. Returns
 /// whether any LED was owed.
-pub fn abandon_locate_leds(turn: &mut CaseContext, why: &str) -> bool {
+pub(crate) fn abandon_locate_leds(turn: &mut CaseContext, why: &str) -> bool {
     let targets = std::mem::take(&mut turn.case.owed.locate);
     for target in targets.keys() {
         let (node, target, why) = (turn.case.node.clone(), target.clone(), why.to_owned());

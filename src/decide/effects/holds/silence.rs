@@ -34,7 +34,7 @@ const LEAK_READING_AGE_MAX: Duration = Duration::from_secs(10);
 
 /// Compares the case's owed silence with what Alertmanager shows. Runs in every phase, because a silence can end
 /// without pitlane.
-pub fn observe_silence(turn: &mut CaseContext) {
+pub(crate) fn observe_silence(turn: &mut CaseContext) {
     let Some(mut owed) = turn.case.owed.silence.clone().filter(|owed| !owed.left) else { return };
     let view = silences_after_last_step(turn, &owed);
     let ours = view.and_then(|view| {
@@ -90,7 +90,7 @@ fn ended_by_person(turn: &CaseContext, owed: &SilenceDebt, view: &SilencesView) 
 
 /// Sets the silence while the node is out, and renews it when half of its lease is left. Nothing depends on its
 /// success.
-pub fn hold_silence(turn: &mut CaseContext) {
+pub(crate) fn hold_silence(turn: &mut CaseContext) {
     let Some(rules) = &turn.view.rules.silences else {
         // Silences have been disabled in the configuration since this one was set.
         let _still_set = release_silence(turn);
@@ -142,7 +142,7 @@ fn needs_renewal(turn: &CaseContext, owed: &SilenceDebt, rules: &SilenceRules) -
 ///
 /// # Errors
 /// The silence may still suppress alerts, at most until it expires.
-pub fn release_silence(turn: &mut CaseContext) -> Result<(), Wait> {
+pub(crate) fn release_silence(turn: &mut CaseContext) -> Result<(), Wait> {
     let Some(owed) = turn.case.owed.silence.clone() else { return Ok(()) };
     if owed.left {
         turn.case.owed.silence = None;
@@ -185,7 +185,7 @@ fn last_step_time(case: &Case, owed: &SilenceDebt, state: &StoredState) -> Time 
 }
 
 /// The time after which the silences must have been read for the next turn; `None` if no silence is owed.
-pub fn silences_needed_since(state: &StoredState) -> Option<Time> {
+pub(crate) fn silences_needed_since(state: &StoredState) -> Option<Time> {
     let of_case = |case: &Case| {
         let owed = case.owed.silence.as_ref().filter(|owed| !owed.left)?;
         Some(last_step_time(case, owed, state))
@@ -195,7 +195,7 @@ pub fn silences_needed_since(state: &StoredState) -> Option<Time> {
 
 /// The ids of pitlane's silences that no case owes: left by a lost store or a crashed process, or a case's duplicate.
 /// Silences that a person edited are excluded.
-pub fn leaked_silences(view: &DecisionView, turns: &[CaseContext]) -> BTreeSet<String> {
+pub(crate) fn leaked_silences(view: &DecisionView, turns: &[CaseContext]) -> BTreeSet<String> {
     let (Some(rules), Ok(seen)) = (&view.rules.silences, view.own_silences()) else { return BTreeSet::new() };
     // A second pitlane in observe mode does not know the cases of the first, and must not end their silences.
     if view.rules.mode == AutomationMode::Observe {

@@ -97,7 +97,7 @@ fn comment_joined_faults(turn: &mut CaseContext) -> Result<(), Wait> {
 
 /// Comments on the ticket that the work was cancelled, and how to confirm that nobody works on the machine. Some
 /// technicians read nothing but the ticket.
-pub fn comment_cancellation(turn: &mut CaseContext) -> Result<(), Wait> {
+pub(crate) fn comment_cancellation(turn: &mut CaseContext) -> Result<(), Wait> {
     let key = StepKey::WorkOrder(WorkOrderStep::Cancelled);
     let Phase::HandedOver { cancelled: Some(cancelled), .. } = &turn.case.phase else { return Ok(()) };
     if turn.completed_outcome(&StepKey::OPEN_WORK_ORDER).is_none() || turn.completed_outcome(&key).is_some() {
@@ -132,7 +132,7 @@ pub fn work_order_status(turn: &CaseContext) -> Result<Option<WorkOrderStatus>, 
 }
 
 /// Whether a reading later than `since` shows the ticket as open or in progress.
-pub fn is_ticket_open_again(turn: &CaseContext, since: Time) -> bool {
+pub(crate) fn is_ticket_open_again(turn: &CaseContext, since: Time) -> bool {
     matches!(
         turn.view.seen.work_orders.get(&turn.case.id),
         Some(Seen::Known { value, at })

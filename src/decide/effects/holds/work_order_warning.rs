@@ -18,7 +18,7 @@ const WARNINGS_MAX: u32 = 5;
 const NEVER_AGAIN: Duration = Duration::MAX;
 
 /// `danger` is the currently observed danger, or `None` if it is over.
-pub fn warn_on_work_order(turn: &mut CaseContext, danger: Option<&Wait>) {
+pub(crate) fn warn_on_work_order(turn: &mut CaseContext, danger: Option<&Wait>) {
     if turn.completed_outcome(&StepKey::OPEN_WORK_ORDER).is_none() {
         return;
     }

@@ -16,7 +16,7 @@ use crate::faults::whole_seconds;
 use crate::turn::CaseContext;
 
 /// Updates the location of each guest that the case has to return, and journals its arrival.
-pub fn track_migrations(turn: &mut CaseContext) -> Result<(), Wait> {
+pub(crate) fn track_migrations(turn: &mut CaseContext) -> Result<(), Wait> {
     let cluster = turn.view.cluster()?;
     let owed: Vec<(GuestId, GuestDebt)> = turn.case.owed.guests.iter().map(|(id, d)| (*id, d.clone())).collect();
     for (id, debt) in owed {
@@ -56,7 +56,7 @@ pub fn track_migrations(turn: &mut CaseContext) -> Result<(), Wait> {
 
 /// Journals arrivals while pitlane is paused or the drain is cancelled, because running migrations still finish. It
 /// takes no step. The report counts a guest as locked or restarting until its arrival is journaled.
-pub fn observe_arrivals(turn: &mut CaseContext, paused: bool) {
+pub(crate) fn observe_arrivals(turn: &mut CaseContext, paused: bool) {
     let Ok(cluster) = turn.view.cluster() else { return };
     let draining = matches!(turn.case.phase, Phase::Draining { .. });
     let giving_back = matches!(turn.case.phase, Phase::GivingBack { .. });

@@ -7,7 +7,7 @@ use crate::turn::CaseContext;
 
 /// The guest's original node, if another open case had already moved it; `None` if it belongs where this case found it.
 /// Must be called before the guest leaves, because the other case may be closed afterwards.
-pub fn original_home(turn: &CaseContext, id: GuestId, debt: &GuestDebt) -> Option<NodeName> {
+pub(crate) fn original_home(turn: &CaseContext, id: GuestId, debt: &GuestDebt) -> Option<NodeName> {
     if debt.at != GuestLocation::OnNode || debt.first_home.is_some() {
         return debt.first_home.clone();
     }
@@ -18,7 +18,7 @@ pub fn original_home(turn: &CaseContext, id: GuestId, debt: &GuestDebt) -> Optio
 }
 
 /// The open case of the guest's home node, if that case owes the guest too and will therefore return it.
-pub fn other_case_returning_guest(turn: &CaseContext, id: GuestId, debt: &GuestDebt) -> Option<CaseId> {
+pub(crate) fn other_case_returning_guest(turn: &CaseContext, id: GuestId, debt: &GuestDebt) -> Option<CaseId> {
     let mut others = turn.view.state.cases.iter().filter(|case| case.id != turn.case.id && case.is_open());
     let owes = |owed: &GuestDebt| !owed.is_settled() && owed.home == debt.home;
     others.find(|case| case.node == debt.home && case.owed.guests.get(&id).is_some_and(owes)).map(|case| case.id)

@@ -41,13 +41,13 @@ pub(crate) struct MigrationTasks<'a> {
 impl<'a> MigrationTasks<'a> {
     /// When and why the move requested at `since` failed. `counted` is the time of the previous failure, which is
     /// ignored.
-    pub fn failure_since(&self, since: Time, counted: Option<Time>) -> Option<(Time, &'a str)> {
+    pub(crate) fn failure_since(&self, since: Time, counted: Option<Time>) -> Option<(Time, &'a str)> {
         let old = |at| counted.is_some_and(|counted| is_dated_since(counted, at));
         self.last_failure.filter(|(at, _)| is_dated_since(*at, since) && !old(*at))
     }
 
     /// Whether the migration is running, or was requested or finished so recently that the cluster may not show it yet.
-    pub fn is_in_progress(&self, since: Time, counted: Option<Time>, now: Time) -> bool {
+    pub(crate) fn is_in_progress(&self, since: Time, counted: Option<Time>, now: Time) -> bool {
         let arrived =
             self.arrived.is_some_and(|at| is_dated_since(at, since) && is_within_last(now, at, MOVE_SETTLE_TIME));
         self.running.is_some()

@@ -23,7 +23,7 @@ const MISSING_TIME_MIN: Duration = Duration::from_secs(60);
 const MISSING_READS_MIN: u32 = 4;
 
 /// Resets the count of turns in which the guest was missing.
-pub fn reset_missing_count(turn: &mut CaseContext, id: GuestId) {
+pub(crate) fn reset_missing_count(turn: &mut CaseContext, id: GuestId) {
     if let Some(debt) = turn.case.owed.guests.get_mut(&id) {
         debt.missing = None;
     }
@@ -34,7 +34,7 @@ pub fn reset_missing_count(turn: &mut CaseContext, id: GuestId) {
 ///
 /// # Errors
 /// The deletion is not certain yet, or cannot be observed.
-pub fn track_missing_guest(turn: &mut CaseContext, id: GuestId) -> Result<(), Wait> {
+pub(crate) fn track_missing_guest(turn: &mut CaseContext, id: GuestId) -> Result<(), Wait> {
     if let Err(wait) = check_guest_absent(turn, id) {
         reset_missing_count(turn, id);
         return Err(wait);

@@ -12,7 +12,7 @@ use crate::turn::CaseContext;
 
 /// The migrations that are running from and to each node.
 #[derive(Default)]
-pub struct MigrationSlots {
+pub(crate) struct MigrationSlots {
     out: BTreeMap<NodeName, u32>,
     into: BTreeMap<NodeName, u32>,
     begun_to: BTreeSet<NodeName>,
@@ -20,7 +20,7 @@ pub struct MigrationSlots {
 
 impl MigrationSlots {
     /// Counts the running migrations. Every migration off a source node takes a slot, including HA's.
-    pub fn count_running(turn: &CaseContext, moves: &[PlannedMigration]) -> Result<Self, Wait> {
+    pub(crate) fn count_running(turn: &CaseContext, moves: &[PlannedMigration]) -> Result<Self, Wait> {
         let node = &turn.case.node;
         let mut slots = Self::default();
         let others = turn.view.state.cases.iter().filter(|case| case.id != turn.case.id);
@@ -60,28 +60,28 @@ impl MigrationSlots {
     }
 
     /// Whether no migration is running.
-    pub fn is_idle(&self) -> bool {
+    pub(crate) fn is_idle(&self) -> bool {
         self.out.is_empty()
     }
 
     /// Whether a slot is free on both the source and the target.
-    pub fn has_free_slot(&self, turn: &CaseContext, from: &NodeName, to: &NodeName) -> bool {
+    pub(crate) fn has_free_slot(&self, turn: &CaseContext, from: &NodeName, to: &NodeName) -> bool {
         let packing = &turn.view.rules.packing;
         let taken = |all: &BTreeMap<NodeName, u32>, node: &NodeName| all.get(node).copied().unwrap_or(0);
         taken(&self.out, from) < packing.slots_out && taken(&self.into, to) < packing.slots_in
     }
 
     /// Whether a migration to or from the node is running.
-    pub fn is_busy(&self, node: &NodeName) -> bool {
+    pub(crate) fn is_busy(&self, node: &NodeName) -> bool {
         self.into.contains_key(node) || self.out.contains_key(node)
     }
 
     /// Whether a move to the node started in this turn.
-    pub fn has_new_move_to(&self, node: &NodeName) -> bool {
+    pub(crate) fn has_new_move_to(&self, node: &NodeName) -> bool {
         self.begun_to.contains(node)
     }
 
-    pub fn record_started_move(&mut self, from: &NodeName, to: &NodeName) {
+    pub(crate) fn record_started_move(&mut self, from: &NodeName, to: &NodeName) {
         self.occupy_slots(from, to);
         self.begun_to.insert(to.clone());
     }

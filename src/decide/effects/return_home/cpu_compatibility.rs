@@ -21,7 +21,7 @@ use crate::turn::CaseContext;
 
 /// Records what the guest's return depends on, as soon as it is observed: whether it uses the host's processor, whether
 /// HA leaves it away from its home node, and whether another case had already moved it.
-pub fn record_return_conditions(turn: &mut CaseContext, id: GuestId) {
+pub(crate) fn record_return_conditions(turn: &mut CaseContext, id: GuestId) {
     let first = turn.case.owed.guests.get(&id).and_then(|debt| original_home(turn, id, debt));
     if let Some(debt) = turn.case.owed.guests.get_mut(&id) {
         debt.first_home = first;
@@ -47,7 +47,7 @@ fn home_has_older_packages(turn: &CaseContext, guest: &Guest, debt: &GuestDebt) 
 ///
 /// # Errors
 /// The processors are not known yet. After half an hour that is returned as an ordinary reason.
-pub fn home_incompatibility(
+pub(crate) fn home_incompatibility(
     turn: &CaseContext,
     id: GuestId,
     guest: &Guest,
@@ -113,7 +113,7 @@ fn unknown_processor_wait(turn: &CaseContext, debt: &GuestDebt) -> Wait {
 ///
 /// # Errors
 /// A guest would meet an incompatible node, or that is not known.
-pub fn check_ha_failback(turn: &CaseContext) -> Result<(), Wait> {
+pub(crate) fn check_ha_failback(turn: &CaseContext) -> Result<(), Wait> {
     let node = &turn.case.node;
     if turn.case.owed.maintenance.is_none() || !turn.view.ha_status()?.is_maintenance_requested(node) {
         return Ok(());

@@ -10,10 +10,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use pitlane_model::ids::GuestId;
 
 /// For each guest, the owed guests of which one has to leave before its home node has room for it.
-pub type BlockedGuests = BTreeMap<GuestId, BTreeSet<GuestId>>;
+pub(crate) type BlockedGuests = BTreeMap<GuestId, BTreeSet<GuestId>>;
 
 /// The lowest-numbered guest that waits only for guests that are deadlocked too, together with one of those.
-pub fn find_deadlock(blocked: &BlockedGuests) -> Option<(GuestId, GuestId)> {
+pub(crate) fn find_deadlock(blocked: &BlockedGuests) -> Option<(GuestId, GuestId)> {
     let mut tied = blocked.clone();
     loop {
         let before = tied.len();

@@ -22,9 +22,9 @@ use crate::migratability;
 use crate::planner_input::{self, GuestDeparture, NodeRoom, PlacementRequest, ResourceNeed, room_at_home};
 use crate::turn::CaseContext;
 
-pub const MANUAL_MAINTENANCE: &str = "a person keeps its node in HA maintenance";
+pub(crate) const MANUAL_MAINTENANCE: &str = "a person keeps its node in HA maintenance";
 
-pub struct FailbackProgress {
+pub(crate) struct FailbackProgress {
     moves: Vec<PlannedMigration>,
     /// For each home node, its free capacity or why it accepts no guests.
     pub rooms: BTreeMap<NodeName, Result<NodeRoom, String>>,
@@ -39,7 +39,7 @@ pub struct FailbackProgress {
 impl FailbackProgress {
     /// # Errors
     /// Something that the plan needs is not observed.
-    pub fn from_turn(turn: &mut CaseContext) -> Result<Self, Wait> {
+    pub(crate) fn from_turn(turn: &mut CaseContext) -> Result<Self, Wait> {
         let homes: BTreeSet<NodeName> = turn.case.owed.guests_to_return().map(|(_, debt)| debt.home.clone()).collect();
         let (view, mut rooms) = (turn.view_with_new_moves(), BTreeMap::new());
         for home in homes {
@@ -59,13 +59,13 @@ impl FailbackProgress {
     }
 
     /// The guest's position in the plan's order. Guests that are not in the plan come last.
-    pub fn position_in_plan(&self, id: GuestId) -> usize {
+    pub(crate) fn position_in_plan(&self, id: GuestId) -> usize {
         self.moves.iter().position(|m| m.guest == id).unwrap_or(usize::MAX)
     }
 
     /// Whether a move that has to end before this guest's is running or about to start. If no move is running at all,
     /// no guest waits.
-    pub fn has_pending_predecessor(&self, turn: &CaseContext, id: GuestId) -> bool {
+    pub(crate) fn has_pending_predecessor(&self, turn: &CaseContext, id: GuestId) -> bool {
         let Some(planned) = self.moves.iter().find(|m| m.guest == id).filter(|_| !self.slots.is_idle()) else {
             return false;
         };
@@ -79,7 +79,7 @@ impl FailbackProgress {
     }
 
     /// Takes a slot and reserves capacity on the home node for a move that starts in this turn.
-    pub fn record_started_move(&mut self, from: &NodeName, to: &NodeName, need: &ResourceNeed) {
+    pub(crate) fn record_started_move(&mut self, from: &NodeName, to: &NodeName, need: &ResourceNeed) {
         self.slots.record_started_move(from, to);
         if let Some(Ok(room)) = self.rooms.get_mut(to) {
             room.reserve_capacity(need);
@@ -162,7 +162,7 @@ fn plan_failback(
 }
 
 /// Adds the step that migrates the guest to its home node. Returns `true` if the migration starts in this turn.
-pub fn start_return_migration(
+pub(crate) fn start_return_migration(
     turn: &mut CaseContext,
     id: GuestId,
     guest: &Guest,
@@ -190,7 +190,7 @@ pub fn start_return_migration(
 
 /// The owed guests on this node that will leave it for their own home node, such as an HA guest for which room was
 /// made. Until they have left, a lack of room is expected.
-pub fn guests_yet_to_leave(turn: &CaseContext, home: &NodeName) -> BTreeSet<GuestId> {
+pub(crate) fn guests_yet_to_leave(turn: &CaseContext, home: &NodeName) -> BTreeSet<GuestId> {
     let Ok(cluster) = turn.view.cluster() else { return BTreeSet::new() };
     let there = |id: &GuestId| cluster.guests.get(id).is_some_and(|guest| &guest.node == home);
     let others = turn.case.owed.guests_to_return().filter(|(id, debt)| &debt.home != home && there(id));

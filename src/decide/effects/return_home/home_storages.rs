@@ -30,7 +30,7 @@ pub(super) fn wait_for_storages(turn: &CaseContext, id: GuestId, guest: &Guest, 
 ///
 /// # Errors
 /// A storage of such a guest is down on the node.
-pub fn wait_for_ha_storages(turn: &CaseContext) -> Result<(), Wait> {
+pub(crate) fn wait_for_ha_storages(turn: &CaseContext) -> Result<(), Wait> {
     let node = &turn.case.node;
     if turn.case.owed.maintenance.is_none() || !turn.view.ha_status()?.is_maintenance_requested(node) {
         return Ok(());

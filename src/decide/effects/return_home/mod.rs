@@ -40,7 +40,7 @@ const START_SETTLE_TIME: Duration = Duration::from_secs(30);
 
 /// Returns every owed guest to its home node, in the planner's order. `Ok` means that each guest is back, or the
 /// journal says why not.
-pub fn return_guests(turn: &mut CaseContext) -> Result<(), Wait> {
+pub(crate) fn return_guests(turn: &mut CaseContext) -> Result<(), Wait> {
     let mut owed: Vec<(GuestId, GuestDebt)> =
         turn.case.owed.guests_to_return().map(|(id, debt)| (id, debt.clone())).collect();
     if owed.is_empty() {

@@ -13,7 +13,7 @@ use crate::recovery::facts::RecoveryFacts;
 use crate::recovery::{adjustments, commands};
 
 /// Returns one piece of advice per source node and warning. HA guests are left out, because HA's rules place them.
-pub fn migration_advice(
+pub(crate) fn migration_advice(
     home: &NodeName,
     away: &[(&GuestRestore, &Guest)],
     facts: &RecoveryFacts,

@@ -18,7 +18,11 @@ use crate::recovery::facts::RecoveryFacts;
 use crate::recovery::{adjustments, commands};
 use crate::view::DecisionView;
 
-pub fn old_volume_advice(restore: &GuestRestore, row: &Guest, facts: &RecoveryFacts) -> Vec<RecoveryInstruction> {
+pub(crate) fn old_volume_advice(
+    restore: &GuestRestore,
+    row: &Guest,
+    facts: &RecoveryFacts,
+) -> Vec<RecoveryInstruction> {
     let current = facts.guests.get(&restore.recovery_info.guest);
     let Some(current) = current.filter(|_| has_left_home_node(restore) && restore.recovered_at().is_some()) else {
         return Vec::new();
@@ -44,13 +48,13 @@ pub fn old_volume_advice(restore: &GuestRestore, row: &Guest, facts: &RecoveryFa
 
 /// The cloud-init drive that stayed on the guest's old node. It is never replicated, and its name is fixed, so a migration to that
 /// node fails while it is there.
-pub fn old_cloudinit_drive(restore: &GuestRestore, is_shared: impl Fn(&str) -> bool) -> Option<&String> {
+pub(crate) fn old_cloudinit_drive(restore: &GuestRestore, is_shared: impl Fn(&str) -> bool) -> Option<&String> {
     let (_, volume) = restore.recovery_info.setup.cloudinit.as_ref()?;
     (has_left_home_node(restore) && !is_shared(storage_of(volume))).then_some(volume)
 }
 
 /// Warnings for a drain plan that may send a guest to a node on which a recovery left the guest's old cloud-init drive.
-pub fn old_cloudinit_warnings(plan: &Plan, view: &DecisionView) -> Vec<Wait> {
+pub(crate) fn old_cloudinit_warnings(plan: &Plan, view: &DecisionView) -> Vec<Wait> {
     let warning = |outage: &Outage, restore: &GuestRestore| {
         let (guest, node) = (restore.recovery_info.guest, &outage.node);
         let storages = &view.cluster().ok()?.nodes.get(node)?.storages;

@@ -11,7 +11,7 @@ use crate::recovery::adjustments::has_storage;
 
 impl RestorePlanner<'_> {
     /// Whether the plan has neither obstacle nor doubt, and would be the same on each of `nodes` that has room.
-    pub fn is_same_on_all(&self, plan: &RestorePlan, nodes: &[&NodeName]) -> bool {
+    pub(crate) fn is_same_on_all(&self, plan: &RestorePlan, nodes: &[&NodeName]) -> bool {
         let (guest, capacity) = (self.will, self.capacity);
         // A mapping names single nodes, and guests compete for its devices.
         if plan.obstacle.is_some() || !plan.doubts.is_empty() || !guest.setup.requirements.mappings.is_empty() {
@@ -44,7 +44,7 @@ impl RestorePlanner<'_> {
     }
 
     /// Returns the planner's first choice of node, if it has room for this plan.
-    pub fn first_choice_with_room(&self, plan: &RestorePlan) -> Option<NodeName> {
+    pub(crate) fn first_choice_with_room(&self, plan: &RestorePlan) -> Option<NodeName> {
         let node = match plan.way {
             RestoreMethod::Ha => self.capacity.expected_ha_target(self.will)?,
             _ => self.capacity.other_node_with_most_free_memory(&self.loss.node)?.clone(),

@@ -92,7 +92,7 @@ impl RestorePlanner<'_> {
 }
 
 /// Returns the finding for a guest that would be recovered with new EFI variables or a new TPM.
-pub fn firmware_state_finding(recovery_info: &GuestRecoveryInfo, way: &RestorePlan) -> Option<RecoveryFinding> {
+pub(crate) fn firmware_state_finding(recovery_info: &GuestRecoveryInfo, way: &RestorePlan) -> Option<RecoveryFinding> {
     let lost = |disk: &&GuestDisk| disk.is_firmware_state() && way.without.contains(&disk.key);
     let lost: Vec<_> = recovery_info.setup.disks.iter().filter(lost).map(|disk| &disk.key).collect();
     (!lost.is_empty()).then(|| RecoveryFinding {

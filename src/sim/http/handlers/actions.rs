@@ -37,7 +37,7 @@ impl SimApiCall<'_> {
         }
     }
 
-    pub fn get_migration_preconditions(&self, kind: GuestKind) -> CallResult {
+    pub(crate) fn get_migration_preconditions(&self, kind: GuestKind) -> CallResult {
         let id = self.guest_id();
         if kind == GuestKind::Lxc && self.is_version_8() {
             return Ok(SimResponse::from_error(
@@ -110,7 +110,7 @@ impl SimApiCall<'_> {
         json!({ "blocking-ha-resources": [{ "sid": self.world.service_id(conflicting), "cause": "resource-affinity" }] })
     }
 
-    pub fn migrate_guest(&mut self, kind: GuestKind) -> CallResult {
+    pub(crate) fn migrate_guest(&mut self, kind: GuestKind) -> CallResult {
         self.refuse_root_only_options(&["force", "migration_type", "migration_network"])?;
         if self.is_version_8() && self.params.0.contains_key("with-conntrack-state") {
             let text = "property is not defined in schema and the schema does not allow additional properties";

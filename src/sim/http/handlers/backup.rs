@@ -15,7 +15,7 @@ const REPLICATION_INTERVAL_SECS: i64 = 900;
 impl SimApiCall<'_> {
     /// Handles `/nodes/N/storage/S/content`. Only backups are simulated, and those that the token may not see are
     /// silently omitted.
-    pub fn get_storage_content(&self) -> CallResult {
+    pub(crate) fn get_storage_content(&self) -> CallResult {
         let storage = self.params.get_text("storage").unwrap_or_default();
         let Some(store) = self.world.backups.stores.get(&storage) else {
             let known = super::storage::node_storages(self.world, self.executing_node).contains_key(&storage);
@@ -70,7 +70,7 @@ impl SimApiCall<'_> {
     }
 
     /// Handles `/cluster/backup`.
-    pub fn get_backup_jobs(&self) -> CallResult {
+    pub(crate) fn get_backup_jobs(&self) -> CallResult {
         let ids = |ids: &std::collections::BTreeSet<GuestId>| {
             (!ids.is_empty()).then(|| json!(ids.iter().map(GuestId::to_string).collect::<Vec<_>>().join(",")))
         };
@@ -98,7 +98,7 @@ impl SimApiCall<'_> {
     }
 
     /// Handles `/nodes/N/replication`, which lists the jobs of the guests on that node.
-    pub fn get_replication_jobs(&self) -> CallResult {
+    pub(crate) fn get_replication_jobs(&self) -> CallResult {
         let wanted = self.params.get_number("guest");
         let here = self.world.guests.iter().filter(|(id, guest)| {
             &guest.node == self.executing_node

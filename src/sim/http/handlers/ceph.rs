@@ -57,15 +57,15 @@ impl SimApiCall<'_> {
         })
     }
 
-    pub fn get_ceph_status(&self) -> CallResult {
+    pub(crate) fn get_ceph_status(&self) -> CallResult {
         self.respond_from_ceph(|_, view| ceph_json::render_status(view))
     }
 
-    pub fn get_osd_tree(&self) -> CallResult {
+    pub(crate) fn get_osd_tree(&self) -> CallResult {
         self.respond_from_ceph(|ceph, view| ceph_json::render_pve_osd_tree(view, ceph))
     }
 
-    pub fn get_ceph_flags(&self) -> CallResult {
+    pub(crate) fn get_ceph_flags(&self) -> CallResult {
         self.respond_from_ceph(|_, view| {
             let row = |(name, text): (&str, &str)| {
                 json!({ "name": name, "description": text, "value": u8::from(view.flags.contains(name)) })
@@ -74,13 +74,13 @@ impl SimApiCall<'_> {
         })
     }
 
-    pub fn get_ceph_flag(&self) -> CallResult {
+    pub(crate) fn get_ceph_flag(&self) -> CallResult {
         let flag = self.params.get_text("flag").unwrap_or_default();
         self.respond_from_ceph(|_, view| json!(u8::from(view.flags.contains(&flag))))
     }
 
     /// Sets or clears a cluster-wide flag. Unlike Ceph, the simulation records who set it.
-    pub fn set_ceph_flag(&mut self) -> CallResult {
+    pub(crate) fn set_ceph_flag(&mut self) -> CallResult {
         if let Err(answer) = self.reach_ceph() {
             return Ok(answer);
         }
@@ -101,7 +101,7 @@ impl SimApiCall<'_> {
 
     /// Handles `cmd-safety`: whether one daemon may be stopped or destroyed. Like Proxmox, it reports a nonexistent
     /// daemon as safe.
-    pub fn get_cmd_safety(&self) -> CallResult {
+    pub(crate) fn get_cmd_safety(&self) -> CallResult {
         let text = |name: &str| self.params.get_text(name).unwrap_or_default();
         let (service, id, action) = (text("service"), text("id"), text("action"));
         let (ceph, view) = match self.reach_ceph() {

@@ -22,12 +22,12 @@ impl SimApiCall<'_> {
         Ok(SimResponse::from_data(json!({ "version": version, "release": release, "repoid": REPO_ID })))
     }
 
-    pub fn get_permissions(&self) -> CallResult {
+    pub(crate) fn get_permissions(&self) -> CallResult {
         let path = self.params.get_text("path");
         Ok(SimResponse::from_data(json!(self.token.list_permissions(path.as_deref()))))
     }
 
-    pub fn get_cluster_status(&self) -> CallResult {
+    pub(crate) fn get_cluster_status(&self) -> CallResult {
         let world = &*self.world;
         let quorate = u8::from(world.has_quorum(self.executing_node));
         let cluster = json!({
@@ -45,7 +45,7 @@ impl SimApiCall<'_> {
         Ok(SimResponse::from_data(std::iter::once(cluster).chain(rows).collect::<Vec<_>>()))
     }
 
-    pub fn get_config_nodes(&self) -> CallResult {
+    pub(crate) fn get_config_nodes(&self) -> CallResult {
         // This route returns numbers as strings, and `name` repeats `node`.
         let row = |(number, (name, node)): (usize, (&NodeName, &SimNode))| {
             json!({
@@ -56,7 +56,7 @@ impl SimApiCall<'_> {
         Ok(SimResponse::from_data(self.world.nodes.iter().enumerate().map(row).collect::<Vec<_>>()))
     }
 
-    pub fn get_qdevice(&self) -> CallResult {
+    pub(crate) fn get_qdevice(&self) -> CallResult {
         let away = self.world.qdevice_away;
         let vote = if away { "" } else { " (cast vote)" };
         // `pvecm` chooses the quorum device's algorithm by whether the number of nodes is even.
@@ -73,7 +73,7 @@ impl SimApiCall<'_> {
     }
 
     /// Handles `/nodes`.
-    pub fn get_nodes(&self) -> CallResult {
+    pub(crate) fn get_nodes(&self) -> CallResult {
         let rows = self.world.nodes.iter().map(|(name, node)| {
             let mut row = self.node_row(name, node);
             row["ssl_fingerprint"] = json!(self.fingerprints.get(name));
@@ -112,12 +112,12 @@ impl SimApiCall<'_> {
     }
 
     /// Returns the node's CPU load from 0 to 1, assuming that each running guest uses a tenth of its vCPUs.
-    pub fn cpu_load(&self, name: &NodeName, node: &SimNode) -> f64 {
+    pub(crate) fn cpu_load(&self, name: &NodeName, node: &SimNode) -> f64 {
         let busy: u32 = self.world.running_on(name).map(|(_, guest)| guest.cpus).sum();
         (f64::from(busy) / 10.0 / f64::from(node.cores.max(1))).min(1.0)
     }
 
-    pub fn get_cluster_resources(&self) -> CallResult {
+    pub(crate) fn get_cluster_resources(&self) -> CallResult {
         let wanted = self.params.get_text("type");
         let wants = |kind: &str| wanted.as_deref().is_none_or(|wanted| wanted == kind);
         let world = &*self.world;

@@ -18,11 +18,11 @@ const CLOUDINIT_DRIVE: &str = "ide3";
 
 impl SimApiCall<'_> {
     /// Returns the guest named in the path, or an error if it is not on the node named in the path.
-    pub fn named_guest(&self, kind: GuestKind) -> Result<&SimGuest, SimRefusal> {
+    pub(crate) fn named_guest(&self, kind: GuestKind) -> Result<&SimGuest, SimRefusal> {
         self.world.find_guest_on(self.executing_node, self.guest_id(), Some(kind))
     }
 
-    pub fn get_guest_list(&self, kind: GuestKind) -> CallResult {
+    pub(crate) fn get_guest_list(&self, kind: GuestKind) -> CallResult {
         let full = self.params.is_true("full");
         let here =
             self.world.guests.iter().filter(|(id, guest)| {
@@ -38,7 +38,7 @@ impl SimApiCall<'_> {
         Ok(SimResponse::from_data(rows.collect::<Vec<_>>()))
     }
 
-    pub fn get_guest_status(&self, kind: GuestKind) -> CallResult {
+    pub(crate) fn get_guest_status(&self, kind: GuestKind) -> CallResult {
         let id = self.guest_id();
         let guest = self.named_guest(kind)?;
         let mut current = self.guest_status_fields(id, guest);
@@ -94,7 +94,7 @@ impl SimApiCall<'_> {
         }
     }
 
-    pub fn get_guest_config(&self, kind: GuestKind) -> CallResult {
+    pub(crate) fn get_guest_config(&self, kind: GuestKind) -> CallResult {
         let id = self.guest_id();
         let guest = self.named_guest(kind)?;
         let mut config = match kind {
@@ -140,7 +140,7 @@ impl SimApiCall<'_> {
     }
 
     /// Returns the `local_disks` rows of the guest's migration preconditions.
-    pub fn local_disk_rows(&self, guest: &SimGuest) -> Vec<Value> {
+    pub(crate) fn local_disk_rows(&self, guest: &SimGuest) -> Vec<Value> {
         let row = |volume: &str, drive: &str| {
             json!({
                 "volid": volume, "drivename": drive, "cdrom": 0, "is_cloudinit": 0, "is_attached": 1,

@@ -19,13 +19,13 @@ const STALE_AFTER_SECS: u64 = 30;
 
 impl SimApiCall<'_> {
     /// Returns the `hastate` of a node's row, or `None` while HA manages no guest.
-    pub fn node_hastate(&self, node: &NodeName) -> Option<&'static str> {
+    pub(crate) fn node_hastate(&self, node: &NodeName) -> Option<&'static str> {
         let ha = &self.world.ha;
         if ha.services.is_empty() { None } else { ha.nodes.get(node).map(|member| node_state_name(member.state)) }
     }
 
     /// Returns the `hastate` of a guest's row, or `None` if the guest is not an HA resource.
-    pub fn guest_hastate(&self, guest: GuestId) -> Option<&'static str> {
+    pub(crate) fn guest_hastate(&self, guest: GuestId) -> Option<&'static str> {
         let ha = &self.world.ha;
         if ha.resources.get(&guest).is_some_and(|resource| resource.requested == "ignored") {
             return Some("ignored");
@@ -33,7 +33,7 @@ impl SimApiCall<'_> {
         ha.services.get(&guest).filter(|_| ha.is_managed(guest)).map(|service| service.state.crm_name())
     }
 
-    pub fn get_ha_manager_status(&self) -> CallResult {
+    pub(crate) fn get_ha_manager_status(&self) -> CallResult {
         let world = &*self.world;
         let mut status = json!({ "manager_status": render_manager_status(world) });
         status["quorum"] = json!({ "node": self.executing_node, "quorate": u8::from(world.has_quorum(self.executing_node)).to_string() });
@@ -58,7 +58,7 @@ impl SimApiCall<'_> {
         Ok(SimResponse::from_data(status))
     }
 
-    pub fn get_ha_status(&self) -> CallResult {
+    pub(crate) fn get_ha_status(&self) -> CallResult {
         let world = &*self.world;
         let quorate = world.has_quorum(self.executing_node);
         let word = if quorate { "OK".to_owned() } else { format!("No quorum on node '{}'!", self.executing_node) };
@@ -120,7 +120,7 @@ impl SimApiCall<'_> {
         Ok(SimResponse::from_data(rows))
     }
 
-    pub fn get_ha_resources(&self) -> CallResult {
+    pub(crate) fn get_ha_resources(&self) -> CallResult {
         let wanted = self.params.get_text("type");
         let ids = self.world.ha.resources.keys();
         let rows = ids
@@ -130,7 +130,7 @@ impl SimApiCall<'_> {
     }
 
     /// Returns one HA resource, whose `sid` may be given as `vm:101` or `101`.
-    pub fn get_ha_resource(&self) -> CallResult {
+    pub(crate) fn get_ha_resource(&self) -> CallResult {
         let named = self.params.get_text("sid").unwrap_or_default();
         let id = named.rsplit(':').next().and_then(|id| id.parse().ok()).map(GuestId);
         let found = id.and_then(|id| self.ha_resource_row(id));
@@ -162,7 +162,7 @@ impl SimApiCall<'_> {
         self.world.nodes.values().any(|node| node.is_version_8())
     }
 
-    pub fn get_ha_rules(&self) -> CallResult {
+    pub(crate) fn get_ha_rules(&self) -> CallResult {
         if self.is_version_8() {
             return Ok(SimResponse::from_error(501, "Method 'GET /cluster/ha/rules' not implemented"));
         }
@@ -201,7 +201,7 @@ impl SimApiCall<'_> {
         Ok(SimResponse::from_data(rows.collect::<Vec<_>>()))
     }
 
-    pub fn get_ha_groups(&self) -> CallResult {
+    pub(crate) fn get_ha_groups(&self) -> CallResult {
         if !self.has_ha_groups() {
             return Err(SimRefusal::server_error("cannot index groups: ha groups have been migrated to rules"));
         }
@@ -215,7 +215,7 @@ impl SimApiCall<'_> {
     }
 
     /// Handles `/cluster/options`. The HA options need Sys.Audit; the others need no privilege.
-    pub fn get_cluster_options(&self) -> CallResult {
+    pub(crate) fn get_cluster_options(&self) -> CallResult {
         let mut options = json!({ "mac_prefix": "BC:24:11", "description": "", "allowed-tags": [] });
         if self.world.ha.auto_rebalance && self.token.has_privilege("/", &["Sys.Audit"]) {
             options["crs"] = json!({ "ha": "dynamic", "ha-auto-rebalance": "1" });

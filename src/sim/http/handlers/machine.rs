@@ -13,7 +13,7 @@ impl SimApiCall<'_> {
         parts.filter(move |(key, _)| key.kind == kind).map(|(key, part)| (key.slot.as_str(), part))
     }
 
-    pub fn get_node_disks(&self) -> CallResult {
+    pub(crate) fn get_node_disks(&self) -> CallResult {
         let rows = self.parts_of_kind(PartKind::Disk).map(|(_, part)| {
             let osds: Vec<u32> = part.osds.iter().map(|osd| osd.0).collect();
             let first = osds.first().map_or(-1, |id| i64::from(*id));
@@ -28,7 +28,7 @@ impl SimApiCall<'_> {
         Ok(SimResponse::from_data(rows.collect::<Vec<_>>()))
     }
 
-    pub fn get_node_network(&self) -> CallResult {
+    pub(crate) fn get_node_network(&self) -> CallResult {
         let cards = self.parts_of_kind(PartKind::Nic).map(|(name, _)| {
             json!({
                 "iface": name, "type": "eth", "active": 1, "method": "manual", "method6": "manual",

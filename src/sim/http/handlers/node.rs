@@ -25,7 +25,7 @@ impl SimApiCall<'_> {
         self.world.nodes.get(self.executing_node).ok_or_else(missing)
     }
 
-    pub fn get_node_status(&self) -> CallResult {
+    pub(crate) fn get_node_status(&self) -> CallResult {
         let node = self.sim_node()?;
         let used = self.world.reported_memory_used(self.executing_node, node);
         let free = node.memory - used;
@@ -68,7 +68,7 @@ impl SimApiCall<'_> {
     }
 
     /// Lists the QEMU machine versions that the node supports.
-    pub fn get_machine_versions(&self) -> CallResult {
+    pub(crate) fn get_machine_versions(&self) -> CallResult {
         let rows = self.sim_node()?.machine.revisions.iter().map(|id| {
             let version = id.rsplit('-').next().unwrap_or(id);
             json!({ "id": id, "type": if id.contains("q35") { "q35" } else { "i440fx" }, "version": version })
@@ -78,7 +78,7 @@ impl SimApiCall<'_> {
 
     /// Returns `cards` and the node's bridges, filtered by the `type` parameter. A bridge is listed only if the token
     /// has a privilege on it.
-    pub fn interface_rows(&self, cards: Vec<Value>) -> Vec<Value> {
+    pub(crate) fn interface_rows(&self, cards: Vec<Value>) -> Vec<Value> {
         let wanted = self.params.get_text("type");
         let bridges = self.world.nodes.get(self.executing_node).into_iter().flat_map(|node| &node.machine.bridges);
         let bridges = bridges
@@ -100,12 +100,12 @@ impl SimApiCall<'_> {
         cards.into_iter().chain(bridges).filter(fits).collect()
     }
 
-    pub fn get_node_time(&self) -> CallResult {
+    pub(crate) fn get_node_time(&self) -> CallResult {
         let time = self.world.now.as_second() + self.sim_node()?.clock_ahead;
         Ok(SimResponse::from_data(json!({ "time": time, "localtime": time, "timezone": "Etc/UTC" })))
     }
 
-    pub fn get_node_services(&self) -> CallResult {
+    pub(crate) fn get_node_services(&self) -> CallResult {
         let rows = self.sim_node()?.services.iter().map(|(service, runs)| {
             let known = SERVICE_DESCRIPTIONS.iter().find(|(name, _)| name == service);
             json!({

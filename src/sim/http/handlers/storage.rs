@@ -14,7 +14,7 @@ use crate::world::backups::DIR_STORAGE_ROOT;
 
 impl SimApiCall<'_> {
     /// Returns the storage rows of `/cluster/resources`.
-    pub fn storage_resource_rows(&self) -> Vec<Value> {
+    pub(crate) fn storage_resource_rows(&self) -> Vec<Value> {
         let mut rows = Vec::new();
         for (name, node) in &self.world.nodes {
             let silent = self.world.is_report_expired(self.executing_node, name, node);
@@ -41,7 +41,7 @@ impl SimApiCall<'_> {
     }
 
     /// Handles `/nodes/N/storage`, for which the node probes each of its storages live.
-    pub fn get_node_storages(&self) -> CallResult {
+    pub(crate) fn get_node_storages(&self) -> CallResult {
         let seen = node_storages(self.world, self.executing_node)
             .into_iter()
             .filter(|(storage, _)| self.may_see_storage(storage));
@@ -56,7 +56,7 @@ impl SimApiCall<'_> {
     }
 
     /// Handles `/storage`, the storage configuration.
-    pub fn get_storage_config(&self) -> CallResult {
+    pub(crate) fn get_storage_config(&self) -> CallResult {
         let wanted = self.params.get_text("type");
         let nodes = self.world.nodes.keys();
         let mut on: BTreeMap<String, (StorageStatus, Vec<&str>)> = BTreeMap::new();

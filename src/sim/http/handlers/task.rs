@@ -14,7 +14,7 @@ const RECENT_PER_NODE: usize = 25;
 const DEFAULT_PAGE_SIZE: usize = 50;
 
 impl SimApiCall<'_> {
-    pub fn get_cluster_tasks(&self) -> CallResult {
+    pub(crate) fn get_cluster_tasks(&self) -> CallResult {
         let mut rows = Vec::new();
         for name in self.world.nodes.keys() {
             let of_node = self.world.tasks.iter().rev().filter(|task| &task.node == name);
@@ -28,7 +28,7 @@ impl SimApiCall<'_> {
         Ok(SimResponse::from_data(rows))
     }
 
-    pub fn get_node_tasks(&self) -> CallResult {
+    pub(crate) fn get_node_tasks(&self) -> CallResult {
         let source = self.params.get_text("source").unwrap_or_else(|| "archive".to_owned());
         let mut found = self.world.list_tasks_on(self.via, self.executing_node)?;
         found.retain(|task| {
@@ -76,7 +76,7 @@ impl SimApiCall<'_> {
         self.params.get_number("limit").and_then(|n| usize::try_from(n).ok()).unwrap_or(DEFAULT_PAGE_SIZE)
     }
 
-    pub fn get_task_status(&self) -> CallResult {
+    pub(crate) fn get_task_status(&self) -> CallResult {
         let task = self.named_task()?;
         self.check_task_access(task, "Sys.Audit")?;
         let mut status = self.common_task_fields(task);
@@ -93,7 +93,7 @@ impl SimApiCall<'_> {
         Ok(SimResponse::from_data(status))
     }
 
-    pub fn get_task_log(&self) -> CallResult {
+    pub(crate) fn get_task_log(&self) -> CallResult {
         let task = match self.named_task() {
             Ok(task) => task,
             // For a missing log, Proxmox returns success with a one-line error message as the log.

@@ -65,7 +65,7 @@ pub struct SimCeph {
 }
 
 /// The Ceph version that all daemons run, unless a test upgrades them.
-pub const DEFAULT_CEPH_RELEASE: &str = "18.2.7";
+pub(crate) const DEFAULT_CEPH_RELEASE: &str = "18.2.7";
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct SimOsd {
@@ -124,7 +124,7 @@ const ELECTION_SHUTDOWN_SECS: u64 = 6;
 
 impl SimCeph {
     /// Returns when the next down OSD will be marked out, if any.
-    pub fn next_auto_out(&self) -> Option<Time> {
+    pub(crate) fn next_auto_out(&self) -> Option<Time> {
         self.osds.values().filter(|o| !o.up && o.r#in).filter_map(|o| self.auto_out_time(o)).min()
     }
 

@@ -34,7 +34,7 @@ impl SimCeph {
     }
 
     /// Returns how many PGs have this OSD in their acting set.
-    pub fn pg_count(&self, osd: OsdId) -> usize {
+    pub(crate) fn pg_count(&self, osd: OsdId) -> usize {
         self.pools.iter().flat_map(|placed| &placed.pgs).filter(|pg| pg.acting.contains(&osd)).count()
     }
 

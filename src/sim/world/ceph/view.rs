@@ -18,7 +18,7 @@ impl SimCluster {
     ///
     /// # Errors
     /// There is no Ceph, no monitor responds, or an election is in progress.
-    pub fn read_ceph(&self) -> Result<CephView, PortError> {
+    pub(crate) fn read_ceph(&self) -> Result<CephView, PortError> {
         let ceph = self.require_ceph()?;
         if ceph.quorum_was.is_empty() {
             return Err(PortError::TooSlow("no monitor answers".into()));

@@ -32,7 +32,7 @@ impl SimHaManager {
     }
 
     /// Returns whether the rules let a guest without failback stay on `node`, even if they prefer another node.
-    pub fn may_stay(&self, guest: GuestId, node: &NodeName) -> bool {
+    pub(crate) fn may_stay(&self, guest: GuestId, node: &NodeName) -> bool {
         let online = self.online_nodes();
         let listed = self.node_rule_of(guest).is_none_or(|rule| !rule.strict || rule.nodes.contains_key(node));
         let beside =
@@ -79,7 +79,7 @@ impl SimHaManager {
 
 impl SimCluster {
     /// Returns the candidate node with the fewest running guests. Ties are broken by name.
-    pub fn choose_ha_target(&self, guest: GuestId) -> Option<NodeName> {
+    pub(crate) fn choose_ha_target(&self, guest: GuestId) -> Option<NodeName> {
         self.least_loaded_node(guest, self.ha.candidate_nodes(guest))
     }
 
@@ -94,7 +94,7 @@ impl SimCluster {
     }
 
     /// Returns whether the scheduler also counts guests that HA does not manage, which depends on the master's release.
-    pub fn ha_counts_all_guests(&self) -> bool {
+    pub(crate) fn ha_counts_all_guests(&self) -> bool {
         let master = self.ha.master.as_ref().and_then(|master| self.nodes.get(master));
         let release = master.map_or("", |node| &node.version).split('.').map_while(|n| n.parse().ok());
         release.collect::<Vec<u32>>() >= COUNTS_ALL_SINCE.to_vec()

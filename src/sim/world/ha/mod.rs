@@ -86,7 +86,7 @@ pub enum SimHaServiceState {
 
 impl SimHaServiceState {
     /// Returns the CRM's name for this state.
-    pub fn crm_name(self) -> &'static str {
+    pub(crate) fn crm_name(self) -> &'static str {
         match self {
             Self::Started => "started",
             Self::Stopped => "stopped",
@@ -151,7 +151,7 @@ impl SimHaManager {
     }
 
     /// Returns a guest on `node` that a negative affinity rule keeps apart from `guest`.
-    pub fn conflicting_guest_on(&self, guest: GuestId, node: &NodeName) -> Option<GuestId> {
+    pub(crate) fn conflicting_guest_on(&self, guest: GuestId, node: &NodeName) -> Option<GuestId> {
         self.guest_rules
             .iter()
             .filter(|r| {
@@ -241,7 +241,7 @@ impl SimCluster {
     }
 
     /// Returns the guest's HA service id, such as `vm:101` or `ct:200`.
-    pub fn service_id(&self, guest: GuestId) -> String {
+    pub(crate) fn service_id(&self, guest: GuestId) -> String {
         match self.guests.get(&guest).map(|g| g.kind) {
             Some(GuestKind::Lxc) => format!("ct:{guest}"),
             _ => format!("vm:{guest}"),

@@ -7,7 +7,7 @@ use pitlane_model::time::{Time, age_at};
 
 use super::{SiteFile, SiteRenderer, incident_path, maintenance_path};
 
-pub fn render_maintenance_page(view: &SiteRenderer, work: &PublicMaintenance) -> SiteFile {
+pub(crate) fn render_maintenance_page(view: &SiteRenderer, work: &PublicMaintenance) -> SiteFile {
     let (words, latest) = (view.words, &work.latest);
     let main = html! {
         div.head { h1 { (words.maintenance_title(work)) } (view.render_maintenance_tag(work)) }
@@ -36,7 +36,7 @@ pub fn render_maintenance_page(view: &SiteRenderer, work: &PublicMaintenance) ->
     view.render_page_file(&maintenance_path(work), &words.maintenance_title(work), main)
 }
 
-pub fn render_incident_page(view: &SiteRenderer, incident: &StatusIncident) -> SiteFile {
+pub(crate) fn render_incident_page(view: &SiteRenderer, incident: &StatusIncident) -> SiteFile {
     let title = view.words.post_title(incident.latest);
     let main = html! {
         div.head { h1 { (title) } (view.render_incident_tag(incident)) }

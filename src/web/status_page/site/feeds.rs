@@ -21,7 +21,7 @@ struct FeedEntry {
     text: String,
 }
 
-pub fn render_atom_feed(view: &SiteRenderer) -> String {
+pub(crate) fn render_atom_feed(view: &SiteRenderer) -> String {
     let provider = &view.site.settings.provider;
     // A `tag:` URI allows only the host before its date, so port and path go after the date.
     let (host, rest) =
@@ -77,7 +77,7 @@ fn collect_feed_entries(view: &SiteRenderer) -> Vec<FeedEntry> {
     all
 }
 
-pub fn render_maintenance_calendar(view: &SiteRenderer, works: &[PublicMaintenance]) -> String {
+pub(crate) fn render_maintenance_calendar(view: &SiteRenderer, works: &[PublicMaintenance]) -> String {
     let settings = &view.site.settings;
     let event = |work: &PublicMaintenance| CalendarEvent {
         case: work.case,
@@ -92,7 +92,7 @@ pub fn render_maintenance_calendar(view: &SiteRenderer, works: &[PublicMaintenan
     icalendar::render_icalendar(&settings.provider, &works.iter().map(event).collect::<Vec<_>>())
 }
 
-pub fn render_status_badge(view: &SiteRenderer) -> String {
+pub(crate) fn render_status_badge(view: &SiteRenderer) -> String {
     let level = view.site.service_level(None);
     let colour = match level {
         Level::Works => "#0d6b45",

@@ -14,7 +14,7 @@ const HISTORY_DAYS: usize = 60;
 const POSTS_SHOWN: usize = 3;
 const PAST_SHOWN: usize = 5;
 
-pub fn render_front_page(view: &SiteRenderer) -> SiteFile {
+pub(crate) fn render_front_page(view: &SiteRenderer) -> SiteFile {
     let SiteRenderer { site, words, now, .. } = *view;
     let (level, past) = (site.service_level(None), history::collect_past_events(view));
     let main = html! {

@@ -8,7 +8,7 @@ use pitlane_model::time::{Time, age_at};
 use super::{SiteFile, SiteRenderer, incident_path, maintenance_path};
 
 /// A maintenance or an incident that is over.
-pub struct PastEvent {
+pub(crate) struct PastEvent {
     at: Time,
     month: Date,
     path: String,
@@ -17,7 +17,7 @@ pub struct PastEvent {
 }
 
 /// Returns the events newest first.
-pub fn collect_past_events(view: &SiteRenderer) -> Vec<PastEvent> {
+pub(crate) fn collect_past_events(view: &SiteRenderer) -> Vec<PastEvent> {
     let (words, language) = (view.words, view.words.language);
     let event = |at, path, title, how: String| {
         let date = words.time_zone().to_datetime(at).date();
@@ -50,14 +50,14 @@ pub fn collect_past_events(view: &SiteRenderer) -> Vec<PastEvent> {
     all
 }
 
-pub fn render_event_list(events: &[PastEvent], root: &str) -> Markup {
+pub(crate) fn render_event_list(events: &[PastEvent], root: &str) -> Markup {
     html! { ul.list { @for event in events {
         li { b { a href={ (root) (event.path) } { (event.title) } } br; small { (event.summary) } }
     } } }
 }
 
 /// Renders one page per month, and an index that shows the newest month and links to the others.
-pub fn render_history_pages(view: &SiteRenderer) -> Vec<SiteFile> {
+pub(crate) fn render_history_pages(view: &SiteRenderer) -> Vec<SiteFile> {
     let (past, title) = (collect_past_events(view), view.translate_key("status.history"));
     let months: Vec<&[PastEvent]> = past.chunk_by(|a, b| a.month == b.month).collect();
     let name = |events: &[PastEvent]| view.words.language.format_month(events[0].month);

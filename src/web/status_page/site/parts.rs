@@ -16,7 +16,7 @@ const STEPS: [MaintenanceStage; 5] = [
     MaintenanceStage::Done,
 ];
 
-pub fn level_mark(level: Level) -> StatusMark {
+pub(crate) fn level_mark(level: Level) -> StatusMark {
     match level {
         Level::Works => StatusMark::Good,
         Level::Watching | Level::Maintenance => StatusMark::Working,
@@ -27,7 +27,7 @@ pub fn level_mark(level: Level) -> StatusMark {
 
 impl SiteRenderer<'_> {
     /// Shows when the page was rendered and when the next update is due, so that a reader can recognize a stale copy.
-    pub fn render_freshness(&self, promise: Option<PromisedUpdate>) -> Markup {
+    pub(crate) fn render_freshness(&self, promise: Option<PromisedUpdate>) -> Markup {
         let language = self.words.language;
         let updated = language
             .render_text("status.updated", &[("time", &language.format_date_time(self.now, self.words.time_zone()))]);
@@ -41,7 +41,7 @@ impl SiteRenderer<'_> {
     }
 
     /// A skipped step gets no tick; urgent work, for example, is never announced.
-    pub fn render_progress_steps(&self, work: &PublicMaintenance) -> Markup {
+    pub(crate) fn render_progress_steps(&self, work: &PublicMaintenance) -> Markup {
         let stage = work.latest.stage;
         let reached = |step| work.updates().any(|update| update.stage == step);
         let here = STEPS.iter().position(|step| *step == stage);
@@ -53,13 +53,13 @@ impl SiteRenderer<'_> {
     }
 
     /// The expected end, unless it is unknown or the promised update is overdue.
-    pub fn expected_end(&self, work: &PublicMaintenance) -> Option<Time> {
+    pub(crate) fn expected_end(&self, work: &PublicMaintenance) -> Option<Time> {
         let late = PromisedUpdate::for_maintenance(work, self.now).is_some_and(|promise| promise.late);
         let unknown = work.latest.stage.is_under_way() && work.latest.eta == EtaStatus::Unknown;
         (!late && !unknown).then_some(work.latest.ends)
     }
 
-    pub fn render_maintenance_tag(&self, work: &PublicMaintenance) -> Markup {
+    pub(crate) fn render_maintenance_tag(&self, work: &PublicMaintenance) -> Markup {
         match work.latest.stage {
             stage if stage.is_under_way() => {
                 self.render_eta_tag(self.expected_end(work).map_or(EtaStatus::Unknown, |_| work.latest.eta))
@@ -69,7 +69,7 @@ impl SiteRenderer<'_> {
         }
     }
 
-    pub fn render_incident_tag(&self, incident: &StatusIncident) -> Markup {
+    pub(crate) fn render_incident_tag(&self, incident: &StatusIncident) -> Markup {
         match incident.latest.service_level() {
             level @ (Level::Works | Level::Watching) => {
                 level_mark(level).render_tag(&self.words.progress_label(incident.latest.progress))
@@ -87,7 +87,7 @@ impl SiteRenderer<'_> {
     }
 
     /// Shows the expected end of an open incident, and who leads the shift.
-    pub fn render_incident_outlook(&self, incident: &StatusIncident) -> Markup {
+    pub(crate) fn render_incident_outlook(&self, incident: &StatusIncident) -> Markup {
         html! { p.whole {
             @if incident.latest.service_level() > Level::Watching { b { (self.words.describe_end(incident.expected_end(self.now), self.now)) } " " }
             @if let Some(lead) = self.site.shift_lead(self.now) { (self.words.describe_lead(lead)) }
@@ -95,7 +95,7 @@ impl SiteRenderer<'_> {
     }
 
     /// Renders at most `max` posts, newest first.
-    pub fn render_posts(&self, posts: &[&StatusPost], max: usize) -> Markup {
+    pub(crate) fn render_posts(&self, posts: &[&StatusPost], max: usize) -> Markup {
         html! { ol.list.whole { @for post in posts.iter().rev().take(max) { li {
             small {
                 (self.page_layout().render_moment(post.at)) " · " (self.words.progress_label(post.progress))

@@ -13,7 +13,7 @@ use super::{SiteFile, SiteRenderer, incident_path, maintenance_path};
 /// The same list limit as in Statuspage's API.
 const LISTED_MAX: usize = 50;
 
-pub fn render_statuspage_files(view: &SiteRenderer) -> Vec<SiteFile> {
+pub(crate) fn render_statuspage_files(view: &SiteRenderer) -> Vec<SiteFile> {
     let (site, provider) = (view.site, &view.site.settings.provider);
     let components = components_json(view);
     let of_incident = |one: &StatusIncident| incident_json(view, one, &components);
@@ -50,7 +50,7 @@ pub fn render_statuspage_files(view: &SiteRenderer) -> Vec<SiteFile> {
     files.into_iter().map(|(name, json)| (format!("api/v2/{name}.json"), json.to_string())).collect()
 }
 
-pub fn maintenance_status(stage: MaintenanceStage) -> &'static str {
+pub(crate) fn maintenance_status(stage: MaintenanceStage) -> &'static str {
     match stage {
         MaintenanceStage::Announced | MaintenanceStage::Postponed => "scheduled",
         MaintenanceStage::Moving | MaintenanceStage::Working => "in_progress",

@@ -23,7 +23,7 @@ use pitlane_ports::{ArchivePort, CommitError, IngestCounts, StorePort};
 use super::after_noon;
 
 #[derive(Default)]
-pub struct FakeWebStore {
+pub(crate) struct FakeWebStore {
     requests: Mutex<Vec<OperatorRequest>>,
     /// Overrides the phase of case 7, which is `HandedOver` by default.
     pub(super) phase: Mutex<Option<Phase>>,
@@ -61,7 +61,7 @@ impl FakeWebStore {
         case
     }
 
-    pub fn stored_requests(&self) -> Vec<OperatorRequest> {
+    pub(crate) fn stored_requests(&self) -> Vec<OperatorRequest> {
         self.requests.lock().expect("no test panics holding it").clone()
     }
 }
