@@ -33,21 +33,8 @@ impl DrainClearance {
         (verdict.is_clear() && verdict.node == plan.node && approved).then_some(Self { plan, at: verdict.at, approval })
     }
 
-    /// A clearance for a new plan that was approved while the node was already being drained.
-    pub(crate) fn with_approved_plan(&self, plan: Plan, approval: PlanApproval) -> Option<Self> {
-        (approval.hash == plan.approval_hash() && plan.node == self.plan.node).then_some(Self {
-            plan,
-            at: approval.at,
-            approval: Some(approval),
-        })
-    }
-
     pub fn plan(&self) -> &Plan {
         &self.plan
-    }
-
-    pub fn approval(&self) -> Option<&PlanApproval> {
-        self.approval.as_ref()
     }
 }
 
@@ -71,10 +58,6 @@ impl DrainedProof {
     pub fn from_observations(first: EmptyObservation, second: EmptyObservation) -> Option<Self> {
         let apart = second.at > first.at && age_at(second.at, first.at) >= EMPTY_APART_MIN;
         (apart && !first.members.is_empty() && !second.members.is_empty()).then_some(Self { first, second })
-    }
-
-    pub(crate) fn proved_at(&self) -> Time {
-        self.second.at
     }
 }
 
@@ -129,33 +112,5 @@ impl TryFrom<StoredSettled> for SettledProof {
 impl From<SettledProof> for StoredSettled {
     fn from(settled: SettledProof) -> Self {
         Self { owed: settled.owed }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn test_plan(node: &str, maintenance: bool) -> Plan {
-        let json = serde_json::json!({
-            "node": node, "maintenance": maintenance, "noout": null, "moves": [], "ha": {}, "stops": {}, "stays": {},
-            "warnings": [],
-        });
-        serde_json::from_value(json).expect("a plan")
-    }
-
-    fn approval_for(of: &Plan) -> PlanApproval {
-        let at = "2026-03-01T10:00:00Z".parse().expect("a time");
-        PlanApproval { by: "alice".into(), at, hash: of.approval_hash(), second: None }
-    }
-
-    #[test]
-    fn a_clearance_is_renewed_only_for_the_plan_that_was_approved_and_only_for_its_node() {
-        let (first, second, elsewhere) = (test_plan("pve2", false), test_plan("pve2", true), test_plan("pve3", true));
-        let cleared = DrainClearance { at: approval_for(&first).at, plan: first, approval: None };
-        let renewed = |plan: &Plan, approved: &Plan| cleared.with_approved_plan(plan.clone(), approval_for(approved));
-        assert_eq!(renewed(&second, &second).map(|new| new.plan), Some(second.clone()));
-        assert_eq!(renewed(&second, &elsewhere), None, "another plan was approved");
-        assert_eq!(renewed(&elsewhere, &elsewhere), None, "another node");
     }
 }

@@ -193,6 +193,7 @@ impl ServiceMetrics {
     }
 
     /// All metrics in Prometheus's text format.
+    #[cfg(test)]
     pub(crate) fn encode_text(&self) -> String {
         prometheus::TextEncoder::new().encode_to_string(&self.registry.gather()).unwrap_or_default()
     }

@@ -35,7 +35,6 @@ mod work_orders;
 pub use error::StoreError;
 pub use hash_chain::JournalHead;
 pub use inspect::InspectionReport;
-pub(crate) use postgres::validate_postgres_url;
 pub use postgres::{
     ImportedCluster, LEASE_DURATION, PostgresBudgets, PostgresFleet, PostgresLeases, PostgresOptions, PostgresStore,
 };

@@ -61,10 +61,6 @@ impl RateEstimate {
     pub(crate) const fn from_default(value: u64) -> Self {
         Self { value, rests_on: 0 }
     }
-
-    pub(crate) fn is_measured(&self) -> bool {
-        self.rests_on > 0
-    }
 }
 
 /// How fast guests move in one cluster.

@@ -34,8 +34,8 @@ fn live_migration(n: u32, from: u64, mib: u64) -> MeasuredMigration {
 fn without_measurements_there_are_defaults_and_they_say_so() {
     let none = MigrationRates::from_measurements(&[], at_second(0));
     assert_eq!(
-        (none.forecast_basis(), none.stream.value, none.stream.is_measured()),
-        (ForecastBasis::Default, STREAM_DEFAULT, false)
+        (none.forecast_basis(), none.stream.value, none.stream.rests_on),
+        (ForecastBasis::Default, STREAM_DEFAULT, 0)
     );
 }
 

@@ -382,11 +382,13 @@ pub struct PackingRules {
 /// How an amount of memory is written in the configuration, which is read as bytes.
 #[derive(JsonSchema)]
 #[schemars(inline, extend("format" = "size", "examples" = ["2GiB"]))]
+#[expect(dead_code, reason = "only its schema is used")]
 pub(crate) struct SizeText(pub String);
 
 /// How the speed of a network is written in the configuration, which is read as bytes per second.
 #[derive(JsonSchema)]
 #[schemars(inline, extend("format" = "mbps"))]
+#[expect(dead_code, reason = "only its schema is used")]
 pub(crate) struct Mbps(pub u32);
 
 impl PackingRules {

@@ -27,7 +27,6 @@ pub use self::backups::{BackupProblem, ReplicationProblem};
 pub use self::down_cause::GuestDownCause;
 pub use self::reasons::Wait;
 pub use self::remedy_parts::retry_command;
-pub(crate) use self::resolved_by::ResolvedBy;
 pub use self::source::ReadingSource;
 use crate::ids::NodeName;
 use crate::seen::{PortError, UnseenReason};

@@ -4,7 +4,8 @@ use std::fmt;
 use serde::Deserialize;
 use serde::de::value::MapDeserializer;
 
-use super::{ReadingSource, ResolvedBy, Wait, retry_command};
+use super::resolved_by::ResolvedBy;
+use super::{ReadingSource, Wait, retry_command};
 use crate::ids::{CaseId, GuestId};
 use crate::seen::UnseenReason;
 

@@ -193,6 +193,7 @@ impl SimClusterBuilder {
         self
     }
 
+    #[cfg(test)]
     pub(crate) fn with_qdevice(mut self, votes: u32) -> Self {
         self.world.qdevice = votes;
         self

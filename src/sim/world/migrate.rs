@@ -126,6 +126,7 @@ impl SimCluster {
     }
 
     /// Starts a replication run, which holds the guest's migration lock for `secs` seconds.
+    #[cfg(test)]
     pub(crate) fn human_starts_replication(&mut self, guest: GuestId, secs: u64) {
         let until = self.secs_from_now(secs);
         if let Some(g) = self.guests.get_mut(&guest) {

@@ -67,15 +67,3 @@ pub fn alert_episode(fault: &FaultKey, starts: Time, ends: Option<Time>) -> Aler
         ends_at: ends,
     }
 }
-
-/// Returns `times` ended episodes, the first starting at `from`. Each lasts `on` seconds, with `off` seconds between
-/// them.
-pub(crate) fn flapping_episodes(fault: &FaultKey, from: Time, times: u32, on: u64, off: u64) -> Vec<AlertEpisode> {
-    let second = |n: u64| pitlane_model::time::time_after(from, std::time::Duration::from_secs(n));
-    (0..u64::from(times))
-        .map(|n| {
-            let starts = n * (on + off);
-            alert_episode(fault, second(starts), Some(second(starts + on)))
-        })
-        .collect()
-}

@@ -46,6 +46,7 @@ impl SimTicketSystem {
     }
 
     /// Returns the case's latest work order.
+    #[cfg(test)]
     pub(crate) fn latest_order(&self, case: CaseId) -> Option<&SimWorkOrder> {
         self.find_latest_order(case).map(|(_, order)| order)
     }

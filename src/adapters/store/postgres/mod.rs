@@ -24,5 +24,4 @@ pub use cluster::PostgresStore;
 pub use fleet::PostgresFleet;
 pub use import::ImportedCluster;
 pub use lease::PostgresLeases;
-pub(crate) use settings::validate_postgres_url;
 pub use settings::{LEASE_DURATION, PostgresOptions};

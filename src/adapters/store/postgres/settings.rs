@@ -48,14 +48,6 @@ pub(super) struct ConnectOptions {
     pub(super) tls: Option<Arc<ClientConfig>>,
 }
 
-/// Checks that `url` is a usable database address.
-///
-/// # Errors
-/// The message says what to write instead.
-pub(crate) fn validate_postgres_url(url: &str) -> Result<(), StoreError> {
-    parse_database_url(url).map(drop)
-}
-
 pub(super) fn build_connect_options(settings: &PostgresOptions) -> Result<ConnectOptions, StoreError> {
     let (mut config, address) = parse_database_url(&settings.url)?;
     if let Some(password) = &settings.password {
@@ -223,7 +215,7 @@ mod tests {
             ("host=db dbname=pitlane sslmode=disable", "in the clear"),
             ("postgres://pitlane@db/pitlane?sslcrl=/crl.pem", "sslcrl cannot be honoured"),
         ] {
-            let error = validate_postgres_url(url).expect_err(url).to_string();
+            let error = parse_database_url(url).map(drop).expect_err(url).to_string();
             assert!(error.contains(want) && !error.contains("secret"), "{url}: {error}");
         }
         for (url, want) in [

@@ -88,6 +88,7 @@ impl SimCluster {
     }
 
     /// Every manager daemon stops, and none comes back.
+    #[cfg(test)]
     pub(crate) fn stop_all_mgrs(&mut self) {
         if let Some(ceph) = &mut self.ceph {
             ceph.mgrs.clear();
