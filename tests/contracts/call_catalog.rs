@@ -118,9 +118,9 @@ fn every_listed_proxmox_call_is_used() {
 
 #[test]
 fn no_code_calls_proxmox_outside_the_list() {
-    let makers = files_containing(&["Call::get(", "Call::on_node(", "Call::<", "Method::"], |name| {
-        name.starts_with("src/adapters/pve/")
-    });
+    // `Method::` needs the character before it, or `MoveMethod::` would match.
+    let building = ["Call::new(", "Call::get(", "Call::on_node(", "Call::<", " Method::", "(Method::", ":Method::"];
+    let makers = files_containing(&building, |name| name.starts_with("src/adapters/pve/"));
     assert_eq!(makers, string_set(&["src/adapters/pve/calls.rs", "src/adapters/pve/request.rs"]));
     // The API's path and token header appear only where requests are built and in the call list, apart from the
     // simulation and the demo.

@@ -140,6 +140,10 @@ fn deciding_is_pure() {
     let mut violations = Vec::new();
     for layer in PURE_LAYERS {
         for path in find_files(&repo_root().join("src").join(layer), &[".rs"]) {
+            // Unit tests may use randomness, in a file of their own as well as inline.
+            if path.ends_with("tests.rs") {
+                continue;
+            }
             // `IpAddr` is a plain value and is allowed, unlike the rest of `std::net`.
             let text = production_code(&read_file(&path)).replace("std::net::IpAddr", "std::IpAddr");
             for word in forbidden {
