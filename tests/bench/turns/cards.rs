@@ -79,9 +79,11 @@ fn generate_catalog(cluster: &ClusterSnapshot, now: Time) -> RecoveryCatalog {
     let guests = cluster.guests.iter().map(|(id, row)| (*id, generate_guest(*id, row, now))).collect();
     let mut catalog = RecoveryCatalog { guests, ..RecoveryCatalog::default() };
     let setup = &mut catalog.cluster;
-    for (name, shared) in [("local-lvm", false), ("ceph-vm", true)] {
-        let content = ["images", "rootdir"].map(String::from).into();
-        setup.stores.insert(name.to_owned(), StorageDefinition { shared, content, ..StorageDefinition::default() });
+    for (name, kind, shared) in [("local-lvm", "lvmthin", false), ("ceph-vm", "rbd", true)] {
+        let (kind, content) = (kind.to_owned(), ["images", "rootdir"].map(String::from).into());
+        setup
+            .stores
+            .insert(name.to_owned(), StorageDefinition { kind, shared, content, ..StorageDefinition::default() });
     }
     let backups = Seen::known(Vec::new(), now);
     setup.stores.insert("backup".to_owned(), StorageDefinition { shared: true, backups, ..Default::default() });

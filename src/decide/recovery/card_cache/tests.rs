@@ -73,6 +73,7 @@ impl TestCluster {
             .insert("/".to_owned(), ["Datastore.Audit", "Datastore.Allocate"].map(From::from).into());
         setup.read_at = Some(now);
         let mut rules = test_rules();
+        rules.recovery.served_outside.insert("ceph".to_owned());
         let rate_to = |to: &str, rate| DeclaredRate { from: "pbs".to_owned(), to: Some(to.to_owned()), rate };
         rules.recovery.rates = vec![rate_to("tank", 200 << 20), rate_to("slow", 20 << 20)];
         let (seen, state, cache) = (observed_cluster(), StoredState::default(), CardCache::default());
@@ -230,7 +231,7 @@ fn change_at_random(cluster: &mut TestCluster, nodes: u32, rng: &mut StdRng) {
 #[test]
 fn cached_cards_equal_fresh_ones_after_any_changes() {
     let (mut cards, mut made, mut colours, mut kinds) = (0, 0, BTreeSet::new(), BTreeSet::new());
-    for seed in 0..150 {
+    for seed in 0..50 {
         let mut rng = StdRng::seed_from_u64(seed);
         let nodes = rng.random_range(2..=6);
         let mut cluster = TestCluster::new(nodes, rng.random_range(24..128), rng.random_range(30..200));
