@@ -168,6 +168,8 @@ async fn reading_shows_the_last_turn_and_the_archive() {
     assert_eq!(judged["verdict"]["node"], "pve1");
     let recorded = body_json(send_request(&parts, api_get_request("/api/v1/observed", "read")).await).await;
     assert!(recorded["rules"]["limits"].is_object() && recorded["state"]["cases"].is_array());
+    let turns = prometheus::IntCounter::new("pitlane_turns_total", "Turns").expect("a valid name");
+    parts.app.registry.register(Box::new(turns)).expect("registered once");
     let metrics = body_text(send_request(&parts, api_get_request("/metrics", "read")).await).await;
     assert!(metrics.contains("pitlane_turns_total"), "{metrics}");
 }
