@@ -1,12 +1,12 @@
-//! pitlane takes a sick Proxmox VE node off the track, gets it serviced, and puts it back.
+//! pitlane takes a faulty Proxmox VE node out of service, gets it repaired, and puts it back.
 //!
-//! Each layer is a crate of its own. This one puts them together: [`service`] is the running program, and [`demo`] runs it
-//! in front of a simulated cluster. See `docs/ARCHITECTURE.md`.
+//! Each layer is a crate of its own. This one puts them together: [`service`] is the running program, and [`demo`] runs
+//! it in front of a simulated cluster. See `docs/ARCHITECTURE.md`.
 
 pub mod demo;
 pub mod service;
 
-// For the integration tests, benchmarks and fuzz targets.
+// These exports are for the integration tests, benchmarks and fuzz targets.
 pub use pitlane_adapters as adapters;
 pub use pitlane_cli as cli;
 pub use pitlane_config as config;

@@ -14,12 +14,12 @@ use rustix::process::{Pid, Signal, kill_process_group};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWriteExt};
 use tokio::process::{ChildStdin, Command};
 
-/// The `CHILD_PATH` for child processes. Ours may be anything, and a tool must not depend on it.
+/// The `PATH` for child processes. It is fixed, so that no program depends on the `PATH` that pitlane was started with.
 const CHILD_PATH: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
 /// The wrapper that kills the program after its limit, even if pitlane is gone.
 const TIMEOUT_PROGRAM: &str = "timeout";
-/// `timeout` fires this much later than our own deadline.
+/// The `timeout` wrapper kills the program this much later than pitlane's own deadline.
 const TIMEOUT_GRACE: Duration = Duration::from_secs(1);
 /// `timeout` exits with 126 if the program cannot be executed, and with 127 if it is not found.
 const EXIT_NOT_EXECUTABLE: i32 = 126;
@@ -65,15 +65,15 @@ pub enum ChildError {
 ///
 /// # Errors
 /// After [`ChildError::TooSlow`] and [`ChildError::TooLarge`], the program may still have had its effect.
-pub(crate) async fn run_child(run: ChildInvocation<'_>) -> Result<ChildOutput, ChildError> {
+pub(crate) async fn run_child(invocation: ChildInvocation<'_>) -> Result<ChildOutput, ChildError> {
     let mut child = Command::new(TIMEOUT_PROGRAM)
-        .args(["--signal=KILL", &(run.limit + TIMEOUT_GRACE).as_secs_f64().to_string()])
-        .arg(run.program)
-        .args(&run.args)
+        .args(["--signal=KILL", &(invocation.limit + TIMEOUT_GRACE).as_secs_f64().to_string()])
+        .arg(invocation.program)
+        .args(&invocation.args)
         .env_clear()
         .env("PATH", CHILD_PATH)
         .env("LC_ALL", "C")
-        .stdin(if run.input.is_empty() { Stdio::null() } else { Stdio::piped() })
+        .stdin(if invocation.input.is_empty() { Stdio::null() } else { Stdio::piped() })
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())
         .process_group(0)
@@ -88,16 +88,18 @@ pub(crate) async fn run_child(run: ChildInvocation<'_>) -> Result<ChildOutput, C
     let err = child.stderr.take().expect("stderr is piped, see above");
     let stdin = child.stdin.take();
     let to_the_end = async {
-        let read_both =
-            async { tokio::try_join!(read_limited(out, run.output_max), read_limited(err, run.output_max / 10)) };
-        let (both, ()) = tokio::join!(read_both, write_stdin(stdin, run.input));
+        let read_both = async {
+            tokio::try_join!(read_limited(out, invocation.output_max), read_limited(err, invocation.output_max / 10))
+        };
+        let (both, ()) = tokio::join!(read_both, write_stdin(stdin, invocation.input));
         let (stdout, stderr) = both?;
         // Reap the child only here: until then, no other process can reuse the group's ID.
         let status = child.wait().await.map_err(ChildError::Read)?;
         Ok((status, stdout, stderr))
     };
-    let (status, stdout, stderr) =
-        tokio::time::timeout(run.limit, to_the_end).await.map_err(|_| ChildError::TooSlow { limit: run.limit })??;
+    let (status, stdout, stderr) = tokio::time::timeout(invocation.limit, to_the_end)
+        .await
+        .map_err(|_| ChildError::TooSlow { limit: invocation.limit })??;
     group.disarm();
     let rc = status.code().ok_or(ChildError::Killed)?;
     match rc {
@@ -105,30 +107,30 @@ pub(crate) async fn run_child(run: ChildInvocation<'_>) -> Result<ChildOutput, C
         EXIT_NOT_FOUND | EXIT_NOT_EXECUTABLE if !stderr.starts_with("timeout: ") => {
             Ok(ChildOutput { rc, stdout, stderr })
         }
-        EXIT_NOT_FOUND => Err(ChildError::Missing { program: run.program.clone() }),
+        EXIT_NOT_FOUND => Err(ChildError::Missing { program: invocation.program.clone() }),
         EXIT_NOT_EXECUTABLE => {
             let source = io::Error::other(last_error_line(&stderr));
-            Err(ChildError::Start { program: run.program.clone(), source })
+            Err(ChildError::Start { program: invocation.program.clone(), source })
         }
         _ => Ok(ChildOutput { rc, stdout, stderr }),
     }
 }
 
-async fn read_limited(from: impl AsyncRead + Unpin, max: usize) -> Result<String, ChildError> {
+async fn read_limited(reader: impl AsyncRead + Unpin, max_bytes: usize) -> Result<String, ChildError> {
     let mut bytes = Vec::new();
-    let one_more = max as u64 + 1;
-    from.take(one_more).read_to_end(&mut bytes).await.map_err(ChildError::Read)?;
-    if bytes.len() > max {
-        return Err(ChildError::TooLarge { max });
+    let one_more = max_bytes as u64 + 1;
+    reader.take(one_more).read_to_end(&mut bytes).await.map_err(ChildError::Read)?;
+    if bytes.len() > max_bytes {
+        return Err(ChildError::TooLarge { max: max_bytes });
     }
     Ok(String::from_utf8_lossy(&bytes).into_owned())
 }
 
 /// Writes the input and closes stdin. A write error is ignored, because the program's output shows why it stopped
 /// reading.
-async fn write_stdin(to: Option<ChildStdin>, input: &str) {
-    if let Some(mut to) = to {
-        let _ = to.write_all(input.as_bytes()).await;
+async fn write_stdin(stdin: Option<ChildStdin>, input: &str) {
+    if let Some(mut stdin) = stdin {
+        let _ = stdin.write_all(input.as_bytes()).await;
     }
 }
 
@@ -211,7 +213,7 @@ mod tests {
         assert!(matches!(end, Err(ChildError::TooSlow { .. })), "{end:?}");
         assert!(began.elapsed() < Duration::from_secs(10));
         wait_for_exit(&file).await;
-        // It is also killed when the future is dropped.
+        // The process group is also killed when the future is dropped.
         let mut dropped = Box::pin(run_with_small_output(shell_invocation(&script, Duration::from_secs(1000))));
         while !file.exists() {
             assert!(began.elapsed() < Duration::from_secs(30), "the script has not started");
@@ -246,7 +248,7 @@ mod tests {
         }
     }
 
-    /// A zombie counts as dead, because its new parent will reap it.
+    /// A zombie process counts as dead, because its new parent will reap it.
     fn is_alive(pid: i32) -> bool {
         std::fs::read_to_string(format!("/proc/{pid}/stat"))
             .is_ok_and(|stat| !stat.rsplit(") ").next().is_some_and(|rest| rest.starts_with('Z')))

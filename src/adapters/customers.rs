@@ -9,7 +9,7 @@ use pitlane_net::http::{HttpAuth, HttpClient, HttpClientSettings, HttpSetupError
 use pitlane_net::tls::TlsTrust;
 use reqwest::Method;
 
-/// Shorter than the deadline of an observation.
+/// The deadline for fetching the customer list. It is shorter than the deadline of an observation.
 const DEADLINE: Duration = Duration::from_secs(8);
 
 pub struct CustomerListClient {

@@ -27,7 +27,7 @@ pub fn list_calls() -> Vec<ExternalCall> {
         bmc::list_calls(),
         sensors::list_calls(),
         alertmanager::AlertmanagerCall::list_calls(),
-        tickets::list_calls(),
+        tickets::list_ticket_system_calls(),
         notify::list_calls(),
         status_page::list_calls(),
         customers::list_calls(),

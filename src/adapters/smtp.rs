@@ -33,8 +33,8 @@ use sha2::{Digest, Sha256};
 
 use crate::text::{sanitize_line, sanitize_multiline};
 
-/// The timeout for sending one mail, from connecting to the last reply. Shorter than the deadlines of the delivery and
-/// of the loop.
+/// The timeout for sending one mail, from connecting to the last reply. It is shorter than the deadlines for delivering
+/// a notice and for a step of the main loop.
 const SEND_TIMEOUT: Duration = Duration::from_secs(45);
 /// The timeout for `QUIT`. It is short because the result does not affect delivery.
 const QUIT_TIMEOUT: Duration = Duration::from_secs(1);
@@ -176,9 +176,9 @@ impl SmtpClient {
     ///
     /// # Errors
     /// [`SmtpError::AllRefused`] if every recipient was refused. After any other error, retry with the same key.
-    pub(crate) async fn send(&self, letter: &OutgoingMail<'_>) -> Result<Vec<RefusedRecipient>, SmtpError> {
-        let id = self.message_id(letter.key);
-        let text = self.format_message(letter, &id)?;
+    pub(crate) async fn send(&self, mail: &OutgoingMail<'_>) -> Result<Vec<RefusedRecipient>, SmtpError> {
+        let id = self.message_id(mail.key);
+        let text = self.format_message(mail, &id)?;
         self.deliver_message(id, &self.to, text).await
     }
 
@@ -188,44 +188,45 @@ impl SmtpClient {
     /// As for [`Self::send`].
     pub(crate) async fn send_with_calendar(
         &self,
-        letter: &OutgoingMail<'_>,
-        to: &str,
+        mail: &OutgoingMail<'_>,
+        recipient: &str,
         reply_to: &str,
         calendar: &str,
     ) -> Result<(), SmtpError> {
-        let (id, to) = (self.message_id(letter.key), [parse_mailbox(to)?]);
+        let (id, recipient) = (self.message_id(mail.key), [parse_mailbox(recipient)?]);
         let kind = ContentType::parse("text/calendar; charset=utf-8").map_err(message_build_error)?;
         let file = Attachment::new("maintenance.ics".to_owned()).body(calendar.to_owned(), kind);
-        let parts = MultiPart::mixed().singlepart(SinglePart::plain(sanitize_multiline(letter.body))).singlepart(file);
-        let message = self.build_headers(letter, &id, &to).reply_to(parse_mailbox(reply_to)?).multipart(parts);
-        self.deliver_message(id, &to, message.map_err(message_build_error)?.formatted()).await.map(drop)
+        let parts = MultiPart::mixed().singlepart(SinglePart::plain(sanitize_multiline(mail.body))).singlepart(file);
+        let message = self.build_headers(mail, &id, &recipient).reply_to(parse_mailbox(reply_to)?).multipart(parts);
+        self.deliver_message(id, &recipient, message.map_err(message_build_error)?.formatted()).await.map(drop)
     }
 
     async fn deliver_message(
         &self,
-        id: String,
+        message_id: String,
         to: &[Mailbox],
-        text: Vec<u8>,
+        raw_message: Vec<u8>,
     ) -> Result<Vec<RefusedRecipient>, SmtpError> {
-        let mut reached = self.recipients_reached(&id);
+        let mut reached = self.recipients_who_accepted(&message_id);
         let recipients: Vec<Address> =
             to.iter().map(|to| to.email.clone()).filter(|to| !reached.contains(to)).collect();
-        let (mut connection, answers) = tokio::time::timeout(self.limit, self.run_smtp_session(&recipients, &text))
-            .await
-            .map_err(|_| SmtpError::TooSlow(self.limit))??;
+        let (mut connection, answers) =
+            tokio::time::timeout(self.limit, self.run_smtp_session(&recipients, &raw_message))
+                .await
+                .map_err(|_| SmtpError::TooSlow(self.limit))??;
         let _ = tokio::time::timeout(QUIT_TIMEOUT, connection.quit()).await;
         reached.extend(answers.accepted);
         let reasons = |all: &BTreeMap<Address, String>| {
             all.iter().map(|(who, why)| format!("{who}: {why}")).collect::<Vec<_>>().join("; ")
         };
         if !answers.deferred.is_empty() {
-            self.save_partial_delivery(id, reached);
+            self.save_partial_delivery(message_id, reached);
             return Err(SmtpError::SomeDeferred(reasons(&answers.deferred)));
         }
         if reached.is_empty() {
             return Err(SmtpError::AllRefused(reasons(&answers.refused)));
         }
-        self.clear_partial_delivery(&id);
+        self.clear_partial_delivery(&message_id);
         let missed = answers.refused.into_iter().map(|(who, why)| RefusedRecipient { who: who.to_string(), why });
         Ok(missed.collect())
     }
@@ -238,28 +239,28 @@ impl SmtpClient {
         format!("<pitlane.{hex}@{}>", self.from.email.domain())
     }
 
-    fn format_message(&self, letter: &OutgoingMail<'_>, id: &str) -> Result<Vec<u8>, SmtpError> {
-        let message = self.build_headers(letter, id, &self.to).header(ContentType::TEXT_PLAIN);
-        Ok(message.body(sanitize_multiline(letter.body)).map_err(message_build_error)?.formatted())
+    fn format_message(&self, mail: &OutgoingMail<'_>, id: &str) -> Result<Vec<u8>, SmtpError> {
+        let message = self.build_headers(mail, id, &self.to).header(ContentType::TEXT_PLAIN);
+        Ok(message.body(sanitize_multiline(mail.body)).map_err(message_build_error)?.formatted())
     }
 
-    fn build_headers(&self, letter: &OutgoingMail<'_>, id: &str, to: &[Mailbox]) -> MessageBuilder {
+    fn build_headers(&self, mail: &OutgoingMail<'_>, id: &str, to: &[Mailbox]) -> MessageBuilder {
         // This header tells auto-responders (out of office, ticket systems) not to reply: RFC 3834.
         let automatic = raw_header("Auto-Submitted", "auto-generated");
         let mut message = Message::builder()
             .from(self.from.clone())
             .message_id(Some(id.to_owned()))
-            .date(SystemTime::from(letter.at).max(SystemTime::UNIX_EPOCH))
-            .subject(sanitize_line(letter.subject, SUBJECT_MAX))
+            .date(SystemTime::from(mail.at).max(SystemTime::UNIX_EPOCH))
+            .subject(sanitize_line(mail.subject, SUBJECT_MAX))
             .raw_header(automatic);
         for to in to {
             message = message.to(to.clone());
         }
-        if let Some(thread) = letter.thread.filter(|thread| *thread != letter.key) {
+        if let Some(thread) = mail.thread.filter(|thread| *thread != mail.key) {
             let root = self.message_id(thread);
             message = message.in_reply_to(root.clone()).references(root);
         }
-        if letter.important {
+        if mail.important {
             message = message.raw_header(raw_header("Importance", "high"));
         }
         message
@@ -268,7 +269,7 @@ impl SmtpClient {
     async fn run_smtp_session(
         &self,
         recipients: &[Address],
-        text: &[u8],
+        raw_message: &[u8],
     ) -> Result<(AsyncSmtpConnection, RecipientReplies), SmtpError> {
         let mut connection = self.connect_and_log_in().await?;
         let mail = Mail::new(Some(self.from.email.clone()), vec![]);
@@ -286,7 +287,7 @@ impl SmtpClient {
             return Ok((connection, answers));
         }
         connection.command(Data).await.map_err(|e| command_error(&e, "the text"))?;
-        match connection.message(text).await {
+        match connection.message(raw_message).await {
             Ok(_) => Ok((connection, answers)),
             Err(e) if e.status().is_some() => Err(command_error(&e, "the text")),
             Err(_) => Err(SmtpError::BrokenAfterText),
@@ -305,27 +306,27 @@ impl SmtpClient {
         self.partly_delivered.lock_ignoring_poison()
     }
 
-    fn recipients_reached(&self, id: &str) -> BTreeSet<Address> {
+    fn recipients_who_accepted(&self, message_id: &str) -> BTreeSet<Address> {
         self.lock_partly_delivered()
             .iter()
-            .find(|(known, _)| known == id)
+            .find(|(known, _)| known == message_id)
             .map(|(_, reached)| reached.clone())
             .unwrap_or_default()
     }
 
-    fn save_partial_delivery(&self, id: String, reached: BTreeSet<Address>) {
+    fn save_partial_delivery(&self, message_id: String, accepted_recipients: BTreeSet<Address>) {
         let mut partly = self.lock_partly_delivered();
-        partly.retain(|(known, _)| *known != id);
-        if !reached.is_empty() {
-            partly.push((id, reached));
+        partly.retain(|(known, _)| *known != message_id);
+        if !accepted_recipients.is_empty() {
+            partly.push((message_id, accepted_recipients));
         }
         if partly.len() > PARTLY_DELIVERED_MAX {
             partly.remove(0);
         }
     }
 
-    fn clear_partial_delivery(&self, id: &str) {
-        self.lock_partly_delivered().retain(|(known, _)| known != id);
+    fn clear_partial_delivery(&self, message_id: &str) {
+        self.lock_partly_delivered().retain(|(known, _)| known != message_id);
     }
 }
 
@@ -386,21 +387,21 @@ fn connection_error(error: &TransportError) -> SmtpError {
     SmtpError::NoConnection(describe_error(error))
 }
 
-fn command_error(error: &TransportError, doing: &'static str) -> SmtpError {
+fn command_error(error: &TransportError, stage: &'static str) -> SmtpError {
     match error.status() {
-        None => SmtpError::BrokenOff(doing),
-        Some(_) if error.is_permanent() => SmtpError::Refused { doing, why: describe_error(error) },
-        Some(_) => SmtpError::TemporaryFailure { doing, why: describe_error(error) },
+        None => SmtpError::BrokenOff(stage),
+        Some(_) if error.is_permanent() => SmtpError::Refused { doing: stage, why: describe_error(error) },
+        Some(_) => SmtpError::TemporaryFailure { doing: stage, why: describe_error(error) },
     }
 }
 
 /// Like `command_error`, but keeps only the status code: some servers echo the command, which here contains the
 /// password.
-fn redacted_command_error(error: &TransportError, doing: &'static str) -> SmtpError {
+fn redacted_command_error(error: &TransportError, stage: &'static str) -> SmtpError {
     let why = error.status().map(|code| code.to_string()).unwrap_or_default();
-    match command_error(error, doing) {
-        SmtpError::Refused { .. } => SmtpError::Refused { doing, why },
-        SmtpError::TemporaryFailure { .. } => SmtpError::TemporaryFailure { doing, why },
+    match command_error(error, stage) {
+        SmtpError::Refused { .. } => SmtpError::Refused { doing: stage, why },
+        SmtpError::TemporaryFailure { .. } => SmtpError::TemporaryFailure { doing: stage, why },
         other => other,
     }
 }

@@ -40,24 +40,24 @@ impl TemplateContext {
 
     /// Renders a template without escaping, for example a header value.
     pub(crate) fn render_text(&self, template: &str) -> Result<String, TemplateRenderError> {
-        self.render_with(&template_environment(AutoEscape::None), template)
+        self.render_in_environment(&template_environment(AutoEscape::None), template)
     }
 
     /// Renders a path and query. Values are percent-encoded; the template's own text is not.
     pub(crate) fn render_url(&self, template: &str) -> Result<String, TemplateRenderError> {
         let mut env = template_environment(AutoEscape::None);
         env.set_formatter(write_percent_encoded);
-        self.render_with(&env, template)
+        self.render_in_environment(&env, template)
     }
 
     /// Renders a request body, checks that it is valid JSON, and returns it in compact form.
     pub(crate) fn render_json(&self, template: &str) -> Result<String, TemplateRenderError> {
-        let text = self.render_with(&template_environment(AutoEscape::Json), template)?;
+        let text = self.render_in_environment(&template_environment(AutoEscape::Json), template)?;
         let value: Value = serde_json::from_str(&text).map_err(TemplateRenderError::NoJson)?;
         Ok(value.to_string())
     }
 
-    fn render_with(&self, env: &Environment, template: &str) -> Result<String, TemplateRenderError> {
+    fn render_in_environment(&self, env: &Environment, template: &str) -> Result<String, TemplateRenderError> {
         env.render_named_str("template", template, &self.variables).map_err(|error| {
             TemplateRenderError::Text(error.detail().map_or_else(|| error.kind().to_string(), str::to_owned))
         })
@@ -81,7 +81,7 @@ fn write_percent_encoded(out: &mut Output, _state: &State, value: &TemplateValue
 }
 
 /// The value at `pointer` in a response body, unless it is missing or null.
-pub fn value_at<'a>(body: &'a Value, pointer: &JsonPointer) -> Option<&'a Value> {
+pub(crate) fn non_null_value_at<'a>(body: &'a Value, pointer: &JsonPointer) -> Option<&'a Value> {
     body.pointer(&pointer.0).filter(|value| !value.is_null())
 }
 
@@ -102,7 +102,7 @@ pub(crate) fn first_non_empty_text(body: &Value, pointers: &[JsonPointer]) -> Op
         Value::Object(all) => all.is_empty(),
         _ => false,
     };
-    let message = pointers.iter().filter_map(|pointer| value_at(body, pointer)).find(|value| !empty(value))?;
+    let message = pointers.iter().filter_map(|pointer| non_null_value_at(body, pointer)).find(|value| !empty(value))?;
     Some(scalar_to_string(message).unwrap_or_else(|| message.to_string()))
 }
 

@@ -5,11 +5,11 @@ fn is_unsafe_char(c: char) -> bool {
     c.is_control() || matches!(c, '\u{2028}' | '\u{2029}' | '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
 }
 
-/// Sanitises `text` into a single line of at most `max` characters.
-pub(crate) fn sanitize_line(text: &str, max: usize) -> String {
+/// Sanitises `text` into a single line of at most `max_chars` characters.
+pub(crate) fn sanitize_line(text: &str, max_chars: usize) -> String {
     let clean: String = text.chars().map(|c| if is_unsafe_char(c) { ' ' } else { c }).collect();
     let clean = clean.split_whitespace().collect::<Vec<_>>().join(" ");
-    clean.chars().take(max).collect()
+    clean.chars().take(max_chars).collect()
 }
 
 /// Replaces unsafe characters with spaces, but keeps newlines and tabs.
@@ -20,14 +20,14 @@ pub(crate) fn sanitize_multiline(text: &str) -> String {
         .collect()
 }
 
-/// Truncates to `max` bytes of UTF-8, including a marker that says so. The limit then holds however a service counts
-/// characters.
-pub(crate) fn truncate_with_marker(text: &str, max: usize) -> String {
+/// Truncates to `max_bytes` bytes of UTF-8, including a marker that says so. A limit in bytes holds however the
+/// receiving service counts characters.
+pub(crate) fn truncate_with_marker(text: &str, max_bytes: usize) -> String {
     const MARKER: &str = " … (cut)";
-    if text.len() <= max {
+    if text.len() <= max_bytes {
         return text.to_owned();
     }
-    let end = text.floor_char_boundary(max.saturating_sub(MARKER.len()));
+    let end = text.floor_char_boundary(max_bytes.saturating_sub(MARKER.len()));
     text[..end].trim_end().to_owned() + MARKER
 }
 

@@ -26,26 +26,30 @@ use super::{CliError, DiscoverArgs, DiscoveredCluster, DiscoveryError, StatusPag
 #[async_trait]
 pub trait LocalBackend: Send + Sync {
     /// Opens the store for reading; the service may keep running.
-    async fn open_archive(&self, state: &StoreLocation) -> Result<Arc<dyn ArchivePort>, PortError>;
+    async fn open_archive(&self, location: &StoreLocation) -> Result<Arc<dyn ArchivePort>, PortError>;
 
     /// Verifies the journal's hash chain, and returns a summary for the operator.
-    async fn verify_journal(&self, state: &StoreLocation) -> Result<String, PortError>;
+    async fn verify_journal(&self, location: &StoreLocation) -> Result<String, PortError>;
 
-    /// Exports the journal entries numbered above `after` as JSON lines with their hashes.
+    /// Exports the journal entries numbered above `after_seq`. Each is returned as its number and a JSON line with its
+    /// hashes.
     async fn journal_lines(
         &self,
-        state: &StoreLocation,
+        location: &StoreLocation,
         case: Option<CaseId>,
-        after: u64,
+        after_seq: u64,
         limit: usize,
     ) -> Result<Vec<(u64, String)>, PortError>;
 
     /// Runs a `pitlane store` subcommand, and returns its result as text and as JSON.
-    async fn run_store_command(&self, state: &StoreLocation, command: &StoreCommand)
-    -> Result<CommandOutput, CliError>;
+    async fn run_store_command(
+        &self,
+        location: &StoreLocation,
+        command: &StoreCommand,
+    ) -> Result<CommandOutput, CliError>;
 
     /// Queries a cluster that is not configured yet, through one of its members.
-    async fn discover_cluster(&self, at: &DiscoverArgs) -> Result<DiscoveredCluster, DiscoveryError>;
+    async fn discover_cluster(&self, args: &DiscoverArgs) -> Result<DiscoveredCluster, DiscoveryError>;
 
     /// For `config check --send`: queries the configured systems, and sends a test notice to every channel.
     async fn test_connections(&self, config: &ClusterConfig) -> ConnectionTestResults;
@@ -56,19 +60,19 @@ pub trait LocalBackend: Send + Sync {
     /// Checks the certificate of each server that has a pin. The results are keyed by member name or configuration key.
     async fn check_certificate_pins(&self, config: &ClusterConfig) -> BTreeMap<String, PinState>;
 
-    /// Observes the cluster once, in this process, and computes the verdict for one node or all. `state` is where a
-    /// service on this machine keeps its cases.
+    /// Observes the cluster once, in this process, and computes the verdict for one node or all. `location` is the
+    /// store in which a service on this machine keeps its cases.
     async fn compute_verdicts(
         &self,
         config: &ClusterConfig,
-        state: Option<&StoreLocation>,
-        only: Option<&NodeName>,
+        location: Option<&StoreLocation>,
+        only_node: Option<&NodeName>,
     ) -> Result<Vec<VerdictWithPlan>, CliError>;
 
     /// Computes recovery cards and plans from the store, without the service. Pass `config` if it is usable.
     async fn offline_recovery_view(
         &self,
-        state: &StoreLocation,
+        location: &StoreLocation,
         config: Option<&ClusterConfig>,
         query: &RecoveryQuery,
     ) -> Result<RecoveryView, CliError>;
@@ -88,7 +92,7 @@ pub struct SystemChecks {
     pub helpers: Vec<(NodeName, Result<HelperVersion, PortError>)>,
     /// Which nodes the policies' sensor queries cover.
     pub sensors: Option<Result<SensorCoverage, PortError>>,
-    /// `None` if only the built-in board is used.
+    /// The result of checking the ticket system. `None` if only the built-in board is used.
     pub tickets: Option<TicketCheckResult>,
 }
 
@@ -108,7 +112,7 @@ pub struct Diagnosis {
     pub reachability: BTreeMap<String, Result<(), PortError>>,
     /// The token's privileges on each path; `None` if the cluster does not respond.
     pub privileges: Option<TokenPrivileges>,
-    /// As from [`LocalBackend::check_certificate_pins`].
+    /// The state of each pinned certificate, keyed by member name or configuration key.
     pub pins: BTreeMap<String, PinState>,
     /// If the configured receiver gets no alerts, the names of the firing alerts about members.
     pub unrouted_alerts: BTreeSet<String>,

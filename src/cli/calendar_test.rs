@@ -8,16 +8,16 @@ use pitlane_model::time::Time;
 
 use super::policy_test::PolicyTestOutcome;
 
-/// Runs the tests in one calendar test file. If `all_calendars_valid` is false, a missing calendar is not reported,
-/// because it may be one whose mistakes already were.
+/// Runs the tests in one calendar test file. A test's missing calendar is reported only if `all_calendars_valid`;
+/// otherwise it may be an invalid calendar that was already reported.
 pub(super) fn run_calendar_tests(
-    name: &str,
+    file_name: &str,
     text: &str,
     calendars: &[Calendar],
     all_calendars_valid: bool,
     mistakes: &mut Mistakes,
 ) -> Vec<PolicyTestOutcome> {
-    mistakes.switch_to_file(name);
+    mistakes.switch_to_file(file_name);
     let Some(tests) = parse_calendar_tests(text, mistakes) else { return Vec::new() };
     let Some(calendar) = calendars.iter().find(|calendar| calendar.name == tests.calendar) else {
         if all_calendars_valid {
@@ -29,7 +29,7 @@ pub(super) fn run_calendar_tests(
         return Vec::new();
     };
     let outcome = |test: &CalendarTestCase| PolicyTestOutcome {
-        file: name.to_owned(),
+        file: file_name.to_owned(),
         test: test.name.clone(),
         wrong: find_mismatches(test, calendar).unwrap_or_else(|why| vec![why]),
     };
@@ -56,17 +56,17 @@ fn find_mismatches(test: &CalendarTestCase, calendar: &Calendar) -> Result<Vec<S
 }
 
 pub(super) fn check_expected_time(
-    what: &str,
+    field_name: &str,
     expected: Option<WallTime>,
-    found: Option<Time>,
+    actual: Option<Time>,
     calendar: &Calendar,
-    wrong: &mut Vec<String>,
+    mismatches: &mut Vec<String>,
 ) -> Result<(), String> {
     let Some(expected) = expected else { return Ok(()) };
     let expected = expected.to_instant(&calendar.zone)?;
-    if found != Some(expected) {
-        let said = found.map_or_else(|| "never".to_owned(), |at| calendar.local_moment(at).wall);
-        wrong.push(format!("{what}: expected {}, found {said}", calendar.local_moment(expected)));
+    if actual != Some(expected) {
+        let said = actual.map_or_else(|| "never".to_owned(), |at| calendar.local_moment(at).wall);
+        mismatches.push(format!("{field_name}: expected {}, found {said}", calendar.local_moment(expected)));
     }
     Ok(())
 }

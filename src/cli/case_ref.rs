@@ -57,16 +57,16 @@ impl CaseRef {
     async fn resolve_matching_case(
         &self,
         client: &ServiceClient,
-        fits: impl Fn(&CaseListEntry) -> bool,
-        not_found: impl FnOnce(&NodeName) -> CliError,
+        predicate: impl Fn(&CaseListEntry) -> bool,
+        not_found_error: impl FnOnce(&NodeName) -> CliError,
     ) -> Result<CaseId, CliError> {
         let node = match self {
             Self::Case(id) => return Ok(*id),
             Self::Node(node) => node,
         };
         let cases: Vec<CaseListEntry> = client.get_json(&format!("/api/v1/cases?limit={}", super::CASES_MAX)).await?;
-        let of_node = cases.iter().filter(|case| case.node == *node && fits(case));
+        let of_node = cases.iter().filter(|case| case.node == *node && predicate(case));
         let newest = of_node.max_by_key(|case| (case.phase != PhaseName::Closed, case.id));
-        newest.map(|case| case.id).ok_or_else(|| not_found(node))
+        newest.map(|case| case.id).ok_or_else(|| not_found_error(node))
     }
 }

@@ -22,16 +22,16 @@ pub(crate) struct CheckOptions<'a> {
 pub(crate) async fn run_check(
     global: &GlobalArgs,
     options: &CheckOptions<'_>,
-    local: &dyn LocalBackend,
+    backend: &dyn LocalBackend,
     printer: Printer,
 ) -> CliResult {
     let node = options.node.map(super::parse_node_name).transpose()?;
-    let judged = if options.standalone {
-        standalone_verdicts(global, node.as_ref(), local).await?
+    let verdicts = if options.standalone {
+        standalone_verdicts(global, node.as_ref(), backend).await?
     } else {
         fetch_service_verdicts(global, node.as_ref()).await?
     };
-    if let (Some(_), [one]) = (&node, judged.as_slice()) {
+    if let (Some(_), [one]) = (&node, verdicts.as_slice()) {
         printer.print_result(one, || match options.all {
             true => verdict::format_full_verdict(&one.verdict),
             false => {
@@ -45,11 +45,11 @@ pub(crate) async fn run_check(
             ));
         }
     } else {
-        printer.print_result(&judged, || render_verdict_table(&judged, options.standalone));
+        printer.print_result(&verdicts, || render_verdict_table(&verdicts, options.standalone));
     }
-    Ok(judged
+    Ok(verdicts
         .iter()
-        .map(|judged| request::exit_for_verdict(&judged.verdict))
+        .map(|verdicts| request::exit_for_verdict(&verdicts.verdict))
         .max_by_key(|exit| exit_severity(*exit))
         .unwrap_or(CliExit::Unseen))
 }
@@ -67,13 +67,13 @@ fn exit_severity(exit: CliExit) -> u8 {
 async fn standalone_verdicts(
     global: &GlobalArgs,
     node: Option<&NodeName>,
-    local: &dyn LocalBackend,
+    backend: &dyn LocalBackend,
 ) -> Result<Vec<VerdictWithPlan>, CliError> {
     let usage = |text: String| CliError::new(CliExit::Usage, text);
     let service = pitlane_config::load_service_config(&global.config)
         .map_err(|mistakes| usage(describe_config_mistakes(global, &mistakes)))?;
     let config = service.find_cluster(global.cluster.as_deref()).map_err(usage)?;
-    local.compute_verdicts(config, super::store_location(global).ok().as_ref(), node).await
+    backend.compute_verdicts(config, super::store_location(global).ok().as_ref(), node).await
 }
 
 /// Formats configuration mistakes. If pitlane is not set up, says so first, since `init` fixes that and editing does
@@ -123,16 +123,16 @@ async fn fetch_service_verdicts(
 }
 
 /// Renders one line per node, with its verdict and the first reason.
-fn render_verdict_table(all: &[VerdictWithPlan], standalone: bool) -> String {
+fn render_verdict_table(verdicts: &[VerdictWithPlan], standalone: bool) -> String {
     let mut rows = plain_table();
-    for VerdictWithPlan { verdict, .. } in all {
+    for VerdictWithPlan { verdict, .. } in verdicts {
         let answer = if verdict.is_clear() { "YES" } else { "NO" };
         rows.add_row([verdict.node.to_string(), answer.to_owned(), summarize_reasons(verdict)]);
     }
-    let asked = all.iter().find(|judged| !judged.verdict.is_clear()).or(all.first());
+    let asked = verdicts.iter().find(|judged| !judged.verdict.is_clear()).or(verdicts.first());
     let example = asked.map(|judged| judged.verdict.node.to_string()).unwrap_or_default();
     let how = if standalone { " --standalone" } else { "" };
-    let alone = match all.iter().filter(|judged| judged.verdict.is_clear()).count() {
+    let alone = match verdicts.iter().filter(|judged| judged.verdict.is_clear()).count() {
         0 | 1 => "",
         _ => "Each YES is for one node alone.\n",
     };

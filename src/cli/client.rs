@@ -15,12 +15,12 @@ use super::args::GlobalArgs;
 use super::exit::{CliError, CliExit};
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
-/// Longer than the 20 s within which the service responds or gives up.
+/// The timeout for a response. It is longer than the 20 s within which the service responds or gives up.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(25);
 /// The limit on a response; even years of journal entries are smaller.
 const RESPONSE_BYTES_MAX: usize = 64 << 20;
 
-pub struct ServiceClient {
+pub(crate) struct ServiceClient {
     http: http::HttpClient,
     base: String,
 }
@@ -43,7 +43,7 @@ impl ServiceClient {
     ///
     /// # Errors
     /// A usage error if the address or token is missing, or a file cannot be read.
-    pub fn new(global: &GlobalArgs) -> Result<Self, CliError> {
+    pub(crate) fn new(global: &GlobalArgs) -> Result<Self, CliError> {
         let client = Self::for_fleet(global)?;
         let Some(cluster) = &global.cluster else { return Ok(client) };
         validate_cluster_name(cluster).map_err(|text| CliError::new(CliExit::Usage, text))?;
@@ -54,12 +54,12 @@ impl ServiceClient {
     ///
     /// # Errors
     /// As for [`Self::new`].
-    pub fn for_fleet(global: &GlobalArgs) -> Result<Self, CliError> {
+    pub(crate) fn for_fleet(global: &GlobalArgs) -> Result<Self, CliError> {
         let usage = |text: String| CliError::new(CliExit::Usage, text);
-        let told = ServiceAddress::from_config_file(&global.config);
-        let base = match (&global.url, &told) {
+        let configured_address = ServiceAddress::from_config_file(&global.config);
+        let base = match (&global.url, &configured_address) {
             (Some(url), _) => normalize_service_url(url).map_err(usage)?,
-            (None, Ok(told)) => told.local_url(),
+            (None, Ok(configured_address)) => configured_address.local_url(),
             (None, Err(why)) => {
                 return Err(usage(format!("where is the service? {why}; write --url URL, or set PITLANE_URL")));
             }
@@ -68,7 +68,7 @@ impl ServiceClient {
             Some(token) => token.clone(),
             None => read_token(global.token_file.as_deref())?,
         };
-        let trusted = global.ca_file.clone().or_else(|| told.ok().and_then(|t| t.certificate));
+        let trusted = global.ca_file.clone().or_else(|| configured_address.ok().and_then(|t| t.certificate));
         let http = HttpClientSettings {
             trust: trusted.map_or(TlsTrust::System, TlsTrust::SystemAndFile),
             login: HttpAuth::Bearer(token),
@@ -82,29 +82,29 @@ impl ServiceClient {
     }
 
     /// Sets a different deadline, for calls that take unusually long.
-    pub fn with_deadline(mut self, deadline: Duration) -> Self {
+    pub(crate) fn with_deadline(mut self, deadline: Duration) -> Self {
         self.http.deadline = deadline;
         self
     }
 
     /// # Errors
     /// The service returned an error or did not respond.
-    pub async fn get_json<T: FromJson>(&self, path: &str) -> Result<T, CliError> {
+    pub(crate) async fn get_json<T: FromJson>(&self, path: &str) -> Result<T, CliError> {
         let response = self.send_request(Method::GET, path, None, None).await.map_err(|failed| failed.stop)?;
         self.parse_response(&response)
     }
 
-    /// Posts `body`. Calls with the same idempotency `key` count as one request.
+    /// Posts `body`. Calls with the same `idempotency_key` count as one request.
     ///
     /// # Errors
     /// As for [`Self::get_json`].
-    pub async fn post_json<T: FromJson>(
+    pub(crate) async fn post_json<T: FromJson>(
         &self,
         path: &str,
         body: &(impl ToJson + ?Sized),
-        key: &str,
+        idempotency_key: &str,
     ) -> Result<T, CliError> {
-        self.try_post_json(path, body, key).await.map_err(|failed| failed.stop)
+        self.try_post_json(path, body, idempotency_key).await.map_err(|failed| failed.stop)
     }
 
     /// # Errors
@@ -113,12 +113,12 @@ impl ServiceClient {
         &self,
         path: &str,
         body: &(impl ToJson + ?Sized),
-        key: &str,
+        idempotency_key: &str,
     ) -> Result<T, ServiceCallError> {
         let body = body
             .to_json()
             .map_err(|why| CliError::new(CliExit::Failed, format!("the request cannot be written: {why}")))?;
-        let response = self.send_request(Method::POST, path, Some(body), Some(key)).await?;
+        let response = self.send_request(Method::POST, path, Some(body), Some(idempotency_key)).await?;
         Ok(self.parse_response(&response)?)
     }
 
@@ -128,14 +128,14 @@ impl ServiceClient {
         method: Method,
         path: &str,
         body: Option<String>,
-        key: Option<&str>,
+        idempotency_key: Option<&str>,
     ) -> Result<Bytes, ServiceCallError> {
         let mut request = self.http.build_request(method, format!("{}{path}", self.base));
         if let Some(body) = body {
             request = request.header(CONTENT_TYPE, "application/json").body(body);
         }
-        if let Some(key) = key {
-            request = request.header("idempotency-key", key);
+        if let Some(idempotency_key) = idempotency_key {
+            request = request.header("idempotency-key", idempotency_key);
         }
         let answer = self.http.send(request).await.map_err(|failure| ServiceCallError {
             stop: self.connection_error(&failure),

@@ -17,7 +17,7 @@ use super::exit::{CliError, CliExit, CliResult};
 
 /// The environment variable that the completion script sets when it calls this program.
 const COMPLETE_ENV_VAR: &str = "PITLANE_COMPLETE";
-/// Short, because the user is waiting for the completion.
+/// The timeout for asking the service for completions. It is short, because the user is waiting.
 const COMPLETION_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// If the shell is asking for completions, prints them and exits. Must be called before any other output.

@@ -64,15 +64,15 @@ pub(crate) async fn check_connections(global: &GlobalArgs, backend: &dyn LocalBa
     Ok(if failed { CliExit::Failed } else { CliExit::Done })
 }
 
-fn result_to_json<T: Serialize>(asked: Option<&Result<T, PortError>>) -> Option<Value> {
-    asked.map(|asked| match asked {
+fn result_to_json<T: Serialize>(result: Option<&Result<T, PortError>>) -> Option<Value> {
+    result.map(|result| match result {
         Ok(found) => json!(found),
         Err(why) => json!({"error": why.to_string()}),
     })
 }
 
-fn helper_result_to_json((node, asked): &HelperTestResult) -> Value {
-    let (version, error) = (asked.as_ref().ok(), asked.as_ref().err().map(ToString::to_string));
+fn helper_result_to_json((node, result): &HelperTestResult) -> Value {
+    let (version, error) = (result.as_ref().ok(), result.as_ref().err().map(ToString::to_string));
     json!({
         "node": node,
         "version": version.map(|version| version.installed),
@@ -92,8 +92,8 @@ fn format_channel_results(channels: &[ChannelTestResult]) -> String {
     }
 }
 
-fn format_token_result(asked: Option<&Result<TokenRights, PortError>>) -> String {
-    match asked {
+fn format_token_result(result: Option<&Result<TokenRights, PortError>>) -> String {
+    match result {
         None => String::new(),
         Some(Err(why)) => format!("token: what it may do at Proxmox cannot be seen: {why}.\n"),
         Some(Ok(found)) => {
@@ -105,16 +105,16 @@ fn format_token_result(asked: Option<&Result<TokenRights, PortError>>) -> String
     }
 }
 
-fn format_alertmanager_result(asked: Option<&Result<(), PortError>>) -> String {
-    match asked {
+fn format_alertmanager_result(result: Option<&Result<(), PortError>>) -> String {
+    match result {
         None => String::new(),
         Some(Ok(())) => "alertmanager: it answers.\n".to_owned(),
         Some(Err(why)) => format!("alertmanager: {why}.\n"),
     }
 }
 
-fn format_ceph_result(asked: Option<&Result<CephRights, PortError>>) -> String {
-    match asked {
+fn format_ceph_result(result: Option<&Result<CephRights, PortError>>) -> String {
+    match result {
         None => String::new(),
         Some(Err(why)) => format!("ceph: what the key may do cannot be seen: {why}.\n"),
         Some(Ok(found)) if found.is_acceptable() => {
@@ -128,9 +128,10 @@ fn format_ceph_result(asked: Option<&Result<CephRights, PortError>>) -> String {
     }
 }
 
-/// A failing helper does not fail the check: one working helper is enough to drain another node.
-fn format_helper_results(asked: &[HelperTestResult]) -> String {
-    let line = |(node, asked): &HelperTestResult| match asked {
+/// Formats one line for each member's helper. A failing helper does not fail the check: one working helper is enough to
+/// drain another node.
+fn format_helper_results(result: &[HelperTestResult]) -> String {
+    let line = |(node, result): &HelperTestResult| match result {
         Err(why) => format!("helper: {}; to mend it, see docs/ACCESS.md#helper\n", why.message()),
         Ok(version) if version.is_outdated() => format!(
             "helper: {node}: version {} is older than this pitlane's, {}; install the new one: docs/ACCESS.md#helper\n",
@@ -138,12 +139,12 @@ fn format_helper_results(asked: &[HelperTestResult]) -> String {
         ),
         Ok(version) => format!("helper: {node}: version {} answers.\n", version.installed),
     };
-    asked.iter().map(line).collect()
+    result.iter().map(line).collect()
 }
 
-/// Missing sensors do not fail the check: few nodes have parts of every class.
-fn format_sensor_result(asked: Option<&Result<SensorCoverage, PortError>>) -> String {
-    match asked {
+/// Formats the sensor coverage. Missing sensors do not fail the check, because few nodes have parts of every class.
+fn format_sensor_result(result: Option<&Result<SensorCoverage, PortError>>) -> String {
+    match result {
         None => String::new(),
         Some(Err(why)) => format!("prometheus: the sensors cannot be read: {why}.\n"),
         Some(Ok(found)) if found.gaps.is_empty() => {
@@ -153,8 +154,8 @@ fn format_sensor_result(asked: Option<&Result<SensorCoverage, PortError>>) -> St
     }
 }
 
-fn format_ticket_result(channels: Option<&TicketCheckResult>) -> String {
-    let Some(TicketCheckResult { saw, lacks }) = channels else {
+fn format_ticket_result(result: Option<&TicketCheckResult>) -> String {
+    let Some(TicketCheckResult { saw, lacks }) = result else {
         return "tickets: the built-in board alone, which needs nobody.\n".to_owned();
     };
     let lines = saw.iter().map(|line| format!("tickets: {line}.\n"));

@@ -121,15 +121,15 @@ pub(crate) async fn run_customers_command(
 
 async fn print_letter_previews(
     client: &ServiceClient,
-    path: &str,
-    only: Option<&CustomerId>,
+    ledger_api_path: &str,
+    only_customer: Option<&CustomerId>,
     printer: Printer,
 ) -> Result<(), CliError> {
-    let ledger: CustomerLedger = client.get_json(path).await?;
-    let ids = only.map_or_else(|| ledger.customers.iter().map(|line| &line.id).collect(), |id| vec![id]);
+    let ledger: CustomerLedger = client.get_json(ledger_api_path).await?;
+    let ids = only_customer.map_or_else(|| ledger.customers.iter().map(|line| &line.id).collect(), |id| vec![id]);
     let mut all: Vec<LetterPreview> = Vec::new();
     for id in ids {
-        all.push(client.get_json(&format!("{path}/{id}/preview")).await?);
+        all.push(client.get_json(&format!("{ledger_api_path}/{id}/preview")).await?);
     }
     let text = |LetterPreview { to, subject, body }: &LetterPreview| {
         format!("To: {}\nSubject: {subject}\n\n{body}\n", format_list(to))
@@ -142,9 +142,9 @@ fn render_ledger_summary(ledger: &CustomerLedger) -> String {
     ledger.summary_sentences().join("\n") + "\n"
 }
 
-fn render_customer_table(lines: &[CustomerLedgerRow]) -> String {
+fn render_customer_table(rows: &[CustomerLedgerRow]) -> String {
     let mut table = screen::table_with_header(["ID", "NAME", "TELEPHONE", "STATE", "EFFECT", "NOTE"]);
-    for line in lines {
+    for line in rows {
         let unsent = line
             .letters
             .last()
@@ -160,5 +160,5 @@ fn render_customer_table(lines: &[CustomerLedgerRow]) -> String {
                 .map(one_line),
         );
     }
-    if lines.is_empty() { String::new() } else { screen::render_table(table) }
+    if rows.is_empty() { String::new() } else { screen::render_table(table) }
 }

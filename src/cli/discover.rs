@@ -85,34 +85,38 @@ pub(crate) struct ExistingSetup {
 }
 
 /// Prints the configuration; with `--json`, also the discovered facts.
-pub(crate) fn print_discovered_config(found: &DiscoveredCluster, args: &DiscoverArgs, printer: Printer) {
-    let text = render_config_yaml(found, args, &ExistingSetup::default());
-    printer.print_result(&json!({"found": found, "configuration": text}), || text.clone());
+pub(crate) fn print_discovered_config(discovered: &DiscoveredCluster, args: &DiscoverArgs, printer: Printer) {
+    let text = render_config_yaml(discovered, args, &ExistingSetup::default());
+    printer.print_result(&json!({"found": discovered, "configuration": text}), || text.clone());
 }
 
 /// Renders the configuration file, in a form that `config check` accepts.
-pub(crate) fn render_config_yaml(found: &DiscoveredCluster, args: &DiscoverArgs, existing: &ExistingSetup) -> String {
+pub(crate) fn render_config_yaml(
+    discovered: &DiscoveredCluster,
+    args: &DiscoverArgs,
+    existing: &ExistingSetup,
+) -> String {
     let mut out = String::new();
     let mut line = |text: &str| {
         out.push_str(text);
         out.push('\n');
     };
-    let version = found.version.as_deref().unwrap_or("(version not told)");
+    let version = discovered.version.as_deref().unwrap_or("(version not told)");
     line(&format!(
         "# Found through {}: Proxmox VE {version}, {} members, {} guests.",
-        found.member,
-        found.nodes.len(),
-        found.guests
+        discovered.member,
+        discovered.nodes.len(),
+        discovered.guests
     ));
-    if !found.quorate {
+    if !discovered.quorate {
         line("# WARNING: this member has no quorum; what it says may be old. Ask another one.");
     }
-    line(&match found.ha_guests {
+    line(&match discovered.ha_guests {
         Some(0) => "# HA manages no guest.".to_owned(),
         Some(n) => format!("# HA manages {n} of the guests: HA maintenance needs the helper below."),
         None => "# HA could not be seen.".to_owned(),
     });
-    for (privilege, path) in &found.lacking {
+    for (privilege, path) in &discovered.lacking {
         line(&format!("# WARNING: the token lacks {privilege} on {path}; see docs/ACCESS.md#proxmox"));
     }
     line("");
@@ -133,8 +137,8 @@ pub(crate) fn render_config_yaml(found: &DiscoveredCluster, args: &DiscoverArgs,
         true => "  endpoints:                  # every member that may be asked",
         false => "  endpoints:                  # one is enough: the other members are found through it",
     });
-    line(&format!("    - {{node: {}, url: {:?}}}", found.member, args.endpoint));
-    for (node, url) in additional_endpoints(found, args, existing) {
+    line(&format!("    - {{node: {}, url: {:?}}}", discovered.member, args.endpoint));
+    for (node, url) in additional_endpoints(discovered, args, existing) {
         line(&format!("    - {{node: {node}, url: {url:?}}}"));
     }
     line(&format!("  token_file: {:?}", args.api_token_file.display().to_string()));
@@ -146,8 +150,8 @@ pub(crate) fn render_config_yaml(found: &DiscoveredCluster, args: &DiscoverArgs,
             line(
                 "  # (pve-ssl.pem where that file is missing). A pin ends when its certificate is renewed; pitlane doctor says when.",
             );
-            line(&format!("    {}: [{pin:?}]", found.member));
-            for node in found.nodes.keys().filter(|node| **node != found.member) {
+            line(&format!("    {}: [{pin:?}]", discovered.member));
+            for node in discovered.nodes.keys().filter(|node| **node != discovered.member) {
                 line(&match existing.fingerprints.get(node.as_str()) {
                     Some(pin) => format!("    {node}: [{pin:?}]"),
                     None => format!("    # {node}: [\"AB:CD:…\"]"),
@@ -175,12 +179,12 @@ pub(crate) fn render_config_yaml(found: &DiscoveredCluster, args: &DiscoverArgs,
     line(&format!("{off}  key: secrets/hand"));
     line(&format!("{off}  known_hosts: known_hosts"));
     line(&format!("{off}  members:"));
-    for (node, address) in &found.nodes {
+    for (node, address) in &discovered.nodes {
         let address = address.as_deref().unwrap_or("ADDRESS");
         line(&format!("{off}    - {{node: {node}, address: {address:?}}}"));
     }
     line("");
-    for text in render_ceph_section(&found.ceph, existing) {
+    for text in render_ceph_section(&discovered.ceph, existing) {
         line(&text);
     }
     line("");
@@ -196,34 +200,34 @@ pub(crate) fn render_config_yaml(found: &DiscoveredCluster, args: &DiscoverArgs,
     out
 }
 
-/// Picks up to two further endpoints, so that the service can start while the first member is down. They must have
-/// trusted certificates, and the first member must be reached at its own address instead of through a proxy.
+/// Picks up to two further endpoints, so that the service can start while the first member is down. Only members with
+/// trusted certificates qualify. None are picked if the first member is reached through a proxy.
 fn additional_endpoints(
-    found: &DiscoveredCluster,
+    discovered: &DiscoveredCluster,
     args: &DiscoverArgs,
     existing: &ExistingSetup,
 ) -> Vec<(NodeName, String)> {
     // With the system's authorities, members that are discovered at runtime are not trusted, so list all of them.
     if !existing.urls.is_empty() {
-        let others = existing.urls.iter().filter(|(node, _)| *node != found.member.as_str());
+        let others = existing.urls.iter().filter(|(node, _)| *node != discovered.member.as_str());
         return others.map(|(node, url)| (node.as_str().into(), url.clone())).collect();
     }
     let direct = |address: &String| match address.contains(':') {
         true => format!("https://[{address}]:8006"),
         false => format!("https://{address}:8006"),
     };
-    let first = found.nodes.get(&found.member).and_then(Option::as_ref).map(direct);
+    let first = discovered.nodes.get(&discovered.member).and_then(Option::as_ref).map(direct);
     if first.as_ref() != Some(&args.endpoint) {
         return Vec::new();
     }
     let is_trusted = |node: &NodeName| args.api_ca_file.is_some() || existing.fingerprints.contains_key(node.as_str());
-    let others = found.nodes.iter().filter(|(node, _)| **node != found.member && is_trusted(node));
+    let others = discovered.nodes.iter().filter(|(node, _)| **node != discovered.member && is_trusted(node));
     others.filter_map(|(node, address)| Some((node.clone(), direct(address.as_ref()?)))).take(2).collect()
 }
 
-fn render_ceph_section(found: &DiscoveredCeph, existing: &ExistingSetup) -> Vec<String> {
+fn render_ceph_section(discovered: &DiscoveredCeph, existing: &ExistingSetup) -> Vec<String> {
     let mut out = String::new();
-    let _ = match found {
+    let _ = match discovered {
         DiscoveredCeph::None => writeln!(out, "ceph: {{setup: none}}          # no Ceph was found"),
         DiscoveredCeph::External { storages } => {
             writeln!(out, "# Storages of a Ceph elsewhere: {}.\nceph: {{setup: external}}", storages.join(", "))
@@ -268,12 +272,12 @@ mod tests {
         }
     }
 
-    fn sample_args(ca: Option<&str>, pin: Option<&str>) -> DiscoverArgs {
+    fn sample_args(ca_file: Option<&str>, fingerprint: Option<&str>) -> DiscoverArgs {
         DiscoverArgs {
             endpoint: "https://192.0.2.11:8006".into(),
             api_token_file: "secrets/proxmox".into(),
-            api_ca_file: ca.map(Into::into),
-            fingerprint: pin.map(str::to_owned),
+            api_ca_file: ca_file.map(Into::into),
+            fingerprint: fingerprint.map(str::to_owned),
         }
     }
 
@@ -302,14 +306,15 @@ mod tests {
 
     #[test]
     fn other_members_are_listed_if_trusted_and_reached_directly() {
-        let mut found = sample_discovery(DiscoveredCeph::None);
-        found.nodes.insert("pve2".into(), Some("fd00::12".into()));
-        let more = |found: &DiscoveredCluster, args| additional_endpoints(found, &args, &ExistingSetup::default());
+        let mut discovered = sample_discovery(DiscoveredCeph::None);
+        discovered.nodes.insert("pve2".into(), Some("fd00::12".into()));
+        let more =
+            |discovered: &DiscoveredCluster, args| additional_endpoints(discovered, &args, &ExistingSetup::default());
         let pve2 = ("pve2".into(), "https://[fd00::12]:8006".to_owned());
-        assert_eq!(more(&found, sample_args(Some("ca.pem"), None)), [pve2]);
-        assert_eq!(more(&found, sample_args(None, Some("AB"))), [], "its certificate is unknown");
-        found.nodes.insert("pve1".into(), Some("10.0.0.1".into()));
-        assert_eq!(more(&found, sample_args(Some("ca.pem"), None)), [], "we come by another way");
+        assert_eq!(more(&discovered, sample_args(Some("ca.pem"), None)), [pve2]);
+        assert_eq!(more(&discovered, sample_args(None, Some("AB"))), [], "its certificate is unknown");
+        discovered.nodes.insert("pve1".into(), Some("10.0.0.1".into()));
+        assert_eq!(more(&discovered, sample_args(Some("ca.pem"), None)), [], "we come by another way");
     }
 
     #[test]

@@ -26,20 +26,20 @@ use super::{
 /// The most deliveries that `alerts --unreadable` shows.
 const UNREADABLE_MAX: usize = 20;
 
-pub async fn dispatch_command(
+pub(crate) async fn dispatch_command(
     global: &GlobalArgs,
     command: &CliCommand,
-    local: &dyn LocalBackend,
+    backend: &dyn LocalBackend,
     printer: Printer,
 ) -> CliResult {
     let client = || ServiceClient::new(global);
     match command {
         CliCommand::Check { node, all, standalone } => {
             let question = check::CheckOptions { node: node.as_deref(), all: *all, standalone: *standalone };
-            check::run_check(global, &question, local, printer).await
+            check::run_check(global, &question, backend, printer).await
         }
-        CliCommand::Doctor => doctor::run_doctor(global, local, printer).await,
-        CliCommand::Init(args) => init::run_init(global, args, local, printer).await,
+        CliCommand::Doctor => doctor::run_doctor(global, backend, printer).await,
+        CliCommand::Init(args) => init::run_init(global, args, backend, printer).await,
         CliCommand::Plan { node } | CliCommand::Drain(DrainArgs { node, dry_run: true, .. }) => {
             let judged: VerdictWithPlan =
                 client()?.get_json(&format!("/api/v1/nodes/{}/verdict", parse_node_name(node)?)).await?;
@@ -52,7 +52,7 @@ pub async fn dispatch_command(
             None => request::request_drain(&client()?, args, printer).await,
         },
         CliCommand::Proceed(args) => schedule::request_proceed(&client()?, args, printer).await,
-        CliCommand::Recovery(args) => recovery::run_recovery_command(global, args, local, printer).await,
+        CliCommand::Recovery(args) => recovery::run_recovery_command(global, args, backend, printer).await,
         CliCommand::Vendor(args) => vendor::run_vendor_command(&client()?, args, printer).await,
         CliCommand::Round(command) => rounds::run_round_command(client, command, printer).await,
         CliCommand::Customers(command) => customers::run_customers_command(&client()?, command, printer).await,
@@ -159,8 +159,8 @@ pub async fn dispatch_command(
             request::request_and_await_reply(&client()?, &RequestKind::Resume, None, printer).await?;
             Ok(CliExit::Done)
         }
-        CliCommand::News(command) => status_page::run_news_command(global, command, local, printer).await,
-        CliCommand::Owed { offline } => owed::run_owed(global, *offline, local, printer).await,
+        CliCommand::News(command) => status_page::run_news_command(global, command, backend, printer).await,
+        CliCommand::Owed { offline } => owed::run_owed(global, *offline, backend, printer).await,
         CliCommand::Policy(PolicyCommand::Test { alert: Some(file), members, .. }) => {
             resolve::run_resolve(file, &load_resolve_context(global, members.as_deref()).await?, printer)
         }
@@ -169,12 +169,12 @@ pub async fn dispatch_command(
         }
         CliCommand::Policy(command) => local::run_policy_command(command, &cluster_config_file(global)?, printer),
         CliCommand::Config(ConfigCommand::Discover(args)) => {
-            let found = local.discover_cluster(args).await?;
+            let found = backend.discover_cluster(args).await?;
             discover::print_discovered_config(&found, args, printer);
             Ok(CliExit::Done)
         }
         CliCommand::Config(ConfigCommand::Check { send: true }) => {
-            connection_check::check_connections(global, local, printer).await
+            connection_check::check_connections(global, backend, printer).await
         }
         CliCommand::Config(command) => local::run_config_command(command, global, printer),
         CliCommand::Explain { observed, node } => explain::run_explain(observed, node.as_deref(), printer),
@@ -182,7 +182,7 @@ pub async fn dispatch_command(
             planner::run_planner(instance, output.as_deref(), *canary, printer)
         }
         CliCommand::Audit(AuditCommand::Verify) => {
-            let words = local
+            let words = backend
                 .verify_journal(&store_location(global)?)
                 .await
                 .map_err(|t| CliError::new(CliExit::Failed, t.message()))?;
@@ -190,10 +190,10 @@ pub async fn dispatch_command(
             Ok(CliExit::Done)
         }
         CliCommand::Audit(AuditCommand::Export { case }) => {
-            journal_lines::print_journal(local, &store_location(global)?, case.map(CaseId)).await
+            journal_lines::print_journal(backend, &store_location(global)?, case.map(CaseId)).await
         }
         CliCommand::Calls => {
-            calls::print_calls(&local.list_calls(), printer);
+            calls::print_calls(&backend.list_calls(), printer);
             Ok(CliExit::Done)
         }
         CliCommand::Store(command) => {
@@ -202,7 +202,7 @@ pub async fn dispatch_command(
                 StoreCommand::Verify { file: Some(_) } => StoreLocation::Dir(PathBuf::new()),
                 _ => store_location(global)?,
             };
-            let told = local.run_store_command(&state, command).await?;
+            let told = backend.run_store_command(&state, command).await?;
             printer.print_result(&told.json, || told.text.clone());
             Ok(CliExit::Done)
         }
@@ -217,17 +217,20 @@ pub async fn dispatch_command(
 
 /// The members and rules to match alerts against: from `--members` and the local configuration, or else from the
 /// running service.
-async fn load_resolve_context(global: &GlobalArgs, members: Option<&str>) -> Result<resolve::ResolveContext, CliError> {
-    if let Some(members) = members {
+async fn load_resolve_context(
+    global: &GlobalArgs,
+    members_arg: Option<&str>,
+) -> Result<resolve::ResolveContext, CliError> {
+    if let Some(members_arg) = members_arg {
         let rules = local::load_policy_rules(&cluster_config_file(global)?)?;
-        return Ok(resolve::ResolveContext { members: resolve::parse_members(members)?, ceph: None, rules });
+        return Ok(resolve::ResolveContext { members: resolve::parse_members(members_arg)?, ceph: None, rules });
     }
     let recorded: RecordedTurn = ServiceClient::new(global)?.get_json("/api/v1/observed").await?;
-    let Some(members) = recorded.observed.pve.first.last_value() else {
+    let Some(members_arg) = recorded.observed.pve.first.last_value() else {
         return Err(CliError::new(CliExit::Unseen, "the service cannot see the cluster; write --members pve1,pve2"));
     };
     Ok(resolve::ResolveContext {
-        members: members.clone(),
+        members: members_arg.clone(),
         ceph: recorded.observed.ceph.last_value().cloned(),
         rules: recorded.rules,
     })

@@ -41,11 +41,11 @@ pub(crate) async fn run_doctor(global: &GlobalArgs, backend: &dyn LocalBackend, 
     let config = service.find_cluster(global.cluster.as_deref()).map_err(|text| CliError::new(CliExit::Usage, text))?;
     let mut findings = DoctorFindings::default();
     let (running, ()) =
-        tokio::join!(check_running_service(global), check_external_systems(config, backend, &mut findings));
+        tokio::join!(find_running_service_problems(global), check_external_systems(config, backend, &mut findings));
     findings.missing.splice(0..0, running);
     findings.could_be_added.extend(pitlane_config::cluster_hints(config));
     if let Some(dir) = &config.file.policies {
-        findings.could_be_added.extend(compare_with_shipped_policies(dir));
+        findings.could_be_added.extend(describe_differences_from_shipped(dir));
     }
     printer.print_result(&findings, || findings.render_text());
     Ok(if findings.missing.is_empty() { CliExit::Done } else { CliExit::Failed })
@@ -53,7 +53,7 @@ pub(crate) async fn run_doctor(global: &GlobalArgs, backend: &dyn LocalBackend, 
 
 /// Returns the problems of the running service: it is unreachable or failing, or does not match the installed version
 /// or configuration.
-async fn check_running_service(global: &GlobalArgs) -> Vec<String> {
+async fn find_running_service_problems(global: &GlobalArgs) -> Vec<String> {
     let status = match ServiceClient::new(global) {
         Ok(client) => client.get_json::<ServiceStatus>("/api/v1/status").await,
         Err(error) => Err(error),
@@ -167,8 +167,9 @@ async fn check_external_systems(config: &ClusterConfig, backend: &dyn LocalBacke
     }
 }
 
-/// Compares the policies in `dir` with the shipped ones, since a directory from an earlier version lacks later changes.
-fn compare_with_shipped_policies(dir: &Path) -> Vec<String> {
+/// Describes how the policies in `dir` differ from the shipped ones. A directory from an earlier version lacks later
+/// changes.
+fn describe_differences_from_shipped(dir: &Path) -> Vec<String> {
     let (mut absent, mut other) = (Vec::new(), Vec::new());
     for (path, text) in shipped::POLICIES {
         let name = path.trim_start_matches("policies/");

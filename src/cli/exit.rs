@@ -30,7 +30,7 @@ pub enum CliExit {
 }
 
 impl CliExit {
-    pub fn code(self) -> u8 {
+    pub fn exit_code(self) -> u8 {
         match self {
             Self::Done => 0,
             Self::Failed => 1,
@@ -45,7 +45,7 @@ impl CliExit {
 
 impl From<CliExit> for ExitCode {
     fn from(exit: CliExit) -> Self {
-        Self::from(exit.code())
+        Self::from(exit.exit_code())
     }
 }
 

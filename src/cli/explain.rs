@@ -44,9 +44,9 @@ pub(crate) fn run_explain(file: &Path, node: Option<&str>, printer: Printer) -> 
     Ok(CliExit::Done)
 }
 
-fn render_decision(recorded: &RecordedTurn, decision: &TurnDecision, judged: &[VerdictWithPlan]) -> String {
+fn render_decision(recorded: &RecordedTurn, decision: &TurnDecision, verdicts: &[VerdictWithPlan]) -> String {
     let mut out = format!("Decided as of {}.\n", text::format_time_for_people(recorded.observed.at));
-    for one in judged {
+    for one in verdicts {
         out.push_str(&verdict::format_full_verdict(&one.verdict));
         if one.plan.as_ref().is_some_and(|plan: &Plan| !plan.moves.is_empty() || !plan.ha.is_empty()) {
             out.push_str(&text::format_plan(one));

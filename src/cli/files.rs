@@ -102,26 +102,26 @@ fn describe_write_error(error: &io::Error) -> String {
     format!("{error}; {remedy}")
 }
 
-fn render_file_list(all: &[BundledFile]) -> String {
-    let width = all.iter().map(|file| file.path.len()).max().unwrap_or_default();
-    let mut out: String = all.iter().map(|file| format!("{:width$}  {}\n", file.path, file.about)).collect();
+fn render_file_list(files: &[BundledFile]) -> String {
+    let width = files.iter().map(|file| file.path.len()).max().unwrap_or_default();
+    let mut out: String = files.iter().map(|file| format!("{:width$}  {}\n", file.path, file.about)).collect();
     out.push_str("`pitlane files DIR` writes them there.\n");
     out
 }
 
-fn render_files_report(outcome: &FilesReport, dir: &Path) -> String {
+fn render_files_report(report: &FilesReport, dir: &Path) -> String {
     let mut out = String::new();
-    for failure in &outcome.failed {
+    for failure in &report.failed {
         out.push_str(&format!("{}: not written: {}\n", failure.path.display(), failure.why));
     }
-    for path in &outcome.differ {
+    for path in &report.differ {
         out.push_str(&format!("{}: differs, and was left as it is\n", path.display()));
     }
-    out.push_str(&format!("{} files written to {}", outcome.written.len(), dir.display()));
+    out.push_str(&format!("{} files written to {}", report.written.len(), dir.display()));
     for (count, what) in [
-        (outcome.unchanged.len(), "were there already"),
-        (outcome.differ.len(), "differ (--force replaces them)"),
-        (outcome.failed.len(), "failed"),
+        (report.unchanged.len(), "were there already"),
+        (report.differ.len(), "differ (--force replaces them)"),
+        (report.failed.len(), "failed"),
     ] {
         if count > 0 {
             out.push_str(&format!(", {count} {what}"));

@@ -38,13 +38,13 @@ pub(crate) async fn follow_case(
     client: &ServiceClient,
     id: CaseId,
     goal: WaitGoal,
-    until: &WaitDeadline,
+    wait_deadline: &WaitDeadline,
     printer: Printer,
 ) -> CliResult {
-    let last = Mutex::default();
+    let last_seen = Mutex::default();
     tokio::select! {
-        ended = poll_case_until_goal(client, id, goal, until, printer, &last) => ended,
-        Ok(()) = tokio::signal::ctrl_c() => Err(CliError::new(CliExit::Interrupted, describe_last_seen_case(id, goal, &last))),
+        ended = poll_case_until_goal(client, id, goal, wait_deadline, printer, &last_seen) => ended,
+        Ok(()) = tokio::signal::ctrl_c() => Err(CliError::new(CliExit::Interrupted, describe_last_seen_case(id, goal, &last_seen))),
     }
 }
 
@@ -54,10 +54,10 @@ pub(crate) async fn follow_standalone_case(
     client: &ServiceClient,
     id: CaseId,
     goal: WaitGoal,
-    until: &WaitDeadline,
+    wait_deadline: &WaitDeadline,
     printer: Printer,
 ) -> CliResult {
-    poll_case_until_goal(client, id, goal, until, printer, &Mutex::default()).await
+    poll_case_until_goal(client, id, goal, wait_deadline, printer, &Mutex::default()).await
 }
 
 /// The case as it was last read.
@@ -67,9 +67,9 @@ async fn poll_case_until_goal(
     client: &ServiceClient,
     id: CaseId,
     goal: WaitGoal,
-    until: &WaitDeadline,
+    wait_deadline: &WaitDeadline,
     printer: Printer,
-    last: &LastSeenCase,
+    last_seen: &LastSeenCase,
 ) -> CliResult {
     let mut seen_at = Instant::now();
     let mut after = 0;
@@ -77,7 +77,7 @@ async fn poll_case_until_goal(
     let bar = ProgressDisplay::new(printer);
     loop {
         let path = format!("/api/v1/cases/{id}?after={after}");
-        match until.run_within(client.get_json::<CaseView>(&path)).await {
+        match wait_deadline.run_before_deadline(client.get_json::<CaseView>(&path)).await {
             Ok(view) => {
                 seen_at = Instant::now();
                 for line in &view.story {
@@ -88,11 +88,11 @@ async fn poll_case_until_goal(
                     );
                 }
                 bar.show_case(&view);
-                if let Some(end) = wait_result(&view.case, goal) {
+                if let Some(end) = result_if_wait_over(&view.case, goal) {
                     return end;
                 }
-                let needed = view.case.wait.as_ref().filter(|wait| !wait.is_self_resolving());
-                let subject = needed.map(Wait::headline);
+                let needed = view.case.wait.as_ref().filter(|wait| wait.is_open_ended());
+                let subject = needed.map(Wait::notification_key);
                 if let Some(wait) = needed.filter(|_| subject != reported) {
                     let read = view.story.last().is_some_and(|line| line.text.contains(&wait.to_string()));
                     bar.print_hint(&if read {
@@ -102,17 +102,17 @@ async fn poll_case_until_goal(
                     });
                 }
                 reported = subject;
-                *last.lock_ignoring_poison() = Some(view.case);
+                *last_seen.lock_ignoring_poison() = Some(view.case);
             }
-            Err(error) if until.has_passed() && error.exit == CliExit::Unseen => {}
+            Err(error) if wait_deadline.has_passed() && error.exit == CliExit::Unseen => {}
             Err(error) if error.exit == CliExit::Unseen && seen_at.elapsed() < UNREACHABLE_MAX => {}
             Err(error) => return Err(error),
         }
-        if until.has_passed() {
-            let text = format!("after {} {}", until.timeout, describe_last_seen_case(id, goal, last));
+        if wait_deadline.has_passed() {
+            let text = format!("after {} {}", wait_deadline.timeout, describe_last_seen_case(id, goal, last_seen));
             return Err(CliError::new(CliExit::Waiting, text));
         }
-        tokio::time::sleep(POLL_INTERVAL.min(until.time_left())).await;
+        tokio::time::sleep(POLL_INTERVAL.min(wait_deadline.time_left())).await;
     }
 }
 
@@ -126,8 +126,8 @@ pub(crate) fn describe_unattended_case(case: &Case, goal: WaitGoal) -> String {
 }
 
 /// Like `describe_unattended_case`, for the case as it was last read, if it ever was.
-fn describe_last_seen_case(id: CaseId, goal: WaitGoal, last: &LastSeenCase) -> String {
-    match last.lock_ignoring_poison().as_ref() {
+fn describe_last_seen_case(id: CaseId, goal: WaitGoal, last_seen: &LastSeenCase) -> String {
+    match last_seen.lock_ignoring_poison().as_ref() {
         Some(case) => describe_unattended_case(case, goal),
         None => format!("case {id} could not be seen. What was asked for stays asked for. Look: pitlane show {id}"),
     }
@@ -154,8 +154,11 @@ impl WaitDeadline {
     }
 
     /// Awaits the future, but fails if the deadline passes first.
-    pub(crate) async fn run_within<T>(&self, asking: impl Future<Output = Result<T, CliError>>) -> Result<T, CliError> {
-        match tokio::time::timeout(self.time_left(), asking).await {
+    pub(crate) async fn run_before_deadline<T>(
+        &self,
+        future: impl Future<Output = Result<T, CliError>>,
+    ) -> Result<T, CliError> {
+        match tokio::time::timeout(self.time_left(), future).await {
             Ok(answer) => answer,
             Err(_) => Err(CliError::new(CliExit::Unseen, format!("no answer within {}", self.timeout))),
         }
@@ -163,7 +166,7 @@ impl WaitDeadline {
 }
 
 /// The command's result if the wait is over, or `None` to keep waiting.
-fn wait_result(case: &Case, goal: WaitGoal) -> Option<CliResult> {
+fn result_if_wait_over(case: &Case, goal: WaitGoal) -> Option<CliResult> {
     let failed = |text: String| Some(Err(CliError::new(CliExit::Failed, text)));
     match (&case.phase, goal) {
         (Phase::HandedOver { .. } | Phase::Proving { .. }, WaitGoal::Drained) => Some(Ok(CliExit::Done)),
@@ -177,7 +180,7 @@ fn wait_result(case: &Case, goal: WaitGoal) -> Option<CliResult> {
         (Phase::Closed { .. }, WaitGoal::Closed) => Some(Ok(CliExit::Done)),
         // In observe mode the drain never starts, even after an approval, so stop waiting.
         (_, WaitGoal::Drained) if case.wait == Some(Wait::ObserveOnly) => {
-            let remedy = Wait::ObserveOnly.remedy_for(case.id);
+            let remedy = Wait::ObserveOnly.remedy_for_case(case.id);
             let text = format!("case {} is open and waits: {}; {remedy}", case.id, Wait::ObserveOnly);
             Some(Err(CliError::new(CliExit::Waiting, text)))
         }
@@ -201,16 +204,16 @@ fn describe_remedy(case: &Case, wait: &Wait) -> String {
             case.id,
             hash.short_form()
         ),
-        other => format!("What helps: {}.", other.remedy_for(case.id)),
+        other => format!("What helps: {}.", other.remedy_for_case(case.id)),
     }
 }
 
-/// Describes the case's phase, wait and remedy, and lists every guest whose migration fails, since the wait names at
+/// Describes the case's phase, wait and remedy. Also lists every guest whose migration fails, because the wait names at
 /// most one.
 fn describe_case_state(case: &Case) -> String {
     let mut out = format!("case {} of {} is {}.\n", case.id, case.node, case.phase.name());
     match &case.wait {
-        Some(wait) if !wait.is_self_resolving() => out.push_str(&format!("{}\n", describe_wait_and_remedy(case, wait))),
+        Some(wait) if wait.is_open_ended() => out.push_str(&format!("{}\n", describe_wait_and_remedy(case, wait))),
         Some(wait) => out.push_str(&format!("Waits: {}.\n", one_line(&wait.to_string()))),
         None => {}
     }

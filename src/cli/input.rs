@@ -34,17 +34,17 @@ pub(crate) fn read_text(file: &Path) -> Result<String, CliError> {
     })
 }
 
-/// Deserializes a JSON file. `want` describes the expected content in the error message.
+/// Deserializes a JSON file. `expected_content` is a description for the error message.
 ///
 /// # Errors
 /// As [`read_text`]; or the content does not match `T`, reported with line and column.
-pub(crate) fn read_json<T: FromJson>(file: &Path, want: &str) -> Result<T, CliError> {
+pub(crate) fn read_json<T: FromJson>(file: &Path, expected_content: &str) -> Result<T, CliError> {
     let text = read_text(file)?;
     if text.trim().is_empty() {
-        return Err(CliError::new(CliExit::Usage, format!("{} is empty; {want}", display_name(file))));
+        return Err(CliError::new(CliExit::Usage, format!("{} is empty; {expected_content}", display_name(file))));
     }
     T::from_json(text.as_bytes()).map_err(|e| {
         let place = format!("{}:{}:{}", display_name(file), e.line(), e.column().max(1));
-        CliError::new(CliExit::Usage, format!("{place}: {e}; {want}"))
+        CliError::new(CliExit::Usage, format!("{place}: {e}; {expected_content}"))
     })
 }

@@ -10,14 +10,18 @@ use super::exit::{CliError, CliExit, CliResult};
 
 const PAGE_SIZE: usize = 5_000;
 
-pub(crate) async fn print_journal(local: &dyn LocalBackend, state: &StoreLocation, case: Option<CaseId>) -> CliResult {
+pub(crate) async fn print_journal(
+    backend: &dyn LocalBackend,
+    location: &StoreLocation,
+    case: Option<CaseId>,
+) -> CliResult {
     let mut after = 0;
     loop {
-        let page = local.journal_lines(state, case, after, PAGE_SIZE).await;
+        let page = backend.journal_lines(location, case, after, PAGE_SIZE).await;
         let page = page.map_err(|error| CliError::new(CliExit::Failed, error.message()))?;
         let Some((last, _)) = page.last() else { return Ok(CliExit::Done) };
         after = *last;
-        match write_page(&page) {
+        match print_journal_page(&page) {
             Ok(()) => {}
             // A closed pipe is not an error: the reader (such as `head`) has read enough.
             Err(why) if why.kind() == ErrorKind::BrokenPipe => return Ok(CliExit::Done),
@@ -28,7 +32,7 @@ pub(crate) async fn print_journal(local: &dyn LocalBackend, state: &StoreLocatio
     }
 }
 
-fn write_page(page: &[(u64, String)]) -> std::io::Result<()> {
+fn print_journal_page(page: &[(u64, String)]) -> std::io::Result<()> {
     let mut out = std::io::BufWriter::new(std::io::stdout().lock());
     for (_, line) in page {
         writeln!(out, "{line}")?;

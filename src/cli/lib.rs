@@ -68,9 +68,9 @@ const CASES_MAX: usize = 1_000;
 
 /// Runs a command and returns its exit status. `run`, `demo` and `drain --standalone` are handled by the caller
 /// instead.
-pub async fn run_command(global: &GlobalArgs, command: &CliCommand, local: &dyn LocalBackend) -> CliExit {
+pub async fn run_command(global: &GlobalArgs, command: &CliCommand, backend: &dyn LocalBackend) -> CliExit {
     let printer = Printer { json: global.json };
-    match dispatch_command(global, command, local, printer).await {
+    match dispatch_command(global, command, backend, printer).await {
         Ok(exit) => exit,
         Err(error) => report_error(global, &error),
     }
@@ -79,13 +79,14 @@ pub async fn run_command(global: &GlobalArgs, command: &CliCommand, local: &dyn 
 /// Prints the error, and returns its exit status.
 pub fn report_error(global: &GlobalArgs, error: &CliError) -> CliExit {
     if global.json {
-        Printer { json: true }.print_result(&json!({"error": error.text, "exit": error.exit.code()}), String::new);
+        Printer { json: true }.print_result(&json!({"error": error.text, "exit": error.exit.exit_code()}), String::new);
     }
     let _ = writeln!(std::io::stderr(), "{}", sanitize_for_terminal(&format!("pitlane: {error}")));
     error.exit
 }
 
-/// Where the configuration keeps the state. Reads no other referenced file than those needed to reach a database.
+/// Where the configuration says the state is stored. Of the files that the configuration refers to, only those needed
+/// to reach the database are read.
 fn store_location(global: &GlobalArgs) -> Result<StoreLocation, CliError> {
     pitlane_config::find_store_location(&global.config, global.cluster.as_deref())
         .map_err(|text| CliError::new(CliExit::Usage, text))

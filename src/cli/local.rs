@@ -31,7 +31,7 @@ fn format_notes(notes: &[Mistake]) -> String {
     notes.iter().map(|note| format!("Note: {note}.\n")).collect()
 }
 
-pub(crate) fn run_policy_command(command: &PolicyCommand, config: &Path, printer: Printer) -> CliResult {
+pub(crate) fn run_policy_command(command: &PolicyCommand, config_path: &Path, printer: Printer) -> CliResult {
     match command {
         PolicyCommand::Schema { tests, calendar } => {
             let schema = match (calendar, tests) {
@@ -47,7 +47,7 @@ pub(crate) fn run_policy_command(command: &PolicyCommand, config: &Path, printer
             let mut mistakes = Mistakes::default();
             let dir = match dir {
                 Some(dir) => Some(dir.clone()),
-                None => match read_policy_settings(config) {
+                None => match read_policy_settings(config_path) {
                     Ok(settings) => settings.dir,
                     Err(mistakes) => return report_mistakes(&mistakes, printer),
                 },
@@ -68,7 +68,7 @@ pub(crate) fn run_policy_command(command: &PolicyCommand, config: &Path, printer
             Ok(CliExit::Done)
         }
         PolicyCommand::Test { paths, .. } => {
-            let configured = if paths.is_empty() { read_policy_settings(config) } else { Ok(Default::default()) };
+            let configured = if paths.is_empty() { read_policy_settings(config_path) } else { Ok(Default::default()) };
             let paths = configured.map(|found| found.dir.into_iter().chain(paths.iter().cloned()).collect());
             let mut notes = Vec::new();
             match paths.and_then(|paths: Vec<PathBuf>| policy_test::run_policy_tests(&paths, &mut notes)) {
@@ -79,13 +79,13 @@ pub(crate) fn run_policy_command(command: &PolicyCommand, config: &Path, printer
     }
 }
 
-/// Reads the policy and alert mapping settings. Falls back to the defaults only if no file was named and the default
-/// file does not exist.
-fn read_policy_settings(config: &Path) -> Result<PolicySettings, Mistakes> {
-    if config == Path::new(DEFAULT_CONFIG) && matches!(config.try_exists(), Ok(false)) {
+/// Reads the policy and alert mapping settings. Returns the defaults if the path is the default one and no file exists
+/// there.
+fn read_policy_settings(config_path: &Path) -> Result<PolicySettings, Mistakes> {
+    if config_path == Path::new(DEFAULT_CONFIG) && matches!(config_path.try_exists(), Ok(false)) {
         return Ok(PolicySettings::default());
     }
-    PolicySettings::from_config_file(config)
+    PolicySettings::from_config_file(config_path)
 }
 
 /// Loads only the policies and the alert mapping of the configuration, or the shipped ones if there is no
@@ -93,9 +93,9 @@ fn read_policy_settings(config: &Path) -> Result<PolicySettings, Mistakes> {
 ///
 /// # Errors
 /// The files contain mistakes.
-pub(crate) fn load_policy_rules(config: &Path) -> Result<Rules, CliError> {
+pub(crate) fn load_policy_rules(config_path: &Path) -> Result<Rules, CliError> {
     let wrong = |mistakes: Mistakes| CliError::new(CliExit::Usage, mistakes.to_string());
-    let settings = read_policy_settings(config).map_err(wrong)?;
+    let settings = read_policy_settings(config_path).map_err(wrong)?;
     let mut mistakes = Mistakes::default();
     let policies = policy::load_policies(settings.dir.as_deref(), &mut mistakes);
     let rules = policy::minimal_rules(mistakes.into_result(Some(policies)).map_err(wrong)?);

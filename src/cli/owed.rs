@@ -15,26 +15,26 @@ use super::{CASES_MAX, GlobalArgs, LocalBackend, Printer, store_location, text};
 pub(crate) async fn run_owed(
     global: &GlobalArgs,
     offline: bool,
-    local: &dyn LocalBackend,
+    backend: &dyn LocalBackend,
     printer: Printer,
 ) -> CliResult {
     if offline && global.cluster.is_none() {
         let fleet = pitlane_config::find_fleet_store_locations(&global.config)
             .map_err(|text| CliError::new(CliExit::Usage, text))?;
         if !fleet.is_empty() {
-            return print_fleet_owed(fleet, local, printer).await;
+            return print_fleet_owed(fleet, backend, printer).await;
         }
     }
     let answer = if offline { None } else { fetch_owed_from_service(global, printer).await? };
     let all = match answer {
         Some(all) => all,
-        None => read_owed_from_database(&store_location(global)?, local).await?,
+        None => read_owed_from_database(&store_location(global)?, backend).await?,
     };
     printer.print_result(&all, || text::format_owed(&all));
     Ok(CliExit::Done)
 }
 
-/// Returns `None` if the service cannot be asked and its database can be tried instead.
+/// Asks the service what is owed. Returns `None` if the service cannot be asked and its database can be tried instead.
 async fn fetch_owed_from_service(global: &GlobalArgs, printer: Printer) -> Result<Option<Vec<OwedView>>, CliError> {
     let answer = match ServiceClient::new(global) {
         Ok(client) => client.get_json("/api/v1/owed").await,
@@ -50,9 +50,12 @@ async fn fetch_owed_from_service(global: &GlobalArgs, printer: Printer) -> Resul
     }
 }
 
-async fn read_owed_from_database(state: &StoreLocation, local: &dyn LocalBackend) -> Result<Vec<OwedView>, CliError> {
+async fn read_owed_from_database(
+    location: &StoreLocation,
+    backend: &dyn LocalBackend,
+) -> Result<Vec<OwedView>, CliError> {
     let unknown_error = |error: PortError| CliError::new(CliExit::Unseen, error.to_string());
-    let archive = local.open_archive(state).await.map_err(unknown_error)?;
+    let archive = backend.open_archive(location).await.map_err(unknown_error)?;
     let cases = archive.list_cases(CASES_MAX).await.map_err(unknown_error)?;
     Ok(cases.iter().filter_map(OwedView::from_case).collect())
 }
@@ -69,13 +72,13 @@ impl_to_json!(OwedToCluster);
 /// Prints what is owed in every cluster. An unreadable database does not hide the others, and is never reported as
 /// "nothing is owed".
 async fn print_fleet_owed(
-    fleet: Vec<(ClusterName, StoreLocation)>,
-    local: &dyn LocalBackend,
+    cluster_stores: Vec<(ClusterName, StoreLocation)>,
+    backend: &dyn LocalBackend,
     printer: Printer,
 ) -> CliResult {
     let (mut all, mut lines, mut unread) = (Vec::new(), String::new(), Vec::new());
-    for (cluster, state) in fleet {
-        match read_owed_from_database(&state, local).await {
+    for (cluster, state) in cluster_stores {
+        match read_owed_from_database(&state, backend).await {
             Ok(views) if views.is_empty() => {}
             Ok(views) => {
                 lines.push_str(&format!("# cluster {cluster}\n{}", text::format_owed(&views)));

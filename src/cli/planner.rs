@@ -4,29 +4,30 @@
 use std::io::Write as _;
 use std::path::Path;
 
-use pitlane_config::planning::{parse_instance, plan_to_json};
+use pitlane_config::planning::{parse_planner_instance, plan_to_json};
 use pitlane_planner::{PlannerOptions, PlannerResult, plan_moves};
 
 use super::Printer;
 use super::exit::{CliError, CliExit, CliResult};
 use super::input;
 
-pub(crate) fn run_planner(file: &Path, output: Option<&Path>, canary: bool, printer: Printer) -> CliResult {
+pub(crate) fn run_planner(file: &Path, output: Option<&Path>, with_canary: bool, printer: Printer) -> CliResult {
     let name = input::display_name(file);
     let usage = |text: String| CliError::new(CliExit::Usage, text);
     let text = input::read_text(file)?;
-    let inst = parse_instance(&text, &name).map_err(|mistakes| usage(mistakes.to_string()))?;
+    let inst = parse_planner_instance(&text, &name).map_err(|mistakes| usage(mistakes.to_string()))?;
     drop(text);
-    let planned = plan_moves(&inst, &PlannerOptions { canary, ..PlannerOptions::default() }).map_err(|refused| {
-        let text = format!("{name}: {refused}. This is a mistake of the planner; please report the file");
-        CliError::new(CliExit::Failed, text)
-    })?;
+    let planned =
+        plan_moves(&inst, &PlannerOptions { canary: with_canary, ..PlannerOptions::default() }).map_err(|refused| {
+            let text = format!("{name}: {refused}. This is a mistake of the planner; please report the file");
+            CliError::new(CliExit::Failed, text)
+        })?;
     let mut json = serde_json::to_string(&plan_to_json(&inst, &planned))
         .map_err(|e| CliError::new(CliExit::Failed, format!("the plan cannot be written: {e}")))?;
     json.push('\n');
     write_plan(output, &json)
         .map_err(|e| CliError::new(CliExit::Failed, format!("the plan cannot be written: {e}")))?;
-    if canary && planned.canary.is_none() {
+    if with_canary && planned.canary.is_none() {
         printer.print_hint("There is no canary: no guest that moves live is outside of HA.");
     }
     printer.print_hint(&summarize_plan(&planned));
@@ -44,9 +45,9 @@ fn write_plan(output: Option<&Path>, json: &str) -> std::io::Result<()> {
     }
 }
 
-fn summarize_plan(planned: &PlannerResult) -> String {
-    let f = &planned.forecast;
-    let behind = match planned.left.len() {
+fn summarize_plan(result: &PlannerResult) -> String {
+    let f = &result.forecast;
+    let behind = match result.left.len() {
         0 => "nobody left behind".to_owned(),
         n => format!("{n} left behind"),
     };
@@ -55,5 +56,5 @@ fn summarize_plan(planned: &PlannerResult) -> String {
     } else {
         String::new()
     };
-    format!("{} moves, {} shutdowns, {behind}{fast}.", planned.moves.len(), planned.stops.len())
+    format!("{} moves, {} shutdowns, {behind}{fast}.", result.moves.len(), result.stops.len())
 }

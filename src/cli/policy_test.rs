@@ -76,7 +76,7 @@ pub(crate) fn run_policy_tests(
         let name = path.display().to_string();
         let folder = parent_dir(&path);
         if !read.contains_key(folder) {
-            read.insert(folder.to_owned(), DirectoryRules::read(folder, &mut mistakes));
+            read.insert(folder.to_owned(), DirectoryRules::read_from_dir(folder, &mut mistakes));
         }
         let Some(directory) = read.get_mut(folder) else { continue };
         mistakes.switch_to_file(&name);
@@ -105,7 +105,7 @@ struct DirectoryRules {
 }
 
 impl DirectoryRules {
-    fn read(folder: &Path, mistakes: &mut Mistakes) -> Self {
+    fn read_from_dir(folder: &Path, mistakes: &mut Mistakes) -> Self {
         let before = mistakes.as_slice().len();
         let (policies, calendars) = policy::load_policies_and_calendars(Some(folder), mistakes);
         let all_valid = if mistakes.as_slice().len() > before { AllPoliciesValid::No } else { AllPoliciesValid::Yes };
@@ -136,13 +136,13 @@ enum AllPoliciesValid {
 }
 
 fn run_test_file(
-    name: &str,
+    file_name: &str,
     text: &str,
     rules: &mut Rules,
     all_valid: AllPoliciesValid,
     mistakes: &mut Mistakes,
 ) -> Vec<PolicyTestOutcome> {
-    mistakes.switch_to_file(name);
+    mistakes.switch_to_file(file_name);
     let Some(tests) = parse_policy_tests(text, mistakes) else { return Vec::new() };
     if rules.find_policy(&tests.policy).is_none() {
         if all_valid == AllPoliciesValid::Yes {
@@ -151,10 +151,10 @@ fn run_test_file(
         }
         return Vec::new();
     }
-    // The mode needs no override: it only matters after a fault is confirmed.
+    // The automation mode needs no override for these tests, because it matters only after a fault is confirmed.
     rules.mapping = tests.mapping.to_mapping(None, &[]);
     let outcome = |test: &PolicyTestCase| PolicyTestOutcome {
-        file: name.to_owned(),
+        file: file_name.to_owned(),
         test: test.name.clone(),
         wrong: find_test_failures(test, &tests, rules).unwrap_or_else(|why| vec![why]),
     };
@@ -163,17 +163,17 @@ fn run_test_file(
 
 /// # Errors
 /// A local time in the test is skipped or repeated by a daylight saving change.
-fn find_test_failures(test: &PolicyTestCase, tests: &PolicyTestFile, rules: &Rules) -> Result<Vec<String>, String> {
-    let calendar = rules.find_policy(&tests.policy).and_then(|policy| policy.respond.when.as_ref());
+fn find_test_failures(test: &PolicyTestCase, test_file: &PolicyTestFile, rules: &Rules) -> Result<Vec<String>, String> {
+    let calendar = rules.find_policy(&test_file.policy).and_then(|policy| policy.respond.when.as_ref());
     let begins = test_start_time(test.begins, calendar)?;
-    let actual = evaluate_test(test, begins, tests, rules);
-    let mut wrong = compare_with_expected(&test.expect, &actual, tests);
+    let actual = evaluate_test(test, begins, test_file, rules);
+    let mut wrong = describe_mismatches(&test.expect, &actual, test_file);
     match calendar {
         Some(calendar) => {
             calendar_test::check_expected_time("opens", test.expect.opens, actual.opens, calendar, &mut wrong)?;
         }
         None if test.expect.opens.is_some() => {
-            wrong.push(format!("opens: the policy {} names no calendar, so it never waits", tests.policy));
+            wrong.push(format!("opens: the policy {} names no calendar, so it never waits", test_file.policy));
         }
         None => {}
     }
@@ -191,11 +191,11 @@ fn test_start_time(local_start: Option<WallTime>, calendar: Option<&Calendar>) -
     local_start.to_instant(&zone)
 }
 
-fn evaluate_test(test: &PolicyTestCase, begins: Time, tests: &PolicyTestFile, rules: &Rules) -> ActualResult {
-    let now = time_after(begins, test.at.0);
-    let members = healthy_cluster(tests);
+fn evaluate_test(test: &PolicyTestCase, start_time: Time, test_file: &PolicyTestFile, rules: &Rules) -> ActualResult {
+    let now = time_after(start_time, test.at.0);
+    let members = healthy_cluster(test_file);
     let mut observed = Observed::empty_at(now);
-    observed.episodes = episodes_at(test, begins, now).into();
+    observed.episodes = stored_alerts_at(test, start_time, now).into();
     observed.pve = PveView {
         first: Seen::known(members.clone(), now),
         second: Seen::known(members.clone(), now),
@@ -249,21 +249,21 @@ fn evaluate_test(test: &PolicyTestCase, begins: Time, tests: &PolicyTestFile, ru
 }
 
 /// A cluster with quorum in which all members of the test file are online.
-fn healthy_cluster(tests: &PolicyTestFile) -> ClusterSnapshot {
+fn healthy_cluster(test_file: &PolicyTestFile) -> ClusterSnapshot {
     let row =
         |_| NodeStatus { online: true, address: None, capacity: None, storages: std::collections::BTreeMap::new() };
     ClusterSnapshot {
-        member: tests.members[0].clone(),
+        member: test_file.members[0].clone(),
         cluster: None,
         quorate: true,
-        nodes: tests.members.iter().map(|node| (node.clone(), row(node))).collect(),
+        nodes: test_file.members.iter().map(|node| (node.clone(), row(node))).collect(),
         guests: std::collections::BTreeMap::new(),
     }
 }
 
-/// The episodes that would be stored at `now`: those that have begun, with their end if it has passed.
-fn episodes_at(test: &PolicyTestCase, begins: Time, now: Time) -> Vec<AlertEpisode> {
-    let start = |at: std::time::Duration| time_after(begins, at);
+/// The alerts that would be stored at `now`: those that have begun to fire, each with its end time if that has passed.
+fn stored_alerts_at(test: &PolicyTestCase, start_time: Time, now: Time) -> Vec<AlertEpisode> {
+    let start = |at: std::time::Duration| time_after(start_time, at);
     let mut all = Vec::new();
     for (i, alert) in test.alerts.iter().enumerate() {
         for firing in alert.fires.iter().filter(|firing| start(firing.from.0) <= now) {
@@ -279,7 +279,11 @@ fn episodes_at(test: &PolicyTestCase, begins: Time, now: Time) -> Vec<AlertEpiso
     all
 }
 
-fn compare_with_expected(expect: &ExpectedDecision, actual: &ActualResult, tests: &PolicyTestFile) -> Vec<String> {
+fn describe_mismatches(
+    expected_decision: &ExpectedDecision,
+    actual: &ActualResult,
+    test_file: &PolicyTestFile,
+) -> Vec<String> {
     let mut wrong = Vec::new();
     let mut same = |what: &str, expected: Option<&str>, found: Option<&str>| {
         if expected.is_some() && expected != found {
@@ -288,21 +292,21 @@ fn compare_with_expected(expect: &ExpectedDecision, actual: &ActualResult, tests
         }
     };
     let yes = |flag: bool| if flag { "true" } else { "false" };
-    same("node", expect.node.as_ref().map(|n| n.as_str()), actual.node.as_deref());
-    same("class", expect.class.as_deref(), actual.class.as_deref());
-    same("action", expect.action.map(|action| action.to_string()).as_deref(), actual.action.as_deref());
-    same("component", expect.component.as_deref(), actual.component.as_deref());
-    same("confirmed", expect.confirmed.map(yes), Some(yes(actual.confirmed)));
-    same("unplaced", expect.unplaced.map(yes), Some(yes(actual.node.is_none())));
+    same("node", expected_decision.node.as_ref().map(|n| n.as_str()), actual.node.as_deref());
+    same("class", expected_decision.class.as_deref(), actual.class.as_deref());
+    same("action", expected_decision.action.map(|action| action.to_string()).as_deref(), actual.action.as_deref());
+    same("component", expected_decision.component.as_deref(), actual.component.as_deref());
+    same("confirmed", expected_decision.confirmed.map(yes), Some(yes(actual.confirmed)));
+    same("unplaced", expected_decision.unplaced.map(yes), Some(yes(actual.node.is_none())));
     let said = |window: ExpectedWindow| match window {
         ExpectedWindow::Open => "open",
         ExpectedWindow::Closed => "closed",
     };
-    same("window", expect.window.map(said), actual.window.map(said));
-    if expect.unplaced != Some(true) {
-        same("policy", Some(tests.policy.as_str()), actual.policy.as_deref());
+    same("window", expected_decision.window.map(said), actual.window.map(said));
+    if expected_decision.unplaced != Some(true) {
+        same("policy", Some(test_file.policy.as_str()), actual.policy.as_deref());
     }
-    if let Some(why) = &expect.why
+    if let Some(why) = &expected_decision.why
         && !actual.why.contains(why.as_str())
     {
         wrong.push(format!("why: expected {why:?} in {:?}", actual.why));
@@ -390,9 +394,9 @@ mod tests {
         assert!(said.contains("did you mean steady_for") && !said.contains("beside this test"), "{said}");
     }
 
-    /// Runs `test` against a fan policy that waits for staffed hours, next to a critical one that does not. Returns the
-    /// failures.
-    fn run_with_staffed_hours(test: &str) -> Vec<String> {
+    /// Runs a policy test against two fan policies: one for warnings that waits for staffed hours, and one for critical
+    /// alerts that does not. Returns the failures.
+    fn run_with_staffed_hours(test_yaml: &str) -> Vec<String> {
         let dir = tempfile::tempdir().expect("a directory");
         let write = |name: &str, text: String| std::fs::write(dir.path().join(name), text).expect("writable");
         let fan = shipped::shipped_policy_text("fan").expect("it is shipped");
@@ -402,7 +406,7 @@ mod tests {
         write("fan-critical.yaml", critical.replace("policy: fan", "policy: fan-critical"));
         let (name, text) = shipped::CALENDARS[1];
         write(name.rsplit('/').next().expect("a name"), text.to_owned());
-        write("fan.test.yaml", format!("policy: fan\nmembers: [pve1]\ntests:\n{test}"));
+        write("fan.test.yaml", format!("policy: fan\nmembers: [pve1]\ntests:\n{test_yaml}"));
         let outcomes =
             run_policy_tests(&[dir.path().to_owned()], &mut Vec::new()).unwrap_or_else(|mistakes| panic!("{mistakes}"));
         outcomes.into_iter().flat_map(|outcome| outcome.wrong).collect()

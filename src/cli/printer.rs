@@ -9,7 +9,7 @@ use super::screen;
 
 /// Prints a command's output as text or as JSON.
 #[derive(Clone, Copy, Debug)]
-pub struct Printer {
+pub(crate) struct Printer {
     pub json: bool,
 }
 
@@ -27,12 +27,12 @@ impl Printer {
 
     /// Escapes characters by which untrusted text could control the terminal. In JSON they occur only inside strings,
     /// so `\u` escapes keep it valid.
-    pub(crate) fn escape_for_terminal(self, out: &str) -> String {
+    pub(crate) fn escape_for_terminal(self, text: &str) -> String {
         if !self.json {
-            return sanitize_for_terminal(out);
+            return sanitize_for_terminal(text);
         }
-        let mut safe = String::with_capacity(out.len());
-        for c in out.chars() {
+        let mut safe = String::with_capacity(text.len());
+        for c in text.chars() {
             match c {
                 '\n' => safe.push(c),
                 c if is_deceptive_char(c) => {
@@ -49,7 +49,7 @@ impl Printer {
     }
 
     /// Prints a progress event as one line of text or JSON.
-    pub fn print_event(self, text: &str, value: impl FnOnce() -> serde_json::Value) {
+    pub(crate) fn print_event(self, text: &str, value: impl FnOnce() -> serde_json::Value) {
         let line = if self.json { value().to_string() } else { text.to_owned() };
         let _ = writeln!(std::io::stdout(), "{}", self.escape_for_terminal(&line));
     }

@@ -30,12 +30,13 @@ const REPLY_POLL_INTERVAL: Duration = Duration::from_millis(300);
 pub(crate) async fn request_and_await_reply(
     client: &ServiceClient,
     kind: &RequestKind,
-    until: Option<&WaitDeadline>,
+    wait_deadline: Option<&WaitDeadline>,
     printer: Printer,
 ) -> Result<Option<CaseId>, CliError> {
     let receipt = submit_request(client, kind).await?;
-    let reply =
-        WaitDeadline::from_timeout(Period(until.map_or(REPLY_TIMEOUT, |until| until.time_left().min(REPLY_TIMEOUT))));
+    let reply = WaitDeadline::from_timeout(Period(
+        wait_deadline.map_or(REPLY_TIMEOUT, |wait_deadline| wait_deadline.time_left().min(REPLY_TIMEOUT)),
+    ));
     loop {
         let answered: RequestStatus =
             client.get_json(&format!("/api/v1/requests/{}", receipt.request)).await.map_err(|error| {
@@ -101,16 +102,16 @@ fn describe_pending_request(kind: &RequestKind) -> String {
 pub(crate) async fn request_for_case(
     client: &ServiceClient,
     case: &CaseRef,
-    what: impl FnOnce(CaseId) -> RequestKind,
+    build_request: impl FnOnce(CaseId) -> RequestKind,
     wait: Option<&WaitArgs>,
     printer: Printer,
 ) -> CliResult {
-    let until = wait.filter(|wait| wait.wait).map(|wait| WaitDeadline::from_timeout(wait.timeout));
+    let wait_deadline = wait.filter(|wait| wait.wait).map(|wait| WaitDeadline::from_timeout(wait.timeout));
     let case = case.resolve_open_case(client).await?;
-    let request = what(case);
-    request_and_await_reply(client, &request, until.as_ref(), printer).await?;
-    if let Some(until) = until {
-        return follow_case(client, case, WaitGoal::Closed, &until, printer).await;
+    let request = build_request(case);
+    request_and_await_reply(client, &request, wait_deadline.as_ref(), printer).await?;
+    if let Some(wait_deadline) = wait_deadline {
+        return follow_case(client, case, WaitGoal::Closed, &wait_deadline, printer).await;
     }
     // Ignore errors in this follow-up query: the request has already been accepted.
     if matches!(request, RequestKind::Abort { .. } | RequestKind::Done { .. })
@@ -130,7 +131,7 @@ fn describe_closing_blocker(case: &Case) -> Option<String> {
         }
         _ => case.wait.as_ref().filter(|_| case.needs_a_person())?,
     };
-    let (what, remedy) = (one_line(&wait.to_string()), wait.remedy_for(case.id));
+    let (what, remedy) = (one_line(&wait.to_string()), wait.remedy_for_case(case.id));
     Some(format!("Not everything goes back yet: {what}.\nTo do: {remedy}."))
 }
 
@@ -159,22 +160,27 @@ pub(crate) async fn run_undrain(
 }
 
 /// Approves a plan. A hash prefix is expanded from the case, so that the request always carries the full hash.
-pub(crate) async fn approve_plan(client: &ServiceClient, case: CaseId, plan: &str, printer: Printer) -> CliResult {
-    PlanHash::check_prefix_length(plan).map_err(|why| CliError::new(CliExit::Usage, why))?;
+pub(crate) async fn approve_plan(
+    client: &ServiceClient,
+    case: CaseId,
+    plan_hash_prefix: &str,
+    printer: Printer,
+) -> CliResult {
+    PlanHash::check_prefix_length(plan_hash_prefix).map_err(|why| CliError::new(CliExit::Usage, why))?;
     let view: CaseView = client.get_json(&format!("/api/v1/cases/{case}?limit=1")).await?;
     let shown = match &view.case.phase {
         Phase::Preparing { shown, .. } => shown.clone(),
         _ => None,
     };
     let hash = match shown {
-        Some(shown) => match shown.check_prefix(plan) {
+        Some(shown) => match shown.check_prefix(plan_hash_prefix) {
             Ok(()) => shown,
             Err(why) => {
                 let text = format!("case {case}: {why}; `pitlane plan {}` shows it", view.case.node);
                 return Err(CliError::new(CliExit::Refused, text));
             }
         },
-        None if plan.len() == 64 => PlanHash(plan.to_owned()),
+        None if plan_hash_prefix.len() == 64 => PlanHash(plan_hash_prefix.to_owned()),
         None => {
             let text = format!("case {case} waits for no plan to be approved; see `pitlane show {case}`");
             return Err(CliError::new(CliExit::Refused, text));
@@ -197,27 +203,28 @@ pub(crate) fn exit_for_verdict(verdict: &Verdict) -> CliExit {
 
 /// Requests a drain. If the verdict does not pass, prints its reasons instead, unless `--when-clear` is given.
 /// `--timeout` counts from the start of this call.
-pub async fn request_drain(client: &ServiceClient, args: &DrainArgs, printer: Printer) -> CliResult {
+pub(crate) async fn request_drain(client: &ServiceClient, args: &DrainArgs, printer: Printer) -> CliResult {
     let node = super::parse_node_name(&args.node)?;
-    let until = args.wait.wait.then(|| WaitDeadline::from_timeout(args.wait.timeout));
-    let status: ServiceStatus = with_optional_deadline(until.as_ref(), client.get_json("/api/v1/status")).await?;
+    let wait_deadline = args.wait.wait.then(|| WaitDeadline::from_timeout(args.wait.timeout));
+    let status: ServiceStatus =
+        with_optional_deadline(wait_deadline.as_ref(), client.get_json("/api/v1/status")).await?;
     let observes = status.mode == AutomationMode::Observe;
     if observes {
         printer.print_hint(
             "Mode observe: nothing will be touched, also with --yes; the case only shows what would be done.",
         );
     }
-    let watched = async |case, until: &WaitDeadline| match args.standalone {
-        true => follow_standalone_case(client, case, WaitGoal::Drained, until, printer).await,
-        false => follow_case(client, case, WaitGoal::Drained, until, printer).await,
+    let watched = async |case, wait_deadline: &WaitDeadline| match args.standalone {
+        true => follow_standalone_case(client, case, WaitGoal::Drained, wait_deadline, printer).await,
+        false => follow_case(client, case, WaitGoal::Drained, wait_deadline, printer).await,
     };
     let under_way = status.cases.iter().find(|case| case.node == node && case.phase == PhaseName::Draining);
-    if let (Some(until), Some(case)) = (&until, under_way) {
+    if let (Some(wait_deadline), Some(case)) = (&wait_deadline, under_way) {
         printer.print_hint(&format!("Case {} drains {node} already.", case.id));
-        return watched(case.id, until).await;
+        return watched(case.id, wait_deadline).await;
     }
     let path = format!("/api/v1/nodes/{node}/verdict");
-    let judged: VerdictWithPlan = with_optional_deadline(until.as_ref(), client.get_json(&path)).await?;
+    let judged: VerdictWithPlan = with_optional_deadline(wait_deadline.as_ref(), client.get_json(&path)).await?;
     let judged = judged.for_manual_drain();
     if !judged.verdict.is_clear() && !args.when_clear {
         printer.print_result(judged, || verdict::format_verdict_summary(&judged.verdict, ""));
@@ -226,19 +233,19 @@ pub async fn request_drain(client: &ServiceClient, args: &DrainArgs, printer: Pr
     }
     let request =
         RequestKind::Drain { node: NodeName::from(args.node.as_str()), reason: args.reason.clone(), yes: args.yes };
-    let case = match request_and_await_reply(client, &request, until.as_ref(), printer).await {
+    let case = match request_and_await_reply(client, &request, wait_deadline.as_ref(), printer).await {
         // The service could not even see whether the node is a member, so report "unknown" instead of a refusal.
         Err(error) if error.exit == CliExit::Refused && exit_for_verdict(&judged.verdict) == CliExit::Unseen => {
             return Err(CliError::new(CliExit::Unseen, error.text));
         }
         other => other?,
     };
-    match (case, until) {
+    match (case, wait_deadline) {
         (Some(case), Some(_)) if observes => {
             let text = format!("case {case} is open and waits: {}", Wait::ObserveOnly);
-            Err(CliError::new(CliExit::Waiting, format!("{text}; {}", Wait::ObserveOnly.remedy_for(case))))
+            Err(CliError::new(CliExit::Waiting, format!("{text}; {}", Wait::ObserveOnly.remedy_for_case(case))))
         }
-        (Some(case), Some(until)) => watched(case, &until).await,
+        (Some(case), Some(wait_deadline)) => watched(case, &wait_deadline).await,
         (Some(case), None) => {
             let view: CaseView = client.get_json(&format!("/api/v1/cases/{case}?limit=1")).await?;
             printer.print_hint(&describe_unattended_case(&view.case, WaitGoal::Drained));
@@ -250,12 +257,12 @@ pub async fn request_drain(client: &ServiceClient, args: &DrainArgs, printer: Pr
 
 /// Awaits the future, limited by the command's deadline if it has one.
 async fn with_optional_deadline<T>(
-    until: Option<&WaitDeadline>,
-    asking: impl Future<Output = Result<T, CliError>>,
+    wait_deadline: Option<&WaitDeadline>,
+    future: impl Future<Output = Result<T, CliError>>,
 ) -> Result<T, CliError> {
-    match until {
-        Some(until) => until.run_within(asking).await,
-        None => asking.await,
+    match wait_deadline {
+        Some(wait_deadline) => wait_deadline.run_before_deadline(future).await,
+        None => future.await,
     }
 }
 

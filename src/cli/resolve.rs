@@ -47,7 +47,7 @@ struct AlertResolution {
     component_by: Option<String>,
     /// Why the alert leads to no fault.
     why: Option<String>,
-    /// The alert cannot be read, or a policy matches it but its node cannot be determined.
+    /// Whether the alert is lost: it cannot be read, or a policy matches it but its node cannot be determined.
     lost: bool,
 }
 
@@ -93,12 +93,13 @@ impl AlertResolution {
     }
 }
 
-fn resolve_alert(labels: Labels, times: usize, context: &ResolveContext) -> AlertResolution {
+fn resolve_alert(labels: Labels, occurrences: usize, context: &ResolveContext) -> AlertResolution {
     let cluster = ResolverCluster { members: &context.members, ceph: context.ceph.as_ref() };
     let (tried, node) = explain_resolution(&labels, &context.rules, cluster);
     let wanted = context.rules.policies.iter().any(|policy| policy.matches_alert(&labels));
     let lost = wanted && node.is_err();
-    let mut answer = AlertResolution { times, tried, node: node.ok(), lost, ..AlertResolution::from_labels(labels) };
+    let mut answer =
+        AlertResolution { times: occurrences, tried, node: node.ok(), lost, ..AlertResolution::from_labels(labels) };
     match map_alert_to_fault(&answer.labels, cluster, &context.rules) {
         Ok((key, policy)) => {
             answer.node_by = answer.tried.iter().find_map(|tried| tried.by.clone());
@@ -109,14 +110,14 @@ fn resolve_alert(labels: Labels, times: usize, context: &ResolveContext) -> Aler
             answer.class = Some(key.class);
             answer.component = Some(key.component);
         }
-        Err(UnmappedReason::NoPolicy) => answer.why = Some(explain_unmatched(&answer.labels)),
+        Err(UnmappedReason::NoPolicy) => answer.why = Some(explain_unmatched_alert(&answer.labels)),
         Err(why) => answer.why = Some(why.to_string()),
     }
     answer
 }
 
 /// Explains why no policy matches an alert, as far as its labels show.
-fn explain_unmatched(labels: &Labels) -> String {
+fn explain_unmatched_alert(labels: &Labels) -> String {
     let hint = if is_datasource_error(labels) {
         "; it says that Grafana could not read its data, not that a part fails"
     } else if labels.get("alarm_class").is_none_or(str::is_empty) {
@@ -127,9 +128,9 @@ fn explain_unmatched(labels: &Labels) -> String {
     format!("{}{hint}", UnmappedReason::NoPolicy)
 }
 
-fn format_resolutions(answers: &[AlertResolution], lost: usize, misread: usize) -> String {
+fn format_resolutions(resolutions: &[AlertResolution], lost_count: usize, unreadable_count: usize) -> String {
     let mut out = String::new();
-    for answer in answers.iter().take(LISTED_MAX) {
+    for answer in resolutions.iter().take(LISTED_MAX) {
         let name = answer.labels.get("alertname").unwrap_or("an alert without a name");
         out.push_str(&format!("{name}, told {}:\n", format_occurrences(answer.times)));
         let labels: Vec<String> = answer
@@ -155,30 +156,30 @@ fn format_resolutions(answers: &[AlertResolution], lost: usize, misread: usize) 
             (why, None) => out.push_str(&format!("  means   nobody: {}\n", why.as_deref().unwrap_or_default())),
         }
     }
-    if answers.len() > LISTED_MAX {
-        out.push_str(&format!("… and {} more; --json tells all.\n", answers.len() - LISTED_MAX));
+    if resolutions.len() > LISTED_MAX {
+        out.push_str(&format!("… and {} more; --json tells all.\n", resolutions.len() - LISTED_MAX));
     }
     out.push_str(&format!(
-        "{} different alerts; {lost} that a policy wants and that name no single member.\n",
-        answers.len()
+        "{} different alerts; {lost_count} that a policy wants and that name no single member.\n",
+        resolutions.len()
     ));
-    if misread > 0 {
-        out.push_str(&format!("{misread} cannot be read, here and in service.\n"));
+    if unreadable_count > 0 {
+        out.push_str(&format!("{unreadable_count} cannot be read, here and in service.\n"));
     }
     out
 }
 
 /// Names the labels from which the node and the part were read.
-fn describe_source_labels(answer: &AlertResolution) -> String {
-    let node = answer.node_by.as_deref().unwrap_or_default();
-    match &answer.component_by {
+fn describe_source_labels(resolution: &AlertResolution) -> String {
+    let node = resolution.node_by.as_deref().unwrap_or_default();
+    match &resolution.component_by {
         Some(label) => format!("{node} for the node, label {label} for the part"),
         None => format!("{node} for the node; no label names the part"),
     }
 }
 
-fn format_occurrences(n: usize) -> String {
-    if n == 1 { "once".to_owned() } else { format!("{n} times") }
+fn format_occurrences(count: usize) -> String {
+    if count == 1 { "once".to_owned() } else { format!("{count} times") }
 }
 
 #[derive(Debug, Default)]
@@ -196,19 +197,20 @@ fn collect_alerts(json: &Value) -> CollectedAlerts {
     found
 }
 
-fn collect_alerts_into(json: &Value, found: &mut CollectedAlerts) {
+fn collect_alerts_into(json: &Value, collected: &mut CollectedAlerts) {
     match json {
-        Value::Array(all) => all.iter().for_each(|one| collect_alerts_into(one, found)),
+        Value::Array(all) => all.iter().for_each(|one| collect_alerts_into(one, collected)),
         Value::Object(fields) => {
-            let found_labels = fields.get("labels").filter(|_| !fields.contains_key("alerts")).and_then(parse_labels);
+            let found_labels =
+                fields.get("labels").filter(|_| !fields.contains_key("alerts")).and_then(parse_labels_with_error);
             if let Some((labels, wrong)) = found_labels {
                 match wrong {
-                    None => *found.alerts.entry(labels).or_default() += 1,
-                    Some(wrong) => found.unreadable.push((labels, wrong)),
+                    None => *collected.alerts.entry(labels).or_default() += 1,
+                    Some(wrong) => collected.unreadable.push((labels, wrong)),
                 }
                 return;
             }
-            fields.values().for_each(|one| collect_alerts_into(one, found));
+            fields.values().for_each(|one| collect_alerts_into(one, collected));
         }
         _ => {}
     }
@@ -216,7 +218,7 @@ fn collect_alerts_into(json: &Value, found: &mut CollectedAlerts) {
 
 /// Returns the labels with string values, and an error message for the first other value. An empty label counts as
 /// absent.
-fn parse_labels(json: &Value) -> Option<(Labels, Option<String>)> {
+fn parse_labels_with_error(json: &Value) -> Option<(Labels, Option<String>)> {
     let values =
         json.as_object().filter(|values| !values.values().any(|value| value.is_array() || value.is_object()))?;
     let wrong = values.iter().find(|(_, value)| !value.is_string());

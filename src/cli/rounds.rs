@@ -90,7 +90,7 @@ pub enum RoundCommand {
 }
 
 pub(crate) async fn run_round_command(
-    client: impl Fn() -> Result<ServiceClient, CliError>,
+    make_client: impl Fn() -> Result<ServiceClient, CliError>,
     command: &RoundCommand,
     printer: Printer,
 ) -> CliResult {
@@ -98,17 +98,17 @@ pub(crate) async fn run_round_command(
         RoundCommand::Plan { file } => {
             let file = read_round_file(&file)?;
             let view: RoundView =
-                client()?.with_deadline(PLANNING_TIMEOUT.0).post_json("/api/v1/round-plan", &file, "plan").await?;
+                make_client()?.with_deadline(PLANNING_TIMEOUT.0).post_json("/api/v1/round-plan", &file, "plan").await?;
             printer.print_result(&view, || view.to_string());
             return Ok(if view.is_refused() { CliExit::Refused } else { CliExit::Done });
         }
         RoundCommand::Start { file, yes, wait, timeout } => {
             let file = read_round_file(&file)?;
-            return start_round(&client()?, file, yes, wait.then_some(timeout), printer).await;
+            return start_round(&make_client()?, file, yes, wait.then_some(timeout), printer).await;
         }
-        RoundCommand::Show { round } => return show_round(&client()?, round.as_deref(), printer).await,
+        RoundCommand::Show { round } => return show_round(&make_client()?, round.as_deref(), printer).await,
         RoundCommand::Report { round } => {
-            let report: RoundReport = client()?.get_json(&format!("{}/report", round_api_path(&round)?)).await?;
+            let report: RoundReport = make_client()?.get_json(&format!("{}/report", round_api_path(&round)?)).await?;
             printer.print_result(&report, || report.to_string());
             return Ok(CliExit::Done);
         }
@@ -119,7 +119,7 @@ pub(crate) async fn run_round_command(
         RoundCommand::Skip { round, node, reason } => RoundRequest::Skip { round, node: node.as_str().into(), reason },
         RoundCommand::Again { round, node } => RoundRequest::Again { round, node: node.as_str().into() },
     };
-    request_and_await_reply(&client()?, &RequestKind::Round(request), None, printer).await?;
+    request_and_await_reply(&make_client()?, &RequestKind::Round(request), None, printer).await?;
     Ok(CliExit::Done)
 }
 
@@ -139,35 +139,37 @@ async fn show_round(client: &ServiceClient, round: Option<&str>, printer: Printe
     Ok(CliExit::Done)
 }
 
-/// Starts a round and follows it: with `wait`, until it ends or that time has passed; otherwise until it has a plan.
+/// Starts a round and follows it. With `wait_timeout`, follows it until it ends or that time has passed; otherwise only
+/// until it has a plan.
 async fn start_round(
     client: &ServiceClient,
     file: RoundFile,
-    yes: bool,
-    wait: Option<Period>,
+    approve_plan: bool,
+    wait_timeout: Option<Period>,
     printer: Printer,
 ) -> CliResult {
-    let (path, until) = (round_api_path(&file.round)?, WaitDeadline::from_timeout(wait.unwrap_or(PLANNING_TIMEOUT)));
+    let (path, until) =
+        (round_api_path(&file.round)?, WaitDeadline::from_timeout(wait_timeout.unwrap_or(PLANNING_TIMEOUT)));
     let goes_on = format!("the round goes on; look: pitlane round show {}", file.round);
     request_and_await_reply(
         client,
-        &RequestKind::Round(RoundRequest::Start { file: Box::new(file), yes }),
+        &RequestKind::Round(RoundRequest::Start { file: Box::new(file), yes: approve_plan }),
         Some(&until),
         printer,
     )
     .await?;
     tokio::select! {
-        ended = follow_round(client, &path, wait.is_some(), printer) => ended,
+        ended = follow_round(client, &path, wait_timeout.is_some(), printer) => ended,
         () = tokio::time::sleep(until.time_left()) => Err(CliError::new(CliExit::Waiting, goes_on)),
         Ok(()) = tokio::signal::ctrl_c() => Err(CliError::new(CliExit::Interrupted, goes_on)),
     }
 }
 
-async fn follow_round(client: &ServiceClient, path: &str, to_the_end: bool, printer: Printer) -> CliResult {
+async fn follow_round(client: &ServiceClient, api_path: &str, wait_for_end: bool, printer: Printer) -> CliResult {
     let (mut last, mut seen_at) = (None, Instant::now());
     loop {
         tokio::time::sleep(POLL_INTERVAL).await;
-        let view: RoundView = match client.get_json(path).await {
+        let view: RoundView = match client.get_json(api_path).await {
             Err(stop) if stop.exit == CliExit::Unseen && seen_at.elapsed() < UNREACHABLE_MAX => continue,
             other => other?,
         };
@@ -182,7 +184,7 @@ async fn follow_round(client: &ServiceClient, path: &str, to_the_end: bool, prin
             Some(RoundEnding::Finished) => return Ok(CliExit::Done),
             Some(RoundEnding::Refused) => return Ok(CliExit::Refused),
             Some(RoundEnding::Stopped) => return Ok(CliExit::Failed),
-            None if to_the_end => last = Some(view),
+            None if wait_for_end => last = Some(view),
             None => return Ok(if view.plan.is_some() { CliExit::Done } else { CliExit::Unseen }),
         }
     }
@@ -190,10 +192,12 @@ async fn follow_round(client: &ServiceClient, path: &str, to_the_end: bool, prin
 
 /// Returns the whole view when the round begins, ends or starts to wait; otherwise one line for each node whose state
 /// changed.
-fn describe_round_changes(view: &RoundView, last: Option<&RoundView>) -> Option<String> {
-    let same = |last: &&RoundView| view.end.is_none() && (view.waits_for.is_none() || view.waits_for == last.waits_for);
-    let Some(last) = last.filter(same) else { return Some(view.to_string()) };
-    let changed = view.nodes.iter().zip(&last.nodes).filter(|(new, old)| new.state != old.state);
+fn describe_round_changes(view: &RoundView, previous: Option<&RoundView>) -> Option<String> {
+    let same = |previous: &&RoundView| {
+        view.end.is_none() && (view.waits_for.is_none() || view.waits_for == previous.waits_for)
+    };
+    let Some(previous) = previous.filter(same) else { return Some(view.to_string()) };
+    let changed = view.nodes.iter().zip(&previous.nodes).filter(|(new, old)| new.state != old.state);
     let lines = changed.map(|(new, _)| {
         format!("{}  {} {}: {}\n", text::format_time_for_people(Time::now()), new.node, new.state, one_line(&new.text))
     });

@@ -40,9 +40,14 @@ pub(crate) fn parse_time_arg(text: &str) -> Result<Time, String> {
 }
 
 /// Schedules a drain. The current verdict is not checked: the node is evaluated when the date comes.
-pub(crate) async fn schedule_drain(client: &ServiceClient, args: &DrainArgs, at: Time, printer: Printer) -> CliResult {
+pub(crate) async fn schedule_drain(
+    client: &ServiceClient,
+    args: &DrainArgs,
+    start_time: Time,
+    printer: Printer,
+) -> CliResult {
     let (node, reason) = (super::parse_node_name(&args.node)?, args.reason.clone());
-    let request = RequestKind::Schedule { node, reason, yes: args.yes, at, lasts: args.date.lasts };
+    let request = RequestKind::Schedule { node, reason, yes: args.yes, at: start_time, lasts: args.date.lasts };
     let Some(case) = request::request_and_await_reply(client, &request, None, printer).await? else {
         return Ok(CliExit::Done);
     };
@@ -50,10 +55,13 @@ pub(crate) async fn schedule_drain(client: &ServiceClient, args: &DrainArgs, at:
         return follow_case(client, case, WaitGoal::Drained, &WaitDeadline::from_timeout(args.wait.timeout), printer)
             .await;
     }
-    printer.print_hint(&format!("Planned for {}.", at.to_zoned(TimeZone::system()).strftime("%a %Y-%m-%d %H:%M %Z")));
+    printer.print_hint(&format!(
+        "Planned for {}.",
+        start_time.to_zoned(TimeZone::system()).strftime("%a %Y-%m-%d %H:%M %Z")
+    ));
     let view: CaseView = client.get_json(&format!("/api/v1/cases/{case}?limit=1")).await?;
-    if let Some(wait) = view.case.wait.filter(|wait| !wait.is_self_resolving()) {
-        printer.print_hint(&format!("It waits: {wait}; {}", wait.remedy_for(case)));
+    if let Some(wait) = view.case.wait.filter(|wait| wait.is_open_ended()) {
+        printer.print_hint(&format!("It waits: {wait}; {}", wait.remedy_for_case(case)));
     }
     printer.print_hint(&format!("Look: pitlane show {case}; letters to customers: pitlane customers preview {case}"));
     Ok(CliExit::Done)

@@ -17,28 +17,28 @@ const UNREAD_WIDTH_MAX: usize = 120;
 /// The most lines shown of an unreadable delivery; enough to identify the sender.
 const UNREAD_LINES_MAX: usize = 12;
 
-fn format_age(now: Time, then: Time) -> String {
-    format!("{} ago", Period::secs(age_at(now, then).as_secs()))
+fn format_age(now: Time, past_time: Time) -> String {
+    format!("{} ago", Period::secs(age_at(now, past_time).as_secs()))
 }
 
-pub(crate) fn format_plan(judged: &VerdictWithPlan) -> String {
-    if let Some(disks) = &judged.in_place {
-        // Show the in-place plan first, because the case waits for it. The plan for a full drain follows as an
-        // alternative.
+pub(crate) fn format_plan(assessment: &VerdictWithPlan) -> String {
+    if let Some(disks) = &assessment.in_place {
+        // Show the plan for replacing disks without a drain first, because the case waits for it. The plan for a full
+        // drain follows as an alternative.
         return format!(
             "The node's case serves disks in place.\n{}\nTo drain the whole node instead (pitlane drain {}):\n{}",
             format_plan(disks),
-            judged.verdict.node,
-            format_drain_plan(judged)
+            assessment.verdict.node,
+            format_drain_plan(assessment)
         );
     }
-    format_drain_plan(judged)
+    format_drain_plan(assessment)
 }
 
 /// Lists why the plan cannot begin. A plan is also shown when the verdict is no, and could be mistaken for a yes
 /// without this list.
-pub(crate) fn format_plan_blockers(judged: &VerdictWithPlan) -> String {
-    let VerdictWithPlan { verdict, plan, .. } = judged.in_place.as_deref().unwrap_or(judged);
+pub(crate) fn format_plan_blockers(assessment: &VerdictWithPlan) -> String {
+    let VerdictWithPlan { verdict, plan, .. } = assessment.in_place.as_deref().unwrap_or(assessment);
     if plan.is_none() || verdict.is_clear() {
         return String::new();
     }
@@ -46,10 +46,10 @@ pub(crate) fn format_plan_blockers(judged: &VerdictWithPlan) -> String {
     format!("It cannot begin now (pitlane check {} says what helps):\n{reasons}", verdict.node)
 }
 
-fn format_drain_plan(judged: &VerdictWithPlan) -> String {
-    let Some(plan) = &judged.plan else {
-        let why: Vec<String> = judged.verdict.blocking_reasons().iter().map(ToString::to_string).collect();
-        return format!("There is no plan for {}: {}.\n", judged.verdict.node, why.join("; "));
+fn format_drain_plan(assessment: &VerdictWithPlan) -> String {
+    let Some(plan) = &assessment.plan else {
+        let why: Vec<String> = assessment.verdict.blocking_reasons().iter().map(ToString::to_string).collect();
+        return format!("There is no plan for {}: {}.\n", assessment.verdict.node, why.join("; "));
     };
     let mut out = format!("Plan {} for {}:\n", plan.approval_hash().short_form(), plan.node);
     out.push_str(&format_plan_effects(plan));
@@ -60,7 +60,7 @@ fn format_drain_plan(judged: &VerdictWithPlan) -> String {
     if let Some(forecast) = &plan.forecast {
         out.push_str(&format!("Expected: {forecast}.\n"));
     }
-    out.push_str(&format_work_window(&judged.verdict));
+    out.push_str(&format_work_window(&assessment.verdict));
     let mut rows = table_with_header(["guest", "name", "goes to", "how"]);
     for step in &plan.moves {
         rows.add_row([step.guest.to_string(), step.name.clone(), step.to.to_string(), plan.describe_move(step)]);
@@ -164,7 +164,8 @@ pub(crate) fn format_status(status: &ServiceStatus) -> String {
     out
 }
 
-/// Lists firing faults and unplaced alerts. Reports that all is well only if the data is fresh and complete.
+/// Lists firing faults, and alerts that map to no node. Reports that all is well only if the data is fresh and
+/// complete.
 pub(crate) fn format_alerts_report(status: &ServiceStatus) -> String {
     if let Some(holder) = &status.led_by {
         return format!("Not judged here: instance {holder} looks after the cluster; ask it.\n");
@@ -206,9 +207,9 @@ fn format_alert_lines(status: &ServiceStatus) -> String {
     out
 }
 
-pub(crate) fn format_unreadable_deliveries(all: &UnreadableDeliveries) -> String {
-    let mut out = format!("{} kept, the newest first.\n", all.count);
-    for one in &all.newest {
+pub(crate) fn format_unreadable_deliveries(deliveries: &UnreadableDeliveries) -> String {
+    let mut out = format!("{} kept, the newest first.\n", deliveries.count);
+    for one in &deliveries.newest {
         let (at, size) = (format_timestamp(one.at), one.size);
         out.push_str(&format!("\n{at}  {size} bytes: {}\n", one.why));
         for line in one.beginning.lines().take(UNREAD_LINES_MAX) {
@@ -251,20 +252,20 @@ pub(crate) fn format_reload_result(config: &ActiveConfig, now: Time) -> String {
     )
 }
 
-pub(crate) fn format_cluster_list(lines: &[ClusterSummary]) -> String {
+pub(crate) fn format_cluster_list(clusters: &[ClusterSummary]) -> String {
     let mut rows = table_with_header(["cluster", "mode", "open cases", "state"]);
-    for line in lines {
+    for line in clusters {
         rows.add_row([line.name.to_string(), line.mode.to_string(), line.cases.to_string(), line.text.clone()]);
     }
     render_table(rows)
 }
 
-pub(crate) fn format_case_list(lines: &[CaseListEntry]) -> String {
-    if lines.is_empty() {
+pub(crate) fn format_case_list(cases: &[CaseListEntry]) -> String {
+    if cases.is_empty() {
         return "No cases.\n".to_owned();
     }
     let mut rows = table_with_header(["case", "node", "phase", "since", "what"]);
-    for line in lines {
+    for line in cases {
         rows.add_row([
             line.id.to_string(),
             line.node.to_string(),
@@ -276,7 +277,8 @@ pub(crate) fn format_case_list(lines: &[CaseListEntry]) -> String {
     render_table(rows)
 }
 
-/// What the case waits for or how it ended, with the duration of its drain and its time box.
+/// What the case waits for or how it ended, with the duration of its drain and the time allowed for the whole
+/// maintenance.
 fn summarize_case(line: &CaseListEntry) -> String {
     let mut lines = vec![line.text.clone()];
     lines.extend(line.took.map(|took| format!("drain {took}")));
@@ -290,7 +292,7 @@ pub(crate) fn format_case(view: &CaseView) -> String {
     let mut out =
         format!("Case {} of {}: {}, {}\n", case.id, case.node, case.phase.name(), format_age(now, case.phase.since()));
     if let Some(wait) = &case.wait {
-        out.push_str(&format!("Waits: {}.\n       {}\n", one_line(&wait.to_string()), wait.remedy_for(case.id)));
+        out.push_str(&format!("Waits: {}.\n       {}\n", one_line(&wait.to_string()), wait.remedy_for_case(case.id)));
     }
     if let Some(took) = &case.took {
         out.push_str(&format!("Drain: {took}.\n"));
@@ -327,12 +329,12 @@ pub(crate) fn format_time_for_people(at: Time) -> String {
     at.strftime("%Y-%m-%d %H:%M:%SZ").to_string()
 }
 
-pub(crate) fn format_owed(all: &[OwedView]) -> String {
-    if all.is_empty() {
+pub(crate) fn format_owed(debts_by_case: &[OwedView]) -> String {
+    if debts_by_case.is_empty() {
         return "Nothing is owed: nothing is held, no guest is away.\n".to_owned();
     }
     let mut out = String::new();
-    for view in all {
+    for view in debts_by_case {
         out.push_str(&format!("# case {}, {}\n", view.case, view.node));
         for line in &view.shell {
             out.push_str(line);

@@ -12,9 +12,9 @@ use super::screen::{plain_table, render_table, table_with_header};
 /// The most causes of one kind (such as guests without a target) that are listed; the rest are only counted.
 const SAME_KIND_MAX: usize = 3;
 
-/// Formats a verdict to fit on one screen. `how` holds the command-line options to repeat in the suggested `--all`
-/// command.
-pub(crate) fn format_verdict_summary(verdict: &Verdict, how: &str) -> String {
+/// Formats a verdict to fit on one screen. `extra_options` are the command-line options to repeat in the suggested
+/// `--all` command.
+pub(crate) fn format_verdict_summary(verdict: &Verdict, extra_options: &str) -> String {
     let clear = verdict.is_clear();
     let mut out = format_headline(verdict);
     let mut rows = plain_table();
@@ -29,7 +29,7 @@ pub(crate) fn format_verdict_summary(verdict: &Verdict, how: &str) -> String {
     if !rows.is_empty() {
         out.push_str(&format!("\n{}", render_table(rows)));
     }
-    out.push_str(&format!("\n{}\n", summarize_other_checks(verdict, clear, how)));
+    out.push_str(&format!("\n{}\n", summarize_other_checks(verdict, clear, extra_options)));
     out
 }
 
@@ -129,35 +129,35 @@ fn describe_causes(verdict: &Verdict, answer: CheckAnswer) -> Vec<String> {
     lines
 }
 
-fn push_unique<T: PartialEq>(all: &mut Vec<T>, one: T) {
-    if !all.contains(&one) {
-        all.push(one);
+fn push_unique<T: PartialEq>(items: &mut Vec<T>, item: T) {
+    if !items.contains(&item) {
+        items.push(item);
     }
 }
 
 /// Counts the checks that were not listed: `The other checks: 12 pass, 1 warn (mds), 3 n/a.`
-fn summarize_other_checks(verdict: &Verdict, clear: bool, how: &str) -> String {
+fn summarize_other_checks(verdict: &Verdict, verdict_is_clear: bool, extra_options: &str) -> String {
     let mut counted = Vec::new();
     for answer in [CheckAnswer::Pass, CheckAnswer::Warn, CheckAnswer::NotApplicable] {
         let names: Vec<String> = checks_with_answer(verdict, answer).map(|check| check.name.to_string()).collect();
         match (answer, names.len()) {
             (_, 0) => {}
-            (CheckAnswer::Warn, _) if clear => {}
+            (CheckAnswer::Warn, _) if verdict_is_clear => {}
             (CheckAnswer::Warn, n) => counted.push(format!("{n} {answer} ({})", format_list(&names))),
             (_, n) => counted.push(format!("{n} {answer}")),
         }
     }
     let counted = if counted.is_empty() { "none".to_owned() } else { counted.join(", ") };
-    format!("The other checks: {counted}. Each of them: pitlane check {} --all{how}", verdict.node)
+    format!("The other checks: {counted}. Each of them: pitlane check {} --all{extra_options}", verdict.node)
 }
 
 /// Shows how each guest could be restored if it were lost now.
-fn format_recovery_cards(all: &[RecoverabilityCard]) -> String {
-    if all.is_empty() {
+fn format_recovery_cards(cards: &[RecoverabilityCard]) -> String {
+    if cards.is_empty() {
         return String::new();
     }
     let mut rows = table_with_header(["guest", "name", "last good backup", "replication", "restore"]);
-    for card in all {
+    for card in cards {
         rows.add_row([
             card.guest.to_string(),
             card.name.clone(),

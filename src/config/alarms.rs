@@ -100,12 +100,12 @@ impl SilenceSettings {
 }
 
 /// Checks the rules that span several keys of `prometheus` and `alertmanager`.
-pub(crate) fn check_alarm_sections(file: &mut SectionChecker) {
-    if let Some(mut prometheus) = file.subsection("prometheus") {
+pub(crate) fn check_alarm_sections(checker: &mut SectionChecker) {
+    if let Some(mut prometheus) = checker.subsection("prometheus") {
         check_login(&mut prometheus, "url");
         check_tls_keys(&mut prometheus, "fingerprint");
     }
-    let Some(mut alertmanager) = file.subsection("alertmanager") else { return };
+    let Some(mut alertmanager) = checker.subsection("alertmanager") else { return };
     check_login(&mut alertmanager, "urls");
     check_tls_keys(&mut alertmanager, "fingerprints");
     let Some(mut silences) = alertmanager.subsection("silences") else { return };

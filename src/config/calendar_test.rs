@@ -51,11 +51,11 @@ pub fn parse_calendar_tests(text: &str, mistakes: &mut Mistakes) -> Option<Calen
 }
 
 /// Reports every test without an expectation, because such a test cannot fail.
-pub(crate) fn require_expectations(file: &mut SectionChecker, example: &str) {
-    for i in 0..file.get_list("tests").len() {
+pub(crate) fn require_expectations(checker: &mut SectionChecker, example: &str) {
+    for i in 0..checker.get_list("tests").len() {
         let key = format!("tests.{i}.expect");
-        if file.has_valid(&key) && file.child_keys(&key).is_empty() {
-            file.report_mistake(
+        if checker.has_valid(&key) && checker.child_keys(&key).is_empty() {
+            checker.report_mistake(
                 &key,
                 format!("this test expects nothing and cannot fail; write for example {example}"),
             );

@@ -50,7 +50,7 @@ impl CalendarSet {
     }
 
     /// Looks up the calendar that a policy names, and reports a mistake in the policy if it does not exist.
-    pub(crate) fn find_for_policy(&self, name: &CalendarName, policy: &mut SectionChecker) -> Option<Calendar> {
+    pub(crate) fn find_for_policy(&self, name: &CalendarName, policy_checker: &mut SectionChecker) -> Option<Calendar> {
         let found = self.valid.get(name).cloned();
         if found.is_none() && !self.invalid.contains(name.as_str()) {
             let known: Vec<&str> = self.valid.keys().map(CalendarName::as_str).collect();
@@ -63,7 +63,7 @@ impl CalendarSet {
                     format!("put {name}{CALENDAR_SUFFIX} beside the policies, or write one of: {}", known.join(", "))
                 }
             };
-            policy.report_mistake("respond.when", format!("there is no calendar {name}; {hint}"));
+            policy_checker.report_mistake("respond.when", format!("there is no calendar {name}; {hint}"));
         }
         found
     }
@@ -89,43 +89,43 @@ pub fn parse_calendar(text: &str, mistakes: &mut Mistakes) -> Option<Calendar> {
     document.deserialize_if_valid(mistakes)
 }
 
-/// Checks the rules that span several keys.
-fn check_calendar(file: &mut SectionChecker) {
+/// Checks the rules that span several keys of a calendar file.
+fn check_calendar(checker: &mut SectionChecker) {
     for list in ["open", "also_open"] {
-        for i in 0..file.get_list(list).len() {
-            let time = |key: &str| file.get::<ClockTime>(&format!("{list}.{i}.{key}"));
+        for i in 0..checker.get_list(list).len() {
+            let time = |key: &str| checker.get::<ClockTime>(&format!("{list}.{i}.{key}"));
             match (time("from"), time("to")) {
                 (Some(from), _) if from.minute_of_day() == ClockTime::MINUTES_PER_DAY => {
                     let text = "a window cannot begin at 24:00; write 00:00 of the day after";
-                    file.report_mistake(&format!("{list}.{i}.from"), text);
+                    checker.report_mistake(&format!("{list}.{i}.from"), text);
                 }
                 (Some(from), Some(to)) if from == to => {
                     let text = format!(
                         "a window from {from} to {to} has no length; for the whole day write from: 00:00 and to: 24:00"
                     );
-                    file.report_mistake(&format!("{list}.{i}.to"), text);
+                    checker.report_mistake(&format!("{list}.{i}.to"), text);
                 }
                 _ => {}
             }
         }
     }
-    for i in 0..file.get_list("closed").len() {
-        let date = |key: &str| file.get::<CalendarDate>(&format!("closed.{i}.{key}"));
+    for i in 0..checker.get_list("closed").len() {
+        let date = |key: &str| checker.get::<CalendarDate>(&format!("closed.{i}.{key}"));
         if let (Some(day), Some(until)) = (date("day"), date("until"))
             && until < day
         {
-            file.report_mistake(
+            checker.report_mistake(
                 &format!("closed.{i}.until"),
                 format!("it ends before it begins; write {day} or later"),
             );
         }
     }
     // An invalid list was already reported and does not count as empty.
-    let none = |list: &str| file.get_list(list).is_empty() && (file.has_valid(list) || !file.is_written(list));
+    let none = |list: &str| checker.get_list(list).is_empty() && (checker.has_valid(list) || !checker.is_written(list));
     if none("open") && none("also_open") {
         let text = "this calendar never opens, so nothing that names it would ever begin; add a window: open: [{days: [mon, \
                     tue, wed, thu, fri], from: 07:00, to: 17:00}]";
-        file.report_mistake("", text);
+        checker.report_mistake("", text);
     }
 }
 

@@ -125,19 +125,19 @@ fn default_ceph_client_name() -> String {
 }
 
 /// Checks the rules that span several keys of `proxmox`, `hand` and `ceph`.
-pub(crate) fn check_cluster_sections(file: &mut SectionChecker) {
-    if let Some(mut proxmox) = file.subsection("proxmox") {
+pub(crate) fn check_cluster_sections(checker: &mut SectionChecker) {
+    if let Some(mut proxmox) = checker.subsection("proxmox") {
         check_proxmox(&mut proxmox);
     }
-    if let Some(mut helper) = file.subsection("hand") {
+    if let Some(mut helper) = checker.subsection("hand") {
         helper.require_unique("members", "node");
         if helper.has_valid("work_key") && helper.get_str("work_key") == helper.get_str("key") {
             helper
                 .report_mistake("work_key", "a key has one forced command; make a second key (docs/ROUNDS-ACCESS.md)");
         }
     }
-    if file.get_str("ceph.setup") == Some("none") && file.has_valid("ceph.client") {
-        file.report_mistake("ceph.client", "ceph.setup is none; take the client out, or declare the setup");
+    if checker.get_str("ceph.setup") == Some("none") && checker.has_valid("ceph.client") {
+        checker.report_mistake("ceph.client", "ceph.setup is none; take the client out, or declare the setup");
     }
 }
 

@@ -138,18 +138,22 @@ const CLASSES: [PartClass; 10] = [
     PartClass { name: "cpu", labels: &["component", "name", "id"], queries: &["idrac_cpu_health{id} == bool 0"] },
 ];
 
-fn find_part_class(name: &str) -> Option<&'static PartClass> {
-    CLASSES.iter().find(|class| class.name == name)
+fn find_part_class(class_name: &str) -> Option<&'static PartClass> {
+    CLASSES.iter().find(|class| class.name == class_name)
 }
 
 /// The labels that may name a part of this class, in order of preference.
-pub fn component_labels(name: &str) -> Option<&'static [&'static str]> {
-    find_part_class(name).map(|class| class.labels)
+pub fn component_labels(class_name: &str) -> Option<&'static [&'static str]> {
+    find_part_class(class_name).map(|class| class.labels)
 }
 
 /// The queries that show whether a part of this class is healthy.
-pub(crate) fn health_queries(name: &str) -> Vec<String> {
-    find_part_class(name).into_iter().flat_map(|class| class.queries).map(|query| expand_selectors(query)).collect()
+pub(crate) fn health_queries(class_name: &str) -> Vec<String> {
+    find_part_class(class_name)
+        .into_iter()
+        .flat_map(|class| class.queries)
+        .map(|query| expand_selectors(query))
+        .collect()
 }
 
 /// Expands `{type="Memory", name}` to `{type="Memory", node="{{ node }}", name="{{ component }}"}`.

@@ -14,7 +14,7 @@ use super::mistakes::{Mistakes, SourcePosition};
 use super::pem;
 
 /// No configuration, secret or certificate file is larger than this.
-const FILE_MAX: u64 = 4 << 20;
+const MAX_FILE_BYTES: u64 = 4 << 20;
 
 /// The schema formats that mark a reference. Files with a format in `PRIVATE_FORMATS` should be readable only by the
 /// service.
@@ -67,8 +67,8 @@ impl From<Pem> for Vec<u8> {
 /// The value that replaces a reference in the configuration.
 pub(crate) struct ResolvedReference {
     pub text: String,
-    /// A problem that is only noted. One component that may not work must not keep the service from starting, because
-    /// the service may be holding a node.
+    /// A problem that is reported as a note and does not stop the start. The service may have a node in maintenance, so
+    /// it must start even if one component may not work.
     pub warning: Option<String>,
 }
 
@@ -123,10 +123,10 @@ pub(crate) fn resolve_reference(
             };
         }
         "certificate-path" => pem::validate_certificates(&read_pem(&path)?, &path).map(|()| None)?,
-        "chain-path" => pem::validate_chain(&read_pem(&path)?, &path)?,
+        "chain-path" => pem::validate_chain_with_warning(&read_pem(&path)?, &path)?,
         "key-path" => pem::validate_private_key(&read_pem(&path)?, &path).map(|()| None)?,
         "ssh-key-path" | "known-hosts-path" => {
-            let bytes = read_bytes(&path, FILE_MAX).map_err(|why| why.to_string())?;
+            let bytes = read_bytes(&path, MAX_FILE_BYTES).map_err(|why| why.to_string())?;
             if encoding::strip_byte_order_mark(bytes.clone()) != bytes {
                 let text = "begins with a byte-order mark, which ssh does not understand; save it without one";
                 Some(format!("{shown} {text}"))
@@ -147,7 +147,7 @@ pub(crate) fn resolve_reference(
 
 /// Reads certificates or keys. Comments in the file may have any encoding.
 pub(crate) fn read_pem(path: &Path) -> Result<String, String> {
-    let bytes = read_bytes(path, FILE_MAX).map_err(|why| why.to_string())?;
+    let bytes = read_bytes(path, MAX_FILE_BYTES).map_err(|why| why.to_string())?;
     Ok(String::from_utf8_lossy(&encoding::strip_byte_order_mark(bytes)).into_owned())
 }
 
@@ -160,7 +160,8 @@ pub fn read_secret(path: &Path) -> Result<String, String> {
     parse_secret(&text).map_err(|why| format!("{} {why}", path.display()))
 }
 
-/// Unlike a token, a password may begin and end with a space or a quote.
+/// Extracts a password from the one line in `text`. Unlike a token, a password may begin and end with a space or a
+/// quote.
 fn parse_password(text: &str, path: &Path) -> Result<ResolvedReference, String> {
     let shown = path.display();
     let password = require_single_line(text).map_err(|why| format!("{shown} {why}"))?;
@@ -177,8 +178,8 @@ fn parse_secret(text: &str) -> Result<String, String> {
 }
 
 /// Extracts a Proxmox API token. Its form is known, so text that was pasted along with it is stripped, with a warning.
-fn parse_api_token(text: &str, from: &str) -> Result<ResolvedReference, String> {
-    let line = require_single_line(text.trim()).map_err(|why| format!("{from} {why}"))?;
+fn parse_api_token(text: &str, source_name: &str) -> Result<ResolvedReference, String> {
+    let line = require_single_line(text.trim()).map_err(|why| format!("{source_name} {why}"))?;
     let Some(warning) = describe_paste_debris(line) else { return Ok(line.to_owned().into()) };
     let around = |c: char| QUOTES.contains(&c) || is_deceptive_char(c);
     let last = line.split_whitespace().next_back().unwrap_or_default().trim_matches(around);
@@ -186,7 +187,7 @@ fn parse_api_token(text: &str, from: &str) -> Result<ResolvedReference, String> 
     let user = user.rsplit('=').next().unwrap_or_default().trim_matches(around);
     Ok(ResolvedReference {
         text: format!("{user}!{rest}").replace(is_deceptive_char, ""),
-        warning: Some(format!("{from} {warning}")),
+        warning: Some(format!("{source_name} {warning}")),
     })
 }
 
@@ -237,60 +238,62 @@ pub enum ReadTextError {
 
 /// # Errors
 /// The file cannot be read, is larger than 4 MiB, or is not text.
-pub fn read_text(path: &Path) -> Result<String, ReadTextError> {
-    read_text_limited(path, FILE_MAX)
+pub(crate) fn read_text(path: &Path) -> Result<String, ReadTextError> {
+    read_text_limited(path, MAX_FILE_BYTES)
 }
 
-/// Reads a text file of at most `max` bytes.
+/// Reads a text file of at most `max_bytes` bytes.
 ///
 /// # Errors
 /// The file cannot be read, is too large, or is not text.
-pub fn read_text_limited(path: &Path, max: u64) -> Result<String, ReadTextError> {
+pub fn read_text_limited(path: &Path, max_bytes: u64) -> Result<String, ReadTextError> {
     let name = path.display().to_string();
-    encoding::decode_text(read_bytes(path, max)?).map_err(|why| ReadTextError::Encoding(name, why))
+    encoding::decode_text(read_bytes(path, max_bytes)?).map_err(|why| ReadTextError::Encoding(name, why))
 }
 
-/// Reads at most `max` bytes of text from standard input.
+/// Reads at most `max_bytes` bytes of text from standard input.
 ///
 /// # Errors
 /// As [`read_text_limited`].
-pub fn read_piped_text(input: impl Read, max: u64) -> Result<String, ReadTextError> {
+pub fn read_piped_text(input: impl Read, max_bytes: u64) -> Result<String, ReadTextError> {
     const NAME: &str = "standard input";
-    encoding::decode_text(read_bounded(input, NAME, max)?).map_err(|why| ReadTextError::Encoding(NAME.to_owned(), why))
+    encoding::decode_text(read_bounded(input, NAME, max_bytes)?)
+        .map_err(|why| ReadTextError::Encoding(NAME.to_owned(), why))
 }
 
-/// Reads a file that another file refers to at the position `named`. A read error is reported at `named`, an encoding
-/// error in the file itself.
-pub fn read_text_or_report(path: &Path, named: SourcePosition, mistakes: &mut Mistakes) -> Option<String> {
+/// Reads a file that another file refers to. A read error is reported at `reference_position` in the referring file. An
+/// encoding error is reported in the file at `path`.
+pub fn read_text_or_report(path: &Path, reference_position: SourcePosition, mistakes: &mut Mistakes) -> Option<String> {
     match read_text(path) {
         Ok(text) => return Some(text),
         Err(ReadTextError::Encoding(_, at)) => mistakes.with_file(path, |mistakes| {
             mistakes.add_mistake(SourcePosition { line: at.line, column: at.column }, at.to_string());
         }),
-        Err(why) => mistakes.add_mistake(named, why.to_string()),
+        Err(why) => mistakes.add_mistake(reference_position, why.to_string()),
     }
     None
 }
 
-fn read_bytes(path: &Path, max: u64) -> Result<Vec<u8>, ReadTextError> {
+fn read_bytes(path: &Path, max_bytes: u64) -> Result<Vec<u8>, ReadTextError> {
     let name = path.display().to_string();
     let file = File::open(path).map_err(|why| ReadTextError::File(name.clone(), why.to_string()))?;
-    if file.metadata().is_ok_and(|about| about.len() > max) {
-        return Err(too_large_error(&name, max));
+    if file.metadata().is_ok_and(|about| about.len() > max_bytes) {
+        return Err(too_large_error(&name, max_bytes));
     }
-    read_bounded(file, &name, max)
+    read_bounded(file, &name, max_bytes)
 }
 
-/// Enforces the limit while reading, because a device or pipe has no size to check beforehand.
-fn read_bounded(input: impl Read, name: &str, max: u64) -> Result<Vec<u8>, ReadTextError> {
+/// Reads at most `max_bytes`. The limit is enforced while reading, because a device or pipe has no size to check
+/// beforehand.
+fn read_bounded(input: impl Read, source_name: &str, max_bytes: u64) -> Result<Vec<u8>, ReadTextError> {
     let mut bytes = Vec::new();
-    let read = input.take(max + 1).read_to_end(&mut bytes);
-    read.map_err(|why| ReadTextError::File(name.to_owned(), why.to_string()))?;
-    if bytes.len() as u64 > max { Err(too_large_error(name, max)) } else { Ok(bytes) }
+    let read = input.take(max_bytes + 1).read_to_end(&mut bytes);
+    read.map_err(|why| ReadTextError::File(source_name.to_owned(), why.to_string()))?;
+    if bytes.len() as u64 > max_bytes { Err(too_large_error(source_name, max_bytes)) } else { Ok(bytes) }
 }
 
-fn too_large_error(name: &str, max: u64) -> ReadTextError {
-    ReadTextError::File(name.to_owned(), format!("it is larger than {} MiB", max >> 20))
+fn too_large_error(source_name: &str, max_bytes: u64) -> ReadTextError {
+    ReadTextError::File(source_name.to_owned(), format!("it is larger than {} MiB", max_bytes >> 20))
 }
 
 /// Lists a directory sorted by name, without hidden files.

@@ -79,8 +79,8 @@ pub(crate) fn single_cluster_error(name: &str) -> String {
 }
 
 /// The state directory of a cluster inside the fleet's state directory.
-pub fn cluster_state_dir(fleet: &Path, cluster: &str) -> PathBuf {
-    fleet.join("clusters").join(cluster)
+pub fn cluster_state_dir(fleet_state_dir: &Path, cluster: &str) -> PathBuf {
+    fleet_state_dir.join("clusters").join(cluster)
 }
 
 /// Loads the configuration of a single cluster or of a fleet.
@@ -159,10 +159,10 @@ pub(super) fn cluster_files_by_name(mut paths: Vec<PathBuf>) -> Vec<(ClusterName
 fn load_fleet_cluster(
     name: &ClusterName,
     path: &Path,
-    named: SourcePosition,
+    reference_position: SourcePosition,
     mistakes: &mut Mistakes,
 ) -> Option<ClusterConfig> {
-    let mut document = read_config_document(path, named, mistakes)?;
+    let mut document = read_config_document(path, reference_position, mistakes)?;
     let file = &mut SectionChecker::for_document(&document, mistakes);
     if validate_cluster_name(name.as_str()).is_err() {
         let text = format!("the file's name {name}.yaml is the cluster's name; write letters, digits, - and _");
@@ -186,26 +186,26 @@ fn load_fleet_cluster(
 }
 
 /// Adds the fleet's shared settings to the configuration of one cluster.
-fn apply_fleet_settings(config: ClusterConfig, name: &ClusterName, front: &ClusterConfig) -> ClusterConfig {
+fn apply_fleet_settings(config: ClusterConfig, name: &ClusterName, fleet_config: &ClusterConfig) -> ClusterConfig {
     let mut rules = config.rules;
     // The fleet has already routed each alert by its cluster label, so the cluster must not filter again.
     rules.mapping.site = AlertSite { clusters: BTreeSet::new(), ..rules.mapping.site };
     if let Some(silences) = &mut rules.silences {
-        silences.cluster_label = front.cluster_labels.first().cloned();
+        silences.cluster_label = fleet_config.cluster_labels.first().cloned();
     }
-    let mut store = front.store.clone();
+    let mut store = fleet_config.store.clone();
     store.backup = store.backup.map(|backup| StoreBackupSettings { dir: backup.dir.join(name.as_str()), ..backup });
     let file = ConfigFile {
-        state: cluster_state_dir(&front.state, name.as_str()),
-        http: front.http.clone(),
-        log: front.log,
+        state: cluster_state_dir(&fleet_config.state, name.as_str()),
+        http: fleet_config.http.clone(),
+        log: fleet_config.log,
         store,
         ..config.file
     };
-    let kill_files = front.kill_files.iter().chain(&config.kill_files).cloned().collect();
-    let private_files = front.private_files.iter().chain(&config.private_files).cloned().collect();
-    let notes = front.notes.iter().chain(&config.notes).cloned().collect();
-    ClusterConfig { file, rules, tokens: front.tokens.clone(), kill_files, private_files, notes, ..config }
+    let kill_files = fleet_config.kill_files.iter().chain(&config.kill_files).cloned().collect();
+    let private_files = fleet_config.private_files.iter().chain(&config.private_files).cloned().collect();
+    let notes = fleet_config.notes.iter().chain(&config.notes).cloned().collect();
+    ClusterConfig { file, rules, tokens: fleet_config.tokens.clone(), kill_files, private_files, notes, ..config }
 }
 
 fn shared_budget_rules(cluster: &ClusterName, budgets: &[SharedBudgetSettings]) -> Option<SharedBudgetRules> {
@@ -221,13 +221,13 @@ fn shared_budget_rules(cluster: &ClusterName, budgets: &[SharedBudgetSettings]) 
     (!budgets.is_empty()).then(|| SharedBudgetRules { cluster: cluster.clone(), budgets })
 }
 
-fn check_shared_budgets(file: &mut SectionChecker, names: &BTreeSet<&ClusterName>) {
+fn check_shared_budgets(file: &mut SectionChecker, cluster_names: &BTreeSet<&ClusterName>) {
     file.require_unique("shared_budgets", "name");
     for i in 0..file.get_list("shared_budgets").len() {
         let here = format!("shared_budgets.{i}");
         let whole: Vec<ClusterName> = file.get(&format!("{here}.clusters")).unwrap_or_default();
         let in_part = file.child_keys(&format!("{here}.nodes")).into_iter().map(ClusterName::from).collect::<Vec<_>>();
-        for cluster in whole.iter().chain(&in_part).filter(|name| !names.contains(name)) {
+        for cluster in whole.iter().chain(&in_part).filter(|name| !cluster_names.contains(name)) {
             file.report_mistake(&here, format!("there is no cluster {cluster}; its file would be {cluster}.yaml"));
         }
         if let Some(twice) = whole.iter().find(|name| in_part.contains(name)) {
@@ -272,10 +272,15 @@ fn check_duplicate_status_pages(clusters: &[(&ClusterName, &Path, ClusterConfig)
 }
 
 /// Reports tokens for clusters that do not exist. They grant nothing, and the name is most likely misspelt.
-fn check_token_clusters(front: &ClusterConfig, names: &BTreeSet<&ClusterName>, path: &Path, mistakes: &mut Mistakes) {
-    let file = front.http.tokens_file.as_deref().unwrap_or(path);
-    for token in &front.tokens {
-        for cluster in token.clusters.iter().flatten().filter(|name| !names.contains(name)) {
+fn check_token_clusters(
+    fleet_config: &ClusterConfig,
+    cluster_names: &BTreeSet<&ClusterName>,
+    path: &Path,
+    mistakes: &mut Mistakes,
+) {
+    let file = fleet_config.http.tokens_file.as_deref().unwrap_or(path);
+    for token in &fleet_config.tokens {
+        for cluster in token.clusters.iter().flatten().filter(|name| !cluster_names.contains(name)) {
             let text = format!("the token of {} is for cluster {cluster}, which is not there", token.name);
             mistakes.with_file(file, |mistakes| mistakes.add_mistake(SourcePosition::START, text));
         }

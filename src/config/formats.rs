@@ -63,8 +63,8 @@ pub(crate) fn convert_by_format(schema: &Value, value: Value) -> Result<Value, S
     .map(|()| value)
 }
 
-/// For a value that is obviously a slip, returns the value to use instead and a note. This is not a mistake, because a
-/// service that holds a node must start after an upgrade with a file that an older version accepted.
+/// For a value that is obviously a slip, returns the value to use instead and a note. The file is not refused: after an
+/// upgrade, a service with a node in maintenance must still start with a file that an older version accepted.
 pub(crate) fn correct_obvious_slip(schema: &Value, value: &Value) -> Option<(Value, String)> {
     let text = value.as_str()?;
     let (corrected, why) = match schema["format"].as_str()? {
@@ -74,15 +74,15 @@ pub(crate) fn correct_obvious_slip(schema: &Value, value: &Value) -> Option<(Val
             let why = format!("{text} has no unit and counts as {corrected}; write that");
             (corrected, why)
         }
-        "duration" if schema["formatNearest"] == true => clamp_duration(text, schema)?,
-        "url" | "https-url" => correct_page_url(text, schema["pages"].as_array()?)?,
+        "duration" if schema["formatNearest"] == true => clamp_duration_with_note(text, schema)?,
+        "url" | "https-url" => correct_page_url_with_note(text, schema["pages"].as_array()?)?,
         _ => return None,
     };
     Some((corrected.into(), why))
 }
 
 /// For a duration outside its range, returns the nearest bound and a note.
-fn clamp_duration(text: &str, schema: &Value) -> Option<(String, String)> {
+fn clamp_duration_with_note(text: &str, schema: &Value) -> Option<(String, String)> {
     let why = validate_duration(text, schema).err()?;
     let span: Period = text.parse().ok()?;
     let bounds = ["formatMinimum", "formatMaximum"].map(|key| schema[key].as_str());
@@ -92,8 +92,8 @@ fn clamp_duration(text: &str, schema: &Value) -> Option<(String, String)> {
 }
 
 /// Handles a URL that was copied from one of the system's web pages: returns the URL to use and a note.
-fn correct_page_url(text: &str, pages: &[Value]) -> Option<(String, String)> {
-    let base = base_url(text, pages);
+fn correct_page_url_with_note(text: &str, page_paths: &[Value]) -> Option<(String, String)> {
+    let base = base_url(text, page_paths);
     let rest = text.strip_prefix(base).filter(|rest| !rest.trim_matches('/').is_empty())?;
     // Keep the URL and only add a note: behind a proxy, the system may really be at a path named like one of its pages.
     if !rest.contains(['?', '#']) && !rest.starts_with("/api") && !rest.starts_with("/redfish") {
@@ -155,9 +155,9 @@ fn validate_url(text: &str, schema: &Value) -> Result<(), String> {
 }
 
 /// Strips the query, the fragment and known page paths from a URL.
-fn base_url<'a>(text: &'a str, pages: &[Value]) -> &'a str {
+fn base_url<'a>(text: &'a str, page_paths: &[Value]) -> &'a str {
     let mut base = text.split(['?', '#']).next().unwrap_or(text).trim_end_matches('/');
-    while let Some(cut) = pages.iter().filter_map(Value::as_str).find_map(|page| base.strip_suffix(page)) {
+    while let Some(cut) = page_paths.iter().filter_map(Value::as_str).find_map(|page| base.strip_suffix(page)) {
         base = cut.trim_end_matches('/');
     }
     base
@@ -168,12 +168,12 @@ fn strip_credentials(text: &str) -> &str {
     text.rsplit_once('@').map_or(text, |(_, host)| host)
 }
 
-fn validate_identifier(text: &str, what: &str, also: &[char]) -> Result<(), String> {
-    let fine = |c: char| c.is_ascii_alphanumeric() || also.contains(&c);
+fn validate_identifier(text: &str, description: &str, extra_chars: &[char]) -> Result<(), String> {
+    let fine = |c: char| c.is_ascii_alphanumeric() || extra_chars.contains(&c);
     if (1..=63).contains(&text.len()) && text.chars().all(fine) {
         return Ok(());
     }
-    Err(format!("{text:?} is not {what}; write letters, digits and {also:?}, at most 63 in all"))
+    Err(format!("{text:?} is not {description}; write letters, digits and {extra_chars:?}, at most 63 in all"))
 }
 
 fn validate_label_name(text: &str) -> Result<(), String> {
@@ -219,15 +219,15 @@ fn parse_size(text: &str) -> Result<u64, String> {
 }
 
 /// Formats bytes in the largest unit that divides them evenly, such as `2GiB`.
-pub fn format_size(bytes: u64) -> String {
+pub(crate) fn format_size(bytes: u64) -> String {
     let (unit, size) = SIZES.into_iter().find(|(_, size)| bytes.is_multiple_of(*size)).unwrap_or(("", 1));
     format!("{}{unit}", bytes / size)
 }
 
-/// This and the following marker types give a `String` field its format in the schema.
-pub struct ClientName;
+/// A marker type that gives a `String` field the schema format `client-name`.
+pub(crate) struct ClientName;
 pub(crate) struct MailAddress;
-pub struct Sha256;
+pub(crate) struct Sha256;
 pub(crate) struct AlertmanagerUrl;
 
 text_format!(WallTime, "Wall", "wall-time", "2026-03-30 07:00");

@@ -20,13 +20,13 @@ pub fn service_hints(service: &ServiceConfig) -> Vec<String> {
     let each: Vec<Vec<String>> = service.clusters().iter().map(cluster_hints).collect();
     let [first, others @ ..] = &each[..] else { return Vec::new() };
     let of_all = |hint: &String| others.iter().all(|other| other.contains(hint));
-    let mut told: Vec<String> = first.iter().filter(|hint| of_all(hint)).cloned().collect();
+    let mut merged_hints: Vec<String> = first.iter().filter(|hint| of_all(hint)).cloned().collect();
     for (config, hints) in service.clusters().iter().zip(&each) {
         let name = config.cluster.as_deref().unwrap_or_default();
         let own = hints.iter().filter(|hint| !(of_all(hint) && first.contains(hint)));
-        told.extend(own.map(|hint| format!("{name}: {hint}")));
+        merged_hints.extend(own.map(|hint| format!("{name}: {hint}")));
     }
-    told
+    merged_hints
 }
 
 pub fn cluster_hints(config: &ClusterConfig) -> Vec<String> {

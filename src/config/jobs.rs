@@ -28,15 +28,16 @@ pub struct JobSettings {
 }
 
 impl ClusterConfig {
-    /// `below` is the path prefix of this cluster's pages: `/clusters/NAME` in a fleet.
-    pub fn job_sheet_settings(&self, below: &str) -> JobSheetSettings {
+    /// Builds the settings for technicians' job sheets. `path_prefix` precedes the paths of this cluster's pages:
+    /// `/clusters/NAME` in a fleet.
+    pub fn job_sheet_settings(&self, path_prefix: &str) -> JobSheetSettings {
         let root = self.http.public_url.as_deref().map(|url| url.trim_end_matches('/'));
         // The API token serves as the secret: it is long, known to every instance, and never shown to users.
         let secret = self.proxmox.as_ref().map_or("", |proxmox| proxmox.api_token());
-        let mut jobs = JobSheetSettings::new(secret, root.map(|root| format!("{root}{below}")));
+        let mut jobs = JobSheetSettings::new(secret, root.map(|root| format!("{root}{path_prefix}")));
         let JobSettings { phone, machines, photos, .. } = self.file.jobs.clone();
         // Each cluster gets its own subdirectory, because case numbers repeat across clusters.
-        let shared = |dir: PathBuf| dir.join(below.rsplit('/').next().unwrap_or_default());
+        let shared = |dir: PathBuf| dir.join(path_prefix.rsplit('/').next().unwrap_or_default());
         jobs.photos = Some(photos.map_or_else(|| self.file.state.join("photos"), shared));
         (jobs.phone, jobs.machines) = (phone, machines);
         jobs

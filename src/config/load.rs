@@ -63,13 +63,13 @@ pub fn load_cluster_config(path: &Path) -> Result<ClusterConfig, Mistakes> {
     mistakes.into_result(config)
 }
 
-/// Parses one file and resolves its references. `named` is the position at which an unreadable file is reported.
+/// Parses one file and resolves its references. An unreadable file is reported at `reference_position`.
 pub(crate) fn read_config_document(
     path: &Path,
-    named: SourcePosition,
+    reference_position: SourcePosition,
     mistakes: &mut Mistakes,
 ) -> Option<CheckedDocument> {
-    let text = files::read_text_or_report(path, named, mistakes)?;
+    let text = files::read_text_or_report(path, reference_position, mistakes)?;
     mistakes.switch_to_file(path.display().to_string());
     parse_and_resolve::<ConfigFile>(path.parent().unwrap_or(Path::new(".")), &text, mistakes)
 }
@@ -98,7 +98,7 @@ pub(crate) fn build_cluster_config(mut document: CheckedDocument, mistakes: &mut
     file::check_config_file(&document, mistakes);
     tickets::resolve_ticket_template(&mut document, mistakes);
     notify::resolve_notice_templates(&mut document, mistakes);
-    let missing_self = find_missing_self(&document, mistakes);
+    let missing_self = find_missing_self_setting(&document, mistakes);
     let named = |key: &str| document.json.pointer(key).and_then(|file| file.as_str()).map(PathBuf::from);
     let tokens = named("/http/tokens_file").and_then(|file| {
         let place = document.root.nearest_node("http.tokens_file").place;
@@ -182,7 +182,7 @@ fn build_rules(file: &ConfigFile, policies: Vec<Policy>, calendars: Vec<Calendar
     }
 }
 
-/// The model groups these limits in one type; in the file they are ordinary keys of `limits`.
+/// Reads the recovery limits. The model groups them in one type; in the file they are ordinary keys of `limits`.
 fn read_recovery_limits(file: &SectionChecker) -> RecoveryLimits {
     let required = match file.get("limits.require_backup") {
         Some(true) => BackupRequired::Yes,
@@ -193,7 +193,7 @@ fn read_recovery_limits(file: &SectionChecker) -> RecoveryLimits {
 
 /// Detects mode `act` without `self`. No node is drained then, but the configuration is accepted, because a service
 /// that owes something must be able to start and undo it.
-fn find_missing_self(document: &CheckedDocument, mistakes: &Mistakes) -> Option<Mistake> {
+fn find_missing_self_setting(document: &CheckedDocument, mistakes: &Mistakes) -> Option<Mistake> {
     let acts = document.json["mode"] == "act" && document.json.get("self").is_none();
     let text = "mode act needs to know where pitlane itself runs, and lets no node leave before; write self: {vmid: N}, {node: \
                NAME} or {outside: true}";

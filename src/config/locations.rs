@@ -32,7 +32,7 @@ impl ServiceAddress {
     /// The file is missing or not YAML, or `http.listen` is invalid.
     pub fn from_config_file(path: &Path) -> Result<Self, String> {
         let mut mistakes = Mistakes::default();
-        let document = read_unresolved(path, &mut mistakes).ok_or_else(|| mistakes.to_string())?;
+        let document = read_unresolved_config(path, &mut mistakes).ok_or_else(|| mistakes.to_string())?;
         let listen = document.json["http"]["listen"].as_str().and_then(|listen| listen.parse().ok());
         if listen.is_none() && document.root.find_path("http.listen").is_some() {
             return Err(mistakes.to_string());
@@ -84,11 +84,13 @@ pub struct PolicySettings {
 }
 
 impl PolicySettings {
+    /// Reads the policy directory and the alert mapping from a configuration file.
+    ///
     /// # Errors
     /// All mistakes in the file, because the key `policies` itself may be misspelt.
     pub fn from_config_file(path: &Path) -> Result<Self, Mistakes> {
         let mut mistakes = Mistakes::default();
-        let document = read_unresolved(path, &mut mistakes);
+        let document = read_unresolved_config(path, &mut mistakes);
         let mut document = mistakes.into_result(document)?;
         let dir = document.json["policies"].as_str().map(|dir| parent_dir(path).join(dir));
         let mapping = serde_json::from_value(document.json["mapping"].take()).unwrap_or_default();
@@ -102,7 +104,7 @@ impl PolicySettings {
 /// The cluster name is missing or unknown.
 pub fn find_cluster_file(path: &Path, cluster: Option<&str>) -> Result<PathBuf, String> {
     // The command that reads the file next reports its mistakes.
-    let Some(document) = read_unresolved(path, &mut Mistakes::default()) else { return Ok(path.to_owned()) };
+    let Some(document) = read_unresolved_config(path, &mut Mistakes::default()) else { return Ok(path.to_owned()) };
     let dir = document.json["clusters"].as_str().map(|dir| parent_dir(path).join(dir));
     match (dir, cluster) {
         (None, Some(name)) if document.json["name"].as_str() != Some(name) => Err(single_cluster_error(name)),
@@ -158,7 +160,7 @@ pub fn find_store_location(path: &Path, cluster: Option<&str>) -> Result<StoreLo
 /// # Errors
 /// As [`find_store_location`]; or the clusters cannot be listed.
 pub fn find_fleet_store_locations(path: &Path) -> Result<Vec<(ClusterName, StoreLocation)>, String> {
-    let document = read_unresolved(path, &mut Mistakes::default());
+    let document = read_unresolved_config(path, &mut Mistakes::default());
     let dir = document.and_then(|document| Some(parent_dir(path).join(document.json["clusters"].as_str()?)));
     let Some(dir) = dir else { return Ok(Vec::new()) };
     let list = |dir: &Path| files::list_dir(dir).map_err(|why| format!("cannot read {}: {why}", dir.display()));
@@ -177,7 +179,7 @@ pub fn find_fleet_store_locations(path: &Path) -> Result<Vec<(ClusterName, Store
 }
 
 /// Parses the file without reading the files and secrets that it refers to.
-fn read_unresolved(path: &Path, mistakes: &mut Mistakes) -> Option<CheckedDocument> {
+fn read_unresolved_config(path: &Path, mistakes: &mut Mistakes) -> Option<CheckedDocument> {
     mistakes.switch_to_file(path.display().to_string());
     let text = files::read_text_or_report(path, SourcePosition::START, mistakes)?;
     parse_document::<ConfigFile>(&text, mistakes)

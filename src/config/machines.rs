@@ -14,7 +14,8 @@ use super::table::CsvTable;
 const NODE_HEADERS: [&str; 8] = ["node", "name", "host", "hostname", "server", "machine", "device", "system name"];
 const SERIAL_HEADERS: [&str; 7] =
     ["serial", "serial number", "serial no", "serial no.", "serialnumber", "service tag", "s/n"];
-/// The location columns from the largest unit to the smallest, each with the word that is put before a bare number.
+/// The location columns, from the largest area to the smallest. Each has its accepted headers and the word that is put
+/// before a bare number.
 const LOCATION_COLUMNS: [(&[&str], &str); 8] = [
     (&["place", "location"], ""),
     (&["site", "data center", "datacenter"], ""),
@@ -26,8 +27,8 @@ const LOCATION_COLUMNS: [(&[&str], &str); 8] = [
     (&["slot", "bay"], "slot"),
 ];
 
-/// Rows for machines that are not nodes, such as switches, are accepted. Problems are only noted and never stop the
-/// service, because other programs write these tables and the service may be holding a node.
+/// Parses the CSV table of machines. Rows for machines that are not nodes, such as switches, are accepted. Problems are
+/// only noted and never stop the service, because other programs write these tables and a node may be in maintenance.
 pub(crate) fn parse_machine_table(text: &str, mistakes: &mut Mistakes) -> BTreeMap<NodeName, MachineDetails> {
     let table = CsvTable::from_csv(text, mistakes);
     let (node, serial) = (table.find_column(&NODE_HEADERS), table.find_column(&SERIAL_HEADERS));
@@ -76,7 +77,7 @@ fn format_location(row: &StringRecord, columns: &[(usize, &str)]) -> String {
 mod tests {
     use super::*;
 
-    fn parse_with_notes(text: &str) -> (BTreeMap<NodeName, MachineDetails>, Vec<String>) {
+    fn parse_machines_with_notes(text: &str) -> (BTreeMap<NodeName, MachineDetails>, Vec<String>) {
         let mut mistakes = Mistakes::for_file("machines.csv");
         let all = parse_machine_table(text, &mut mistakes);
         (all, mistakes.notes().iter().map(ToString::to_string).collect())
@@ -90,7 +91,7 @@ mod tests {
             "sep=;\r\nName;Hall;Rack;Position;Serial number\r\npve2.example.org;B;14;22;5N81-4D2W\r\n",
             "Serial\tNode\tRoom\tRack\tUnit\tOwner\n5N81-4D2W\tpve2\tB\t14\t22\n\n",
         ] {
-            let (all, mistakes) = parse_with_notes(text);
+            let (all, mistakes) = parse_machines_with_notes(text);
             assert_eq!((all.get(&NodeName::from("pve2")), mistakes), (Some(&expected), vec![]), "{text}");
         }
     }
@@ -98,10 +99,10 @@ mod tests {
     #[test]
     fn a_missing_header_or_conflicting_rows_are_noted_with_their_position() {
         assert!(
-            parse_with_notes("pve1,rack 1\n").1[0]
+            parse_machines_with_notes("pve1,rack 1\n").1[0]
                 .starts_with("machines.csv:1:1: it is not read: the first line must name")
         );
-        let (_, mistakes) = parse_with_notes("node,serial\npve1,A\nsw1,\npve1,B\n");
+        let (_, mistakes) = parse_machines_with_notes("node,serial\npve1,A\nsw1,\npve1,B\n");
         assert!(mistakes[0].starts_with("machines.csv:4:1: pve1 stands in the table twice"), "{mistakes:?}");
     }
 }

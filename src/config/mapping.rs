@@ -32,11 +32,11 @@ pub struct MappingSettings {
 impl MappingSettings {
     /// Builds the alert mapping. The cluster's name and the domains of its endpoints also serve to recognize its
     /// alerts.
-    pub fn to_mapping(&self, name: Option<&str>, endpoints: &[ProxmoxEndpoint]) -> NodeMapping {
+    pub fn to_mapping(&self, cluster_name: Option<&str>, endpoints: &[ProxmoxEndpoint]) -> NodeMapping {
         let written = self.domains.iter().map(|domain| domain.trim_matches('.').to_ascii_lowercase());
         let found = endpoints.iter().filter_map(|endpoint| endpoint_domain(&endpoint.url, endpoint.node.as_str()));
         let site = AlertSite {
-            clusters: self.clusters.iter().cloned().chain(name.map(str::to_owned)).collect(),
+            clusters: self.clusters.iter().cloned().chain(cluster_name.map(str::to_owned)).collect(),
             domains: written.chain(found).collect(),
             configured: !self.clusters.is_empty(),
         };

@@ -16,7 +16,7 @@ impl SourcePosition {
     pub const START: Self = Self { line: 1, column: 1 };
 
     /// Converts a parser's position, whose lines count from 1 and columns from 0.
-    pub(crate) fn from_marker(line: usize, column_from_zero: usize) -> Self {
+    pub(crate) fn from_parser_position(line: usize, column_from_zero: usize) -> Self {
         Self { line: line.max(1), column: column_from_zero + 1 }
     }
 }
@@ -149,12 +149,12 @@ impl fmt::Display for Mistakes {
 }
 
 /// Returns the known word that is closest to `written`, if it is close enough to be a typo.
-pub(crate) fn closest_match<'a>(written: &str, known: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
+pub(crate) fn closest_match<'a>(written: &str, known_words: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
     let plain = |text: &str| -> String {
         text.chars().take(64).map(|c| if matches!(c, '-' | ' ') { '_' } else { c.to_ascii_lowercase() }).collect()
     };
     let written = plain(written);
-    known
+    known_words
         .into_iter()
         .map(|word| (strsim::osa_distance(&written, &plain(word)), word))
         .filter(|(far, word)| *far <= 1 + word.len() / 4)

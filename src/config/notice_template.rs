@@ -44,15 +44,15 @@ fn template_parts(template: &NoticeTemplate) -> Vec<TemplatePart<'_>> {
     all
 }
 
-/// Builds sample values for the variables in `used`. Each of the `OPTIONAL_VARIABLES` gets the value `optional`.
-fn sample_variables(used: &BTreeSet<String>, optional: &Value) -> TemplateVariables {
+/// Builds sample values for the variables in `used_names`. Each of the `OPTIONAL_VARIABLES` gets `optional_value`.
+fn sample_variables(used_names: &BTreeSet<String>, optional_value: &Value) -> TemplateVariables {
     let x = || Value::from("x");
     let mut given: TemplateVariables = REQUIRED_VARIABLES.map(|name| (name, x())).into();
-    given.extend(OPTIONAL_VARIABLES.map(|name| (name, optional.clone())));
-    if used.contains("token") {
+    given.extend(OPTIONAL_VARIABLES.map(|name| (name, optional_value.clone())));
+    if used_names.contains("token") {
         given.insert("token", x());
     }
-    let values = used.iter().filter_map(|name| name.strip_prefix("values."));
+    let values = used_names.iter().filter_map(|name| name.strip_prefix("values."));
     given.insert("values", values.map(|name| (name.to_owned(), x())).collect::<BTreeMap<_, _>>().into());
     given
 }

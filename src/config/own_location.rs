@@ -41,10 +41,10 @@ pub(crate) fn detect_own_location(declared: Option<&OwnLocationSettings>) -> Own
 }
 
 /// Checks that `self` declares exactly one location.
-pub(crate) fn check_self_section(own: &mut SectionChecker) {
-    own.require_one_of(&["vmid", "node", "outside"]);
-    if own.get("outside") == Some(false) {
-        own.report_mistake("outside", "then where? Write vmid: N or node: NAME");
+pub(crate) fn check_self_section(section: &mut SectionChecker) {
+    section.require_one_of(&["vmid", "node", "outside"]);
+    if section.get("outside") == Some(false) {
+        section.report_mistake("outside", "then where? Write vmid: N or node: NAME");
     }
 }
 

@@ -135,8 +135,8 @@ pub fn minimal_rules(policies: Vec<Policy>) -> Rules {
     }
 }
 
-/// Reads the policy and calendar files of a directory, sorted by name and without tests. A missing text or an empty
-/// result has been reported as a mistake.
+/// Reads the policy and calendar files of a directory, without tests. Returns each file's path and text, sorted by
+/// name. An unreadable file has no text and is reported as a mistake. An empty result is reported too.
 fn read_policy_files(dir: &Path, mistakes: &mut Mistakes) -> Vec<(String, Option<String>)> {
     mistakes.switch_to_file(dir.display().to_string());
     let mut paths = match files::list_dir(dir) {

@@ -65,35 +65,35 @@ impl QueryScanner<'_> {
     }
 
     /// Handles a character outside quotes, and returns the number of bytes consumed.
-    fn scan_unquoted(&mut self, c: char) -> usize {
-        match c {
+    fn scan_unquoted(&mut self, character: char) -> usize {
+        match character {
             '#' => return self.rest.find('\n').unwrap_or(self.rest.len()),
             '{' => self.braces += 1,
             '}' => self.braces = self.braces.saturating_sub(1),
             '"' | '\'' | '`' => {
-                self.quote = Some(c);
+                self.quote = Some(character);
                 self.in_matcher_value = self.braces > 0 && matches!(self.last, '=' | '~');
             }
             '=' | '!' | '<' | '>' if self.braces == 0 => {
                 let sign = if self.rest[1..].starts_with('=') { &self.rest[..2] } else { &self.rest[..1] };
                 // A single `=` or `!` is not a comparison; Prometheus reports that error itself.
-                if sign.len() == 2 || matches!(c, '<' | '>') {
+                if sign.len() == 2 || matches!(character, '<' | '>') {
                     let after = self.rest[sign.len()..].trim_start();
-                    let bool = after
-                        .strip_prefix("bool")
-                        .is_some_and(|rest| !rest.starts_with(|c: char| c.is_ascii_alphanumeric() || c == '_'));
+                    let bool = after.strip_prefix("bool").is_some_and(|rest| {
+                        !rest.starts_with(|character: char| character.is_ascii_alphanumeric() || character == '_')
+                    });
                     self.bool_modifiers += usize::from(bool);
                     self.comparisons.push(sign.to_owned());
                 }
-                self.last = c;
+                self.last = character;
                 return sign.len();
             }
             _ => {}
         }
-        if !c.is_whitespace() {
-            self.last = c;
+        if !character.is_whitespace() {
+            self.last = character;
         }
-        c.len_utf8()
+        character.len_utf8()
     }
 
     fn scan_placeholder(&mut self) -> Option<()> {

@@ -48,13 +48,13 @@ pub fn schema_of<T: JsonSchema>() -> Value {
     schema
 }
 
-/// Rewrites the schema's defaults for editors: sizes get a unit; null and empty defaults are removed, as are those of
-/// objects whose keys have their own.
-fn tidy_defaults(schema: &mut Value, groups: &Value) {
+/// Rewrites the schema's defaults for editors. Sizes get a unit. Null and empty defaults are removed. An object's
+/// default is removed too if each of its keys has a default.
+fn tidy_defaults(schema: &mut Value, definitions: &Value) {
     match schema {
-        Value::Array(all) => all.iter_mut().for_each(|schema| tidy_defaults(schema, groups)),
+        Value::Array(all) => all.iter_mut().for_each(|schema| tidy_defaults(schema, definitions)),
         Value::Object(fields) => {
-            let group = fields.get("$ref").and_then(Value::as_str).map(|r| &groups[ref_type_name(r)]);
+            let group = fields.get("$ref").and_then(Value::as_str).map(|r| &definitions[ref_type_name(r)]);
             let of_its_keys = group.is_some_and(|g| g["type"] == "object" && g.get("required").is_none());
             if of_its_keys || fields.get("default").is_some_and(|default| default.is_null() || default == "") {
                 fields.remove("default");
@@ -64,7 +64,7 @@ fn tidy_defaults(schema: &mut Value, groups: &Value) {
             {
                 fields.insert("default".to_owned(), formats::format_size(bytes).into());
             }
-            fields.values_mut().for_each(|schema| tidy_defaults(schema, groups));
+            fields.values_mut().for_each(|schema| tidy_defaults(schema, definitions));
         }
         _ => {}
     }
@@ -129,8 +129,8 @@ impl<'s> SchemaChecker<'s, '_> {
 
     /// Follows `$ref` and unwraps optional types. Where either one value or a list is allowed, picks the form that was
     /// written.
-    fn resolve_schema(&self, mut schema: &'s Value, written: Option<&YamlNode>) -> &'s Value {
-        let listed = written.is_some_and(|node| matches!(node.kind, YamlValue::List(_)));
+    fn resolve_schema(&self, mut schema: &'s Value, written_node: Option<&YamlNode>) -> &'s Value {
+        let listed = written_node.is_some_and(|node| matches!(node.kind, YamlValue::List(_)));
         for _ in 0..8 {
             let inner = schema["$ref"].as_str().map(|r| &self.root_schema["$defs"][ref_type_name(r)]);
             let option = schema["anyOf"].as_array().and_then(|any| {
@@ -185,11 +185,11 @@ impl<'s> SchemaChecker<'s, '_> {
         Some(Value::Object(found))
     }
 
-    fn report_unknown_key<'k>(&mut self, entry: &YamlEntry, path: &str, known: impl Iterator<Item = &'k String>) {
-        let known: Vec<&str> = known.map(String::as_str).collect();
+    fn report_unknown_key<'k>(&mut self, entry: &YamlEntry, path: &str, known_keys: impl Iterator<Item = &'k String>) {
+        let known_keys: Vec<&str> = known_keys.map(String::as_str).collect();
         let (key, whole) = (&entry.key, join_key_path(path, &entry.key));
-        let file = known.iter().copied().find(|known| known.strip_suffix("_file") == Some(key));
-        let near = file.or_else(|| closest_match(key, known.iter().copied()));
+        let file = known_keys.iter().copied().find(|known_keys| known_keys.strip_suffix("_file") == Some(key));
+        let near = file.or_else(|| closest_match(key, known_keys.iter().copied()));
         self.misspelt.extend(near.map(|near| join_key_path(path, near)));
         let secret = ["token", "secret", "password", "apitoken", "api_token"];
         let text = match near {
@@ -198,7 +198,7 @@ impl<'s> SchemaChecker<'s, '_> {
                 format!("{whole}: secrets do not stand in this file; put it in a file of its own and name that{name}")
             }
             Some(near) => format!("{whole} is not known; did you mean {near}?"),
-            None => format!("{whole} is not known; known here: {}", known.join(", ")),
+            None => format!("{whole} is not known; known here: {}", known_keys.join(", ")),
         };
         self.mistakes.add_key_mistake(&whole, entry.key_place, text);
     }
@@ -236,22 +236,22 @@ impl<'s> SchemaChecker<'s, '_> {
         Some(Value::Array(found))
     }
 
-    fn check_enum(&mut self, node: &YamlNode, words: &[&str], path: &str) -> Option<Value> {
+    fn check_enum(&mut self, node: &YamlNode, allowed_values: &[&str], path: &str) -> Option<Value> {
         if let YamlValue::Scalar { text, .. } = &node.kind {
-            if words.contains(&text.as_str()) {
+            if allowed_values.contains(&text.as_str()) {
                 return Some(Value::String(text.clone()));
             }
-            let one_of = words.join(", ");
-            let hint = closest_match(text, words.iter().copied())
+            let one_of = allowed_values.join(", ");
+            let hint = closest_match(text, allowed_values.iter().copied())
                 .map_or_else(|| format!("write one of: {one_of}"), |w| format!("did you mean {w}? (one of: {one_of})"));
             self.mistakes.add_key_mistake(path, node.place, format!("{path} cannot be {text:?}; {hint}"));
             return None;
         }
-        self.report_wrong_type(node, path, &format!("one of: {}", words.join(", ")))
+        self.report_wrong_type(node, path, &format!("one of: {}", allowed_values.join(", ")))
     }
 
-    fn check_scalar(&mut self, node: &YamlNode, schema: &Value, kind: &str, path: &str) -> Option<Value> {
-        let wanted = match kind {
+    fn check_scalar(&mut self, node: &YamlNode, schema: &Value, type_name: &str, path: &str) -> Option<Value> {
+        let wanted = match type_name {
             "integer" => "a whole number",
             "number" => "a number",
             "boolean" => "true or false",
@@ -260,7 +260,7 @@ impl<'s> SchemaChecker<'s, '_> {
         let YamlValue::Scalar { text, plain } = &node.kind else {
             return self.report_wrong_type(node, path, wanted);
         };
-        let value = match kind {
+        let value = match type_name {
             "integer" if *plain => text.parse::<i64>().ok().map(Value::from),
             "number" if *plain => text.parse::<f64>().ok().filter(|n| n.is_finite()).map(Value::from),
             "boolean" if *plain => text.parse::<bool>().ok().map(Value::from),
@@ -268,7 +268,7 @@ impl<'s> SchemaChecker<'s, '_> {
             _ => None,
         };
         let Some(value) = value else {
-            let shown = match (node.is_null(), *plain || kind == "string") {
+            let shown = match (node.is_null(), *plain || type_name == "string") {
                 (true, _) => "nothing".to_owned(),
                 (_, true) => format!("{text:?}"),
                 _ => format!("{text:?}, a text; take the quotes away"),
@@ -280,7 +280,7 @@ impl<'s> SchemaChecker<'s, '_> {
             );
             return None;
         };
-        if node.cut_by_comment && kind == "string" && schema.get("format").is_none() {
+        if node.cut_by_comment && type_name == "string" && schema.get("format").is_none() {
             let text = format!("{path} ends at #; put the line in quotes if that belongs to it");
             self.mistakes.add_note(node.place, text);
         }
@@ -319,16 +319,20 @@ impl<'s> SchemaChecker<'s, '_> {
         Ok(content.text.into())
     }
 
-    fn report_wrong_type(&mut self, node: &YamlNode, path: &str, wanted: &str) -> Option<Value> {
+    fn report_wrong_type(&mut self, node: &YamlNode, path: &str, expected_type: &str) -> Option<Value> {
         let name = if path.is_empty() { "the file" } else { path };
-        self.mistakes.add_type_mistake(path, node, format!("{name} needs {wanted}, found {}", node.describe_kind()));
+        self.mistakes.add_type_mistake(
+            path,
+            node,
+            format!("{name} needs {expected_type}, found {}", node.describe_kind()),
+        );
         None
     }
 }
 
 /// Joins two parts of a dotted key path; either may be empty.
-pub(crate) fn join_key_path(path: &str, step: &str) -> String {
-    if path.is_empty() || step.is_empty() { format!("{path}{step}") } else { format!("{path}.{step}") }
+pub(crate) fn join_key_path(path: &str, segment: &str) -> String {
+    if path.is_empty() || segment.is_empty() { format!("{path}{segment}") } else { format!("{path}.{segment}") }
 }
 
 fn schema_type(schema: &Value) -> &str {

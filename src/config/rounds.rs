@@ -6,14 +6,16 @@ use super::mistakes::Mistakes;
 use super::reader::parse_document;
 use super::section::SectionChecker;
 
+/// Parses the YAML text that describes a round.
+///
 /// # Errors
-/// Every mistake, with its position in the file `name`.
-pub fn parse_round_file(name: &str, text: &str) -> Result<RoundFile, Mistakes> {
-    let mut mistakes = Mistakes::for_file(name);
+/// Every mistake, with its position in the file `file_name`.
+pub fn parse_round_file(file_name: &str, text: &str) -> Result<RoundFile, Mistakes> {
+    let mut mistakes = Mistakes::for_file(file_name);
     let file = parse_document::<RoundFile>(text, &mut mistakes).and_then(|document| {
         // Check the valid keys even if others are invalid, so that all mistakes are reported at once.
         let right: Option<RoundFile> = serde_json::from_value(document.json.clone()).ok();
-        for (key, text) in right.iter().flat_map(RoundFile::validation_errors) {
+        for (key, text) in right.iter().flat_map(RoundFile::invalid_keys_with_remedies) {
             SectionChecker::for_document(&document, &mut mistakes).report_mistake(key, text);
         }
         document.deserialize_if_valid(&mut mistakes)

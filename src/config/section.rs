@@ -21,7 +21,7 @@ pub(crate) struct SectionChecker<'a> {
 }
 
 impl<'a> SectionChecker<'a> {
-    /// Covers the whole file.
+    /// Creates a checker whose section is the whole file.
     pub(crate) fn for_document(document: &'a CheckedDocument, mistakes: &'a mut Mistakes) -> Self {
         Self { document, path: String::new(), mistakes }
     }
@@ -107,36 +107,39 @@ impl<'a> SectionChecker<'a> {
         }
     }
 
-    pub(crate) fn forbid_both(&mut self, one: &str, other: &str) {
-        if self.has_valid(one) && self.has_valid(other) {
-            self.report_mistake(other, format!("write {one} or {other}, not both: which one should count?"));
+    pub(crate) fn forbid_both(&mut self, first_key: &str, second_key: &str) {
+        if self.has_valid(first_key) && self.has_valid(second_key) {
+            self.report_mistake(
+                second_key,
+                format!("write {first_key} or {second_key}, not both: which one should count?"),
+            );
         }
     }
 
-    pub(crate) fn require_both_or_none(&mut self, one: &str, other: &str) {
-        for (here, lacks) in [(one, other), (other, one)] {
+    pub(crate) fn require_both_or_none(&mut self, first_key: &str, second_key: &str) {
+        for (here, lacks) in [(first_key, second_key), (second_key, first_key)] {
             if self.has_valid(here) && !self.is_written(lacks) {
                 self.report_mistake(here, format!("it needs {lacks} beside it"));
             }
         }
     }
 
-    /// Requires that no two entries of `list` have the same value for `key`.
-    pub(crate) fn require_unique(&mut self, list: &str, key: &str) {
+    /// Requires that no two entries of the list at `list_key` have the same value for `key`.
+    pub(crate) fn require_unique(&mut self, list_key: &str, key: &str) {
         let mut seen = BTreeSet::new();
-        for (i, item) in self.get_list(list).iter().enumerate() {
+        for (i, item) in self.get_list(list_key).iter().enumerate() {
             if let Some(value) = item[key].as_str().filter(|value| !seen.insert(*value)) {
-                self.report_mistake(&format!("{list}.{i}.{key}"), format!("{value} is there twice; keep one"));
+                self.report_mistake(&format!("{list_key}.{i}.{key}"), format!("{value} is there twice; keep one"));
             }
         }
     }
 
-    /// Reports each of `secrets` that would be sent over plain HTTP to another machine. The key `url` holds one address
-    /// or a list.
-    pub(crate) fn require_https_for_secrets(&mut self, url: &str, secrets: &[&str]) {
+    /// Reports each of `secret_keys` whose secret would be sent over plain HTTP to another machine. `url` is the key
+    /// that holds the address or the list of addresses.
+    pub(crate) fn require_https_for_secrets(&mut self, url: &str, secret_keys: &[&str]) {
         let mut urls = self.get_str(url).into_iter().chain(self.get_list(url).iter().filter_map(Value::as_str));
         let Some(open) = urls.find(|url| is_unencrypted_remote(url)) else { return };
-        for key in secrets {
+        for key in secret_keys {
             if self.has_valid(key) {
                 self.report_mistake(key, format!("{open} would carry it in the clear; write https://"));
             }

@@ -24,7 +24,7 @@ pub const CALENDARS: [(&str, &str); 2] = files!(".calendar.yaml": "nights", "sta
 
 pub const CALENDAR_TESTS: [(&str, &str); 2] = files!(".calendar.test.yaml": "nights", "staffed-hours");
 
-pub fn shipped_policy_text(name: &str) -> Option<&'static str> {
-    let file = format!("policies/{name}.yaml");
+pub fn shipped_policy_text(policy_name: &str) -> Option<&'static str> {
+    let file = format!("policies/{policy_name}.yaml");
     POLICIES.iter().find(|(path, _)| *path == file).map(|(_, text)| *text)
 }

@@ -31,7 +31,7 @@ impl CsvTable {
         let headers =
             reader.headers().map(|headers| headers.iter().map(str::to_lowercase).collect()).unwrap_or_default();
         let place = |at: Option<&csv::Position>| {
-            SourcePosition::from_marker(at.map_or(1, |at| at.line() as usize + skipped), 0)
+            SourcePosition::from_parser_position(at.map_or(1, |at| at.line() as usize + skipped), 0)
         };
         let mut rows = Vec::new();
         for row in reader.records() {
@@ -46,7 +46,7 @@ impl CsvTable {
         Self { headers, rows }
     }
 
-    /// The index of the column with the first of `names` that the table has.
+    /// Returns the index of the column whose header is one of `names`. Earlier names take precedence.
     pub(crate) fn find_column(&self, names: &[&str]) -> Option<usize> {
         names.iter().find_map(|name| self.headers.iter().position(|head| head.replace('_', " ") == *name))
     }

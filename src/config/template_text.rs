@@ -16,16 +16,16 @@ macro_rules! shipped {
 }
 pub(super) use shipped;
 
-pub(crate) fn find_shipped_template(written: &str, shipped: &[(&str, &'static str)]) -> Option<&'static str> {
-    shipped.iter().find(|(name, _)| *name == written).map(|(_, text)| *text)
+pub(crate) fn find_shipped_template(template_name: &str, shipped: &[(&str, &'static str)]) -> Option<&'static str> {
+    shipped.iter().find(|(name, _)| *name == template_name).map(|(_, text)| *text)
 }
 
 /// The message for a name that is neither a shipped template nor a readable file.
-pub(crate) fn unknown_template_message(written: &str, why: &str, shipped: &[(&str, &str)]) -> String {
+pub(crate) fn unknown_template_message(template_name: &str, read_error: &str, shipped: &[(&str, &str)]) -> String {
     let names: Vec<&str> = shipped.iter().map(|(name, _)| *name).collect();
-    match closest_match(written, names.iter().copied()) {
-        Some(name) => format!("there is no template {written}; did you mean {name}?"),
-        None => format!("{why}; the templates that come with pitlane are {}", names.join(", ")),
+    match closest_match(template_name, names.iter().copied()) {
+        Some(name) => format!("there is no template {template_name}; did you mean {name}?"),
+        None => format!("{read_error}; the templates that come with pitlane are {}", names.join(", ")),
     }
 }
 
@@ -45,23 +45,23 @@ pub(crate) fn check_renders(
     path: &str,
     text: &str,
     variables: &TemplateVariables,
-    form: RenderFormat,
+    render_format: RenderFormat,
 ) {
-    if let Err(why) = try_render(text, variables, form) {
+    if let Err(why) = try_render(text, variables, render_format) {
         file.report_mistake(path, why);
     }
 }
 
 /// # Errors
 /// The text cannot be rendered, or the result should be JSON and is not.
-pub(crate) fn try_render(text: &str, variables: &TemplateVariables, form: RenderFormat) -> Result<(), String> {
-    let filled = template_environment(form).render_str(text, variables).map_err(|error| {
+pub(crate) fn try_render(text: &str, variables: &TemplateVariables, render_format: RenderFormat) -> Result<(), String> {
+    let filled = template_environment(render_format).render_str(text, variables).map_err(|error| {
         let may: Vec<&str> = variables.keys().copied().collect();
         let why = error.detail().map_or_else(|| error.kind().to_string(), str::to_owned);
         let line = error.line().map(|n| format!(" in its line {n}")).unwrap_or_default();
         format!("it cannot be filled{line}: {why}; it may use {}", may.join(", "))
     })?;
-    if form == RenderFormat::Plain {
+    if render_format == RenderFormat::Plain {
         return Ok(());
     }
     serde_json::from_str::<serde::de::IgnoredAny>(&filled).map(drop).map_err(|error| {
@@ -78,12 +78,12 @@ pub(crate) fn used_variables(text: &str) -> BTreeSet<String> {
     names.unwrap_or_default().into_iter().collect()
 }
 
-fn template_environment(form: RenderFormat) -> Environment<'static> {
+fn template_environment(render_format: RenderFormat) -> Environment<'static> {
     let mut env = Environment::new();
     env.set_undefined_behavior(UndefinedBehavior::Strict);
     env.add_filter("base64", |text: String| text);
     env.add_filter("cut", |text: String, _max: usize| text);
-    env.set_auto_escape_callback(move |_| match form {
+    env.set_auto_escape_callback(move |_| match render_format {
         RenderFormat::Plain => AutoEscape::None,
         RenderFormat::Json => AutoEscape::Json,
     });

@@ -102,8 +102,8 @@ fn build_texts(mut table: TextsByLanguage, default: &str) -> Arc<Translations> {
 }
 
 /// Returns `pt-br` for the file stem `status.pt_BR`.
-fn language_code(stem: &str) -> String {
-    stem.rsplit('.').next().unwrap_or(stem).to_ascii_lowercase().replace('_', "-")
+fn language_code(file_stem: &str) -> String {
+    file_stem.rsplit('.').next().unwrap_or(file_stem).to_ascii_lowercase().replace('_', "-")
 }
 
 /// Parses one text file. If `english` is given, keys and placeholders are checked against it.
@@ -201,12 +201,12 @@ mod tests {
         assert_eq!(english.render_text("time.over_days", &[("from", "{to}"), ("to", "b")]), "{to} to b");
     }
 
-    fn load_with_text_file(language: &str, name: &str, texts: &str) -> Result<ClusterConfig, Mistakes> {
+    fn load_with_text_file(language: &str, file_name: &str, texts: &str) -> Result<ClusterConfig, Mistakes> {
         let dir = tempfile::tempdir().expect("a directory");
         let (file, own) = (dir.path().join("pitlane.yaml"), dir.path().join("texts"));
         let public = "provider: A, url: 'https://a.example', mail: a@a.example, texts: texts";
         std::fs::write(&file, format!("public: {{{public}, language: {language}}}")).expect("written");
-        std::fs::create_dir(&own).and_then(|()| std::fs::write(own.join(name), texts)).expect("written");
+        std::fs::create_dir(&own).and_then(|()| std::fs::write(own.join(file_name), texts)).expect("written");
         crate::load_cluster_config(&file)
     }
 

@@ -23,17 +23,18 @@ pub const SHIPPED_TICKET_TEMPLATES: [(&str, &str); 9] = shipped!(
     "znuny",
 );
 
-/// `values` and `secrets` are the variable names that the configuration provides to the template.
+/// Renders every text of a ticket template with sample values, and reports the failures. `value_names` and
+/// `secret_names` are the variables that the configuration provides to the template.
 pub(crate) fn check_ticket_template(
     template: &TicketTemplate,
-    values: &[String],
-    secrets: &[String],
+    value_names: &[String],
+    secret_names: &[String],
     file: &mut SectionChecker,
 ) {
     let stand_ins = |names: &[String]| -> Value {
         names.iter().map(|name| (name.clone(), "x".to_owned())).collect::<BTreeMap<_, _>>().into()
     };
-    let variables = BTreeMap::from([("values", stand_ins(values)), ("secrets", stand_ins(secrets))]);
+    let variables = BTreeMap::from([("values", stand_ins(value_names)), ("secrets", stand_ins(secret_names))]);
     let mut check = TemplateChecker { file, variables };
     if let Some(session) = &template.session {
         check.check_request("session.open", &session.open, &[]);
@@ -77,32 +78,32 @@ struct TemplateChecker<'f, 'd> {
 }
 
 impl TemplateChecker<'_, '_> {
-    fn check_request(&mut self, path: &str, request: &RequestTemplate, names: &[&'static str]) {
+    fn check_request(&mut self, path: &str, request: &RequestTemplate, variable_names: &[&'static str]) {
         if request.method == MethodName::DELETE && path != "session.close" {
             let text = "pitlane deletes nothing in a ticket system; DELETE may stand in session.close alone";
             self.file.report_mistake(&format!("{path}.method"), text);
         }
-        let mut names = names.to_vec();
+        let mut variable_names = variable_names.to_vec();
         if let Some(first) = &request.first {
-            self.check_text(&format!("{path}.first.path"), &first.path, &names, RenderFormat::Plain);
-            self.check_text(&format!("{path}.first.is"), &first.is, &names, RenderFormat::Plain);
-            names.push("found");
+            self.check_text(&format!("{path}.first.path"), &first.path, &variable_names, RenderFormat::Plain);
+            self.check_text(&format!("{path}.first.is"), &first.is, &variable_names, RenderFormat::Plain);
+            variable_names.push("found");
         }
-        self.check_text(&format!("{path}.path"), &request.path, &names, RenderFormat::Plain);
+        self.check_text(&format!("{path}.path"), &request.path, &variable_names, RenderFormat::Plain);
         for (name, text) in &request.headers {
-            self.check_text(&format!("{path}.headers.{name}"), text, &names, RenderFormat::Plain);
+            self.check_text(&format!("{path}.headers.{name}"), text, &variable_names, RenderFormat::Plain);
         }
         if let Some(body) = &request.body {
-            self.check_text(&format!("{path}.body"), body, &names, RenderFormat::Json);
+            self.check_text(&format!("{path}.body"), body, &variable_names, RenderFormat::Json);
         }
     }
 
-    fn check_text(&mut self, path: &str, text: &str, names: &[&'static str], form: RenderFormat) {
+    fn check_text(&mut self, path: &str, text: &str, variable_names: &[&'static str], render_format: RenderFormat) {
         let mut given = self.variables.clone();
-        given.extend(names.iter().map(|name| (*name, Value::from("x"))));
-        if names.contains(&"body") {
+        given.extend(variable_names.iter().map(|name| (*name, Value::from("x"))));
+        if variable_names.contains(&"body") {
             given.insert("checklist", Value::from(vec!["x"]));
         }
-        check_renders(self.file, path, text, &given, form);
+        check_renders(self.file, path, text, &given, render_format);
     }
 }

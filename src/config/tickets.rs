@@ -95,8 +95,8 @@ pub enum TicketKind {
     Mail,
 }
 
-/// The required and the optional keys of each kind. Any other key is a mistake, because the operator would expect it to
-/// have an effect.
+/// The required and the optional keys for each kind of ticket system. Any other key is a mistake, because the operator
+/// would expect it to have an effect.
 const KEYS_BY_KIND: [(&str, &[&str], &[&str]); 4] = [
     ("board", &[], &[]),
     (
@@ -172,7 +172,9 @@ fn strip_rest_path(url: &str) -> Option<&str> {
 
 /// Reports a word that is listed for two statuses, because its meaning would depend on their order.
 fn check_unique_status_words(file: &mut SectionChecker) {
-    if let Some(word) = file.get::<TicketStatusNames>("statuses").as_ref().and_then(TicketStatusNames::find_duplicate) {
+    if let Some(word) =
+        file.get::<TicketStatusNames>("statuses").as_ref().and_then(TicketStatusNames::find_duplicate_status_name)
+    {
         file.report_mistake("statuses", format!("{word:?} stands there twice; a word means one thing"));
     }
 }
@@ -212,20 +214,25 @@ fn load_named_template(tickets: &mut SectionChecker) -> Option<Value> {
 }
 
 /// The configuration keys that the template uses but that are not set.
-fn missing_template_keys(template: &str, values: &[String], secrets: &[String]) -> Vec<String> {
+fn missing_template_keys(template: &str, value_names: &[String], secret_names: &[String]) -> Vec<String> {
     let lacks = |name: &String| match name.split_once('.')? {
-        ("values", name) if !values.iter().any(|has| has == name) => Some(format!("values.{name}")),
-        ("secrets", name) if !secrets.iter().any(|has| has == name) => Some(format!("secret_files.{name}")),
+        ("values", name) if !value_names.iter().any(|has| has == name) => Some(format!("values.{name}")),
+        ("secrets", name) if !secret_names.iter().any(|has| has == name) => Some(format!("secret_files.{name}")),
         _ => None,
     };
     used_variables(template).iter().filter_map(lacks).collect()
 }
 
-fn parse_ticket_template(text: &str, values: &[String], secrets: &[String], mistakes: &mut Mistakes) -> Option<Value> {
+fn parse_ticket_template(
+    text: &str,
+    value_names: &[String],
+    secret_names: &[String],
+    mistakes: &mut Mistakes,
+) -> Option<Value> {
     let document = parse_document::<TicketTemplate>(text, mistakes)?;
     let template: Option<TicketTemplate> = document.deserialize_if_valid(mistakes);
     let file = &mut SectionChecker::for_document(&document, mistakes);
     check_unique_status_words(file);
-    ticket_template::check_ticket_template(&template?, values, secrets, file);
+    ticket_template::check_ticket_template(&template?, value_names, secret_names, file);
     Some(document.json)
 }

@@ -36,7 +36,7 @@ struct TokenEntry {
     clusters: Option<Vec<ClusterName>>,
 }
 
-/// What a shell ends up hashing if the token generator is missing or the variable is misspelt.
+/// The texts that a shell hashes in place of a token if the token generator is missing or the variable is misspelt.
 const EMPTY_TOKENS: [&str; 5] = ["", "\n", "\r\n", " ", " \n"];
 
 pub fn parse_tokens_file(text: &str, mistakes: &mut Mistakes) -> Vec<KnownToken> {

@@ -41,8 +41,8 @@ impl WallTime {
     }
 }
 
-fn utc_datetime(at: Time) -> DateTime {
-    Offset::UTC.to_datetime(at)
+fn utc_datetime(instant: Time) -> DateTime {
+    Offset::UTC.to_datetime(instant)
 }
 
 impl FromStr for WallTime {

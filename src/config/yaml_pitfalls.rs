@@ -33,13 +33,12 @@ pub(crate) fn find_key_mistake(key: &str, place: SourcePosition) -> Option<(Sour
     find_invisible_char(key).map(|(at, what)| (SourcePosition { column: place.column + at, ..place }, what))
 }
 
-/// If `text` has invisible characters or stands in curly quotes, returns a message and the corrected text. `plain`
-/// means that it was unquoted.
-pub(crate) fn correct_scalar(text: &str, plain: bool) -> Option<(String, String)> {
+/// If `text` has invisible characters or stands in curly quotes, returns a message and the corrected text.
+pub(crate) fn message_and_corrected_scalar(text: &str, is_unquoted: bool) -> Option<(String, String)> {
     if text.is_ascii() {
         return None;
     }
-    let seen = if plain { text.trim_matches(is_invisible) } else { text }.replace(is_removable_zero_width, "");
+    let seen = if is_unquoted { text.trim_matches(is_invisible) } else { text }.replace(is_removable_zero_width, "");
     if seen != text {
         return Some((format!("{text:?}: {}", find_invisible_char(text)?.1), seen));
     }
@@ -47,13 +46,13 @@ pub(crate) fn correct_scalar(text: &str, plain: bool) -> Option<(String, String)
     let inner = text
         .strip_prefix(CURLY_QUOTES)?
         .strip_suffix(CURLY_QUOTES)
-        .filter(|inner| plain && !inner.contains(CURLY_QUOTES))?;
+        .filter(|inner| is_unquoted && !inner.contains(CURLY_QUOTES))?;
     Some((format!("{text} stands in curly quotes; write \"{inner}\""), inner.to_owned()))
 }
 
-/// Looks for a known pitfall that explains why the parser stopped at `stopped`.
-pub(crate) fn diagnose_parse_error(text: &str, stopped: SourcePosition) -> Option<(SourcePosition, String)> {
-    let read: Vec<&str> = text.lines().take(stopped.line).collect();
+/// Looks for a known pitfall that explains why the parser stopped at `error_position`.
+pub(crate) fn diagnose_parse_error(text: &str, error_position: SourcePosition) -> Option<(SourcePosition, String)> {
+    let read: Vec<&str> = text.lines().take(error_position.line).collect();
     for (i, line) in read.iter().enumerate().rev().filter(|(_, line)| !line.trim_start().starts_with('#')) {
         if let Some((at, what)) = find_invisible_char(line).filter(|(at, _)| is_separator_position(line, *at)) {
             return Some((SourcePosition { line: i + 1, column: at + 1 }, what));
@@ -70,22 +69,22 @@ pub(crate) fn diagnose_parse_error(text: &str, stopped: SourcePosition) -> Optio
             let what = "a tab stands here; YAML wants blanks".to_owned();
             return Some((SourcePosition { line: i + 1, column: at + 1 }, what));
         }
-        if let Some(at) = find_text_needing_quotes(line) {
+        if let Some(at) = index_of_text_needing_quotes(line) {
             return Some((SourcePosition { line: i + 1, column: at + 1 }, NEEDS_QUOTES.to_owned()));
         }
     }
     None
 }
 
-/// Whether character number `at` is where YAML expects a space: at the start of the line, or after a colon, dash, comma
-/// or bracket.
-fn is_separator_position(line: &str, at: usize) -> bool {
-    let before = line.chars().take(at).filter(|c| !c.is_whitespace() && !is_invisible(*c)).last();
+/// Whether `char_index` is where YAML expects a space: at the start of the line, or after a colon, dash, comma or
+/// bracket.
+fn is_separator_position(line: &str, char_index: usize) -> bool {
+    let before = line.chars().take(char_index).filter(|c| !c.is_whitespace() && !is_invisible(*c)).last();
     before.is_none_or(|c| matches!(c, ':' | '-' | ',' | '{' | '[' | '}' | ']'))
 }
 
 /// Finds the start of a value that needs quotes: it begins with `{{`, closes its `[` before its end, or contains `: `.
-fn find_text_needing_quotes(line: &str) -> Option<usize> {
+fn index_of_text_needing_quotes(line: &str) -> Option<usize> {
     let mut rest = line.trim_start();
     while let Some(item) = rest.strip_prefix("- ") {
         rest = item.trim_start();

@@ -56,10 +56,10 @@ impl YamlNode {
         path_segments(path).fold(self, |node, step| node.find_child(step).unwrap_or(node))
     }
 
-    fn find_child(&self, step: &str) -> Option<&YamlNode> {
+    fn find_child(&self, segment: &str) -> Option<&YamlNode> {
         match &self.kind {
-            YamlValue::Map(entries) => entries.iter().find(|entry| entry.key == step).map(|entry| &entry.value),
-            YamlValue::List(items) => items.get(step.parse::<usize>().ok()?),
+            YamlValue::Map(entries) => entries.iter().find(|entry| entry.key == segment).map(|entry| &entry.value),
+            YamlValue::List(items) => items.get(segment.parse::<usize>().ok()?),
             YamlValue::Scalar { .. } => None,
         }
     }
@@ -128,7 +128,10 @@ impl From<ScanError> for FatalYamlError {
         // Strip the position from the parser's message; the mistake carries its own.
         let text =
             [" at byte ", " at char "].iter().fold(text.as_str(), |text, at| text.split(at).next().unwrap_or(text));
-        Self { place: SourcePosition::from_marker(mark.line(), mark.col()), text: format!("this is no YAML: {text}") }
+        Self {
+            place: SourcePosition::from_parser_position(mark.line(), mark.col()),
+            text: format!("this is no YAML: {text}"),
+        }
     }
 }
 
@@ -150,7 +153,7 @@ impl<'a, I: granit_parser::BorrowedInput<'a>> TreeBuilder<'a, I> {
             }
         }
         let nothing = YamlNode {
-            place: SourcePosition::from_marker(1, 0),
+            place: SourcePosition::from_parser_position(1, 0),
             kind: YamlValue::Map(Vec::new()),
             cut_by_comment: false,
         };
@@ -166,7 +169,7 @@ impl<'a, I: granit_parser::BorrowedInput<'a>> TreeBuilder<'a, I> {
             let (event, span) = next?;
             if !matches!(event, Event::Comment(..) | Event::Anchor(..)) {
                 self.end = span.end.byte_offset().unwrap_or(self.text.len());
-                return Ok((event, SourcePosition::from_marker(span.start.line(), span.start.col())));
+                return Ok((event, SourcePosition::from_parser_position(span.start.line(), span.start.col())));
             }
         }
     }
@@ -178,14 +181,14 @@ impl<'a, I: granit_parser::BorrowedInput<'a>> TreeBuilder<'a, I> {
         rest.strip_prefix('#').is_some_and(|comment| comment.starts_with(char::is_alphanumeric))
     }
 
-    fn reject_file(&mut self, place: SourcePosition, text: &str) {
+    fn reject_file(&mut self, place: SourcePosition, message: &str) {
         self.refused = true;
-        self.mistakes.push((place, text.to_owned()));
+        self.mistakes.push((place, message.to_owned()));
     }
 
     /// Removes invisible characters and curly quotes from a scalar, and notes any change.
     fn clean_scalar(&mut self, text: String, plain: bool, place: SourcePosition) -> String {
-        let Some((what, meant)) = yaml_pitfalls::correct_scalar(&text, plain) else { return text };
+        let Some((what, meant)) = yaml_pitfalls::message_and_corrected_scalar(&text, plain) else { return text };
         self.notes.push((place, what));
         meant
     }
@@ -253,11 +256,11 @@ impl<'a, I: granit_parser::BorrowedInput<'a>> TreeBuilder<'a, I> {
         }
     }
 
-    fn reject_anchor_or_tag(&mut self, place: SourcePosition, anchor: usize, tag: bool) {
-        if anchor != 0 {
+    fn reject_anchor_or_tag(&mut self, place: SourcePosition, anchor_id: usize, has_tag: bool) {
+        if anchor_id != 0 {
             self.reject_file(place, "anchors are not used here; write the value out where it is needed");
         }
-        if tag {
+        if has_tag {
             self.reject_file(place, "tags such as !!str are not used here; put text in quotes instead");
         }
     }

@@ -41,7 +41,7 @@ pub(crate) fn recurring_faults(case: &Case, view: &DecisionView) -> Vec<Recurrin
 
 /// How often an alarm drained the case's node within the window. `None` if no limit is configured or a person requested
 /// the case.
-pub(crate) fn recent_alarm_drains(case: Option<&Case>, view: &DecisionView) -> Option<u32> {
+pub(crate) fn count_recent_alarm_drains(case: Option<&Case>, view: &DecisionView) -> Option<u32> {
     let bound = view.rules.budgets.attempts_per_node.as_ref()?;
     let case = case.filter(|case| matches!(case.origin, CaseOrigin::Alarm { .. }))?;
     let counts = |earlier: &&ArchivedCase| {
@@ -52,6 +52,6 @@ pub(crate) fn recent_alarm_drains(case: Option<&Case>, view: &DecisionView) -> O
     Some(u32::try_from(view.state.earlier.iter().filter(counts).count()).unwrap_or(u32::MAX))
 }
 
-fn is_within_window(view: &DecisionView, at: pitlane_model::time::Time, within: Duration) -> bool {
-    age_at(view.now, at) <= within
+fn is_within_window(view: &DecisionView, at: pitlane_model::time::Time, window: Duration) -> bool {
+    age_at(view.now, at) <= window
 }

@@ -60,11 +60,11 @@ impl<'a> ClusterTurn<'a> {
             if !view.rules.find_policy(&fault.policy).is_some_and(|policy| policy.respond.action.needs_case()) {
                 continue;
             }
-            match self.cases.iter_mut().find(|turn| turn.case.node == fault.key.node) {
-                // Whoever cancelled the case did not know of this fault, so it gets its own case after this one has
-                // closed.
-                Some(turn) if is_cancelled(&turn.case) && !turn.case.faults.contains(&fault.key) => {}
-                Some(turn) => join_fault(turn, fault),
+            match self.cases.iter_mut().find(|context| context.case.node == fault.key.node) {
+                // Whoever cancelled the case did not know of this fault, so the fault gets its own case after this one
+                // has closed.
+                Some(context) if is_cancelled(&context.case) && !context.case.faults.contains(&fault.key) => {}
+                Some(context) => add_fault_to_case(context, fault),
                 None => {
                     self.cases.push(open_alarm_case(CaseId(self.next_case), fault, view));
                     self.next_case += 1;
@@ -95,28 +95,28 @@ impl<'a> ClusterTurn<'a> {
         let mut starting_node = None;
         let mut queue_position = 0;
         let mut new_moves = BTreeMap::new();
-        for turn in &mut self.cases {
-            turn.new_moves = new_moves;
-            effects::observe_guests(turn);
-            effects::observe_arrivals(turn, paused_by.is_some());
+        for context in &mut self.cases {
+            context.new_moves = new_moves;
+            effects::observe_guests(context);
+            effects::observe_arrivals(context, paused_by.is_some());
             if let Some(by) = &paused_by {
-                phases::reset_soak_timer(&mut turn.case);
-                turn.set_wait(Wait::Paused { by: by.clone() });
+                phases::reset_soak_timer(&mut context.case);
+                context.set_wait(Wait::Paused { by: by.clone() });
             } else {
-                let was_holding_node = turn.case.is_holding_node();
-                turn.starting_node = starting_node.clone();
-                turn.queue_position = queue_position;
-                advance_case(turn);
-                queue_position += usize::from(queue::is_queueable(&turn.case));
-                if !was_holding_node && turn.case.is_holding_node() {
-                    starting_node = Some(turn.case.node.clone());
+                let was_holding_node = context.case.is_holding_node();
+                context.starting_node = starting_node.clone();
+                context.queue_position = queue_position;
+                advance_case(context);
+                queue_position += usize::from(queue::is_queueable(&context.case));
+                if !was_holding_node && context.case.is_holding_node() {
+                    starting_node = Some(context.case.node.clone());
                 }
             }
-            customers::inform_customers(turn, &mut self.decision);
+            customers::inform_customers(context, &mut self.decision);
             if let Some(round) = &mut self.round {
-                rounds::update_round_from_case(round, turn);
+                rounds::update_round_from_case(round, context);
             }
-            new_moves = std::mem::take(&mut turn.new_moves);
+            new_moves = std::mem::take(&mut context.new_moves);
         }
         if paused_by.is_none() {
             self.decision.leaked = effects::leaked_silences(self.view, &self.cases);
@@ -127,8 +127,8 @@ impl<'a> ClusterTurn<'a> {
     pub(crate) fn into_decision(self) -> TurnDecision {
         let Self { view, mut cases, round, outages, mut decision, .. } = self;
         fill_display_state(&mut cases, view, &mut decision);
-        for turn in cases {
-            collect_case_changes(turn, view.state, &mut decision);
+        for context in cases {
+            collect_case_changes(context, view.state, &mut decision);
         }
         let round_is_busy = round.is_some_and(|round| round.finish_turn(&mut decision));
         let guests_are_down = outages.finish_turn(&mut decision);
@@ -156,14 +156,15 @@ fn open_alarm_case<'a>(id: CaseId, fault: &Fault, view: &'a DecisionView<'a>) ->
     let origin = CaseOrigin::Alarm { fault: fault.key.clone() };
     let phase = Phase::Confirming { since: view.now };
     let case = requests::new_case(id, &fault.key.node, fault.policy.clone(), origin, phase, view);
-    let mut turn = CaseContext::new(view, case);
-    turn.case.faults.insert(fault.key.clone());
-    turn.case.in_place = view.rules.find_policy(&fault.policy).and_then(in_place::initial_state);
-    turn.record_event(JournalEvent::AlarmOpened { node: fault.key.node.clone(), fault: fault.key.clone() });
-    turn
+    let mut context = CaseContext::new(view, case);
+    context.case.faults.insert(fault.key.clone());
+    context.case.in_place = view.rules.find_policy(&fault.policy).and_then(in_place::initial_in_place_state);
+    context.record_event(JournalEvent::AlarmOpened { node: fault.key.node.clone(), fault: fault.key.clone() });
+    context
 }
 
-/// Whether the case ends regardless of further faults. Closing it suppresses the faults that it contains.
+/// Whether the case was aborted or found to be a false alarm, so that it ends regardless of further faults. Closing it
+/// suppresses the faults that it contains.
 fn is_cancelled(case: &Case) -> bool {
     matches!(
         &case.phase,
@@ -173,64 +174,64 @@ fn is_cancelled(case: &Case) -> bool {
     )
 }
 
-fn join_fault(turn: &mut CaseContext, fault: &Fault) {
-    if turn.case.faults.insert(fault.key.clone()) {
-        turn.record_event(JournalEvent::FaultJoined { fault: fault.key.clone() });
+fn add_fault_to_case(context: &mut CaseContext, fault: &Fault) {
+    if context.case.faults.insert(fault.key.clone()) {
+        context.record_event(JournalEvent::FaultJoined { fault: fault.key.clone() });
     }
 }
 
 /// Advances the case through as many phases as possible in this turn.
-fn advance_case(turn: &mut CaseContext) {
-    effects::observe_silence(turn);
-    in_place::turn_into_drain(turn);
-    time_box::abort_if_late(turn);
+fn advance_case(context: &mut CaseContext) {
+    effects::observe_silence(context);
+    in_place::escalate_if_fault_requires(context);
+    time_box::abort_if_late(context);
     for _ in 0..PHASES_PER_TURN_MAX {
-        match phases::run_phase(turn) {
+        match phases::run_phase(context) {
             Err(wait) => {
-                turn.set_wait(wait);
+                context.set_wait(wait);
                 break;
             }
             Ok(phase) => {
-                turn.case.phase = phase;
-                turn.case.wait = None;
-                if !turn.case.is_open() {
+                context.case.phase = phase;
+                context.case.wait = None;
+                if !context.case.is_open() {
                     break;
                 }
             }
         }
     }
-    time_box::report_passed_limits(turn);
+    time_box::report_passed_deadlines(context);
 }
 
 /// Adds the case's notices, journal entries and steps to the decision, and the case itself if it has changed.
-fn collect_case_changes(turn: CaseContext, state: &StoredState, out: &mut TurnDecision) {
-    notices::add_case_notices(&turn, out);
-    if let Some(entry) = recovery::vendor::current_vendor_entry(&turn) {
-        crate::recovery::notices::add_vendor_notices(entry, &turn, out);
+fn collect_case_changes(context: CaseContext, state: &StoredState, decision: &mut TurnDecision) {
+    notices::add_case_notices(&context, decision);
+    if let Some(entry) = recovery::vendor::current_vendor_entry(&context) {
+        crate::recovery::notices::add_vendor_notices(entry, &context, decision);
     }
-    let CaseContext { case, journal, steps, .. } = turn;
+    let CaseContext { case, journal, steps, .. } = context;
     let before: Option<&Case> = state.cases.iter().find(|old| old.id == case.id);
     if before != Some(&case) {
-        out.cases.push(case);
+        decision.cases.push(case);
     }
-    out.notes.extend(journal);
-    out.steps.extend(steps);
+    decision.notes.extend(journal);
+    decision.steps.extend(steps);
 }
 
 /// The time until the next turn: zero if the cluster is about to change or a new phase needs a detailed read, otherwise
 /// the busy or the quiet interval. Work that only waits for its date counts as quiet.
-fn next_turn_interval(out: &TurnDecision, view: &DecisionView) -> Period {
+fn next_turn_interval(decision: &TurnDecision, view: &DecisionView) -> Period {
     let rules = view.rules;
-    let unchanged = view.state.cases.iter().filter(|old| out.cases.iter().all(|case| case.id != old.id));
+    let unchanged = view.state.cases.iter().filter(|old| decision.cases.iter().all(|case| case.id != old.id));
     let is_dormant = |case: &Case| {
         let judged = case.wait.as_ref().is_some_and(|wait| !wait.needs_detailed_read());
         let missed = matches!(case.wait, Some(Wait::DateMissed { .. }));
         missed || (judged && schedule::time_until_date(case, view.now) > 2 * rules.limits.turn_quiet.0)
     };
-    if out.cases.iter().chain(unchanged).all(|case| !case.is_open() || is_dormant(case)) {
+    if decision.cases.iter().chain(unchanged).all(|case| !case.is_open() || is_dormant(case)) {
         return rules.limits.turn_quiet;
     }
     let fresh_phase =
-        out.cases.iter().any(|case| case.is_open() && case.wait.as_ref().is_none_or(Wait::needs_detailed_read));
+        decision.cases.iter().any(|case| case.is_open() && case.wait.as_ref().is_none_or(Wait::needs_detailed_read));
     if fresh_phase { Period::secs(0) } else { rules.limits.turn_busy }
 }

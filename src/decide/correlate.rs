@@ -17,7 +17,7 @@ use super::faults::fault_confirmation;
 
 /// Faults of one class on several nodes that probably have a common cause.
 #[derive(Clone, Debug, PartialEq)]
-pub struct AlarmStorm {
+pub(crate) struct AlarmStorm {
     pub class: String,
     /// The failure domain; `None`: the whole cluster.
     pub domain: Option<String>,
@@ -33,8 +33,8 @@ pub struct AlarmStorm {
     pub confirmed: bool,
 }
 
-/// One period of a fault: it begins with the first firing after `clears_after` of quiet, and ends before the next such
-/// quiet.
+/// One stretch of time in which a fault is present. It begins when the alert fires after at least `clears_after`
+/// without firing, and ends when the alert stops for that long again.
 #[derive(Clone, Copy)]
 struct FaultPeriod {
     began: Time,
@@ -81,12 +81,12 @@ pub(crate) fn find_storms(faults: &[Fault], rules: &Rules, now: Time) -> Vec<Ala
 fn find_storms_in_group(
     class: &str,
     domain: Option<&String>,
-    mut all: Vec<PolicyPeriod>,
+    mut periods: Vec<PolicyPeriod>,
     now: Time,
 ) -> Vec<AlarmStorm> {
-    all.sort_by_key(|one| (one.period.began, &one.fault.key));
+    periods.sort_by_key(|one| (one.period.began, &one.fault.key));
     let mut chains: Vec<Vec<PolicyPeriod>> = Vec::new();
-    for next in all {
+    for next in periods {
         let near = |last: &PolicyPeriod| age_at(next.period.began, last.period.began) <= next.correlate.within.0;
         match chains.last_mut() {
             Some(chain) if chain.last().is_some_and(near) => chain.push(next),
@@ -109,17 +109,17 @@ fn find_storms_in_group(
             confirmed: chain
                 .iter()
                 .filter(ours)
-                .any(|one| !is_over(one, now) && fault_confirmation(one.fault, one.policy, now).is_some()),
+                .any(|one| !is_period_over(one, now) && fault_confirmation(one.fault, one.policy, now).is_some()),
         })
     };
     chains.into_iter().filter_map(storm).collect()
 }
 
-/// A storm begins when the policy's number of nodes is reached. It lasts until at most one node is left, which may have
-/// a broken part after all.
+/// Whether the chain of fault periods is a storm now. A storm begins when the policy's number of nodes is reached. It
+/// ends when at most one node is still affected, because that node may have a broken part after all.
 fn is_storm_active(chain: &[PolicyPeriod], now: Time) -> bool {
     let left: BTreeSet<&NodeName> =
-        chain.iter().filter(|one| !is_over(one, now)).map(|one| &one.fault.key.node).collect();
+        chain.iter().filter(|one| !is_period_over(one, now)).map(|one| &one.fault.key.node).collect();
     left.len() > 1 && has_reached_threshold(chain)
 }
 
@@ -150,13 +150,13 @@ fn has_reached_threshold(chain: &[PolicyPeriod]) -> bool {
     false
 }
 
-/// Whether the period has been quiet for so long at `at` that a later firing is unrelated to it.
-fn is_over(one: &PolicyPeriod, at: Time) -> bool {
-    one.period.ended.is_some_and(|ended| age_at(at, ended) >= required_quiet_time(one))
+/// Whether the fault period ended so long before `at` that a later firing is unrelated to it.
+fn is_period_over(period: &PolicyPeriod, at: Time) -> bool {
+    period.period.ended.is_some_and(|ended| age_at(at, ended) >= required_quiet_time(period))
 }
 
-fn required_quiet_time(one: &PolicyPeriod) -> Duration {
-    one.policy.confirm.clears_after.max(one.correlate.within).0
+fn required_quiet_time(period: &PolicyPeriod) -> Duration {
+    period.policy.confirm.clears_after.max(period.correlate.within).0
 }
 
 /// A fault's periods, oldest first.
@@ -165,7 +165,7 @@ fn fault_periods(fault: &Fault, policy: &Policy, now: Time) -> Vec<FaultPeriod> 
     for episode in &fault.episodes {
         let (began, ended) = (episode.effective_start(now), episode.ends_at);
         match periods.last_mut() {
-            // If either episode has no known end, the merged period has none.
+            // If either of the two firings has no known end, the merged period has none.
             Some(last) if last.ended.is_none_or(|end| age_at(began, end) < policy.confirm.clears_after.0) => {
                 last.ended = last.ended.zip(ended).map(|(a, b)| a.max(b));
             }

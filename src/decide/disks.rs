@@ -20,7 +20,7 @@ const INVENTORY_AGE_MAX: Duration = Duration::from_secs(150);
 /// An identified disk and the OSDs on it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct OsdDisk {
-    /// Never empty.
+    /// The OSDs on the disk; there is at least one.
     pub osds: BTreeSet<OsdId>,
     /// For the technician: name, bay, model, serial, as far as they are known.
     pub text: String,

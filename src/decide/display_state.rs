@@ -10,17 +10,17 @@ use crate::turn::CaseContext;
 use crate::view::DecisionView;
 use crate::{phases, time_box};
 
-pub(crate) fn fill_display_state(turns: &mut [CaseContext], view: &DecisionView, out: &mut TurnDecision) {
-    out.display.faults = view.derived.faults.clone();
-    out.display.repaired = view.derived.repaired.clone();
-    out.display.unplaced = view.derived.unplaced.first.clone();
-    out.display.unplaced_more = view.derived.unplaced.more.clone();
-    out.display.alerts_unseen = view.alert_visibility_problems();
+pub(crate) fn fill_display_state(contexts: &mut [CaseContext], view: &DecisionView, decision: &mut TurnDecision) {
+    decision.display.faults = view.derived.faults.clone();
+    decision.display.repaired = view.derived.repaired.clone();
+    decision.display.unplaced = view.derived.unplaced.first.clone();
+    decision.display.unplaced_more = view.derived.unplaced.more.clone();
+    decision.display.alerts_unseen = view.alert_visibility_problems();
     let mut safe = BTreeMap::new();
-    for turn in turns {
-        let case = &turn.case;
+    for context in contexts {
+        let case = &context.case;
         if let Some(time_box) = time_box::compute_time_box(case, view).filter(|_| case.is_open()) {
-            out.display.time_boxes.insert(case.id, time_box);
+            decision.display.time_boxes.insert(case.id, time_box);
         }
         if matches!(case.phase, Phase::HandedOver { .. }) {
             let busy = case.active_helper_work().filter(|work| !work.is_stuck());
@@ -30,19 +30,19 @@ pub(crate) fn fill_display_state(turns: &mut [CaseContext], view: &DecisionView,
             };
             safe.insert(case.id, judged.map_err(|wait| wait.to_string()));
             if let Some(pull) = phases::check_safe_to_pull(case, view) {
-                out.display.safe_to_pull.insert(case.id, pull.map_err(|wait| wait.to_string()));
+                decision.display.safe_to_pull.insert(case.id, pull.map_err(|wait| wait.to_string()));
             }
         }
         if matches!(case.phase, Phase::Proving { .. }) {
-            out.display.proofs.insert(case.id, phases::proof_check_results(turn));
+            decision.display.proofs.insert(case.id, phases::proof_check_results(context));
         }
         // A case has no verdict in this turn while pitlane is paused or the case is queued behind others.
         if matches!(case.phase, Phase::Preparing { .. })
-            && let Some((verdict, plan)) = turn.verdict_with_plan.take()
+            && let Some((verdict, plan)) = context.verdict_with_plan.take()
         {
-            out.display.verdicts.insert(case.node.clone(), verdict);
-            out.display.plans.extend(plan.map(|plan| (case.node.clone(), plan)));
+            decision.display.verdicts.insert(case.node.clone(), verdict);
+            decision.display.plans.extend(plan.map(|plan| (case.node.clone(), plan)));
         }
     }
-    out.display.safe_to_power_off = safe;
+    decision.display.safe_to_power_off = safe;
 }

@@ -19,7 +19,7 @@ use super::view::DecisionView;
 pub(crate) fn observe_empty(node: &NodeName, view: &DecisionView) -> Result<EmptyObservation, Wait> {
     let cluster = view.cluster()?;
     view.ensure_guests_visible()?;
-    let second = view.second_snapshot(node)?;
+    let second = view.second_member_snapshot(node)?;
     let mut on_node = active_guests_on(cluster, node);
     let mut members: BTreeSet<NodeName> = [cluster.member.clone()].into();
     if let Some(second) = second {

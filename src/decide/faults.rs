@@ -1,4 +1,4 @@
-//! Derives faults from alerts, and confirms them. Faults are not stored: they follow from the alert episodes, the
+//! Derives faults from alerts, and confirms them. Faults are not stored: they follow from the alert history, the
 //! members and the policies, so nothing has to be kept in sync.
 
 use std::collections::BTreeMap;
@@ -21,7 +21,7 @@ use super::resolve::{self, ResolverCluster};
 
 /// The faults that follow from the alerts.
 #[derive(Clone, Debug, Default)]
-pub struct DerivedFaults {
+pub(crate) struct DerivedFaults {
     /// Faults that no closed case has dealt with.
     pub faults: Vec<Fault>,
     /// Faults that closed cases have dealt with, for display only.
@@ -44,17 +44,17 @@ pub(crate) fn derive_faults(
     seen: &Observed,
     cluster: ResolverCluster,
     rules: &Rules,
-    past: &[ClosedCase],
+    closed_cases: &[ClosedCase],
 ) -> DerivedFaults {
     let mut unseen = None;
     let (mut faults, mut correlatable) = (EpisodesByFault::default(), EpisodesByFault::default());
     let mut repaired = EpisodesByFault::default();
     let mut unplaced = UnplacedAlerts::default();
     let (dealt_with, namesakes) =
-        (last_closed_by_fault(past), AmbiguousHostNames::from_episodes(&seen.episodes, &rules.mapping));
+        (last_closed_by_fault(closed_cases), AmbiguousHostNames::from_episodes(&seen.episodes, &rules.mapping));
     for episode in &seen.episodes {
         let placed = map_alert_to_fault(&episode.labels, cluster, rules)
-            .and_then(|placed| namesakes.other_site_misfit(&episode.labels).map_or(Ok(placed), Err));
+            .and_then(|placed| namesakes.other_site_reason(&episode.labels).map_or(Ok(placed), Err));
         match placed {
             Ok((key, policy)) => {
                 if policy.correlate.is_some() {
@@ -99,7 +99,7 @@ pub(crate) fn faults_without_cluster(seen: &Observed, why: Wait) -> DerivedFault
 
 /// Alerts that cannot be mapped to a node: the first ones in full, the rest counted by reason.
 #[derive(Clone, Debug, Default)]
-pub struct UnplacedAlerts {
+pub(crate) struct UnplacedAlerts {
     pub first: Vec<UnmappedAlert>,
     pub more: BTreeMap<String, usize>,
 }
@@ -114,7 +114,7 @@ impl UnplacedAlerts {
     }
 }
 
-/// Alert episodes, grouped by the fault that they report.
+/// Firings of alerts, grouped by the fault that they report.
 #[derive(Default)]
 struct EpisodesByFault(BTreeMap<FaultKey, (PolicyName, Vec<AlertEpisode>)>);
 
@@ -150,11 +150,11 @@ pub fn map_alert_to_fault<'a>(
     Ok((FaultKey { node, class: policy.class.clone(), component }, policy))
 }
 
-/// For each fault, when the last case that contained it was closed. An earlier episode belongs to that case and opens
-/// no new one, even if it still fires after an abort.
-fn last_closed_by_fault(past: &[ClosedCase]) -> BTreeMap<&FaultKey, Time> {
+/// For each fault, when the last case that contained it was closed. An alert that was received earlier belongs to that
+/// case and opens no new one, even if it still fires after an abort.
+fn last_closed_by_fault(closed_cases: &[ClosedCase]) -> BTreeMap<&FaultKey, Time> {
     let mut closed = BTreeMap::new();
-    for (key, at) in past.iter().flat_map(|case| case.faults.iter().map(|key| (key, case.closed_at))) {
+    for (key, at) in closed_cases.iter().flat_map(|case| case.faults.iter().map(|key| (key, case.closed_at))) {
         let last = closed.entry(key).or_insert(at);
         *last = at.max(*last);
     }
@@ -172,7 +172,7 @@ pub fn fault_confirmation(fault: &Fault, policy: &Policy, now: Time) -> Option<J
             spell: whole_seconds(age_at(now, since)),
         });
     }
-    let episodes = episodes_in_window(fault, policy, now);
+    let episodes = count_firings_in_window(fault, policy, now);
     (episodes >= confirm.or_episodes).then(|| JournalEvent::ConfirmedFlapping {
         fault: fault.key.clone(),
         episodes,
@@ -180,11 +180,11 @@ pub fn fault_confirmation(fault: &Fault, policy: &Policy, now: Time) -> Option<J
     })
 }
 
-/// The number of the fault's episodes within the policy's window, as far as Alertmanager showed them.
-pub(crate) fn episodes_in_window(fault: &Fault, policy: &Policy, now: Time) -> u32 {
+/// How often the fault's alerts began to fire within the policy's window, as far as Alertmanager showed that.
+pub(crate) fn count_firings_in_window(fault: &Fault, policy: &Policy, now: Time) -> u32 {
     let window = jiff::SignedDuration::try_from(policy.confirm.within.0).unwrap_or(jiff::SignedDuration::MAX);
     let since = now.saturating_sub(window).unwrap_or(Time::MIN);
-    u32::try_from(fault.count_episodes_since(since)).unwrap_or(u32::MAX)
+    u32::try_from(fault.count_failures_since(since)).unwrap_or(u32::MAX)
 }
 
 /// Drops the fraction of a second, for display.

@@ -24,7 +24,7 @@ pub(crate) fn secs_after_noon(secs: u64) -> Time {
 }
 
 /// The current time in all these tests, in seconds after noon.
-pub const NOW: u64 = 100_000;
+pub(crate) const NOW: u64 = 100_000;
 
 /// Rules with one policy, for power supplies. Three nodes within ten minutes are a storm, and a fault clears after an
 /// hour of quiet.
@@ -108,26 +108,26 @@ pub(crate) fn observed_cluster() -> Observed {
     seen.pve.ha_rules = Seen::known(HaRules::default(), now);
     seen.pve.privileges = Seen::known(TokenPrivileges { granted }, now);
     for node in ["pve1", "pve2", "pve3", "pve4"] {
-        seen.pve.nodes.insert(node.into(), Seen::known(node_detail_with(Vec::new()), now));
+        seen.pve.nodes.insert(node.into(), Seen::known(node_detail_with_tasks(Vec::new()), now));
     }
     seen
 }
 
 /// Applies `change` to both members' snapshots of the cluster.
-pub(crate) fn change_snapshots(seen: &mut Observed, change: impl Fn(&mut ClusterSnapshot)) {
-    for snapshot in [&mut seen.pve.first, &mut seen.pve.second] {
+pub(crate) fn change_snapshots(observed: &mut Observed, change: impl Fn(&mut ClusterSnapshot)) {
+    for snapshot in [&mut observed.pve.first, &mut observed.pve.second] {
         if let Seen::Known { value, .. } = snapshot {
             change(value);
         }
     }
 }
 
-pub(crate) fn set_nodes_offline(seen: &mut Observed, nodes: &[&str]) {
+pub(crate) fn set_nodes_offline(observed: &mut Observed, nodes: &[&str]) {
     let off = |row: &mut NodeStatus| row.online = false;
-    change_snapshots(seen, |snapshot| nodes.iter().for_each(|node| snapshot.nodes.get_mut(*node).map_or((), off)));
+    change_snapshots(observed, |snapshot| nodes.iter().for_each(|node| snapshot.nodes.get_mut(*node).map_or((), off)));
 }
 
-pub(crate) fn node_detail_with(tasks: Vec<PveTask>) -> NodeDetail {
+pub(crate) fn node_detail_with_tasks(tasks: Vec<PveTask>) -> NodeDetail {
     NodeDetail {
         live: BTreeMap::new(),
         tasks,
@@ -139,13 +139,13 @@ pub(crate) fn node_detail_with(tasks: Vec<PveTask>) -> NodeDetail {
 }
 
 /// A task that migrates guest 7 off `pve2`. `ended` holds its end time and exit status.
-pub(crate) fn migration_task(started: u64, ended: Option<(u64, &str)>) -> PveTask {
+pub(crate) fn migration_task(started_secs: u64, ended: Option<(u64, &str)>) -> PveTask {
     PveTask {
-        upid: pitlane_model::ids::Upid(format!("UPID:pve2:{started}")),
+        upid: pitlane_model::ids::Upid(format!("UPID:pve2:{started_secs}")),
         node: "pve2".into(),
         kind: "qmigrate".into(),
         guest: Some(pitlane_model::ids::GuestId(7)),
-        started: secs_after_noon(started),
+        started: secs_after_noon(started_secs),
         ended: ended.map(|(ended, status)| TaskEnd { at: secs_after_noon(ended), status: status.to_owned() }),
     }
 }
@@ -198,13 +198,13 @@ pub(crate) fn empty_test_plan() -> Plan {
     super::plan::empty_plan(&"pve2".into())
 }
 
-/// The phase of a drain that began at `since` with this plan.
-pub(crate) fn draining_phase(since: u64, plan: Plan) -> Phase {
+/// The phase of a drain that began `start_secs` after noon with this plan.
+pub(crate) fn draining_phase(start_secs: u64, plan: Plan) -> Phase {
     let answer = CheckAnswer::Pass;
     let pass = VerdictCheck { name: CheckName::Quorum, answer, reading: String::new(), age: None, reasons: Vec::new() };
     let verdict =
-        Verdict { node: plan.node.clone(), at: secs_after_noon(since), checks: vec![pass], cards: Vec::new() };
+        Verdict { node: plan.node.clone(), at: secs_after_noon(start_secs), checks: vec![pass], cards: Vec::new() };
     let clearance = DrainClearance::from_verdict(&verdict, plan, None).expect("nothing stands in the way");
     let (course, failed_at) = (Vec::new(), BTreeMap::new());
-    Phase::Draining { since: secs_after_noon(since), clearance, empty: None, course, failed_at }
+    Phase::Draining { since: secs_after_noon(start_secs), clearance, empty: None, course, failed_at }
 }

@@ -50,25 +50,26 @@ pub(crate) fn is_ignored_by_ha(guest: GuestId, rules: &HaRules) -> bool {
     rules.resources.get(&guest).is_some_and(|resource| resource.requested == "ignored")
 }
 
-/// The nodes that HA may choose for `guest` once `leaving` is in maintenance.
+/// The nodes that HA may choose for `guest` once `leaving_node` is in maintenance.
 ///
 /// # Errors
 /// There is no such node; the error says why.
-pub fn candidate_nodes(
+pub(crate) fn candidate_nodes(
     guest: GuestId,
-    leaving: &NodeName,
+    leaving_node: &NodeName,
     cluster: &ClusterSnapshot,
     ha: &HaView,
     rules: &HaRules,
 ) -> Result<BTreeSet<NodeName>, Wait> {
     let no_candidate = |why: String| Wait::HaNoCandidate { guest, why, help: None };
-    let mut open = allowed_by_node_rules(guest, &usable_nodes(leaving, cluster, ha), rules).map_err(no_candidate)?;
+    let mut open =
+        allowed_by_node_rules(guest, &usable_nodes(leaving_node, cluster, ha), rules).map_err(no_candidate)?;
     for rule in rules.guests.iter().filter(|rule| rule.kind == AffinityKind::Apart && rule.guests.contains(&guest)) {
         if rules.broken.contains_key(&rule.rule) {
             continue;
         }
         let others = rule.guests.iter().filter(|other| **other != guest);
-        let taken: BTreeSet<&NodeName> = others.flat_map(|other| counted_nodes(*other, ha)).collect();
+        let taken: BTreeSet<&NodeName> = others.flat_map(|other| nodes_counting_guest(*other, ha)).collect();
         open.retain(|node| !taken.contains(node));
         if open.is_empty() {
             return Err(no_candidate(format!("rule {} keeps it apart from the guests on every node left", rule.rule)));
@@ -78,7 +79,7 @@ pub fn candidate_nodes(
 }
 
 /// Whether HA would leave this guest on `node`. If its rules prefer another node, HA would move the guest away again.
-pub(crate) fn may_stay_on(
+pub(crate) fn ha_lets_guest_stay(
     guest: GuestId,
     node: &NodeName,
     cluster: &ClusterSnapshot,
@@ -91,16 +92,16 @@ pub(crate) fn may_stay_on(
 
 /// The nodes on which HA counts a guest: its current node, followed by its target while it moves. A stopped guest
 /// counts nowhere.
-fn counted_nodes(guest: GuestId, ha: &HaView) -> impl Iterator<Item = &NodeName> {
+fn nodes_counting_guest(guest: GuestId, ha: &HaView) -> impl Iterator<Item = &NodeName> {
     let service = ha.services.get(&guest);
     let runs = service.filter(|service| !matches!(service.state.as_str(), "stopped" | "request_start"));
     runs.into_iter().flat_map(|service| std::iter::once(&service.node).chain(&service.target))
 }
 
-/// Nodes that are online for HA once `leaving` is in maintenance.
-fn usable_nodes<'a>(leaving: &NodeName, cluster: &'a ClusterSnapshot, ha: &HaView) -> BTreeSet<&'a NodeName> {
+/// Nodes that are online for HA once `leaving_node` is in maintenance.
+fn usable_nodes<'a>(leaving_node: &NodeName, cluster: &'a ClusterSnapshot, ha: &HaView) -> BTreeSet<&'a NodeName> {
     let is_usable = |node: &&NodeName| {
-        *node != leaving
+        *node != leaving_node
             && cluster.is_online(node)
             && !ha.is_maintenance_requested(node)
             && ha.nodes.get(*node).is_none_or(|n| n.state == HaNodeState::Online)
@@ -117,10 +118,10 @@ fn usable_nodes<'a>(leaving: &NodeName, cluster: &'a ClusterSnapshot, ha: &HaVie
 /// There is no such node; the error says why.
 pub(crate) fn allowed_by_node_rules<'a>(
     guest: GuestId,
-    usable: &BTreeSet<&'a NodeName>,
+    usable_nodes: &BTreeSet<&'a NodeName>,
     rules: &HaRules,
 ) -> Result<BTreeSet<&'a NodeName>, String> {
-    let mut open = usable.clone();
+    let mut open = usable_nodes.clone();
     for rule in rules.nodes.iter().filter(|rule| rule.guests.contains(&guest)) {
         if rules.broken.contains_key(&rule.rule) {
             continue;

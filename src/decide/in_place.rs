@@ -45,12 +45,12 @@ pub(crate) fn find_confirmed_fault<'a>(
 }
 
 /// The initial in-place state for a new case, if its policy asks for service in place.
-pub(crate) fn initial_state(policy: &Policy) -> Option<InPlaceRepair> {
+pub(crate) fn initial_in_place_state(policy: &Policy) -> Option<InPlaceRepair> {
     (policy.respond.action == FaultResponse::InPlace).then(InPlaceRepair::default)
 }
 
 /// Whether the case is in progress as a service in place.
-pub(crate) fn is_under_way(case: &Case) -> bool {
+pub(crate) fn is_in_place_under_way(case: &Case) -> bool {
     case.in_place.is_some()
         && match &case.phase {
             Phase::HandedOver { handover, .. } | Phase::Proving { handover, .. } => {
@@ -63,29 +63,29 @@ pub(crate) fn is_under_way(case: &Case) -> bool {
 
 /// Turns a service in place into a drain, with a new verdict, if a fault that needs the whole node is confirmed. Flags
 /// that are set stay set. If the faults are unknown nothing changes; the phase makes its own checks.
-pub(crate) fn turn_into_drain(turn: &mut CaseContext) {
-    if !is_under_way(&turn.case) {
+pub(crate) fn escalate_if_fault_requires(context: &mut CaseContext) {
+    if !is_in_place_under_way(&context.case) {
         return;
     }
-    let Ok(Some((fault, entry, policy))) = find_confirmed_fault(&turn.case, turn.view) else { return };
+    let Ok(Some((fault, entry, policy))) = find_confirmed_fault(&context.case, context.view) else { return };
     if policy.respond.action != FaultResponse::Drain {
         return;
     }
-    turn.record_event(entry);
-    turn.record_event(JournalEvent::FaultRequiresDrain { fault: fault.clone() });
-    turn.case.policy = policy.name.clone();
-    take_the_whole_node(turn, &format!("{fault} wants the whole node"));
+    context.record_event(entry);
+    context.record_event(JournalEvent::FaultRequiresDrain { fault: fault.clone() });
+    context.case.policy = policy.name.clone();
+    escalate_to_drain(context, &format!("{fault} wants the whole node"));
 }
 
 /// Turns a service in place into a drain, because of a request or a fault. An existing work order mentions only the
 /// disk, so it is reopened.
-pub(crate) fn take_the_whole_node(turn: &mut CaseContext, why: &str) {
-    turn.case.in_place = None;
+pub(crate) fn escalate_to_drain(context: &mut CaseContext, why: &str) {
+    context.case.in_place = None;
     // Letting Ceph heal around one disk does not mean that the whole host should go down without noout.
-    turn.case.heal = false;
-    turn.case.phase = Phase::new_preparing(turn.view.now);
-    if let Some(order) = &mut turn.case.owed.work_order {
-        order.record_reopening(&format!("{why}; before you switch it off, ask: pitlane show {}", turn.case.id));
+    context.case.heal = false;
+    context.case.phase = Phase::new_preparing(context.view.now);
+    if let Some(order) = &mut context.case.owed.work_order {
+        order.record_reopening(&format!("{why}; before you switch it off, ask: pitlane show {}", context.case.id));
     }
 }
 
@@ -103,7 +103,7 @@ pub(crate) fn find_disks_to_service(case: &Case, view: &DecisionView) -> Result<
                 found.disks.insert(disk.text);
             }
             // The disk has probably been pulled already; its identity is recorded from before.
-            Err(Wait::DiskUnknown { .. }) if is_under_way(case) && !known.osds.is_empty() => {}
+            Err(Wait::DiskUnknown { .. }) if is_in_place_under_way(case) && !known.osds.is_empty() => {}
             Err(wait) => return Err(wait),
         }
     }
@@ -111,7 +111,11 @@ pub(crate) fn find_disks_to_service(case: &Case, view: &DecisionView) -> Result<
 }
 
 /// The case's confirmed in-place faults; or all of them, if none is confirmed and no OSD is known yet.
-fn faults_to_service(case: &Case, known: &InPlaceRepair, view: &DecisionView) -> Result<BTreeSet<FaultKey>, Wait> {
+fn faults_to_service(
+    case: &Case,
+    known_repair: &InPlaceRepair,
+    view: &DecisionView,
+) -> Result<BTreeSet<FaultKey>, Wait> {
     let mut all = BTreeSet::new();
     let mut confirmed = BTreeSet::new();
     for key in &case.faults {
@@ -124,35 +128,35 @@ fn faults_to_service(case: &Case, known: &InPlaceRepair, view: &DecisionView) ->
             confirmed.insert(key.clone());
         }
     }
-    Ok(if confirmed.is_empty() && known.osds.is_empty() { all } else { confirmed })
+    Ok(if confirmed.is_empty() && known_repair.osds.is_empty() { all } else { confirmed })
 }
 
-/// Checks that each serviced OSD is up and in. An OSD may also be gone if the host has as many as before and all are up
-/// and in, because a new disk may get a new OSD. Returns the new OSDs.
+/// Checks that each serviced OSD is up and in, and returns the host's new OSDs. A new disk may get a new OSD. So a
+/// serviced OSD may also be gone, if the host has as many OSDs as before and all are up and in.
 ///
 /// # Errors
 /// Ceph is not observed, or OSDs are down or missing.
 pub(crate) fn check_osds_back(
     case: &Case,
-    osds: &BTreeSet<OsdId>,
-    beside: &BTreeSet<OsdId>,
+    serviced_osds: &BTreeSet<OsdId>,
+    host_osds_before: &BTreeSet<OsdId>,
     view: &DecisionView,
 ) -> Result<BTreeSet<OsdId>, Wait> {
     let Some(host) = view.crush_host(&case.node)? else {
-        return Err(Wait::OsdMissing { osds: osds.iter().copied().collect() });
+        return Err(Wait::OsdMissing { osds: serviced_osds.iter().copied().collect() });
     };
     let ceph = view.ceph_status()?;
     // A serviced OSD must be up and in, or removed, even if Ceph had marked it out before the work.
-    let served = ceph.osds_on_host(host).filter(|(id, osd)| osds.contains(id) && !(osd.up && osd.r#in));
+    let served = ceph.osds_on_host(host).filter(|(id, osd)| serviced_osds.contains(id) && !(osd.up && osd.r#in));
     let mut down: BTreeSet<OsdId> = served.map(|(id, _)| *id).collect();
     down.extend(view.missing_osds(case)?);
     if !down.is_empty() {
         let down = down.into_iter().collect();
         return Err(Wait::OsdsDown { osds: down });
     }
-    let gone: Vec<OsdId> = osds.iter().filter(|id| !ceph.osds.contains_key(id)).copied().collect();
-    if !gone.is_empty() && ceph.osds_on_host(host).count() < beside.len() {
+    let gone: Vec<OsdId> = serviced_osds.iter().filter(|id| !ceph.osds.contains_key(id)).copied().collect();
+    if !gone.is_empty() && ceph.osds_on_host(host).count() < host_osds_before.len() {
         return Err(Wait::OsdMissing { osds: gone });
     }
-    Ok(ceph.osds_on_host(host).map(|(id, _)| *id).filter(|id| !beside.contains(id)).collect())
+    Ok(ceph.osds_on_host(host).map(|(id, _)| *id).filter(|id| !host_osds_before.contains(id)).collect())
 }

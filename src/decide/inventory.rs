@@ -41,41 +41,42 @@ pub(super) fn list_age_max(source: PartSource) -> Duration {
 }
 
 /// A suffix such as `, read 4m ago` for an old list, and an empty string for a recent one.
-pub(super) fn age_suffix<T>(seen: &Seen<T>, now: Time) -> String {
-    let old = seen.observed_at().map(|at| age_at(now, at)).filter(|age| *age >= MENTION_AGE_FROM);
+pub(super) fn age_suffix<T>(reading: &Seen<T>, now: Time) -> String {
+    let old = reading.observed_at().map(|at| age_at(now, at)).filter(|age| *age >= MENTION_AGE_FROM);
     old.map(|age| format!(", read {} ago", Period::secs(age.as_secs() / 60 * 60))).unwrap_or_default()
 }
 
 /// Waits until every source of parts has been read once, whatever the result. The drain does not wait for a dead BMC,
 /// and only briefly for a slow one.
-pub(super) fn wait_for_first_reading(turn: &CaseContext) -> Result<(), Wait> {
-    match turn.view.seen.inventory.get(&turn.case.node) {
+pub(super) fn wait_for_first_reading(context: &CaseContext) -> Result<(), Wait> {
+    match context.view.seen.inventory.get(&context.case.node) {
         Some(NodeInventories { bmc: Seen::Unknown { why: why @ PortError::NotYet(_) }, .. })
-            if !turn.case.parts.told =>
+            if !context.case.parts.told =>
         {
             Err(Wait::CannotSee { source: ReadingSource::Bmc, why: UnseenReason::Unknown(why.clone()) })
         }
         Some(_) => Ok(()),
-        None if turn.case.parts.told => Ok(()),
+        None if context.case.parts.told => Ok(()),
         None => Err(Wait::CannotSee { source: ReadingSource::Inventory, why: UnseenReason::NotAsked }),
     }
 }
 
-/// Records the machine's parts before the case changes anything. Until then, later lists may add parts but never remove
-/// any, so that a part that vanishes during the wait for approval is still missed. Afterwards the baseline is fixed.
-pub(super) fn record_baseline(turn: &mut CaseContext) {
-    let untouched = turn.case.owed.is_settled();
-    let Some(seen) = turn.view.seen.inventory.get(&turn.case.node) else { return };
+/// Records the machine's parts as the baseline. Until the case changes anything in the cluster, later lists may add
+/// parts but never remove any. So a part that vanishes during the wait for approval is still reported as missing. After
+/// the first change the baseline is fixed.
+pub(super) fn record_parts_baseline(context: &mut CaseContext) {
+    let untouched = context.case.owed.is_settled();
+    let Some(seen) = context.view.seen.inventory.get(&context.case.node) else { return };
     for source in PartSource::ALL {
-        let Ok(now) = seen.for_source(source).fresh_value(turn.view.now, list_age_max(source)) else { continue };
-        let at = seen.for_source(source).observed_at().unwrap_or(turn.view.now);
-        let baseline = match turn.case.parts.baseline.get(&source) {
+        let Ok(now) = seen.for_source(source).fresh_value(context.view.now, list_age_max(source)) else { continue };
+        let at = seen.for_source(source).observed_at().unwrap_or(context.view.now);
+        let baseline = match context.case.parts.baseline.get(&source) {
             None => InventoryBaseline { at, inventory: now.clone() },
             Some(_) if !untouched => continue,
             Some(recorded) => {
                 let inventory = merge_into_baseline(source, recorded, now);
                 // Leave the case unchanged if the reading has nothing new.
-                if part_identities(&inventory) == part_identities(&recorded.inventory)
+                if model_serial_size_by_part(&inventory) == model_serial_size_by_part(&recorded.inventory)
                     && inventory.unseen == recorded.inventory.unseen
                 {
                     continue;
@@ -83,16 +84,16 @@ pub(super) fn record_baseline(turn: &mut CaseContext) {
                 InventoryBaseline { at, inventory }
             }
         };
-        turn.case.parts.baseline.insert(source, baseline);
+        context.case.parts.baseline.insert(source, baseline);
     }
 }
 
 /// Adds the new parts to the recorded ones. For a part in both lists the later reading wins, unless it differs in a way
 /// that the proof has to report.
-fn merge_into_baseline(source: PartSource, recorded: &InventoryBaseline, now: &PartInventory) -> PartInventory {
+fn merge_into_baseline(source: PartSource, recorded: &InventoryBaseline, current: &PartInventory) -> PartInventory {
     let mut parts = recorded.inventory.parts.clone();
-    let differences = find_differences(source, recorded, now);
-    for (key, is) in &now.parts {
+    let differences = find_differences(source, recorded, current);
+    for (key, is) in &current.parts {
         // Do not record a replacement disk: it is recognised as one only while it is missing from the baseline.
         let stands_in =
             |difference: &PartDifference| matches!(difference, PartDifference::Replaced(serial) if *serial == key.slot);
@@ -107,18 +108,18 @@ fn merge_into_baseline(source: PartSource, recorded: &InventoryBaseline, now: &P
         }
     }
     let mut unseen = recorded.inventory.unseen.clone();
-    unseen.retain(|kind, _| now.unseen.contains_key(kind));
+    unseen.retain(|kind, _| current.unseen.contains_key(kind));
     PartInventory { parts, unseen, ..recorded.inventory.clone() }
 }
 
 /// Journals, when the drain begins, which sources the proof will rely on. Nothing is journaled if Proxmox is the only
 /// source and no BMC is configured.
-pub(super) fn journal_baseline(turn: &mut CaseContext) {
-    let Some(seen) = turn.view.seen.inventory.get(&turn.case.node) else { return };
-    if turn.case.parts.told {
+pub(super) fn journal_parts_baseline(context: &mut CaseContext) {
+    let Some(seen) = context.view.seen.inventory.get(&context.case.node) else { return };
+    if context.case.parts.told {
         return;
     }
-    let baseline = &turn.case.parts.baseline;
+    let baseline = &context.case.parts.baseline;
     let sources: Vec<_> = baseline.iter().map(|(source, base)| (*source, base.inventory.parts.len())).collect();
     let partly = baseline
         .iter()
@@ -133,13 +134,13 @@ pub(super) fn journal_baseline(turn: &mut CaseContext) {
         })
         .chain(partly)
         .collect();
-    turn.case.parts.told = true;
-    if !unseen_source.is_empty() || turn.case.parts.baseline.contains_key(&PartSource::Bmc) {
-        turn.record_event(JournalEvent::PartsListed { sources, blind: unseen_source });
+    context.case.parts.told = true;
+    if !unseen_source.is_empty() || context.case.parts.baseline.contains_key(&PartSource::Bmc) {
+        context.record_event(JournalEvent::PartsListed { sources, blind: unseen_source });
     }
 }
 
-fn part_identities(inventory: &PartInventory) -> BTreeMap<&PartKey, (&str, Option<&str>, Option<u64>)> {
+fn model_serial_size_by_part(inventory: &PartInventory) -> BTreeMap<&PartKey, (&str, Option<&str>, Option<u64>)> {
     let parts = inventory.parts.iter();
     parts.map(|(key, part)| (key, (part.model.as_str(), part.serial.as_deref(), part.size))).collect()
 }
@@ -151,7 +152,7 @@ pub(super) enum PartsMismatch {
 }
 
 /// Checks with every source of the baseline that all parts are still there.
-pub(super) fn compare_with_baseline(case: &Case, view: &DecisionView) -> Result<(), PartsMismatch> {
+pub(super) fn compare_parts_with_baseline(case: &Case, view: &DecisionView) -> Result<(), PartsMismatch> {
     let (mut gone, mut unseen) = (Vec::new(), None);
     for (source, base) in &case.parts.baseline {
         if case.parts.given_up.contains_key(source) {
@@ -191,13 +192,13 @@ fn reading_source(source: PartSource) -> ReadingSource {
 }
 
 /// Journals each replaced part once. A replacement does not fail the proof.
-pub(super) fn journal_replacements(turn: &mut CaseContext) {
+pub(super) fn journal_replacements(context: &mut CaseContext) {
     let mut replacements = Vec::new();
-    for (source, base) in &turn.case.parts.baseline {
-        let Ok(now) = current_inventory(*source, &turn.case, turn.view) else { continue };
+    for (source, base) in &context.case.parts.baseline {
+        let Ok(now) = current_inventory(*source, &context.case, context.view) else { continue };
         for (key, difference) in find_differences(*source, base, now) {
             if let PartDifference::Replaced(new) = difference
-                && turn.case.parts.replaced.get(&key) != Some(&new)
+                && context.case.parts.replaced.get(&key) != Some(&new)
             {
                 let old = base.inventory.parts.get(&key).and_then(|part| part.serial.clone());
                 replacements.push((key, old.unwrap_or_default(), new));
@@ -205,8 +206,8 @@ pub(super) fn journal_replacements(turn: &mut CaseContext) {
         }
     }
     for (key, old, new) in replacements {
-        turn.case.parts.replaced.insert(key.clone(), new.clone());
-        turn.record_event(JournalEvent::PartReplaced { part: key, old, new });
+        context.case.parts.replaced.insert(key.clone(), new.clone());
+        context.record_event(JournalEvent::PartReplaced { part: key, old, new });
     }
 }
 
@@ -223,13 +224,13 @@ fn current_inventory<'a>(source: PartSource, case: &Case, view: &DecisionView<'a
     match source {
         _ if seen.observed_at() >= since => Ok(value),
         PartSource::Proxmox => Err(unseen_source(UnseenReason::NotAsked)),
-        PartSource::Bmc => Err(unseen_source(bmc_list_outdated("the work was said to be done"))),
+        PartSource::Bmc => Err(unseen_source(outdated_bmc_list_reason("the work was said to be done"))),
     }
 }
 
-/// The reason given when the BMC's list predates the event `than` and the next list is still being read.
-pub(super) fn bmc_list_outdated(than: &str) -> UnseenReason {
-    UnseenReason::Unknown(PortError::NotYet(format!("the BMC was last read before {than}")))
+/// The reason given when the BMC's list predates `event` and the next list is still being read.
+pub(super) fn outdated_bmc_list_reason(event: &str) -> UnseenReason {
+    UnseenReason::Unknown(PortError::NotYet(format!("the BMC was last read before {event}")))
 }
 
 enum PartDifference {
@@ -264,18 +265,18 @@ impl PartDifference {
 
 fn find_differences(
     source: PartSource,
-    base: &InventoryBaseline,
-    now: &PartInventory,
+    baseline: &InventoryBaseline,
+    current: &PartInventory,
 ) -> BTreeMap<PartKey, PartDifference> {
-    let before = &base.inventory.parts;
-    let mut new: BTreeSet<&PartKey> = now.parts.keys().filter(|key| !before.contains_key(key)).collect();
+    let before = &baseline.inventory.parts;
+    let mut new: BTreeSet<&PartKey> = current.parts.keys().filter(|key| !before.contains_key(key)).collect();
     let mut all = BTreeMap::new();
     for (key, was) in before {
-        let difference = match now.parts.get(key) {
+        let difference = match current.parts.get(key) {
             Some(is) => part_difference(was, is),
             // Proxmox identifies disks by serial number, so a swap appears as one missing disk and one new disk.
             None if source == PartSource::Proxmox && key.kind == PartKind::Disk => {
-                let came = new.iter().find(|key| is_replacement_disk(key, was, now)).copied();
+                let came = new.iter().find(|key| is_replacement_disk(key, was, current)).copied();
                 came.and_then(|key| new.take(key))
                     .map_or(Some(PartDifference::Gone), |key| Some(PartDifference::Replaced(key.slot.clone())))
             }
@@ -286,31 +287,31 @@ fn find_differences(
     all
 }
 
-fn part_difference(was: &HardwarePart, is: &HardwarePart) -> Option<PartDifference> {
-    match (&was.serial, &is.serial) {
+fn part_difference(before: &HardwarePart, after: &HardwarePart) -> Option<PartDifference> {
+    match (&before.serial, &after.serial) {
         (Some(_), None) => return Some(PartDifference::SerialMissing),
-        (Some(old), Some(new)) if old != new && is.good != Some(false) => {
+        (Some(old), Some(new)) if old != new && after.good != Some(false) => {
             return Some(PartDifference::Replaced(new.clone()));
         }
         _ => {}
     }
-    if let (Some(was), Some(is)) = (was.size, is.size)
-        && has_shrunk(was, is)
+    if let (Some(before), Some(after)) = (before.size, after.size)
+        && has_shrunk(before, after)
     {
-        return Some(PartDifference::Smaller { was, is });
+        return Some(PartDifference::Smaller { was: before, is: after });
     }
-    (was.good != Some(false) && is.good == Some(false)).then(|| PartDifference::Bad(is.text.clone()))
+    (before.good != Some(false) && after.good == Some(false)).then(|| PartDifference::Bad(after.text.clone()))
 }
 
-/// Whether the new part is a disk that is large enough to be the replacement for `was`.
-fn is_replacement_disk(key: &PartKey, was: &HardwarePart, now: &PartInventory) -> bool {
-    let Some(is) = now.parts.get(key) else { return false };
-    let fits = was.size.zip(is.size).is_none_or(|(was, is)| !has_shrunk(was, is));
+/// Whether the part at `key` is a disk that is large enough to be the replacement for `old_disk`.
+fn is_replacement_disk(key: &PartKey, old_disk: &HardwarePart, current: &PartInventory) -> bool {
+    let Some(is) = current.parts.get(key) else { return false };
+    let fits = old_disk.size.zip(is.size).is_none_or(|(old_disk, is)| !has_shrunk(old_disk, is));
     key.kind == PartKind::Disk && is.serial.is_some() && is.good != Some(false) && fits
 }
 
-fn has_shrunk(was: u64, is: u64) -> bool {
-    is < was - was / 100 * SHRINKS_PERCENT_MAX
+fn has_shrunk(size_before: u64, size_after: u64) -> bool {
+    size_after < size_before - size_before / 100 * SHRINKS_PERCENT_MAX
 }
 
 /// Records that a person accepts a part's difference (`PS2`, `power supply PS2`) or gives up a source (`bmc`).
@@ -318,34 +319,35 @@ fn has_shrunk(was: u64, is: u64) -> bool {
 /// # Errors
 /// The name matches no part of the baseline, or several.
 pub(super) fn accept_difference(
-    turn: &mut CaseContext,
-    name: &str,
+    context: &mut CaseContext,
+    part_or_source_name: &str,
     accepted: AcceptedDifference,
 ) -> Result<(), String> {
-    let id = turn.case.id;
-    if !matches!(turn.case.phase, Phase::HandedOver { .. } | Phase::Proving { .. }) {
-        let phase = turn.case.phase.name();
+    let id = context.case.id;
+    if !matches!(context.case.phase, Phase::HandedOver { .. } | Phase::Proving { .. }) {
+        let phase = context.case.phase.name();
         return Err(format!("case {id} is {phase}; parts are explained once the node was handed over"));
     }
-    let parts = &mut turn.case.parts;
+    let parts = &mut context.case.parts;
     let (by, reason) = (accepted.by.clone(), accepted.reason.clone());
     let source = [("bmc", PartSource::Bmc), ("proxmox", PartSource::Proxmox)]
         .into_iter()
-        .find(|(word, _)| word.eq_ignore_ascii_case(name));
+        .find(|(word, _)| word.eq_ignore_ascii_case(part_or_source_name));
     if let Some((_, source)) = source {
         parts.given_up.insert(source, accepted);
-        turn.record_event(JournalEvent::SourceGivenUp { source, by, reason });
+        context.record_event(JournalEvent::SourceGivenUp { source, by, reason });
         return Ok(());
     }
-    if name.eq_ignore_ascii_case("osds") && !parts.osds.is_empty() {
+    if part_or_source_name.eq_ignore_ascii_case("osds") && !parts.osds.is_empty() {
         let osds = parts.osds.iter().copied().collect();
         parts.osds_given_up = Some(accepted);
-        turn.record_event(JournalEvent::OsdsGivenUp { osds, by, reason });
+        context.record_event(JournalEvent::OsdsGivenUp { osds, by, reason });
         return Ok(());
     }
-    let key = find_part_by_name(parts, name).map_err(|why| format!("{why}; pitlane show {id} names the parts"))?;
+    let key = find_part_by_name(parts, part_or_source_name)
+        .map_err(|why| format!("{why}; pitlane show {id} names the parts"))?;
     parts.accepted.insert(key.clone(), accepted);
-    turn.record_event(JournalEvent::PartAccepted { part: key, by, reason });
+    context.record_event(JournalEvent::PartAccepted { part: key, by, reason });
     Ok(())
 }
 

@@ -72,8 +72,8 @@ pub fn plan_reads(state: &StoredState) -> ReadPlan {
 }
 
 /// Decides what to do next, from the stored state, the observation and the rules.
-pub fn decide(state: &StoredState, seen: &Observed, rules: &Rules) -> TurnDecision {
-    let view = DecisionView::new(state, seen, rules);
+pub fn decide(state: &StoredState, observed: &Observed, rules: &Rules) -> TurnDecision {
+    let view = DecisionView::new(state, observed, rules);
     let mut turn = ClusterTurn::from_view(&view);
     turn.apply_requests();
     turn.open_cases_for_faults();
@@ -87,8 +87,8 @@ pub fn decide(state: &StoredState, seen: &Observed, rules: &Rules) -> TurnDecisi
 ///
 /// # Errors
 /// The calendar forbids it. The reason includes the next allowed time, if that is known.
-pub fn check_calendar(case: &Case, state: &StoredState, seen: &Observed, rules: &Rules) -> Result<(), Wait> {
-    let view = DecisionView::new(state, seen, rules);
+pub fn check_calendar(case: &Case, state: &StoredState, observed: &Observed, rules: &Rules) -> Result<(), Wait> {
+    let view = DecisionView::new(state, observed, rules);
     preflight::find_open_window(Some(case), view.case_policy(case)?, Duration::ZERO, &view)
         .map(drop)
         .map_err(|closed| closed.wait)

@@ -32,9 +32,9 @@ pub(crate) fn observed_nodes_out(view: &DecisionView) -> Result<BTreeSet<NodeNam
         let ceph = view.ceph_status()?;
         for (name, host) in ceph.node_buckets() {
             let flagged =
-                matches!(view.host_flag_owner(name, host)?, Some(HostFlagOwner::Ours | HostFlagOwner::Operator));
-            // Ceph has already given up an OSD that is down and out. The placement groups show any data that is still
-            // missing.
+                matches!(view.host_flag_owner(name, host)?, Some(HostFlagOwner::Pitlane | HostFlagOwner::Operator));
+            // An OSD that is down and out does not count, because Ceph has already given it up. The placement groups
+            // show any data that is still missing.
             let down = ceph.osds_on_host(host).any(|(_, osd)| !osd.up && osd.r#in);
             if down || flagged {
                 out.insert(name.clone());
@@ -73,11 +73,11 @@ mod tests {
     use super::*;
     use crate::fixture::{observed_cluster, set_nodes_offline, test_rules};
 
-    /// Whether a running drain of `pve2` may continue while the nodes `out` are offline and the budget is `max`.
-    fn may_drain_continue(out: &[&str], max: u32) -> bool {
+    /// Whether a running drain of `pve2` may continue with these nodes offline and this budget.
+    fn may_drain_continue(offline_nodes: &[&str], nodes_out_max: u32) -> bool {
         let (state, mut rules, mut seen) = (StoredState::default(), test_rules(), observed_cluster());
-        rules.budgets.nodes_out_max = max;
-        set_nodes_offline(&mut seen, out);
+        rules.budgets.nodes_out_max = nodes_out_max;
+        set_nodes_offline(&mut seen, offline_nodes);
         check_nodes_out_budget(&"pve2".into(), &DecisionView::new(&state, &seen, &rules)).is_ok()
     }
 

@@ -40,14 +40,15 @@ const NOOUT_HELD_MAX: Duration = Duration::from_secs(3600);
 const CLUSTER_UNSEEN_MAX: Duration = Duration::from_secs(600);
 /// The fault class of the built-in policy for nodes that are down.
 const NODE_DOWN: &str = "node-down";
-/// A label may be 5,000 characters long; a subject line may not.
+/// The maximum length of a notice's title. An alert's label may be 5,000 characters long, which is too much for a
+/// subject line.
 const TITLE_MAX: usize = 160;
 
-pub(super) fn add_case_notices(turn: &CaseContext, out: &mut TurnDecision) {
-    let case = &turn.case;
-    for entry in &turn.journal {
+pub(super) fn add_case_notices(context: &CaseContext, decision: &mut TurnDecision) {
+    let case = &context.case;
+    for entry in &context.journal {
         // Only the first report of failed tries causes a notice. Giving up has its own.
-        let tries = turn.view.rules.limits.migration_tries_max;
+        let tries = context.view.rules.limits.migration_tries_max;
         if matches!(&entry.what, JournalEvent::Waits { wait: Wait::MoveFails { tries: n, .. } } if *n > tries) {
             continue;
         }
@@ -67,16 +68,16 @@ pub(super) fn add_case_notices(turn: &CaseContext, out: &mut TurnDecision) {
                         | Wait::SecondPerson { .. }
                 }
             );
-            let mut draft = draft_case_notice(turn, text);
+            let mut draft = draft_case_notice(context, text);
             draft.over = matches!(entry.what, JournalEvent::Closed { .. });
-            add_notice(draft, again, turn.view, out);
+            add_notice(draft, again, context.view, decision);
         }
     }
-    for text in planned::date_notices(turn) {
-        add_notice(draft_case_notice(turn, text), false, turn.view, out);
+    for text in planned::planned_date_notices(context) {
+        add_notice(draft_case_notice(context, text), false, context.view, decision);
     }
     // This notice does not come from the journal, which records a step's first failure but not that it keeps failing.
-    for (step, attempt) in attempts_of_case(&turn.view.state.ledger, case.id) {
+    for (step, attempt) in attempts_of_case(&context.view.state.ledger, case.id) {
         let StepOutcome::Failed { trouble: error } = &attempt.outcome else { continue };
         if attempt.tries >= PAGE_AFTER_TRIES
             && case.is_open()
@@ -92,11 +93,11 @@ pub(super) fn add_case_notices(turn: &CaseContext, out: &mut TurnDecision) {
                     case.id
                 ),
             );
-            add_notice(draft_case_notice(turn, text), false, turn.view, out);
+            add_notice(draft_case_notice(context, text), false, context.view, decision);
         }
     }
     if let (Phase::GivingBack { since, .. }, Some((host, _))) = (&case.phase, &case.owed.noout)
-        && age_at(turn.view.now, *since) >= NOOUT_HELD_MAX
+        && age_at(context.view.now, *since) >= NOOUT_HELD_MAX
     {
         let text = notice_text(
             Page,
@@ -105,20 +106,20 @@ pub(super) fn add_case_notices(turn: &CaseContext, out: &mut TurnDecision) {
             "keeps noout, because OSDs are down or placement groups are not clean.",
             format!("look at ceph health detail; pitlane heal {} lets Ceph copy without this host", case.id),
         );
-        add_notice(draft_case_notice(turn, text), false, turn.view, out);
+        add_notice(draft_case_notice(context, text), false, context.view, decision);
     }
 }
 
 /// Adds the notice for an entry of a round's journal, if the entry has one.
-pub(super) fn add_round_notice(round: &Round, what: &JournalEvent, view: &DecisionView, out: &mut TurnDecision) {
-    let Some(text) = crate::rounds::notices::round_notice(what) else { return };
+pub(super) fn add_round_notice(round: &Round, event: &JournalEvent, view: &DecisionView, decision: &mut TurnDecision) {
+    let Some(text) = crate::rounds::notices::round_notice(event) else { return };
     let (id, recipients) = (NoticeId(format!("round/{}/{}", round.key(), text.subject)), NoticeRecipients::default());
-    let again = matches!(what, JournalEvent::RoundHalted { .. });
+    let again = matches!(event, JournalEvent::RoundHalted { .. });
     add_notice(
         NoticeDraft { id, text, node: None, case: None, recipients, mode: view.rules.mode, over: false },
         again,
         view,
-        out,
+        decision,
     );
 }
 
@@ -135,8 +136,8 @@ fn is_rebooting_in_round(node: &NodeName, view: &DecisionView) -> bool {
     })
 }
 
-/// Whether the node was handed over to be switched off, so that its being down pages nobody. The time box calls a
-/// person if it stays down.
+/// Whether the node was handed over to be switched off, so that its being down pages nobody. If it stays down, a person
+/// is called when the case's time limit passes.
 fn is_with_the_technician(node: &NodeName, view: &DecisionView) -> bool {
     use pitlane_model::case::Phase::{HandedOver, Proving};
     let mut cases = view.state.cases.iter().filter(|case| &case.node == node && case.worker() == Worker::Technician);
@@ -156,34 +157,37 @@ pub(crate) struct NoticeDraft {
 }
 
 /// The ids of all notices sent about the same case or outage. They differ only in their last segment.
-fn related_notice_ids(id: &NoticeId, view: &DecisionView, out: &TurnDecision) -> Vec<NoticeId> {
+fn related_notice_ids(id: &NoticeId, view: &DecisionView, decision: &TurnDecision) -> Vec<NoticeId> {
     let all = NoticeId(id.0.trim_end_matches(|c| c != '/').to_owned());
     let told = view.state.told.range(all.clone()..).take_while(|id| id.0.starts_with(&all.0));
-    told.chain(out.notices.iter().map(|notice| &notice.id).filter(|id| id.0.starts_with(&all.0))).cloned().collect()
+    told.chain(decision.notices.iter().map(|notice| &notice.id).filter(|id| id.0.starts_with(&all.0)))
+        .cloned()
+        .collect()
 }
 
-pub(crate) fn draft_case_notice(turn: &CaseContext, text: NoticeText) -> NoticeDraft {
-    let policy = turn.view.case_policy(&turn.case).ok();
-    let mode = policy.map_or(turn.view.rules.mode, |policy| turn.view.rules.effective_mode(policy));
+pub(crate) fn draft_case_notice(context: &CaseContext, text: NoticeText) -> NoticeDraft {
+    let policy = context.view.case_policy(&context.case).ok();
+    let mode = policy.map_or(context.view.rules.mode, |policy| context.view.rules.effective_mode(policy));
     // Even if the mode has changed to `observe`, a case that still owes something must reach people.
-    let mode = if turn.case.owed.is_settled() { mode } else { mode.max(AutomationMode::Approve) };
+    let mode = if context.case.owed.is_settled() { mode } else { mode.max(AutomationMode::Approve) };
     NoticeDraft {
-        id: NoticeId::for_case(turn.case.id, &text.subject),
+        id: NoticeId::for_case(context.case.id, &text.subject),
         text,
-        node: Some(turn.case.node.clone()),
-        case: Some(turn.case.id),
+        node: Some(context.case.node.clone()),
+        case: Some(context.case.id),
         recipients: policy.map(|policy| policy.notify.clone()).unwrap_or_default(),
         mode,
         over: false,
     }
 }
 
-/// Adds notices for faults that open no case. Each is paged or recorded once per fault period.
-pub(super) fn add_fault_notices(view: &DecisionView, out: &mut TurnDecision) {
+/// Adds notices for faults that open no case. Each fault is paged or recorded once, and again only if it clears and
+/// comes back.
+pub(super) fn add_fault_notices(view: &DecisionView, decision: &mut TurnDecision) {
     // Known faults are reported even while Ceph is down and some alerts cannot be mapped to a node.
     let faults = view.derived.faults.as_slice();
     for storm in view.storms.iter().filter(|storm| storm.confirmed) {
-        add_storm_notice(storm, view, out);
+        add_storm_notice(storm, view, decision);
     }
     for fault in faults {
         let Some(policy) = view.rules.find_policy(&fault.policy) else { continue };
@@ -209,24 +213,29 @@ pub(super) fn add_fault_notices(view: &DecisionView, out: &mut TurnDecision) {
         );
         let id = NoticeId(format!("fault/{node}/{class}/{component}/{since}"));
         let recipients = match action {
-            // Stored as a notice without recipients, so that its id prevents a second record.
+            // A fault that is only recorded gets a notice without recipients. The stored id of that notice prevents a
+            // second record.
             FaultResponse::Record => NoticeRecipients { page: Some(Vec::new()), tell: Some(Vec::new()) },
             _ => policy.notify.clone(),
         };
         let mode = view.rules.effective_mode(policy);
         let draft = NoticeDraft { id, text, node: Some(node.clone()), case: None, recipients, mode, over: false };
         let fault = fault.key.clone();
-        match add_notice(draft, false, view, out) {
+        match add_notice(draft, false, view, decision) {
             NoticeOutcome::SentBefore | NoticeOutcome::Observed => {}
-            _ if action == FaultResponse::Record => add_journal_entry(view, out, JournalEvent::FaultRecorded { fault }),
-            added => {
-                add_journal_entry(view, out, JournalEvent::Paged { fault, nobody: added == NoticeOutcome::NoRecipient })
+            _ if action == FaultResponse::Record => {
+                add_journal_entry(view, decision, JournalEvent::FaultRecorded { fault })
             }
+            added => add_journal_entry(
+                view,
+                decision,
+                JournalEvent::Paged { fault, nobody: added == NoticeOutcome::NoRecipient },
+            ),
         }
     }
 }
 
-fn add_storm_notice(storm: &AlarmStorm, view: &DecisionView, out: &mut TurnDecision) {
+fn add_storm_notice(storm: &AlarmStorm, view: &DecisionView, decision: &mut TurnDecision) {
     let AlarmStorm { class, domain, nodes, since, .. } = storm;
     let policy = view.rules.find_policy(&storm.policy);
     let place = domain.as_deref().unwrap_or("the cluster");
@@ -246,12 +255,12 @@ fn add_storm_notice(storm: &AlarmStorm, view: &DecisionView, out: &mut TurnDecis
         mode: policy.map_or(view.rules.mode, |policy| view.rules.effective_mode(policy)),
         over: false,
     };
-    let added = add_notice(draft, false, view, out);
+    let added = add_notice(draft, false, view, decision);
     if matches!(added, NoticeOutcome::Sent | NoticeOutcome::NoRecipient) {
         let (class, nodes) = (class.clone(), nodes.clone());
         add_journal_entry(
             view,
-            out,
+            decision,
             JournalEvent::CorrelatedAlarms { class, nodes, nobody: added == NoticeOutcome::NoRecipient },
         );
     }
@@ -259,7 +268,7 @@ fn add_storm_notice(storm: &AlarmStorm, view: &DecisionView, out: &mut TurnDecis
 
 /// Adds notices about pitlane's own problems: an unobservable cluster, its clock, its store backup and failing
 /// channels.
-pub(super) fn add_self_health_notices(view: &DecisionView, out: &mut TurnDecision) {
+pub(super) fn add_self_health_notices(view: &DecisionView, decision: &mut TurnDecision) {
     let draft = |id: String, text: NoticeText, recipients: NoticeRecipients| NoticeDraft {
         id: NoticeId(id),
         text,
@@ -280,18 +289,19 @@ pub(super) fn add_self_health_notices(view: &DecisionView, out: &mut TurnDecisio
             "touches nothing that it cannot see.",
             "check that the members answer and that the token is valid; pitlane status says more".to_owned(),
         );
-        let added = add_notice(draft(format!("blind/{since}"), text, NoticeRecipients::default()), false, view, out);
+        let added =
+            add_notice(draft(format!("blind/{since}"), text, NoticeRecipients::default()), false, view, decision);
         if matches!(added, NoticeOutcome::Sent | NoticeOutcome::NoRecipient) {
             add_journal_entry(
                 view,
-                out,
+                decision,
                 JournalEvent::ClusterUnseen { span, nobody: added == NoticeOutcome::NoRecipient },
             );
         }
     }
     if let Some(secs) = view.seen.jumped {
         let by = Period::secs(secs.unsigned_abs());
-        add_journal_entry(view, out, JournalEvent::ClockJumped { secs });
+        add_journal_entry(view, decision, JournalEvent::ClockJumped { secs });
         let text = notice_text(
             Tell,
             "",
@@ -299,13 +309,18 @@ pub(super) fn add_self_health_notices(view: &DecisionView, out: &mut TurnDecisio
             "watches everything anew that it was watching; spans that are told may be wrong by as much.",
             "see that the machine's clock is kept in step (timedatectl, chronyc tracking)".to_owned(),
         );
-        add_notice(draft(format!("clock/{}/{secs}", view.now), text, NoticeRecipients::default()), false, view, out);
+        add_notice(
+            draft(format!("clock/{}/{secs}", view.now), text, NoticeRecipients::default()),
+            false,
+            view,
+            decision,
+        );
     }
     match (view.seen.machine_clock_changed, view.seen.clock.machine_ahead) {
         (false, _) => {}
-        (true, 0) => add_journal_entry(view, out, JournalEvent::MachineClockRight),
+        (true, 0) => add_journal_entry(view, decision, JournalEvent::MachineClockRight),
         (true, secs) => {
-            add_journal_entry(view, out, JournalEvent::MachineClockWrong { secs });
+            add_journal_entry(view, decision, JournalEvent::MachineClockWrong { secs });
             let text = notice_text(
                 Tell,
                 "",
@@ -317,7 +332,7 @@ pub(super) fn add_self_health_notices(view: &DecisionView, out: &mut TurnDecisio
                 draft(format!("clock/{}/{secs}", view.now), text, NoticeRecipients::default()),
                 false,
                 view,
-                out,
+                decision,
             );
         }
     }
@@ -330,9 +345,10 @@ pub(super) fn add_self_health_notices(view: &DecisionView, out: &mut TurnDecisio
             "see that store.backup.dir can be written and has room; pitlane store backup FILE copies it by hand"
                 .to_owned(),
         );
-        let added = add_notice(draft(format!("backup/{since}"), text, NoticeRecipients::default()), false, view, out);
+        let added =
+            add_notice(draft(format!("backup/{since}"), text, NoticeRecipients::default()), false, view, decision);
         if added != NoticeOutcome::SentBefore {
-            add_journal_entry(view, out, JournalEvent::StoreBackupFails { error: why.clone() });
+            add_journal_entry(view, decision, JournalEvent::StoreBackupFails { error: why.clone() });
         }
     }
     for (channel, silent) in &view.state.silent {
@@ -346,40 +362,39 @@ pub(super) fn add_self_health_notices(view: &DecisionView, out: &mut TurnDecisio
         );
         let recipients = NoticeRecipients { page: Some(others), tell: None };
         let added =
-            add_notice(draft(format!("channel/{channel}/{}", silent.first), text, recipients), false, view, out);
+            add_notice(draft(format!("channel/{channel}/{}", silent.first), text, recipients), false, view, decision);
         if added != NoticeOutcome::SentBefore {
             let error = silent.trouble.to_string();
-            add_journal_entry(view, out, JournalEvent::ChannelFails { channel: channel.clone(), error });
+            add_journal_entry(view, decision, JournalEvent::ChannelFails { channel: channel.clone(), error });
         }
     }
 }
 
-pub(crate) fn add_journal_entry(view: &DecisionView, out: &mut TurnDecision, what: JournalEvent) {
-    out.notes.push(JournalEntry { at: view.now, case: None, what });
+pub(crate) fn add_journal_entry(view: &DecisionView, decision: &mut TurnDecision, event: JournalEvent) {
+    decision.notes.push(JournalEntry { at: view.now, case: None, what: event });
 }
 
-/// Addresses the notice and adds it to the decision, unless it was sent before. With `again`, a repeated event is sent
-/// again with a number in its id.
+/// Addresses the notice and adds it to the decision, unless it was sent before. With `may_repeat`, a repeated event is
+/// sent again with a number in its id.
 pub(crate) fn add_notice(
     draft: NoticeDraft,
-    again: bool,
+    may_repeat: bool,
     view: &DecisionView,
-    out: &mut TurnDecision,
+    decision: &mut TurnDecision,
 ) -> NoticeOutcome {
     let NoticeDraft { id, text, node, case, recipients, mode, over } = draft;
-    let mut ends = if over { related_notice_ids(&id, view, out) } else { Vec::new() };
-    let is_sent = |id: &NoticeId| view.state.told.contains(id) || out.notices.iter().any(|n| &n.id == id);
+    let mut ends = if over { related_notice_ids(&id, view, decision) } else { Vec::new() };
+    let is_sent = |id: &NoticeId| view.state.told.contains(id) || decision.notices.iter().any(|n| &n.id == id);
     let numbered = (2..=REPEATS_MAX).map(|n| NoticeId(format!("{id}/{n}")));
-    let Some(id) = std::iter::once(id.clone()).chain(numbered.filter(|_| again)).find(|id| !is_sent(id)) else {
+    let Some(id) = std::iter::once(id.clone()).chain(numbered.filter(|_| may_repeat)).find(|id| !is_sent(id)) else {
         return NoticeOutcome::SentBefore;
     };
     let title: String = text.title.chars().map(|c| if c.is_control() { ' ' } else { c }).take(TITLE_MAX).collect();
     let mut to = view.rules.notify.channels_for(text.urgency, Some(&recipients));
     if over {
-        // Include this notice itself, which would otherwise open a new incident.
+        // Mark this notice itself as ended too; otherwise the paging service would open a new incident for it.
         ends.push(id.clone());
-        // Channels in which a page opened an incident are told of the end, although they get no other non-urgent
-        // notices.
+        // Paging channels that track incidents are told of the end, although they get no other non-urgent notices.
         let pages = view.rules.notify.channels_for(Page, Some(&recipients));
         let open = pages.into_iter().filter(|name| view.rules.notify.incidents.contains(name));
         to.extend(open.filter(|name| !to.contains(name)).collect::<Vec<_>>());
@@ -389,14 +404,14 @@ pub(crate) fn add_notice(
         added = NoticeOutcome::Observed;
         to.clear();
         let urgency = text.urgency;
-        out.notes.push(JournalEntry {
+        decision.notes.push(JournalEntry {
             at: view.now,
             case,
             what: JournalEvent::WouldNotify { urgency, title: title.clone() },
         });
     }
     let body = format!("{title}\n\nWhat pitlane does: {}\n\nWhat to do: {}\n", text.does, text.todo);
-    out.notices.push(Notice { id, at: view.now, urgency: text.urgency, title, body, node, case, to, ends });
+    decision.notices.push(Notice { id, at: view.now, urgency: text.urgency, title, body, node, case, to, ends });
     added
 }
 
@@ -430,12 +445,12 @@ mod tests {
         let told = told.map(|id| NoticeId(id.to_owned())).into();
         let state = StoredState { told, ..StoredState::default() };
         let view = DecisionView::new(&state, &seen, &rules);
-        let mut turn =
+        let mut context =
             CaseContext::new(&view, case_in_phase(Phase::Stranded { since: secs_after_noon(0), cancelled: None }));
-        turn.record_event(JournalEvent::Closed { ending: CaseEnding::Returned, took: Period::mins(5), stay: 0 });
-        let mut out = TurnDecision::default();
-        add_case_notices(&turn, &mut out);
-        let [closed] = out.notices.as_slice() else { panic!("{:?}", out.notices) };
+        context.record_event(JournalEvent::Closed { ending: CaseEnding::Returned, took: Period::mins(5), stay: 0 });
+        let mut decision = TurnDecision::default();
+        add_case_notices(&context, &mut decision);
+        let [closed] = decision.notices.as_slice() else { panic!("{:?}", decision.notices) };
         assert_eq!(closed.to, ["chat".into(), "pager".into()]);
         assert_eq!(
             closed.ends.iter().map(|id| id.0.as_str()).collect::<Vec<_>>(),

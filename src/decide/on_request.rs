@@ -25,16 +25,16 @@ use super::{plan, preflight};
 pub fn judge_node(
     node: &NodeName,
     state: &StoredState,
-    seen: &Observed,
+    observed: &Observed,
     rules: &Rules,
 ) -> Result<VerdictWithPlan, Wait> {
-    let view = DecisionView::new(state, seen, rules);
+    let view = DecisionView::new(state, observed, rules);
     let case = state.cases.iter().find(|case| &case.node == node);
     let manual = judge_case(node, case.map(|case| as_manual_drain(case, &view)).as_ref(), &view)?;
     let Some(case) = case else { return Ok(manual) };
     Ok(match &case.phase {
         Phase::Preparing { .. } if case.in_place.is_some() => {
-            let (verdict, planned) = preflight::judge_in_place(case, &view);
+            let (verdict, planned) = preflight::verdict_for_disk_service(case, &view);
             let disks = VerdictWithPlan::new(verdict, planned.ok().map(|(plan, _)| plan));
             VerdictWithPlan { in_place: Some(Box::new(disks)), ..manual }
         }
@@ -55,10 +55,10 @@ pub fn judge_node(
 pub fn room_making_candidates(
     node: &NodeName,
     state: &StoredState,
-    seen: &Observed,
+    observed: &Observed,
     rules: &Rules,
 ) -> BTreeSet<GuestId> {
-    let view = DecisionView::new(state, seen, rules);
+    let view = DecisionView::new(state, observed, rules);
     let case = state.cases.iter().find(|case| &case.node == node).map(|case| as_manual_drain(case, &view));
     let planned =
         policy_or_manual(case.as_ref(), &view).and_then(|policy| plan::plan_drain(node, case.as_ref(), policy, &view));

@@ -27,7 +27,7 @@ pub(crate) fn find_own_guest<'a>(
 }
 
 /// Whether pitlane can move its own guest and keep running meanwhile. In a round no operator is there to move it.
-pub(crate) fn may_move_itself(id: GuestId, guest: &Guest, plan: &Plan) -> bool {
+pub(crate) fn can_move_own_guest(id: GuestId, guest: &Guest, plan: &Plan) -> bool {
     guest.kind == GuestKind::Qemu && (plan.ha.contains_key(&id) || plan.moves.iter().any(|step| step.guest == id))
 }
 

@@ -10,7 +10,7 @@ use pitlane_model::rules::SensorQuery;
 use pitlane_model::seen::{PortError, Seen, UnseenReason};
 use pitlane_model::wait::{ReadingSource, Wait};
 
-use super::inventory::{age_suffix, bmc_list_outdated, list_age_max, unreadable_kind_wait};
+use super::inventory::{age_suffix, list_age_max, outdated_bmc_list_reason, unreadable_kind_wait};
 use super::view::DecisionView;
 
 /// Returns the part's current state, from every source that the policy names.
@@ -29,9 +29,9 @@ pub(super) fn part_reading(
     combine_readings([metrics, controller].into_iter().flatten())
 }
 
-type SourceReading = Result<SensorReading, Wait>;
+type PartReadingResult = Result<SensorReading, Wait>;
 
-fn combine_readings(readings: impl Iterator<Item = SourceReading>) -> SourceReading {
+fn combine_readings(readings: impl Iterator<Item = PartReadingResult>) -> PartReadingResult {
     let (mut good, mut blank, mut failed) = (None::<SensorReading>, None, None);
     for result in readings {
         match result {
@@ -64,15 +64,15 @@ fn is_part_not_found(wait: &Wait) -> bool {
     matches!(wait, Wait::CannotSee { why: UnseenReason::Unknown(PortError::NotFound(_)), .. })
 }
 
-fn metrics_reading(fault: &FaultKey, view: &DecisionView) -> SourceReading {
+fn metrics_reading(fault: &FaultKey, view: &DecisionView) -> PartReadingResult {
     match view.seen.sensors.get(fault) {
         Some(seen) => view.require_fresh(ReadingSource::Sensor, seen).cloned(),
         None => Err(Wait::CannotSee { source: ReadingSource::Sensor, why: UnseenReason::NotAsked }),
     }
 }
 
-/// Returns `None` if no BMC is configured for this machine.
-fn bmc_reading(fault: &FaultKey, case: &Case, view: &DecisionView) -> Option<SourceReading> {
+/// The part's state according to the BMC, or `None` if no BMC is configured for this machine.
+fn bmc_reading(fault: &FaultKey, case: &Case, view: &DecisionView) -> Option<PartReadingResult> {
     let cannot_see = |why| Wait::CannotSee { source: ReadingSource::Bmc, why };
     let Some(seen) = view.seen.inventory.get(&fault.node) else { return Some(Err(cannot_see(UnseenReason::NotAsked))) };
     if let Seen::Unknown { why: PortError::NotConfigured(_) } = &seen.bmc {
@@ -88,7 +88,7 @@ fn bmc_reading(fault: &FaultKey, case: &Case, view: &DecisionView) -> Option<Sou
         _ => (view.find_fault(fault).ok().flatten().and_then(Fault::quiet_since), "the alarm ended"),
     };
     if seen.bmc.observed_at() < since {
-        return Some(Err(cannot_see(bmc_list_outdated(than))));
+        return Some(Err(cannot_see(outdated_bmc_list_reason(than))));
     }
     let nothing = || PortError::NotFound(format!("the BMC lists no {} {}", fault.class, fault.component));
     let with_age =
@@ -156,15 +156,15 @@ mod tests {
     use super::*;
     use crate::fixture;
 
-    fn good_reading(text: &str) -> SourceReading {
+    fn good_reading(text: &str) -> PartReadingResult {
         Ok(SensorReading { good: true, text: text.to_owned() })
     }
 
-    fn bad_reading() -> SourceReading {
+    fn bad_reading() -> PartReadingResult {
         Ok(SensorReading { good: false, text: "0 of 1 samples good".to_owned() })
     }
 
-    fn failed_reading(why: PortError) -> SourceReading {
+    fn failed_reading(why: PortError) -> PartReadingResult {
         Err(Wait::CannotSee { source: ReadingSource::Sensor, why: UnseenReason::Unknown(why) })
     }
 
@@ -172,7 +172,7 @@ mod tests {
     fn a_part_is_good_if_one_source_sees_it_and_none_reports_it_bad() {
         let blank = || failed_reading(PortError::NotFound("no sample".into()));
         let dead = || failed_reading(PortError::TooSlow("no answer".into()));
-        let join = |readings: Vec<SourceReading>| super::combine_readings(readings.into_iter());
+        let join = |readings: Vec<PartReadingResult>| super::combine_readings(readings.into_iter());
         assert_eq!(join(vec![good_reading("a"), blank()]), good_reading("a"));
         assert_eq!(join(vec![good_reading("a"), good_reading("b")]), good_reading("a, b"));
         assert_eq!(join(vec![good_reading("a"), bad_reading()]), bad_reading());

@@ -13,12 +13,12 @@ use super::ha;
 use super::planner_input::moves_in_progress;
 use super::view::DecisionView;
 
-/// The planned targets of other cases' guests. Guests bound for `leaving` are left out, because their drain will find
-/// another target.
-pub(crate) fn promised_targets(leaving: &NodeName, view: &DecisionView) -> BTreeMap<GuestId, NodeName> {
+/// The planned targets of other cases' guests. Guests bound for `leaving_node` are left out, because their drain will
+/// find another target.
+pub(crate) fn promised_targets(leaving_node: &NodeName, view: &DecisionView) -> BTreeMap<GuestId, NodeName> {
     let Ok(cluster) = view.cluster() else { return BTreeMap::new() };
     let mut all = BTreeMap::new();
-    for case in view.state.cases.iter().filter(|case| &case.node != leaving) {
+    for case in view.state.cases.iter().filter(|case| &case.node != leaving_node) {
         let Phase::Draining { clearance, course, .. } = &case.phase else { continue };
         let plan = clearance.plan();
         let moves = if course.is_empty() { &plan.moves } else { course };
@@ -35,8 +35,8 @@ pub(crate) fn promised_targets(leaving: &NodeName, view: &DecisionView) -> BTree
     }
     let moving = moves_in_progress(view);
     all.retain(|id, to| {
-        let stands = cluster.guests.get(id).is_some_and(|guest| &guest.node != leaving && &guest.node != to);
-        stands && to != leaving && !moving.contains_key(id) && cluster.nodes.contains_key(to)
+        let stands = cluster.guests.get(id).is_some_and(|guest| &guest.node != leaving_node && &guest.node != to);
+        stands && to != leaving_node && !moving.contains_key(id) && cluster.nodes.contains_key(to)
     });
     all
 }

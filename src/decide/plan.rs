@@ -90,8 +90,8 @@ pub(crate) struct PriorPlan<'a> {
 }
 
 impl PriorPlan<'_> {
-    fn approves(&self, guest: GuestId, how: MoveMethod) -> bool {
-        self.approved.moves.iter().any(|m| m.guest == guest && m.how == how)
+    fn is_move_approved(&self, guest: GuestId, method: MoveMethod) -> bool {
+        self.approved.moves.iter().any(|m| m.guest == guest && m.how == method)
     }
 }
 
@@ -124,25 +124,26 @@ fn build_plan(
     view: &DecisionView,
     prior: Option<&PriorPlan>,
 ) -> Result<PlanWithProblems, Wait> {
-    let agreed = is_reviewed_by_person(case, policy, view.rules);
+    let is_reviewed = is_reviewed_by_person(case, policy, view.rules);
     let cluster = view.cluster()?;
     let mut request = PlacementRequest { leaving: Some(node.clone()), ..PlacementRequest::default() };
     // A canary is needed only if no guest has moved yet; after that, migration is known to work.
     request.canary = policy.respond.canary && case.is_none_or(|case| case.owed.guests.is_empty());
     apply_prior_plan(&mut request, case, prior, cluster);
     let mut plan = empty_plan(node);
-    plan.maintenance = needs_maintenance(view)?;
+    plan.maintenance = needs_ha_maintenance(view)?;
     plan.noout = view.crush_host_unless_split(node)?.cloned();
     let predicted = ha::forecast_ha_moves(node, cluster, view.ha_status()?, view.ha_rules()?);
     let mut departures = DeparturePlanner { view, predicted, plan, stuck: Vec::new(), warnings: Vec::new() };
     let mut scripts: BTreeMap<&String, Vec<GuestId>> = BTreeMap::new();
     for (id, guest) in cluster.guests_on(node) {
-        check_size_known(*id, guest)?;
-        let way = guest_migratability(*id, guest, policy, agreed, view)?;
-        if matches!(way, Migratability::Move(how) if prior.is_some_and(|prior| !prior.approves(*id, how))) {
+        check_memory_size_known(*id, guest)?;
+        let migratability = guest_migratability(*id, guest, policy, is_reviewed, view)?;
+        if matches!(migratability, Migratability::Move(how) if prior.is_some_and(|prior| !prior.is_move_approved(*id, how)))
+        {
             continue;
         }
-        let Some(departure) = departures.plan_departure(*id, guest, way)? else { continue };
+        let Some(departure) = departures.plan_departure(*id, guest, migratability)? else { continue };
         if matches!(departure, GuestDeparture::Ours(_) | GuestDeparture::Ha(_))
             && let Some(script) = view.guest_detail(*id).ok().and_then(|detail| detail.hookscript.as_ref())
         {
@@ -157,7 +158,7 @@ fn build_plan(
     }
     if prior.is_none() {
         request.promised = promised_targets(node, view);
-        request.residents = residents::movable_residents(node, policy, agreed, view)?;
+        request.residents = residents::movable_residents(node, policy, is_reviewed, view)?;
     }
     let placement = planner_input::place_guests(&request, view)?;
     let guests_to_read = residents::residents_to_read(node, &placement, view)?;
@@ -166,10 +167,10 @@ fn build_plan(
         let overfilled = predicted.as_ref().and_then(|predicted| ha_overfill_wait(guest, predicted, &blockers));
         unplaced.push(overfilled.unwrap_or_else(|| no_target_wait(guest, blockers)));
     }
-    plan.moves = own_moves(&placement.hops, &request, cluster, view.migration_rates());
+    plan.moves = migrations_made_by_pitlane(&placement.hops, &request, cluster, view.migration_rates());
     warnings.extend(target_warnings(&placement.hops, node, policy, view)?);
     let by_ha = placement.hops.iter().filter(|hop| plan.ha.contains_key(&hop.guest));
-    plan.ha_expected = by_ha.map(|hop| (hop.guest, expected_times(hop, view.migration_rates()))).collect();
+    plan.ha_expected = by_ha.map(|hop| (hop.guest, expected_move_timing(hop, view.migration_rates()))).collect();
     plan.canary = placement.canary;
     match case.map(Case::worker) {
         Some(Worker::Helper(_)) => own_guest::move_own_guest_first(&mut plan, view)?,
@@ -236,9 +237,9 @@ impl DeparturePlanner<'_> {
         &mut self,
         id: GuestId,
         guest: &Guest,
-        way: Migratability,
+        migratability: Migratability,
     ) -> Result<Option<GuestDeparture>, Wait> {
-        Ok(Some(match way {
+        Ok(Some(match migratability {
             Migratability::Ha => self.plan_ha_departure(id, guest)?,
             Migratability::Move(how) => {
                 if how.is_restart() {
@@ -283,15 +284,16 @@ impl DeparturePlanner<'_> {
             let targets = MigrationTargets::for_drain(id, guest, detail, &leaving, view)?.with_ha_migration();
             if let Some((node, obstacle)) = nodes.iter().find_map(|node| Some((node, targets.refusal_by_node(node)?))) {
                 let why = format!("it may choose {node}, which is unfit ({})", obstacle.why);
-                let help = obstacle.special_help().map(|help| format!("{help}; or keep it off {node} with an HA rule"));
+                let help =
+                    obstacle.specific_remedy().map(|help| format!("{help}; or keep it off {node} with an HA rule"));
                 return Ok(self.record_stuck_guest(Wait::HaNoCandidate { guest: id, why, help }));
             }
         }
         Ok(GuestDeparture::Ha(nodes))
     }
 
-    fn record_stuck_guest(&mut self, why: Wait) -> GuestDeparture {
-        self.stuck.push(why);
+    fn record_stuck_guest(&mut self, wait: Wait) -> GuestDeparture {
+        self.stuck.push(wait);
         GuestDeparture::Stuck
     }
 }
@@ -304,12 +306,13 @@ fn ha_overfill_wait(
 ) -> Option<Wait> {
     let node = predicted.to.get(&guest)?;
     let (_, obstacle) = blockers.iter().find(|(name, _)| name == node)?;
-    Some(Wait::HaOverfills { guest, node: node.clone(), why: obstacle.why.clone(), help: obstacle.special_help() })
+    Some(Wait::HaOverfills { guest, node: node.clone(), why: obstacle.why.clone(), help: obstacle.specific_remedy() })
 }
 
-/// Uses the first specific remedy among the nodes, because fixing one node is enough.
+/// The wait for a guest that no node can take. It shows the first specific remedy among the nodes, because fixing one
+/// node is enough.
 fn no_target_wait(guest: GuestId, blockers: Vec<(NodeName, MigrationObstacle)>) -> Wait {
-    let help = blockers.iter().find_map(|(_, obstacle)| obstacle.special_help());
+    let help = blockers.iter().find_map(|(_, obstacle)| obstacle.specific_remedy());
     Wait::NoTarget {
         guest,
         blockers: blockers.into_iter().map(|(node, obstacle)| (node, obstacle.why)).collect(),
@@ -319,13 +322,13 @@ fn no_target_wait(guest: GuestId, blockers: Vec<(NodeName, MigrationObstacle)>) 
 
 /// Warnings about requirements that the planned targets may not meet.
 fn target_warnings(
-    hops: &[PlacedMove],
+    moves_placed: &[PlacedMove],
     leaving: &NodeName,
     policy: &Policy,
     view: &DecisionView,
 ) -> Result<Vec<Wait>, Wait> {
     let mut all = Vec::new();
-    for PlacedMove { guest, to, .. } in hops {
+    for PlacedMove { guest, to, .. } in moves_placed {
         let (Some(row), Ok(detail)) = (view.cluster()?.guests.get(guest), view.guest_detail(*guest)) else {
             continue;
         };
@@ -338,8 +341,8 @@ fn target_warnings(
 }
 
 /// The moves that pitlane makes itself. HA moves its guests in its own order.
-fn own_moves(
-    hops: &[PlacedMove],
+fn migrations_made_by_pitlane(
+    moves_placed: &[PlacedMove],
     request: &PlacementRequest,
     cluster: &ClusterSnapshot,
     rates: &MigrationRates,
@@ -348,7 +351,7 @@ fn own_moves(
         (Some(GuestDeparture::Ours(how)), _) | (None, Some(how)) => Some(*how),
         _ => None,
     };
-    let ours = hops.iter().filter_map(|hop| {
+    let ours = moves_placed.iter().filter_map(|hop| {
         let guest = cluster.guests.get(&hop.guest)?;
         Some(PlannedMigration {
             guest: hop.guest,
@@ -358,22 +361,25 @@ fn own_moves(
             how: how(&hop.guest)?,
             from: hop.resident.then(|| guest.node.clone()),
             after: hop.after.iter().copied().filter(|other| how(other).is_some()).collect(),
-            expected: Some(expected_times(hop, rates)),
+            expected: Some(expected_move_timing(hop, rates)),
         })
     });
     ours.collect()
 }
 
-fn expected_times(hop: &PlacedMove, rates: &MigrationRates) -> MoveTiming {
-    MoveTiming { begins: rates.padded_forecast_secs(hop.starts), ends: rates.padded_forecast_secs(hop.ends) }
+fn expected_move_timing(placed_move: &PlacedMove, rates: &MigrationRates) -> MoveTiming {
+    MoveTiming {
+        begins: rates.padded_forecast_secs(placed_move.starts),
+        ends: rates.padded_forecast_secs(placed_move.ends),
+    }
 }
 
-/// The cluster's list loses a guest's size when its node has not reported for long, and a size of zero would give a
-/// wrong plan.
+/// Checks that the guest's memory size is known. Proxmox's guest list loses it when the node has not reported for long,
+/// and a size of zero would give a wrong plan.
 ///
 /// # Errors
 /// The size is not known.
-fn check_size_known(id: GuestId, guest: &Guest) -> Result<(), Wait> {
+fn check_memory_size_known(id: GuestId, guest: &Guest) -> Result<(), Wait> {
     if guest.template || guest.power == PowerState::Stopped || guest.memory > 0 {
         return Ok(());
     }
@@ -383,7 +389,7 @@ fn check_size_known(id: GuestId, guest: &Guest) -> Result<(), Wait> {
 
 /// HA maintenance keeps HA from moving guests back onto the node. It is needed only if HA is in use, and possible only
 /// with the helper.
-pub(crate) fn needs_maintenance(view: &DecisionView) -> Result<bool, Wait> {
+pub(crate) fn needs_ha_maintenance(view: &DecisionView) -> Result<bool, Wait> {
     Ok(view.rules.helper == HelperSetup::Installed && view.ha_status()?.is_in_use())
 }
 

@@ -14,7 +14,7 @@ use super::turn::CaseContext;
 /// once.
 const ALWAYS_PLANNED_CASES: usize = 8;
 
-/// Whether the case was opened by an alarm, holds nothing, and is waiting to begin.
+/// Whether the case was opened by an alarm, has not changed the cluster, and is waiting to begin.
 pub(crate) fn is_queueable(case: &Case) -> bool {
     let preparing = matches!(case.phase, Phase::Preparing { .. });
     preparing && matches!(case.origin, CaseOrigin::Alarm { .. }) && case.owed.is_settled()
@@ -24,30 +24,29 @@ pub(crate) fn is_queueable(case: &Case) -> bool {
 ///
 /// # Errors
 /// The budgets allow no further node out, and enough other cases are ahead.
-pub(crate) fn check_queue_position(turn: &CaseContext) -> Result<(), Wait> {
-    if turn.queue_position < ALWAYS_PLANNED_CASES || !is_queueable(&turn.case) {
+pub(crate) fn check_queue_position(context: &CaseContext) -> Result<(), Wait> {
+    if context.queue_position < ALWAYS_PLANNED_CASES || !is_queueable(&context.case) {
         return Ok(());
     }
-    if let Some(first) = turn.starting_node.clone() {
+    if let Some(first) = context.starting_node.clone() {
         return Err(Wait::OtherDrainFirst { first });
     }
-    let mut reasons = preflight::blocking_budgets(&turn.case, turn.view).unwrap_or_else(|unseen| vec![unseen]);
+    let mut reasons = preflight::blocking_budgets(&context.case, context.view).unwrap_or_else(|unseen| vec![unseen]);
     if reasons.is_empty() {
         return Ok(());
     }
-    reasons.push(Wait::Queued { before: turn.queue_position });
+    reasons.push(Wait::Queued { before: context.queue_position });
     Err(Wait::Verdict { reasons })
 }
 
-/// Whether the case was queued in the last turn and still needs no detailed read. `before` is the number of cases ahead
-/// of it.
-pub(crate) fn is_queued(case: &Case, before: usize) -> bool {
+/// Whether the case was queued in the last turn and still needs no detailed read.
+pub(crate) fn is_queued(case: &Case, cases_ahead: usize) -> bool {
     let behind = match &case.wait {
         Some(Wait::Verdict { reasons }) => reasons.iter().any(|wait| matches!(wait, Wait::Queued { .. })),
         Some(Wait::OtherDrainFirst { .. }) => true,
         _ => false,
     };
-    behind && before >= ALWAYS_PLANNED_CASES && is_queueable(case)
+    behind && cases_ahead >= ALWAYS_PLANNED_CASES && is_queueable(case)
 }
 
 #[cfg(test)]
@@ -73,15 +72,24 @@ mod tests {
         }
     }
 
-    /// The case's wait if the nodes `out` are offline and `before` other cases are ahead of it.
-    fn queue_wait(case: Case, out: &[&str], queue_position: usize, ahead: Option<&str>) -> Option<String> {
+    /// The text of the case's wait at this position in the queue. `starting_node` is a node whose drain begins in this
+    /// turn.
+    fn queue_wait(
+        case: Case,
+        offline_nodes: &[&str],
+        queue_position: usize,
+        starting_node: Option<&str>,
+    ) -> Option<String> {
         let (state, mut rules, mut seen) = (StoredState::default(), test_rules(), observed_cluster());
         rules.budgets.nodes_out_max = 1;
-        set_nodes_offline(&mut seen, out);
+        set_nodes_offline(&mut seen, offline_nodes);
         let view = DecisionView::new(&state, &seen, &rules);
-        let turn =
-            CaseContext { queue_position, starting_node: ahead.map(Into::into), ..CaseContext::new(&view, case) };
-        check_queue_position(&turn).err().map(|wait| wait.to_string())
+        let context = CaseContext {
+            queue_position,
+            starting_node: starting_node.map(Into::into),
+            ..CaseContext::new(&view, case)
+        };
+        check_queue_position(&context).err().map(|wait| wait.to_string())
     }
 
     #[test]

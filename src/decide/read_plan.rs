@@ -9,20 +9,20 @@ use super::effects::silences_needed_since;
 use super::in_place;
 use super::queue;
 
-/// Uses only the stored state, because it runs before the observation.
-pub fn plan_reads(state: &StoredState) -> ReadPlan {
-    let (mut read_plan, mut before) = (ReadPlan::default(), 0);
+/// Decides what the next observation must read. It uses only the stored state, because it runs before the observation.
+pub(crate) fn plan_reads(state: &StoredState) -> ReadPlan {
+    let (mut read_plan, mut cases_ahead) = (ReadPlan::default(), 0);
     for case in &state.cases {
         if !matches!(case.phase, Phase::Draining { .. } | Phase::GivingBack { .. } | Phase::Closed { .. }) {
             read_plan.faults.extend(case.faults.iter().cloned());
         }
-        let queued = queue::is_queued(case, before);
-        before += usize::from(queue::is_queueable(case));
+        let queued = queue::is_queued(case, cases_ahead);
+        cases_ahead += usize::from(queue::is_queueable(case));
         if !matches!(case.phase, Phase::Confirming { .. } | Phase::Closed { .. }) && !queued {
             read_plan.nodes.insert(case.node.clone());
         }
         if let Some(parts) = &case.in_place
-            && in_place::is_under_way(case)
+            && in_place::is_in_place_under_way(case)
             && !parts.osds.is_empty()
         {
             read_plan.osds.insert(case.node.clone(), parts.osds.clone());

@@ -32,46 +32,48 @@ pub(super) const MANUAL_POLICY: &str = "manual";
 /// Applies one request to the open cases, the round or the outages, and records the reply.
 pub(super) fn apply_request<'a>(
     request: &OperatorRequest,
-    turns: &mut Vec<CaseContext<'a>>,
+    contexts: &mut Vec<CaseContext<'a>>,
     round: &mut Option<RoundContext<'a>>,
     outages: &mut OutageTracker<'a>,
-    next_case: &mut u64,
+    next_case_id: &mut u64,
     view: &'a DecisionView<'a>,
-    out: &mut TurnDecision,
+    decision: &mut TurnDecision,
 ) {
     let reply = match &request.ask {
         _ if let Some(why) = expiry::expiry_refusal(request, view) => Err(why),
-        RequestKind::Drain { node, reason, yes } => dates::ensure_not_scheduled(find_case_of_node(node, turns))
-            .and_then(|()| request_drain(request, node, reason, *yes, turns, next_case, view)),
+        RequestKind::Drain { node, reason, yes } => dates::ensure_not_scheduled(find_case_of_node(node, contexts))
+            .and_then(|()| request_drain(request, node, reason, *yes, contexts, next_case_id, view)),
         RequestKind::Schedule { node, reason, yes, at, lasts } => {
-            dates::validate_work_date(*at, *lasts, find_case_of_node(node, turns), view).and_then(|date| {
+            dates::validate_work_date(*at, *lasts, find_case_of_node(node, contexts), view).and_then(|date| {
                 // Rescheduled work keeps its reason and its approval.
-                let moved = find_case_of_node(node, turns).is_some_and(|case| case.schedule.date.is_some() && !yes);
+                let moved = find_case_of_node(node, contexts).is_some_and(|case| case.schedule.date.is_some() && !yes);
                 if !moved {
-                    request_drain(request, node, reason, *yes, turns, next_case, view)?;
+                    request_drain(request, node, reason, *yes, contexts, next_case_id, view)?;
                 }
-                Ok(turns.iter_mut().find(|turn| &turn.case.node == node).map(|turn| {
-                    dates::set_work_date(turn, request.by.clone(), date, if moved { reason } else { "" });
-                    turn.case.id
+                Ok(contexts.iter_mut().find(|context| &context.case.node == node).map(|context| {
+                    dates::set_work_date(context, request.by.clone(), date, if moved { reason } else { "" });
+                    context.case.id
                 }))
             })
         }
-        RequestKind::Round(kind) => rounds::apply_round_request(kind, &request.by, round, turns, view).map(|()| None),
+        RequestKind::Round(kind) => {
+            rounds::apply_round_request(kind, &request.by, round, contexts, view).map(|()| None)
+        }
         RequestKind::Recovery(kind) => {
-            recovery::apply_recovery_request(kind, &request.by, outages, turns, next_case, out)
+            recovery::apply_recovery_request(kind, &request.by, outages, contexts, next_case_id, decision)
         }
         RequestKind::Pause { reason } => {
             let pause = OperatorPause { by: request.by.clone(), at: request.at, reason: reason.clone() };
-            out.pause = Some(Some(pause));
-            out.notes.push(global_journal_entry(
+            decision.pause = Some(Some(pause));
+            decision.notes.push(global_journal_entry(
                 view,
                 JournalEvent::Paused { by: request.by.clone(), reason: reason.clone() },
             ));
             Ok(None)
         }
         RequestKind::Resume => {
-            out.pause = Some(None);
-            out.notes.push(global_journal_entry(view, JournalEvent::Resumed { by: request.by.clone() }));
+            decision.pause = Some(None);
+            decision.notes.push(global_journal_entry(view, JournalEvent::Resumed { by: request.by.clone() }));
             Ok(None)
         }
         RequestKind::Approve { case, .. }
@@ -83,16 +85,16 @@ pub(super) fn apply_request<'a>(
         | RequestKind::Retry { case, .. }
         | RequestKind::Proceed { case, .. }
         | RequestKind::Vendor { case, .. }
-        | RequestKind::Heal { case } => match turns.iter_mut().find(|turn| turn.case.id == *case) {
-            Some(turn) => apply_to_case(request, turn, out).map(|()| Some(*case)),
+        | RequestKind::Heal { case } => match contexts.iter_mut().find(|context| context.case.id == *case) {
+            Some(context) => apply_request_to_case(request, context, decision).map(|()| Some(*case)),
             None => Err(format!("there is no open case {case}; pitlane cases lists them")),
         },
     };
     let reply = match reply {
         Ok(case) => RequestReply::Accepted { case },
         Err(why) => {
-            let about = turns.iter().find(|turn| match &request.ask {
-                RequestKind::Drain { node, .. } | RequestKind::Schedule { node, .. } => &turn.case.node == node,
+            let about = contexts.iter().find(|context| match &request.ask {
+                RequestKind::Drain { node, .. } | RequestKind::Schedule { node, .. } => &context.case.node == node,
                 RequestKind::Approve { case, .. }
                 | RequestKind::Abort { case, .. }
                 | RequestKind::Done { case, .. }
@@ -102,35 +104,35 @@ pub(super) fn apply_request<'a>(
                 | RequestKind::Retry { case, .. }
                 | RequestKind::Proceed { case, .. }
                 | RequestKind::Vendor { case, .. }
-                | RequestKind::Heal { case } => turn.case.id == *case,
+                | RequestKind::Heal { case } => context.case.id == *case,
                 RequestKind::Pause { .. } | RequestKind::Resume | RequestKind::Round(_) | RequestKind::Recovery(_) => {
                     false
                 }
             });
-            let case = about.map(|turn| turn.case.id);
+            let case = about.map(|context| context.case.id);
             let what = JournalEvent::Refused { by: request.by.clone(), why: why.clone() };
-            out.notes.push(JournalEntry { at: view.now, case, what });
+            decision.notes.push(JournalEntry { at: view.now, case, what });
             RequestReply::Refused { why }
         }
     };
-    out.replies.insert(request.id.clone(), reply);
+    decision.replies.insert(request.id.clone(), reply);
 }
 
-fn find_case_of_node<'t>(node: &NodeName, turns: &'t [CaseContext]) -> Option<&'t Case> {
-    turns.iter().map(|turn| &turn.case).find(|case| &case.node == node)
+fn find_case_of_node<'t>(node: &NodeName, contexts: &'t [CaseContext]) -> Option<&'t Case> {
+    contexts.iter().map(|context| &context.case).find(|case| &case.node == node)
 }
 
-fn global_journal_entry(view: &DecisionView, what: JournalEvent) -> JournalEntry {
-    JournalEntry { at: view.now, case: None, what }
+fn global_journal_entry(view: &DecisionView, event: JournalEvent) -> JournalEntry {
+    JournalEntry { at: view.now, case: None, what: event }
 }
 
 fn request_drain<'a>(
     request: &OperatorRequest,
     node: &NodeName,
     reason: &str,
-    yes: bool,
-    turns: &mut Vec<CaseContext<'a>>,
-    next_case: &mut u64,
+    is_preapproved: bool,
+    contexts: &mut Vec<CaseContext<'a>>,
+    next_case_id: &mut u64,
     view: &'a DecisionView<'a>,
 ) -> Result<Option<CaseId>, String> {
     let cluster = view.cluster().map_err(|wait| format!("{wait}; try again when the cluster can be seen"))?;
@@ -138,43 +140,44 @@ fn request_drain<'a>(
         let members = pitlane_model::text::words::format_list(cluster.nodes.keys());
         return Err(format!("{node} is not a member of the cluster; members are {members}"));
     }
-    let asked = |reason: &str| CaseOrigin::Person { by: request.by.clone(), reason: reason.to_owned(), yes };
+    let asked =
+        |reason: &str| CaseOrigin::Person { by: request.by.clone(), reason: reason.to_owned(), yes: is_preapproved };
     let opened = JournalEvent::PersonOpened { node: node.clone(), by: request.by.clone(), reason: reason.to_owned() };
     let preparing = Phase::new_preparing(view.now);
-    if let Some(turn) = turns.iter_mut().find(|turn| &turn.case.node == node) {
-        let id = turn.case.id;
-        let origin = match &turn.case.origin {
+    if let Some(context) = contexts.iter_mut().find(|context| &context.case.node == node) {
+        let id = context.case.id;
+        let origin = match &context.case.origin {
             // A repeated request without a reason keeps the earlier reason.
             CaseOrigin::Person { reason: first, .. } if reason.trim().is_empty() => asked(first),
             _ => asked(reason),
         };
-        return match turn.case.phase {
+        return match context.case.phase {
             Phase::Confirming { .. } | Phase::Preparing { .. } => {
-                turn.case.policy = policy_of_manual_drain(&turn.case, view);
+                context.case.policy = policy_of_manual_drain(&context.case, view);
                 // A manual drain of a faulty node is an emergency and does not wait for customers.
-                let sick = super::queue::is_queueable(&turn.case) && turn.case.in_place.is_none();
-                turn.case.schedule.emergency |= sick && view.rules.public;
+                let sick = super::queue::is_queueable(&context.case) && context.case.in_place.is_none();
+                context.case.schedule.emergency |= sick && view.rules.public;
                 // Draining the next node of a round takes that node out of the round. Giving it a date leaves it in the
                 // round.
-                turn.case.work.take_if(|_| matches!(request.ask, RequestKind::Drain { .. }));
+                context.case.work.take_if(|_| matches!(request.ask, RequestKind::Drain { .. }));
                 // A new `--yes` applies to the current plan, so the earlier approval is dropped.
-                turn.case.schedule.approved.take_if(|_| yes);
+                context.case.schedule.approved.take_if(|_| is_preapproved);
                 // A case opened by an alarm continues as the operator's case and keeps its faults.
-                turn.case.origin = origin;
-                if matches!(turn.case.phase, Phase::Confirming { .. }) {
-                    turn.case.phase = preparing;
+                context.case.origin = origin;
+                if matches!(context.case.phase, Phase::Confirming { .. }) {
+                    context.case.phase = preparing;
                 }
-                turn.case.in_place = None;
-                turn.record_event(JournalEvent::PersonJoined { by: request.by.clone(), reason: reason.to_owned() });
+                context.case.in_place = None;
+                context.record_event(JournalEvent::PersonJoined { by: request.by.clone(), reason: reason.to_owned() });
                 Ok(Some(id))
             }
             // A disk is being replaced in place, and the operator wants the whole node drained.
-            _ if in_place::is_under_way(&turn.case) => {
-                turn.case.origin = origin;
-                turn.case.policy = PolicyName::from(MANUAL_POLICY);
-                turn.record_event(JournalEvent::PersonJoined { by: request.by.clone(), reason: reason.to_owned() });
-                turn.record_event(JournalEvent::PersonRequiresDrain { by: request.by.clone() });
-                in_place::take_the_whole_node(turn, &format!("{} wants the whole node", request.by));
+            _ if in_place::is_in_place_under_way(&context.case) => {
+                context.case.origin = origin;
+                context.case.policy = PolicyName::from(MANUAL_POLICY);
+                context.record_event(JournalEvent::PersonJoined { by: request.by.clone(), reason: reason.to_owned() });
+                context.record_event(JournalEvent::PersonRequiresDrain { by: request.by.clone() });
+                in_place::escalate_to_drain(context, &format!("{} wants the whole node", request.by));
                 Ok(Some(id))
             }
             _ => Err(format!("case {id} has {node} already; pitlane show {id} tells how far it is")),
@@ -184,30 +187,36 @@ fn request_drain<'a>(
     if view.rules.find_policy(&policy).is_none() {
         return Err("there is no policy manual; put policies/manual.yaml back".to_owned());
     }
-    let id = CaseId(*next_case);
-    *next_case += 1;
-    let mut turn = CaseContext::new(view, new_case(id, node, policy, asked(reason), preparing, view));
-    turn.record_event(opened);
-    turns.push(turn);
+    let id = CaseId(*next_case_id);
+    *next_case_id += 1;
+    let mut context = CaseContext::new(view, new_case(id, node, policy, asked(reason), preparing, view));
+    context.record_event(opened);
+    contexts.push(context);
     Ok(Some(id))
 }
 
-fn apply_to_case(request: &OperatorRequest, turn: &mut CaseContext, out: &mut TurnDecision) -> Result<(), String> {
+fn apply_request_to_case(
+    request: &OperatorRequest,
+    context: &mut CaseContext,
+    decision: &mut TurnDecision,
+) -> Result<(), String> {
     let (by, at) = (request.by.clone(), request.at);
-    let id = turn.case.id;
+    let id = context.case.id;
     match &request.ask {
         RequestKind::Approve { hash, .. } => {
-            second_person::approve_plan(turn, PlanApproval { by, at, hash: hash.clone(), second: None })
+            second_person::approve_plan(context, PlanApproval { by, at, hash: hash.clone(), second: None })
         }
-        RequestKind::Abort { reason, .. } => abort_case(turn, CaseCancellation { by, at, reason: reason.clone() }),
-        RequestKind::Done { .. } if let Some(NodeWork { round, .. }) = turn.case.active_helper_work() => Err(format!(
-            "case {id} has no technician, it belongs to a round; pitlane round show {round} tells what can be done"
-        )),
-        RequestKind::Done { note, hands_off, .. } => match &mut turn.case.phase {
+        RequestKind::Abort { reason, .. } => abort_case(context, CaseCancellation { by, at, reason: reason.clone() }),
+        RequestKind::Done { .. } if let Some(NodeWork { round, .. }) = context.case.active_helper_work() => {
+            Err(format!(
+                "case {id} has no technician, it belongs to a round; pitlane round show {round} tells what can be done"
+            ))
+        }
+        RequestKind::Done { note, hands_off, .. } => match &mut context.case.phase {
             Phase::HandedOver { claim, cancelled, .. } if *hands_off == cancelled.is_some() => {
                 *claim = Some(DoneClaim { by: by.clone(), at, note: note.clone(), source: ClaimSource::Here });
                 let note = note.clone();
-                turn.record_event(if *hands_off {
+                context.record_event(if *hands_off {
                     JournalEvent::HandsOff { by }
                 } else {
                     JournalEvent::ClaimedDone { by, note }
@@ -226,43 +235,43 @@ fn apply_to_case(request: &OperatorRequest, turn: &mut CaseContext, out: &mut Tu
             Err(format!("a note without words tells nobody anything; pitlane note {id} TEXT"))
         }
         RequestKind::Note { text, call: true, .. } => {
-            turn.record_event(JournalEvent::HelpRequested { by, text: text.clone() });
+            context.record_event(JournalEvent::HelpRequested { by, text: text.clone() });
             Ok(())
         }
         RequestKind::Note { text, .. } => {
-            turn.record_event(JournalEvent::Remark { by, text: text.clone() });
+            context.record_event(JournalEvent::Remark { by, text: text.clone() });
             Ok(())
         }
-        RequestKind::Retire { reason, .. } => match turn.case.phase {
+        RequestKind::Retire { reason, .. } => match context.case.phase {
             Phase::HandedOver { .. } | Phase::Stranded { .. } | Phase::Proving { .. } | Phase::GivingBack { .. } => {
-                let node = &turn.case.node;
+                let node = &context.case.node;
                 // HA would move guests back to an online node as soon as its maintenance mode ends.
-                if turn.view.cluster().map_err(|wait| wait.to_string())?.is_online(node) {
+                if context.view.cluster().map_err(|wait| wait.to_string())?.is_online(node) {
                     return Err(format!("{node} is online; switch it off, or pitlane done {id}"));
                 }
-                ensure_no_technician(&turn.case)?;
+                ensure_no_technician(&context.case)?;
                 let why = CaseEnding::Retired { by, reason: reason.clone() };
-                turn.record_event(JournalEvent::ReturnBegins { why: why.clone() });
-                turn.case.phase = turn.giving_back_phase(why, None);
+                context.record_event(JournalEvent::ReturnBegins { why: why.clone() });
+                context.case.phase = context.giving_back_phase(why, None);
                 Ok(())
             }
-            _ => Err(format!("case {id} is {}; only a node that is out can be retired", turn.case.phase.name())),
+            _ => Err(format!("case {id} is {}; only a node that is out can be retired", context.case.phase.name())),
         },
         RequestKind::Accept { part, reason, .. } if part.eq_ignore_ascii_case("led") => {
-            let giving_back = matches!(turn.case.phase, Phase::GivingBack { .. });
-            if giving_back && abandon_locate_leds(turn, &format!("{by} says: {reason}")) {
+            let giving_back = matches!(context.case.phase, Phase::GivingBack { .. });
+            if giving_back && abandon_locate_leds(context, &format!("{by} says: {reason}")) {
                 return Ok(());
             }
             Err(format!("case {id} waits for no LED; pitlane show {id} tells what it waits for"))
         }
         RequestKind::Accept { part, reason, .. } => {
-            super::inventory::accept_difference(turn, part, AcceptedDifference { by, at, reason: reason.clone() })
+            super::inventory::accept_difference(context, part, AcceptedDifference { by, at, reason: reason.clone() })
         }
-        RequestKind::Heal { .. } => match (&turn.case.owed.noout, &turn.case.phase) {
-            (Some((host, _)), phase) if is_node_out_of_service(phase, turn.view, &turn.case) => {
+        RequestKind::Heal { .. } => match (&context.case.owed.noout, &context.case.phase) {
+            (Some((host, _)), phase) if is_node_out_of_service(phase, context.view, &context.case) => {
                 let host = host.clone();
-                turn.case.heal = true;
-                turn.record_event(JournalEvent::HealingAllowed { by, host });
+                context.case.heal = true;
+                context.record_event(JournalEvent::HealingAllowed { by, host });
                 Ok(())
             }
             (Some(_), phase) => {
@@ -270,9 +279,11 @@ fn apply_to_case(request: &OperatorRequest, turn: &mut CaseContext, out: &mut Tu
             }
             (None, _) => Err(format!("case {id} holds no noout; Ceph is free to heal")),
         },
-        RequestKind::Vendor { entry, .. } => recovery::vendor::update_vendor_entry(turn, by, entry, out),
-        RequestKind::Retry { guest, .. } => retry::retry_failed_guests(turn, by, *guest),
-        RequestKind::Proceed { reason, emergency, .. } => dates::proceed_without_waiting(turn, by, reason, *emergency),
+        RequestKind::Vendor { entry, .. } => recovery::vendor::update_vendor_entry(context, by, entry, decision),
+        RequestKind::Retry { guest, .. } => retry::retry_failed_guests(context, by, *guest),
+        RequestKind::Proceed { reason, emergency, .. } => {
+            dates::proceed_without_waiting(context, by, reason, *emergency)
+        }
         RequestKind::Drain { .. }
         | RequestKind::Schedule { .. }
         | RequestKind::Pause { .. }
@@ -317,60 +328,61 @@ fn ensure_no_technician(case: &Case) -> Result<(), String> {
 
 /// Removes the faults that joined the case later and are not confirmed yet, because the abort does not cover them. Each
 /// gets its own case when this one is closed.
-fn detach_unconfirmed_faults(turn: &mut CaseContext) -> Result<(), Wait> {
-    if matches!(turn.case.phase, Phase::Confirming { .. }) {
+fn detach_unconfirmed_faults(context: &mut CaseContext) -> Result<(), Wait> {
+    if matches!(context.case.phase, Phase::Confirming { .. }) {
         return Ok(());
     }
     let mut undecided = Vec::new();
-    for fault in turn.view.all_faults()?.iter().filter(|fault| turn.case.faults.contains(&fault.key)) {
-        let joined = fault.episodes.iter().all(|episode| episode.received_at > turn.case.opened_at);
-        let policy = turn.view.rules.find_policy(&fault.policy);
-        if joined && policy.is_some_and(|policy| fault_confirmation(fault, policy, turn.view.now).is_none()) {
+    for fault in context.view.all_faults()?.iter().filter(|fault| context.case.faults.contains(&fault.key)) {
+        let joined = fault.episodes.iter().all(|episode| episode.received_at > context.case.opened_at);
+        let policy = context.view.rules.find_policy(&fault.policy);
+        if joined && policy.is_some_and(|policy| fault_confirmation(fault, policy, context.view.now).is_none()) {
             undecided.push(fault.key.clone());
         }
     }
-    turn.case.faults.retain(|key| !undecided.contains(key));
+    context.case.faults.retain(|key| !undecided.contains(key));
     Ok(())
 }
 
-pub(super) fn abort_case(turn: &mut CaseContext, cancel: CaseCancellation) -> Result<(), String> {
-    let id = turn.case.id;
+pub(super) fn abort_case(context: &mut CaseContext, cancellation: CaseCancellation) -> Result<(), String> {
+    let id = context.case.id;
     // If the alarms cannot be observed, the case keeps all its faults.
-    let _ = detach_unconfirmed_faults(turn);
+    let _ = detach_unconfirmed_faults(context);
     // The abort cancels only the scheduled work or the round's work. The faults get a case of their own.
-    let is_planned_work = match turn.case.worker() {
-        Worker::Technician => turn.case.schedule.pending_date().is_some(),
+    let is_planned_work = match context.case.worker() {
+        Worker::Technician => context.case.schedule.pending_date().is_some(),
         Worker::Helper(_) => true,
     };
     if is_planned_work {
-        turn.case.faults.clear();
+        context.case.faults.clear();
     }
-    let ending = CaseEnding::Aborted { by: cancel.by.clone(), reason: cancel.reason.clone() };
-    let (order_is_out, by_helper) = (turn.case.owed.work_order.is_some(), turn.case.active_helper_work().is_some());
-    match &mut turn.case.phase {
+    let ending = CaseEnding::Aborted { by: cancellation.by.clone(), reason: cancellation.reason.clone() };
+    let (order_is_out, by_helper) =
+        (context.case.owed.work_order.is_some(), context.case.active_helper_work().is_some());
+    match &mut context.case.phase {
         Phase::Confirming { .. } | Phase::Preparing { .. } | Phase::Draining { .. } if order_is_out => {
-            let (by, reason) = (cancel.by.clone(), cancel.reason.clone());
-            turn.record_event(JournalEvent::CalledOffHalfway { by, reason });
-            turn.case.in_place = None;
-            turn.case.phase = turn.handed_over_phase(Handover::Halfway, Some(cancel));
+            let (by, reason) = (cancellation.by.clone(), cancellation.reason.clone());
+            context.record_event(JournalEvent::CalledOffHalfway { by, reason });
+            context.case.in_place = None;
+            context.case.phase = context.handed_over_phase(Handover::Halfway, Some(cancellation));
             Ok(())
         }
         Phase::Confirming { .. } | Phase::Preparing { .. } | Phase::Draining { .. } => {
-            turn.record_event(JournalEvent::ReturnBegins { why: ending.clone() });
-            turn.case.phase = turn.giving_back_phase(ending, None);
+            context.record_event(JournalEvent::ReturnBegins { why: ending.clone() });
+            context.case.phase = context.giving_back_phase(ending, None);
             Ok(())
         }
         Phase::Proving { handover, cancelled, .. } if !handover.is_node_in_service() => {
-            *cancelled = Some(cancel.clone());
-            let CaseCancellation { by, reason, .. } = cancel;
-            turn.record_event(JournalEvent::CalledOffProving { by, reason });
+            *cancelled = Some(cancellation.clone());
+            let CaseCancellation { by, reason, .. } = cancellation;
+            context.record_event(JournalEvent::CalledOffProving { by, reason });
             Ok(())
         }
         Phase::HandedOver { handover, cancelled, .. } | Phase::Proving { handover, cancelled, .. } => {
-            *cancelled = Some(cancel.clone());
-            let CaseCancellation { by, reason, .. } = cancel;
+            *cancelled = Some(cancellation.clone());
+            let CaseCancellation { by, reason, .. } = cancellation;
             let in_place = matches!(handover, Handover::InPlace { .. });
-            turn.record_event(match in_place {
+            context.record_event(match in_place {
                 true => JournalEvent::CalledOffInPlace { by, reason },
                 false if by_helper => JournalEvent::WorkCalledOff { by, reason },
                 false => JournalEvent::Cancelled { by, reason },

@@ -12,27 +12,28 @@ use pitlane_model::rules::{NPlusOne, Policy};
 use pitlane_model::wait::Wait;
 
 use super::migratability::{Migratability, guest_migratability};
-use super::planner_input::{GuestPlacement, target_rooms};
+use super::planner_input::{GuestPlacement, free_capacity_of_targets};
 use super::view::DecisionView;
 
 /// Limits on the residents whose details are read, per node and in total, because each costs several API calls.
 const MAX_READS_PER_NODE: usize = 8;
 const MAX_READS: usize = 32;
 
-/// Returns the residents whose details are known and that can be migrated live.
+/// The guests on other nodes that may be moved to make room: their details are known and they can be migrated live.
 ///
 /// # Errors
 /// A required fact cannot be observed.
 pub(crate) fn movable_residents(
-    leaving: &NodeName,
+    leaving_node: &NodeName,
     policy: &Policy,
-    agreed: bool,
+    is_reviewed_by_person: bool,
     view: &DecisionView,
 ) -> Result<BTreeMap<GuestId, MoveMethod>, Wait> {
     let mut all = BTreeMap::new();
-    for (id, guest) in candidate_residents(leaving, view)? {
+    for (id, guest) in candidate_residents(leaving_node, view)? {
         if view.guest_detail(id).is_ok()
-            && guest_migratability(id, guest, policy, agreed, view)? == Migratability::Move(MoveMethod::Live)
+            && guest_migratability(id, guest, policy, is_reviewed_by_person, view)?
+                == Migratability::Move(MoveMethod::Live)
         {
             all.insert(id, MoveMethod::Live);
         }
@@ -40,14 +41,14 @@ pub(crate) fn movable_residents(
     Ok(all)
 }
 
-/// Returns the residents whose details should be read because a guest would be left behind. On each available node,
-/// those are the largest ones that are no larger than the guest that needs room. The set is empty if they are all
-/// known, or no guest is left behind.
+/// The guests on other nodes whose details should be read, because moving them might make room for a guest without a
+/// target. On each available node, these are the largest guests that are no larger than that guest. Those that were
+/// already read are left out.
 ///
 /// # Errors
 /// A required fact cannot be observed.
 pub(crate) fn residents_to_read(
-    leaving: &NodeName,
+    leaving_node: &NodeName,
     placement: &GuestPlacement,
     view: &DecisionView,
 ) -> Result<BTreeSet<GuestId>, Wait> {
@@ -57,7 +58,7 @@ pub(crate) fn residents_to_read(
     let wanting = placement.left.keys().chain(lost).filter_map(|id| cluster.guests.get(id));
     let Some(most) = wanting.map(|guest| guest.memory).max() else { return Ok(BTreeSet::new()) };
     let mut by_node: BTreeMap<&NodeName, Vec<(u64, GuestId)>> = BTreeMap::new();
-    for (id, guest) in candidate_residents(leaving, view)?.into_iter().filter(|(_, guest)| guest.memory <= most) {
+    for (id, guest) in candidate_residents(leaving_node, view)?.into_iter().filter(|(_, guest)| guest.memory <= most) {
         by_node.entry(&guest.node).or_default().push((guest.memory, id));
     }
     let mut chosen = Vec::new();
@@ -72,13 +73,16 @@ pub(crate) fn residents_to_read(
 
 /// Returns the running VMs on available nodes that are free to move: not managed by HA, not owed a return, and not
 /// locked.
-fn candidate_residents<'a>(leaving: &NodeName, view: &'a DecisionView) -> Result<BTreeMap<GuestId, &'a Guest>, Wait> {
-    let (open, _) = target_rooms(leaving, view)?;
+fn candidate_residents<'a>(
+    leaving_node: &NodeName,
+    view: &'a DecisionView,
+) -> Result<BTreeMap<GuestId, &'a Guest>, Wait> {
+    let (open, _) = free_capacity_of_targets(leaving_node, view)?;
     // A guest that this same case chose to make room, and that has not left yet, is still a candidate.
     let owed = |id: &GuestId| {
         view.state.cases.iter().any(|case| {
             let debt = case.owed.guests.get(id);
-            debt.is_some_and(|debt| &case.node != leaving || debt.at != GuestLocation::OnNode)
+            debt.is_some_and(|debt| &case.node != leaving_node || debt.at != GuestLocation::OnNode)
         })
     };
     let fit = |guest: &Guest| {

@@ -7,7 +7,7 @@
 
 pub(crate) mod ambiguous_hosts;
 mod exporters;
-pub mod unknown_domain;
+pub(crate) mod unknown_domain;
 
 use std::collections::BTreeMap;
 
@@ -66,14 +66,15 @@ pub fn explain_resolution(
     (tried, node)
 }
 
-/// If `tried` is given, the attempts are recorded in it. Turns pass `None`, because they resolve every alert each time.
+/// Finds the member that the labels name, and records each try in `attempts` if it is given. Turns pass `None`, because
+/// they resolve every alert each time.
 fn search_node(
     labels: &Labels,
     rules: &Rules,
     cluster: ResolverCluster,
-    tried: Option<&mut Vec<ResolveStep>>,
+    attempts: Option<&mut Vec<ResolveStep>>,
 ) -> Result<NodeName, UnmappedReason> {
-    let mut search = NodeSearch { cluster, tried, found: None, in_unknown_domain: None, misfit: None };
+    let mut search = NodeSearch { cluster, tried: attempts, found: None, in_unknown_domain: None, misfit: None };
     search.check_cluster_label(labels, &rules.mapping.site);
     if let Some(check) = exporters::ceph_health_check(labels) {
         search.record_miss("label", || format!("label name is {check}, a health check of the whole Ceph cluster"));
@@ -85,7 +86,7 @@ fn search_node(
     if let Some((label, value)) = non_member.filter(|_| search.found.is_none()) {
         search.misfit.get_or_insert(UnmappedReason::NotAMember { label, value });
     }
-    search.match_instance(labels, &rules.mapping.site);
+    search.match_instance_label(labels, &rules.mapping.site);
     search.match_ceph_daemon(labels, rules.ceph);
     // A name in an unknown domain counts only if another method finds the same member.
     if let Some((node, label, value)) = search.in_unknown_domain.take()
@@ -102,44 +103,51 @@ fn search_node(
 
 struct NodeSearch<'a> {
     cluster: ResolverCluster<'a>,
-    /// `None` if no explanation is wanted.
+    /// The attempts so far; `None` if no explanation is wanted.
     tried: Option<&'a mut Vec<ResolveStep>>,
     found: Option<(NodeName, String)>,
-    /// The member, label and value, if a label has a member's name in a domain that is not known as ours.
+    /// The member, label and value, if a label has a member's name in a domain that is not configured for this cluster.
     in_unknown_domain: Option<(NodeName, String, String)>,
     misfit: Option<UnmappedReason>,
 }
 
 impl NodeSearch<'_> {
-    /// The first method that finds a member wins; a later one that finds another member is a conflict.
-    fn record_match(&mut self, step: &'static str, node: NodeName, by: String, text: impl FnOnce() -> String) {
-        let named_by = self.tried.is_some().then(|| by.clone());
+    /// Records that a method found a member. The first such member wins; a later method that finds another is a
+    /// conflict.
+    fn record_match(
+        &mut self,
+        method: &'static str,
+        node: NodeName,
+        evidence: String,
+        explanation: impl FnOnce() -> String,
+    ) {
+        let named_by = self.tried.is_some().then(|| evidence.clone());
         match &self.found {
-            None => self.found = Some((node.clone(), by)),
+            None => self.found = Some((node.clone(), evidence)),
             Some((first, first_by)) if *first != node => {
                 self.misfit.get_or_insert(UnmappedReason::Conflict {
                     first: first.clone(),
                     first_by: first_by.clone(),
                     second: node.clone(),
-                    second_by: by,
+                    second_by: evidence,
                 });
             }
             Some(_) => {}
         }
         if let Some(tried) = &mut self.tried {
-            tried.push(ResolveStep { step, node: Some(node), by: named_by, text: text() });
+            tried.push(ResolveStep { step: method, node: Some(node), by: named_by, text: explanation() });
         }
     }
 
-    fn record_miss(&mut self, step: &'static str, text: impl FnOnce() -> String) {
+    fn record_miss(&mut self, method: &'static str, explanation: impl FnOnce() -> String) {
         if let Some(tried) = &mut self.tried {
-            tried.push(ResolveStep { step, node: None, by: None, text: text() });
+            tried.push(ResolveStep { step: method, node: None, by: None, text: explanation() });
         }
     }
 
-    /// An alert from another cluster refers to none of our nodes, whatever its other labels say.
+    /// Rejects an alert whose cluster label names another cluster, whatever its other labels say.
     fn check_cluster_label(&mut self, labels: &Labels, site: &AlertSite) {
-        if let Some(named) = site.other_cluster(labels) {
+        if let Some(named) = site.foreign_cluster_name(labels) {
             self.record_miss("cluster", || format!("label {CLUSTER_LABEL} is {named}, which is not this cluster"));
             self.misfit = Some(UnmappedReason::OtherSite { label: CLUSTER_LABEL.to_owned(), value: named.to_owned() });
         }
@@ -221,7 +229,7 @@ impl NodeSearch<'_> {
         }
     }
 
-    fn match_instance(&mut self, labels: &Labels, site: &AlertSite) {
+    fn match_instance_label(&mut self, labels: &Labels, site: &AlertSite) {
         let Some(instance) = labels.get("instance").filter(|instance| !instance.is_empty()) else { return };
         if exporters::is_from_cluster_exporter(labels) {
             return self.record_miss("address", || format!("instance {instance} only tells of the others"));
@@ -300,7 +308,7 @@ mod tests {
 
     use super::*;
 
-    fn two_members() -> ClusterSnapshot {
+    fn cluster_with_two_members() -> ClusterSnapshot {
         let row = |address: &str| NodeStatus {
             online: true,
             address: Some(address.to_owned()),
@@ -385,7 +393,7 @@ mod tests {
             let got = resolve_node(
                 &labels_from_pairs(&given),
                 &rules,
-                ResolverCluster { members: &two_members(), ceph: Some(&ceph_with_one_osd()) },
+                ResolverCluster { members: &cluster_with_two_members(), ceph: Some(&ceph_with_one_osd()) },
             );
             assert_eq!(got, expected.map(NodeName::from), "{given:?}");
         }
@@ -394,7 +402,7 @@ mod tests {
     #[test]
     fn labels_that_name_different_nodes_are_a_conflict() {
         let given = labels_from_pairs(&[("node", "pve1"), ("instance", "10.0.0.2:9100")]);
-        let (members, ceph) = (two_members(), ceph_with_one_osd());
+        let (members, ceph) = (cluster_with_two_members(), ceph_with_one_osd());
         let cluster = ResolverCluster { members: &members, ceph: Some(&ceph) };
         let (tried, node) = explain_resolution(&given, &rules_with_mapping(NodeMapping::default()), cluster);
         assert!(matches!(node, Err(UnmappedReason::Conflict { .. })));
@@ -408,7 +416,7 @@ mod tests {
 
     #[test]
     fn a_node_of_the_same_name_at_another_site_is_not_matched() {
-        let (members, ceph) = (two_members(), ceph_with_one_osd());
+        let (members, ceph) = (cluster_with_two_members(), ceph_with_one_osd());
         let cluster = ResolverCluster { members: &members, ceph: Some(&ceph) };
         let mut mapping = NodeMapping::default();
         mapping.site.clusters.insert("berlin".to_owned());
@@ -432,7 +440,7 @@ mod tests {
 
     #[test]
     fn a_name_that_fits_two_members_is_ambiguous() {
-        let mut members = two_members();
+        let mut members = cluster_with_two_members();
         let row = members.nodes.values().next().cloned().expect("a member");
         members.nodes.insert("PVE1".into(), row);
         let cluster = ResolverCluster { members: &members, ceph: None };
@@ -443,7 +451,7 @@ mod tests {
 
     #[test]
     fn a_daemon_is_unresolved_rather_than_foreign_while_ceph_is_unobserved() {
-        let members = two_members();
+        let members = cluster_with_two_members();
         let cluster = ResolverCluster { members: &members, ceph: None };
         let daemon = labels_from_pairs(&[("ceph_daemon", "osd.4")]);
         let got = resolve_node(&daemon, &rules_with_mapping(NodeMapping::default()), cluster);

@@ -36,16 +36,18 @@ pub(crate) fn time_until_date(case: &Case, now: Time) -> Duration {
 ///
 /// # Errors
 /// The date was missed.
-pub(crate) fn check_date_not_missed(turn: &mut CaseContext) -> Result<(), Wait> {
-    escalate_new_faults(turn);
-    match turn.case.schedule.pending_date() {
-        Some(date) if is_date_missed(date, &turn.case, turn.view) => {
-            Err(Wait::DateMissed { node: turn.case.node.clone(), begins: date.begins })
+pub(crate) fn check_date_not_missed(context: &mut CaseContext) -> Result<(), Wait> {
+    escalate_new_faults(context);
+    match context.case.schedule.pending_date() {
+        Some(date) if is_date_missed(date, &context.case, context.view) => {
+            Err(Wait::DateMissed { node: context.case.node.clone(), begins: date.begins })
         }
         _ => Ok(()),
     }
 }
 
+/// Checks that the scheduled date of the case, if it has one, has come.
+///
 /// # Errors
 /// The case's date has not come yet, or the clock cannot be trusted.
 pub(crate) fn ensure_date_reached(case: &Case, view: &DecisionView) -> Result<(), Wait> {
@@ -64,22 +66,22 @@ pub(crate) fn ensure_date_reached(case: &Case, view: &DecisionView) -> Result<()
 pub(crate) fn tolerate_early_refusal(
     refusal: Wait,
     planned: &Result<PlanWithProblems, Wait>,
-    turn: &CaseContext,
+    context: &CaseContext,
 ) -> Result<(), Wait> {
-    let left = time_until_date(&turn.case, turn.view.now);
+    let left = time_until_date(&context.case, context.view.now);
     let whole = planned.as_ref().is_ok_and(|planned| planned.stuck.is_empty() && planned.unplaced.is_empty());
-    match turn.case.schedule.approved {
+    match context.case.schedule.approved {
         _ if left.is_zero() || refusal.needs_detailed_read() => Err(refusal),
         None if whole => Ok(()),
-        Some(_) if left > VERDICT_LEAD_TIME => ensure_date_reached(&turn.case, turn.view),
+        Some(_) if left > VERDICT_LEAD_TIME => ensure_date_reached(&context.case, context.view),
         _ => Err(refusal),
     }
 }
 
 /// Applies the approval of an earlier plan to this plan, if it covers this plan's effects.
-pub(crate) fn carry_over_approval(turn: &mut CaseContext, plan: &Plan) {
-    let Some(given) = covering_approval(&turn.case, plan, turn.view).cloned() else { return };
-    if let Phase::Preparing { approval, shown, .. } = &mut turn.case.phase {
+pub(crate) fn carry_over_approval(context: &mut CaseContext, plan: &Plan) {
+    let Some(given) = covering_approval(&context.case, plan, context.view).cloned() else { return };
+    if let Phase::Preparing { approval, shown, .. } = &mut context.case.phase {
         *shown = Some(plan.approval_hash());
         if approval.as_ref().is_none_or(|newer| newer.hash != plan.approval_hash()) {
             *approval = Some(PlanApproval { hash: plan.approval_hash(), ..given });
@@ -88,33 +90,33 @@ pub(crate) fn carry_over_approval(turn: &mut CaseContext, plan: &Plan) {
 }
 
 /// Stores which effects this approval covers. If the harm to guests has grown, the operator's waivers are dropped.
-pub(crate) fn store_approved_effects(turn: &mut CaseContext, plan: &Plan, approval: Option<&PlanApproval>) {
-    let schedule = &turn.case.schedule;
-    let needed = schedule.pending_date().is_some() && covering_approval(&turn.case, plan, turn.view).is_none();
+pub(crate) fn store_approved_effects(context: &mut CaseContext, plan: &Plan, approval: Option<&PlanApproval>) {
+    let schedule = &context.case.schedule;
+    let needed = schedule.pending_date().is_some() && covering_approval(&context.case, plan, context.view).is_none();
     let Some(approval) = approval.filter(|_| needed).cloned() else { return };
-    let harm = harm_by_guest(plan, turn.view);
+    let harm = harm_by_guest(plan, context.view);
     if schedule.approved.as_ref().is_none_or(|before| exceeds_approved_harm(&harm, &before.harm)) {
-        turn.case.schedule.waived_guests.clear();
+        context.case.schedule.waived_guests.clear();
     }
     let warnings = plan.warnings.iter().map(|wait| wait.name().to_owned()).collect();
-    turn.case.schedule.approved = Some(ApprovedEffect { approval, harm, warnings });
+    context.case.schedule.approved = Some(ApprovedEffect { approval, harm, warnings });
 }
 
 /// Records that the drain begins with this plan.
-pub(crate) fn record_drain_start(turn: &mut CaseContext, plan: &Plan) {
-    if let Some(ApprovedEffect { approval, .. }) = turn.case.schedule.approved.take()
+pub(crate) fn record_drain_start(context: &mut CaseContext, plan: &Plan) {
+    if let Some(ApprovedEffect { approval, .. }) = context.case.schedule.approved.take()
         && approval.hash != plan.approval_hash()
     {
-        turn.record_event(JournalEvent::ApprovalCarried {
+        context.record_event(JournalEvent::ApprovalCarried {
             by: approval.by,
             from: approval.hash,
             to: plan.approval_hash(),
         });
     }
-    let schedule = &mut turn.case.schedule;
-    if plan.in_place.is_empty() && (!schedule.is_empty() || turn.view.rules.public) {
-        schedule.begun_at.get_or_insert(turn.view.now);
-        schedule.harm_begun.extend(harm_by_guest(plan, turn.view));
+    let schedule = &mut context.case.schedule;
+    if plan.in_place.is_empty() && (!schedule.is_empty() || context.view.rules.public) {
+        schedule.begun_at.get_or_insert(context.view.now);
+        schedule.harm_begun.extend(harm_by_guest(plan, context.view));
     }
 }
 
@@ -142,10 +144,11 @@ fn exceeds_approved_harm(harm: &BTreeMap<GuestId, GuestHarm>, approved: &BTreeMa
     harm.iter().any(|(id, harm)| approved.get(id) < Some(harm))
 }
 
-/// A node has only one case, so a new fault would have to wait for the date or for customers. If the fault's policy
-/// drains automatically, the work becomes an emergency; otherwise an operator is alerted and decides.
-fn escalate_new_faults(turn: &mut CaseContext) {
-    let (view, case) = (turn.view, &turn.case);
+/// Handles faults that arise while the case waits for its date or for customers. A node has only one case, so such a
+/// fault would have to wait too. If its policy drains automatically, the work becomes an emergency; otherwise an
+/// operator is alerted and decides.
+fn escalate_new_faults(context: &mut CaseContext) {
+    let (view, case) = (context.view, &context.case);
     let held_back = case.schedule.pending_date().is_some() || matches!(case.wait, Some(Wait::WorkNotAnnounced { .. }));
     if !held_back || matches!(case.origin, CaseOrigin::Alarm { .. }) {
         return;
@@ -154,25 +157,27 @@ fn escalate_new_faults(turn: &mut CaseContext) {
         let Ok(fault) = view.find_fault(&key) else { continue };
         let Some(policy) = fault.and_then(|fault| confirming_policy(fault, view)) else {
             // If the fault returns, it counts as new.
-            turn.case.schedule.known_faults.remove(&key);
+            context.case.schedule.known_faults.remove(&key);
             continue;
         };
         // An alert storm sends its own notice and drains no node.
         let in_a_storm = view.storms.iter().any(|storm| storm.faults.contains(&key));
-        if in_a_storm || !turn.case.schedule.known_faults.insert(key.clone()) {
+        if in_a_storm || !context.case.schedule.known_faults.insert(key.clone()) {
             continue;
         }
         let emergency = policy.respond.action == FaultResponse::Drain
             && view.rules.effective_mode(policy) == AutomationMode::Act
-            && fault.is_some_and(|fault| super::resolve::unknown_domain::is_confirmed_by_own_alerts(fault, view));
+            && fault
+                .is_some_and(|fault| super::resolve::unknown_domain::is_confirmed_without_unknown_domains(fault, view));
         if emergency {
             // The case becomes the alarm's: the checks for alarms apply, and the alarm's policy decides what may happen
             // to guests.
-            (turn.case.origin, turn.case.policy) = (CaseOrigin::Alarm { fault: key.clone() }, policy.name.clone());
-            (turn.case.schedule.date, turn.case.schedule.approved, turn.case.work) = (None, None, None);
-            turn.case.phase = Phase::new_preparing(view.now);
+            (context.case.origin, context.case.policy) =
+                (CaseOrigin::Alarm { fault: key.clone() }, policy.name.clone());
+            (context.case.schedule.date, context.case.schedule.approved, context.case.work) = (None, None, None);
+            context.case.phase = Phase::new_preparing(view.now);
         }
-        turn.record_event(JournalEvent::FaultBeforeTheDate { fault: key, emergency });
+        context.record_event(JournalEvent::FaultBeforeTheDate { fault: key, emergency });
     }
 }
 

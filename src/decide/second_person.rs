@@ -17,54 +17,54 @@ use super::turn::CaseContext;
 ///
 /// # Errors
 /// The approval is for another plan, there is no plan, or a different person must approve.
-pub(super) fn approve_plan(turn: &mut CaseContext, given: PlanApproval) -> Result<(), String> {
-    let id = turn.case.id;
-    let Phase::Preparing { approval, shown, .. } = &turn.case.phase else {
-        return Err(format!("case {id} is {}; there is nothing to approve", turn.case.phase.name()));
+pub(super) fn approve_plan(context: &mut CaseContext, new_approval: PlanApproval) -> Result<(), String> {
+    let id = context.case.id;
+    let Phase::Preparing { approval, shown, .. } = &context.case.phase else {
+        return Err(format!("case {id} is {}; there is nothing to approve", context.case.phase.name()));
     };
     let Some(shown) = shown else {
         return Err(format!("case {id} has no plan to approve yet; pitlane show {id} says why"));
     };
-    shown.check_prefix(&given.hash.0).map_err(|why| format!("case {id}: {why}"))?;
+    shown.check_prefix(&new_approval.hash.0).map_err(|why| format!("case {id}: {why}"))?;
     let hash = shown.clone();
-    let first = approval.clone().or_else(|| advance_approval(&turn.case, given.at, &hash));
-    let wants_two = turn.view.case_policy(&turn.case).is_ok_and(|policy| policy.respond.second_person);
+    let first = approval.clone().or_else(|| approval_given_in_advance(&context.case, new_approval.at, &hash));
+    let wants_two = context.view.case_policy(&context.case).is_ok_and(|policy| policy.respond.second_person);
     let (now, entry) = match first.filter(|first| wants_two && first.hash == hash) {
         None => {
-            let entry = JournalEvent::Approved { by: given.by.clone(), hash: hash.clone() };
-            (PlanApproval { hash, ..given }, entry)
+            let entry = JournalEvent::Approved { by: new_approval.by.clone(), hash: hash.clone() };
+            (PlanApproval { hash, ..new_approval }, entry)
         }
         Some(PlanApproval { second: Some(second), by, .. }) => {
             return Err(format!("case {id}: {by} and {second} have approved that plan already"));
         }
         Some(first) => {
-            let besides = excluded_approvers(&turn.case, &first);
-            if besides.iter().any(|person| is_same_person(person, &given.by)) {
+            let besides = excluded_approvers(&context.case, &first);
+            if besides.iter().any(|person| is_same_person(person, &new_approval.by)) {
                 return Err(format!(
                     "case {id}: a second person has to approve, and {} asked for it or approved first",
-                    given.by
+                    new_approval.by
                 ));
             }
-            let entry = JournalEvent::SecondApproval { by: given.by.clone(), first: first.by.clone(), hash };
-            (PlanApproval { second: Some(given.by), ..first }, entry)
+            let entry = JournalEvent::SecondApproval { by: new_approval.by.clone(), first: first.by.clone(), hash };
+            (PlanApproval { second: Some(new_approval.by), ..first }, entry)
         }
     };
-    if let Phase::Preparing { approval, .. } = &mut turn.case.phase {
+    if let Phase::Preparing { approval, .. } = &mut context.case.phase {
         *approval = Some(now);
     }
-    turn.record_event(entry);
+    context.record_event(entry);
     Ok(())
 }
 
 /// Returns the approval implied by a request with `--yes`. For scheduled work, that covers only the first plan.
-pub(super) fn advance_approval(
+pub(super) fn approval_given_in_advance(
     case: &Case,
-    at: pitlane_model::time::Time,
+    approved_at: pitlane_model::time::Time,
     hash: &pitlane_model::ids::PlanHash,
 ) -> Option<PlanApproval> {
     match &case.origin {
         CaseOrigin::Person { by, yes: true, .. } if case.schedule.approved.is_none() => {
-            Some(PlanApproval { by: by.clone(), at, hash: hash.clone(), second: None })
+            Some(PlanApproval { by: by.clone(), at: approved_at, hash: hash.clone(), second: None })
         }
         _ => None,
     }
@@ -88,8 +88,8 @@ pub(super) fn ensure_fully_approved(
 }
 
 /// Returns the people who may not give the second approval.
-fn excluded_approvers(case: &Case, first: &PlanApproval) -> BTreeSet<Person> {
-    let mut all = BTreeSet::from([first.by.clone()]);
+fn excluded_approvers(case: &Case, first_approval: &PlanApproval) -> BTreeSet<Person> {
+    let mut all = BTreeSet::from([first_approval.by.clone()]);
     if let CaseOrigin::Person { by, .. } = &case.origin {
         all.insert(by.clone());
     }

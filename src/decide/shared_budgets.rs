@@ -21,14 +21,14 @@ use super::view::DecisionView;
 /// The slots cannot be read.
 pub(super) fn exhausted_budgets(
     node: &NodeName,
-    out_here: &BTreeSet<NodeName>,
+    local_nodes_out: &BTreeSet<NodeName>,
     view: &DecisionView,
 ) -> Result<Vec<Wait>, Wait> {
     let Some(shared) = &view.rules.shared else { return Ok(Vec::new()) };
     let slots = view.require_fresh(ReadingSource::Places, &view.seen.places)?;
     let mut full = Vec::new();
     for budget in shared.budgets.iter().filter(|budget| budget.includes_node(node)) {
-        let out = other_nodes_in_budget(node, &shared.cluster, budget, slots, out_here);
+        let out = other_nodes_in_budget(node, &shared.cluster, budget, slots, local_nodes_out);
         if u32::try_from(out.len()).unwrap_or(u32::MAX) >= budget.nodes_out_max {
             let (budget, max) = (budget.name.clone(), budget.nodes_out_max);
             full.push(Wait::SharedBudgetSpent { budget, out: out.into_iter().collect(), max });
@@ -37,18 +37,18 @@ pub(super) fn exhausted_budgets(
     Ok(full)
 }
 
-/// Returns the other nodes that count against the budget, each with its cluster: those that hold a slot, and our own
-/// that are out and hold none yet.
+/// The other nodes that count against the budget, each with its cluster. These are the nodes that hold a slot, and this
+/// cluster's nodes that are out of service and hold none yet.
 fn other_nodes_in_budget(
     node: &NodeName,
     cluster: &ClusterName,
     budget: &SharedBudget,
     slots: &[BudgetSlot],
-    out_here: &BTreeSet<NodeName>,
+    local_nodes_out: &BTreeSet<NodeName>,
 ) -> BTreeSet<(ClusterName, NodeName)> {
     let taken = slots.iter().filter(|place| place.budget == budget.name);
     let taken = taken.map(|place| (place.cluster.clone(), place.node.clone()));
-    let here = out_here.iter().filter(|node| budget.includes_node(node));
+    let here = local_nodes_out.iter().filter(|node| budget.includes_node(node));
     let here = here.map(|node| (cluster.clone(), node.clone()));
     let ours = (cluster.clone(), node.clone());
     taken.chain(here).filter(|one| *one != ours).collect()

@@ -23,25 +23,25 @@ const ESTIMATE_MARGIN: Duration = Duration::from_secs(10 * 60);
 /// The case's public record with any new update added; `None` if nothing is public yet. `plan` is the approved plan, if
 /// this turn has one.
 pub(crate) fn updated_maintenance(
-    before: Option<&PublicMaintenance>,
+    previous_record: Option<&PublicMaintenance>,
     plan: Option<&Plan>,
     case: &Case,
     view: &DecisionView,
 ) -> Option<PublicMaintenance> {
     let harm = plan.map(|plan| harm_by_guest(plan, view).into_values().max().unwrap_or_default());
-    let Some(mut maintenance) = before.cloned() else {
-        let latest = MaintenanceUpdate { harm: harm?, ..first_update(case, view) };
+    let Some(mut maintenance) = previous_record.cloned() else {
+        let latest = MaintenanceUpdate { harm: harm?, ..first_maintenance_update(case, view) };
         let public = case.schedule.date.is_some() || case.schedule.has_begun();
         return public.then_some(PublicMaintenance { case: case.id, earlier: Vec::new(), latest });
     };
-    if let Some(update) = next_update(&maintenance, harm, case, view) {
+    if let Some(update) = next_maintenance_update(&maintenance, harm, case, view) {
         maintenance.add_update(update);
     }
     Some(maintenance)
 }
 
 /// The first update: it announces the case's date, or says that the work begins immediately.
-pub(crate) fn first_update(case: &Case, view: &DecisionView) -> MaintenanceUpdate {
+pub(crate) fn first_maintenance_update(case: &Case, view: &DecisionView) -> MaintenanceUpdate {
     let time_box = view.case_policy(case).map_or(UPDATE_INTERVAL, |policy| policy.respond.time_box.0);
     let date = case.schedule.pending_date();
     MaintenanceUpdate {
@@ -58,7 +58,7 @@ pub(crate) fn first_update(case: &Case, view: &DecisionView) -> MaintenanceUpdat
     }
 }
 
-fn next_update(
+fn next_maintenance_update(
     maintenance: &PublicMaintenance,
     harm: Option<GuestHarm>,
     case: &Case,
@@ -67,7 +67,7 @@ fn next_update(
     let last = maintenance.latest;
     let (stage, harm) = (public_stage(case, last.stage, view), harm.unwrap_or(last.harm));
     let same = MaintenanceUpdate { at: view.now, change: MaintenanceChange::Stage, stage, ..last };
-    let fresh = MaintenanceUpdate { harm, stage, ..first_update(case, view) };
+    let fresh = MaintenanceUpdate { harm, stage, ..first_maintenance_update(case, view) };
     let moved = (fresh.begins, fresh.ends, stage) != (last.begins, last.ends, last.stage);
     Some(match stage {
         // Finished work is reopened only if it starts again, as when a fault returns before the case is closed.
@@ -100,7 +100,7 @@ fn next_update(
     })
 }
 
-fn public_stage(case: &Case, last: MaintenanceStage, view: &DecisionView) -> MaintenanceStage {
+fn public_stage(case: &Case, last_stage: MaintenanceStage, view: &DecisionView) -> MaintenanceStage {
     let ends = matches!(case.phase, Phase::GivingBack { .. } | Phase::Closed { .. });
     match (&case.phase, case.schedule.pending_date()) {
         _ if ends && !case.schedule.has_begun() => MaintenanceStage::Cancelled,
@@ -110,11 +110,12 @@ fn public_stage(case: &Case, last: MaintenanceStage, view: &DecisionView) -> Mai
         (Phase::Draining { .. }, _) => MaintenanceStage::Moving,
         (Phase::HandedOver { .. }, _) => MaintenanceStage::Working,
         (Phase::Proving { .. } | Phase::GivingBack { .. }, _) => MaintenanceStage::Checking,
-        _ => last,
+        _ => last_stage,
     }
 }
 
-/// Gives an estimate only if the remaining work depends on no person and the last estimate was not missed.
+/// The new end time to publish for late work. It is a real estimate only if the remaining work depends on no person and
+/// the last estimate was not missed. Otherwise it is the time of the next update.
 fn estimate_new_end(maintenance: &PublicMaintenance, case: &Case, view: &DecisionView) -> (EtaStatus, Time) {
     let home = time_box::compute_time_box(case, view).and_then(|time_box| time_box.home);
     if let Some(home) = home.filter(|_| maintenance.latest.eta != EtaStatus::Late) {

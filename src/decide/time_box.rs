@@ -2,7 +2,7 @@
 //! time, and what happens when that moment passes.
 //!
 //! Passing a limit is reported and, if the policy says so, aborts a drain before the hand-over. A machine is never
-//! taken away from a technician, and nothing happens while the members contradict our clock.
+//! taken away from a technician, and nothing happens while the members contradict pitlane's clock.
 
 use std::time::Duration;
 
@@ -25,20 +25,21 @@ use super::view::DecisionView;
 pub(super) const MAX_SOAK_AFTER_ABORT: Duration = Duration::from_secs(300);
 /// A server needs a few minutes from power-on until it is a member again; one with much memory needs ten.
 const BOOT_TIME: Duration = Duration::from_secs(600);
-/// The time to leave maintenance mode: two ten-second cycles of HA's manager and its workers, and one observation of
-/// ours.
+/// The time to leave maintenance mode: two ten-second cycles of HA's manager and its workers, and one observation by
+/// pitlane.
 const MAINTENANCE_EXIT_TIME: Duration = Duration::from_secs(40);
 /// The time to clear noout: one observation, the command, and the observation that confirms it.
 const NOOUT_CLEAR_TIME: Duration = Duration::from_secs(30);
 /// If our clock differs from the members' by more than this, one of them is wrong and no deadline is enforced.
 const MAX_CLOCK_SKEW_SECS: i64 = 60;
 
-/// Returns `None` if the case has taken nothing from the cluster yet, or its policy is unknown.
+/// The case's deadlines for returning its node to service. `None` if the case has not changed the cluster yet, or its
+/// policy is unknown.
 pub(super) fn compute_time_box(case: &Case, view: &DecisionView) -> Option<TimeBox> {
     let policy = view.case_policy(case).ok()?;
     let since = first_debt_time(case)?;
     let now = view.now;
-    // A round may have a longer soak than the policy's time box allows for.
+    // A round may have a longer soak than the policy's, so the time allowed grows by the difference.
     let usual = Period(policy.respond.time_box.0 + case.soak_period(policy).0.saturating_sub(policy.prove.soak.0));
     // Scheduled work has until its announced end.
     let within = case.schedule.date.map_or(usual, |date| Period::secs(age_at(date.ends, since).as_secs()));
@@ -61,7 +62,7 @@ pub(super) fn compute_time_box(case: &Case, view: &DecisionView) -> Option<TimeB
     let soak = case.soak_period(policy).0;
     let home = fixed + guests;
     // No end is forecast while the case needs a person, because nobody knows when one will come.
-    let stuck = case.wait.as_ref().is_some_and(|wait| !wait.is_self_resolving());
+    let stuck = case.wait.as_ref().is_some_and(|wait| wait.is_open_ended());
     let with_technician = matches!(&case.phase, Phase::HandedOver { .. } | Phase::Stranded { .. });
     let back = match &case.phase {
         Phase::HandedOver { .. } | Phase::Stranded { .. } | Phase::Proving { .. } => {
@@ -113,10 +114,10 @@ fn planned_empty_time(case: &Case, now: Time) -> Option<Time> {
     Some(time_after(at(plan.forecast?.secs), late.unwrap_or_default())).filter(|empty| *empty > now)
 }
 
-/// Refuses a drain that the time box would abort as soon as it began.
+/// Refuses a drain that would be aborted as soon as it began, because the node may not be out of service for that long.
 ///
 /// # Errors
-/// Moving the guests away and back takes longer than the time box.
+/// Moving the guests away and back takes longer than the time allowed.
 pub(super) fn ensure_time_box_fits(case: &Case, plan: &Plan, view: &DecisionView) -> Result<(), Wait> {
     let respond = &view.case_policy(case)?.respond;
     let Some(forecast) = plan.forecast.filter(|_| respond.on_overrun == OnOverrun::BackOut) else {
@@ -148,7 +149,7 @@ enum MoveDirection {
 fn estimate_migration_time(
     view: &DecisionView,
     case: &Case,
-    which: impl Fn(&GuestLocation) -> bool,
+    location_filter: impl Fn(&GuestLocation) -> bool,
     direction: MoveDirection,
 ) -> Duration {
     let Ok(cluster) = view.cluster() else { return Duration::ZERO };
@@ -179,8 +180,13 @@ fn estimate_migration_time(
         };
         Some(Duration::from_millis(millis))
     };
-    let all: Vec<Duration> =
-        case.owed.guests.iter().filter(|(_, debt)| which(&debt.at)).filter_map(|(id, _)| needs(*id)).collect();
+    let all: Vec<Duration> = case
+        .owed
+        .guests
+        .iter()
+        .filter(|(_, debt)| location_filter(&debt.at))
+        .filter_map(|(id, _)| needs(*id))
+        .collect();
     let longest = all.iter().max().copied().unwrap_or_default();
     let sum: Duration = all.iter().sum();
     longest.max(sum / u32::try_from(slots).unwrap_or(1))
@@ -188,67 +194,68 @@ fn estimate_migration_time(
 
 /// Aborts the drain before the hand-over if the policy says so, at the last moment at which everything can still be
 /// restored in time.
-pub(super) fn abort_if_late(turn: &mut CaseContext) {
-    let before = matches!(turn.case.phase, Phase::Draining { .. } | Phase::Preparing { .. } | Phase::Confirming { .. });
+pub(super) fn abort_if_late(context: &mut CaseContext) {
+    let before =
+        matches!(context.case.phase, Phase::Draining { .. } | Phase::Preparing { .. } | Phase::Confirming { .. });
     // Once a work order is out, a technician may be working on the machine.
-    if !before || turn.case.owed.work_order.is_some() || overrun_policy(turn) != Some(OnOverrun::BackOut) {
+    if !before || context.case.owed.work_order.is_some() || overrun_policy(context) != Some(OnOverrun::BackOut) {
         return;
     }
     let Some(time_box) =
-        compute_time_box(&turn.case, turn.view).filter(|time_box| time_box.is_past_safe_abort(turn.view.now))
+        compute_time_box(&context.case, context.view).filter(|time_box| time_box.is_past_safe_abort(context.view.now))
     else {
         return;
     };
     // A node that cannot be observed may be dead, and then no guest can return. Other code detects that.
-    let seen = turn.view.cluster().is_ok_and(|cluster| cluster.is_online(&turn.case.node));
-    if !seen || !is_clock_trusted(turn.view) {
+    let seen = context.view.cluster().is_ok_and(|cluster| cluster.is_online(&context.case.node));
+    if !seen || !is_clock_trusted(context.view) {
         return;
     }
-    report_last_safe_abort(turn, &time_box);
+    report_last_safe_abort(context, &time_box);
     let reason =
         format!("the way back takes {}, and the time box of {} would be overrun", time_box.way_back, time_box.within);
     let why = CaseEnding::Aborted { by: Person::from("pitlane"), reason };
-    turn.record_event(JournalEvent::ReturnBegins { why: why.clone() });
-    let (since, clean_since, handover, course) = (turn.view.now, None, None, Vec::new());
-    turn.case.phase = Phase::GivingBack { since, why, clean_since, handover, course };
+    context.record_event(JournalEvent::ReturnBegins { why: why.clone() });
+    let (since, clean_since, handover, course) = (context.view.now, None, None, Vec::new());
+    context.case.phase = Phase::GivingBack { since, why, clean_since, handover, course };
 }
 
-/// Writes one journal entry for each limit that has passed.
-pub(super) fn report_passed_limits(turn: &mut CaseContext) {
-    let Some(time_box) = compute_time_box(&turn.case, turn.view) else { return };
-    if !turn.case.is_open() || !is_clock_trusted(turn.view) {
+/// Writes one journal entry for each deadline of the case that has passed.
+pub(super) fn report_passed_deadlines(context: &mut CaseContext) {
+    let Some(time_box) = compute_time_box(&context.case, context.view) else { return };
+    if !context.case.is_open() || !is_clock_trusted(context.view) {
         return;
     }
-    let now = turn.view.now;
-    if !matches!(turn.case.phase, Phase::GivingBack { .. }) && time_box.is_past_safe_abort(now) {
-        report_last_safe_abort(turn, &time_box);
+    let now = context.view.now;
+    if !matches!(context.case.phase, Phase::GivingBack { .. }) && time_box.is_past_safe_abort(now) {
+        report_last_safe_abort(context, &time_box);
     }
-    if age_at(now, time_box.since) > time_box.within.0 && !turn.case.overran {
-        turn.case.overran = true;
-        turn.record_event(JournalEvent::TimeBoxOverrun { time_box: time_box.within });
+    if age_at(now, time_box.since) > time_box.within.0 && !context.case.overran {
+        context.case.overran = true;
+        context.record_event(JournalEvent::TimeBoxOverrun { time_box: time_box.within });
     }
 }
 
-fn report_last_safe_abort(turn: &mut CaseContext, time_box: &TimeBox) {
-    if std::mem::replace(&mut turn.case.late, true) {
+fn report_last_safe_abort(context: &mut CaseContext, time_box: &TimeBox) {
+    if std::mem::replace(&mut context.case.late, true) {
         return;
     }
-    let handed_over = match &turn.case.phase {
+    let handed_over = match &context.case.phase {
         Phase::HandedOver { handover, .. } | Phase::Proving { handover, .. } => !matches!(handover, Handover::Halfway),
         Phase::Stranded { .. } => true,
-        _ => turn.case.owed.work_order.is_some(),
+        _ => context.case.owed.work_order.is_some(),
     };
-    let choose = handed_over && overrun_policy(turn) == Some(OnOverrun::BackOut);
+    let choose = handed_over && overrun_policy(context) == Some(OnOverrun::BackOut);
     let TimeBox { within, ends, way_back, .. } = *time_box;
-    turn.record_event(JournalEvent::LastSafeAbort { within, ends, way_back, choose });
+    context.record_event(JournalEvent::LastSafeAbort { within, ends, way_back, choose });
 }
 
-fn overrun_policy(turn: &CaseContext) -> Option<OnOverrun> {
-    turn.view.case_policy(&turn.case).ok().map(|policy| policy.respond.on_overrun)
+fn overrun_policy(context: &CaseContext) -> Option<OnOverrun> {
+    context.view.case_policy(&context.case).ok().map(|policy| policy.respond.on_overrun)
 }
 
-/// Whether the members that were read agree with our clock or, if none was read, our clock has not been set since one
-/// last agreed. Machines under repair are ignored, because their clock may be the broken part.
+/// Whether pitlane's clock can be trusted. The members that were read must agree with it, and it must not have been
+/// changed since one last agreed. Machines under repair are ignored, because their clock may be the broken part.
 pub(super) fn is_clock_trusted(view: &DecisionView) -> bool {
     let off = view.seen.clock_off.unsigned_abs().max(view.seen.clock.machine_ahead.unsigned_abs());
     let set = off > MAX_CLOCK_SKEW_SECS.unsigned_abs();

@@ -41,7 +41,7 @@ pub(super) struct CaseContext<'a> {
 }
 
 impl<'a> CaseContext<'a> {
-    pub fn new(view: &'a DecisionView<'a>, case: Case) -> Self {
+    pub(crate) fn new(view: &'a DecisionView<'a>, case: Case) -> Self {
         let (journal, steps, new_moves) = (Vec::new(), Vec::new(), BTreeMap::new());
         Self {
             view,
@@ -64,8 +64,8 @@ impl<'a> CaseContext<'a> {
     }
 
     /// Returns a `GivingBack` phase that begins in this turn.
-    pub(crate) fn giving_back_phase(&self, why: CaseEnding, handover: Option<Handover>) -> Phase {
-        Phase::GivingBack { since: self.view.now, why, clean_since: None, handover, course: Vec::new() }
+    pub(crate) fn giving_back_phase(&self, ending: CaseEnding, handover: Option<Handover>) -> Phase {
+        Phase::GivingBack { since: self.view.now, why: ending, clean_since: None, handover, course: Vec::new() }
     }
 
     /// Returns a `HandedOver` phase that begins in this turn.
@@ -73,15 +73,15 @@ impl<'a> CaseContext<'a> {
         Phase::HandedOver { since: self.view.now, handover, claim: None, cancelled }
     }
 
-    pub fn record_event(&mut self, what: JournalEvent) {
-        self.journal.push(JournalEntry { at: self.view.now, case: Some(self.case.id), what });
+    pub(crate) fn record_event(&mut self, event: JournalEvent) {
+        self.journal.push(JournalEntry { at: self.view.now, case: Some(self.case.id), what: event });
     }
 
-    /// Plans a step, unless it was done or tried a moment ago, and returns whether it was planned. `settle` is how long
-    /// its effect takes to become visible.
-    pub(crate) fn plan_step(&mut self, key: &StepKey, action: StepAction, settle: Duration) -> bool {
+    /// Plans a step, unless it was done or tried a moment ago, and returns whether it was planned. `settle_time` is how
+    /// long its effect takes to become visible.
+    pub(crate) fn plan_step(&mut self, key: &StepKey, action: StepAction, settle_time: Duration) -> bool {
         let id = StepId::new(self.case.id, key);
-        let due = self.is_step_due(&id, settle);
+        let due = self.is_step_due(&id, settle_time);
         if due {
             if let StepAction::Migrate { guest, from, to, .. } = &action {
                 self.new_moves.insert(*guest, (from.clone(), to.clone()));
@@ -92,19 +92,19 @@ impl<'a> CaseContext<'a> {
         due
     }
 
-    fn is_step_due(&self, id: &StepId, settle: Duration) -> bool {
+    fn is_step_due(&self, id: &StepId, settle_time: Duration) -> bool {
         let Some(last) = self.view.state.ledger.get(id) else { return true };
         let passed = age_at(self.view.now, last.at);
         // The attempt dates from before our clock was set back, so its age is unknown. Every step is repeated, except a
         // message that was sent.
         if last.at > self.view.now {
-            return settle != Duration::MAX || !matches!(last.outcome, StepOutcome::Done { .. });
+            return settle_time != Duration::MAX || !matches!(last.outcome, StepOutcome::Done { .. });
         }
         match &last.outcome {
             // It is unknown whether the step happened. This turn has observed the cluster since, so it is safe to
             // repeat.
             StepOutcome::Owed | StepOutcome::Expired => true,
-            StepOutcome::Done { .. } => passed >= settle,
+            StepOutcome::Done { .. } => passed >= settle_time,
             StepOutcome::Failed { .. } => {
                 let tries = self.attempts_since_retry(id, last);
                 tries == 0 || self.view.now >= retry_at(last.at, tries)
@@ -134,8 +134,8 @@ impl<'a> CaseContext<'a> {
         self.view.state.ledger.get(&id).map_or(0, |last| self.attempts_since_retry(&id, last))
     }
 
-    fn attempts_since_retry(&self, id: &StepId, last: &StepAttempt) -> u32 {
-        last.tries.saturating_sub(self.case.owed.disregarded_attempts.get(id).copied().unwrap_or(0))
+    fn attempts_since_retry(&self, id: &StepId, last_attempt: &StepAttempt) -> u32 {
+        last_attempt.tries.saturating_sub(self.case.owed.disregarded_attempts.get(id).copied().unwrap_or(0))
     }
 
     /// Returns the number of attempts if the last one failed, and otherwise zero.
@@ -168,13 +168,14 @@ impl<'a> CaseContext<'a> {
         let old = old.filter(same_depth);
         let known = old.is_some_and(|old| old.subject() == wait.subject());
         let known_to_people =
-            old.is_some_and(|old| old.headline() == wait.headline() || wait.is_same_incident_easing(old));
+            old.is_some_and(|old| old.notification_key() == wait.notification_key() || wait.is_recovery_from(old));
         // Each guest that is not running gets its own journal entry, whatever else the case waits for.
         let apart = |wait: &Wait| matches!(wait, Wait::GuestFrozen { .. } | Wait::GuestDown { .. });
-        // The end of a journaled wait is journaled too: by the entry for what happened instead, or else by the quiet
-        // wait that follows.
-        let ends = self.journal.is_empty() && old.is_some_and(|old| !old.is_quiet() && !apart(old));
-        if !known_to_people && !apart(&wait) && !wait.needs_detailed_read() && (!wait.is_quiet() || ends) {
+        // When a journaled wait ends, the journal must show it. If nothing else was journaled in this turn, the next
+        // wait is journaled even if it normally is not.
+        let ends = self.journal.is_empty() && old.is_some_and(|old| !old.is_omitted_from_journal() && !apart(old));
+        if !known_to_people && !apart(&wait) && !wait.needs_detailed_read() && (!wait.is_omitted_from_journal() || ends)
+        {
             self.record_event(JournalEvent::Waits { wait: wait.clone() });
         }
         // A wait's text may contain measurements. Keep the first text while the subject is the same, or every turn

@@ -9,7 +9,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 pub(crate) use ceph::HostFlagOwner;
-pub(super) use ceph::unknown_daemon_host;
+pub(super) use ceph::unknown_daemon_host_wait;
 use pitlane_model::alert::silence::SilencesView;
 use pitlane_model::case::Case;
 use pitlane_model::fault::{Fault, FaultKey};
@@ -29,15 +29,16 @@ use super::correlate::{self, AlarmStorm};
 use super::faults::{self, DerivedFaults};
 use super::resolve::ResolverCluster;
 
-/// Twice the polling interval, so that one poll may be lost.
+/// The oldest list of alerts that is still used. It is twice the polling interval, so that one poll may be lost.
 const ALARMS_MAX_AGE: Duration = Duration::from_secs(60);
 
-/// Twice as long as a survey is cached. A survey holds nothing that changes within minutes.
+/// The oldest node survey that is still used: twice as long as one is cached. A survey holds nothing that changes
+/// within minutes.
 const SURVEY_MAX_AGE: Duration = Duration::from_secs(600);
 
 /// Everything that one decision may read.
 #[derive(Clone)]
-pub struct DecisionView<'a> {
+pub(crate) struct DecisionView<'a> {
     pub state: &'a StoredState,
     pub seen: &'a Observed,
     pub rules: &'a Rules,
@@ -53,17 +54,17 @@ pub struct DecisionView<'a> {
 }
 
 impl<'a> DecisionView<'a> {
-    pub fn new(state: &'a StoredState, seen: &'a Observed, rules: &'a Rules) -> Self {
-        let (now, new_moves) = (seen.at, BTreeMap::new());
-        let base = Self { state, seen, rules, now, derived: Rc::default(), storms: Rc::default(), new_moves };
+    pub(crate) fn new(state: &'a StoredState, observed: &'a Observed, rules: &'a Rules) -> Self {
+        let (now, new_moves) = (observed.at, BTreeMap::new());
+        let base = Self { state, seen: observed, rules, now, derived: Rc::default(), storms: Rc::default(), new_moves };
         match base.cluster() {
             Ok(members) => {
-                let cluster = ResolverCluster { members, ceph: seen.ceph.last_value() };
-                let mut derived = faults::derive_faults(seen, cluster, rules, &state.past);
+                let cluster = ResolverCluster { members, ceph: observed.ceph.last_value() };
+                let mut derived = faults::derive_faults(observed, cluster, rules, &state.past);
                 let storms = correlate::find_storms(&std::mem::take(&mut derived.correlatable), rules, now);
                 Self { derived: derived.into(), storms: storms.into(), ..base }
             }
-            Err(wait) => Self { derived: faults::faults_without_cluster(seen, wait).into(), ..base },
+            Err(wait) => Self { derived: faults::faults_without_cluster(observed, wait).into(), ..base },
         }
     }
 
@@ -73,18 +74,18 @@ impl<'a> DecisionView<'a> {
         since >= self.seen.watching_since && since <= self.now
     }
 
-    pub(crate) fn require_fresh<T>(&self, source: ReadingSource, seen: &'a Seen<T>) -> Result<&'a T, Wait> {
-        seen.fresh_value(self.now, self.rules.limits.fresh_for.0).map_err(|why| Wait::CannotSee { source, why })
+    pub(crate) fn require_fresh<T>(&self, source: ReadingSource, reading: &'a Seen<T>) -> Result<&'a T, Wait> {
+        reading.fresh_value(self.now, self.rules.limits.fresh_for.0).map_err(|why| Wait::CannotSee { source, why })
     }
 
     /// Returns the first member's snapshot, but only with quorum: a member without it answers with old data.
-    pub fn cluster(&self) -> Result<&'a ClusterSnapshot, Wait> {
+    pub(crate) fn cluster(&self) -> Result<&'a ClusterSnapshot, Wait> {
         require_quorum(self.require_fresh(ReadingSource::Cluster, &self.seen.pve.first)?)
     }
 
-    /// Returns a second member's snapshot, or `None` if fewer than two members other than `without` are online.
-    pub(crate) fn second_snapshot(&self, without: &NodeName) -> Result<Option<&'a ClusterSnapshot>, Wait> {
-        let others = self.cluster()?.nodes.iter().filter(|(name, row)| row.online && *name != without).count();
+    /// Returns a second member's snapshot, or `None` if fewer than two members other than `excluded_node` are online.
+    pub(crate) fn second_member_snapshot(&self, excluded_node: &NodeName) -> Result<Option<&'a ClusterSnapshot>, Wait> {
+        let others = self.cluster()?.nodes.iter().filter(|(name, row)| row.online && *name != excluded_node).count();
         if others < 2 {
             return Ok(None);
         }
@@ -95,36 +96,37 @@ impl<'a> DecisionView<'a> {
         self.require_fresh(ReadingSource::Ha, &self.seen.pve.ha)
     }
 
-    pub fn ha_rules(&self) -> Result<&'a HaRules, Wait> {
+    pub(crate) fn ha_rules(&self) -> Result<&'a HaRules, Wait> {
         self.require_fresh(ReadingSource::HaRules, &self.seen.pve.ha_rules)
     }
 
     pub(crate) fn node_detail(&self, node: &NodeName) -> Result<&'a NodeDetail, Wait> {
         match self.seen.pve.nodes.get(node) {
             Some(seen) => self.require_fresh(ReadingSource::Node, seen),
-            None => Err(not_read_yet(ReadingSource::Node)),
+            None => Err(wait_for_unread_source(ReadingSource::Node)),
         }
     }
 
-    pub fn guest_detail(&self, guest: GuestId) -> Result<&'a GuestDetail, Wait> {
+    pub(crate) fn guest_detail(&self, guest: GuestId) -> Result<&'a GuestDetail, Wait> {
         match self.seen.pve.guests.get(&guest) {
             Some(Seen::Unknown { why: PortError::NotYet(_) }) => Err(Wait::GuestMoving { guest }),
             Some(seen) => self.require_fresh(ReadingSource::Guest, seen),
-            None => Err(not_read_yet(ReadingSource::Guest)),
+            None => Err(wait_for_unread_source(ReadingSource::Guest)),
         }
     }
 
-    /// Accepts any age, because the observation already drops readings older than the round allows.
+    /// The node's packages and kernel. Any age is accepted, because the observation already drops readings that are
+    /// older than the round allows.
     pub(crate) fn node_software(&self, node: &NodeName) -> Result<&'a NodeSoftware, Wait> {
         let (source, seen) = (ReadingSource::Software, self.seen.software.get(node));
-        seen.ok_or_else(|| not_read_yet(source))?
+        seen.ok_or_else(|| wait_for_unread_source(source))?
             .fresh_value(self.now, Duration::MAX)
             .map_err(|why| Wait::CannotSee { source, why })
     }
 
     /// Returns the backups, replication and processors that were read for this node.
     pub(crate) fn node_survey(&self, node: &NodeName) -> Result<&'a NodeSurvey, Wait> {
-        let survey = self.seen.surveys.get(node).ok_or_else(|| not_read_yet(ReadingSource::Survey))?;
+        let survey = self.seen.surveys.get(node).ok_or_else(|| wait_for_unread_source(ReadingSource::Survey))?;
         let old = age_at(self.now, survey.asked_at);
         if old <= SURVEY_MAX_AGE {
             return Ok(survey);
@@ -153,7 +155,7 @@ impl<'a> DecisionView<'a> {
         fresh.map_err(|why| Wait::CannotSee { source: ReadingSource::Alarms, why })
     }
 
-    /// Returns our silences in Alertmanager, with the same age limit as its alerts.
+    /// Returns pitlane's silences in Alertmanager, with the same age limit as its alerts.
     pub(crate) fn own_silences(&self) -> Result<&'a SilencesView, Wait> {
         let fresh = self.seen.silences.fresh_value(self.now, ALARMS_MAX_AGE);
         fresh.map_err(|why| Wait::CannotSee { source: ReadingSource::Alarms, why })
@@ -243,6 +245,6 @@ fn require_quorum(snapshot: &ClusterSnapshot) -> Result<&ClusterSnapshot, Wait> 
     if snapshot.quorate { Ok(snapshot) } else { Err(Wait::NoQuorum { member: snapshot.member.clone() }) }
 }
 
-pub(crate) fn not_read_yet(source: ReadingSource) -> Wait {
+pub(crate) fn wait_for_unread_source(source: ReadingSource) -> Wait {
     Wait::CannotSee { source, why: UnseenReason::NotAsked }
 }

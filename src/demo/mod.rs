@@ -40,9 +40,10 @@ use crate::service::telemetry::ServiceMetrics;
 const DEFAULT_SPEED: f64 = 20.0;
 /// How often the simulated cluster is saved, so that a killed demo can resume.
 const SAVE_EVERY: Duration = Duration::from_millis(200);
-/// The most simulated time between two turns while serving; a reading stays fresh slightly longer.
+/// The most simulated time between two turns while the demo keeps serving. An observation of the cluster stays valid
+/// slightly longer.
 const FRESH_FOR: Duration = Duration::from_secs(10);
-/// More cases than anybody opens in a demo.
+/// The limit for listing cases. It is more than anybody opens in a demo.
 const CASES_MAX: usize = 1_000;
 const PVE_SECRET: &str = "simulated-secret";
 /// The API tokens of the demo's loopback listener. They protect only a simulation.
@@ -216,7 +217,7 @@ impl DemoEnvironment {
         if let (Some(story), Some(open)) = (scripted_case(&cases), cases.iter().find(|case| case.is_open()))
             && !story.is_open()
         {
-            narrator.print_user_case_open(open);
+            narrator.report_open_user_case(open);
             return Ok(());
         }
         let mut saved_at = Instant::now();
@@ -237,7 +238,7 @@ impl DemoEnvironment {
             }
             match leap {
                 Some(secs) => self.advance_time(secs)?,
-                None => self.sleep_and_advance(interval.max(Duration::from_secs(2)).div_f64(self.speed)).await?,
+                None => self.sleep_and_advance_time(interval.max(Duration::from_secs(2)).div_f64(self.speed)).await?,
             }
         }
     }
@@ -254,14 +255,14 @@ impl DemoEnvironment {
         Ok(interval.0)
     }
 
-    /// Sleeps for `longest` or until the loop is woken, and advances simulated time accordingly.
-    async fn sleep_and_advance(&self, longest: Duration) -> anyhow::Result<()> {
+    /// Sleeps for `max_sleep` or until the loop is woken, and advances simulated time accordingly.
+    async fn sleep_and_advance_time(&self, max_sleep: Duration) -> anyhow::Result<()> {
         let began = Instant::now();
         tokio::select! {
-            () = tokio::time::sleep(longest) => {}
+            () = tokio::time::sleep(max_sleep) => {}
             () = self.wake.notified() => {}
         }
-        let passed = self.fraction.get() + began.elapsed().min(longest).mul_f64(self.speed);
+        let passed = self.fraction.get() + began.elapsed().min(max_sleep).mul_f64(self.speed);
         self.fraction.set(Duration::from_nanos(u64::from(passed.subsec_nanos())));
         self.advance_time(passed.as_secs())
     }
@@ -293,10 +294,11 @@ impl DemoEnvironment {
                 saved_at = Instant::now();
             }
             let pause = if handed_over { interval } else { interval.div_f64(self.speed) };
-            // Sleep no longer than a reading stays fresh, because `check` and `status` use it between turns.
+            // Sleep no longer than an observation of the cluster stays valid, because `check` and `status` use it
+            // between turns.
             let longest = FRESH_FOR.div_f64(self.speed).min(Duration::from_secs(1));
             tokio::select! {
-                paused = self.sleep_and_advance(pause.clamp(Duration::from_millis(50), longest)) => paused?,
+                paused = self.sleep_and_advance_time(pause.clamp(Duration::from_millis(50), longest)) => paused?,
                 _ = &mut quit => return Ok(()),
             }
         }

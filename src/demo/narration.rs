@@ -76,7 +76,7 @@ impl DemoNarrator {
     }
 
     /// Reports that the scripted case is over and that a case opened by the user is still open.
-    pub(crate) fn print_user_case_open(&mut self, case: &Case) {
+    pub(crate) fn report_open_user_case(&mut self, case: &Case) {
         self.print_event(
             "cluster",
             &format!(
@@ -145,7 +145,7 @@ impl DemoNarrator {
     }
 
     /// Prints what pitlane did, and anything that was left behind.
-    pub(crate) fn print_summary(&mut self, case: &Case, world: &SimCluster, wrong: &[String]) {
+    pub(crate) fn print_summary(&mut self, case: &Case, world: &SimCluster, leftovers: &[String]) {
         let did = world.count_effects_by(SimActor::Pitlane);
         let by_ha = case.owed.guests.values().filter(|debt| debt.ha).count();
         let times = |kind: &str| did.get(kind).copied().unwrap_or(0);
@@ -154,7 +154,7 @@ impl DemoNarrator {
             out!(
                 self,
                 "{}",
-                json!({"at": world.now, "who": "end", "case": case.id, "minutes": out, "did": did, "by_ha": by_ha, "left_behind": wrong})
+                json!({"at": world.now, "who": "end", "case": case.id, "minutes": out, "did": did, "by_ha": by_ha, "left_behind": leftovers})
             );
             return;
         }
@@ -166,32 +166,38 @@ impl DemoNarrator {
             times("shutdown")
         );
         out!(self, "noout held once and given back, one work order.");
-        if wrong.is_empty() {
+        if leftovers.is_empty() {
             out!(self, "Nothing is owed.");
         }
-        for line in wrong {
+        for line in leftovers {
             out!(self, "LEFT BEHIND: {line}");
         }
     }
 
     /// Prints the addresses and commands for exploring the running demo.
-    pub(crate) fn print_serving_help(&self, address: SocketAddr, status_page: SocketAddr, secret: &str, token: &Path) {
+    pub(crate) fn print_serving_help(
+        &self,
+        address: SocketAddr,
+        status_page: SocketAddr,
+        secret: &str,
+        token_file: &Path,
+    ) {
         if self.json {
             out!(
                 self,
                 "{}",
                 json!({
-                    "who": "serving", "url": format!("http://{address}"), "token_file": token,
+                    "who": "serving", "url": format!("http://{address}"), "token_file": token_file,
                     "status_page": format!("http://{status_page}"),
                 })
             );
             return;
         }
-        let token = token.display();
+        let token_file = token_file.display();
         out!(self, "\nThe cluster lives on. The pages are at http://{address}/ (log in with: {secret})");
         out!(self, "The status page for customers is at http://{status_page}/");
         out!(self, "From another shell:\n");
-        out!(self, "  export PITLANE_URL=http://{address} PITLANE_TOKEN_FILE={token}");
+        out!(self, "  export PITLANE_URL=http://{address} PITLANE_TOKEN_FILE={token_file}");
         out!(self, "  pitlane check pve4");
         out!(self, "  pitlane drain pve4 --reason 'new firmware' --yes --wait");
         out!(self, "  pitlane post --say known --service Network --next 2h");
@@ -199,13 +205,13 @@ impl DemoNarrator {
         out!(self, "Ctrl-C ends it.");
     }
 
-    fn print_event(&self, who: &str, text: &str) {
+    fn print_event(&self, speaker: &str, text: &str) {
         if self.json {
-            out!(self, "{}", json!({"at": self.now, "who": who, "text": text}));
+            out!(self, "{}", json!({"at": self.now, "who": speaker, "text": text}));
             return;
         }
         let clock = self.now.strftime("%H:%M:%S");
-        match (who, self.colour) {
+        match (speaker, self.colour) {
             ("people", true) => out!(self, "{clock}  \x1b[1m{text}\x1b[0m"),
             ("people", false) => out!(self, "{clock}  > {text}"),
             _ => out!(self, "{clock}  {text}"),

@@ -38,11 +38,23 @@ pub(crate) struct DemoActors {
 }
 
 impl DemoActors {
-    pub(crate) fn new(url: String, alerts: &str, operator: &str, technician: &str) -> anyhow::Result<Self> {
-        let (alerts, operator, technician) = (alerts.to_owned(), operator.to_owned(), technician.to_owned());
+    pub(crate) fn new(
+        url: String,
+        alerts_token: &str,
+        operator_token: &str,
+        technician_token: &str,
+    ) -> anyhow::Result<Self> {
+        let (alerts_token, operator_token, technician_token) =
+            (alerts_token.to_owned(), operator_token.to_owned(), technician_token.to_owned());
         // Plain HTTP on loopback needs no certificates, and a machine may have none.
         let settings = HttpClientSettings { trust: TlsTrust::Authorities(Vec::new()), ..HttpClientSettings::default() };
-        Ok(Self { http: HttpClient::new(settings)?, url, alerts, operator, technician })
+        Ok(Self {
+            http: HttpClient::new(settings)?,
+            url,
+            alerts: alerts_token,
+            operator: operator_token,
+            technician: technician_token,
+        })
     }
 
     /// Performs the actors' next action. Returns how many simulated seconds may be skipped, if nothing will happen for
@@ -94,7 +106,7 @@ impl DemoActors {
     async fn act_as_technician(
         &self,
         case: &Case,
-        since: Time,
+        handed_over_at: Time,
         ports: &SimulatedPorts,
         snapshot: &TurnSnapshot,
         narrator: &mut DemoNarrator,
@@ -103,7 +115,7 @@ impl DemoActors {
         let now = ports.lock_cluster().now;
         let stage = RepairStage::from_cluster(&ports.lock_cluster(), &node);
         match stage {
-            RepairStage::Faulty if age_at(now, since).as_secs() < WALK_SECS => Ok(Some(60)),
+            RepairStage::Faulty if age_at(now, handed_over_at).as_secs() < WALK_SECS => Ok(Some(60)),
             RepairStage::Faulty => match snapshot.check_safe_to_power_off(case.id, now) {
                 Ok(_) => {
                     narrator.print_actor_event(
@@ -124,7 +136,7 @@ impl DemoActors {
                 Ok(Some(BOOT_SECS))
             }
             RepairStage::Repaired => {
-                for (part, starts) in firing_alerts(snapshot) {
+                for (part, starts) in firing_components_with_start(snapshot) {
                     self.send_fan_alert(ports, &part, starts, Some(now)).await?;
                 }
                 narrator.print_actor_event("The technician says that it is done.");
@@ -143,27 +155,27 @@ impl DemoActors {
     async fn send_fan_alert(
         &self,
         ports: &SimulatedPorts,
-        part: &str,
-        starts: Time,
-        ends: Option<Time>,
+        fan_name: &str,
+        starts_at: Time,
+        ends_at: Option<Time>,
     ) -> anyhow::Result<()> {
         // Until the repair, a flapping fan is faulty even though its alerts are resolved.
-        if ends.is_none() || !self.is_repaired(ports) {
-            ports.lock_cluster().set_sensor(&fan_fault(FAULTY_NODE, part), SimSensorState::Bad);
+        if ends_at.is_none() || !self.is_repaired(ports) {
+            ports.lock_cluster().set_sensor(&fan_fault(FAULTY_NODE, fan_name), SimSensorState::Bad);
         }
         let labels: BTreeMap<&str, &str> = [
             ("alertname", "IpmiFanState"),
             ("alarm_class", "fan"),
-            ("component", part),
+            ("component", fan_name),
             ("node", FAULTY_NODE),
             ("severity", "warning"),
         ]
         .into();
-        let status = if ends.is_some() { "resolved" } else { "firing" };
-        let ends = ends.map_or_else(|| "0001-01-01T00:00:00Z".to_owned(), |at| at.to_string());
+        let status = if ends_at.is_some() { "resolved" } else { "firing" };
+        let ends_at = ends_at.map_or_else(|| "0001-01-01T00:00:00Z".to_owned(), |at| at.to_string());
         let body = json!({
             "version": "4", "status": status, "receiver": "pitlane",
-            "alerts": [{"status": status, "labels": labels, "annotations": {}, "startsAt": starts.to_string(), "endsAt": ends}],
+            "alerts": [{"status": status, "labels": labels, "annotations": {}, "startsAt": starts_at.to_string(), "endsAt": ends_at}],
         });
         self.post_json("/alerts/alertmanager", &self.alerts, &body).await
     }
@@ -173,8 +185,8 @@ impl DemoActors {
         !world.sensors.is_empty() && !world.sensors.values().any(|sensor| *sensor == SimSensorState::Bad)
     }
 
-    async fn submit_request(&self, token: &str, ask: serde_json::Value) -> anyhow::Result<()> {
-        self.post_json("/api/v1/requests", token, &ask).await
+    async fn submit_request(&self, token: &str, request: serde_json::Value) -> anyhow::Result<()> {
+        self.post_json("/api/v1/requests", token, &request).await
     }
 
     async fn post_json(&self, path: &str, token: &str, body: &serde_json::Value) -> anyhow::Result<()> {
@@ -217,8 +229,9 @@ fn seconds_before(now: Time, secs: u64) -> Time {
     now.saturating_sub(span).unwrap_or(Time::MIN)
 }
 
-/// The component and start time of each alert of the node that is still firing. The start time identifies the episode.
-fn firing_alerts(snapshot: &TurnSnapshot) -> Vec<(String, Time)> {
+/// The component and start time of each alert of the faulty node that is still firing. The start time is needed to
+/// resolve that alert.
+fn firing_components_with_start(snapshot: &TurnSnapshot) -> Vec<(String, Time)> {
     let of_node = snapshot.display.faults.iter().filter(|fault| fault.key.node.as_str() == FAULTY_NODE);
     of_node
         .flat_map(|fault| {

@@ -31,11 +31,11 @@ fn machine_locations() -> BTreeMap<NodeName, MachineDetails> {
     (1..=5).map(|n| (format!("pve{n}").as_str().into(), machine(n))).collect()
 }
 
-pub(crate) fn job_sheet_settings(secret: &str, pages: String, photos: PathBuf) -> JobSheetSettings {
-    let mut jobs = JobSheetSettings::new(secret, Some(pages));
+pub(crate) fn job_sheet_settings(secret: &str, pages_url: String, photo_dir: PathBuf) -> JobSheetSettings {
+    let mut jobs = JobSheetSettings::new(secret, Some(pages_url));
     jobs.machines = machine_locations();
     jobs.phone = Some("+44 1632 960123".to_owned());
-    jobs.photos = Some(photos);
+    jobs.photos = Some(photo_dir);
     jobs
 }
 

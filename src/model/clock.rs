@@ -77,14 +77,14 @@ pub struct ClockCorrection {
 }
 
 impl ClockCorrection {
-    /// Records a reading of the wall clock (`machine`) and the monotonic clock (`steady`), and returns pitlane's time.
-    pub fn record_reading(&mut self, machine: Time, steady: Duration) -> Time {
-        let Some((machine_before, steady_before)) = self.last.replace((machine, steady)) else {
-            self.in_doubt_since = Some(machine);
-            return machine;
+    /// Records a reading of the machine's wall clock and of the monotonic clock, and returns pitlane's time.
+    pub fn record_reading(&mut self, wall_clock: Time, monotonic_clock: Duration) -> Time {
+        let Some((machine_before, steady_before)) = self.last.replace((wall_clock, monotonic_clock)) else {
+            self.in_doubt_since = Some(wall_clock);
+            return wall_clock;
         };
-        let passed = SignedDuration::try_from(steady.saturating_sub(steady_before)).unwrap_or_default();
-        let step = machine.duration_since(machine_before).saturating_sub(passed);
+        let passed = SignedDuration::try_from(monotonic_clock.saturating_sub(steady_before)).unwrap_or_default();
+        let step = wall_clock.duration_since(machine_before).saturating_sub(passed);
         if step.unsigned_abs() >= STEP_MIN {
             // Truncate to milliseconds, the precision of the machine's clock.
             let step = SignedDuration::new(step.as_secs(), step.subsec_millis() * 1_000_000);
@@ -100,12 +100,12 @@ impl ClockCorrection {
         self.last.map_or(Time::MIN, |(machine, _)| shift_time(machine, -self.machine_ahead))
     }
 
-    fn time_since_answer(&self) -> Option<Duration> {
+    fn time_since_members_answered(&self) -> Option<Duration> {
         Some(self.last?.1.saturating_sub(self.answered_at?))
     }
 
     pub fn due_check(&self) -> Option<ClockCheck> {
-        let is_old = self.time_since_answer().is_some_and(|since| since >= RECHECK_EVERY);
+        let is_old = self.time_since_members_answered().is_some_and(|since| since >= RECHECK_EVERY);
         let is_due = self.in_doubt_since.is_some() || (is_old && !self.machine_ahead.is_zero());
         if self.has_asked_members { is_due.then_some(ClockCheck::Repeated) } else { Some(ClockCheck::New) }
     }
@@ -115,16 +115,16 @@ impl ClockCorrection {
     ///
     /// If the members and the machine disagree, the earlier time wins: a date that is reached late can still be kept,
     /// but a letter about a missed date cannot be withdrawn. A time before `newest_stored` is rejected.
-    pub fn apply_member_offsets(&mut self, members_ahead: &[i64], newest_stored: Option<Time>) {
+    pub fn apply_member_offsets(&mut self, member_offsets_secs: &[i64], newest_stored: Option<Time>) {
         self.has_asked_members = true;
-        let Some(members) = common_offset(members_ahead) else { return };
+        let Some(members) = common_clock_offset(member_offsets_secs) else { return };
         let (now, machine) = (self.last_reading_time(), self.machine_ahead);
         let latest_own = machine.max(SignedDuration::ZERO);
         let is_before_stored = newest_stored.is_some_and(|stored| {
             shift_time(now, latest_own).duration_until(stored).as_secs() > TOLERANCE.as_secs().cast_signed()
         });
         let shift = match members {
-            _ if is_reported_by_half(members_ahead, machine) => machine,
+            _ if half_report_offset(member_offsets_secs, machine) => machine,
             members if is_before_stored => members,
             members => ignore_small_offset(members.min(latest_own)),
         };
@@ -146,29 +146,31 @@ impl ClockCorrection {
         ClockStatus {
             machine_ahead: self.machine_ahead.as_secs_f64().round() as i64,
             unconfirmed: self.answered_at.is_none(),
-            // The finding expires, because the same timestamps may later be issued again, this time correctly.
-            misdated: self.misdated.filter(|_| self.time_since_answer().is_some_and(|since| since < RECHECK_EVERY)),
+            // The misdated range expires, because the same timestamps may later be issued again, this time correctly.
+            misdated: self
+                .misdated
+                .filter(|_| self.time_since_members_answered().is_some_and(|since| since < RECHECK_EVERY)),
         }
     }
 }
 
 /// The clock offset on which at least half of the members agree.
-fn common_offset(members_ahead: &[i64]) -> Option<SignedDuration> {
-    let offsets = members_ahead.iter().map(|secs| SignedDuration::from_secs(*secs));
-    let mut common: Vec<_> = offsets.filter(|offset| is_reported_by_half(members_ahead, *offset)).collect();
+fn common_clock_offset(member_offsets_secs: &[i64]) -> Option<SignedDuration> {
+    let offsets = member_offsets_secs.iter().map(|secs| SignedDuration::from_secs(*secs));
+    let mut common: Vec<_> = offsets.filter(|offset| half_report_offset(member_offsets_secs, *offset)).collect();
     common.sort();
     common.get(common.len().saturating_sub(1) / 2).copied()
 }
 
-fn is_reported_by_half(members_ahead: &[i64], offset: SignedDuration) -> bool {
-    let agreeing = members_ahead.iter().filter(|secs| secs.abs_diff(offset.as_secs()) <= TOLERANCE.as_secs());
-    2 * agreeing.count() >= members_ahead.len()
+fn half_report_offset(member_offsets_secs: &[i64], offset: SignedDuration) -> bool {
+    let agreeing = member_offsets_secs.iter().filter(|secs| secs.abs_diff(offset.as_secs()) <= TOLERANCE.as_secs());
+    2 * agreeing.count() >= member_offsets_secs.len()
 }
 
 fn ignore_small_offset(offset: SignedDuration) -> SignedDuration {
     if offset.unsigned_abs() < STEP_MIN { SignedDuration::ZERO } else { offset }
 }
 
-fn shift_time(at: Time, by: SignedDuration) -> Time {
-    at.saturating_add(by).unwrap_or(at)
+fn shift_time(at: Time, offset: SignedDuration) -> Time {
+    at.saturating_add(offset).unwrap_or(at)
 }

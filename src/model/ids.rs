@@ -123,7 +123,7 @@ name! {
     Upid
 }
 name! {
-    /// Alertmanager's hash of an alert's label set. Its 16 digits are stored inline, because the list of all episodes is
+    /// Alertmanager's hash of an alert's label set. Its 16 digits are stored inline, because the list of all alerts is
     /// copied whenever one of them changes.
     Fingerprint(SmolStr)
 }
@@ -188,7 +188,8 @@ impl TicketRef {
         Self(format!("{}{number}", Self::BOARD_PREFIX))
     }
 
-    /// Whether the board could have issued this reference. Another ticket system may use the same format.
+    /// Whether pitlane's built-in work order board could have issued this reference. Another ticket system may use the
+    /// same format.
     pub fn has_board_format(&self) -> bool {
         self.0.starts_with(Self::BOARD_PREFIX)
     }
@@ -205,25 +206,25 @@ impl PlanHash {
     /// The shortest hash prefix that identifies a plan, on the command line, in the API and in decisions.
     pub(crate) const PREFIX_LEN_MIN: usize = 12;
 
+    /// Checks that `prefix` is long enough to identify a plan.
+    ///
     /// # Errors
-    /// Fails with a remedy if the prefix is too short.
-    pub fn check_prefix_length(written: &str) -> Result<(), String> {
-        if written.len() >= Self::PREFIX_LEN_MIN {
+    /// Fails with a remedy if it is too short.
+    pub fn check_prefix_length(prefix: &str) -> Result<(), String> {
+        if prefix.len() >= Self::PREFIX_LEN_MIN {
             return Ok(());
         }
         let min = Self::PREFIX_LEN_MIN;
-        Err(format!(
-            "{written:?} is too short to say which plan is meant; write the first {min} characters of its hash"
-        ))
+        Err(format!("{prefix:?} is too short to say which plan is meant; write the first {min} characters of its hash"))
     }
 
-    /// Checks that `written` is this hash or a long enough prefix of it.
+    /// Checks that `prefix` is this hash or a long enough prefix of it.
     ///
     /// # Errors
     /// Fails with a remedy if the prefix is too short or names another plan.
-    pub fn check_prefix(&self, written: &str) -> Result<(), String> {
-        Self::check_prefix_length(written)?;
-        if !self.0.starts_with(written) {
+    pub fn check_prefix(&self, prefix: &str) -> Result<(), String> {
+        Self::check_prefix_length(prefix)?;
+        if !self.0.starts_with(prefix) {
             return Err(format!("the plan is now {}; read it and approve that one", self.short_form()));
         }
         Ok(())
@@ -244,7 +245,7 @@ mod tests {
         let hash = PlanHash("0123456789abcdef".repeat(4));
         assert_eq!(hash.check_prefix("0123456789ab"), Ok(()));
         assert_eq!(hash.check_prefix(&hash.0), Ok(()));
-        let refusal = |written: &str| hash.check_prefix(written).expect_err("must be refused");
+        let refusal = |prefix: &str| hash.check_prefix(prefix).expect_err("must be refused");
         assert!(refusal("0123456789a").contains("first 12 characters"), "{}", refusal("0123456789a"));
         assert!(refusal("ffffffffffff").contains("now 0123456789ab"), "{}", refusal("ffffffffffff"));
     }

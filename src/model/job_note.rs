@@ -39,7 +39,7 @@ impl<'a> JobNote<'a> {
     }
 
     /// Whether the note only records a tick on the job sheet.
-    pub fn is_tick(self) -> bool {
+    pub fn is_checklist_tick(self) -> bool {
         matches!(self, Self::StepDone { .. } | Self::RightMachine)
     }
 }

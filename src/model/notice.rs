@@ -53,9 +53,9 @@ impl From<&str> for ChannelName {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum NoticeUrgency {
-    /// Immediately, at any hour.
+    /// A person must read the notice immediately, at any hour.
     Page,
-    /// At the next opportunity.
+    /// A person can read the notice at the next opportunity.
     Tell,
 }
 
@@ -108,9 +108,9 @@ pub struct FailingChannel {
 }
 
 /// When to retry a delivery or step that has failed `failures` times: after 5 s, doubling up to five minutes.
-pub fn retry_at(last: Time, failures: u32) -> Time {
+pub fn retry_at(last_attempt: Time, failures: u32) -> Time {
     let pause = Duration::from_secs(5).saturating_mul(2_u32.saturating_pow(failures.saturating_sub(1)));
-    time_after(last, pause.min(Duration::from_secs(300)))
+    time_after(last_attempt, pause.min(Duration::from_secs(300)))
 }
 
 /// The number of failed attempts after which a channel counts as failing. With pauses of 5 s, 10 s, 20 s and so on,
@@ -147,12 +147,16 @@ pub struct NoticeRecipients {
 }
 
 impl NotifyRules {
-    /// The channels that receive a notice. `policy` holds the recipients of the case's or fault's policy, which take
-    /// precedence.
-    pub fn channels_for(&self, urgency: NoticeUrgency, policy: Option<&NoticeRecipients>) -> Vec<ChannelName> {
+    /// The channels that receive a notice. The recipients of the case's or fault's policy take precedence over the
+    /// configured ones.
+    pub fn channels_for(
+        &self,
+        urgency: NoticeUrgency,
+        policy_recipients: Option<&NoticeRecipients>,
+    ) -> Vec<ChannelName> {
         let (own, all) = match urgency {
-            NoticeUrgency::Page => (policy.and_then(|own| own.page.as_ref()), &self.page),
-            NoticeUrgency::Tell => (policy.and_then(|own| own.tell.as_ref()), &self.tell),
+            NoticeUrgency::Page => (policy_recipients.and_then(|own| own.page.as_ref()), &self.page),
+            NoticeUrgency::Tell => (policy_recipients.and_then(|own| own.tell.as_ref()), &self.tell),
         };
         own.unwrap_or(all).clone()
     }

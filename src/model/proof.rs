@@ -26,7 +26,7 @@ pub struct DrainClearance {
 }
 
 impl DrainClearance {
-    /// Returns `None` unless the verdict is clear and `approval` is for exactly this plan. Pass no approval if the
+    /// Grants the clearance if the verdict is clear and `approval` is for exactly this plan. Pass no approval if the
     /// policy acts automatically.
     pub fn from_verdict(verdict: &Verdict, plan: Plan, approval: Option<PlanApproval>) -> Option<Self> {
         let approved = approval.as_ref().is_none_or(|a| a.hash == plan.approval_hash());

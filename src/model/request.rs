@@ -102,8 +102,8 @@ pub enum RequestKind {
 }
 
 impl RequestKind {
-    /// Whether the request expires after [`REQUEST_VALID_FOR`], as those do that start or release something. Requests
-    /// that stop work or record a fact never expire.
+    /// Whether the request expires after [`REQUEST_VALID_FOR`]. Requests that start or release something expire; those
+    /// that stop work or record a fact never do.
     pub fn has_expiry(&self) -> bool {
         !matches!(
             self,

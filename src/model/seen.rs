@@ -15,7 +15,7 @@ pub enum Seen<T> {
     Known { value: T, at: Time },
     /// The read failed.
     Unknown { why: PortError },
-    /// Not needed in this turn, so not read.
+    /// The source was not read, because this turn does not need it.
     #[default]
     NotAsked,
 }
@@ -123,17 +123,17 @@ impl<T> Seen<T> {
         Self::Known { value, at }
     }
 
-    /// The value, if it was true no longer than `limit` ago.
+    /// The value, if it was true no longer than `max_age` ago.
     ///
     /// # Errors
     /// Fails if the value is unknown, too old or dated in the future.
-    pub fn fresh_value(&self, now: Time, limit: Duration) -> Result<&T, UnseenReason> {
+    pub fn fresh_value(&self, now: Time, max_age: Duration) -> Result<&T, UnseenReason> {
         match self {
             // A reading from the future was taken before a clock was set back, so its age is unknown.
-            Self::Known { at, .. } if age_at(*at, now) > limit => {
+            Self::Known { at, .. } if age_at(*at, now) > max_age => {
                 Err(UnseenReason::Ahead { by: Period::secs(age_at(*at, now).as_secs()) })
             }
-            Self::Known { value, at } if age_at(now, *at) <= limit => Ok(value),
+            Self::Known { value, at } if age_at(now, *at) <= max_age => Ok(value),
             Self::Known { at, .. } => Err(UnseenReason::Stale { age: Period::secs(age_at(now, *at).as_secs()) }),
             Self::Unknown { why } => Err(UnseenReason::Unknown(why.clone())),
             Self::NotAsked => Err(UnseenReason::NotAsked),

@@ -31,7 +31,8 @@ pub struct StoredState {
     pub cases: Vec<Case>,
     /// The cases that closed within the retention period of faults, oldest first.
     pub past: Vec<ClosedCase>,
-    /// The closed cases of nodes that have an open one, as far back as any policy may need, oldest first.
+    /// The earlier, closed cases of each node that has an open case, oldest first. They go as far back as any policy
+    /// may need.
     #[serde(default)]
     pub earlier: Vec<ArchivedCase>,
     /// The unanswered requests, oldest first.
@@ -150,7 +151,7 @@ pub struct TurnDecision {
     /// The steps, in the order of execution.
     pub steps: Vec<Step>,
     pub replies: BTreeMap<RequestId, RequestReply>,
-    /// Set by a pause or resume request.
+    /// The change that a pause or resume request makes to the kill switch; `None` if there is no change.
     pub pause: Option<Option<OperatorPause>>,
     /// pitlane's silences that no case owes, to be ended after the steps. They are not stored, because they can be
     /// observed and ending one twice is harmless.
@@ -189,7 +190,7 @@ pub struct DisplayState {
     /// For each handed-over case, when it was assessed as safe to switch off, or why it is not. It is shown for at most
     /// 15 s.
     pub safe_to_power_off: BTreeMap<CaseId, Result<Time, String>>,
-    /// The time box of each case that owes something.
+    /// The maintenance time limit of each case that has changes to undo.
     #[serde(default)]
     pub time_boxes: BTreeMap<CaseId, TimeBox>,
     /// For each in-place repair, when it was assessed as safe to remove the disk, or why it is not. It is shown for at

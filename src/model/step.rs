@@ -31,11 +31,11 @@ impl StepId {
 
     /// The step's key, or `None` if the step belongs to another case.
     pub fn key_in_case(&self, case: CaseId) -> Option<StepKey> {
-        self.0.strip_prefix(&Self::first_of_case(case).0).map(StepKey::from)
+        self.0.strip_prefix(&Self::prefix_for_case(case).0).map(StepKey::from)
     }
 
     /// The prefix of all step IDs of the case, which sorts before each of them.
-    fn first_of_case(case: CaseId) -> Self {
+    fn prefix_for_case(case: CaseId) -> Self {
         Self(format!("case-{case}/"))
     }
 }
@@ -182,7 +182,7 @@ pub type AttemptLog = BTreeMap<StepId, StepAttempt>;
 
 /// The last attempt of each step of one case.
 pub fn attempts_of_case(log: &AttemptLog, case: CaseId) -> impl Iterator<Item = (&StepId, &StepAttempt)> {
-    let prefix = StepId::first_of_case(case);
+    let prefix = StepId::prefix_for_case(case);
     log.range::<StepId, _>(&prefix..).take_while(move |(id, _)| id.0.starts_with(&prefix.0))
 }
 

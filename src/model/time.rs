@@ -19,8 +19,8 @@ pub fn time_after(then: Time, span: Duration) -> Time {
 }
 
 /// Formats an instant in whole seconds: `2026-01-01T12:00:00Z`.
-pub fn format_timestamp(at: Time) -> String {
-    at.strftime("%Y-%m-%dT%H:%M:%SZ").to_string()
+pub fn format_timestamp(time: Time) -> String {
+    time.strftime("%Y-%m-%dT%H:%M:%SZ").to_string()
 }
 
 /// Formats two or more whole days as `90 days`, and any other period in its usual notation.
@@ -32,10 +32,10 @@ pub fn format_in_days(span: Period) -> String {
     }
 }
 
-/// Whether `then` is less than `within` ago. A time in the future predates a clock reset and has an unknown age, so it
-/// does not count.
-pub fn is_within_last(now: Time, then: Time, within: Duration) -> bool {
-    then <= now && age_at(now, then) < within
+/// Whether `then` lies in the last `window` before `now`. False for a time in the future: it was taken before a clock
+/// reset, so its age is unknown.
+pub fn is_within_last(now: Time, then: Time, window: Duration) -> bool {
+    then <= now && age_at(now, then) < window
 }
 
 /// A duration in Prometheus' notation: `10m`, `1h30m`, `500ms`.

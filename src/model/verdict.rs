@@ -16,7 +16,7 @@ pub struct Verdict {
     pub node: NodeName,
     pub at: Time,
     pub checks: Vec<VerdictCheck>,
-    /// The recoverability of each guest if the node were lost. Empty if that was not read.
+    /// How each guest would come back if the node were lost. Empty if the data for the cards was not read.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub cards: Vec<RecoverabilityCard>,
 }
@@ -46,7 +46,7 @@ pub struct VerdictCheck {
     pub answer: CheckAnswer,
     /// A description of the data on which the check is based.
     pub reading: String,
-    /// The age of that data, counted from when it was true rather than when it was fetched.
+    /// The age of the check's data, counted from when the data was true rather than when it was fetched.
     pub age: Option<Period>,
     /// Why the check does not pass. Never empty if it warns, blocks or is unknown.
     pub reasons: Vec<Wait>,

@@ -99,7 +99,7 @@ pub struct PlannerNode {
     pub role: PlannerNodeRole,
     /// The node's storages with their free MiB; `None` for shared ones, where free space does not matter.
     pub storages: Vec<(StorageIndex, Option<i64>)>,
-    /// The node's devices and their numbers, including those in use.
+    /// How many devices of each kind the node has, including those in use.
     pub devices: Vec<(DeviceIndex, i64)>,
 }
 
@@ -201,7 +201,7 @@ impl PlannerInstance {
         }
     }
 
-    /// The most that a node's guests may have, in thousandths of a vCPU.
+    /// The limit for the total vCPUs of a node's guests, in thousandths of a vCPU.
     pub(crate) fn millicpu_limit(&self, node: NodeIndex) -> i64 {
         (self.nodes[node].cores * self.params.cpu_overcommit * 1000.0 + 1e-6) as i64
     }
@@ -211,15 +211,16 @@ impl PlannerInstance {
         (0..self.guests.len()).filter(|at| self.must_move(*at))
     }
 
-    pub fn must_move(&self, at: GuestIndex) -> bool {
-        let guest = &self.guests[at];
+    pub fn must_move(&self, guest_index: GuestIndex) -> bool {
+        let guest = &self.guests[guest_index];
         match self.kind {
             PlanKind::Drain => self.nodes[guest.node].role == PlannerNodeRole::Leaving,
             PlanKind::Return => guest.home.is_some_and(|home| home != guest.node),
         }
     }
 
-    /// The nodes that count for N+1 and for balance.
+    /// The nodes that count when checking that the loss of one more node is survivable (N+1), and when balancing the
+    /// load.
     pub fn remaining_nodes(&self) -> impl Iterator<Item = NodeIndex> + '_ {
         let all = self.kind == PlanKind::Return;
         (0..self.nodes.len()).filter(move |at| all || self.nodes[*at].role == PlannerNodeRole::Open)
@@ -246,11 +247,11 @@ impl MoveCost {
 }
 
 /// The rate at which the memory left to send shrinks, in Mbit/s.
-pub(crate) fn net_transfer_rate(rate: f64, dirty: f64) -> f64 {
-    (rate - dirty).max(THROTTLED_GAIN * rate)
+pub(crate) fn net_transfer_rate(rate: f64, dirty_rate: f64) -> f64 {
+    (rate - dirty_rate).max(THROTTLED_GAIN * rate)
 }
 
-/// Whether a guest that rewrites its memory at `dirty` is slowed down while it is sent at `rate`.
-pub(crate) fn is_throttled(rate: f64, dirty: f64) -> bool {
-    dirty > rate * (1.0 - THROTTLED_GAIN) + 1e-6
+/// Whether a guest that rewrites its memory at `dirty_rate` is slowed down while it is sent at `rate`.
+pub(crate) fn is_throttled(rate: f64, dirty_rate: f64) -> bool {
+    dirty_rate > rate * (1.0 - THROTTLED_GAIN) + 1e-6
 }

@@ -42,37 +42,37 @@ pub struct InvalidPlan {
 ///
 /// # Errors
 /// The plan that was found did not pass the check.
-pub fn plan_moves(inst: &PlannerInstance, wishes: &PlannerOptions) -> Result<PlannerResult, InvalidPlan> {
-    sorted::plan_in_name_order(inst, wishes, |inst, wishes| plan_sorted(inst, inst, wishes))
+pub fn plan_moves(inst: &PlannerInstance, options: &PlannerOptions) -> Result<PlannerResult, InvalidPlan> {
+    sorted::plan_in_name_order(inst, options, |inst, options| propose_and_check_plan(inst, inst, options))
 }
 
-/// Plans a cluster that is observed repeatedly. Targets follow from `placing` alone, and start times and durations from
-/// `timing`. The two differ only in measured values (memory to send, rates), so the plan that a person approves has the
-/// same targets in every turn. In both, nodes and guests must be sorted by name.
+/// Plans for a cluster that is observed repeatedly. Targets follow from `placement_input` alone, and start times and
+/// durations from `timing_input`. The two differ only in measured values (memory to send, rates). So the plan that a
+/// person approves has the same targets in every turn. In both inputs, nodes and guests must be sorted by name.
 ///
 /// # Errors
 /// The plan that was found did not pass the check.
 pub fn plan_with_stable_targets(
-    placing: &PlannerInstance,
-    timing: &PlannerInstance,
-    wishes: &PlannerOptions,
+    placement_input: &PlannerInstance,
+    timing_input: &PlannerInstance,
+    options: &PlannerOptions,
 ) -> Result<PlannerResult, InvalidPlan> {
-    plan_sorted(placing, timing, wishes)
+    propose_and_check_plan(placement_input, timing_input, options)
 }
 
-fn plan_sorted(
-    placing: &PlannerInstance,
-    inst: &PlannerInstance,
-    wishes: &PlannerOptions,
+fn propose_and_check_plan(
+    placement_input: &PlannerInstance,
+    timing_input: &PlannerInstance,
+    options: &PlannerOptions,
 ) -> Result<PlannerResult, InvalidPlan> {
-    let mut planned = propose_plan(placing, inst, wishes);
+    let mut planned = propose_plan(placement_input, timing_input, options);
     // Execution holds back moves that would slow guests down, unless that makes the plan slower or invalid.
     planned.guard_dirty = true;
-    let guarded = check_plan(inst, &planned, MoveAdmission::Guarded);
+    let guarded = check_plan(timing_input, &planned, MoveAdmission::Guarded);
     let as_planned = guarded.makespan <= planned.forecast.makespan + 0.01;
     planned.guard_dirty = guarded.violations.is_empty() && as_planned;
-    let plain = if planned.guard_dirty { guarded } else { check_plan(inst, &planned, MoveAdmission::Guarded) };
-    let blind = check_plan(inst, &planned, MoveAdmission::Unguarded);
+    let plain = if planned.guard_dirty { guarded } else { check_plan(timing_input, &planned, MoveAdmission::Guarded) };
+    let blind = check_plan(timing_input, &planned, MoveAdmission::Unguarded);
     let mut broken = plain.violations.into_iter().chain(blind.violations);
     match broken.next() {
         Some(first) => Err(InvalidPlan { first, more: broken.count() }),
@@ -80,18 +80,29 @@ fn plan_sorted(
     }
 }
 
-fn propose_plan(placing: &PlannerInstance, inst: &PlannerInstance, wishes: &PlannerOptions) -> PlannerResult {
-    let ties = AffinityIndex::from_instance(placing);
-    let ha_guests = HaGuests::from_instance(placing);
-    let mut board = place::place_all(placing, &ties, duration_lower_bound(placing, |_| true), &ha_guests, wishes);
-    let moves = moves_in_order(&mut board, &wishes.running);
-    // A canary is needed only if no guest has moved yet; after that, migration is known to work.
-    let first = wishes.running.is_empty() && wishes.keep.is_empty();
-    let canary = if wishes.canary && first { schedule::choose_canary(inst, &moves) } else { None };
-    let (stops, left) = stopped_and_unplaced(inst, &board);
+fn propose_plan(
+    placement_input: &PlannerInstance,
+    timing_input: &PlannerInstance,
+    options: &PlannerOptions,
+) -> PlannerResult {
+    let ties = AffinityIndex::from_instance(placement_input);
+    let ha_guests = HaGuests::from_instance(placement_input);
+    let mut board = place::place_all_guests(
+        placement_input,
+        &ties,
+        duration_lower_bound(placement_input, |_| true),
+        &ha_guests,
+        options,
+    );
+    let moves = moves_in_order(&mut board, &options.running);
+    // A canary (a first trial migration) is needed only if no guest has moved yet; after that, migration is known to
+    // work.
+    let first = options.running.is_empty() && options.keep.is_empty();
+    let canary = if options.canary && first { schedule::choose_canary(timing_input, &moves) } else { None };
+    let (stops, left) = stopped_and_unplaced_guests(timing_input, &board);
     let moved = |at: GuestIndex| !left.iter().any(|l| l.guest == at);
-    let bound = duration_lower_bound(inst, moved);
-    let table = build_timetable(inst, &moves, bound, canary, wishes);
+    let bound = duration_lower_bound(timing_input, moved);
+    let table = build_timetable(timing_input, &moves, bound, canary, options);
     let failing = ha_guests.fragile_nodes(&board.load, &ties);
     let fragile: Vec<_> =
         failing.into_iter().map(|node| (node, ha_guests.unrestartable_guests(&board.load, &ties, node))).collect();
@@ -101,38 +112,38 @@ fn propose_plan(placing: &PlannerInstance, inst: &PlannerInstance, wishes: &Plan
         throttled: table.throttled,
         imbalance: memory_imbalance(&board),
         n_plus_one_fails: fragile.len(),
-        made_room: moves.iter().filter(|m| !inst.must_move(m.guest)).count(),
+        made_room: moves.iter().filter(|m| !timing_input.must_move(m.guest)).count(),
     };
     PlannerResult { moves: table.moves, stops, left, fragile, forecast, guard_dirty: false, canary }
 }
 
-/// Schedules the moves. If HA moves guests there are two consecutive parts: the moves before the maintenance command,
-/// and then HA's guests followed by pitlane's.
+/// Schedules the moves. If HA moves guests, the timetable has two consecutive parts. The first holds the moves before
+/// the maintenance command. The second holds HA's moves, followed by pitlane's.
 fn build_timetable(
     inst: &PlannerInstance,
     moves: &[OrderedMove],
-    bound: f64,
+    lower_bound_secs: f64,
     canary: Option<GuestIndex>,
-    wishes: &PlannerOptions,
+    options: &PlannerOptions,
 ) -> MoveTimetable {
-    let (foreign, effort) = (&wishes.ha_moves, wishes.effort);
+    let (foreign, effort) = (&options.ha_moves, options.effort);
     let theirs = |m: &OrderedMove| foreign.guests.binary_search(&m.guest).is_ok();
     if !moves.iter().any(theirs) {
-        return schedule::schedule_moves(inst, foreign, moves, bound, canary, effort);
+        return schedule::schedule_moves(inst, foreign, moves, lower_bound_secs, canary, effort);
     }
     let before = |m: &OrderedMove| !theirs(m) && (m.running || !inst.must_move(m.guest) || canary == Some(m.guest));
     let (first, rest): (Vec<OrderedMove>, Vec<OrderedMove>) = moves.iter().cloned().partition(before);
-    let mut whole = schedule::schedule_moves(inst, foreign, &first, bound, canary, effort);
-    let mut rest = schedule::schedule_moves(inst, foreign, &rest, bound, None, effort);
+    let mut whole = schedule::schedule_moves(inst, foreign, &first, lower_bound_secs, canary, effort);
+    let mut rest = schedule::schedule_moves(inst, foreign, &rest, lower_bound_secs, None, effort);
     let ends = rest.moves.iter().filter(|m| foreign.guests.binary_search(&m.guest).is_ok()).map(|m| m.ends);
     rest.makespan = rest.makespan.max(ends.fold(0.0, f64::max) + foreign.confirm_secs);
     whole.append_after_delay(rest, foreign.delay);
     whole
 }
 
-/// The board's moves in an order that can be carried out. A move that fits into no order gets another target once, and
-/// is then given up.
-fn moves_in_order(board: &mut PlacementBoard, running: &[(GuestIndex, NodeIndex)]) -> Vec<OrderedMove> {
+/// Returns the planned moves in an order that can be carried out. A move that fits into no order gets another target
+/// once, and is then given up.
+fn moves_in_order(board: &mut PlacementBoard, running_moves: &[(GuestIndex, NodeIndex)]) -> Vec<OrderedMove> {
     let mut turned: Vec<UnitIndex> = Vec::new();
     let mut given_up: Vec<UnitIndex> = Vec::new();
     loop {
@@ -142,14 +153,14 @@ fn moves_in_order(board: &mut PlacementBoard, running: &[(GuestIndex, NodeIndex)
                 moves.extend(board.units[unit].guests.iter().map(|g| (*g, *at)));
             }
         }
-        let (ordered, stuck) = order::order_moves(board.inst, board.ties, running, &moves);
+        let (ordered, stuck) = order::order_moves(board.inst, board.ties, running_moves, &moves);
         if stuck.is_empty() {
             return ordered;
         }
         let mut units: Vec<UnitIndex> = stuck.iter().filter_map(|g| board.unit_of_guest(*g)).collect();
         units.sort_unstable();
         units.dedup();
-        if !break_cycle(board, &units, &mut turned) {
+        if !try_break_wait_cycle(board, &units, &mut turned) {
             cancel_stuck_moves(board, &units, &mut given_up);
         }
     }
@@ -157,13 +168,17 @@ fn moves_in_order(board: &mut PlacementBoard, running: &[(GuestIndex, NodeIndex)
 
 /// Breaks a cycle of guests that wait for each other, by sending one to a node that none of them leaves. Returns
 /// whether that was possible.
-fn break_cycle(board: &mut PlacementBoard, stuck: &[UnitIndex], turned: &mut Vec<UnitIndex>) -> bool {
-    let left: Vec<NodeIndex> = stuck.iter().map(|unit| board.units[*unit].home).collect();
-    for unit in stuck.iter().copied() {
-        if turned.contains(&unit) {
+fn try_break_wait_cycle(
+    board: &mut PlacementBoard,
+    stuck_units: &[UnitIndex],
+    redirected_units: &mut Vec<UnitIndex>,
+) -> bool {
+    let left: Vec<NodeIndex> = stuck_units.iter().map(|unit| board.units[*unit].home).collect();
+    for unit in stuck_units.iter().copied() {
+        if redirected_units.contains(&unit) {
             continue;
         }
-        turned.push(unit);
+        redirected_units.push(unit);
         for node in board.units[unit].targets.clone() {
             if node != board.at[unit] && !left.contains(&node) && board.fits_on(unit, node) {
                 board.assign_unit(unit, node);
@@ -175,24 +190,24 @@ fn break_cycle(board: &mut PlacementBoard, stuck: &[UnitIndex], turned: &mut Vec
 }
 
 /// Cancels the moves of stuck guests. Guests that needed their room are left behind, unless they fit elsewhere.
-fn cancel_stuck_moves(board: &mut PlacementBoard, stuck: &[UnitIndex], given_up: &mut Vec<UnitIndex>) {
-    for unit in stuck.iter().copied() {
+fn cancel_stuck_moves(board: &mut PlacementBoard, stuck_units: &[UnitIndex], abandoned_units: &mut Vec<UnitIndex>) {
+    for unit in stuck_units.iter().copied() {
         board.unassign_unit(unit);
-        given_up.push(unit);
+        abandoned_units.push(unit);
     }
     let to_move = board.to_move;
-    for unit in stuck.iter().copied().filter(|unit| *unit >= to_move) {
+    for unit in stuck_units.iter().copied().filter(|unit| *unit >= to_move) {
         board.assign_unit(unit, board.units[unit].home);
     }
     for unit in 0..board.to_move {
         let at = board.at[unit];
         if at != NOWHERE && board.load.memory[at] < 0 {
             board.unassign_unit(unit);
-            given_up.push(unit);
+            abandoned_units.push(unit);
         }
     }
     for unit in board.unplaced_units() {
-        if !given_up.contains(&unit)
+        if !abandoned_units.contains(&unit)
             && let Some(node) = place::find_best_node(board, unit, FitStrategy::Even)
         {
             board.assign_unit(unit, node);
@@ -201,7 +216,10 @@ fn cancel_stuck_moves(board: &mut PlacementBoard, stuck: &[UnitIndex], given_up:
 }
 
 /// The guests that the plan shuts down, and those that it leaves on their node, with the reason.
-fn stopped_and_unplaced(inst: &PlannerInstance, board: &PlacementBoard) -> (Vec<GuestIndex>, Vec<UnplacedGuest>) {
+fn stopped_and_unplaced_guests(
+    inst: &PlannerInstance,
+    board: &PlacementBoard,
+) -> (Vec<GuestIndex>, Vec<UnplacedGuest>) {
     let (mut stops, mut left) = (Vec::new(), Vec::new());
     // Put unplaced guests back on their nodes, so that anti-affinity rules take them into account.
     let mut end: ClusterLoad = board.load.clone();
@@ -229,7 +247,7 @@ fn stopped_and_unplaced(inst: &PlannerInstance, board: &PlacementBoard) -> (Vec<
             None => (0..inst.nodes.len()).filter(|n| *n != guest.node).map(|n| (n, refused(n))).collect(),
         };
         let open = nodes.iter().any(|(_, why)| why.is_none());
-        let bundled = board.ties.together_group(inst, at).len() > 1;
+        let bundled = board.ties.guests_kept_together_with(inst, at).len() > 1;
         let why = match nodes.iter().filter_map(|(_, why)| *why).max() {
             _ if guest.way == PlannerMoveMethod::No => UnplacedReason::Immovable,
             _ if open && bundled => UnplacedReason::Together,

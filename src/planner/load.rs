@@ -40,10 +40,10 @@ pub(crate) struct AffinityIndex {
 impl AffinityIndex {
     pub(crate) fn from_instance(inst: &PlannerInstance) -> Self {
         let none = vec![Vec::new(); inst.guests.len()];
-        let mut ties = Self { apart: none.clone(), together: none.clone(), split: none };
+        let mut affinity = Self { apart: none.clone(), together: none.clone(), split: none };
         for (at, rule) in inst.rules.iter().enumerate().filter(|(_, rule)| rule.strict) {
-            // A keep-together rule binds only guests that are together; a split group stays split. A guest that will be
-            // shut down does not count, so the others are also checked without it.
+            // A keep-together rule binds only guests that are on the same node now; a split group stays split. A guest
+            // that will be shut down does not count, so the rest of its group is bound if the rest is on one node.
             let same =
                 |guests: &[GuestIndex]| guests.windows(2).all(|w| inst.guests[w[0]].node == inst.guests[w[1]].node);
             let stops = |g: &GuestIndex| inst.kind == PlanKind::Drain && inst.guests[*g].may_stop && inst.must_move(*g);
@@ -52,17 +52,17 @@ impl AffinityIndex {
             for guest in &rule.guests {
                 let bound = whole || (same(&lasting) && lasting.contains(guest));
                 let list = match rule.kind {
-                    PlannerAffinityKind::Apart => &mut ties.apart,
-                    PlannerAffinityKind::Together if bound => &mut ties.together,
-                    PlannerAffinityKind::Together => &mut ties.split,
+                    PlannerAffinityKind::Apart => &mut affinity.apart,
+                    PlannerAffinityKind::Together if bound => &mut affinity.together,
+                    PlannerAffinityKind::Together => &mut affinity.split,
                 };
                 list[*guest].push(at as u32);
             }
         }
-        ties
+        affinity
     }
 
-    pub(crate) fn kept_apart_from<'a>(
+    pub(crate) fn guests_kept_apart_from<'a>(
         &'a self,
         inst: &'a PlannerInstance,
         guest: GuestIndex,
@@ -71,8 +71,8 @@ impl AffinityIndex {
         rules.flat_map(|rule| inst.rules[*rule as usize].guests.iter().copied()).filter(move |o| *o != guest)
     }
 
-    /// The nodes of the other members of keep-together groups that these guests were split from, as by an interrupted
-    /// plan.
+    /// Returns the nodes of the guests that should be together with `guests` but were split from them, for example by
+    /// an interrupted plan.
     pub(crate) fn nodes_of_split_partners(&self, inst: &PlannerInstance, guests: &[GuestIndex]) -> Vec<NodeIndex> {
         let rules = guests.iter().flat_map(|g| &self.split[*g]);
         let members = rules.flat_map(|rule| &inst.rules[*rule as usize].guests);
@@ -81,7 +81,7 @@ impl AffinityIndex {
     }
 
     /// All guests that must stay together with this one, including itself, in ascending order.
-    pub(crate) fn together_group(&self, inst: &PlannerInstance, guest: GuestIndex) -> Vec<GuestIndex> {
+    pub(crate) fn guests_kept_together_with(&self, inst: &PlannerInstance, guest: GuestIndex) -> Vec<GuestIndex> {
         let mut all = vec![guest];
         let mut next = 0;
         while next < all.len() {
@@ -144,9 +144,9 @@ impl<'a> ClusterLoad<'a> {
     }
 
     /// Adds (`sign` 1) or removes (`sign` -1) the guest's resources on `node`.
-    pub(crate) fn account_guest(&mut self, at: GuestIndex, node: NodeIndex, sign: i64) {
+    pub(crate) fn account_guest(&mut self, guest_index: GuestIndex, node: NodeIndex, sign: i64) {
         let inst = self.inst;
-        let guest = &inst.guests[at];
+        let guest = &inst.guests[guest_index];
         if guest.running {
             self.memory[node] -= sign * guest.memory;
             self.cpus[node] -= sign * i64::from(guest.cpus) * 1000;
@@ -159,17 +159,20 @@ impl<'a> ClusterLoad<'a> {
         }
     }
 
-    pub(crate) fn free_devices(&self, node: NodeIndex, device: usize) -> i64 {
+    pub(crate) fn free_device_count(&self, node: NodeIndex, device: usize) -> i64 {
         self.devices[node * self.inst.devices.len() + device]
     }
 
-    pub(crate) fn has_devices_for(&self, at: GuestIndex, node: NodeIndex) -> bool {
-        self.inst.guests[at].devices.iter().all(|(device, count)| self.free_devices(node, *device) >= *count)
+    pub(crate) fn has_devices_for(&self, guest_index: GuestIndex, node: NodeIndex) -> bool {
+        self.inst.guests[guest_index]
+            .devices
+            .iter()
+            .all(|(device, count)| self.free_device_count(node, *device) >= *count)
     }
 
     /// Why `node` could not accept the guest even if it were empty.
-    pub(crate) fn permanent_refusal(&self, at: GuestIndex, node: NodeIndex) -> Option<UnplacedReason> {
-        let (inst, guest) = (self.inst, &self.inst.guests[at]);
+    pub(crate) fn permanent_refusal(&self, guest_index: GuestIndex, node: NodeIndex) -> Option<UnplacedReason> {
+        let (inst, guest) = (self.inst, &self.inst.guests[guest_index]);
         let there = &inst.nodes[node];
         if guest.way == PlannerMoveMethod::No {
             return Some(UnplacedReason::Immovable);
@@ -192,36 +195,36 @@ impl<'a> ClusterLoad<'a> {
     /// Why `node` does not accept the guest under the current load. The guest itself may be on any other node.
     pub(crate) fn refusal_reason(
         &self,
-        ties: &AffinityIndex,
-        at: GuestIndex,
+        affinity: &AffinityIndex,
+        guest_index: GuestIndex,
         node: NodeIndex,
     ) -> Option<UnplacedReason> {
         let inst = self.inst;
-        if let Some(why) = self.permanent_refusal(at, node)
+        if let Some(why) = self.permanent_refusal(guest_index, node)
             && why != UnplacedReason::Memory
         {
             return Some(why);
         }
-        if let Some(why) = self.missing_resource(at, node)
+        if let Some(why) = self.missing_resource(guest_index, node)
             && !matches!(why, UnplacedReason::Memory | UnplacedReason::Cpu)
         {
             return Some(why);
         }
-        if ties.kept_apart_from(inst, at).any(|other| self.place[other] == node) {
+        if affinity.guests_kept_apart_from(inst, guest_index).any(|other| self.place[other] == node) {
             return Some(UnplacedReason::Apart);
         }
-        self.missing_resource(at, node)
+        self.missing_resource(guest_index, node)
     }
 
     /// The resource of which `node` has too little for the guest.
-    pub(crate) fn missing_resource(&self, at: GuestIndex, node: NodeIndex) -> Option<UnplacedReason> {
+    pub(crate) fn missing_resource(&self, guest_index: GuestIndex, node: NodeIndex) -> Option<UnplacedReason> {
         let inst = self.inst;
-        let guest = &inst.guests[at];
+        let guest = &inst.guests[guest_index];
         let s = inst.storages.len();
         if guest.disks.iter().any(|(st, mib)| !inst.storages[*st].shared && self.stores[node * s + st] < *mib) {
             return Some(UnplacedReason::Storage);
         }
-        if !self.has_devices_for(at, node) {
+        if !self.has_devices_for(guest_index, node) {
             return Some(UnplacedReason::Device);
         }
         if guest.running && self.memory[node] < guest.memory {
@@ -249,20 +252,20 @@ mod tests {
         inst
     }
 
-    fn together_groups(inst: &PlannerInstance) -> [Vec<GuestIndex>; 3] {
-        let ties = AffinityIndex::from_instance(inst);
-        [0, 1, 2].map(|guest| ties.together_group(inst, guest))
+    fn affinity_group_per_guest(inst: &PlannerInstance) -> [Vec<GuestIndex>; 3] {
+        let affinity = AffinityIndex::from_instance(inst);
+        [0, 1, 2].map(|guest| affinity.guests_kept_together_with(inst, guest))
     }
 
     #[test]
     fn keep_together_binds_only_guests_that_are_together() {
-        assert_eq!(together_groups(&group_of_three([0, 0])), [vec![0, 1, 2], vec![0, 1, 2], vec![0, 1, 2]]);
-        assert_eq!(together_groups(&group_of_three([1, 2])), [vec![0], vec![1], vec![2]], "parted already");
+        assert_eq!(affinity_group_per_guest(&group_of_three([0, 0])), [vec![0, 1, 2], vec![0, 1, 2], vec![0, 1, 2]]);
+        assert_eq!(affinity_group_per_guest(&group_of_three([1, 2])), [vec![0], vec![1], vec![2]], "parted already");
     }
 
     #[test]
     fn a_guest_that_will_be_shut_down_does_not_split_its_group() {
-        assert_eq!(together_groups(&group_of_three([1, 1])), [vec![0, 1], vec![0, 1], vec![2]]);
+        assert_eq!(affinity_group_per_guest(&group_of_three([1, 1])), [vec![0, 1], vec![0, 1], vec![2]]);
     }
 
     #[test]

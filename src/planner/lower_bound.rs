@@ -2,15 +2,16 @@
 
 use super::instance::{PlanKind, PlannerInstance, PlannerMoveMethod, PlannerNodeRole};
 
-/// The lower bound in seconds, over the guests for which `counts` is true.
-pub(crate) fn duration_lower_bound(inst: &PlannerInstance, counts: impl Fn(usize) -> bool) -> f64 {
+/// Returns a lower bound for the plan's duration, in seconds. Only guests for which `include_guest` is true are
+/// counted.
+pub(crate) fn duration_lower_bound(inst: &PlannerInstance, include_guest: impl Fn(usize) -> bool) -> f64 {
     let p = &inst.params;
     let back = inst.kind == PlanKind::Return;
     let slots = if back { p.slots_in } else { p.slots_out }.max(1) as f64;
     let open = || inst.nodes.iter().filter(|node| node.role == PlannerNodeRole::Open);
     let fastest = open().map(|node| node.nic).fold(0.0, f64::max);
     let mut sides: Vec<Option<NodeTransferTotals>> = vec![None; inst.nodes.len()];
-    for at in inst.guests_to_move().filter(|at| inst.guests[*at].way != PlannerMoveMethod::No && counts(*at)) {
+    for at in inst.guests_to_move().filter(|at| inst.guests[*at].way != PlannerMoveMethod::No && include_guest(*at)) {
         let guest = &inst.guests[at];
         let Some(side) = (if back { guest.home } else { Some(guest.node) }) else { continue };
         let far = match &guest.allowed {
@@ -57,11 +58,11 @@ impl Default for NodeTransferTotals {
 }
 
 impl NodeTransferTotals {
-    fn add_transfer(&mut self, bits: f64, fixed: f64, rate: f64) {
-        let secs = fixed + bits / rate;
-        self.bits += bits;
+    fn add_transfer(&mut self, mbit: f64, overhead_secs: f64, mbit_per_sec: f64) {
+        let secs = overhead_secs + mbit / mbit_per_sec;
+        self.bits += mbit;
         self.slot_secs += secs;
         self.longest = self.longest.max(secs);
-        self.fixed_min = self.fixed_min.min(fixed);
+        self.fixed_min = self.fixed_min.min(overhead_secs);
     }
 }

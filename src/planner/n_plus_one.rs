@@ -1,6 +1,6 @@
 //! N+1: checks whether the HA guests of any one node could restart elsewhere if that node failed.
 //!
-//! It tries worst fit and best fit, largest guest first. HA itself does no better, so a pass is meaningful; a failure
+//! It tries worst fit and best fit, largest guest first. HA itself does no better, so a pass is meaningful. A failure
 //! may be wrong, but errs on the safe side.
 
 use std::cmp::Ordering;
@@ -36,8 +36,8 @@ impl HaGuests {
         Self { remaining: inst.remaining_nodes().collect(), rank, order }
     }
 
-    /// Remaining nodes whose loss could not be absorbed.
-    pub(crate) fn fragile_nodes(&self, load: &ClusterLoad, ties: &AffinityIndex) -> Vec<NodeIndex> {
+    /// Returns the remaining nodes whose HA guests could not all restart elsewhere if that node failed.
+    pub(crate) fn fragile_nodes(&self, load: &ClusterLoad, affinity: &AffinityIndex) -> Vec<NodeIndex> {
         let mut lost: Vec<Vec<GuestIndex>> = vec![Vec::new(); load.inst.nodes.len()];
         for guest in &self.order {
             if let Some(there) = lost.get_mut(load.place[*guest]) {
@@ -46,7 +46,7 @@ impl HaGuests {
         }
         let free = |node: &NodeIndex| load.memory[*node].max(0);
         let total: i64 = self.remaining.iter().map(free).sum();
-        let mut found = RestartSearch::new(self, load, ties);
+        let mut found = RestartSearch::new(self, load, affinity);
         let mut fails = Vec::new();
         for node in &self.remaining {
             let sum: i64 = lost[*node].iter().map(|g| load.inst.guests[*g].memory).sum();
@@ -60,21 +60,22 @@ impl HaGuests {
         fails
     }
 
-    /// The guests of the `lost` node that could not restart anywhere, by whichever of the two heuristics leaves fewer.
+    /// Returns the guests that could not restart anywhere if `failed_node` failed. Worst fit and best fit are both
+    /// tried, and the shorter list is returned.
     pub(crate) fn unrestartable_guests(
         &self,
         load: &ClusterLoad,
-        ties: &AffinityIndex,
-        lost: NodeIndex,
+        affinity: &AffinityIndex,
+        failed_node: NodeIndex,
     ) -> Vec<GuestIndex> {
-        let there: Vec<GuestIndex> = self.order.iter().copied().filter(|g| load.place[*g] == lost).collect();
-        let mut finder = RestartSearch::new(self, load, ties);
+        let there: Vec<GuestIndex> = self.order.iter().copied().filter(|g| load.place[*g] == failed_node).collect();
+        let mut finder = RestartSearch::new(self, load, affinity);
         let mut least = there.clone();
         for fit in [RestartSearch::try_worst_fit, RestartSearch::try_best_fit] {
             let (mut tried, mut without) = (there.clone(), Vec::new());
             // A guest that does not fit is left out, and the others are tried again.
-            while !fit(&mut finder, lost, &tried) {
-                let Some(largest) = (0..tried.len()).find(|n| !fit(&mut finder, lost, &tried[..=*n])) else {
+            while !fit(&mut finder, failed_node, &tried) {
+                let Some(largest) = (0..tried.len()).find(|n| !fit(&mut finder, failed_node, &tried[..=*n])) else {
                     break;
                 };
                 without.push(tried.remove(largest));
@@ -119,24 +120,24 @@ impl PartialOrd for NodeByFreeMemory {
 }
 
 impl<'a> RestartSearch<'a> {
-    fn new(ha_guests: &'a HaGuests, load: &'a ClusterLoad<'a>, ties: &'a AffinityIndex) -> Self {
-        Self { ha_guests, load, ties, extra: Vec::new(), heap: BinaryHeap::new(), skipped: Vec::new() }
+    fn new(ha_guests: &'a HaGuests, load: &'a ClusterLoad<'a>, affinity: &'a AffinityIndex) -> Self {
+        Self { ha_guests, load, ties: affinity, extra: Vec::new(), heap: BinaryHeap::new(), skipped: Vec::new() }
     }
 
     fn heap_entry(&self, node: NodeIndex) -> NodeByFreeMemory {
         NodeByFreeMemory { free: self.load.memory[node], rank: self.ha_guests.rank[node], node }
     }
 
-    fn surviving_nodes(&self, lost: NodeIndex) -> impl Iterator<Item = NodeIndex> + 'a {
+    fn surviving_nodes(&self, failed_node: NodeIndex) -> impl Iterator<Item = NodeIndex> + 'a {
         let remaining = &self.ha_guests.remaining;
-        remaining.iter().copied().filter(move |node| *node != lost)
+        remaining.iter().copied().filter(move |node| *node != failed_node)
     }
 
-    fn try_worst_fit(&mut self, node: NodeIndex, lost: &[GuestIndex]) -> bool {
+    fn try_worst_fit(&mut self, failed_node: NodeIndex, guests_to_restart: &[GuestIndex]) -> bool {
         self.extra.clear();
-        let all: Vec<NodeByFreeMemory> = self.surviving_nodes(node).map(|n| self.heap_entry(n)).collect();
+        let all: Vec<NodeByFreeMemory> = self.surviving_nodes(failed_node).map(|n| self.heap_entry(n)).collect();
         self.heap = BinaryHeap::from(all);
-        for guest in lost {
+        for guest in guests_to_restart {
             let need = self.load.inst.guests[*guest].memory;
             let mut done = false;
             self.skipped.clear();
@@ -161,10 +162,10 @@ impl<'a> RestartSearch<'a> {
         true
     }
 
-    fn try_best_fit(&mut self, node: NodeIndex, lost: &[GuestIndex]) -> bool {
+    fn try_best_fit(&mut self, failed_node: NodeIndex, guests_to_restart: &[GuestIndex]) -> bool {
         self.extra.clear();
-        let mut all: Vec<NodeByFreeMemory> = self.surviving_nodes(node).map(|n| self.heap_entry(n)).collect();
-        for guest in lost {
+        let mut all: Vec<NodeByFreeMemory> = self.surviving_nodes(failed_node).map(|n| self.heap_entry(n)).collect();
+        for guest in guests_to_restart {
             let need = self.load.inst.guests[*guest].memory;
             let best = (0..all.len())
                 .filter(|i| all[*i].free >= need && self.may_restart_on(*guest, all[*i].node))
@@ -177,7 +178,7 @@ impl<'a> RestartSearch<'a> {
     }
 
     fn record_restart(&mut self, guest: GuestIndex, node: NodeIndex) {
-        if self.ties.kept_apart_from(self.load.inst, guest).next().is_some() {
+        if self.ties.guests_kept_apart_from(self.load.inst, guest).next().is_some() {
             self.extra.push((guest, node));
         }
     }
@@ -188,7 +189,7 @@ impl<'a> RestartSearch<'a> {
             && self.load.has_devices_for(guest, node)
             && !self
                 .ties
-                .kept_apart_from(self.load.inst, guest)
+                .guests_kept_apart_from(self.load.inst, guest)
                 .any(|other| self.load.place[other] == node || self.extra.contains(&(other, node)))
     }
 }

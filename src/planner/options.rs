@@ -8,7 +8,7 @@ pub enum SearchEffort {
     /// Up to about a second for a crowded cluster, and a tenth of that for most.
     #[default]
     Full,
-    /// A fiftieth of the full budget, for a preview in every turn.
+    /// A fiftieth of the full search budget, for the plan preview that is computed in every turn.
     Quick,
 }
 

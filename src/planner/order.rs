@@ -20,11 +20,11 @@ pub(crate) struct OrderedMove {
 
 /// Orders the moves so that they can be carried out. Also returns the guests whose moves fit into no order.
 ///
-/// The `running` moves come first; `moves` gives the final node of each other guest.
+/// The `running_moves` come first; `moves` gives the final node of each other guest.
 pub(crate) fn order_moves(
     inst: &PlannerInstance,
-    ties: &AffinityIndex,
-    running: &[(GuestIndex, NodeIndex)],
+    affinity: &AffinityIndex,
+    running_moves: &[(GuestIndex, NodeIndex)],
     moves: &[(GuestIndex, NodeIndex)],
 ) -> (Vec<OrderedMove>, Vec<GuestIndex>) {
     let mut now = ClusterLoad::from_instance(inst);
@@ -33,7 +33,7 @@ pub(crate) fn order_moves(
     let mut gone: Vec<Vec<GuestIndex>> = vec![Vec::new(); inst.nodes.len()];
     let mut ordered = Vec::with_capacity(moves.len());
     let mut waiting: Vec<(GuestIndex, NodeIndex)> = moves.to_vec();
-    for (guest, to) in running.iter().copied() {
+    for (guest, to) in running_moves.iter().copied() {
         full.account_guest(guest, to, 1);
         now.unassign_guest(guest);
         now.assign_guest(guest, to);
@@ -45,10 +45,10 @@ pub(crate) fn order_moves(
     while !waiting.is_empty() {
         let before = waiting.len();
         waiting.retain(|&(guest, to)| {
-            if now.refusal_reason(ties, guest, to).is_some() {
+            if now.refusal_reason(affinity, guest, to).is_some() {
                 return true;
             }
-            let after = required_predecessors(inst, ties, &mut full, &gone[to], guest, to);
+            let after = required_predecessors(inst, affinity, &mut full, &gone[to], guest, to);
             full.account_guest(guest, to, 1);
             now.unassign_guest(guest);
             now.assign_guest(guest, to);
@@ -63,29 +63,30 @@ pub(crate) fn order_moves(
     (ordered, waiting.into_iter().map(|(guest, _)| guest).collect())
 }
 
-/// The guests that must have left `to` first: as few as possible of those in `gone`, in their order.
+/// Returns the guests that must have left `target` before `guest` moves there. It takes as few as possible from
+/// `departed_guests`, in their order.
 fn required_predecessors(
     inst: &PlannerInstance,
-    ties: &AffinityIndex,
-    full: &mut ClusterLoad,
-    gone: &[GuestIndex],
+    affinity: &AffinityIndex,
+    peak_load: &mut ClusterLoad,
+    departed_guests: &[GuestIndex],
     guest: GuestIndex,
-    to: NodeIndex,
+    target: NodeIndex,
 ) -> Vec<GuestIndex> {
-    let lacks = |full: &ClusterLoad| -> Option<UnplacedReason> { full.missing_resource(guest, to) };
+    let lacks = |peak_load: &ClusterLoad| -> Option<UnplacedReason> { peak_load.missing_resource(guest, target) };
     let mut after: Vec<GuestIndex> = Vec::new();
-    for other in gone {
-        if lacks(full).is_none() {
+    for other in departed_guests {
+        if lacks(peak_load).is_none() {
             break;
         }
-        full.account_guest(*other, to, -1);
+        peak_load.account_guest(*other, target, -1);
         after.push(*other);
     }
     for other in &after {
-        full.account_guest(*other, to, 1);
+        peak_load.account_guest(*other, target, 1);
     }
-    for other in ties.kept_apart_from(inst, guest) {
-        if gone.contains(&other) && !after.contains(&other) {
+    for other in affinity.guests_kept_apart_from(inst, guest) {
+        if departed_guests.contains(&other) && !after.contains(&other) {
             after.push(other);
         }
     }

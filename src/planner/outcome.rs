@@ -12,7 +12,8 @@ pub struct PlannerResult {
     /// Remaining nodes whose loss could not be absorbed once the plan is done, with the guests that would find no place.
     pub fragile: Vec<(NodeIndex, Vec<GuestIndex>)>,
     pub forecast: PlannerForecast,
-    /// Whether starts that would slow a guest down are held back. `false` only if that cannot be avoided.
+    /// Whether a move is held back if starting it would slow a guest down. It is `false` only if slowing down cannot be
+    /// avoided.
     pub guard_dirty: bool,
     /// The guest that moves first and alone, if a canary was requested and a suitable guest exists.
     pub canary: Option<GuestIndex>,
@@ -26,9 +27,9 @@ pub struct PlannedMove {
     pub after: Vec<GuestIndex>,
     /// Whether the move is already running, and only has to be waited for.
     pub running: bool,
-    /// A wave begins when the one before it is done.
+    /// The number of the wave (group of moves) that this move belongs to. A wave begins when the one before it is done.
     pub wave: u32,
-    /// Seconds after the plan's start, as the model forecasts it.
+    /// When the move is forecast to start, in seconds after the plan's start.
     pub starts: f64,
     pub ends: f64,
 }

@@ -7,13 +7,13 @@ use super::{InvalidPlan, PlannerOptions};
 /// Plans with nodes and guests sorted by name, and maps the result back to their original indices.
 pub(crate) fn plan_in_name_order(
     inst: &PlannerInstance,
-    wishes: &PlannerOptions,
+    options: &PlannerOptions,
     planner: impl Fn(&PlannerInstance, &PlannerOptions) -> Result<PlannerResult, InvalidPlan>,
 ) -> Result<PlannerResult, InvalidPlan> {
     let nodes = indices_sorted_by_name(inst.nodes.len(), |at| &inst.nodes[at].id);
     let guests = indices_sorted_by_name(inst.guests.len(), |at| &inst.guests[at].id);
     if nodes.is_sorted() && guests.is_sorted() {
-        return planner(inst, wishes);
+        return planner(inst, options);
     }
     let (node_to, guest_to) = (inverse_permutation(&nodes), inverse_permutation(&guests));
     let there = |all: &[NodeIndex]| {
@@ -35,7 +35,7 @@ pub(crate) fn plan_in_name_order(
         rule.guests = rule.guests.iter().map(|at| guest_to[*at]).collect();
         rule.guests.sort_unstable();
     }
-    let mut ha_moves = wishes.ha_moves.clone();
+    let mut ha_moves = options.ha_moves.clone();
     ha_moves.guests.iter_mut().for_each(|at| *at = guest_to[*at]);
     ha_moves.guests.sort_unstable();
     let pairs = |all: &[(usize, usize)]| {
@@ -43,10 +43,10 @@ pub(crate) fn plan_in_name_order(
         all.sort_unstable();
         all
     };
-    let mut done: Vec<usize> = wishes.done.iter().map(|at| guest_to[*at]).collect();
+    let mut done: Vec<usize> = options.done.iter().map(|at| guest_to[*at]).collect();
     done.sort_unstable();
-    let (running, keep) = (pairs(&wishes.running), pairs(&wishes.keep));
-    let sorted_wishes = PlannerOptions { done, running, keep, ha_moves, ..wishes.clone() };
+    let (running, keep) = (pairs(&options.running), pairs(&options.keep));
+    let sorted_wishes = PlannerOptions { done, running, keep, ha_moves, ..options.clone() };
     let planned = planner(&sorted, &sorted_wishes)?;
     let back = |all: Vec<usize>| all.into_iter().map(|at| guests[at]).collect::<Vec<_>>();
     let moves = planned.moves.into_iter().map(|m| PlannedMove {
@@ -71,9 +71,9 @@ pub(crate) fn plan_in_name_order(
     })
 }
 
-fn indices_sorted_by_name<'a>(count: usize, name: impl Fn(usize) -> &'a String) -> Vec<usize> {
+fn indices_sorted_by_name<'a>(count: usize, name_of_index: impl Fn(usize) -> &'a String) -> Vec<usize> {
     let mut all: Vec<usize> = (0..count).collect();
-    all.sort_by(|a, b| name(*a).cmp(name(*b)));
+    all.sort_by(|a, b| name_of_index(*a).cmp(name_of_index(*b)));
     all
 }
 

@@ -12,11 +12,11 @@ use crate::StorePort;
 /// Alertmanager's API for current alerts and silences.
 #[async_trait]
 pub trait AlarmPort: Send + Sync {
-    /// Lists the alerts of all instances, including silenced and inhibited ones, and the instances that did not answer.
-    /// The loop compares successive polls. The result is unknown only if no instance answered.
+    /// Lists the alerts of all Alertmanager instances, including silenced and inhibited ones, and the instances that
+    /// did not answer. The loop compares successive polls. The result is unknown only if no instance answered.
     async fn poll_alerts(&self) -> Seen<AlarmsView>;
 
-    /// Lists the silences with a pitlane mark, of all clusters. One answering instance suffices, because instances
+    /// Lists the silences that pitlane created, for all clusters. One answering Alertmanager suffices, because they
     /// share their silences.
     async fn list_silences(&self) -> Seen<SilencesView>;
 
@@ -28,7 +28,7 @@ pub trait AlarmPort: Send + Sync {
     async fn set_silence(&self, silence: &DesiredSilence, until: Time) -> Result<(), PortError>;
 
     /// Ends pitlane's silences that have this mark or ID. A silence that a person edited is left alone.
-    async fn end_silence(&self, which: &SilenceSelector) -> Result<(), PortError>;
+    async fn end_silence(&self, selector: &SilenceSelector) -> Result<(), PortError>;
 }
 
 /// Selects which of pitlane's silences to end.
@@ -41,10 +41,10 @@ pub enum SilenceSelector {
 /// Receives alert deliveries. It is implemented by a cluster's store, and by the router for several clusters.
 #[async_trait]
 pub trait AlertInbox: Send + Sync {
-    /// See [`StorePort::ingest_alerts`].
+    /// Stores delivered alerts durably; see [`StorePort::ingest_alerts`].
     async fn ingest_alerts(&self, episodes: Vec<AlertEpisode>) -> Result<IngestCounts, PortError>;
 
-    /// See [`StorePort::save_unreadable`].
+    /// Stores a delivery that could not be parsed; see [`StorePort::save_unreadable`].
     async fn save_unreadable(&self, body: &[u8], why: &str, at: Time) -> Result<(), PortError>;
 }
 
@@ -59,7 +59,7 @@ impl<S: StorePort + ?Sized> AlertInbox for S {
     }
 }
 
-/// How many episodes of a delivery were new, resolved or already known.
+/// How many alerts of a delivery were new, resolved or already known.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct IngestCounts {
     pub new: usize,

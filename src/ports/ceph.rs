@@ -18,6 +18,6 @@ pub trait CephPort: Send + Sync {
     /// Asks `osd ok-to-stop` for exactly these OSDs together. An OSD that is not in the tree is refused here, because
     /// Ceph would approve it.
     async fn check_osds_ok_to_stop(&self, osds: &BTreeSet<OsdId>, view: &CephView) -> Seen<OkToStop>;
-    async fn set_noout(&self, host: &HostName, to: OnOff) -> Result<(), PortError>;
+    async fn set_noout(&self, host: &HostName, state: OnOff) -> Result<(), PortError>;
     async fn fail_mgr(&self, mgr: &str) -> Result<(), PortError>;
 }

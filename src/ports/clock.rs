@@ -18,7 +18,7 @@ pub trait Clock: Send + Sync {
         STARTED_AT.get_or_init(std::time::Instant::now).elapsed()
     }
 
-    /// The correction behind this clock; `None` if the clock is trusted as it is.
+    /// Returns this clock as a [`CorrectedClock`], or `None` if it is trusted without correction.
     fn as_corrected(&self) -> Option<&CorrectedClock> {
         None
     }
@@ -31,25 +31,25 @@ pub struct CorrectedClock {
 }
 
 impl CorrectedClock {
-    pub fn new(machine: Arc<dyn Clock>) -> Self {
-        Self { machine, correction: Mutex::default() }
+    pub fn new(machine_clock: Arc<dyn Clock>) -> Self {
+        Self { machine: machine_clock, correction: Mutex::default() }
     }
 
     pub fn due_check(&self) -> Option<ClockCheck> {
-        self.read_and_lock().1.due_check()
+        self.now_and_locked_correction().1.due_check()
     }
 
-    /// See [`ClockCorrection::apply_member_offsets`].
-    pub fn apply_member_offsets(&self, members_ahead: &[i64], newest_stored: Option<Time>) {
-        self.read_and_lock().1.apply_member_offsets(members_ahead, newest_stored);
+    /// Corrects the clock by how far the members' clocks are ahead; see [`ClockCorrection::apply_member_offsets`].
+    pub fn apply_member_offsets(&self, members_ahead_secs: &[i64], newest_stored: Option<Time>) {
+        self.now_and_locked_correction().1.apply_member_offsets(members_ahead_secs, newest_stored);
     }
 
     pub fn status(&self) -> ClockStatus {
-        self.read_and_lock().1.status()
+        self.now_and_locked_correction().1.status()
     }
 
     /// Reads the machine's clocks under the lock, so that the readings of two threads cannot be applied out of order.
-    fn read_and_lock(&self) -> (Time, MutexGuard<'_, ClockCorrection>) {
+    fn now_and_locked_correction(&self) -> (Time, MutexGuard<'_, ClockCorrection>) {
         let mut correction = self.correction.lock_ignoring_poison();
         (correction.record_reading(self.machine.now(), self.machine.monotonic_elapsed()), correction)
     }
@@ -57,7 +57,7 @@ impl CorrectedClock {
 
 impl Clock for CorrectedClock {
     fn now(&self) -> Time {
-        self.read_and_lock().0
+        self.now_and_locked_correction().0
     }
 
     fn monotonic_elapsed(&self) -> Duration {
@@ -70,14 +70,15 @@ impl Clock for CorrectedClock {
 }
 
 impl dyn Clock + '_ {
-    /// Whether the members have not been asked for their time since the process started or the machine's clock jumped.
-    /// Tasks that act on time alone wait until they have.
+    /// Whether the clock still has to be compared with the members' clocks, after the process started or the machine's
+    /// clock jumped. Tasks that act on time alone wait for that comparison.
     pub fn needs_check(&self) -> bool {
         self.as_corrected().and_then(CorrectedClock::due_check) == Some(ClockCheck::New)
     }
 
-    /// The latest time that it could be, for judging the age of "safe to power off". Until the members are asked, a
-    /// forward jump may be a suspension and counts in full.
+    /// The latest time that it could be now, for judging the age of "safe to power off". A forward jump of the
+    /// machine's clock is added in full until the members were asked for their time, because the machine may have been
+    /// suspended.
     pub fn latest_possible_now(&self) -> Time {
         let ahead = self.as_corrected().filter(|_| self.needs_check()).map_or(0, |clock| clock.status().machine_ahead);
         time_after(self.now(), Duration::from_secs(u64::try_from(ahead).unwrap_or(0)))

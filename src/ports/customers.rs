@@ -27,7 +27,7 @@ impl CustomerSource for Arc<CustomerList> {
 /// A channel for letters to customers. The message's ID is the idempotency key.
 #[async_trait]
 pub trait CustomerChannel: Send + Sync {
-    async fn send_to(&self, address: &str, message: &LetterMessage) -> RouteOutcome;
+    async fn send_to_address(&self, address: &str, message: &LetterMessage) -> RouteOutcome;
 }
 
 /// Everything needed to send the letters of one cluster.
@@ -43,7 +43,7 @@ pub struct LetterPorts {
 impl LetterPorts {
     pub async fn send_letter(&self, route: &CustomerRoute, message: &LetterMessage) -> RouteOutcome {
         match self.channels.get(&route.channel) {
-            Some(channel) => channel.send_to(&route.address, message).await,
+            Some(channel) => channel.send_to_address(&route.address, message).await,
             None => RouteOutcome::Failed(format!("there is no channel {}", route.channel)),
         }
     }

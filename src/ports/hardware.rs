@@ -25,5 +25,5 @@ pub trait BmcPort: Send + Sync {
     /// part that could not be read.
     async fn read_inventory(&self, node: &NodeName) -> Seen<PartInventory>;
     /// Switches a locate LED. Only a later observation confirms the result.
-    async fn set_locate_led(&self, node: &NodeName, target: &LocateTarget, to: OnOff) -> Result<(), PortError>;
+    async fn set_locate_led(&self, node: &NodeName, target: &LocateTarget, state: OnOff) -> Result<(), PortError>;
 }

@@ -15,11 +15,11 @@ use pitlane_model::step::OnOff;
 pub trait HelperPort: Send + Sync {
     /// Reads the helper's status from a member that is not in `avoid`.
     async fn read_helper_status(&self, avoid: &BTreeSet<NodeName>) -> Seen<HelperView>;
-    async fn set_maintenance(&self, node: &NodeName, to: OnOff) -> Result<(), PortError>;
-    async fn set_noout(&self, host: &HostName, to: OnOff, avoid: &NodeName) -> Result<(), PortError>;
-    async fn fail_mgr(&self, mgr: &str, avoid: &NodeName) -> Result<(), PortError>;
+    async fn set_maintenance(&self, node: &NodeName, state: OnOff) -> Result<(), PortError>;
+    async fn set_noout(&self, host: &HostName, state: OnOff, avoided_node: &NodeName) -> Result<(), PortError>;
+    async fn fail_mgr(&self, mgr: &str, avoided_node: &NodeName) -> Result<(), PortError>;
     /// Reads the node's software state from the node itself, with the separate key for rounds.
     async fn read_software(&self, node: &NodeName) -> Result<NodeSoftware, PortError>;
     /// Starts a job. Success only means that it was accepted. The node runs each ID only once.
-    async fn begin_job(&self, node: &NodeName, id: &str, job: &HelperJob) -> Result<(), PortError>;
+    async fn begin_job(&self, node: &NodeName, job_id: &str, job: &HelperJob) -> Result<(), PortError>;
 }

@@ -103,5 +103,5 @@ pub struct LeaseHolder {
 pub trait WakeSignals: Send + Sync {
     /// How often each of these clusters has been woken, omitting those that never were. This is cheap enough to poll
     /// every second.
-    async fn wake_counts(&self, of: &[ClusterName]) -> Result<BTreeMap<ClusterName, u64>, PortError>;
+    async fn wake_counts(&self, clusters: &[ClusterName]) -> Result<BTreeMap<ClusterName, u64>, PortError>;
 }

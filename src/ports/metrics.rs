@@ -12,7 +12,7 @@ pub trait LoopMetrics: Send + Sync {
     fn record_turn_start(&self) {}
     /// Called by the loop every few seconds while it waits for the next turn, to show that it is alive.
     fn record_idle_tick(&self) {}
-    fn record_turn(&self, took: Duration, snapshot: &TurnSnapshot);
+    fn record_turn(&self, duration: Duration, snapshot: &TurnSnapshot);
     fn record_read(&self, source: ReadingSource, outcome: Result<(), &PortError>);
     fn record_step(&self, action: &StepAction, outcome: &StepOutcome);
 }

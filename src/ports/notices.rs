@@ -16,8 +16,8 @@ pub trait NoticeOutbox: Send + Sync {
         &self,
         id: &NoticeId,
         channel: &ChannelName,
-        at: Time,
-        sent: &Result<(), PortError>,
+        attempted_at: Time,
+        result: &Result<(), PortError>,
     ) -> Result<(), PortError>;
 }
 
@@ -25,6 +25,8 @@ pub trait NoticeOutbox: Send + Sync {
 /// supports that.
 #[async_trait]
 pub trait Notifier: Send + Sync {
+    /// Sends one notice through this channel.
+    ///
     /// # Errors
     /// After [`PortError::TooSlow`], the notice may have arrived anyway.
     async fn send_notice(&self, notice: &Notice) -> Result<(), PortError>;

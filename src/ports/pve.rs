@@ -34,7 +34,7 @@ pub trait PvePort: Send + Sync {
 
     /// The seconds by which the clock of each member that answers in time is ahead of pitlane's. It makes one call each
     /// to a few members.
-    async fn read_clock_offsets(&self, avoid: &BTreeSet<NodeName>, within: Duration) -> Vec<i64>;
+    async fn read_clock_offsets(&self, avoid: &BTreeSet<NodeName>, timeout: Duration) -> Vec<i64>;
 
     /// The last certificate check of each member with a pinned certificate. This makes no API call and does not wait.
     fn certificate_pins(&self) -> BTreeMap<NodeName, PinState> {
@@ -103,10 +103,10 @@ pub trait PvePort: Send + Sync {
     ///
     /// # Errors
     /// After [`PortError::TooSlow`], the migration may have started anyway.
-    async fn migrate(&self, order: &MigrationRequest) -> Result<Upid, PortError>;
+    async fn migrate(&self, request: &MigrationRequest) -> Result<Upid, PortError>;
 
     /// Cancels a task that pitlane started, on a best-effort basis. The next observation shows what it left behind.
-    async fn cancel_task(&self, on: &NodeName, task: &Upid, avoid: &NodeName) -> Result<(), PortError>;
+    async fn cancel_task(&self, node: &NodeName, task: &Upid, avoided_node: &NodeName) -> Result<(), PortError>;
 
     /// Reads the first and last lines of a finished task's log. It is used only to measure migration speeds.
     async fn read_task_log(&self, task: &Upid, avoid: &BTreeSet<NodeName>) -> Result<TaskLog, PortError>;
@@ -116,8 +116,8 @@ pub trait PvePort: Send + Sync {
         &self,
         guest: GuestId,
         kind: GuestKind,
-        on: &NodeName,
-        avoid: &NodeName,
+        node: &NodeName,
+        avoided_node: &NodeName,
     ) -> Result<(), PortError>;
 
     /// Asks a running guest to shut down, never by force. Success only means that the request was accepted.
@@ -125,8 +125,8 @@ pub trait PvePort: Send + Sync {
         &self,
         guest: GuestId,
         kind: GuestKind,
-        on: &NodeName,
-        avoid: &NodeName,
+        node: &NodeName,
+        avoided_node: &NodeName,
     ) -> Result<(), PortError>;
 }
 

@@ -8,21 +8,25 @@ use pitlane_model::seen::PortError;
 #[async_trait]
 pub trait RecordPort: Send + Sync {
     /// Reads the selected documents as JSON, sorted by key.
-    async fn read_documents(&self, kind: &'static str, select: RecordFilter) -> Result<Vec<String>, PortError>;
+    async fn read_documents(&self, kind: &'static str, filter: RecordFilter) -> Result<Vec<String>, PortError>;
 
     /// Applies all writes atomically and durably.
     async fn write_records(&self, writes: Vec<RecordWrite>) -> Result<(), PortError>;
 }
 
 impl dyn RecordPort + '_ {
+    /// Reads and parses the records of type `R` that match the filter.
+    ///
     /// # Errors
     /// Fails if the store or one of the documents cannot be read.
-    pub async fn read_records<R: Record>(&self, select: RecordFilter) -> Result<Vec<R>, PortError> {
+    pub async fn read_records<R: Record>(&self, filter: RecordFilter) -> Result<Vec<R>, PortError> {
         let unreadable = |why| PortError::BadResponse(format!("a stored {} cannot be read: {why}", R::KIND));
-        let documents = self.read_documents(R::KIND, select).await?;
+        let documents = self.read_documents(R::KIND, filter).await?;
         documents.iter().map(|doc| R::from_json(doc.as_bytes()).map_err(unreadable)).collect()
     }
 
+    /// Reads the record with this key, if there is one.
+    ///
     /// # Errors
     /// See [`Self::read_records`].
     pub async fn find_record<R: Record>(&self, key: String) -> Result<Option<R>, PortError> {

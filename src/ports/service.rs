@@ -22,8 +22,8 @@ pub trait LiveQueries: Send + Sync {
     /// no verdict.
     async fn assess_node(&self, node: &NodeName) -> Result<VerdictWithPlan, PortError>;
 
-    /// Builds the recovery view from the stored recovery info. Only a node's plan reads the cluster, and it is shown
-    /// even if that read fails.
+    /// Builds the recovery view from the stored recovery info. The cluster is read only if the query asks for a node's
+    /// plan, and the plan is shown even if that read fails.
     async fn query_recovery(&self, query: &RecoveryQuery) -> Result<RecoveryView, PortError>;
 
     /// Plans a round, which takes some seconds for every few nodes. The inner error says what is wrong with the file.

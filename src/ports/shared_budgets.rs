@@ -12,10 +12,10 @@ pub trait SharedBudgetPort: Send + Sync {
 
     /// Durably claims a slot if fewer than `max` other nodes hold one in its budget. Claiming a held slot again
     /// succeeds and keeps its original time. Concurrent claims never exceed `max`.
-    async fn claim_slot(&self, place: &BudgetSlot, max: u32) -> Result<SlotClaimResult, PortError>;
+    async fn claim_slot(&self, slot: &BudgetSlot, max_slots: u32) -> Result<SlotClaimResult, PortError>;
 
     /// Releases this node's slot. Releasing a slot that is not held succeeds.
-    async fn release_slot(&self, place: &BudgetSlot) -> Result<(), PortError>;
+    async fn release_slot(&self, slot: &BudgetSlot) -> Result<(), PortError>;
 }
 
 /// The result of claiming a slot in a shared budget.

@@ -10,6 +10,8 @@ use pitlane_model::time::Time;
 use super::RecordPort;
 
 impl dyn RecordPort + '_ {
+    /// Loads the records that the status page shows.
+    ///
     /// # Errors
     /// Fails if the store cannot be read.
     pub async fn load_status_page(&self, settings: StatusPageSettings, now: Time) -> Result<StatusPageData, PortError> {
@@ -23,15 +25,16 @@ impl dyn RecordPort + '_ {
         ))
     }
 
-    /// Stores the posts of a static copy that are new, and returns their number. A stored post is never replaced.
+    /// Stores the new ones among announcements that were read from a static export of the status page, and returns
+    /// their number. A stored announcement is never replaced.
     ///
     /// # Errors
     /// Fails if the store cannot be read or written.
-    pub async fn merge_posts(&self, posts: Vec<StatusPost>) -> Result<usize, PortError> {
+    pub async fn import_new_status_posts(&self, posts: Vec<StatusPost>) -> Result<usize, PortError> {
         let mut known: BTreeSet<String> =
             self.read_records::<StatusPost>(RecordFilter::All).await?.into_iter().map(|post| post.id).collect();
         let new = posts.into_iter().filter(|post| known.insert(post.id.clone()));
-        // Drop the author, because a copy cannot prove who wrote a post.
+        // Drop the author, because an exported status page cannot prove who wrote an announcement.
         let writes: Vec<_> = new.map(|post| StatusPost { by: None, ..post }.to_write()).collect();
         let count = writes.len();
         if count > 0 {

@@ -33,11 +33,11 @@ pub trait StorePort: Send + Sync {
     ///
     /// # Errors
     /// Fails like [`StorePort::load_state`] if the store rejects writes.
-    async fn write_counter(&self) -> Result<Option<u64>, PortError> {
+    async fn read_change_counter(&self) -> Result<Option<u64>, PortError> {
         Ok(None)
     }
 
-    /// Loads the episodes that are still firing or ended after `since`.
+    /// Loads the alerts that are still firing or ended after `since`.
     async fn load_episodes(&self, since: Time) -> Result<AlertEpisodes, PortError>;
 
     /// Stores cases (with compare-and-swap on the revision), journal entries, planned steps, replies and the pause in
@@ -46,27 +46,27 @@ pub trait StorePort: Send + Sync {
     /// # Errors
     /// [`CommitError::Conflict`] means that another process committed first. The caller must load, observe and decide
     /// again.
-    async fn commit(&self, decision: &TurnDecision, at: Time) -> Result<(), CommitError>;
+    async fn commit_decision(&self, decision: &TurnDecision, now: Time) -> Result<(), CommitError>;
 
-    async fn record_step_outcome(&self, step: &StepId, at: Time, outcome: &StepOutcome) -> Result<(), PortError>;
+    async fn record_step_outcome(&self, step: &StepId, now: Time, outcome: &StepOutcome) -> Result<(), PortError>;
 
-    /// Stores delivered alerts durably. Within an episode, only the change from firing to resolved is applied.
+    /// Stores delivered alerts durably. An alert that is already stored can only change from firing to resolved.
     async fn ingest_alerts(&self, episodes: Vec<AlertEpisode>) -> Result<IngestCounts, PortError>;
 
-    /// Durably applies a poll of Alertmanager. The `listed` alerts are merged by [`AlertEpisode::merge_listing`], and
-    /// the `gone` episodes end at `at` unless they already have an end.
+    /// Durably applies a poll of Alertmanager. The `listed` alerts are merged by [`AlertEpisode::merge_listing`]. The
+    /// alerts in `vanished` end at `ended_at`, unless they already have an end.
     async fn sync_active_alerts(
         &self,
         listed: Vec<ListedAlert>,
-        gone: Vec<EpisodeKey>,
-        at: Time,
+        vanished: Vec<EpisodeKey>,
+        ended_at: Time,
     ) -> Result<IngestCounts, PortError>;
 
     /// Durably stores a delivery that could not be parsed, for later inspection.
-    async fn save_unreadable(&self, body: &[u8], why: &str, at: Time) -> Result<(), PortError>;
+    async fn save_unreadable(&self, body: &[u8], reason: &str, received_at: Time) -> Result<(), PortError>;
 
     /// Stores measured migrations, once per task, and keeps the newest [`MEASURED_MAX`].
-    async fn save_measurements(&self, measured: Vec<MeasuredMigration>) -> Result<(), PortError>;
+    async fn save_measurements(&self, measurements: Vec<MeasuredMigration>) -> Result<(), PortError>;
 
     /// Loads the stored measurements, oldest first.
     async fn load_measurements(&self) -> Result<Vec<MeasuredMigration>, PortError>;
@@ -92,16 +92,17 @@ pub trait ArchivePort: Send + Sync {
     /// Lists cases, open before closed ones and newest first.
     async fn list_cases(&self, limit: usize) -> Result<Vec<Case>, PortError>;
     async fn find_case(&self, id: CaseId) -> Result<Option<Case>, PortError>;
-    /// Reads the journal entries after sequence number `after`, oldest first, of one case or, with `None`, of all.
+    /// Reads the journal entries after `after_sequence` with their sequence numbers, oldest first. If `case` is `None`,
+    /// the entries of all cases are read.
     async fn read_journal(
         &self,
         case: Option<CaseId>,
-        after: u64,
+        after_sequence: u64,
         limit: usize,
     ) -> Result<Vec<(u64, JournalEntry)>, PortError>;
     /// The sequence number of the journal's last entry, or 0 if it is empty.
     async fn last_journal_sequence(&self) -> Result<u64, PortError>;
     async fn read_attempt_log(&self, case: CaseId) -> Result<BTreeMap<StepId, StepAttempt>, PortError>;
     /// The number of unreadable deliveries, and the newest of them.
-    async fn list_unreadable(&self, newest: usize) -> Result<UnreadableDeliveries, PortError>;
+    async fn list_unreadable_deliveries(&self, limit: usize) -> Result<UnreadableDeliveries, PortError>;
 }

@@ -9,13 +9,13 @@ use pitlane_model::step::{StepId, WorkOrder};
 /// A ticket system. Every change carries its step's ID, which makes it idempotent.
 #[async_trait]
 pub trait TicketPort: Send + Sync {
-    async fn open_work_order(&self, key: &StepId, case: CaseId, order: &WorkOrder) -> Result<TicketRef, PortError>;
-    async fn reopen_work_order(&self, key: &StepId, case: CaseId, text: &str) -> Result<(), PortError>;
-    async fn add_comment(&self, key: &StepId, case: CaseId, text: &str) -> Result<(), PortError>;
+    async fn open_work_order(&self, step_id: &StepId, case: CaseId, order: &WorkOrder) -> Result<TicketRef, PortError>;
+    async fn reopen_work_order(&self, step_id: &StepId, case: CaseId, text: &str) -> Result<(), PortError>;
+    async fn add_comment(&self, step_id: &StepId, case: CaseId, text: &str) -> Result<(), PortError>;
     /// Closes the case's work order. This succeeds if none was ever created.
-    async fn close_work_order(&self, key: &StepId, case: CaseId, text: &str) -> Result<(), PortError>;
+    async fn close_work_order(&self, step_id: &StepId, case: CaseId, text: &str) -> Result<(), PortError>;
     /// Tells the adapter that this ticket was opened for the case, perhaps by an earlier process. It is called before
-    /// each observation, so that a ticket which the system does not show is not mistaken for one that never existed.
+    /// each observation. If the ticket system then does not show the ticket, the adapter knows that it did exist.
     async fn register_known_ticket(&self, _case: CaseId, _ticket: &TicketRef) {}
     async fn observe_work_order(&self, case: CaseId) -> Seen<WorkOrderView>;
 }

@@ -11,7 +11,8 @@ use tracing::{Instrument, info, info_span, warn};
 
 use super::{Ports, lease};
 
-/// Longer than the deadline of any adapter (Proxmox's own proxy gives up after 30 s, twice).
+/// The timeout of one step. It is longer than the deadline of any adapter (Proxmox's own proxy gives up after 30 s,
+/// twice).
 const ACTION_TIMEOUT: Duration = Duration::from_secs(75);
 
 /// Executes the steps one at a time, in order.
@@ -31,9 +32,9 @@ pub(crate) async fn execute_steps(ports: &Ports, steps: &[Step]) {
 }
 
 /// Ends pitlane's silences that no case owes. Failures are retried when the silence is next observed.
-pub(crate) async fn end_leaked_silences(ports: &Ports, leaked: &BTreeSet<String>) {
+pub(crate) async fn end_leaked_silences(ports: &Ports, silence_ids: &BTreeSet<String>) {
     let Some(alarms) = &ports.alarms else { return };
-    for id in leaked {
+    for id in silence_ids {
         if super::observe::has_kill_file(ports).await || !lease::may_start_action(&*ports.lease) {
             return;
         }
@@ -51,18 +52,19 @@ pub(crate) async fn end_leaked_silences(ports: &Ports, leaked: &BTreeSet<String>
 /// Executes one step, unless it is too late or the lease is gone. A late step may contradict a newer decision.
 async fn execute_step(ports: &Ports, step: &Step) -> StepOutcome {
     super::clock_check::check_clock_if_jumped(ports).await;
-    // Checked before every step, so that the kill switch stops the very next one.
+    // The deadline, the kill switch and the lease are checked before every step, so that the kill switch stops the very
+    // next one.
     let late = ports.clock.now() > step.not_after;
     if late || super::observe::has_kill_file(ports).await || !lease::may_start_action(&*ports.lease) {
         return StepOutcome::Expired;
     }
-    match lease::run_within_lease(&*ports.lease, ACTION_TIMEOUT, perform_action(ports, step)).await {
+    match lease::run_within_lease(&*ports.lease, ACTION_TIMEOUT, perform_step_action(ports, step)).await {
         Ok(Ok(ticket)) => StepOutcome::Done { ticket },
         Ok(Err(error)) | Err(error) => StepOutcome::Failed { trouble: error },
     }
 }
 
-async fn perform_action(ports: &Ports, step: &Step) -> Result<Option<pitlane_model::ids::TicketRef>, PortError> {
+async fn perform_step_action(ports: &Ports, step: &Step) -> Result<Option<pitlane_model::ids::TicketRef>, PortError> {
     let no_helper = || PortError::NotConfigured("the root helper is not configured".to_owned());
     let no_alertmanager = || PortError::NotConfigured("no Alertmanager is configured to be asked".to_owned());
     let avoid = &step.node;

@@ -14,27 +14,28 @@ use pitlane_model::time::{Time, age_at};
 use tracing::{info, warn};
 
 use super::Ports;
-use super::observe::{SOURCE_MAX, timed_out_reading};
+use super::observe::{SOURCE_TIMEOUT, timed_out_reading};
 
-/// The minimum time between polls. Listing a hundred thousand alerts costs Alertmanager eight seconds, too much for
-/// every ten.
-const POLLS_APART: Duration = Duration::from_secs(30);
+/// The minimum time between polls. Listing a hundred thousand alerts costs Alertmanager eight seconds, which is too
+/// much to repeat every ten seconds.
+const POLL_INTERVAL_MIN: Duration = Duration::from_secs(30);
 
-/// Returns Alertmanager's list and all episodes that a decision needs, synchronized with that list.
+/// Returns Alertmanager's current list, and the stored alert history that a decision needs, synchronized with that
+/// list.
 ///
 /// # Errors
 /// Fails if the store cannot be read or written.
 pub(crate) async fn read_alerts(
     ports: &Ports,
     rules: &Rules,
-    before: &Observed,
+    previous: &Observed,
     since: Time,
 ) -> Result<(Seen<AlarmsView>, AlertEpisodes), PortError> {
-    let polled = poll_if_due(ports, before).await;
+    let polled = poll_alerts_if_due(ports, previous).await;
     let mut episodes = ports.store.load_episodes(since).await?;
-    let left = if ports.alarms.is_none() { firings::find_superseded_firing(&episodes) } else { Vec::new() };
-    if !left.is_empty() && ports.lease.fencing_token().is_some() {
-        for (old, next) in left {
+    let superseded = if ports.alarms.is_none() { firings::find_superseded_firing(&episodes) } else { Vec::new() };
+    if !superseded.is_empty() && ports.lease.fencing_token().is_some() {
+        for (old, next) in superseded {
             ports.store.sync_active_alerts(Vec::new(), vec![old], next).await?;
         }
         episodes = ports.store.load_episodes(since).await?;
@@ -47,7 +48,7 @@ pub(crate) async fn read_alerts(
     let firing: BTreeSet<EpisodeKey> =
         episodes.iter().filter(|e| e.is_firing() && wanted(&e.labels)).map(AlertEpisode::key).collect();
     let window = rules.policies.iter().map(|policy| policy.confirm.within.0).max().unwrap_or_default();
-    let mut view = view.with_history(before.alarms.last_value(), &firing, at, window);
+    let mut view = view.with_history(previous.alarms.last_value(), &firing, at, window);
     view.listed.retain(|listed| wanted(&listed.episode.labels));
     let gone = view.vanished_episodes();
     let news = newly_firing(&view.listed, &episodes);
@@ -89,22 +90,22 @@ impl PollResult {
     }
 }
 
-async fn poll_if_due(ports: &Ports, before: &Observed) -> PollResult {
+async fn poll_alerts_if_due(ports: &Ports, previous: &Observed) -> PollResult {
     let Some(alarms) = &ports.alarms else {
         let why = "no Alertmanager is configured to be asked; write alertmanager: {urls: …}".to_owned();
         return PollResult::NotFresh(PortError::NotConfigured(why).into());
     };
     let missed = ports.alerts_missed.swap(false, Ordering::SeqCst);
-    let young = before.alarms.observed_at().is_some_and(|at| age_at(ports.clock.now(), at) < POLLS_APART);
+    let young = previous.alarms.observed_at().is_some_and(|at| age_at(ports.clock.now(), at) < POLL_INTERVAL_MIN);
     if young && !missed {
-        return PollResult::NotFresh(before.alarms.clone());
+        return PollResult::NotFresh(previous.alarms.clone());
     }
-    match tokio::time::timeout(SOURCE_MAX, alarms.poll_alerts())
+    match tokio::time::timeout(SOURCE_TIMEOUT, alarms.poll_alerts())
         .await
         .unwrap_or_else(|_| timed_out_reading("Alertmanager"))
     {
         Seen::Known { value, at } => {
-            log_completeness_change(&value, before);
+            log_completeness_change(&value, previous);
             PollResult::Fresh { view: value, at }
         }
         unseen => {
@@ -119,11 +120,11 @@ async fn poll_if_due(ports: &Ports, before: &Observed) -> PollResult {
 
 /// Logs when polls become incomplete or complete again. While one Alertmanager does not answer, no absent alert counts
 /// as ended.
-fn log_completeness_change(view: &AlarmsView, before: &Observed) {
+fn log_completeness_change(current: &AlarmsView, before: &Observed) {
     let was = before.alarms.last_value().is_none_or(|before| before.whole);
-    if was && !view.whole {
-        warn!("not every Alertmanager could be heard ({}): no absent alert counts as over", view.silent.join("; "));
-    } else if !was && view.whole {
+    if was && !current.whole {
+        warn!("not every Alertmanager could be heard ({}): no absent alert counts as over", current.silent.join("; "));
+    } else if !was && current.whole {
         info!("every Alertmanager answers again");
     }
 }

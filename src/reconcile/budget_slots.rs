@@ -13,18 +13,19 @@ use pitlane_model::state::{StoredState, TurnDecision};
 use pitlane_ports::SlotClaimResult;
 use tracing::{info, warn};
 
-use super::observe::{SOURCE_MAX, timed_out_reading};
+use super::observe::{SOURCE_TIMEOUT, timed_out_reading};
 use super::{Ports, TurnError, lease};
 
-/// Attempts to decide in one turn. The decision is made again whenever another cluster claims a needed slot first.
+/// The maximum number of attempts to decide in one turn. The decision is made again whenever another cluster claims a
+/// needed slot first.
 const DECISIONS_MAX: usize = 4;
 
 /// Reads which clusters hold slots. Nothing is read if this cluster takes part in no shared budget.
-pub(super) async fn read_slots(world: &Ports, rules: &Rules) -> Seen<Vec<BudgetSlot>> {
-    let (Some(fleet), Some(_)) = (&world.fleet, &rules.shared) else { return Seen::NotAsked };
+pub(super) async fn read_budget_slots(ports: &Ports, rules: &Rules) -> Seen<Vec<BudgetSlot>> {
+    let (Some(fleet), Some(_)) = (&ports.fleet, &rules.shared) else { return Seen::NotAsked };
     // The time is taken before the read, so that the reading never seems fresher than it is.
-    let at = world.clock.now();
-    match tokio::time::timeout(SOURCE_MAX, fleet.list_slots()).await {
+    let at = ports.clock.now();
+    match tokio::time::timeout(SOURCE_TIMEOUT, fleet.list_slots()).await {
         Ok(Ok(places)) => Seen::known(places, at),
         Ok(Err(why)) => why.into(),
         Err(_) => timed_out_reading("the record of shared budgets"),
@@ -35,15 +36,15 @@ pub(super) async fn read_slots(world: &Ports, rules: &Rules) -> Seen<Vec<BudgetS
 ///
 /// # Errors
 /// [`TurnError::Conflict`] if other clusters claimed the slots first in every attempt.
-pub(super) async fn decide_and_claim(
-    world: &Ports,
+pub(super) async fn decide_and_claim_slots(
+    ports: &Ports,
     rules: &Rules,
     state: &StoredState,
     observed: &mut Observed,
 ) -> Result<TurnDecision, TurnError> {
     for _ in 0..DECISIONS_MAX {
         let decision = pitlane_decide::decide(state, observed, rules);
-        match claim_slots(world, rules, state, observed, &decision).await {
+        match claim_slots(ports, rules, state, observed, &decision).await {
             None => return Ok(decision),
             Some(now) => observed.places = now,
         }
@@ -54,20 +55,20 @@ pub(super) async fn decide_and_claim(
 /// Claims the slots that the decision needs and does not hold yet. If a claim fails, returns the current state of the
 /// slots.
 async fn claim_slots(
-    world: &Ports,
+    ports: &Ports,
     rules: &Rules,
     state: &StoredState,
     observed: &Observed,
     decision: &TurnDecision,
 ) -> Option<Seen<Vec<BudgetSlot>>> {
-    let fleet = world.fleet.as_ref()?;
+    let fleet = ports.fleet.as_ref()?;
     let places = observed.places.last_value().map(Vec::as_slice).unwrap_or_default();
     for slot in decision.places.iter().filter(|slot| !places.contains(slot)) {
         let begins = is_for_new_drain(slot, state);
         let max = if begins { slot_limit(slot, rules) } else { u32::MAX };
         match fleet.claim_slot(slot, max).await {
             Ok(SlotClaimResult::Granted) => {}
-            Ok(SlotClaimResult::Full) => return Some(read_slots(world, rules).await),
+            Ok(SlotClaimResult::Full) => return Some(read_budget_slots(ports, rules).await),
             Err(why) if begins => return Some(why.into()),
             Err(why) => {
                 warn!(
@@ -80,8 +81,8 @@ async fn claim_slots(
     None
 }
 
-/// Whether the slot is for a drain that starts with this decision. A running drain is only recorded: budgets limit
-/// starts only.
+/// Whether the slot is for a drain that starts with this decision. Budgets limit only the start of drains, so a running
+/// drain gets its slot regardless of the limit.
 fn is_for_new_drain(slot: &BudgetSlot, state: &StoredState) -> bool {
     let held_before = |case: &&Case| Some(case.id) == slot.case && case.is_holding_node();
     slot.case.is_some() && !state.cases.iter().any(|case| held_before(&case))
@@ -93,12 +94,12 @@ fn slot_limit(slot: &BudgetSlot, rules: &Rules) -> u32 {
 }
 
 /// Releases this cluster's slots that the committed decision does not need.
-pub(super) async fn release_unused_slots(world: &Ports, rules: &Rules, observed: &Observed, decision: &TurnDecision) {
-    let (Some(fleet), Some(shared)) = (&world.fleet, &rules.shared) else { return };
+pub(super) async fn release_unused_slots(ports: &Ports, rules: &Rules, observed: &Observed, decision: &TurnDecision) {
+    let (Some(fleet), Some(shared)) = (&ports.fleet, &rules.shared) else { return };
     let places = observed.places.last_value().into_iter().flatten();
     let own = places.filter(|slot| slot.cluster == shared.cluster);
     for slot in own.filter(|slot| !decision.places.iter().any(|wanted| wanted.is_same_slot(slot))) {
-        if !lease::may_start_action(&*world.lease) {
+        if !lease::may_start_action(&*ports.lease) {
             // Without the lease, leave the slot to the instance that leads the cluster.
             return;
         }

@@ -9,9 +9,10 @@ use pitlane_model::time::Time;
 
 use super::{Ports, Reconciler};
 
-/// The usual timeout. A verdict must be ready in 15 s, of which the observation may take 11.
+/// The usual timeout for asking the members for their time. A verdict must be ready in 15 s, of which the observation
+/// may take 11.
 const SHORT_TIMEOUT: Duration = Duration::from_secs(3);
-/// The timeout for a retry, used if the members are reachable but did not answer within the short one.
+/// The timeout for asking the members again, if they are reachable but did not answer within `SHORT_TIMEOUT`.
 const LONG_TIMEOUT: Duration = Duration::from_secs(10);
 
 impl Reconciler {
@@ -21,8 +22,8 @@ impl Reconciler {
         let (inputs, is_blind) =
             (self.current_inputs(), self.snapshot.borrow().observed.cluster_read_error().is_some());
         match inputs.ports.clock.as_corrected().and_then(|clock| clock.due_check()) {
-            Some(ClockCheck::Repeated) if !is_blind => compare_with_members(&inputs.ports, LONG_TIMEOUT).await,
-            Some(_) => compare_with_members(&inputs.ports, SHORT_TIMEOUT).await,
+            Some(ClockCheck::Repeated) if !is_blind => correct_clock_from_members(&inputs.ports, LONG_TIMEOUT).await,
+            Some(_) => correct_clock_from_members(&inputs.ports, SHORT_TIMEOUT).await,
             None => {}
         }
     }
@@ -32,16 +33,16 @@ impl Reconciler {
 /// machine may have been suspended since the turn began.
 pub(super) async fn check_clock_if_jumped(ports: &Ports) {
     if ports.clock.needs_check() {
-        compare_with_members(ports, SHORT_TIMEOUT).await;
+        correct_clock_from_members(ports, SHORT_TIMEOUT).await;
     }
 }
 
-async fn compare_with_members(ports: &Ports, within: Duration) {
+async fn correct_clock_from_members(ports: &Ports, timeout: Duration) {
     let Some(clock) = ports.clock.as_corrected() else { return };
     // A normal load would prune old data by the very clock that is in doubt.
     let state = ports.store.load_state_read_only().await.unwrap_or_default();
     let asked_at = (ports.clock.now(), ports.clock.monotonic_elapsed());
-    let members_ahead = ports.pve.read_clock_offsets(&pitlane_decide::plan_reads(&state).avoid, within).await;
+    let members_ahead = ports.pve.read_clock_offsets(&pitlane_decide::plan_reads(&state).avoid, timeout).await;
     // Discard the answers if another caller corrected the time meanwhile, or the correction would be applied twice.
     let passed = ports.clock.monotonic_elapsed().saturating_sub(asked_at.1);
     let by_clock = ports.clock.now().duration_since(asked_at.0).as_secs();

@@ -14,7 +14,7 @@ use pitlane_ports::LetterPorts;
 
 use super::{Ports, Reconciler, lease};
 
-/// Longer than the timeout of any adapter.
+/// The timeout for sending one letter. It is longer than the timeout of any adapter.
 const SEND_MAX: Duration = Duration::from_secs(60);
 /// A channel that takes this long to fail is skipped for the rest of the batch, because every letter would wait as
 /// long.
@@ -29,7 +29,8 @@ const BATCH_EVERY: Duration = Duration::from_secs(5);
 pub(super) struct LetterSender {
     /// When the letters of the last minute were sent, by the monotonic clock.
     sent: Vec<Duration>,
-    /// The number of hanging sends so far. It rotates the letters, so that one hanging recipient is not always first.
+    /// How many sends have hung so far. The pending letters are rotated by this number, so that one hanging recipient
+    /// is not always first.
     hangs: usize,
 }
 
@@ -95,11 +96,16 @@ impl LetterSender {
 
 impl LetterBatch<'_> {
     /// Tries the letter's due routes in order.
-    async fn deliver_letter(&mut self, pending: &CustomerLetter, customer: Option<&Customer>) -> Result<(), PortError> {
+    async fn deliver_letter(
+        &mut self,
+        pending_letter: &CustomerLetter,
+        customer: Option<&Customer>,
+    ) -> Result<(), PortError> {
         // Reload the letter: since the batch began, the work may have been cancelled or the customer's data deleted.
-        let correspondence = RecordFilter::Prefix(CustomerLetter::key_prefix(&pending.customer, pending.case));
+        let correspondence =
+            RecordFilter::Prefix(CustomerLetter::key_prefix(&pending_letter.customer, pending_letter.case));
         let correspondence: Vec<CustomerLetter> = self.mailing.records.read_records(correspondence).await?;
-        let Some(stored) = correspondence.iter().find(|letter| letter.number == pending.number) else {
+        let Some(stored) = correspondence.iter().find(|letter| letter.number == pending_letter.number) else {
             return Ok(());
         };
         let mut letter = stored.clone();

@@ -22,7 +22,7 @@ use super::lease;
 /// The timeout of one delivery. Every adapter has a shorter one of its own.
 const DELIVERY_MAX: Duration = Duration::from_secs(60);
 /// The outer timeout. It is longer than `DELIVERY_MAX`, so that a slow delivery reports its own error first.
-const CUT_AFTER: Duration = Duration::from_secs(2 * DELIVERY_MAX.as_secs());
+const OUTER_TIMEOUT: Duration = Duration::from_secs(2 * DELIVERY_MAX.as_secs());
 /// The maximum number of deliveries per channel in one batch; the rest follow in the next. The limit is per channel, so
 /// that a dead channel does not delay the others.
 const BATCH_MAX: usize = 50;
@@ -35,7 +35,7 @@ pub struct NoticeDelivery {
     /// Replaced between deliveries when the configuration is reloaded.
     channels: watch::Sender<Arc<NoticeChannels>>,
     clock: Arc<dyn Clock>,
-    /// Checked before each delivery.
+    /// The lease is checked before each delivery.
     lease: Arc<dyn LeaseCheck>,
     /// Called after each delivery, for the metrics.
     on_result: DeliveryCallback,
@@ -72,13 +72,14 @@ impl NoticeDelivery {
     ///
     /// # Errors
     /// Fails without sending anything if the outbox cannot be read.
-    pub async fn deliver_due(&self) -> Result<(), PortError> {
+    pub async fn deliver_due_notices(&self) -> Result<(), PortError> {
         if !lease::may_start_action(&*self.lease) {
             return Ok(());
         }
         let now = self.clock.now();
         let mut due: BTreeMap<ChannelName, Vec<UndeliveredNotice>> = BTreeMap::new();
-        for pending in self.outbox.list_undelivered().await?.into_iter().filter(|pending| is_due(pending, now)) {
+        for pending in self.outbox.list_undelivered().await?.into_iter().filter(|pending| is_attempt_due(pending, now))
+        {
             let channel = due.entry(pending.channel.clone()).or_default();
             if channel.len() < BATCH_MAX {
                 channel.push(pending);
@@ -89,9 +90,13 @@ impl NoticeDelivery {
     }
 
     /// Sends a notice that cannot be stored, bypassing the outbox. Returns the channels that did not accept it.
-    pub(crate) async fn send_directly(&self, notice: &Notice, to: &BTreeSet<ChannelName>) -> BTreeSet<ChannelName> {
+    pub(crate) async fn send_directly(
+        &self,
+        notice: &Notice,
+        channel_names: &BTreeSet<ChannelName>,
+    ) -> BTreeSet<ChannelName> {
         let channels = Arc::clone(&self.channels.borrow());
-        let each = to.iter().map(|name| {
+        let each = channel_names.iter().map(|name| {
             let channel = channels.get(name).cloned();
             async move {
                 let sent = send_with_timeout(channel.as_ref(), name, notice).await;
@@ -105,27 +110,27 @@ impl NoticeDelivery {
         join_all(each).await.into_iter().flatten().collect()
     }
 
-    async fn deliver_to_channel(&self, name: ChannelName, pending: Vec<UndeliveredNotice>) {
+    async fn deliver_to_channel(&self, channel_name: ChannelName, pending: Vec<UndeliveredNotice>) {
         for UndeliveredNotice { notice, tries, .. } in pending {
             if !lease::may_start_action(&*self.lease) {
                 return;
             }
             let channels = Arc::clone(&self.channels.borrow());
-            let sending = send_with_timeout(channels.get(&name), &name, &notice);
-            let Ok(sent) = lease::run_within_lease(&*self.lease, CUT_AFTER, sending).await else {
+            let sending = send_with_timeout(channels.get(&channel_name), &channel_name, &notice);
+            let Ok(sent) = lease::run_within_lease(&*self.lease, OUTER_TIMEOUT, sending).await else {
                 // The next leader sends the notice again, under the same ID.
                 return;
             };
-            (self.on_result)(&name, &sent);
+            (self.on_result)(&channel_name, &sent);
             match &sent {
-                Ok(()) => debug!(notice.id = %notice.id, "notice {} reached {name}", notice.id),
+                Ok(()) => debug!(notice.id = %notice.id, "notice {} reached {channel_name}", notice.id),
                 Err(why) if tries + 1 == FAILING_AFTER_ATTEMPTS => {
-                    warn!(notice.id = %notice.id, "notices do not reach {name}: {why}; it is tried on and on");
+                    warn!(notice.id = %notice.id, "notices do not reach {channel_name}: {why}; it is tried on and on");
                 }
-                Err(why) => info!(notice.id = %notice.id, "notice {} did not reach {name}: {why}", notice.id),
+                Err(why) => info!(notice.id = %notice.id, "notice {} did not reach {channel_name}: {why}", notice.id),
             }
             let at = self.clock.now();
-            if let Err(error) = self.outbox.record_delivery(&notice.id, &name, at, &sent).await {
+            if let Err(error) = self.outbox.record_delivery(&notice.id, &channel_name, at, &sent).await {
                 // The notice stays in the outbox and is sent again under the same ID.
                 warn!(notice.id = %notice.id, "the delivery of {} could not be written down: {error}", notice.id);
                 return;
@@ -142,20 +147,20 @@ impl NoticeDelivery {
         loop {
             tokio::select! {
                 () = stop.cancelled() => return,
-                ended = self.deliver_due() => if let Err(error) = ended {
+                ended = self.deliver_due_notices() => if let Err(error) = ended {
                     warn!("the outbox could not be read: {error}");
                 }
             }
             tokio::select! {
                 () = stop.cancelled() => return,
                 () = wake.notified() => {}
-                () = tokio::time::sleep(self.time_until_due().await) => {}
+                () = tokio::time::sleep(self.time_until_next_attempt().await) => {}
             }
         }
     }
 
     /// The time until the next attempt is due, at most `POLL_EVERY`.
-    async fn time_until_due(&self) -> Duration {
+    async fn time_until_next_attempt(&self) -> Duration {
         let now = self.clock.now();
         let pending = self.outbox.list_undelivered().await.unwrap_or_default();
         let next = pending.iter().map(|pending| age_at(next_attempt_at(pending), now)).min().unwrap_or(POLL_EVERY);
@@ -165,21 +170,21 @@ impl NoticeDelivery {
 
 async fn send_with_timeout(
     channel: Option<&Arc<dyn Notifier>>,
-    name: &ChannelName,
+    channel_name: &ChannelName,
     notice: &Notice,
 ) -> Result<(), PortError> {
     let Some(channel) = channel else {
-        return Err(PortError::NotConfigured(format!("there is no channel {name} any more")));
+        return Err(PortError::NotConfigured(format!("there is no channel {channel_name} any more")));
     };
     tokio::time::timeout(DELIVERY_MAX, channel.send_notice(notice)).await.unwrap_or_else(|_| {
         Err(PortError::TooSlow(format!("no answer within {} s; it may have arrived", DELIVERY_MAX.as_secs())))
     })
 }
 
-fn next_attempt_at(pending: &UndeliveredNotice) -> Time {
-    if pending.tries == 0 { pending.at } else { retry_at(pending.at, pending.tries) }
+fn next_attempt_at(notice: &UndeliveredNotice) -> Time {
+    if notice.tries == 0 { notice.at } else { retry_at(notice.at, notice.tries) }
 }
 
-fn is_due(pending: &UndeliveredNotice, now: Time) -> bool {
-    pending.tries == 0 || now >= next_attempt_at(pending)
+fn is_attempt_due(notice: &UndeliveredNotice, now: Time) -> bool {
+    notice.tries == 0 || now >= next_attempt_at(notice)
 }

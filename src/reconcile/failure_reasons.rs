@@ -30,7 +30,7 @@ pub(super) struct FailureReasons(BTreeMap<Upid, Option<String>>);
 
 impl FailureReasons {
     /// Replaces the exit statuses of failed tasks in `observed` with the reasons from their logs.
-    pub(super) async fn explain_failed_tasks(&mut self, world: &Ports, state: &StoredState, observed: &mut Observed) {
+    pub(super) async fn explain_failed_tasks(&mut self, ports: &Ports, state: &StoredState, observed: &mut Observed) {
         let failed = learning::failed_tasks_to_explain(state, &observed.pve.nodes);
         let unread = failed.into_iter().map(|task| &task.upid).filter(|task| !self.0.contains_key(*task));
         let unread: Vec<Upid> = unread.take(LOGS_PER_TURN_MAX).cloned().collect();
@@ -38,7 +38,7 @@ impl FailureReasons {
             let avoid = pitlane_decide::plan_reads(state).avoid;
             let until = tokio::time::Instant::now() + READ_TIMEOUT;
             for task in unread {
-                let Ok(log) = tokio::time::timeout_at(until, world.pve.read_task_log(&task, &avoid)).await else {
+                let Ok(log) = tokio::time::timeout_at(until, ports.pve.read_task_log(&task, &avoid)).await else {
                     break;
                 };
                 if let Err(why) = &log {
@@ -59,8 +59,8 @@ impl FailureReasons {
     }
 }
 
-fn node_detail_mut(seen: &mut Seen<NodeDetail>) -> Option<&mut NodeDetail> {
-    match seen {
+fn node_detail_mut(reading: &mut Seen<NodeDetail>) -> Option<&mut NodeDetail> {
+    match reading {
         Seen::Known { value, .. } => Some(value),
         _ => None,
     }

@@ -17,12 +17,12 @@ impl Heartbeat {
         Self(now)
     }
 
-    /// Records a heartbeat, and returns a log message if more than `stop_max` has passed since the previous one.
-    /// Callers allow a long gap after a turn, but not after a sleep.
-    pub(super) fn record_beat(&mut self, now: Instant, stop_max: Duration) -> Option<String> {
+    /// Records a heartbeat, and returns a log message if more than `max_gap` has passed since the previous one. Callers
+    /// allow a long gap after a turn, but not after a sleep.
+    pub(super) fn record_beat(&mut self, now: Instant, max_gap: Duration) -> Option<String> {
         let passed = now.duration_since(self.0);
         self.0 = now;
-        (passed > stop_max).then(|| {
+        (passed > max_gap).then(|| {
             let secs = passed.as_secs();
             format!(
                 "this process stood still for {secs} s (stopped, or its machine was); everything is looked at again"

@@ -8,24 +8,24 @@ use pitlane_model::seen::PortError;
 use pitlane_ports::LeaseCheck;
 
 /// No action starts with less lease time than this, because it would be cancelled before the answer arrives.
-const BEGIN_MIN: Duration = Duration::from_secs(1);
+const LEASE_LEFT_MIN: Duration = Duration::from_secs(1);
 
 /// How often the lease is checked during an action. The clock may be set or the process stopped at any time.
 const CHECK_EVERY: Duration = Duration::from_millis(250);
 
 /// Whether enough of the lease is left to start an action.
 pub(super) fn may_start_action(lease: &dyn LeaseCheck) -> bool {
-    lease.time_left() >= BEGIN_MIN
+    lease.time_left() >= LEASE_LEFT_MIN
 }
 
-/// Awaits `effect` for at most `max`, and no longer than the lease lasts.
+/// Awaits `action` for at most `timeout`, and no longer than the lease lasts.
 ///
 /// # Errors
 /// Returns [`PortError::TooSlow`] on either limit. The action may still have taken effect.
 pub(super) async fn run_within_lease<T>(
     lease: &dyn LeaseCheck,
-    max: Duration,
-    effect: impl Future<Output = T>,
+    timeout: Duration,
+    action: impl Future<Output = T>,
 ) -> Result<T, PortError> {
     tokio::select! {
         // Check the lease first: a process that resumes after being stopped must not send what it was about to send.
@@ -33,8 +33,8 @@ pub(super) async fn run_within_lease<T>(
         () = wait_for_expiry(lease) => Err(PortError::TooSlow(
             "this instance's lease of the cluster ended meanwhile; it may have happened, whoever leads now looks".to_owned(),
         )),
-        answer = tokio::time::timeout(max, effect) => answer.map_err(|_| {
-            PortError::TooSlow(format!("no answer within {} s; it may have happened", max.as_secs()))
+        answer = tokio::time::timeout(timeout, action) => answer.map_err(|_| {
+            PortError::TooSlow(format!("no answer within {} s; it may have happened", timeout.as_secs()))
         }),
     }
 }

@@ -82,7 +82,7 @@ pub struct Ports {
     pub records: Arc<dyn RecordPort>,
     /// The shared budgets, if this cluster shares any with others.
     pub fleet: Option<Arc<dyn SharedBudgetPort>>,
-    /// Checked immediately before each action.
+    /// The lease is checked immediately before each action.
     pub lease: Arc<dyn LeaseCheck>,
     pub clock: Arc<dyn Clock>,
     pub meter: Arc<dyn LoopMetrics>,
@@ -115,11 +115,11 @@ pub struct Reconciler {
     reasons: tokio::sync::Mutex<failure_reasons::FailureReasons>,
     /// The cheap poll that runs between turns.
     quick_look: tokio::sync::Mutex<MigrationWatch>,
-    /// `None` until the loop first waits between turns.
+    /// Detects a suspension of the process. `None` until the loop first waits between turns.
     heartbeat: Mutex<Option<Heartbeat>>,
     /// Caches what was read from the store until the next write to it.
     store_cache: StoreCache,
-    /// Set by the task that backs up the store.
+    /// Why backups of the store fail, if they do. The backup task sets it.
     backup_failure: Mutex<Option<StoreBackupFailure>>,
 }
 
@@ -159,8 +159,8 @@ impl Reconciler {
 
     /// Staggers this loop's turns with those of the other clusters in the process.
     #[must_use]
-    pub fn with_spread(self, spread: TurnOffset) -> Self {
-        Self { spread, ..self }
+    pub fn with_turn_offset(self, offset: TurnOffset) -> Self {
+        Self { spread: offset, ..self }
     }
 
     /// Publishes snapshots on an existing channel, so that subscribers are kept when one loop of a cluster replaces
@@ -182,8 +182,8 @@ impl Reconciler {
     }
 
     /// Records whether backups of the store are failing. The next turn notifies the operators.
-    pub fn set_backup_failure(&self, fails: Option<StoreBackupFailure>) {
-        *self.backup_failure.lock_ignoring_poison() = fails;
+    pub fn set_backup_failure(&self, failure: Option<StoreBackupFailure>) {
+        *self.backup_failure.lock_ignoring_poison() = failure;
         self.wake.notify_one();
     }
 
@@ -222,8 +222,8 @@ impl Reconciler {
 
     /// Publishes a turn's failure. Before the first turn it also loads the stored state, so that a process started on a
     /// full disk does not appear to have no cases.
-    async fn publish_failure(&self, failed: &TurnError) {
-        self.snapshot.send_modify(|snapshot| Arc::make_mut(snapshot).failing = Some(failed.to_string()));
+    async fn publish_failure(&self, turn_error: &TurnError) {
+        self.snapshot.send_modify(|snapshot| Arc::make_mut(snapshot).failing = Some(turn_error.to_string()));
         let (inputs, has_turned) = (self.current_inputs(), self.snapshot.borrow().turn_at != Time::MIN);
         if !has_turned && let Ok(state) = inputs.ports.store.load_state_read_only().await {
             self.snapshot.send_modify(|snapshot| Arc::make_mut(snapshot).state = Arc::new(state));

@@ -18,37 +18,38 @@ use pitlane_model::time::{Time, age_at};
 use super::Ports;
 
 /// The minimum time between inventories. More frequent requests can overload a BMC.
-pub(crate) const INVENTORY_APART: Duration = Duration::from_secs(60);
+pub(crate) const INVENTORY_INTERVAL_MIN: Duration = Duration::from_secs(60);
 
 /// Reads the parts of the nodes in the read plan, from Proxmox and from the BMC.
 pub(super) async fn read_inventories(
     ports: &Ports,
     read_plan: &ReadPlan,
     state: &StoredState,
-    before: &Observed,
-    limit: Duration,
+    previous: &Observed,
+    timeout: Duration,
 ) -> BTreeMap<NodeName, NodeInventories> {
     let now = ports.clock.now();
     let answers = read_plan.inventory.iter().map(|node| async move {
-        let row = before.pve.first.last_value().and_then(|snapshot| snapshot.nodes.get(node));
+        let row = previous.pve.first.last_value().and_then(|snapshot| snapshot.nodes.get(node));
         let since = done_claimed_at(state, node);
         let off = row.is_some_and(|row| !row.online);
-        // Do not reuse a reading from before the technician's "done", or one from when a node that is now back was off.
-        let known = before.inventory.get(node).filter(|seen| {
-            age_at(now, seen.asked_at) < INVENTORY_APART
+        // Reuse the previous inventory only if it is recent and not older than the technician's "done". If it was read
+        // while the node was off, do not reuse it once the node is back.
+        let known = previous.inventory.get(node).filter(|seen| {
+            age_at(now, seen.asked_at) < INVENTORY_INTERVAL_MIN
                 && since.is_none_or(|at| at <= seen.asked_at)
                 && (off || seen.proxmox != Seen::NotAsked)
         });
         let mut seen = match known {
             Some(seen) if !is_bmc_read_pending(seen) => seen.clone(),
-            Some(seen) => NodeInventories { bmc: read_bmc_inventory(ports, node, limit).await, ..seen.clone() },
-            None => read_node_inventories(ports, node, &read_plan.avoid, off, now, limit).await,
+            Some(seen) => NodeInventories { bmc: read_bmc_inventory(ports, node, timeout).await, ..seen.clone() },
+            None => read_node_inventories(ports, node, &read_plan.avoid, off, now, timeout).await,
         };
         // A configuration reload restarts the BMC's first read. Keep its previous list, which counts while it is fresh.
         if let (
             Seen::Unknown { why: PortError::NotYet(_) },
             Some(NodeInventories { bmc: bmc @ Seen::Known { .. }, .. }),
-        ) = (&seen.bmc, before.inventory.get(node))
+        ) = (&seen.bmc, previous.inventory.get(node))
         {
             seen.bmc = bmc.clone();
         }
@@ -58,9 +59,9 @@ pub(super) async fn read_inventories(
 }
 
 /// Whether a newer BMC list is being read, because the current one predates the request or there is none yet.
-fn is_bmc_read_pending(seen: &NodeInventories) -> bool {
-    match &seen.bmc {
-        Seen::Known { at, .. } => *at < seen.asked_at,
+fn is_bmc_read_pending(inventories: &NodeInventories) -> bool {
+    match &inventories.bmc {
+        Seen::Known { at, .. } => *at < inventories.asked_at,
         Seen::Unknown { why } => matches!(why, PortError::NotYet(_)),
         Seen::NotAsked => false,
     }
@@ -83,26 +84,26 @@ fn done_claimed_at(state: &StoredState, node: &NodeName) -> Option<Time> {
 async fn read_node_inventories(
     ports: &Ports,
     node: &NodeName,
-    avoid: &BTreeSet<NodeName>,
-    off: bool,
+    avoided_nodes: &BTreeSet<NodeName>,
+    is_offline: bool,
     now: Time,
-    limit: Duration,
+    timeout: Duration,
 ) -> NodeInventories {
     let proxmox = async {
         // Skip a node that is off, because the request would only time out and delay the whole observation.
-        match off {
+        match is_offline {
             true => Seen::<PartInventory>::NotAsked,
-            false => read_with_timeout("Proxmox", limit, ports.pve.read_inventory(node, avoid)).await,
+            false => read_with_timeout("Proxmox", timeout, ports.pve.read_inventory(node, avoided_nodes)).await,
         }
     };
-    let (proxmox, bmc) = tokio::join!(proxmox, read_bmc_inventory(ports, node, limit));
+    let (proxmox, bmc) = tokio::join!(proxmox, read_bmc_inventory(ports, node, timeout));
     NodeInventories { asked_at: now, proxmox, bmc }
 }
 
-async fn read_bmc_inventory(ports: &Ports, node: &NodeName, limit: Duration) -> Seen<PartInventory> {
+async fn read_bmc_inventory(ports: &Ports, node: &NodeName, timeout: Duration) -> Seen<PartInventory> {
     match &ports.bmc {
         None => bmc_not_configured(),
-        Some(bmc) => read_with_timeout("the BMC", limit, bmc.read_inventory(node)).await,
+        Some(bmc) => read_with_timeout("the BMC", timeout, bmc.read_inventory(node)).await,
     }
 }
 
@@ -111,25 +112,25 @@ pub(super) async fn read_bmc_views(
     ports: &Ports,
     read_plan: &ReadPlan,
     state: &StoredState,
-    wanted: impl Fn(&Case) -> bool,
-    limit: Duration,
+    case_needs_bmc: impl Fn(&Case) -> bool,
+    timeout: Duration,
 ) -> BTreeMap<NodeName, Seen<BmcView>> {
     let Some(bmc) = &ports.bmc else { return BTreeMap::new() };
     let asks = |node: &&NodeName| {
-        state.cases.iter().any(|case| &case.node == *node && wanted(case))
+        state.cases.iter().any(|case| &case.node == *node && case_needs_bmc(case))
             || state.outages.iter().any(|outage| &outage.node == *node)
     };
     let answers =
         read_plan.bmc.iter().filter(asks).map(|node| async move {
-            (node.clone(), read_with_timeout("the BMC", limit, bmc.observe_bmc(node)).await)
+            (node.clone(), read_with_timeout("the BMC", timeout, bmc.observe_bmc(node)).await)
         });
     join_all(answers).await.into_iter().collect()
 }
 
-async fn read_with_timeout<T>(who: &str, limit: Duration, answer: impl Future<Output = Seen<T>>) -> Seen<T> {
-    match tokio::time::timeout(limit, answer).await {
+async fn read_with_timeout<T>(source_name: &str, timeout: Duration, read: impl Future<Output = Seen<T>>) -> Seen<T> {
+    match tokio::time::timeout(timeout, read).await {
         Ok(seen) => seen,
-        Err(_) => PortError::TooSlow(format!("{who} did not answer within {} s", limit.as_secs())).into(),
+        Err(_) => PortError::TooSlow(format!("{source_name} did not answer within {} s", timeout.as_secs())).into(),
     }
 }
 

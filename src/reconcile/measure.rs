@@ -14,7 +14,7 @@ use pitlane_model::seen::PortError;
 use tracing::debug;
 
 use super::Ports;
-use super::observe::SOURCE_MAX;
+use super::observe::SOURCE_TIMEOUT;
 
 /// The maximum number of logs per batch. They are read sequentially, because a drain needs the node's workers for its
 /// migrations.
@@ -25,7 +25,7 @@ const TRIES_MAX: u8 = 2;
 /// Reads migration logs, and tracks which ones this process has read or given up on.
 #[derive(Debug, Default)]
 pub(super) struct LogReader {
-    /// The number of attempts per task. [`TRIES_MAX`] means that the task is finished with.
+    /// The number of attempts to read each task's log. [`TRIES_MAX`] means that the log is not read again.
     tried: BTreeMap<Upid, u8>,
     /// The stored measurements have been loaded into `tried`.
     has_loaded_store: bool,
@@ -35,7 +35,7 @@ impl LogReader {
     /// Reads the logs of the migrations that the last turn saw finish.
     pub(super) async fn read_new_logs(&mut self, ports: &Ports, snapshot: &TurnSnapshot) {
         let tasks = learning::successful_migrations(&snapshot.observed.pve.nodes);
-        if tasks.iter().all(|task| self.is_done_with(&task.upid)) {
+        if tasks.iter().all(|task| self.is_log_read_or_abandoned(&task.upid)) {
             return;
         }
         if !self.has_loaded_store {
@@ -45,7 +45,7 @@ impl LogReader {
             self.has_loaded_store = true;
         }
         let mut found = Vec::new();
-        let due: Vec<&PveTask> = tasks.iter().filter(|task| !self.is_done_with(&task.upid)).collect();
+        let due: Vec<&PveTask> = tasks.iter().filter(|task| !self.is_log_read_or_abandoned(&task.upid)).collect();
         for task in due.into_iter().take(LOGS_PER_BATCH_MAX) {
             let (done, measured) = measure_task(ports, snapshot, task).await;
             let tries = self.tried.entry(task.upid.clone()).or_default();
@@ -68,7 +68,7 @@ impl LogReader {
         }
     }
 
-    fn is_done_with(&self, task: &Upid) -> bool {
+    fn is_log_read_or_abandoned(&self, task: &Upid) -> bool {
         self.tried.get(task).is_some_and(|tries| *tries >= TRIES_MAX)
     }
 }
@@ -76,7 +76,7 @@ impl LogReader {
 /// Returns whether the log could be read, and the measurement if it contains one.
 async fn measure_task(ports: &Ports, snapshot: &TurnSnapshot, task: &PveTask) -> (bool, Option<MeasuredMigration>) {
     let under_maintenance = pitlane_decide::plan_reads(&snapshot.state).avoid;
-    let log = tokio::time::timeout(SOURCE_MAX, ports.pve.read_task_log(&task.upid, &under_maintenance)).await;
+    let log = tokio::time::timeout(SOURCE_TIMEOUT, ports.pve.read_task_log(&task.upid, &under_maintenance)).await;
     match log.unwrap_or_else(|_| Err(PortError::TooSlow("Proxmox did not answer in time".to_owned()))) {
         Ok(log) => {
             let guests = snapshot.observed.pve.first.last_value().map(|cluster| &cluster.guests);

@@ -17,9 +17,9 @@ use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::owed::{GuestDebt, GuestLocation};
 use pitlane_ports::PvePort;
 
-/// A migration takes many times as long as this.
+/// How often running migrations are polled. A migration takes many times as long as this.
 pub(super) const POLL_INTERVAL: Duration = Duration::from_secs(1);
-/// Longer than a member needs to answer, shorter than the interval between turns.
+/// The timeout of one poll: longer than a member needs to answer, shorter than the interval between turns.
 const POLL_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Migrations that were seen running, by the node where their tasks run.
@@ -34,8 +34,8 @@ impl MigrationWatch {
     pub(super) fn from_snapshot(snapshot: &TurnSnapshot) -> Self {
         let mut watch = Self::default();
         for case in &snapshot.state.cases {
-            // Only these phases wait for a migration slot. In others a guest may stay owed for hours because a node is
-            // dead.
+            // Only draining and giving back wait for a migration slot. In other phases a guest may stay owed for hours
+            // because a node is dead.
             let moves = matches!(case.phase, Phase::Draining { .. } | Phase::GivingBack { .. });
             // HA returns its guests by itself, under its own limit of parallel migrations.
             let own = |debt: &&GuestDebt| !(debt.ha && matches!(debt.at, GuestLocation::Returning { .. }));
@@ -65,7 +65,7 @@ impl MigrationWatch {
     }
 
     /// Polls the source nodes once. Returns `true` if a migration that was running has ended.
-    pub(super) async fn poll_for_ended(&mut self, pve: &dyn PvePort) -> bool {
+    pub(super) async fn poll_any_migration_ended(&mut self, pve: &dyn PvePort) -> bool {
         let avoid = &self.avoid;
         let reads = self.running.keys().cloned().map(|node| async move {
             let seen = tokio::time::timeout(POLL_TIMEOUT, pve.read_migrating_guests(&node, avoid)).await;

@@ -24,14 +24,15 @@ use super::{Ports, alarms, budget_slots, clock_check, machines, recovery, rounds
 
 /// The timeout of each source. All readings must still be fresh when the slowest arrives, and `check` must answer
 /// within 15 s.
-pub(super) const SOURCE_MAX: Duration = Duration::from_secs(11);
-/// A longer gap between two observations interrupts continuous watching.
+pub(super) const SOURCE_TIMEOUT: Duration = Duration::from_secs(11);
+/// If two observations are further apart than this, the cluster no longer counts as continuously watched.
 const UNWATCHED_MAX: Duration = Duration::from_secs(120);
 const JUMP_SECS_MIN: u64 = STEP_MIN.as_secs();
-/// Episodes are loaded at least this far back, or as far as the longest window of any policy.
+/// The alert history is loaded this far back, or as far as the longest confirmation window of any policy if that is
+/// longer.
 const EPISODES_KEPT: Duration = Duration::from_secs(7 * 24 * 3600);
 
-/// Makes one observation. `before` is the previous one, which is empty in a new process.
+/// Observes all sources once. `previous` is the last observation, which is empty in a new process.
 ///
 /// # Errors
 /// Fails only if the store cannot be used.
@@ -40,14 +41,14 @@ pub(crate) async fn observe_all(
     rules: &Rules,
     read_plan: &ReadPlan,
     state: &StoredState,
-    before: &Observed,
+    previous: &Observed,
 ) -> Result<Observed, PortError> {
     clock_check::check_clock_if_jumped(ports).await;
-    let machine_was_ahead = before.clock.machine_ahead;
-    let (jumped, nothing) = (clock_jump_secs(ports, before), Observed::empty_at(ports.clock.now()));
-    let clock_off = before.clock_off.saturating_add(jumped.unwrap_or(0));
+    let machine_was_ahead = previous.clock.machine_ahead;
+    let (jumped, nothing) = (clock_jump_secs(ports, previous), Observed::empty_at(ports.clock.now()));
+    let clock_off = previous.clock_off.saturating_add(jumped.unwrap_or(0));
     // The age of readings from before a clock jump is unknown, so none of them is reused.
-    let before = if jumped.is_some() { &nothing } else { before };
+    let previous = if jumped.is_some() { &nothing } else { previous };
     let window = rules.policies.iter().map(|policy| policy.confirm.within.0).max().unwrap_or_default();
     let since = time_before(ports.clock.now(), window.max(EPISODES_KEPT));
     let (
@@ -67,20 +68,20 @@ pub(crate) async fn observe_all(
         running_tasks,
         kill_file,
     ) = tokio::join!(
-        alarms::read_alerts(ports, rules, before, since),
-        silences::read_silences(ports, rules, read_plan, before),
-        storage_readings::read_with_storages(
+        alarms::read_alerts(ports, rules, previous, since),
+        silences::read_silences(ports, rules, read_plan, previous),
+        storage_readings::read_pve_and_storages(
             observe_proxmox(ports, read_plan, state),
             ports,
             rules,
             read_plan,
-            &before.storage
+            &previous.storage
         ),
         observe_ceph(ports, rules, read_plan, state),
         observe_helper(ports, rules, read_plan),
         read_sensors(ports, rules, read_plan, state),
         read_work_orders(ports, read_plan, state),
-        machines::read_inventories(ports, read_plan, state, before, SOURCE_MAX),
+        machines::read_inventories(ports, read_plan, state, previous, SOURCE_TIMEOUT),
         machines::read_bmc_views(
             ports,
             read_plan,
@@ -89,24 +90,24 @@ pub(crate) async fn observe_all(
                 Worker::Technician => uses_locate_led(rules, case),
                 Worker::Helper(_) => true,
             },
-            SOURCE_MAX
+            SOURCE_TIMEOUT
         ),
-        survey::read_surveys(ports, read_plan, before, SOURCE_MAX),
-        budget_slots::read_slots(ports, rules),
+        survey::read_surveys(ports, read_plan, previous, SOURCE_TIMEOUT),
+        budget_slots::read_budget_slots(ports, rules),
         read_customers(ports, state),
-        rounds::read_due_software(ports, read_plan, before),
+        rounds::read_due_software(ports, read_plan, previous),
         rounds::read_running_tasks(ports, read_plan),
         has_kill_file(ports),
     );
     let (alarms, mut episodes) = poll?;
-    if ports.store.write_counter().await?.is_some() {
+    if ports.store.read_change_counter().await?.is_some() {
         // Reload if the store was written meanwhile: an alert may have ended while the slowest source was answering.
         episodes = ports.store.load_episodes(since).await?;
     }
     let CephReadings { ceph, ok_to_stop, may_stop } = ceph;
     clock_check::check_clock_if_jumped(ports).await;
     let (at, clock) = (ports.clock.now(), ports.clock.as_corrected().map(|clock| clock.status()).unwrap_or_default());
-    let memory_use = pve.first.last_value().map(|cluster| MemoryUse::update_nodes(cluster, &before.memory_use, at));
+    let memory_use = pve.first.last_value().map(|cluster| MemoryUse::update_nodes(cluster, &previous.memory_use, at));
     let mut observed = Observed {
         at,
         episodes,
@@ -132,7 +133,7 @@ pub(crate) async fn observe_all(
         recovery_catalog: Seen::NotAsked,
         posts: Vec::new(),
         backup_fails: None,
-        watching_since: watching_since(before, at),
+        watching_since: watching_since(previous, at),
         blind_since: None,
         ran: Period(ports.clock.monotonic_elapsed()),
         jumped,
@@ -145,9 +146,9 @@ pub(crate) async fn observe_all(
         observed.clock_off = 0;
     }
     if observed.cluster_read_error().is_some() {
-        observed.blind_since = before.blind_since.or(Some(at));
+        observed.blind_since = previous.blind_since.or(Some(at));
     }
-    recovery::add_recovery_catalog(ports, rules, state, before, &mut observed).await;
+    recovery::add_recovery_catalog(ports, rules, state, previous, &mut observed).await;
     record_read_metrics(ports, &observed);
     Ok(observed)
 }
@@ -159,24 +160,24 @@ fn uses_locate_led(rules: &Rules, case: &Case) -> bool {
 
 /// The seconds by which pitlane's clock jumped since the previous observation. Jumps of only a few seconds are ignored,
 /// because they affect no timer noticeably.
-fn clock_jump_secs(ports: &Ports, before: &Observed) -> Option<i64> {
-    if before.at == Time::MIN {
+fn clock_jump_secs(ports: &Ports, previous: &Observed) -> Option<i64> {
+    if previous.at == Time::MIN {
         return None;
     }
     let passed =
-        i64::try_from(ports.clock.monotonic_elapsed().saturating_sub(before.ran.0).as_secs()).unwrap_or(i64::MAX);
-    let by_clock = ports.clock.now().as_second().saturating_sub(before.at.as_second());
+        i64::try_from(ports.clock.monotonic_elapsed().saturating_sub(previous.ran.0).as_secs()).unwrap_or(i64::MAX);
+    let by_clock = ports.clock.now().as_second().saturating_sub(previous.at.as_second());
     let jumped = by_clock.saturating_sub(passed);
     (jumped.unsigned_abs() >= JUMP_SECS_MIN).then_some(jumped)
 }
 
 /// Since when the cluster has been observed without a gap. A crash or a hang restarts this period.
-fn watching_since(before: &Observed, now: Time) -> Time {
-    if age_at(now, before.at) <= UNWATCHED_MAX { before.watching_since } else { now }
+fn watching_since(previous: &Observed, now: Time) -> Time {
+    if age_at(now, previous.at) <= UNWATCHED_MAX { previous.watching_since } else { now }
 }
 
 async fn observe_proxmox(ports: &Ports, read_plan: &ReadPlan, state: &StoredState) -> PveView {
-    let deadline = tokio::time::Instant::now() + SOURCE_MAX;
+    let deadline = tokio::time::Instant::now() + SOURCE_TIMEOUT;
     let usual = ports.pve.observe_cluster(&read_plan.nodes, &read_plan.guests, &read_plan.avoid);
     let Ok(view) = tokio::time::timeout_at(deadline, usual).await else {
         return PveView { first: timed_out_reading("Proxmox"), ha: timed_out_reading("Proxmox"), ..PveView::default() };
@@ -205,7 +206,7 @@ async fn read_customers(ports: &Ports, state: &StoredState) -> Seen<Arc<Customer
     let plans_a_round = state.round.as_ref().is_some_and(|round| round.latest_plan().is_none());
     let needed = !state.cases.is_empty() || !state.requests.is_empty() || plans_a_round;
     let Some(mailing) = ports.mailing.as_ref().filter(|_| needed) else { return Seen::NotAsked };
-    match tokio::time::timeout(SOURCE_MAX, mailing.customers.load_customers()).await {
+    match tokio::time::timeout(SOURCE_TIMEOUT, mailing.customers.load_customers()).await {
         Ok(list) => list.map_or_else(Seen::from, |list| Seen::known(list, ports.clock.now())),
         Err(_) => timed_out_reading("the list of customers"),
     }
@@ -224,7 +225,7 @@ async fn observe_ceph(ports: &Ports, rules: &Rules, read_plan: &ReadPlan, state:
         let ceph = PortError::NotConfigured(why).into();
         return CephReadings { ceph, ok_to_stop: BTreeMap::new(), may_stop: BTreeMap::new() };
     };
-    let deadline = tokio::time::Instant::now() + SOURCE_MAX;
+    let deadline = tokio::time::Instant::now() + SOURCE_TIMEOUT;
     let view = match tokio::time::timeout_at(deadline, ceph.observe_ceph()).await {
         Ok(view) => view,
         Err(_) => timed_out_reading("Ceph"),
@@ -260,13 +261,13 @@ async fn observe_ceph(ports: &Ports, rules: &Rules, read_plan: &ReadPlan, state:
     CephReadings { ceph: view, ok_to_stop, may_stop }
 }
 
-/// The OSDs that other cases have handed over or are about to. They are still up, but may stop right after Ceph's
-/// approval.
-fn osds_of_other_cases(state: &StoredState, node: &NodeName, seen: &CephView) -> BTreeSet<OsdId> {
+/// The OSDs that other cases have handed over or are about to. They are still up, but may stop right after Ceph has
+/// answered `ok-to-stop`.
+fn osds_of_other_cases(state: &StoredState, node: &NodeName, ceph: &CephView) -> BTreeSet<OsdId> {
     let others = state.cases.iter().filter(|case| &case.node != node && case.is_holding_node());
-    let taken = others.flat_map(|case| match (&case.in_place, seen.hosts.get(&case.node)) {
-        (Some(parts), _) => parts.osds.iter().copied().filter(|id| seen.osds.contains_key(id)).collect(),
-        (None, Some(host)) => seen.osds_on_host(host).map(|(id, _)| *id).collect::<Vec<OsdId>>(),
+    let taken = others.flat_map(|case| match (&case.in_place, ceph.hosts.get(&case.node)) {
+        (Some(parts), _) => parts.osds.iter().copied().filter(|id| ceph.osds.contains_key(id)).collect(),
+        (None, Some(host)) => ceph.osds_on_host(host).map(|(id, _)| *id).collect::<Vec<OsdId>>(),
         (None, None) => Vec::new(),
     });
     taken.collect()
@@ -280,7 +281,7 @@ async fn observe_helper(
     match (&ports.helper, rules.helper) {
         (Some(_), HelperSetup::Installed) if read_plan.nodes.is_empty() => Seen::NotAsked,
         (Some(helper), HelperSetup::Installed) => {
-            match tokio::time::timeout(SOURCE_MAX, helper.read_helper_status(&read_plan.avoid)).await {
+            match tokio::time::timeout(SOURCE_TIMEOUT, helper.read_helper_status(&read_plan.avoid)).await {
                 Ok(seen) => seen,
                 Err(_) => timed_out_reading("the root helper"),
             }
@@ -307,7 +308,7 @@ async fn read_sensors(
     };
     let reads = read_plan.faults.iter().filter_map(|fault| query(fault).map(|query| (fault, query)));
     let answers = reads.map(|(fault, query)| async move {
-        let seen = match tokio::time::timeout(SOURCE_MAX, sensors.read_sensor(fault, query)).await {
+        let seen = match tokio::time::timeout(SOURCE_TIMEOUT, sensors.read_sensor(fault, query)).await {
             Ok(seen) => seen,
             Err(_) => timed_out_reading("the sensor"),
         };
@@ -330,7 +331,7 @@ async fn read_work_orders(
             }
             ports.tickets.observe_work_order(*case).await
         };
-        let seen = match tokio::time::timeout(SOURCE_MAX, asked).await {
+        let seen = match tokio::time::timeout(SOURCE_TIMEOUT, asked).await {
             Ok(seen) => seen,
             Err(_) => timed_out_reading("the ticket system"),
         };
@@ -349,8 +350,8 @@ pub(super) async fn has_kill_file(ports: &Ports) -> bool {
     false
 }
 
-pub(super) fn timed_out_reading<T>(who: &str) -> Seen<T> {
-    PortError::TooSlow(format!("{who} did not answer within {} s", SOURCE_MAX.as_secs())).into()
+pub(super) fn timed_out_reading<T>(source_name: &str) -> Seen<T> {
+    PortError::TooSlow(format!("{source_name} did not answer within {} s", SOURCE_TIMEOUT.as_secs())).into()
 }
 
 fn time_before(now: Time, span: Duration) -> Time {
@@ -372,8 +373,8 @@ fn record_read_metrics(ports: &Ports, observed: &Observed) {
     }
 }
 
-fn read_outcome<T>(seen: &Seen<T>) -> Option<Result<(), &PortError>> {
-    match seen {
+fn read_outcome<T>(reading: &Seen<T>) -> Option<Result<(), &PortError>> {
+    match reading {
         Seen::Known { .. } => Some(Ok(())),
         Seen::Unknown { why } => Some(Err(why)),
         Seen::NotAsked => None,

@@ -34,16 +34,16 @@ impl StorePort for ReadableStore {
     }
 
     /// An error is reported as an unknown write count, which turns caching off.
-    async fn write_counter(&self) -> Result<Option<u64>, PortError> {
-        Ok(self.0.write_counter().await.unwrap_or(None))
+    async fn read_change_counter(&self) -> Result<Option<u64>, PortError> {
+        Ok(self.0.read_change_counter().await.unwrap_or(None))
     }
 
     async fn load_episodes(&self, since: Time) -> Result<AlertEpisodes, PortError> {
         self.0.load_episodes(since).await
     }
 
-    async fn commit(&self, decision: &TurnDecision, at: Time) -> Result<(), CommitError> {
-        self.0.commit(decision, at).await
+    async fn commit_decision(&self, decision: &TurnDecision, at: Time) -> Result<(), CommitError> {
+        self.0.commit_decision(decision, at).await
     }
 
     async fn record_step_outcome(&self, step: &StepId, at: Time, outcome: &StepOutcome) -> Result<(), PortError> {

@@ -12,7 +12,7 @@ use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::state::StoredState;
 use pitlane_model::time::{Time, age_at};
 
-use super::observe::{SOURCE_MAX, observe_all, timed_out_reading};
+use super::observe::{SOURCE_TIMEOUT, observe_all, timed_out_reading};
 use super::{Ports, StoreCache};
 
 /// The most ssh processes per turn. The remaining nodes are read in later turns.
@@ -20,14 +20,14 @@ const SSH_CALLS_MAX: usize = 8;
 const SLOW_READS_MAX: usize = 3;
 
 pub(super) async fn read_due_software(
-    world: &Ports,
+    ports: &Ports,
     read_plan: &ReadPlan,
-    before: &Observed,
+    previous: &Observed,
 ) -> BTreeMap<NodeName, Seen<NodeSoftware>> {
     let (mut all, mut due) = (BTreeMap::new(), Vec::new());
     for (node, age_max) in &read_plan.software {
-        match before.software.get(node) {
-            Some(seen @ Seen::Known { at, .. }) if age_at(world.clock.now(), *at) < age_max.0 => {
+        match previous.software.get(node) {
+            Some(seen @ Seen::Known { at, .. }) if age_at(ports.clock.now(), *at) < age_max.0 => {
                 drop(all.insert(node.clone(), seen.clone()))
             }
             _ => due.push(node),
@@ -36,42 +36,42 @@ pub(super) async fn read_due_software(
     let answers = due
         .into_iter()
         .take(SSH_CALLS_MAX)
-        .map(|node| async move { (node.clone(), read_node_software(world, node).await) });
+        .map(|node| async move { (node.clone(), read_node_software(ports, node).await) });
     all.extend(join_all(answers).await);
     all
 }
 
-async fn read_node_software(world: &Ports, node: &NodeName) -> Seen<NodeSoftware> {
-    let Some(helper) = &world.helper else {
+async fn read_node_software(ports: &Ports, node: &NodeName) -> Seen<NodeSoftware> {
+    let Some(helper) = &ports.helper else {
         return PortError::NotConfigured("no root helper is configured".to_owned()).into();
     };
-    let at = world.clock.now();
-    match tokio::time::timeout(SOURCE_MAX, helper.read_software(node)).await {
+    let at = ports.clock.now();
+    match tokio::time::timeout(SOURCE_TIMEOUT, helper.read_software(node)).await {
         Ok(answer) => answer.map_or_else(Seen::from, |software| Seen::known(software, at)),
         Err(_) => timed_out_reading(node.as_str()),
     }
 }
 
-pub(super) async fn read_running_tasks(world: &Ports, read_plan: &ReadPlan) -> Seen<Vec<PveTask>> {
+pub(super) async fn read_running_tasks(ports: &Ports, read_plan: &ReadPlan) -> Seen<Vec<PveTask>> {
     if !read_plan.running_tasks {
         return Seen::NotAsked;
     }
-    match tokio::time::timeout(SOURCE_MAX, world.pve.read_running_tasks(&read_plan.avoid)).await {
-        Ok(answer) => answer.map_or_else(Seen::from, |tasks| Seen::known(tasks, world.clock.now())),
+    match tokio::time::timeout(SOURCE_TIMEOUT, ports.pve.read_running_tasks(&read_plan.avoid)).await {
+        Ok(answer) => answer.map_or_else(Seen::from, |tasks| Seen::known(tasks, ports.clock.now())),
         Err(_) => timed_out_reading("Proxmox"),
     }
 }
 
 /// Plans a round as the turns would, but stores nothing. The inner error says what is wrong with the round file.
 pub(super) async fn preview_round(
-    world: &Ports,
+    ports: &Ports,
     rules: &Rules,
-    memory: &StoreCache,
+    store_cache: &StoreCache,
     file: &RoundFile,
 ) -> Result<Result<Round, String>, PortError> {
-    let mut state = StoredState { round: None, ..StoredState::clone(&*memory.load_state(world).await?) };
+    let mut state = StoredState { round: None, ..StoredState::clone(&*store_cache.load_state(ports).await?) };
     let nothing = Observed::empty_at(Time::MIN);
-    let mut seen = observe_all(world, rules, &ReadPlan::default(), &state, &nothing).await?;
+    let mut seen = observe_all(ports, rules, &ReadPlan::default(), &state, &nothing).await?;
     seen.cluster_read_error().map_or(Ok(()), Err)?;
     let mut round = match pitlane_decide::draft_round(file, "pitlane".into(), &state, &seen, rules) {
         Ok(round) => round,
@@ -81,11 +81,13 @@ pub(super) async fn preview_round(
     let mut passes_left = round.nodes.len() + SLOW_READS_MAX;
     loop {
         state.round = Some(round.clone());
-        seen = observe_all(world, rules, &pitlane_decide::plan_reads(&state), &state, &seen).await?;
+        seen = observe_all(ports, rules, &pitlane_decide::plan_reads(&state), &state, &seen).await?;
         round = match pitlane_decide::continue_planning(round, &state, &seen, rules) {
             (round, Ok(())) => return Ok(Ok(Round { wait: None, ..round })),
             (round, Err(wait)) if wait.needs_detailed_read() && passes_left > 0 => round,
-            (round, Err(wait)) if wait.is_stale() && passes_left > 0 => Round { wait: Some(wait), ..round },
+            (round, Err(wait)) if wait.is_about_stale_reading() && passes_left > 0 => {
+                Round { wait: Some(wait), ..round }
+            }
             (_, Err(wait)) => return Err(PortError::Unreachable(format!("{wait}; {}", wait.remedy()))),
         };
         passes_left -= 1;

@@ -10,29 +10,31 @@ use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::time::age_at;
 
 use super::Ports;
-use super::observe::{SOURCE_MAX, timed_out_reading};
+use super::observe::{SOURCE_TIMEOUT, timed_out_reading};
 
-/// Reading the silences in every turn, ten seconds apart, would be more than is needed.
+/// The minimum time between two reads of the silences. Reading them in every turn, ten seconds apart, is not needed.
 const POLL_INTERVAL: Duration = Duration::from_secs(30);
 
 pub(super) async fn read_silences(
-    world: &Ports,
+    ports: &Ports,
     rules: &Rules,
     read_plan: &ReadPlan,
-    before: &Observed,
+    previous: &Observed,
 ) -> Seen<SilencesView> {
     if rules.silences.is_none() && read_plan.silences.is_none() {
         return Seen::NotAsked;
     }
-    let Some(alarms) = &world.alarms else {
+    let Some(alarms) = &ports.alarms else {
         let why = "no Alertmanager is configured to be asked; write alertmanager: {urls: …}".to_owned();
         return PortError::NotConfigured(why).into();
     };
-    let is_recent = before.silences.observed_at().is_some_and(|at| {
-        age_at(world.clock.now(), at) < POLL_INTERVAL && read_plan.silences.is_none_or(|asked_at| at > asked_at)
+    let is_recent = previous.silences.observed_at().is_some_and(|at| {
+        age_at(ports.clock.now(), at) < POLL_INTERVAL && read_plan.silences.is_none_or(|asked_at| at > asked_at)
     });
     if is_recent {
-        return before.silences.clone();
+        return previous.silences.clone();
     }
-    tokio::time::timeout(SOURCE_MAX, alarms.list_silences()).await.unwrap_or_else(|_| timed_out_reading("Alertmanager"))
+    tokio::time::timeout(SOURCE_TIMEOUT, alarms.list_silences())
+        .await
+        .unwrap_or_else(|_| timed_out_reading("Alertmanager"))
 }

@@ -16,12 +16,12 @@ use super::{Reconciler, migration_watch};
 const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(10);
 
 /// Delays the first turn by this cluster's start offset. A wake-up or a shutdown ends the delay at once.
-pub(super) async fn wait_for_first_turn(wait: Duration, wake: &Notify, stop: &CancellationToken) {
-    if wait.is_zero() {
+pub(super) async fn wait_for_first_turn(delay: Duration, wake: &Notify, stop: &CancellationToken) {
+    if delay.is_zero() {
         return;
     }
     tokio::select! {
-        () = tokio::time::sleep(wait) => {}
+        () = tokio::time::sleep(delay) => {}
         () = wake.notified() => {}
         () = stop.cancelled() => {}
     }
@@ -36,8 +36,8 @@ const SAFETY_RECHECK_MAX: Duration = SAFE_FOR.saturating_sub(Duration::from_secs
 pub(super) struct TurnTimeEstimate(Duration);
 
 impl TurnTimeEstimate {
-    pub(super) fn record_turn(&mut self, turn: Duration) {
-        self.0 = turn.max(self.0.mul_f64(0.9));
+    pub(super) fn record_turn(&mut self, turn_duration: Duration) {
+        self.0 = turn_duration.max(self.0.mul_f64(0.9));
     }
 
     /// Shortens `pause` so that the next turn ends before a displayed "safe to power off" or "safe to pull" expires.
@@ -51,28 +51,33 @@ impl TurnTimeEstimate {
 }
 
 impl Reconciler {
-    /// Quiet turns are staggered with those of other clusters; a busy cluster's turns are not.
-    pub(super) fn pause_until_next_turn(&self, pace: Period) -> Duration {
+    /// The pause before the next turn. A quiet cluster's turns are staggered with those of other clusters; a busy
+    /// cluster's turns are not.
+    pub(super) fn pause_until_next_turn(&self, turn_interval: Period) -> Duration {
         let inputs = self.current_inputs();
-        let quiet = pace == inputs.rules.limits.turn_quiet;
-        if quiet { self.spread.quiet_pause(pace.0, inputs.ports.clock.monotonic_elapsed()) } else { pace.0 }
+        let quiet = turn_interval == inputs.rules.limits.turn_quiet;
+        if quiet {
+            self.spread.pause_until_offset(turn_interval.0, inputs.ports.clock.monotonic_elapsed())
+        } else {
+            turn_interval.0
+        }
     }
 
     /// Whether no migration runs whose end would have to be watched for.
-    pub async fn is_idle(&self) -> bool {
+    pub async fn has_no_running_migration(&self) -> bool {
         self.quick_look.lock().await.is_idle()
     }
 
     /// Polls the running migrations between two turns. Returns `true` if one has ended, so that a turn is due.
     pub async fn poll_migrations(&self) -> bool {
         let mut quick_look = self.quick_look.lock().await;
-        !quick_look.is_idle() && quick_look.poll_for_ended(self.current_inputs().ports.pve.as_ref()).await
+        !quick_look.is_idle() && quick_look.poll_any_migration_ended(self.current_inputs().ports.pve.as_ref()).await
     }
 
-    fn record_heartbeat(&self, stop_max: Duration) {
+    fn record_heartbeat(&self, max_gap: Duration) {
         let now = Instant::now();
         let mut heartbeat = self.heartbeat.lock_ignoring_poison();
-        if let Some(what) = heartbeat.get_or_insert_with(|| Heartbeat::starting_at(now)).record_beat(now, stop_max) {
+        if let Some(what) = heartbeat.get_or_insert_with(|| Heartbeat::starting_at(now)).record_beat(now, max_gap) {
             warn!("{what}");
         }
     }
@@ -87,7 +92,7 @@ impl Reconciler {
             let inputs = self.current_inputs();
             inputs.ports.meter.record_idle_tick();
             self.record_heartbeat(heartbeat::SUSPENDED_AFTER);
-            let idle = self.is_idle().await;
+            let idle = self.has_no_running_migration().await;
             let left = end.saturating_duration_since(tokio::time::Instant::now());
             tokio::time::sleep(left.min(if idle { HEARTBEAT_INTERVAL } else { migration_watch::POLL_INTERVAL })).await;
             let left = end.saturating_duration_since(tokio::time::Instant::now());

@@ -14,7 +14,7 @@ const FIRST_TURNS_WITHIN: Duration = Duration::from_secs(2);
 pub struct TurnOffset(Option<f64>);
 
 impl TurnOffset {
-    pub fn from_name(name: &str) -> Self {
+    pub fn from_cluster_name(name: &str) -> Self {
         // FNV-1a, followed by bit mixing: otherwise names that differ only in their last digit would get nearly the
         // same offset.
         let hash_byte = |hash: u64, byte: u8| (hash ^ u64::from(byte)).wrapping_mul(0x0000_0100_0000_01b3);
@@ -29,14 +29,14 @@ impl TurnOffset {
         self.0.map_or(Duration::ZERO, |place| FIRST_TURNS_WITHIN.mul_f64(place))
     }
 
-    /// How long to wait until the process's running time `ran` next reaches this cluster's offset. The result is at
-    /// most `pace`, and wake-ups in between do not shift the offset.
-    pub(super) fn quiet_pause(self, pace: Duration, ran: Duration) -> Duration {
-        let Some(place) = self.0.filter(|_| !pace.is_zero()) else { return pace };
-        let into = Duration::from_secs_f64(ran.as_secs_f64() % pace.as_secs_f64());
-        let place = pace.mul_f64(place);
-        let left = if place > into { place - into } else { (pace + place).saturating_sub(into) };
-        left.min(pace)
+    /// How long a quiet cluster waits until its next turn, so that the turn falls on the cluster's offset within
+    /// `turn_interval`. The result is at most `turn_interval`. Wake-ups in between do not shift the offset.
+    pub(super) fn pause_until_offset(self, turn_interval: Duration, process_uptime: Duration) -> Duration {
+        let Some(place) = self.0.filter(|_| !turn_interval.is_zero()) else { return turn_interval };
+        let into = Duration::from_secs_f64(process_uptime.as_secs_f64() % turn_interval.as_secs_f64());
+        let place = turn_interval.mul_f64(place);
+        let left = if place > into { place - into } else { (turn_interval + place).saturating_sub(into) };
+        left.min(turn_interval)
     }
 }
 
@@ -50,7 +50,7 @@ mod tests {
     fn a_single_cluster_does_not_wait() {
         let alone = TurnOffset::default();
         assert_eq!(
-            (alone.first_turn_delay(), alone.quiet_pause(PACE, Duration::from_secs(17))),
+            (alone.first_turn_delay(), alone.pause_until_offset(PACE, Duration::from_secs(17))),
             (Duration::ZERO, PACE)
         );
     }
@@ -59,14 +59,14 @@ mod tests {
     fn clusters_are_staggered_and_keep_their_offsets() {
         let mut looks = [0; 10];
         for n in 0..100 {
-            let spread = TurnOffset::from_name(&format!("cluster-{n:03}"));
+            let spread = TurnOffset::from_cluster_name(&format!("cluster-{n:03}"));
             let first = spread.first_turn_delay();
             assert!(first < FIRST_TURNS_WITHIN);
             looks[(first.as_secs_f64() / FIRST_TURNS_WITHIN.as_secs_f64() * 10.0) as usize] += 1;
             // Whenever the clusters are woken, the next turn of each is at its own offset again.
             for woken in [0_u64, 1, 59, 60, 61, 100_003, 9_000_000] {
                 let woken = Duration::from_secs(woken);
-                let pause = spread.quiet_pause(PACE, woken);
+                let pause = spread.pause_until_offset(PACE, woken);
                 assert!(pause <= PACE, "never late: {pause:?}");
                 let place = (woken + pause).as_secs_f64() % 60.0;
                 let off = (place - first.as_secs_f64() * 30.0).abs();

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use futures::{StreamExt, future::join_all, stream};
-use pitlane_decide::cluster_needs::{READING_AGE_MAX, has_storage_server, running_guests, serves_guests};
+use pitlane_decide::cluster_needs::{READING_AGE_MAX, has_storage_server, running_guests, serves_storage_to_guests};
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{
     AddressSet, ClusterLayout, ClusterSnapshot, Guest, GuestStorages, PveView, ReadPlan, StorageReadings,
@@ -15,25 +15,27 @@ use pitlane_model::time::is_within_last;
 use tokio::time::{Instant, timeout_at};
 
 use super::Ports;
-use super::observe::{SOURCE_MAX, timed_out_reading};
+use super::observe::{SOURCE_TIMEOUT, timed_out_reading};
 
 const REREAD_AFTER: Duration = Duration::from_secs(60);
 const GUESTS_AT_ONCE: usize = 8;
 
-/// Awaits the Proxmox read `look`, and adds the storage readings within the same deadline.
-pub(super) async fn read_with_storages(
-    look: impl Future<Output = PveView>,
-    world: &Ports,
+/// Awaits `pve_read`, and adds the storage readings within the same deadline.
+pub(super) async fn read_pve_and_storages(
+    pve_read: impl Future<Output = PveView>,
+    ports: &Ports,
     rules: &Rules,
     read_plan: &ReadPlan,
-    before: &StorageReadings,
+    previous: &StorageReadings,
 ) -> (PveView, StorageReadings) {
     if read_plan.nodes.is_empty() {
-        return (look.await, StorageReadings::default());
+        return (pve_read.await, StorageReadings::default());
     }
-    let reader = StorageReader { world, avoid: &read_plan.avoid, before, until: Instant::now() + SOURCE_MAX };
-    let (pve, layout) =
-        tokio::join!(look, reader.reuse_or_read(Some(&before.layout), world.pve.read_cluster_layout(&read_plan.avoid)));
+    let reader = StorageReader { ports, avoid: &read_plan.avoid, previous, deadline: Instant::now() + SOURCE_TIMEOUT };
+    let (pve, layout) = tokio::join!(
+        pve_read,
+        reader.reuse_or_read(Some(&previous.layout), ports.pve.read_cluster_layout(&read_plan.avoid))
+    );
     let mut readings = StorageReadings { layout, ..StorageReadings::default() };
     let Some(cluster) = pve.first.last_value() else { return (pve, readings) };
     // If the cluster was read through a member that should be avoided, it is the last one online, so it is used here
@@ -42,7 +44,8 @@ pub(super) async fn read_with_storages(
     let reader = match read_plan.avoid.contains(&cluster.member) {
         true => {
             let reader = StorageReader { avoid: &nobody, ..reader };
-            readings.layout = reader.reuse_or_read(Some(&before.layout), world.pve.read_cluster_layout(&nobody)).await;
+            readings.layout =
+                reader.reuse_or_read(Some(&previous.layout), ports.pve.read_cluster_layout(&nobody)).await;
             reader
         }
         false => reader,
@@ -52,24 +55,24 @@ pub(super) async fn read_with_storages(
         let reads: Vec<_> = online.into_iter().map(|node| reader.read_interfaces(node)).collect();
         readings.interfaces = join_all(reads).await.into_iter().collect();
     }
-    if read_plan.nodes.iter().any(|node| serves_guests(node, &pve, &readings, rules)) {
+    if read_plan.nodes.iter().any(|node| serves_storage_to_guests(node, &pve, &readings, rules)) {
         readings.guests = reader.read_all_guest_storages(cluster).await;
     }
     (pve, readings)
 }
 
 /// Reads the cluster's layout and the addresses of the members that answer, for the recovery cards.
-pub(super) async fn read_for_recovery(
-    world: &Ports,
+pub(super) async fn read_layout_and_addresses(
+    ports: &Ports,
     cluster: &ClusterSnapshot,
     avoid: &BTreeSet<NodeName>,
 ) -> Option<(ClusterLayout, BTreeMap<NodeName, AddressSet>)> {
-    let layout = world.pve.read_cluster_layout(avoid).await.ok()?;
+    let layout = ports.pve.read_cluster_layout(avoid).await.ok()?;
     let mut interfaces = BTreeMap::new();
     for node in cluster.nodes.keys() {
         if cluster.is_online(node)
             && has_storage_server(&layout)
-            && let Ok(addresses) = world.pve.read_interface_addresses(node, avoid).await
+            && let Ok(addresses) = ports.pve.read_interface_addresses(node, avoid).await
         {
             interfaces.insert(node.clone(), addresses);
         }
@@ -78,22 +81,22 @@ pub(super) async fn read_for_recovery(
 }
 
 struct StorageReader<'a> {
-    world: &'a Ports,
+    ports: &'a Ports,
     avoid: &'a BTreeSet<NodeName>,
-    before: &'a StorageReadings,
-    until: Instant,
+    previous: &'a StorageReadings,
+    deadline: Instant,
 }
 
 impl StorageReader<'_> {
     async fn read_interfaces(&self, node: &NodeName) -> (NodeName, Seen<AddressSet>) {
-        let read = self.world.pve.read_interface_addresses(node, self.avoid);
-        (node.clone(), self.reuse_or_read(self.before.interfaces.get(node), read).await)
+        let read = self.ports.pve.read_interface_addresses(node, self.avoid);
+        (node.clone(), self.reuse_or_read(self.previous.interfaces.get(node), read).await)
     }
 
     /// Renews the oldest readings first. Guests that are not read before the deadline are read in the next turn.
     async fn read_all_guest_storages(&self, cluster: &ClusterSnapshot) -> BTreeMap<GuestId, Seen<GuestStorages>> {
         let mut running: Vec<_> = running_guests(cluster).collect();
-        running.sort_by_key(|(id, _)| self.before.guests.get(id).and_then(Seen::observed_at));
+        running.sort_by_key(|(id, _)| self.previous.guests.get(id).and_then(Seen::observed_at));
         // A loop instead of a closure, because the compiler cannot prove that a closure's future is `Send`.
         let mut reads = Vec::new();
         for (id, guest) in running {
@@ -103,8 +106,8 @@ impl StorageReader<'_> {
     }
 
     async fn read_guest_storages(&self, id: GuestId, guest: &Guest) -> (GuestId, Seen<GuestStorages>) {
-        let read = async { Ok(GuestStorages::from(&self.world.pve.read_guest_setup(id, guest, self.avoid).await?)) };
-        (id, self.reuse_or_read(self.before.guests.get(&id), read).await)
+        let read = async { Ok(GuestStorages::from(&self.ports.pve.read_guest_setup(id, guest, self.avoid).await?)) };
+        (id, self.reuse_or_read(self.previous.guests.get(&id), read).await)
     }
 
     /// Reuses a recent reading. An older one is reused if the new read fails, as it does while a guest migrates.
@@ -113,16 +116,16 @@ impl StorageReader<'_> {
         earlier: Option<&Seen<T>>,
         read: impl Future<Output = Result<T, PortError>>,
     ) -> Seen<T> {
-        let now = self.world.clock.now();
+        let now = self.ports.clock.now();
         let younger_than =
             |limit| earlier.filter(|seen| seen.observed_at().is_some_and(|at| is_within_last(now, at, limit)));
         if let Some(recent) = younger_than(REREAD_AFTER) {
             return recent.clone();
         }
-        let failure = if Instant::now() >= self.until {
+        let failure = if Instant::now() >= self.deadline {
             timed_out_reading("Proxmox")
         } else {
-            match timeout_at(self.until, read).await {
+            match timeout_at(self.deadline, read).await {
                 Ok(Ok(value)) => return Seen::known(value, now),
                 Ok(Err(why)) => why.into(),
                 Err(_) => timed_out_reading("Proxmox"),

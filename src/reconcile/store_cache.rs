@@ -1,7 +1,7 @@
 //! Caches the stored state until the next write to the store, so that a quiet turn reads nothing.
 //!
 //! The store counts its writes. Each access first fetches that counter and reloads if it has changed. A store without a
-//! counter is read every time. The cache exists only in memory. The store caches alert episodes itself.
+//! counter is read every time. The cache exists only in memory. The store caches the alert history itself.
 
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
@@ -57,7 +57,7 @@ impl StoreCache {
 
     /// Clears the cache if it is too old or the store was written since. Returns the store's write counter.
     async fn invalidate_if_stale(&self, ports: CachePorts<'_>) -> Result<Option<u64>, PortError> {
-        let written = ports.store.write_counter().await?;
+        let written = ports.store.read_change_counter().await?;
         let now = ports.clock.monotonic_elapsed();
         let mut cache = self.lock_cache();
         if written.is_none() || cache.written != written || now.saturating_sub(cache.at) >= KEPT_MAX {
@@ -66,11 +66,11 @@ impl StoreCache {
         Ok(written)
     }
 
-    /// Caches data that was read after the counter was `written`, unless the counter has moved on. A write during the
-    /// read changes the counter and causes a reload.
-    fn cache_if_current(&self, written: Option<u64>, state: &Arc<StoredState>) {
+    /// Caches `state`, which was read when the store's write counter was `write_count`. Nothing is cached if the
+    /// counter has moved on. A write during the read changes the counter and causes a reload.
+    fn cache_if_current(&self, write_count: Option<u64>, state: &Arc<StoredState>) {
         let mut cache = self.lock_cache();
-        if written.is_some() && cache.written == written {
+        if write_count.is_some() && cache.written == write_count {
             cache.state = Some(Arc::clone(state));
         }
     }

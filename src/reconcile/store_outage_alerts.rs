@@ -1,4 +1,5 @@
-//! Pages that bypass the outbox because the store cannot be read or written. A second outbox would be on the same disk.
+//! Urgent notices (pages) that bypass the outbox because the store cannot be read or written. A second outbox would be
+//! on the same disk.
 //!
 //! They only say that pitlane has stopped, that it has resumed, or that it does not serve a cluster. They must never
 //! report anything else, because a decision that is not stored has not been made. A restarted process may send the same
@@ -55,11 +56,11 @@ impl StoreOutage {
     }
 }
 
-/// Pages the operators about store outages until `stop`. `pages` returns the paging channels of the active
+/// Pages the operators whenever the store fails, until `stop`. `paging_channels` returns the channels of the active
 /// configuration.
 pub async fn watch_store_outages(
     snapshot: watch::Receiver<Arc<TurnSnapshot>>,
-    pages: impl Fn() -> Vec<ChannelName>,
+    paging_channels: impl Fn() -> Vec<ChannelName>,
     delivery: Arc<NoticeDelivery>,
     clock: Arc<dyn Clock>,
     stop: CancellationToken,
@@ -85,7 +86,8 @@ pub async fn watch_store_outages(
                 let id = NoticeId(format!("{}/over", page.id));
                 let (title, body) = ("pitlane goes on: its store can be written again", "There is nothing to do.\n");
                 let ends = vec![page.id];
-                let notice = Notice { ends, ..build_page(id, clock.as_ref(), title, body.to_owned(), channels) };
+                let notice =
+                    Notice { ends, ..build_urgent_notice(id, clock.as_ref(), title, body.to_owned(), channels) };
                 delivery.send_directly(&notice, &notice.to.iter().cloned().collect()).await;
             }
             continue;
@@ -95,7 +97,7 @@ pub async fn watch_store_outages(
             continue;
         }
         let (notice, left) = outage.notice.get_or_insert_with(|| {
-            let to = pages();
+            let to = paging_channels();
             warn!("standing still: {why}; {} channels are told without the outbox", to.len());
             let id = NoticeId(format!("store/{}", known.unwrap_or_else(|| clock.now())));
             let title = "pitlane stands still: its own store cannot be read or written";
@@ -104,7 +106,7 @@ pub async fn watch_store_outages(
                  when the store works again; `pitlane owed --offline` shows what is held, docs/RECOVERY.md what to do.\n"
             );
             let left = to.iter().cloned().collect();
-            (build_page(id, clock.as_ref(), title, body, to), left)
+            (build_urgent_notice(id, clock.as_ref(), title, body, to), left)
         });
         if !left.is_empty() && Instant::now() >= outage.next.at {
             *left = delivery.send_directly(notice, left).await;
@@ -121,8 +123,8 @@ pub async fn watch_store_outages(
 /// restart fixes this, so no recovery notice follows.
 pub async fn page_cluster_not_served(
     cluster: &ClusterName,
-    why: &str,
-    to: Vec<ChannelName>,
+    reason: &str,
+    channels: Vec<ChannelName>,
     delivery: &NoticeDelivery,
     clock: &dyn Clock,
 ) {
@@ -131,10 +133,10 @@ pub async fn page_cluster_not_served(
     tokio::time::sleep(GRACE_PERIOD).await;
     let id = NoticeId(format!("not-served/{}", clock.now()));
     let body = format!(
-        "{why}\n\nNobody looks after cluster {cluster}: its alarms wait, and what is held stays held. pitlane has to be restarted once \
+        "{reason}\n\nNobody looks after cluster {cluster}: its alarms wait, and what is held stays held. pitlane has to be restarted once \
          this is mended; the other clusters go on. docs/RECOVERY.md says what to do.\n"
     );
-    let notice = build_page(id, clock, "not served: its state cannot be used", body, to);
+    let notice = build_urgent_notice(id, clock, "not served: its state cannot be used", body, channels);
     let mut left: BTreeSet<ChannelName> = notice.to.iter().cloned().collect();
     let mut next = StoreOutage::starting_at(Instant::now()).next;
     loop {
@@ -147,7 +149,7 @@ pub async fn page_cluster_not_served(
     }
 }
 
-fn build_page(id: NoticeId, clock: &dyn Clock, title: &str, body: String, to: Vec<ChannelName>) -> Notice {
+fn build_urgent_notice(id: NoticeId, clock: &dyn Clock, title: &str, body: String, to: Vec<ChannelName>) -> Notice {
     let (at, urgency, title) = (clock.now(), NoticeUrgency::Page, title.to_owned());
     Notice { id, at, urgency, title, body, node: None, case: None, to, ends: Vec::new() }
 }

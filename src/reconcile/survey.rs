@@ -16,7 +16,7 @@ use pitlane_model::time::age_at;
 
 use super::{Ports, Reconciler};
 
-/// A backup that has just ended is seen after this time at the latest.
+/// How often backups are listed again, so a backup that has just ended is seen after this time at the latest.
 const REREAD_AFTER: Duration = Duration::from_secs(300);
 /// The shorter interval that applies if part of a survey could not be read.
 const RETRY_INCOMPLETE_AFTER: Duration = Duration::from_secs(60);
@@ -24,13 +24,13 @@ const RETRY_INCOMPLETE_AFTER: Duration = Duration::from_secs(60);
 /// The state of storages is read separately and often, because a container sent to a node without its storage stays
 /// down.
 const STORAGES_REREAD_AFTER: Duration = Duration::from_secs(30);
-/// Kept short, because the turn's other readings age while the storages are read.
+/// The timeout for reading the state of storages. It is short, because the turn's other readings age meanwhile.
 const STORAGES_TIMEOUT: Duration = Duration::from_secs(8);
 const STORAGES_AT_ONCE: usize = 16;
 
 impl Reconciler {
-    /// Reads the node's slow lists for its next verdict. For a process that runs no turns and therefore has no recovery
-    /// catalog.
+    /// Reads the node's backups, replication jobs and processors ahead of its next verdict. This is for a process that
+    /// runs no turns and therefore has no recovery catalog.
     pub async fn prefetch_survey(&self, node: &NodeName) {
         let survey = self.current_inputs().ports.pve.survey_node_slowly(node, &[node.clone()].into()).await;
         self.snapshot
@@ -39,21 +39,22 @@ impl Reconciler {
 }
 
 pub(super) async fn read_surveys(
-    world: &Ports,
+    ports: &Ports,
     read_plan: &ReadPlan,
-    before: &Observed,
-    limit: Duration,
+    previous: &Observed,
+    timeout: Duration,
 ) -> BTreeMap<NodeName, NodeSurvey> {
-    let now = world.clock.now();
+    let now = ports.clock.now();
     let answers = read_plan.surveys.iter().map(|node| async move {
-        let recent = before.surveys.get(node).filter(|survey| {
-            age_at(now, survey.asked_at) < if is_complete(survey) { REREAD_AFTER } else { RETRY_INCOMPLETE_AFTER }
+        let recent = previous.surveys.get(node).filter(|survey| {
+            age_at(now, survey.asked_at)
+                < if is_survey_complete(survey) { REREAD_AFTER } else { RETRY_INCOMPLETE_AFTER }
         });
         let survey = match recent {
-            Some(survey) => with_current_storages(survey.clone(), world, read_plan).await,
-            None => match tokio::time::timeout(limit, world.pve.survey_node(node, &read_plan.avoid)).await {
+            Some(survey) => with_current_storages(survey.clone(), ports, read_plan).await,
+            None => match tokio::time::timeout(timeout, ports.pve.survey_node(node, &read_plan.avoid)).await {
                 Ok(survey) => survey,
-                Err(_) => timed_out_survey(now, limit),
+                Err(_) => timed_out_survey(now, timeout),
             },
         };
         (node.clone(), survey)
@@ -61,8 +62,8 @@ pub(super) async fn read_surveys(
     join_all(answers).await.into_iter().collect()
 }
 
-async fn with_current_storages(mut survey: NodeSurvey, world: &Ports, read_plan: &ReadPlan) -> NodeSurvey {
-    let (now, until) = (world.clock.now(), tokio::time::Instant::now() + STORAGES_TIMEOUT);
+async fn with_current_storages(mut survey: NodeSurvey, ports: &Ports, read_plan: &ReadPlan) -> NodeSurvey {
+    let (now, until) = (ports.clock.now(), tokio::time::Instant::now() + STORAGES_TIMEOUT);
     let mut readings = Vec::new();
     for (node, seen) in &mut survey.machines {
         let Seen::Known { value: machine, at } = seen else { continue };
@@ -73,7 +74,7 @@ async fn with_current_storages(mut survey: NodeSurvey, world: &Ports, read_plan:
             // Skip a node if too little time is left: a time-out would wrongly suggest that its storages hang.
             if tokio::time::Instant::now() + STORAGES_TIMEOUT / 2 < until {
                 let down =
-                    tokio::time::timeout_at(until, world.pve.read_inactive_storages(node, &read_plan.avoid)).await;
+                    tokio::time::timeout_at(until, ports.pve.read_inactive_storages(node, &read_plan.avoid)).await;
                 machine.update_storages(down.unwrap_or_else(|_| Err(PortError::TooSlow(format!("{node}'s storages")))));
                 *at = now;
             }
@@ -83,14 +84,14 @@ async fn with_current_storages(mut survey: NodeSurvey, world: &Ports, read_plan:
     survey
 }
 
-fn is_complete(survey: &NodeSurvey) -> bool {
+fn is_survey_complete(survey: &NodeSurvey) -> bool {
     let known = |store: &pitlane_model::observed::StorageDefinition| !matches!(store.backups, Seen::Unknown { .. });
     survey.replicas.last_value().is_some()
         && survey.stores.last_value().is_some_and(|stores| stores.values().all(known))
         && survey.machines.values().all(|machine| machine.last_value().is_some())
 }
 
-fn timed_out_survey(at: pitlane_model::time::Time, limit: Duration) -> NodeSurvey {
-    let why = PortError::TooSlow(format!("Proxmox did not answer within {} s", limit.as_secs()));
+fn timed_out_survey(at: pitlane_model::time::Time, timeout: Duration) -> NodeSurvey {
+    let why = PortError::TooSlow(format!("Proxmox did not answer within {} s", timeout.as_secs()));
     NodeSurvey { asked_at: at, replicas: why.clone().into(), stores: why.into(), machines: BTreeMap::new() }
 }

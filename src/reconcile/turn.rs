@@ -36,7 +36,7 @@ impl Reconciler {
         let state = self.store_cache.load_state(ports).await.map_err(TurnError::Load)?;
         let previous = Arc::clone(&self.snapshot.borrow());
         let mut observed = self.observe_cluster(&inputs, &state, &previous.observed).await?;
-        let decision = budget_slots::decide_and_claim(ports, rules, &state, &mut observed).await?;
+        let decision = budget_slots::decide_and_claim_slots(ports, rules, &state, &mut observed).await?;
         commit_decision(ports, &decision, observed.at).await?;
         log_journal_entries(&decision.notes);
         log_newly_unmapped_alerts(&decision.display.unplaced, &previous.display.unplaced);
@@ -103,11 +103,11 @@ impl Reconciler {
     }
 }
 
-async fn commit_decision(ports: &Ports, decision: &TurnDecision, at: Time) -> Result<(), TurnError> {
+async fn commit_decision(ports: &Ports, decision: &TurnDecision, now: Time) -> Result<(), TurnError> {
     if has_nothing_to_write(decision) {
         return Ok(());
     }
-    ports.store.commit(decision, at).await.map_err(|failure| match failure {
+    ports.store.commit_decision(decision, now).await.map_err(|failure| match failure {
         CommitError::Conflict => TurnError::Conflict,
         CommitError::Store(error) => TurnError::Commit(error),
     })

@@ -24,11 +24,11 @@ impl TurnGap {
     }
 
     /// How long to wait after a turn that ran from `began` until `now`.
-    pub(crate) fn pause_after_turn(&mut self, began: Instant, now: Instant) -> Duration {
+    pub(crate) fn pause_after_turn(&mut self, turn_began: Instant, now: Instant) -> Duration {
         let since = now.saturating_duration_since(self.at).as_secs_f64();
         self.tokens = (self.tokens + since / TURNS_APART.as_secs_f64()).min(BURST_TURNS_MAX);
         self.at = now;
-        let took = now.saturating_duration_since(began);
+        let took = now.saturating_duration_since(turn_began);
         if took > TURNS_APART {
             return took.min(PAUSE_MAX);
         }

@@ -64,8 +64,8 @@ enum DecisionAuthority {
 }
 
 impl ClusterService {
-    /// Opens the store first, since the service must not even observe without it, and then builds the rest. Also
-    /// returns the router of the ticket webhook.
+    /// Builds one cluster's service, and returns it with the router of its ticket webhook. The store is opened first,
+    /// because the service must not even observe without it.
     ///
     /// # Errors
     /// The state is unusable, or the configuration is invalid.
@@ -112,7 +112,7 @@ impl ClusterService {
         if let Some(ticket_system) = adapters.ticket_system() {
             let (reload, since) = (process.reload.clone(), process.reload.in_force_since());
             tokio::spawn(async move {
-                reload.record_ticket_problems(since, tickets::check_ticket_configuration(&ticket_system).await)
+                reload.record_ticket_problems(since, tickets::find_ticket_configuration_problems(&ticket_system).await)
             });
         }
         let (hook, channels) = (adapters.ticket_webhook_router(), notify::build_channels(config, name.as_ref())?);
@@ -176,10 +176,14 @@ impl ClusterService {
 }
 
 /// Checks, locks and opens the SQLite store in the state directory.
-fn open_sqlite_store(config: &ClusterConfig, process: &ProcessContext, what: &str) -> Result<SqliteStore, CliError> {
-    store::check_state_dir(&config.state).map_err(|e| failure_error(what, e))?;
-    let store =
-        store::open_store(&config.state, process.clock.clone()).map_err(|e| failure_error(what, e.full_message()))?;
+fn open_sqlite_store(
+    config: &ClusterConfig,
+    process: &ProcessContext,
+    error_subject: &str,
+) -> Result<SqliteStore, CliError> {
+    store::check_state_dir(&config.state).map_err(|e| failure_error(error_subject, e))?;
+    let store = store::open_store(&config.state, process.clock.clone())
+        .map_err(|e| failure_error(error_subject, e.full_message()))?;
     store.set_retention(retention_periods(config));
     Ok(store)
 }

@@ -18,14 +18,15 @@ use super::connection::build_tls_trust;
 use super::{notify, usage_error};
 
 const READ_EVERY: Duration = Duration::from_secs(60);
-/// How long the last good list stays in use: the system that serves it may run on the node that is down.
+/// How long the last readable customer list stays in use. It is long, because the system that serves the list may run
+/// on the node that is down.
 const STALE_LIST_MAX: Duration = Duration::from_secs(24 * 3600);
 
 /// Sets up letters to customers; `None` if no customers are configured.
 ///
 /// # Errors
 /// The configuration is invalid.
-pub fn build_mailing(
+pub fn build_letter_ports(
     config: &ClusterConfig,
     records: Arc<dyn RecordPort>,
 ) -> Result<Option<Arc<LetterPorts>>, CliError> {
@@ -38,8 +39,8 @@ pub fn build_mailing(
         let own = config.notify.channels.get(channel)?.smtp.as_ref()?.to.first();
         Some(CustomerRoute { channel: channel.clone(), address: settings.test_to.as_ref().or(own)?.clone() })
     });
-    // Use the Proxmox token as the secret: every instance has it, and it never leaves the service. Links already sent
-    // stay valid if it changes.
+    // Use the Proxmox token as the secret for links in letters: every instance has it, and it never leaves the service.
+    // Links already sent stay valid if it changes.
     let secret = config.proxmox.as_ref().map_or("", |proxmox| proxmox.api_token()).to_owned();
     let letterhead = Letterhead { provider: public.to_provider(), texts: config.texts.clone(), secret };
     let channels = notify::build_customer_channels(config)?;
@@ -134,6 +135,6 @@ impl CustomerSource for CustomerListSource {
     }
 }
 
-fn cached_if_younger_than<T: Clone>(cached: &Option<(Instant, T)>, limit: Duration) -> Option<T> {
-    cached.as_ref().filter(|(at, _)| at.elapsed() < limit).map(|(_, value)| value.clone())
+fn cached_if_younger_than<T: Clone>(cached: &Option<(Instant, T)>, max_age: Duration) -> Option<T> {
+    cached.as_ref().filter(|(at, _)| at.elapsed() < max_age).map(|(_, value)| value.clone())
 }

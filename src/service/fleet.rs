@@ -20,15 +20,14 @@ use super::cluster_service::ClusterService;
 use super::running::FleetParts;
 use super::{count_alert_delivery, unavailable_clusters, usage_error};
 
-/// Builds the complete router from this configuration. `hooks` are the ticket webhooks, in the same order as
-/// `cluster_services`.
+/// Builds the complete router from this configuration. `ticket_webhooks` are in the same order as `cluster_services`.
 ///
 /// # Errors
 /// A running cluster is missing from the configuration.
 pub(crate) fn build_service_router(
     service: &ServiceConfig,
     cluster_services: &Arc<Vec<ClusterService>>,
-    hooks: Vec<Router>,
+    ticket_webhooks: Vec<Router>,
     fleet_parts: Option<&FleetParts>,
 ) -> Result<Router, CliError> {
     let own = |cluster_service: &ClusterService, hook: Router| -> Result<Router, CliError> {
@@ -37,11 +36,11 @@ pub(crate) fn build_service_router(
         Ok(cluster_service.context.build_router(config, hook, &cluster_service.leadership))
     };
     let Some(fleet_parts) = fleet_parts else {
-        let alone = cluster_services.iter().zip(hooks).next();
+        let alone = cluster_services.iter().zip(ticket_webhooks).next();
         return alone.map_or_else(|| Ok(Router::new()), |(cluster_service, hook)| own(cluster_service, hook));
     };
     let mut members = std::collections::BTreeMap::new();
-    for (cluster_service, hook) in cluster_services.iter().zip(hooks) {
+    for (cluster_service, hook) in cluster_services.iter().zip(ticket_webhooks) {
         let Some(name) = cluster_service.name.clone() else { continue };
         let member = FleetMember {
             mode: service.find_cluster(Some(name.as_str())).map_err(usage_error)?.rules.mode,
@@ -54,7 +53,7 @@ pub(crate) fn build_service_router(
     for (name, why) in fleet_parts.broken.iter() {
         let mode = service.find_cluster(Some(name)).map(|config| config.rules.mode).unwrap_or_default();
         let name = ClusterName(name.clone());
-        members.insert(name.clone(), unavailable_clusters::placeholder_member(&name, mode, why)?);
+        members.insert(name.clone(), unavailable_clusters::placeholder_for_unserved_cluster(&name, mode, why)?);
     }
     let config = service.process_config();
     let any = cluster_services.first().map(|cluster_service| &cluster_service.context);
@@ -114,7 +113,7 @@ fn fleet_alert_router(
             }
         }
     });
-    // This notifier is unused: the sorter itself wakes the loop of each alert's cluster.
+    // This notifier is unused: the fleet's inbox itself wakes the loop of each alert's cluster.
     let unused = Arc::new(Notify::new());
     let intake = Arc::new(WebhookIntake::new(alertmanager::IntakeLimits::default(), Arc::default()));
     alertmanager::webhook_router(WebhookState {
@@ -142,7 +141,7 @@ fn build_alert_directory(
         Some((name, of_it))
     });
     let unknown_nodes = |name: &String| (ClusterName(name.clone()), Arc::new(|_: &Labels| None) as HasNode);
-    // A broken cluster that is not in the configuration receives no alerts.
+    // A cluster that could not be started gets alerts only if it is in the configuration.
     let named = fleet_parts.broken.keys().filter(|name| service.find_cluster(Some(name)).is_ok());
     ClusterDirectory {
         clusters: served.chain(named.map(unknown_nodes)).collect(),

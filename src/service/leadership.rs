@@ -51,15 +51,15 @@ pub(crate) struct LeaderTerm {
     pub reconciler: Arc<Reconciler>,
     delivery: Arc<NoticeDelivery>,
     stored: StoreHandles,
-    /// The cluster's wake counter at the start of this term.
+    /// How often the cluster's loop had been asked to wake up when this instance began to lead.
     wakes: u64,
 }
 
 impl Leadership {
     /// Creates the leadership state without starting a loop.
     pub(crate) fn new(context: ClusterContext, adapters: Adapters, rules: Rules, channels: NoticeChannels) -> Self {
-        let direct_delivery = Arc::new(notify::build_delivery(channels.clone(), &context, &context.stored));
-        let mailing = watch::Sender::new(adapters.mailing());
+        let direct_delivery = Arc::new(notify::build_notice_delivery(channels.clone(), &context, &context.stored));
+        let mailing = watch::Sender::new(adapters.letter_ports());
         let current = Mutex::new(CurrentSetup { adapters, rules, channels, term: None });
         Self {
             context,
@@ -70,19 +70,22 @@ impl Leadership {
         }
     }
 
-    /// Creates the loop for a new term, which writes through `stored` and its lease. `wakes` is the cluster's wake
-    /// counter so far.
-    pub(crate) fn start_term(&self, stored: StoreHandles, wakes: u64) -> LeaderTerm {
+    /// Creates the reconcile loop for a new term, the period in which this instance leads. The loop writes through
+    /// `store_handles`. `wake_count` is the number of wake-up requests for the cluster so far.
+    pub(crate) fn start_term(&self, store_handles: StoreHandles, wake_count: u64) -> LeaderTerm {
         let mut current = self.lock_setup();
         // Discard the previous loop's observations, so that they are not mistaken for this loop's.
         self.clear_observations(None);
-        let spread =
-            self.context.cluster.as_ref().map_or_else(TurnOffset::default, |name| TurnOffset::from_name(name.as_str()));
-        let ports = current.adapters.ports_for(&stored);
+        let spread = self
+            .context
+            .cluster
+            .as_ref()
+            .map_or_else(TurnOffset::default, |name| TurnOffset::from_cluster_name(name.as_str()));
+        let ports = current.adapters.ports_with_store(&store_handles);
         let reconciler = Reconciler::new(ports, current.rules.clone(), self.context.wake.clone());
-        let reconciler = Arc::new(reconciler.with_spread(spread).with_snapshot_channel(self.snapshot.clone()));
-        let delivery = Arc::new(notify::build_delivery(current.channels.clone(), &self.context, &stored));
-        let term = LeaderTerm { reconciler, delivery, stored, wakes };
+        let reconciler = Arc::new(reconciler.with_turn_offset(spread).with_snapshot_channel(self.snapshot.clone()));
+        let delivery = Arc::new(notify::build_notice_delivery(current.channels.clone(), &self.context, &store_handles));
+        let term = LeaderTerm { reconciler, delivery, stored: store_handles, wakes: wake_count };
         current.term = Some(term.clone());
         drop(current);
         self.context.metrics.set_leading(true);
@@ -98,10 +101,10 @@ impl Leadership {
 
     /// Clears the observations from the displayed snapshot. The stored state is kept, since an old view is better than
     /// none.
-    fn clear_observations(&self, failing: Option<String>) {
+    fn clear_observations(&self, failure_reason: Option<String>) {
         self.snapshot.send_modify(|snapshot| {
             let state = snapshot.state.clone();
-            *snapshot = Arc::new(TurnSnapshot { state, failing, ..TurnSnapshot::before_first_turn() });
+            *snapshot = Arc::new(TurnSnapshot { state, failing: failure_reason, ..TurnSnapshot::before_first_turn() });
         });
     }
 
@@ -119,8 +122,8 @@ impl Leadership {
         self.snapshot.subscribe()
     }
 
-    /// The wake counter at the start of the current term, or `None` if this instance does not lead.
-    pub(crate) fn wakes_at_term_start(&self) -> Option<u64> {
+    /// The number of wake-up requests for the cluster when this instance began to lead, or `None` if it does not lead.
+    pub(crate) fn wake_count_at_term_start(&self) -> Option<u64> {
         self.lock_setup().term.as_ref().map(|term| term.wakes)
     }
 
@@ -144,10 +147,10 @@ impl Leadership {
     /// Applies a new configuration to the running loop from its next turn on, and to all later loops.
     pub(crate) fn replace_config(&self, adapters: Adapters, rules: Rules, channels: NoticeChannels) {
         let mut current = self.lock_setup();
-        self.mailing.send_replace(adapters.mailing());
+        self.mailing.send_replace(adapters.letter_ports());
         self.direct_delivery.replace_channels(channels.clone());
         if let Some(term) = &current.term {
-            term.reconciler.replace_inputs(adapters.ports_for(&term.stored), rules.clone());
+            term.reconciler.replace_inputs(adapters.ports_with_store(&term.stored), rules.clone());
             term.delivery.replace_channels(channels.clone());
         }
         (current.adapters, current.rules, current.channels) = (adapters, rules, channels);
@@ -189,8 +192,8 @@ impl LiveQueries for Leadership {
 }
 
 impl Leadership {
-    /// Checks the clock of an instance without the lease, which timestamps requests and posts but runs no turns that
-    /// would check it.
+    /// Checks the clock of an instance without the lease. Such an instance still timestamps what operators submit, but
+    /// runs no turns that would check its clock.
     pub(crate) async fn check_clock(&self) {
         self.reconciler_for_queries().check_clock().await;
     }
@@ -201,7 +204,7 @@ impl Leadership {
         match &current.term {
             Some(term) => term.reconciler.clone(),
             None => Arc::new(Reconciler::new(
-                current.adapters.ports_for(&self.context.stored),
+                current.adapters.ports_with_store(&self.context.stored),
                 current.rules.clone(),
                 Arc::default(),
             )),

@@ -28,7 +28,7 @@ const CLOCK_CHECK_EVERY: Duration = Duration::from_secs(5);
 
 /// Acquires the cluster's lease whenever it is free, and manages the cluster while holding it.
 pub(crate) async fn run_lease_loop(
-    shared: SharedClusterStore,
+    cluster_store: SharedClusterStore,
     mut leases: LeaseWatch,
     leadership: Arc<Leadership>,
     context: ClusterContext,
@@ -37,20 +37,22 @@ pub(crate) async fn run_lease_loop(
     let clock_checks = stop.clone().run_until_cancelled_owned(check_clock_in_standby(leadership.clone()));
     tokio::spawn(clock_checks);
     let mut standby =
-        StandbyState { shared: &shared, leadership: &leadership, context: &context, logged: None, loaded: None };
+        StandbyState { shared: &cluster_store, leadership: &leadership, context: &context, logged: None, loaded: None };
     loop {
         let state = tokio::select! {
             () = stop.cancelled() => return,
-            state = leases.next_state(&shared.cluster) => state,
+            state = leases.next_state(&cluster_store.cluster) => state,
         };
         match state {
-            Ok(LeaseState { holder: Some(holder), wakes }) => standby.refresh_standby_view(holder, wakes).await,
+            Ok(LeaseState { holder: Some(holder), wakes: wake_count }) => {
+                standby.refresh_standby_view(holder, wake_count).await
+            }
             // The watched state may be outdated; the database decides which instance gets the lease.
-            Ok(LeaseState { holder: None, wakes }) => {
-                match shared.database.leases().try_acquire(&shared.cluster).await {
+            Ok(LeaseState { holder: None, wakes: wake_count }) => {
+                match cluster_store.database.leases().try_acquire(&cluster_store.cluster).await {
                     Ok(Some(lease)) => {
                         (standby.logged, standby.loaded) = (None, None);
-                        lead_under_lease(&shared, &leadership, lease, wakes, &stop).await;
+                        lead_under_lease(&cluster_store, &leadership, lease, wake_count, &stop).await;
                     }
                     Ok(None) => {}
                     Err(error) => standby.report_database_error(&error),
@@ -63,7 +65,8 @@ pub(crate) async fn run_lease_loop(
     }
 }
 
-/// Runs as a separate task, so that unresponsive members cannot delay taking over the lease.
+/// Checks the clock regularly while another instance leads. It runs as a separate task, so that unresponsive members
+/// cannot delay taking over the lease.
 async fn check_clock_in_standby(leadership: Arc<Leadership>) {
     loop {
         if leadership.subscribe_snapshot().borrow().led_by.is_some() {
@@ -88,21 +91,21 @@ struct StandbyState<'a> {
 struct LoadedStateInfo {
     at: Instant,
     wakes: u64,
-    /// Whether a case is open, in which case the state may change at any time.
+    /// Whether a case is open or a request is unanswered. The leader may then change the state without a wake-up.
     busy: bool,
 }
 
 impl LoadedStateInfo {
-    fn is_still_current(&self, wakes: u64) -> bool {
-        !self.busy && self.wakes == wakes && self.at.elapsed() < LOAD_QUIET_EVERY
+    fn is_still_current(&self, wake_count: u64) -> bool {
+        !self.busy && self.wakes == wake_count && self.at.elapsed() < LOAD_QUIET_EVERY
     }
 }
 
 impl StandbyState<'_> {
     /// Displays the stored state and the lease holder, reloading the state if it may have changed.
-    async fn refresh_standby_view(&mut self, holder: String, wakes: u64) {
+    async fn refresh_standby_view(&mut self, holder: String, wake_count: u64) {
         if self.logged.as_ref() == Some(&holder)
-            && self.loaded.as_ref().is_some_and(|loaded| loaded.is_still_current(wakes))
+            && self.loaded.as_ref().is_some_and(|loaded| loaded.is_still_current(wake_count))
         {
             return;
         }
@@ -116,14 +119,18 @@ impl StandbyState<'_> {
             info!("instance {holder} looks after cluster {cluster}; this one waits beside it");
             self.logged = Some(holder.clone());
         }
-        self.loaded = Some(LoadedStateInfo { at, wakes, busy: state.cases.iter().any(Case::is_open) });
+        self.loaded = Some(LoadedStateInfo {
+            at,
+            wakes: wake_count,
+            busy: !state.requests.is_empty() || state.cases.iter().any(Case::is_open),
+        });
         let now = self.context.clock.now();
         self.leadership.publish_snapshot(TurnSnapshot::from_stored_state(holder, state, now, Period(LOAD_QUIET_EVERY)));
     }
 
-    fn report_database_error(&mut self, trouble: &PortError) {
+    fn report_database_error(&mut self, db_error: &PortError) {
         let cluster = &self.shared.cluster;
-        let why = format!("whether cluster {cluster} is looked after cannot be asked: {trouble}");
+        let why = format!("whether cluster {cluster} is looked after cannot be asked: {db_error}");
         if self.logged.as_ref() != Some(&why) {
             error!("{why}");
             self.logged = Some(why.clone());
@@ -141,36 +148,36 @@ enum TermEnd {
     Broken,
 }
 
-/// Manages the cluster until shutdown or the loss of the lease. `wakes` is the wake counter from before the lease was
-/// taken; the first turn covers all of those wake-ups.
+/// Manages the cluster until shutdown or the loss of the lease. `wake_count` is the number of wake-up requests from
+/// before the lease was taken; the first turn serves all of them.
 async fn lead_under_lease(
-    shared: &SharedClusterStore,
+    cluster_store: &SharedClusterStore,
     leadership: &Leadership,
     lease: Arc<dyn Lease>,
-    wakes: u64,
+    wake_count: u64,
     stop: &CancellationToken,
 ) {
-    let cluster = &shared.cluster;
-    let stored = match shared.handles_with_lease(lease.clone() as Arc<dyn LeaseCheck>) {
+    let cluster = &cluster_store.cluster;
+    let stored = match cluster_store.handles_with_lease(lease.clone() as Arc<dyn LeaseCheck>) {
         Ok(stored) => stored,
         Err(why) => return leadership.publish_failure(why),
     };
     let term = lease.fencing_token().map(|fence| fence.term).unwrap_or_default();
     info!("this instance looks after cluster {cluster} now (term {term})");
-    let lasts = shared.database.leases().lease_duration();
-    // Not a child of `stop`: the lease must be renewed until the last turn has ended.
+    let lease_duration = cluster_store.database.leases().lease_duration();
+    // This token is not a child of `stop`, because the lease must be renewed until the last turn has ended.
     let ends = CancellationToken::new();
-    let mut tasks = leadership.start_term(stored, wakes).spawn_tasks(leadership, &ends);
+    let mut tasks = leadership.start_term(stored, wake_count).spawn_tasks(leadership, &ends);
     let working = async {
         tokio::select! {
             () = stop.cancelled() => TermEnd::Stopping,
             _ = tasks.join_next() => TermEnd::Broken,
         }
     };
-    let mut end = renew_lease_during(&*lease, lasts, working).await.unwrap_or_else(TermEnd::Lost);
+    let mut end = renew_lease_during(&*lease, lease_duration, working).await.unwrap_or_else(TermEnd::Lost);
     ends.cancel();
     if matches!(end, TermEnd::Stopping)
-        && let Err(why) = renew_lease_during(&*lease, lasts, join_all_tasks(&mut tasks)).await
+        && let Err(why) = renew_lease_during(&*lease, lease_duration, join_all_tasks(&mut tasks)).await
     {
         end = TermEnd::Lost(why);
     }
@@ -191,7 +198,7 @@ async fn lead_under_lease(
     }
     if matches!(end, TermEnd::Broken) {
         // Wait, so that a standby instance gets the lease first.
-        sleep(lasts).await;
+        sleep(lease_duration).await;
     }
 }
 
@@ -203,21 +210,25 @@ async fn join_all_tasks(tasks: &mut JoinSet<()>) {
 ///
 /// # Errors
 /// The reason why the lease was lost.
-async fn renew_lease_during<T>(lease: &dyn Lease, lasts: Duration, work: impl Future<Output = T>) -> Result<T, String> {
+async fn renew_lease_during<T>(
+    lease: &dyn Lease,
+    lease_duration: Duration,
+    work: impl Future<Output = T>,
+) -> Result<T, String> {
     let mut work = std::pin::pin!(work);
-    let mut pause = lasts / 3;
+    let mut pause = lease_duration / 3;
     loop {
         tokio::select! {
             done = &mut work => return Ok(done),
             () = sleep(pause) => {}
         }
         match lease.renew().await {
-            Ok(RenewalResult::Held) => pause = lasts / 3,
+            Ok(RenewalResult::Held) => pause = lease_duration / 3,
             Ok(RenewalResult::Lost) => return Err("another instance may have it".to_owned()),
             Err(error) if lease.time_left().is_zero() => return Err(error.to_string()),
             Err(error) => {
                 warn!("a lease could not be renewed: {error}");
-                pause = lasts / 15;
+                pause = lease_duration / 15;
             }
         }
     }

@@ -1,4 +1,5 @@
-//! Polls each cluster's lease holder and wake counter, for all clusters at once, every quarter of the lease duration.
+//! Polls who holds each cluster's lease, and how often its loop was asked to wake up. One poll covers all clusters, and
+//! runs every quarter of the lease duration.
 
 use std::collections::BTreeMap;
 use std::hash::{BuildHasher as _, RandomState};
@@ -18,7 +19,7 @@ use tokio_util::sync::CancellationToken;
 pub(crate) struct LeaseState {
     /// `None` if the lease is free.
     pub holder: Option<String>,
-    /// The cluster's wake counter, which never resets.
+    /// How often the cluster's loop was asked to wake up. The count never resets.
     pub wakes: u64,
 }
 
@@ -45,7 +46,8 @@ impl LeaseWatch {
         Self(receiver)
     }
 
-    /// Waits for a state that this clone has not read yet. A cluster that was never led has the default state.
+    /// Waits for the next poll result that this receiver has not read, and returns the cluster's lease state. A cluster
+    /// that was never led has the default state.
     ///
     /// # Errors
     /// The database did not answer.

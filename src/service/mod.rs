@@ -53,7 +53,7 @@ use running::{FleetParts, RunningService};
 use sha2::{Digest, Sha256};
 use store_handles::StoreHandles;
 use telemetry::{AlertDeliveryOutcome, LogLineFormat, ServiceMetrics};
-use tickets::check_ticket_configuration;
+use tickets::find_ticket_configuration_problems;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::Notify;
 use tracing::level_filters::LevelFilter;
@@ -74,8 +74,8 @@ pub(crate) fn usage_error(text: impl Into<String>) -> CliError {
     CliError::new(CliExit::Usage, text)
 }
 
-pub(crate) fn failure_error(what: &str, error: impl std::fmt::Display) -> CliError {
-    CliError::new(CliExit::Failed, format!("{what}: {error}"))
+pub(crate) fn failure_error(subject: &str, error: impl std::fmt::Display) -> CliError {
+    CliError::new(CliExit::Failed, format!("{subject}: {error}"))
 }
 
 fn load_service_config(global: &GlobalArgs) -> Result<ServiceConfig, CliError> {
@@ -123,7 +123,8 @@ pub(crate) async fn drain_standalone(global: &GlobalArgs, args: &DrainArgs) -> C
              without --standalone",
         ));
     }
-    // Shared budgets are held by the fleet's process, which would have to be stopped for a standalone drain.
+    // Budgets that several clusters share are kept by the process that serves those clusters. It would have to be
+    // stopped for a standalone drain, so refuse the drain.
     if config.rules.shared.is_some() {
         return Err(usage_error(
             "this cluster shares budgets with others, so it is drained by their service: drain without --standalone",
@@ -149,8 +150,8 @@ pub(crate) async fn drain_standalone(global: &GlobalArgs, args: &DrainArgs) -> C
     Ok(exit)
 }
 
-fn start_logging(config: &ClusterConfig, global: &GlobalArgs, level: LevelFilter) {
-    let lines = match global.log_format.unwrap_or(config.log) {
+fn start_logging(config: &ClusterConfig, global_args: &GlobalArgs, level: LevelFilter) {
+    let lines = match global_args.log_format.unwrap_or(config.log) {
         LogFormat::Text => LogLineFormat::Text,
         LogFormat::Json => LogLineFormat::Json,
     };
@@ -182,7 +183,7 @@ impl StopSignals {
 pub(crate) struct ClusterContext {
     /// The cluster's name in a fleet; `None` if the service manages a single cluster.
     pub cluster: Option<ClusterName>,
-    /// The store as it can be used without the cluster's lease: for reading and for recording input.
+    /// Handles to the store that work without the cluster's lease: for reading, and for saving alerts and requests.
     pub stored: StoreHandles,
     /// In a fleet, assigns each alert to its cluster.
     pub directory: alertmanager::SharedDirectory,
@@ -210,12 +211,12 @@ impl ClusterContext {
     pub(crate) fn build_router(
         &self,
         config: &ClusterConfig,
-        hook: axum::Router,
+        ticket_webhook: axum::Router,
         leadership: &Arc<Leadership>,
     ) -> axum::Router {
         pitlane_web::cluster_router(
             self.build_web_app(config, leadership),
-            alert_webhook_router(config, self).merge(hook),
+            alert_webhook_router(config, self).merge(ticket_webhook),
         )
     }
 
@@ -262,8 +263,8 @@ fn alert_webhook_router(config: &ClusterConfig, context: &ClusterContext) -> axu
 }
 
 /// Records the response to an alert delivery in the metrics.
-fn count_alert_delivery(metrics: &ServiceMetrics, answer: &IntakeOutcome) {
-    metrics.count_alert_delivery(match answer {
+fn count_alert_delivery(metrics: &ServiceMetrics, outcome: &IntakeOutcome) {
+    metrics.count_alert_delivery(match outcome {
         IntakeOutcome::Stored(_) => AlertDeliveryOutcome::Stored,
         IntakeOutcome::Truncated { .. } => AlertDeliveryOutcome::Truncated,
         IntakeOutcome::Unreadable => AlertDeliveryOutcome::Unreadable,
@@ -271,7 +272,7 @@ fn count_alert_delivery(metrics: &ServiceMetrics, answer: &IntakeOutcome) {
         IntakeOutcome::NotNow(_) => AlertDeliveryOutcome::Overloaded,
         IntakeOutcome::NotStored(_) => AlertDeliveryOutcome::NotStored,
     });
-    if let IntakeOutcome::Stored(ingested) | IntakeOutcome::Truncated { ingested, .. } = answer {
+    if let IntakeOutcome::Stored(ingested) | IntakeOutcome::Truncated { ingested, .. } = outcome {
         metrics.count_ingested_alerts(ingested);
     }
 }

@@ -19,16 +19,16 @@ use super::connection::{build_client_certificate, build_tls_trust};
 use super::store_handles::StoreHandles;
 use super::{ClusterContext, usage_error};
 
-/// Builds the background delivery of notices, which works only while the lease in `stored` is held.
-pub(crate) fn build_delivery(
+/// Builds the background delivery of notices, which works only while the lease in `store_handles` is held.
+pub(crate) fn build_notice_delivery(
     channels: NoticeChannels,
     context: &ClusterContext,
-    stored: &StoreHandles,
+    store_handles: &StoreHandles,
 ) -> NoticeDelivery {
     let metrics = context.metrics.clone();
     let on_result = Arc::new(move |_: &ChannelName, sent: &Result<(), PortError>| metrics.count_notice_attempt(sent));
-    NoticeDelivery::new(stored.outbox.clone(), channels, context.clock.clone(), on_result)
-        .with_lease(stored.lease.clone())
+    NoticeDelivery::new(store_handles.outbox.clone(), channels, context.clock.clone(), on_result)
+        .with_lease(store_handles.lease.clone())
 }
 
 /// Builds all notification channels of a configuration. `cluster` is the cluster's name in a fleet.
@@ -43,8 +43,8 @@ pub(crate) fn build_channels(
     channels.map(|(name, settings)| Ok((name.clone(), build_notifier(name, settings, config, cluster)?))).collect()
 }
 
-/// Prefixes notices with their cluster's name, which mail does by itself. Each cluster numbers its own cases, so `case
-/// 7` alone would be ambiguous as a title or idempotency key.
+/// A notifier that prefixes each notice's title and id with the cluster's name. Each cluster numbers its own cases, so
+/// "case 7" alone would be ambiguous. Mail adds the name by itself.
 struct ClusterNotifier {
     cluster: ClusterName,
     inner: Arc<dyn Notifier>,

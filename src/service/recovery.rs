@@ -16,30 +16,30 @@ use pitlane_reconcile::{Reconciler, load_recovery_catalog};
 use super::store_handles::{self, StoreHandles};
 use super::{SystemClock, standalone};
 
-/// If `config` gives access to the cluster, it is observed once, because the store knows nothing that happened after
-/// the service stopped.
+/// Computes recovery cards and plans without the service. If `config` gives access to the cluster, the cluster is
+/// observed once, because the store knows nothing that happened after the service stopped.
 ///
 /// # Errors
 /// The store cannot be read.
 pub(crate) async fn offline_recovery_view(
-    state: &StoreLocation,
+    location: &StoreLocation,
     config: Option<&ClusterConfig>,
     query: &RecoveryQuery,
 ) -> Result<RecoveryView, CliError> {
     let unseen = |why: PortError| CliError::new(CliExit::Unseen, why.to_string());
-    let stored = open_stored_state(state).await.map_err(unseen)?;
+    let stored = open_store_for_reading(location).await.map_err(unseen)?;
     let view = match config.filter(|config| config.proxmox.is_some()) {
         Some(config) => {
             let ports = standalone::build_standalone_ports(config, stored)?;
             Reconciler::new(ports, config.rules.clone(), Arc::default()).query_recovery(query).await
         }
-        None => view_from_store_alone(&stored, config, query).await,
+        None => recovery_view_from_store(&stored, config, query).await,
     };
     view.map_err(unseen)
 }
 
-async fn open_stored_state(state: &StoreLocation) -> Result<StoreHandles, PortError> {
-    Ok(match state {
+async fn open_store_for_reading(location: &StoreLocation) -> Result<StoreHandles, PortError> {
+    Ok(match location {
         StoreLocation::Dir(dir) => {
             StoreHandles::from_sqlite(&store::open_store_read_only(dir, Arc::new(SystemClock), true)?, None)
         }
@@ -49,12 +49,13 @@ async fn open_stored_state(state: &StoreLocation) -> Result<StoreHandles, PortEr
     })
 }
 
-async fn view_from_store_alone(
-    stored: &StoreHandles,
+async fn recovery_view_from_store(
+    handles: &StoreHandles,
     config: Option<&ClusterConfig>,
     query: &RecoveryQuery,
 ) -> Result<RecoveryView, PortError> {
-    let (state, catalog) = (stored.store.load_state_read_only().await?, load_recovery_catalog(&*stored.records).await?);
+    let (state, catalog) =
+        (handles.store.load_state_read_only().await?, load_recovery_catalog(&*handles.records).await?);
     let rules = config.map_or_else(|| pitlane_config::policy::minimal_rules(Vec::new()), |config| config.rules.clone());
     let mut seen = Observed::empty_at(SystemClock.now());
     seen.pve.first = PortError::NotConfigured("the configuration gives no access to it".to_owned()).into();

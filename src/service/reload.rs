@@ -78,8 +78,8 @@ impl FixedSettings {
         }
     }
 
-    /// The keys whose values differ in `new`, and which therefore need a restart.
-    fn changed_keys(&self, new: &Self) -> Vec<String> {
+    /// The configuration keys whose values differ in `new`, and which take effect only after a restart.
+    fn keys_needing_restart(&self, new: &Self) -> Vec<String> {
         [
             ("http.listen", self.listen != new.listen),
             ("http.tls (with or without it)", self.uses_tls != new.uses_tls),
@@ -130,9 +130,13 @@ pub(crate) struct ReloadRequests {
     reload: Arc<ReloadHandle>,
 }
 
-pub(crate) fn reload_channel(since: Time, metrics: Arc<ServiceMetrics>) -> (Arc<ReloadHandle>, ReloadRequests) {
+pub(crate) fn reload_channel(
+    config_loaded_at: Time,
+    metrics: Arc<ServiceMetrics>,
+) -> (Arc<ReloadHandle>, ReloadRequests) {
     let (request_sender, requests) = mpsc::channel(QUEUED_RELOADS_MAX);
-    let now = ActiveConfig { since, needs_restart: Vec::new(), tickets_lack: Vec::new(), refused: None };
+    let now =
+        ActiveConfig { since: config_loaded_at, needs_restart: Vec::new(), tickets_lack: Vec::new(), refused: None };
     metrics.record_config_status(&now);
     let reload = Arc::new(ReloadHandle { request_sender, status: watch::Sender::new(now), metrics });
     (reload.clone(), ReloadRequests { requests, reload })
@@ -144,13 +148,13 @@ impl ReloadHandle {
         self.status.borrow().since
     }
 
-    /// Records the ticket system's problems with the configuration that took effect at `since`. Ignored if a newer
+    /// Records the ticket system's problems with the configuration that took effect at `since`. Does nothing if a newer
     /// configuration is in force.
-    pub(crate) fn record_ticket_problems(&self, since: Time, lacks: Vec<String>) {
+    pub(crate) fn record_ticket_problems(&self, since: Time, problems: Vec<String>) {
         self.status.send_if_modified(|now| {
             let current = now.since == since;
             if current {
-                now.tickets_lack.extend(lacks);
+                now.tickets_lack.extend(problems);
             }
             current
         });
@@ -187,14 +191,14 @@ pub(crate) struct Reloader {
     pub clock: Arc<dyn Clock>,
     pub replace: RouterReplacer,
     pub renewal: TlsRenewer,
-    /// In the same order as `cluster_services`.
+    /// Each cluster's public listener, if it has one, in the same order as `cluster_services`.
     pub public: Vec<Option<PublicListener>>,
 }
 
 /// Everything that a new configuration needs, built but not yet applied.
 struct NewConfiguration {
     service: ServiceConfig,
-    /// In the same order as the running cluster services.
+    /// Each cluster's new setup, in the same order as the running cluster services.
     cluster_setups: Vec<NewClusterSetup>,
     router: axum::Router,
     tls: Option<(Arc<rustls::ServerConfig>, CertificateClients)>,
@@ -236,7 +240,7 @@ impl Reloader {
         let now = self.clock.now();
         let before = reload.active_config();
         let in_force = match built {
-            Ok(Ok(built)) => match self.check_same_clusters(&built.cluster_setups).await {
+            Ok(Ok(built)) => match self.find_forbidden_cluster_switches(&built.cluster_setups).await {
                 none if none.is_empty() => {
                     let ticket_systems: Vec<_> = built
                         .cluster_setups
@@ -244,26 +248,28 @@ impl Reloader {
                         .filter_map(|cluster_service| cluster_service.adapters.ticket_system())
                         .collect();
                     let mut in_force = self.apply_configuration(built, now);
-                    for lacks in
-                        join_all(ticket_systems.iter().map(|system| service::check_ticket_configuration(system))).await
+                    for lacks in join_all(
+                        ticket_systems.iter().map(|system| service::find_ticket_configuration_problems(system)),
+                    )
+                    .await
                     {
                         in_force.tickets_lack.extend(lacks);
                     }
                     in_force
                 }
-                mistakes => refuse_reload(before, now, mistakes),
+                mistakes => config_after_refused_reload(before, now, mistakes),
             },
-            Ok(Err(mistakes)) => refuse_reload(before, now, mistakes),
-            Err(error) => refuse_reload(before, now, vec![format!("reading it ended badly: {error}")]),
+            Ok(Err(mistakes)) => config_after_refused_reload(before, now, mistakes),
+            Err(error) => config_after_refused_reload(before, now, vec![format!("reading it ended badly: {error}")]),
         };
         reload.metrics.record_config_status(&in_force);
         reload.status.send_replace(in_force);
     }
 
     /// Returns a mistake for each new configuration that points to a different cluster while a case is open.
-    async fn check_same_clusters(&self, built: &[NewClusterSetup]) -> Vec<String> {
+    async fn find_forbidden_cluster_switches(&self, new_setups: &[NewClusterSetup]) -> Vec<String> {
         let mut mistakes = Vec::new();
-        for (cluster_service, new) in self.cluster_services.iter().zip(built) {
+        for (cluster_service, new) in self.cluster_services.iter().zip(new_setups) {
             let Some(what) =
                 cluster_service.lock_identity().describe_difference(&ClusterIdentity::from_config(&new.config))
             else {
@@ -303,12 +309,13 @@ impl Reloader {
         Ok(NewConfiguration { service, cluster_setups, router, tls })
     }
 
-    fn apply_configuration(&self, built: NewConfiguration, now: Time) -> ActiveConfig {
-        let needs_restart = self.fixed.changed_keys(&FixedSettings::from_service(&built.service));
-        for hint in pitlane_config::service_hints(&built.service) {
+    fn apply_configuration(&self, configuration: NewConfiguration, now: Time) -> ActiveConfig {
+        let needs_restart = self.fixed.keys_needing_restart(&FixedSettings::from_service(&configuration.service));
+        for hint in pitlane_config::service_hints(&configuration.service) {
             tracing::warn!("{hint}");
         }
-        for ((cluster_service, new), public) in self.cluster_services.iter().zip(built.cluster_setups).zip(&self.public)
+        for ((cluster_service, new), public) in
+            self.cluster_services.iter().zip(configuration.cluster_setups).zip(&self.public)
         {
             if let Some(public) = public {
                 public.apply_setup(new.public);
@@ -316,8 +323,8 @@ impl Reloader {
             *cluster_service.lock_identity() = ClusterIdentity::from_config(&new.config);
             cluster_service.leadership.replace_config(new.adapters, new.config.rules, new.channels);
         }
-        self.replace.replace_router(built.router);
-        if let Some((tls, clients)) = built.tls {
+        self.replace.replace_router(configuration.router);
+        if let Some((tls, clients)) = configuration.tls {
             self.renewal.replace_tls(tls, clients);
         }
         tracing::info!("the configuration was read again; it counts from the next turn on");
@@ -328,10 +335,10 @@ impl Reloader {
     }
 }
 
-fn refuse_reload(before: ActiveConfig, at: Time, mistakes: Vec<String>) -> ActiveConfig {
+fn config_after_refused_reload(active_config: ActiveConfig, now: Time, mistakes: Vec<String>) -> ActiveConfig {
     tracing::error!("the configuration was read again and is wrong; the one from before still counts");
     for mistake in &mistakes {
         tracing::error!("{mistake}");
     }
-    ActiveConfig { refused: Some(RefusedConfig { at, mistakes }), ..before }
+    ActiveConfig { refused: Some(RefusedConfig { at: now, mistakes }), ..active_config }
 }

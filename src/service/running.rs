@@ -45,7 +45,7 @@ pub(crate) struct FleetParts {
 }
 
 impl RunningService {
-    /// Starts the service. `path` is the configuration file to read on a reload.
+    /// Starts the service. `config_path` is the file to read on a reload.
     ///
     /// # Errors
     /// The state directory is unusable, the port is in use, or the configuration is invalid. In a fleet, a cluster with
@@ -53,10 +53,10 @@ impl RunningService {
     pub(crate) async fn start_service(
         service: ServiceConfig,
         listen: SocketAddr,
-        path: Option<PathBuf>,
+        config_path: Option<PathBuf>,
     ) -> Result<Self, CliError> {
         let clock: Arc<dyn Clock> = Arc::new(SystemClock);
-        let front = service.process_config();
+        let process_config = service.process_config();
         let metrics = match &service {
             ServiceConfig::Single(_) => ServiceMetrics::new(),
             ServiceConfig::Fleet { .. } => ServiceMetrics::for_fleet(),
@@ -66,7 +66,7 @@ impl RunningService {
         let mut process = ProcessContext {
             clock: clock.clone(),
             rate_limiter: Arc::default(),
-            configuration: path.is_some().then(|| reload.clone() as Arc<dyn ConfigPort>),
+            configuration: config_path.is_some().then(|| reload.clone() as Arc<dyn ConfigPort>),
             reload,
             in_fleet: matches!(service, ServiceConfig::Fleet { .. }),
             sqlite_budgets: None,
@@ -74,7 +74,7 @@ impl RunningService {
             directory: Default::default(),
             stop: CancellationToken::new(),
         };
-        process.database = store_handles::connect_configured_database(front).await?.map(|database| {
+        process.database = store_handles::connect_configured_database(process_config).await?.map(|database| {
             let leases = LeaseWatch::spawn_polling(database.clone(), process.stop.clone());
             (database, leases)
         });
@@ -88,13 +88,13 @@ impl RunningService {
                 let refused = match &process.database {
                     Some((database, _)) => store_handles::unmatched_alert_store(database, &clock)?,
                     None => {
-                        let refused = open_fleet_state(front, &clock)?;
+                        let refused = open_fleet_state(process_config, &clock)?;
                         process.sqlite_budgets = refused.fleet.clone();
                         refused
                     }
                 };
                 let (cluster_services, mut broken) = open_cluster_services(clusters, &process)?;
-                broken.extend(unavailable_clusters::find_orphaned_states(&front.state, clusters));
+                broken.extend(unavailable_clusters::find_orphaned_state_dirs(&process_config.state, clusters));
                 opened = cluster_services;
                 Some(FleetParts { refused, metrics, broken: Arc::new(broken) })
             }
@@ -102,7 +102,7 @@ impl RunningService {
         let (cluster_services, hooks): (Vec<ClusterService>, Vec<Router>) = opened.into_iter().unzip();
         let cluster_services = Arc::new(cluster_services);
         let stop = process.stop.clone();
-        let server_tls = build_server_tls(front)?;
+        let server_tls = build_server_tls(process_config)?;
         let listening = BoundListener::bind(listen, server_tls)
             .await
             .map_err(|e| failure_error(&format!("listening on {listen}"), e))?;
@@ -126,7 +126,7 @@ impl RunningService {
             }
         }
         // `drain --standalone` has no file to reload, and serves no public pages.
-        let public = if path.is_some() {
+        let public = if config_path.is_some() {
             status_page::start_public_listeners(&service, &cluster_services, &stop).await?
         } else {
             Vec::new()
@@ -136,10 +136,10 @@ impl RunningService {
         if let Some((database, _)) = process.database {
             tokio::spawn(wakes::poll_wake_counters(database, cluster_services.clone(), stop.clone()));
         }
-        if let Some(path) = path {
+        if let Some(config_path) = config_path {
             let (fixed, renewal) = (FixedSettings::from_service(&service), listening.tls_renewer());
             let reload = Reloader {
-                path,
+                path: config_path,
                 fixed,
                 cluster_services: cluster_services.clone(),
                 fleet_parts,
@@ -168,7 +168,7 @@ impl RunningService {
     /// is as safe as a crash because every step is saved before it is executed.
     pub(crate) async fn shut_down(self) -> CliExit {
         self.stop.cancel();
-        let ended = futures::future::join_all(self.tasks.into_iter().map(join_without_panics));
+        let ended = futures::future::join_all(self.tasks.into_iter().map(all_finish_without_panic));
         match tokio::time::timeout(STOP_TIMEOUT, ended).await {
             Ok(ended) if ended.iter().all(|no_panic| *no_panic) => CliExit::Done,
             Ok(_) => CliExit::Failed,
@@ -181,7 +181,7 @@ impl RunningService {
 }
 
 /// Waits for all tasks, and returns whether none of them panicked.
-async fn join_without_panics(mut tasks: JoinSet<()>) -> bool {
+async fn all_finish_without_panic(mut tasks: JoinSet<()>) -> bool {
     let mut no_panic = true;
     while let Some(ended) = tasks.join_next().await {
         no_panic &= ended.is_ok();
@@ -190,17 +190,18 @@ async fn join_without_panics(mut tasks: JoinSet<()>) -> bool {
 }
 
 /// Locks and opens the fleet's own state directory. Only the process with this lock serves the fleet.
-fn open_fleet_state(front: &ClusterConfig, clock: &Arc<dyn Clock>) -> Result<StoreHandles, CliError> {
-    store::check_state_dir(&front.state).map_err(|e| failure_error("the fleet's state", e))?;
-    let refused = store::open_store(&front.state, clock.clone())
+fn open_fleet_state(process_config: &ClusterConfig, clock: &Arc<dyn Clock>) -> Result<StoreHandles, CliError> {
+    store::check_state_dir(&process_config.state).map_err(|e| failure_error("the fleet's state", e))?;
+    let refused = store::open_store(&process_config.state, clock.clone())
         .map_err(|e| failure_error("the fleet's state", e.full_message()))?;
-    let budgets = SqliteFleet::open(&front.state).map_err(|e| failure_error("the fleet's state", e.full_message()))?;
+    let budgets =
+        SqliteFleet::open(&process_config.state).map_err(|e| failure_error("the fleet's state", e.full_message()))?;
     Ok(StoreHandles::from_sqlite(&refused, Some(Arc::new(budgets))))
 }
 
 type OpenedClusters = (Vec<(ClusterService, Router)>, BTreeMap<String, String>);
 
-/// Opens every cluster whose state is usable, and returns the reasons for the others.
+/// Opens every cluster whose state is usable. For each cluster that cannot be opened, returns the reason.
 fn open_cluster_services(clusters: &[ClusterConfig], process: &ProcessContext) -> Result<OpenedClusters, CliError> {
     let (mut cluster_services, mut broken) = (Vec::new(), BTreeMap::new());
     for config in clusters {

@@ -28,14 +28,14 @@ const CONCURRENT_NODES: usize = 4;
 /// How long to wait for the store. The command must also work while the database is down.
 const STORE_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// Computes the verdict for the node `only`, or for every member.
+/// Computes the verdict for `only_node` if given, or else for every member.
 ///
 /// # Errors
 /// The configuration is invalid, or the cluster cannot be observed.
 pub(crate) async fn compute_verdicts(
     config: &ClusterConfig,
     state: Option<&StoreLocation>,
-    only: Option<&NodeName>,
+    only_node: Option<&NodeName>,
 ) -> Result<Vec<VerdictWithPlan>, CliError> {
     let mut config = config.clone();
     let clock: Arc<dyn Clock> = Arc::new(SystemClock);
@@ -45,12 +45,12 @@ pub(crate) async fn compute_verdicts(
     let memory = StoreHandles::from_memory_store(&MemoryStore::in_memory(clock));
     let ports = build_standalone_ports(&config, memory.clone())?;
     let pve = ports.pve.clone();
-    let looker = Reconciler::new(ports, config.rules.clone(), Arc::default());
+    let reconciler = Reconciler::new(ports, config.rules.clone(), Arc::default());
     let unseen = |why: &dyn std::fmt::Display| CliError::new(CliExit::Unseen, why.to_string());
     let nobody = Default::default();
     let view = pve.observe_cluster(&nobody, &Default::default(), &nobody).await;
     let members = view.first.last_value().map(|seen| seen.nodes.keys().cloned().collect::<Vec<NodeName>>());
-    let nodes = match (only, members) {
+    let nodes = match (only_node, members) {
         (Some(node), Some(members)) if !members.contains(node) => {
             let text = format!("there is no node {node} in this cluster; members are {}", format_list(members));
             return Err(CliError::new(CliExit::Usage, text));
@@ -68,14 +68,14 @@ pub(crate) async fn compute_verdicts(
     };
     let stored = tokio::time::timeout(STORE_TIMEOUT, load_service_state(state, &memory)).await;
     let state = &stored.ok().flatten().unwrap_or_default();
-    let (looker, is_seen) = (&looker, view.first.last_value().is_some());
+    let (reconciler, is_seen) = (&reconciler, view.first.last_value().is_some());
     let mut checks = Vec::new();
     for node in &nodes {
         checks.push(async move {
             if is_seen {
-                looker.prefetch_survey(node).await;
+                reconciler.prefetch_survey(node).await;
             }
-            looker.assess_node_with_state(node, state).await
+            reconciler.assess_node_with_state(node, state).await
         });
     }
     let judged: Vec<VerdictWithPlan> =
@@ -84,17 +84,17 @@ pub(crate) async fn compute_verdicts(
     Ok(judged.iter().map(|one| VerdictWithPlan { in_place: None, ..one.for_manual_drain().clone() }).collect())
 }
 
-/// Loads the service's state, and copies its firing alerts into `memory`. Returns `None` if there is no store or this
-/// user cannot read it.
-async fn load_service_state(state: Option<&StoreLocation>, memory: &StoreHandles) -> Option<StoredState> {
-    let store: Box<dyn StorePort> = match state? {
+/// Loads the service's state, and copies its firing alerts into `memory_store`. Returns `None` if there is no store or
+/// this user cannot read it.
+async fn load_service_state(location: Option<&StoreLocation>, memory_store: &StoreHandles) -> Option<StoredState> {
+    let store: Box<dyn StorePort> = match location? {
         StoreLocation::Dir(dir) => Box::new(store::open_store_read_only(dir, Arc::new(SystemClock), false).ok()?),
         StoreLocation::Database { database, cluster, .. } => {
             Box::new(store_handles::open_postgres_reader(database, cluster).await.ok()?)
         }
     };
     let firing = store.load_episodes(SystemClock.now()).await.ok()?;
-    memory.inbox.ingest_alerts(firing.iter().cloned().collect()).await.ok()?;
+    memory_store.inbox.ingest_alerts(firing.iter().cloned().collect()).await.ok()?;
     store.load_state().await.ok()
 }
 
@@ -123,7 +123,7 @@ pub(super) fn build_standalone_ports(config: &ClusterConfig, stored: StoreHandle
         rate_limiter: Arc::default(),
         configuration: None,
     };
-    Ok(wiring::build_adapters(&config, &context)?.ports_for(&context.stored))
+    Ok(wiring::build_adapters(&config, &context)?.ports_with_store(&context.stored))
 }
 
 /// Asks Proxmox whether the cluster has Ceph, which a minimal configuration does not say. If that is unclear, assumes

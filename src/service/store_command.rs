@@ -13,8 +13,8 @@ use super::store_handles::{connect_postgres, open_postgres_reader};
 /// # Errors
 /// The exit code is 1 if the store or file is corrupt, 2 if the file or directory is unusable, and 3 if pitlane has it
 /// locked or it has another schema version.
-pub async fn run_store_command(state: &StoreLocation, command: &StoreCommand) -> Result<CommandOutput, CliError> {
-    match (state, command) {
+pub async fn run_store_command(location: &StoreLocation, command: &StoreCommand) -> Result<CommandOutput, CliError> {
+    match (location, command) {
         (StoreLocation::Dir(dir), command) => run_sqlite_command(dir, command).await,
         (StoreLocation::Database { database, cluster, .. }, StoreCommand::Verify { file: None }) => {
             let found = async { open_postgres_reader(database, cluster).await?.inspect_contents().await };
@@ -40,8 +40,8 @@ pub async fn run_store_command(state: &StoreLocation, command: &StoreCommand) ->
     }
 }
 
-async fn run_sqlite_command(state: &Path, command: &StoreCommand) -> Result<CommandOutput, CliError> {
-    let (state, now) = (state.to_owned(), Time::now());
+async fn run_sqlite_command(state_dir: &Path, command: &StoreCommand) -> Result<CommandOutput, CliError> {
+    let (state_dir, now) = (state_dir.to_owned(), Time::now());
     match command {
         StoreCommand::Migrate => Err(CliError::new(
             CliExit::Usage,
@@ -49,12 +49,12 @@ async fn run_sqlite_command(state: &Path, command: &StoreCommand) -> Result<Comm
         )),
         StoreCommand::Backup { file } => {
             let to = file.clone();
-            let found = run_blocking(move || store::create_backup(&state, &to)).await?;
+            let found = run_blocking(move || store::create_backup(&state_dir, &to)).await?;
             let text = format!("Copied to {}, and verified. {}", file.display(), describe_intact_store(&found));
             Ok(CommandOutput { text, json: json!({"file": file, "holds": found}) })
         }
         StoreCommand::Verify { file: None } => {
-            let found = run_blocking(move || store::inspect_state_dir(&state)).await?;
+            let found = run_blocking(move || store::inspect_state_dir(&state_dir)).await?;
             Ok(CommandOutput { text: describe_intact_store(&found), json: json!({"holds": found}) })
         }
         StoreCommand::Verify { file: Some(file) } => {
@@ -64,7 +64,7 @@ async fn run_sqlite_command(state: &Path, command: &StoreCommand) -> Result<Comm
         }
         StoreCommand::Restore { file } => {
             let from = file.clone();
-            let (found, old_store) = run_blocking(move || store::restore_backup(&state, &from, now)).await?;
+            let (found, old_store) = run_blocking(move || store::restore_backup(&state_dir, &from, now)).await?;
             let before = old_store.as_ref().map_or_else(
                 || "There was none before.".to_owned(),
                 |old_store| format!("What was there is now {}.", old_store.display()),
@@ -104,14 +104,14 @@ fn to_cli_error(error: &StoreError) -> CliError {
     CliError::new(exit, error.full_message())
 }
 
-fn describe_intact_store(found: &InspectionReport) -> String {
-    let InspectionReport { cases, open_cases, owing, steps, requests, episodes, notices, work_orders, .. } = found;
+fn describe_intact_store(report: &InspectionReport) -> String {
+    let InspectionReport { cases, open_cases, owing, steps, requests, episodes, notices, work_orders, .. } = report;
     format!(
         "The store is whole: {cases} cases ({open_cases} open, {owing} with debts), {steps} steps, {requests} requests, {episodes} \
          alerts, {notices} notices, {work_orders} work orders, {} unreadable deliveries, {} journal entries whose last hash is \
          {}.\n",
-        found.unreadable,
-        found.journal.entry_count(),
-        found.journal.hash
+        report.unreadable,
+        report.journal.entry_count(),
+        report.journal.hash
     )
 }

@@ -41,7 +41,7 @@ impl StoreHandles {
     fn from_store<S: StorePort + AlertInbox + NoticeOutbox + ArchivePort + RecordPort + Clone + 'static>(
         store: &S,
         board: Arc<dyn TicketPort>,
-        fleet: Option<Arc<dyn SharedBudgetPort>>,
+        shared_budgets: Option<Arc<dyn SharedBudgetPort>>,
         lease: Arc<dyn LeaseCheck>,
     ) -> Self {
         Self {
@@ -51,14 +51,14 @@ impl StoreHandles {
             archive: Arc::new(store.clone()),
             records: Arc::new(store.clone()),
             board,
-            fleet,
+            fleet: shared_budgets,
             lease,
         }
     }
 
     /// Wraps an SQLite store, whose file lock serves as the lease.
-    pub(crate) fn from_sqlite(store: &SqliteStore, fleet: Option<Arc<dyn SharedBudgetPort>>) -> Self {
-        Self::from_store(store, Arc::new(store.ticket_board()), fleet, Arc::new(FileLock))
+    pub(crate) fn from_sqlite(store: &SqliteStore, shared_budgets: Option<Arc<dyn SharedBudgetPort>>) -> Self {
+        Self::from_store(store, Arc::new(store.ticket_board()), shared_budgets, Arc::new(FileLock))
     }
 
     /// Wraps a PostgreSQL store without a lease, for the command line, which only reads.
@@ -92,7 +92,7 @@ pub(crate) struct SharedClusterStore {
 }
 
 impl SharedClusterStore {
-    /// Returns handles that can read and record input, but not save decisions.
+    /// Returns store handles that can read, and can save alerts and requests, but cannot save decisions.
     ///
     /// # Errors
     /// The cluster has no name.

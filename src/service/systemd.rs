@@ -81,9 +81,9 @@ pub(crate) fn notify_reloading() {
     }
 }
 
-fn notify_systemd(what: &[NotifyState]) {
+fn notify_systemd(states: &[NotifyState]) {
     // Only log a failure: the service works without systemd.
-    if let Err(error) = sd_notify::notify(what) {
+    if let Err(error) = sd_notify::notify(states) {
         tracing::debug!(error = %error, "the service manager was not told: {error}");
     }
 }

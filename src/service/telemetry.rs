@@ -181,7 +181,8 @@ impl ServiceMetrics {
             registry,
         };
         if cluster.is_some() {
-            // The fleet's process reloads the configuration of all its clusters, so it exports these metrics.
+            // In a fleet, the configuration metrics are exported once by the process, which reloads all clusters.
+            // Remove them from this cluster's registry.
             metrics.registry.unregister(Box::new(metrics.config_good.clone()))?;
             metrics.registry.unregister(Box::new(metrics.config_read.clone()))?;
             metrics.registry.unregister(Box::new(metrics.config_restart.clone()))?;
@@ -200,9 +201,9 @@ impl ServiceMetrics {
 
     /// Records whether this instance leads the cluster. If not, resets the cluster's gauges: they would never be
     /// updated, and a node in maintenance would inhibit alerts forever.
-    pub(crate) fn set_leading(&self, leads: bool) {
-        self.leads.set(i64::from(leads));
-        if !leads {
+    pub(crate) fn set_leading(&self, is_leader: bool) {
+        self.leads.set(i64::from(is_leader));
+        if !is_leader {
             self.update_gauges(&TurnSnapshot::before_first_turn());
             self.readings.reset();
         }
@@ -275,8 +276,8 @@ impl ServiceMetrics {
     }
 
     /// Counts one attempt to deliver a notice.
-    pub(crate) fn count_notice_attempt(&self, sent: &Result<(), PortError>) {
-        self.notices.with_label_values(&[sent.as_ref().err().map_or("done", PortError::metric_label)]).inc();
+    pub(crate) fn count_notice_attempt(&self, result: &Result<(), PortError>) {
+        self.notices.with_label_values(&[result.as_ref().err().map_or("done", PortError::metric_label)]).inc();
     }
 
     pub(crate) fn count_alert_delivery(&self, outcome: AlertDeliveryOutcome) {
@@ -299,15 +300,15 @@ impl ServiceMetrics {
     }
 
     /// Counts the new, resolved and already known alerts of a stored delivery.
-    pub(crate) fn count_ingested_alerts(&self, ingested: &IngestCounts) {
-        for (outcome, n) in [("new", ingested.new), ("resolved", ingested.resolved), ("known", ingested.known)] {
+    pub(crate) fn count_ingested_alerts(&self, counts: &IngestCounts) {
+        for (outcome, n) in [("new", counts.new), ("resolved", counts.resolved), ("known", counts.known)] {
             self.episodes.with_label_values(&[outcome]).inc_by(n as u64);
         }
     }
 }
 
 impl LoopMetrics for ServiceMetrics {
-    /// Also updates every gauge from the turn's snapshot.
+    /// Records the turn's duration, and updates every gauge from its snapshot.
     fn record_turn(&self, took: Duration, snapshot: &TurnSnapshot) {
         self.turns.inc();
         self.turn_seconds.observe(took.as_secs_f64());

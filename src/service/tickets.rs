@@ -18,7 +18,8 @@ use super::connection::{build_client_certificate, build_tls_trust};
 use super::notify::build_smtp_config;
 use super::{failure_error, usage_error};
 
-/// The timeout for checking the ticket configuration; shorter than a reload's caller waits.
+/// The timeout for checking the ticket configuration. It is shorter than the time for which the caller of a reload
+/// waits.
 const CONFIG_CHECK_TIMEOUT: Duration = Duration::from_secs(10);
 /// The timeout for the full setup check, which makes about ten requests.
 const SETUP_CHECK_TIMEOUT: Duration = Duration::from_secs(60);
@@ -85,12 +86,12 @@ pub(crate) fn build_ticket_setup(
 
 /// Returns and logs the configured items that the ticket system lacks, so that they are found at startup instead of
 /// during a drain.
-pub(crate) async fn check_ticket_configuration(team_tickets: &TeamTickets) -> Vec<String> {
-    let lacks = match tokio::time::timeout(CONFIG_CHECK_TIMEOUT, team_tickets.check_configuration()).await {
-        Ok(lacks) => lacks,
+pub(crate) async fn find_ticket_configuration_problems(team_tickets: &TeamTickets) -> Vec<String> {
+    let problems = match tokio::time::timeout(CONFIG_CHECK_TIMEOUT, team_tickets.check_configuration()).await {
+        Ok(problems) => problems,
         Err(_) => vec![format!("the system did not answer within {} s", CONFIG_CHECK_TIMEOUT.as_secs())],
     };
-    let lines: Vec<String> = lacks.iter().map(|line| format!("tickets: {line}")).collect();
+    let lines: Vec<String> = problems.iter().map(|line| format!("tickets: {line}")).collect();
     for line in &lines {
         tracing::error!("{line}");
     }

@@ -29,10 +29,14 @@ use crate::service::telemetry::ServiceMetrics;
 ///
 /// # Errors
 /// Its metrics cannot be registered.
-pub(crate) fn placeholder_member(name: &ClusterName, mode: AutomationMode, why: &str) -> Result<FleetMember, CliError> {
-    let body = serde_json::json!({ "error": format!("cluster {name} is not served: {why}") });
+pub(crate) fn placeholder_for_unserved_cluster(
+    name: &ClusterName,
+    mode: AutomationMode,
+    reason: &str,
+) -> Result<FleetMember, CliError> {
+    let body = serde_json::json!({ "error": format!("cluster {name} is not served: {reason}") });
     let router = Router::new().fallback(move || async move { (StatusCode::SERVICE_UNAVAILABLE, Json(body)) });
-    let last_turn = TurnSnapshot { failing: Some(why.to_owned()), ..TurnSnapshot::before_first_turn() };
+    let last_turn = TurnSnapshot { failing: Some(reason.to_owned()), ..TurnSnapshot::before_first_turn() };
     let (_, last_turn) = watch::channel(Arc::new(last_turn));
     let metrics = ServiceMetrics::for_cluster(Some(name.as_str())).map_err(|e| failure_error("metrics", e))?;
     Ok(FleetMember { mode, router, last_turn, registry: metrics.registry() })
@@ -70,9 +74,9 @@ pub(crate) fn page_for_unserved_clusters(
 }
 
 /// Finds state directories of clusters without a configuration file, most likely after a rename. Their debts would
-/// otherwise be ignored silently.
-pub(crate) fn find_orphaned_states(state: &Path, clusters: &[ClusterConfig]) -> BTreeMap<String, String> {
-    let Ok(dirs) = std::fs::read_dir(cluster_state_dir(state, "")) else { return BTreeMap::new() };
+/// otherwise be ignored silently. Returns an error message for each, keyed by cluster name.
+pub(crate) fn find_orphaned_state_dirs(fleet_state_dir: &Path, clusters: &[ClusterConfig]) -> BTreeMap<String, String> {
+    let Ok(dirs) = std::fs::read_dir(cluster_state_dir(fleet_state_dir, "")) else { return BTreeMap::new() };
     let mut left = BTreeMap::new();
     for dir in dirs.filter_map(|dir| Some(dir.ok()?.path())) {
         let Some(name) = dir.file_name().and_then(|name| name.to_str()) else { continue };
@@ -91,13 +95,13 @@ pub(crate) fn find_orphaned_states(state: &Path, clusters: &[ClusterConfig]) -> 
     left
 }
 
-/// Releases the budget slots of clusters that are not configured, which nothing else would release. Unless this is the
-/// only instance it just logs them, since another instance may have a newer configuration.
+/// Releases the shared budget slots held by clusters that are no longer configured; nothing else would release them.
+/// With several instances it only logs those slots, because another instance may have a newer configuration.
 pub(crate) async fn release_orphaned_slots(
     service: &ServiceConfig,
     fleet_parts: &FleetParts,
     budgets: &dyn SharedBudgetPort,
-    only_instance: bool,
+    is_only_instance: bool,
 ) {
     let here = |slot: &BudgetSlot| {
         let name = slot.cluster.as_str();
@@ -110,7 +114,7 @@ pub(crate) async fn release_orphaned_slots(
     for slot in abandoned {
         let BudgetSlot { budget, cluster, node, .. } = &slot;
         let holds = format!("cluster {cluster}, which no file names, holds a place in {budget} for {node}");
-        if !only_instance {
+        if !is_only_instance {
             tracing::warn!("{holds}; if it is gone for good, docs/FLEET.md says how to free it");
             continue;
         }

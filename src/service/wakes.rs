@@ -1,6 +1,7 @@
-//! Wakes the loops of the clusters that this instance leads when another instance has stored input for them. Input
-//! stored by this instance wakes its loop twice, at once and through this poll, which is harmless because an idle turn
-//! is cheap.
+//! Wakes the loop of a cluster that this instance leads when another instance has stored an alert or request for it.
+//!
+//! What this instance stores itself wakes the loop twice: at once, and through this poll. That is harmless, because an
+//! idle turn is cheap.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -33,7 +34,7 @@ pub(crate) async fn poll_wake_counters(
             .filter_map(|cluster_service| {
                 Some((
                     cluster_service.shared_store()?.cluster.clone(),
-                    (cluster_service, cluster_service.leadership.wakes_at_term_start()?),
+                    (cluster_service, cluster_service.leadership.wake_count_at_term_start()?),
                 ))
             })
             .collect();
@@ -53,15 +54,15 @@ pub(crate) async fn poll_wake_counters(
     }
 }
 
-/// Each cluster's wake counter at the previous poll.
+/// For each cluster, the number of requests to wake its loop, as of the previous poll.
 #[derive(Default)]
 struct LastWakeCounts(BTreeMap<ClusterName, u64>);
 
 impl LastWakeCounts {
-    /// Stores `wakes`, and returns whether it differs from the previous poll. The first poll compares with `began`, the
-    /// counter when this instance took the lease.
-    fn update_and_check_changed(&mut self, cluster: ClusterName, began: u64, wakes: u64) -> bool {
-        self.0.insert(cluster, wakes).unwrap_or(began) != wakes
+    /// Stores the cluster's `wake_count`, and returns whether it differs from the previous poll. The first poll
+    /// compares with the count when this instance took the lease.
+    fn update_and_check_changed(&mut self, cluster: ClusterName, count_at_term_start: u64, wake_count: u64) -> bool {
+        self.0.insert(cluster, wake_count).unwrap_or(count_at_term_start) != wake_count
     }
 }
 

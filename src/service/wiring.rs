@@ -38,21 +38,21 @@ pub(crate) struct Adapters {
 }
 
 impl Adapters {
-    /// The ports for a loop that writes through `stored` and its lease.
-    pub(crate) fn ports_for(&self, stored: &StoreHandles) -> Ports {
+    /// The ports for a loop that writes through `store_handles` and under their lease.
+    pub(crate) fn ports_with_store(&self, store_handles: &StoreHandles) -> Ports {
         Ports {
             tickets: Arc::new(JobLinkTickets {
-                tickets: self.tickets.port_with_board(stored.board.clone()),
+                tickets: self.tickets.port_with_board(store_handles.board.clone()),
                 jobs: self.jobs.clone(),
             }),
-            store: stored.store.clone(),
-            fleet: stored.fleet.clone(),
-            lease: stored.lease.clone(),
+            store: store_handles.store.clone(),
+            fleet: store_handles.fleet.clone(),
+            lease: store_handles.lease.clone(),
             ..self.ports.clone()
         }
     }
 
-    pub(crate) fn mailing(&self) -> Option<Arc<LetterPorts>> {
+    pub(crate) fn letter_ports(&self) -> Option<Arc<LetterPorts>> {
         self.ports.mailing.clone()
     }
 
@@ -93,7 +93,7 @@ pub(crate) fn build_adapters(config: &ClusterConfig, context: &ClusterContext) -
         meter: context.loop_metrics.clone(),
         fleet: stored.fleet.clone(),
         records: stored.records.clone(),
-        mailing: super::customers::build_mailing(config, stored.records.clone())?,
+        mailing: super::customers::build_letter_ports(config, stored.records.clone())?,
         kill_files: config.kill_files.clone(),
     };
     Ok(Adapters { ports, tickets, jobs: super::job_sheet_settings(config, context.cluster.as_ref()) })

@@ -141,8 +141,8 @@ fn authorize_request(
     Ok(Some(who))
 }
 
-/// Checks the origin of browser requests. Programs send neither header; browsers send at least one with every request
-/// that changes state.
+/// Refuses a browser request that comes from another site. Browsers send `Sec-Fetch-Site` or `Origin` with every
+/// request that changes state. Programs send neither header and are let through.
 fn reject_cross_site(headers: &HeaderMap) -> Result<(), HttpRefusal> {
     if headers.contains_key("sec-fetch-site") || headers.contains_key("origin") {
         return super::console::require_same_site(headers);

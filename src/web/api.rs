@@ -32,7 +32,7 @@ use crate::json::Json;
 const VERDICT_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// The most cases or journal entries in one response.
-pub const LIST_MAX: usize = 1_000;
+pub(crate) const LIST_MAX: usize = 1_000;
 
 #[derive(Deserialize)]
 pub(crate) struct PageQuery {
@@ -53,23 +53,23 @@ const JOURNAL_PAGES_MAX: usize = 20;
 /// The most characters of an alert label in the status response.
 const LABEL_MAX: usize = 1_000;
 
-/// The most unreadable deliveries in one response; each includes up to 4 KiB of its body.
+/// The most unreadable alert webhook requests in one response; each includes up to 4 KiB of its body.
 const UNREADABLE_MAX: usize = 100;
 
 type JsonResult<T> = Result<Json<T>, HttpRefusal>;
 
-pub(crate) async fn get_status(State(shared): State<WebState>, who: Caller) -> Json<ServiceStatus> {
-    Json(build_status(&shared, &who).await)
+pub(crate) async fn get_status(State(web_state): State<WebState>, caller: Caller) -> Json<ServiceStatus> {
+    Json(build_status(&web_state, &caller).await)
 }
 
-pub(crate) async fn build_status(shared: &WebState, who: &Caller) -> ServiceStatus {
-    let snapshot = shared.last_turn.borrow().clone();
-    let now = shared.clock.now();
+pub(crate) async fn build_status(web_state: &WebState, caller: &Caller) -> ServiceStatus {
+    let snapshot = web_state.last_turn.borrow().clone();
+    let now = web_state.clock.now();
     let turns = snapshot.is_loop_alive(now);
     ServiceStatus {
         version: env!("CARGO_PKG_VERSION").to_owned(),
         now,
-        mode: shared.rules.mode,
+        mode: web_state.rules.mode,
         ready: turns && snapshot.failing.is_none() && snapshot.cluster_read_error().is_none(),
         turns,
         blind: snapshot.cluster_read_error().map(|why| why.to_string()),
@@ -78,18 +78,18 @@ pub(crate) async fn build_status(shared: &WebState, who: &Caller) -> ServiceStat
         members: snapshot.member_names(),
         not_asked: snapshot.skipped_members.clone(),
         pin_warnings: snapshot.pin_warnings(),
-        token: snapshot.token_rights(shared.needed_rights),
+        token: snapshot.token_rights(web_state.needed_rights),
         // Ignore a store error, so that the status still shows what the last turn knew.
-        unreadable: shared.archive.list_unreadable(0).await.ok().map(|all| all.count),
-        config: shared
+        unreadable: web_state.archive.list_unreadable_deliveries(0).await.ok().map(|all| all.count),
+        config: web_state
             .configuration
             .as_ref()
-            .map(|configuration| redact_config_for(configuration.active_config(), who)),
+            .map(|configuration| redact_config_for_caller(configuration.active_config(), caller)),
         turn_at: (snapshot.turn_at != Time::MIN).then_some(snapshot.turn_at),
         pace: snapshot.turn_interval,
         paused: snapshot.state.paused.clone(),
         kill_file: snapshot.observed.kill_file,
-        round: super::rounds::api::current_round_view(shared).map(|round| round.line),
+        round: super::rounds::api::current_round_view(web_state).map(|round| round.line),
         outages: snapshot.state.outage_headlines(),
         red_cards: snapshot.state.card_counts.count_of(CardColour::Red),
         cases: snapshot
@@ -105,10 +105,10 @@ pub(crate) async fn build_status(shared: &WebState, who: &Caller) -> ServiceStat
     }
 }
 
-/// The configuration covers the whole fleet, so its mistakes and keys are hidden from callers who may see only some
-/// clusters.
-fn redact_config_for(config: ActiveConfig, who: &Caller) -> ActiveConfig {
-    if who.clusters.is_none() {
+/// Hides the configuration's mistakes and keys from a caller who may see only some clusters, because the configuration
+/// covers the whole fleet.
+fn redact_config_for_caller(config: ActiveConfig, caller: &Caller) -> ActiveConfig {
+    if caller.clusters.is_none() {
         return config;
     }
     let hidden = || vec!["they are shown to people who may see every cluster".to_owned()];
@@ -116,7 +116,8 @@ fn redact_config_for(config: ActiveConfig, who: &Caller) -> ActiveConfig {
     ActiveConfig { needs_restart: Vec::new(), tickets_lack: Vec::new(), refused, ..config }
 }
 
-/// An alert can be as large as a whole delivery, and the status is requested often.
+/// Shortens the long alert labels of a fault. One alert can be as large as a whole webhook request, and the status is
+/// requested often.
 fn truncate_long_labels(fault: &Fault) -> Fault {
     let mut fault = fault.clone();
     for episode in &mut fault.episodes {
@@ -130,34 +131,34 @@ fn truncate_long_labels(fault: &Fault) -> Fault {
 }
 
 /// The state of every member as of the last turn.
-pub(crate) async fn get_nodes(State(shared): State<WebState>) -> Json<Vec<NodeSummary>> {
-    let snapshot = shared.last_turn.borrow().clone();
-    Json(snapshot.node_summaries(|node| shared.recent_verdicts.last_verdict(node)))
+pub(crate) async fn get_nodes(State(web_state): State<WebState>) -> Json<Vec<NodeSummary>> {
+    let snapshot = web_state.last_turn.borrow().clone();
+    Json(snapshot.node_summaries(|node| web_state.recent_verdicts.last_verdict(node)))
 }
 
 /// The parts that failed recently, with the times of their failures.
-pub(crate) async fn get_faults(State(shared): State<WebState>) -> Json<Vec<PartHistory>> {
-    Json(shared.last_turn.borrow().clone().part_histories())
+pub(crate) async fn get_faults(State(web_state): State<WebState>) -> Json<Vec<PartHistory>> {
+    Json(web_state.last_turn.borrow().clone().part_histories())
 }
 
 pub(crate) async fn get_verdict(
-    State(shared): State<WebState>,
+    State(web_state): State<WebState>,
     Path(node): Path<String>,
 ) -> JsonResult<VerdictWithPlan> {
-    fresh_verdict(&shared, &node).await.map(Json)
+    fresh_verdict(&web_state, &node).await.map(Json)
 }
 
 /// Reads the cluster and computes a verdict for `node`, within 15 s.
-pub(crate) async fn fresh_verdict(shared: &WebState, node: &str) -> Result<VerdictWithPlan, HttpRefusal> {
+pub(crate) async fn fresh_verdict(web_state: &WebState, node: &str) -> Result<VerdictWithPlan, HttpRefusal> {
     let node = parse_node_name(node)?;
-    let _turn = shared.rate_limiter.acquire_query_permit()?;
-    match tokio::time::timeout(VERDICT_TIMEOUT, shared.live_queries.assess_node(&node)).await {
+    let _turn = web_state.rate_limiter.acquire_query_permit()?;
+    match tokio::time::timeout(VERDICT_TIMEOUT, web_state.live_queries.assess_node(&node)).await {
         Ok(judged) => {
-            let mut judged = require_member(judged?, shared)?;
-            let snapshot = shared.last_turn.borrow().clone();
+            let mut judged = require_member(judged?, web_state)?;
+            let snapshot = web_state.last_turn.borrow().clone();
             let cluster = snapshot.observed.pve.first.last_value();
             judged.effect = judged.plan.as_ref().map(|plan| PlanEffect::from_plan(plan, cluster));
-            shared.recent_verdicts.store_verdict(&judged.verdict);
+            web_state.recent_verdicts.store_verdict(&judged.verdict);
             Ok(judged)
         }
         Err(_) => Err(PortError::TooSlow("the look did not end within 15 s; unknown means no".into()).into()),
@@ -165,12 +166,12 @@ pub(crate) async fn fresh_verdict(shared: &WebState, node: &str) -> Result<Verdi
 }
 
 /// Refuses a verdict about a node that does not exist, because its checks would only mislead.
-fn require_member(judged: VerdictWithPlan, shared: &WebState) -> Result<VerdictWithPlan, HttpRefusal> {
-    let node = &judged.verdict.node;
-    if !judged.verdict.blocking_reasons().iter().any(|why| matches!(why, Wait::NotAMember { .. })) {
-        return Ok(judged);
+fn require_member(verdict_with_plan: VerdictWithPlan, web_state: &WebState) -> Result<VerdictWithPlan, HttpRefusal> {
+    let node = &verdict_with_plan.verdict.node;
+    if !verdict_with_plan.verdict.blocking_reasons().iter().any(|why| matches!(why, Wait::NotAMember { .. })) {
+        return Ok(verdict_with_plan);
     }
-    let members = match shared.last_turn.borrow().member_names() {
+    let members = match web_state.last_turn.borrow().member_names() {
         none if none.is_empty() => String::new(),
         members => format!("; members are {}", format_list(members)),
     };
@@ -178,10 +179,10 @@ fn require_member(judged: VerdictWithPlan, shared: &WebState) -> Result<VerdictW
 }
 
 pub(crate) async fn get_unreadable_deliveries(
-    State(shared): State<WebState>,
+    State(web_state): State<WebState>,
     Query(page): Query<PageQuery>,
 ) -> JsonResult<UnreadableDeliveries> {
-    Ok(Json(shared.archive.list_unreadable(page.capped_limit().min(UNREADABLE_MAX)).await?))
+    Ok(Json(web_state.archive.list_unreadable_deliveries(page.capped_limit().min(UNREADABLE_MAX)).await?))
 }
 
 pub(crate) fn parse_node_name(text: &str) -> Result<NodeName, HttpRefusal> {
@@ -193,35 +194,38 @@ pub(crate) fn parse_node_name(text: &str) -> Result<NodeName, HttpRefusal> {
 }
 
 pub(crate) async fn get_cases(
-    State(shared): State<WebState>,
+    State(web_state): State<WebState>,
     Query(page): Query<PageQuery>,
 ) -> JsonResult<Vec<CaseListEntry>> {
-    let cases = shared.archive.list_cases(page.capped_limit()).await?;
-    let now = shared.clock.now();
-    let snapshot = shared.last_turn.borrow().clone();
+    let cases = web_state.archive.list_cases(page.capped_limit()).await?;
+    let now = web_state.clock.now();
+    let snapshot = web_state.last_turn.borrow().clone();
     Ok(Json(cases.iter().map(|case| CaseListEntry::from_case(case, now).with_time_box(&snapshot.display)).collect()))
 }
 
 pub(crate) async fn get_case(
-    State(shared): State<WebState>,
+    State(web_state): State<WebState>,
     Path(id): Path<u64>,
     Query(page): Query<PageQuery>,
 ) -> JsonResult<CaseView> {
-    let journal = shared.archive.read_journal(Some(CaseId(id)), page.after, page.capped_limit()).await?;
-    build_case_view(&shared, CaseId(id), journal).await.map(Json)
+    let journal = web_state.archive.read_journal(Some(CaseId(id)), page.after, page.capped_limit()).await?;
+    build_case_view(&web_state, CaseId(id), journal).await.map(Json)
 }
 
 /// Loads one case with its whole journal.
-pub(crate) async fn load_case_view(shared: &WebState, id: CaseId) -> Result<CaseView, HttpRefusal> {
-    let journal = load_case_journal(shared, id).await?;
-    build_case_view(shared, id, journal).await
+pub(crate) async fn load_case_view(web_state: &WebState, id: CaseId) -> Result<CaseView, HttpRefusal> {
+    let journal = load_case_journal(web_state, id).await?;
+    build_case_view(web_state, id, journal).await
 }
 
-pub(crate) async fn load_case_journal(shared: &WebState, id: CaseId) -> Result<Vec<(u64, JournalEntry)>, HttpRefusal> {
+pub(crate) async fn load_case_journal(
+    web_state: &WebState,
+    id: CaseId,
+) -> Result<Vec<(u64, JournalEntry)>, HttpRefusal> {
     let mut journal = Vec::new();
     for _ in 0..JOURNAL_PAGES_MAX {
         let after = journal.last().map_or(0, |(seq, _)| *seq);
-        let page = shared.archive.read_journal(Some(id), after, LIST_MAX).await?;
+        let page = web_state.archive.read_journal(Some(id), after, LIST_MAX).await?;
         let whole = page.len() < LIST_MAX;
         journal.extend(page);
         if whole {
@@ -232,12 +236,12 @@ pub(crate) async fn load_case_journal(shared: &WebState, id: CaseId) -> Result<V
 }
 
 async fn build_case_view(
-    shared: &WebState,
+    web_state: &WebState,
     id: CaseId,
     journal: Vec<(u64, JournalEntry)>,
 ) -> Result<CaseView, HttpRefusal> {
-    let case = shared.archive.find_case(id).await?.ok_or_else(|| HttpRefusal::Missing(format!("case {id}")))?;
-    let now = shared.clock.now();
+    let case = web_state.archive.find_case(id).await?.ok_or_else(|| HttpRefusal::Missing(format!("case {id}")))?;
+    let now = web_state.clock.now();
     let journal: Vec<JournalLine> = journal.into_iter().map(JournalLine::from).collect();
     let here = journal.iter().filter(|line| line.at >= case.phase.since());
     let moves = match case.phase {
@@ -246,21 +250,22 @@ async fn build_case_view(
     };
     // Clone the snapshot instead of holding the guard: a second `borrow()` deadlocks if a turn publishes while the
     // first is held.
-    let (snapshot, latest) = (shared.last_turn.borrow().clone(), shared.clock.latest_possible_now());
+    let (snapshot, latest) = (web_state.last_turn.borrow().clone(), web_state.clock.latest_possible_now());
     Ok(CaseView {
         now,
         progress: MoveProgress::from_case(&case),
         time_box: snapshot.display.time_boxes.get(&id).copied().filter(|_| case.is_open()),
         proof: snapshot.display.proofs.get(&id).cloned().filter(|_| case.is_open()).unwrap_or_default(),
         safe_to_power_off: power_off_clearance(&snapshot, &case, latest),
-        safe_to_pull: snapshot.check_safe_to_pull(id, latest).filter(|_| case.is_open()),
+        safe_to_pull: snapshot.check_safe_to_pull_disks(id, latest).filter(|_| case.is_open()),
         moves,
         story: journal,
         case,
     })
 }
 
-/// A closed case is never safe to power off, whatever the last turn decided: its machine is back in service.
+/// Returns when the node was found safe to power off, or why it is not safe. For a closed case it is never safe,
+/// whatever the last turn decided: the machine is back in service.
 fn power_off_clearance(snapshot: &TurnSnapshot, case: &Case, now: Time) -> Result<Time, String> {
     if case.is_open() { snapshot.check_safe_to_power_off(case.id, now) } else { Err("the case is closed".to_owned()) }
 }
@@ -271,21 +276,22 @@ pub(crate) async fn get_openapi_spec() -> impl IntoResponse {
 }
 
 pub(crate) async fn get_journal(
-    State(shared): State<WebState>,
+    State(web_state): State<WebState>,
     Query(page): Query<PageQuery>,
 ) -> JsonResult<Vec<JournalLine>> {
-    let lines = shared.archive.read_journal(None, page.after, page.capped_limit()).await?;
+    let lines = web_state.archive.read_journal(None, page.after, page.capped_limit()).await?;
     Ok(Json(lines.into_iter().map(JournalLine::from).collect()))
 }
 
-/// Reads the archive instead of the last turn, so that debts are reported even if the loop is stuck.
-pub(crate) async fn get_owed(State(shared): State<WebState>) -> JsonResult<Vec<OwedView>> {
-    let cases = shared.archive.list_cases(LIST_MAX).await?;
+/// Lists the debts of the cases. It reads the archive instead of the last turn, so that debts are reported even if the
+/// loop is stuck.
+pub(crate) async fn get_owed(State(web_state): State<WebState>) -> JsonResult<Vec<OwedView>> {
+    let cases = web_state.archive.list_cases(LIST_MAX).await?;
     Ok(Json(cases.iter().filter_map(OwedView::from_case).collect()))
 }
 
-pub(crate) async fn get_observed(State(shared): State<WebState>) -> JsonResult<RecordedTurn> {
-    let snapshot = shared.last_turn.borrow().clone();
+pub(crate) async fn get_observed(State(web_state): State<WebState>) -> JsonResult<RecordedTurn> {
+    let snapshot = web_state.last_turn.borrow().clone();
     if let Some(holder) = &snapshot.led_by {
         return Err(HttpRefusal::Missing(format!("look here: instance {holder} looks after the cluster; ask it")));
     }
@@ -295,6 +301,6 @@ pub(crate) async fn get_observed(State(shared): State<WebState>) -> JsonResult<R
     Ok(Json(RecordedTurn {
         state: (*snapshot.state).clone(),
         observed: snapshot.observed.clone(),
-        rules: (*shared.rules).clone(),
+        rules: (*web_state.rules).clone(),
     }))
 }

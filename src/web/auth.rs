@@ -15,7 +15,7 @@ use subtle::{ConditionallySelectable, ConstantTimeEq};
 
 use super::error::HttpRefusal;
 
-pub const COOKIE: &str = "pitlane";
+pub(crate) const COOKIE: &str = "pitlane";
 
 /// Longer tokens are rejected unhashed, so that a client cannot make the service hash megabytes.
 const TOKEN_MAX: usize = 512;
@@ -38,8 +38,8 @@ pub struct Caller {
 }
 
 impl AcceptedTokens {
-    pub fn new(tokens: Vec<KnownToken>, secure: bool) -> Self {
-        Self { tokens, secure }
+    pub fn new(tokens: Vec<KnownToken>, uses_tls: bool) -> Self {
+        Self { tokens, secure: uses_tls }
     }
 
     /// # Errors

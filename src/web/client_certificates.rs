@@ -25,12 +25,12 @@ impl CertificateClients {
     ///
     /// # Errors
     /// [`ServerTlsError::ClientName`] if a name is invalid.
-    pub fn from_names(known: Vec<(String, KnownClient)>) -> Result<Self, ServerTlsError> {
+    pub fn from_names(named_clients: Vec<(String, KnownClient)>) -> Result<Self, ServerTlsError> {
         let read = |(name, client): (String, KnownClient)| match ServerName::try_from(name.clone()) {
             Ok(read) => Ok((read, client)),
             Err(_) => Err(ServerTlsError::ClientName(name)),
         };
-        Ok(Self { known: known.into_iter().map(read).collect::<Result<_, _>>()? })
+        Ok(Self { known: named_clients.into_iter().map(read).collect::<Result<_, _>>()? })
     }
 
     /// Finds the configured client that the certificate names. The chain was already verified in the handshake.
@@ -41,18 +41,19 @@ impl CertificateClients {
     }
 }
 
-/// Builds a verifier that checks client certificates against the authority `ca`, and also admits clients without one.
+/// Builds a verifier that checks client certificates against the authority in `ca_file`, and also admits clients
+/// without one.
 ///
 /// # Errors
 /// The file cannot be read or holds no valid authority.
-pub(super) fn optional_client_verifier(ca: &Path) -> Result<Arc<dyn ClientCertVerifier>, ServerTlsError> {
+pub(super) fn optional_client_verifier(ca_file: &Path) -> Result<Arc<dyn ClientCertVerifier>, ServerTlsError> {
     let mut roots = RootCertStore::empty();
-    for certificate in read_certificates(ca)? {
-        roots.add(certificate).map_err(|e| ServerTlsError::ClientCa(ca.display().to_string(), e.to_string()))?;
+    for certificate in read_certificates(ca_file)? {
+        roots.add(certificate).map_err(|e| ServerTlsError::ClientCa(ca_file.display().to_string(), e.to_string()))?;
     }
     let provider = Arc::new(rustls::crypto::ring::default_provider());
     WebPkiClientVerifier::builder_with_provider(Arc::new(roots), provider)
         .allow_unauthenticated()
         .build()
-        .map_err(|e| ServerTlsError::ClientCa(ca.display().to_string(), e.to_string()))
+        .map_err(|e| ServerTlsError::ClientCa(ca_file.display().to_string(), e.to_string()))
 }

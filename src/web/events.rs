@@ -43,20 +43,20 @@ struct JournalFollower {
 }
 
 pub(crate) async fn stream_journal_events(
-    State(shared): State<WebState>,
-    Query(from): Query<EventsQuery>,
+    State(web_state): State<WebState>,
+    Query(query): Query<EventsQuery>,
     headers: HeaderMap,
 ) -> Result<Sse<impl Stream<Item = Result<Event, Infallible>>>, HttpRefusal> {
     // A browser sends this header by itself when it reconnects.
     let last = headers.get("last-event-id").and_then(|value| value.to_str().ok()?.parse().ok());
-    let after = match last.or(from.after) {
+    let after = match last.or(query.after) {
         Some(after) => after,
-        None => shared.archive.last_journal_sequence().await?,
+        None => web_state.archive.last_journal_sequence().await?,
     };
     let follower = JournalFollower {
-        archive: shared.archive.clone(),
-        last_turn: shared.last_turn.clone(),
-        router_alive: Arc::downgrade(&shared.recent_verdicts),
+        archive: web_state.archive.clone(),
+        last_turn: web_state.last_turn.clone(),
+        router_alive: Arc::downgrade(&web_state.recent_verdicts),
         after,
         buffered: VecDeque::new(),
     };
@@ -69,7 +69,7 @@ pub(crate) async fn stream_journal_events(
 }
 
 impl JournalFollower {
-    /// `None` ends the stream; the client can reconnect without missing an entry.
+    /// Waits for the next journal entry. `None` ends the stream; the client can reconnect without missing an entry.
     async fn next_entry(&mut self) -> Option<JournalLine> {
         loop {
             if let Some(line) = self.buffered.pop_front() {

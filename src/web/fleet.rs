@@ -38,7 +38,7 @@ use crate::routes::Routes;
 const CLUSTER_MISSING: &str =
     "such address of the fleet; name a cluster: pitlane --cluster NAME, or /clusters/NAME before the address";
 
-/// The most unreadable deliveries in one response.
+/// The most unreadable alert webhook requests in one response.
 const UNREADABLE_MAX: usize = 100;
 
 /// The router and state of one cluster in the fleet.
@@ -65,14 +65,14 @@ pub struct FleetWebContext {
 }
 
 impl FromRef<FleetWebContext> for AccessGate {
-    fn from_ref(front: &FleetWebContext) -> Self {
-        let FleetWebContext { access, rate_limiter, .. } = front;
+    fn from_ref(fleet_context: &FleetWebContext) -> Self {
+        let FleetWebContext { access, rate_limiter, .. } = fleet_context;
         AccessGate { access: access.clone(), rate_limiter: rate_limiter.clone(), cluster: None }
     }
 }
 
 /// Builds the fleet's router. `alerts` receives the alerts for all clusters.
-pub fn fleet_router(front: FleetWebContext, alerts: Router) -> Router {
+pub fn fleet_router(fleet_context: FleetWebContext, alerts: Router) -> Router {
     let own = Routes::new()
         .get("/livez", Open, health::get_liveness)
         .get("/readyz", Open, get_fleet_readiness)
@@ -89,11 +89,11 @@ pub fn fleet_router(front: FleetWebContext, alerts: Router) -> Router {
         .allow_webhook("/alerts/alertmanager", Api(DeliverAlerts))
         .map_router(|router| router.method_not_allowed_fallback(error::method_not_allowed))
         .with_limits(BODY_MAX, RESPONSE_TIMEOUT)
-        .into_guarded_router(front.clone(), AccessGate::from_ref(&front), alerts)
+        .into_guarded_router(fleet_context.clone(), AccessGate::from_ref(&fleet_context), alerts)
         .layer(CatchPanicLayer::custom(error::panic_response))
         .layer(map_response(add_security_headers));
     // Each cluster's router does its own access checks and adds its own security headers.
-    let members = front.members.clone();
+    let members = fleet_context.members.clone();
     own.fallback(move |request: Request| forward_to_cluster(members.clone(), request))
 }
 
@@ -117,7 +117,7 @@ async fn forward_to_cluster(members: Arc<BTreeMap<ClusterName, FleetMember>>, mu
     }
 }
 
-/// Splits `/clusters/NAME/cases?a=b` into `NAME_AFFIXES` and `/cases?a=b`.
+/// Splits `/clusters/NAME/cases?a=b` into `NAME` and `/cases?a=b`.
 fn split_cluster_uri(uri: &Uri) -> Option<(ClusterName, Uri)> {
     let below = uri.path().strip_prefix("/clusters/")?;
     let (name, rest) = below.split_once('/').unwrap_or((below, ""));
@@ -127,33 +127,36 @@ fn split_cluster_uri(uri: &Uri) -> Option<(ClusterName, Uri)> {
 }
 
 /// One status line for each cluster that the caller may see.
-fn visible_cluster_lines(front: &FleetWebContext, who: &Caller) -> Vec<ClusterSummary> {
-    let now = front.clock.now();
-    let open = front.members.iter().filter(|(name, _)| who.may_access_cluster(name));
+fn visible_cluster_summaries(fleet_context: &FleetWebContext, caller: &Caller) -> Vec<ClusterSummary> {
+    let now = fleet_context.clock.now();
+    let open = fleet_context.members.iter().filter(|(name, _)| caller.may_access_cluster(name));
     open.map(|(name, member)| ClusterSummary::from_snapshot(name.clone(), member.mode, &member.last_turn.borrow(), now))
         .collect()
 }
 
-async fn get_clusters(State(front): State<FleetWebContext>, who: Caller) -> Json<Vec<ClusterSummary>> {
-    Json(visible_cluster_lines(&front, &who))
+async fn get_clusters(State(fleet_context): State<FleetWebContext>, caller: Caller) -> Json<Vec<ClusterSummary>> {
+    Json(visible_cluster_summaries(&fleet_context, &caller))
 }
 
 /// Reports ready while at least one cluster is healthy; otherwise one cluster's outage would take the process out of
 /// service for all. `/api/v1/clusters` and each cluster's own `/readyz` give the details.
-async fn get_fleet_readiness(State(front): State<FleetWebContext>) -> (StatusCode, String) {
-    let now = front.clock.now();
-    let all = front.members.len();
-    let ready = front.members.values().filter(|member| member.last_turn.borrow().is_healthy(now)).count();
+async fn get_fleet_readiness(State(fleet_context): State<FleetWebContext>) -> (StatusCode, String) {
+    let now = fleet_context.clock.now();
+    let all = fleet_context.members.len();
+    let ready = fleet_context.members.values().filter(|member| member.last_turn.borrow().is_healthy(now)).count();
     let status = if ready > 0 { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE };
     (status, format!("{ready} of {all} clusters are looked after\n"))
 }
 
 /// Merges the metrics of the process and of the clusters that the caller may see, each labelled with its cluster.
-async fn get_fleet_metrics(State(front): State<FleetWebContext>, who: Caller) -> impl IntoResponse {
+async fn get_fleet_metrics(State(fleet_context): State<FleetWebContext>, caller: Caller) -> impl IntoResponse {
     let mut families: BTreeMap<String, MetricFamily> = BTreeMap::new();
-    let members =
-        front.members.iter().filter(|(name, _)| who.may_access_cluster(name)).map(|(_, member)| &member.registry);
-    for registry in members.chain([&front.registry]) {
+    let members = fleet_context
+        .members
+        .iter()
+        .filter(|(name, _)| caller.may_access_cluster(name))
+        .map(|(_, member)| &member.registry);
+    for registry in members.chain([&fleet_context.registry]) {
         for mut family in registry.gather() {
             match families.get_mut(family.name()) {
                 Some(known) => {
@@ -168,33 +171,34 @@ async fn get_fleet_metrics(State(front): State<FleetWebContext>, who: Caller) ->
     health::encode_metrics(&families.into_values().collect::<Vec<_>>())
 }
 
-/// Lists deliveries that belong to no cluster. Callers limited to some clusters are refused, because the deliveries
-/// could concern any.
+/// Lists the alert webhook requests that belong to no cluster. Callers limited to some clusters are refused, because
+/// these requests could concern any cluster.
 async fn get_unrouted_deliveries(
-    State(front): State<FleetWebContext>,
-    who: Caller,
+    State(fleet_context): State<FleetWebContext>,
+    caller: Caller,
 ) -> Result<Json<UnreadableDeliveries>, HttpRefusal> {
-    if who.clusters.is_some() {
+    if caller.clusters.is_some() {
         return Err(HttpRefusal::Closed);
     }
-    Ok(Json(front.archive.list_unreadable(UNREADABLE_MAX).await?))
+    Ok(Json(fleet_context.archive.list_unreadable_deliveries(UNREADABLE_MAX).await?))
 }
 
-/// Callers limited to some clusters are refused, because a reload affects all and reports the mistakes of all files.
+/// Reloads the fleet's configuration. Callers limited to some clusters are refused, because a reload affects all
+/// clusters and reports the mistakes of all files.
 async fn post_fleet_reload(
-    State(front): State<FleetWebContext>,
-    who: Caller,
+    State(fleet_context): State<FleetWebContext>,
+    caller: Caller,
 ) -> Result<Json<ActiveConfig>, HttpRefusal> {
-    if who.clusters.is_some() {
+    if caller.clusters.is_some() {
         return Err(HttpRefusal::Closed);
     }
-    reload_configuration(front.configuration.as_ref(), &who).await
+    reload_configuration(fleet_context.configuration.as_ref(), &caller).await
 }
 
-async fn show_fleet_page(State(front): State<FleetWebContext>, ConsoleUser(who): ConsoleUser) -> Markup {
-    let lines = visible_cluster_lines(&front, &who);
-    let unreadable = match who.clusters {
-        None => front.archive.list_unreadable(0).await.map(|all| all.count).unwrap_or(0),
+async fn show_fleet_page(State(fleet_context): State<FleetWebContext>, ConsoleUser(caller): ConsoleUser) -> Markup {
+    let lines = visible_cluster_summaries(&fleet_context, &caller);
+    let unreadable = match caller.clusters {
+        None => fleet_context.archive.list_unreadable_deliveries(0).await.map(|all| all.count).unwrap_or(0),
         Some(_) => 0,
     };
     let unhealthy = lines.iter().filter(|line| !line.well || !line.person_needed.is_empty()).count();
@@ -218,7 +222,7 @@ async fn show_fleet_page(State(front): State<FleetWebContext>, ConsoleUser(who):
                 code { "pitlane alerts --unreadable" } "." }
         }
     };
-    console::render_fleet_layout("Clusters", &who, "clusters", main)
+    console::render_fleet_layout("Clusters", &caller, "clusters", main)
 }
 
 #[cfg(test)]

@@ -13,9 +13,10 @@ pub(crate) async fn get_liveness() -> &'static str {
     "ok\n"
 }
 
-/// This endpoint needs no token, so the reason names only a kind of error, never an address or a name.
-pub(crate) async fn get_readiness(State(shared): State<WebState>) -> (StatusCode, String) {
-    let snapshot = shared.last_turn.borrow().clone();
+/// Reports whether the service is ready. This endpoint needs no token, so the reason names only a kind of error, never
+/// an address or a name.
+pub(crate) async fn get_readiness(State(web_state): State<WebState>) -> (StatusCode, String) {
+    let snapshot = web_state.last_turn.borrow().clone();
     let no = |why: String| (StatusCode::SERVICE_UNAVAILABLE, format!("{why}\n"));
     // The error may contain paths, so it appears only in the authenticated status.
     if snapshot.failing.is_some() {
@@ -23,7 +24,7 @@ pub(crate) async fn get_readiness(State(shared): State<WebState>) -> (StatusCode
             "the last turn failed: our own store cannot be read or written; see `pitlane status` and the log".into()
         );
     }
-    if !snapshot.is_loop_alive(shared.clock.now()) {
+    if !snapshot.is_loop_alive(web_state.clock.now()) {
         return no("no turn has ended within three times its pace; see `pitlane status` and the log".into());
     }
     if snapshot.led_by.is_some() {
@@ -31,9 +32,9 @@ pub(crate) async fn get_readiness(State(shared): State<WebState>) -> (StatusCode
     }
     match snapshot.cluster_read_error() {
         Some(why) => no(format!("the cluster cannot be seen ({}); see `pitlane status`", why.metric_label())),
-        // Ready either way. Details about missing or excessive token privileges appear only in the authenticated
-        // status.
-        None => match snapshot.token_rights(shared.needed_rights).is_none_or(|found| found.is_acceptable()) {
+        // The service is ready even if its Proxmox token has missing or excessive privileges. The details appear only
+        // in the authenticated status.
+        None => match snapshot.token_rights(web_state.needed_rights).is_none_or(|found| found.is_acceptable()) {
             true => (StatusCode::OK, "ok\n".to_owned()),
             false => {
                 (StatusCode::OK, "ok; the token's rights are not as they should be, see `pitlane status`\n".to_owned())
@@ -42,8 +43,8 @@ pub(crate) async fn get_readiness(State(shared): State<WebState>) -> (StatusCode
     }
 }
 
-pub(crate) async fn get_metrics(State(shared): State<WebState>) -> impl IntoResponse {
-    encode_metrics(&shared.registry.gather())
+pub(crate) async fn get_metrics(State(web_state): State<WebState>) -> impl IntoResponse {
+    encode_metrics(&web_state.registry.gather())
 }
 
 pub(crate) fn encode_metrics(families: &[prometheus::proto::MetricFamily]) -> impl IntoResponse + use<> {

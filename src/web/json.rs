@@ -5,7 +5,7 @@ use axum::response::{IntoResponse, Response};
 use pitlane_model::json::{JsonError, ToJson};
 
 /// A response with a JSON body.
-pub struct Json<T>(pub T);
+pub(crate) struct Json<T>(pub T);
 
 impl<T: ToJson> IntoResponse for Json<T> {
     fn into_response(self) -> Response {

@@ -58,7 +58,7 @@ use tower_http::catch_panic::CatchPanicLayer;
 /// The size limit for request bodies, which are only a few lines of JSON.
 const BODY_MAX: usize = 64 << 10;
 
-/// Longer than the 15 s that a fresh verdict may take.
+/// The time limit for a response. It is longer than the 15 s that a fresh verdict may take.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Everything that the pages and API responses of one cluster are built from.
@@ -69,7 +69,7 @@ pub struct WebContext {
     pub store: Arc<dyn StorePort>,
     pub archive: Arc<dyn ArchivePort>,
     pub records: Arc<dyn RecordPort>,
-    /// Holds `None` if no customers are configured.
+    /// The ports for sending letters to customers. Holds `None` if no customers are configured.
     pub mailing: watch::Receiver<Option<Arc<LetterPorts>>>,
     pub last_turn: watch::Receiver<Arc<TurnSnapshot>>,
     pub live_queries: Arc<dyn LiveQueries>,
@@ -98,8 +98,8 @@ pub(crate) struct WebState {
 }
 
 impl FromRef<WebState> for AccessGate {
-    fn from_ref(shared: &WebState) -> Self {
-        shared.access_gate()
+    fn from_ref(web_state: &WebState) -> Self {
+        web_state.access_gate()
     }
 }
 
@@ -126,10 +126,10 @@ impl std::ops::Deref for WebState {
 /// Builds the router of one cluster. `extra_routes` (the alert receiver and the ticket system's callback) read their
 /// own bodies with their own limits. One access table governs all routes, including these.
 pub fn cluster_router(app: WebContext, extra_routes: Router) -> Router {
-    let shared = WebState { app, recent_verdicts: Arc::default() };
+    let web_state = WebState { app, recent_verdicts: Arc::default() };
     cluster_routes()
-        .into_guarded_router(shared.clone(), shared.access_gate(), extra_routes)
-        .layer(from_fn_with_state(shared.access_gate(), console::refusals_to_html))
+        .into_guarded_router(web_state.clone(), web_state.access_gate(), extra_routes)
+        .layer(from_fn_with_state(web_state.access_gate(), console::refusals_to_html))
         .layer(CatchPanicLayer::custom(error::panic_response))
         .layer(map_response(add_security_headers))
 }
@@ -166,7 +166,7 @@ fn cluster_routes() -> Routes<WebState> {
         .merge(console::console_routes())
         .map_router(|router| router.fallback(error::route_not_found).method_not_allowed_fallback(error::method_not_allowed))
         .with_limits(BODY_MAX, RESPONSE_TIMEOUT)
-        // These have limits of their own.
+        // The following routes have their own size and time limits.
         .merge(console::upload_routes())
         .merge(rounds::api::round_api_routes())
         .allow_webhook("/alerts/alertmanager", Api(DeliverAlerts))

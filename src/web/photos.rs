@@ -33,13 +33,13 @@ const IMAGE_FORMATS: [(usize, &[u8], &str, &str); 5] = [
 /// The name of a case's directory is this prefix and the case number.
 const CASE_DIR_PREFIX: &str = "case-";
 
-fn case_photo_dir(shared: &WebState, case: CaseId) -> Option<PathBuf> {
-    Some(shared.jobs.photos.as_ref()?.join(format!("{CASE_DIR_PREFIX}{case}")))
+fn case_photo_dir(web_state: &WebState, case: CaseId) -> Option<PathBuf> {
+    Some(web_state.jobs.photos.as_ref()?.join(format!("{CASE_DIR_PREFIX}{case}")))
 }
 
 /// The file names of a case's photos, oldest first.
-pub(crate) fn list_case_photos(shared: &WebState, case: CaseId) -> Vec<String> {
-    case_photo_dir(shared, case).map(|dir| list_photo_files(&dir)).unwrap_or_default()
+pub(crate) fn list_case_photos(web_state: &WebState, case: CaseId) -> Vec<String> {
+    case_photo_dir(web_state, case).map(|dir| list_photo_files(&dir)).unwrap_or_default()
 }
 
 fn list_photo_files(dir: &FilePath) -> Vec<String> {
@@ -50,23 +50,23 @@ fn list_photo_files(dir: &FilePath) -> Vec<String> {
     names
 }
 
-fn photo_mime_type(name: &str) -> Option<&'static str> {
-    let (number, ending) = name.split_once('.')?;
+fn photo_mime_type(file_name: &str) -> Option<&'static str> {
+    let (number, extension) = file_name.split_once('.')?;
     let ours = !number.is_empty() && number.bytes().all(|byte| byte.is_ascii_digit());
-    IMAGE_FORMATS.iter().find(|(_, _, known, _)| ours && *known == ending).map(|(.., kind)| *kind)
+    IMAGE_FORMATS.iter().find(|(_, _, known, _)| ours && *known == extension).map(|(.., kind)| *kind)
 }
 
 /// Stores the photos of an upload form. Returns the names of those stored, and the error that stopped the rest.
 pub(crate) async fn store_uploaded_photos(
-    shared: &WebState,
+    web_state: &WebState,
     case: CaseId,
     mut form: Multipart,
 ) -> (Vec<String>, Option<HttpRefusal>) {
     let mut names = Vec::new();
-    let Some(dir) = case_photo_dir(shared, case) else {
+    let Some(dir) = case_photo_dir(web_state, case) else {
         return (names, Some(HttpRefusal::Missing("place for photos here".to_owned())));
     };
-    remove_orphaned_photos(shared, case).await;
+    remove_orphaned_photos(web_state, case).await;
     loop {
         match store_next_photo(&mut form, &dir).await {
             Ok(Some(name)) => names.push(name),
@@ -97,31 +97,33 @@ async fn store_next_photo(form: &mut Multipart, dir: &FilePath) -> Result<Option
     }
     let begins =
         |(at, start, ..): &&(usize, &[u8], &str, &str)| bytes.get(*at..).is_some_and(|rest| rest.starts_with(start));
-    let Some((_, _, ending, _)) = IMAGE_FORMATS.iter().find(begins) else {
+    let Some((_, _, extension, _)) = IMAGE_FORMATS.iter().find(begins) else {
         return Err(HttpRefusal::Malformed("that is no photo; send JPEG, PNG, WebP or HEIC".to_owned()));
     };
     let dir = dir.to_owned();
-    let stored = tokio::task::spawn_blocking(move || write_photo_file(&dir, ending, &bytes)).await;
+    let stored = tokio::task::spawn_blocking(move || write_photo_file(&dir, extension, &bytes)).await;
     let stored = stored.map_err(|why| why.to_string()).and_then(|done| done.map_err(|why| why.to_string()));
     let unstored = |why| HttpRefusal::from(PortError::Unreachable(format!("the photo could not be stored: {why}")));
     stored.map(Some).map_err(unstored)
 }
 
 /// Writes a temporary file, and gives it the next free number only when it is complete.
-fn write_photo_file(dir: &FilePath, ending: &str, bytes: &[u8]) -> std::io::Result<String> {
+fn write_photo_file(dir: &FilePath, extension: &str, bytes: &[u8]) -> std::io::Result<String> {
     std::fs::DirBuilder::new().recursive(true).mode(0o700).create(dir)?;
     let temporary = dir.join(format!("half-{}", pitlane_ports::random_hex::<8>()));
     let mut file = std::fs::OpenOptions::new().write(true).create_new(true).mode(0o600).open(&temporary)?;
-    let written =
-        file.write_all(bytes).and_then(|()| file.sync_all()).and_then(|()| link_to_free_name(dir, ending, &temporary));
+    let written = file
+        .write_all(bytes)
+        .and_then(|()| file.sync_all())
+        .and_then(|()| link_to_free_name(dir, extension, &temporary));
     std::fs::remove_file(&temporary)?;
     written
 }
 
-fn link_to_free_name(dir: &FilePath, ending: &str, temporary: &FilePath) -> std::io::Result<String> {
+fn link_to_free_name(dir: &FilePath, extension: &str, temporary_file: &FilePath) -> std::io::Result<String> {
     for number in list_photo_files(dir).len() + 1..=PHOTOS_MAX {
-        let name = format!("{number:03}.{ending}");
-        match std::fs::hard_link(temporary, dir.join(&name)) {
+        let name = format!("{number:03}.{extension}");
+        match std::fs::hard_link(temporary_file, dir.join(&name)) {
             Ok(()) => return Ok(name),
             Err(why) if why.kind() == std::io::ErrorKind::AlreadyExists => {}
             Err(why) => return Err(why),
@@ -131,14 +133,14 @@ fn link_to_free_name(dir: &FilePath, ending: &str, temporary: &FilePath) -> std:
 }
 
 /// Removes the photos of cases that are gone from the store.
-async fn remove_orphaned_photos(shared: &WebState, current_case: CaseId) {
-    let Some(all) = shared.jobs.photos.as_ref().and_then(|dir| std::fs::read_dir(dir).ok()) else { return };
+async fn remove_orphaned_photos(web_state: &WebState, current_case: CaseId) {
+    let Some(all) = web_state.jobs.photos.as_ref().and_then(|dir| std::fs::read_dir(dir).ok()) else { return };
     for dir in all.flatten() {
         let name = dir.file_name();
         let number = name.to_str().and_then(|name| name.strip_prefix(CASE_DIR_PREFIX)?.parse().ok());
         let case = number.map(CaseId);
         let Some(case) = case.filter(|case| *case != current_case) else { continue };
-        if matches!(shared.archive.find_case(case).await, Ok(None))
+        if matches!(web_state.archive.find_case(case).await, Ok(None))
             && let Err(why) = std::fs::remove_dir_all(dir.path())
         {
             tracing::warn!("the photos of case {case} cannot be removed: {why}");
@@ -147,11 +149,11 @@ async fn remove_orphaned_photos(shared: &WebState, current_case: CaseId) {
 }
 
 pub(crate) async fn serve_photo(
-    State(shared): State<WebState>,
+    State(web_state): State<WebState>,
     Path((case, name)): Path<(u64, String)>,
 ) -> Result<Response, HttpRefusal> {
     let missing = || HttpRefusal::Missing("such photo".to_owned());
-    let (kind, dir) = photo_mime_type(&name).zip(case_photo_dir(&shared, CaseId(case))).ok_or_else(missing)?;
+    let (kind, dir) = photo_mime_type(&name).zip(case_photo_dir(&web_state, CaseId(case))).ok_or_else(missing)?;
     let bytes = tokio::fs::read(dir.join(&name)).await.map_err(|_| missing())?;
     Ok(([(header::CONTENT_TYPE, kind)], bytes).into_response())
 }

@@ -82,7 +82,7 @@ impl TokenBucket {
     }
 
     /// Takes one token, or returns the seconds until one is available.
-    fn try_take(&mut self, rate: BucketRate, now: Instant) -> Result<(), u64> {
+    fn try_take_token(&mut self, rate: BucketRate, now: Instant) -> Result<(), u64> {
         self.refill(rate, now);
         if self.left < 1.0 {
             return Err(((1.0 - self.left) / rate.per_sec).ceil().max(1.0) as u64);
@@ -151,42 +151,42 @@ impl RateLimiter {
     pub(crate) fn authenticate(
         &self,
         peer: PeerAddress,
-        access: &AcceptedTokens,
+        accepted_tokens: &AcceptedTokens,
         token: &str,
     ) -> Result<Caller, HttpRefusal> {
-        self.authenticate_at(peer, access, token, Instant::now())
+        self.authenticate_at(peer, accepted_tokens, token, Instant::now())
     }
 
     fn authenticate_at(
         &self,
         peer: PeerAddress,
-        access: &AcceptedTokens,
+        accepted_tokens: &AcceptedTokens,
         token: &str,
         now: Instant,
     ) -> Result<Caller, HttpRefusal> {
         let mut inner = self.lock_state();
-        let at = inner.peer_state(peer, now);
-        at.wrong_tokens.refill(WRONG_TOKEN_RATE, now);
-        at.trusted.retain(|(_, since)| now.saturating_duration_since(*since) < TRUSTED_FOR);
-        let locked_out = at.wrong_tokens.left < 1.0;
-        let secs = ((1.0 - at.wrong_tokens.left) / WRONG_TOKEN_RATE.per_sec).ceil().max(1.0) as u64;
-        match access.identify_caller(token) {
+        let peer_record = inner.peer_state(peer, now);
+        peer_record.wrong_tokens.refill(WRONG_TOKEN_RATE, now);
+        peer_record.trusted.retain(|(_, since)| now.saturating_duration_since(*since) < TRUSTED_FOR);
+        let locked_out = peer_record.wrong_tokens.left < 1.0;
+        let secs = ((1.0 - peer_record.wrong_tokens.left) / WRONG_TOKEN_RATE.per_sec).ceil().max(1.0) as u64;
+        match accepted_tokens.identify_caller(token) {
             // Never lock out alert deliveries: a lost alert is a lost page, and another program at Alertmanager's
             // address may be sending a wrong token.
-            Ok(who) if who.role == Role::Alerts => Ok(who),
-            Ok(who) if locked_out && !at.trusted.iter().any(|(name, _)| *name == who.name.0) => {
+            Ok(caller) if caller.role == Role::Alerts => Ok(caller),
+            Ok(caller) if locked_out && !peer_record.trusted.iter().any(|(name, _)| *name == caller.name.0) => {
                 Err(HttpRefusal::TooOften { secs })
             }
-            Ok(who) => {
-                at.trusted.retain(|(name, _)| *name != who.name.0);
-                if at.trusted.len() < TRUSTED_MAX {
-                    at.trusted.push((who.name.0.clone(), now));
+            Ok(caller) => {
+                peer_record.trusted.retain(|(name, _)| *name != caller.name.0);
+                if peer_record.trusted.len() < TRUSTED_MAX {
+                    peer_record.trusted.push((caller.name.0.clone(), now));
                 }
-                Ok(who)
+                Ok(caller)
             }
             Err(_) if locked_out => Err(HttpRefusal::TooOften { secs }),
             Err(refusal) => {
-                at.wrong_tokens.left -= 1.0;
+                peer_record.wrong_tokens.left -= 1.0;
                 Err(refusal)
             }
         }
@@ -204,20 +204,21 @@ impl RateLimiter {
     ///
     /// # Errors
     /// [`HttpRefusal::TooOften`] if the limit is exceeded.
-    pub(crate) fn count_request(&self, who: &Caller) -> Result<(), HttpRefusal> {
-        if who.role == Role::Alerts {
+    pub(crate) fn count_request(&self, caller: &Caller) -> Result<(), HttpRefusal> {
+        if caller.role == Role::Alerts {
             return Ok(());
         }
         let now = Instant::now();
         let mut inner = self.lock_state();
-        if inner.people.len() >= PEOPLE_MAX && !inner.people.contains_key(&who.name.0) {
+        if inner.people.len() >= PEOPLE_MAX && !inner.people.contains_key(&caller.name.0) {
             inner.people.retain(|_, bucket| {
                 bucket.refill(PERSON_RATE, now);
                 bucket.left < PERSON_RATE.burst
             });
         }
-        let bucket = inner.people.entry(who.name.0.clone()).or_insert_with(|| TokenBucket::new_full(PERSON_RATE, now));
-        bucket.try_take(PERSON_RATE, now).map_err(|secs| HttpRefusal::TooOften { secs })
+        let bucket =
+            inner.people.entry(caller.name.0.clone()).or_insert_with(|| TokenBucket::new_full(PERSON_RATE, now));
+        bucket.try_take_token(PERSON_RATE, now).map_err(|secs| HttpRefusal::TooOften { secs })
     }
 }
 
@@ -303,13 +304,13 @@ mod tests {
     #[test]
     fn people_are_rate_limited_and_alerts_are_not() {
         let limiter = RateLimiter::default();
-        let who = |name: &str, role| Caller { name: name.into(), role, clusters: None };
-        let count = |who: Caller| (0..5000).filter(|_| limiter.count_request(&who).is_ok()).count();
-        let (alice, sender) = (count(who("alice", Role::Operate)), count(who("am", Role::Alerts)));
+        let caller = |name: &str, role| Caller { name: name.into(), role, clusters: None };
+        let count = |caller: Caller| (0..5000).filter(|_| limiter.count_request(&caller).is_ok()).count();
+        let (alice, sender) = (count(caller("alice", Role::Operate)), count(caller("am", Role::Alerts)));
         assert!((500..2500).contains(&alice) && sender == 5000, "{alice} {sender}");
         // On a slow machine her bucket has partly refilled, so drain it again.
-        let again = || limiter.count_request(&who("alice", Role::Operate));
+        let again = || limiter.count_request(&caller("alice", Role::Operate));
         assert!((0..5000).any(|_| matches!(again(), Err(HttpRefusal::TooOften { .. }))));
-        assert!(limiter.count_request(&who("bob", Role::Read)).is_ok(), "each has their own");
+        assert!(limiter.count_request(&caller("bob", Role::Read)).is_ok(), "each has their own");
     }
 }

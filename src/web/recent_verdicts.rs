@@ -36,22 +36,22 @@ impl RecentVerdicts {
 }
 
 /// Refreshes the oldest verdicts in a background task.
-pub(crate) fn refresh_old_verdicts(shared: &WebState, nodes: &[NodeSummary]) {
-    let now = shared.clock.now();
+pub(crate) fn refresh_old_verdicts(web_state: &WebState, nodes: &[NodeSummary]) {
+    let now = web_state.clock.now();
     let old = |line: &&NodeSummary| line.verdict.as_ref().is_none_or(|verdict| age_at(now, verdict.at) > REFRESH_AFTER);
     let there = |line: &&NodeSummary| !line.out && line.state != NodeDisplayState::NotSeen;
     let mut due: Vec<&NodeSummary> = nodes.iter().filter(old).filter(there).collect();
     due.sort_by_key(|line| line.verdict.as_ref().map(|verdict| verdict.at));
     let due: Vec<NodeName> = due.into_iter().take(REFRESH_BATCH_MAX).map(|line| line.name.clone()).collect();
-    if due.is_empty() || shared.recent_verdicts.refreshing.swap(true, Ordering::AcqRel) {
+    if due.is_empty() || web_state.recent_verdicts.refreshing.swap(true, Ordering::AcqRel) {
         return;
     }
-    let shared = shared.clone();
+    let web_state = web_state.clone();
     tokio::spawn(async move {
-        let _busy = RefreshGuard(&shared.recent_verdicts);
+        let _busy = RefreshGuard(&web_state.recent_verdicts);
         for node in due {
             // Stop at the first error, such as no free query slot: verdicts that users request have priority.
-            if super::api::fresh_verdict(&shared, node.as_str()).await.is_err() {
+            if super::api::fresh_verdict(&web_state, node.as_str()).await.is_err() {
                 break;
             }
         }

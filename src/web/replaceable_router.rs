@@ -13,15 +13,15 @@ use tower::ServiceExt;
 pub struct RouterReplacer(watch::Sender<Router>);
 
 impl RouterReplacer {
-    /// Requests in progress finish on the router that they began with.
+    /// Makes `router` the active router. Requests in progress finish on the router that they began with.
     pub fn replace_router(&self, router: Router) {
         drop(self.0.send_replace(router));
     }
 }
 
 /// Returns a router that forwards each request to the active one, and the handle that replaces the active one.
-pub fn replaceable_router(first: Router) -> (RouterReplacer, Router) {
-    let (sender, now) = watch::channel(first);
+pub fn replaceable_router(initial_router: Router) -> (RouterReplacer, Router) {
+    let (sender, now) = watch::channel(initial_router);
     let front = Router::new().fallback(move |request: Request| {
         let router = now.borrow().clone();
         async move { router.oneshot(request).await }
@@ -37,9 +37,9 @@ mod tests {
 
     use super::*;
 
-    async fn status_of_get(front: &Router, path: &str) -> StatusCode {
+    async fn status_of_get(router: &Router, path: &str) -> StatusCode {
         let request = Request::get(path).body(Body::empty()).expect("a valid request");
-        front.clone().oneshot(request).await.expect("a router always answers").status()
+        router.clone().oneshot(request).await.expect("a router always answers").status()
     }
 
     #[tokio::test]

@@ -32,43 +32,43 @@ impl ReportPeriodQuery {
 }
 
 pub(crate) async fn get_case_report(
-    State(shared): State<WebState>,
+    State(web_state): State<WebState>,
     Path(id): Path<u64>,
 ) -> Result<Json<CaseReport>, HttpRefusal> {
-    load_case_report(&shared, CaseId(id)).await.map(Json)
+    load_case_report(&web_state, CaseId(id)).await.map(Json)
 }
 
-pub(crate) async fn load_case_report(shared: &WebState, id: CaseId) -> Result<CaseReport, HttpRefusal> {
-    let case = shared.archive.find_case(id).await?.ok_or_else(|| HttpRefusal::Missing(format!("case {id}")))?;
-    build_case_report(shared, &case).await
+pub(crate) async fn load_case_report(web_state: &WebState, id: CaseId) -> Result<CaseReport, HttpRefusal> {
+    let case = web_state.archive.find_case(id).await?.ok_or_else(|| HttpRefusal::Missing(format!("case {id}")))?;
+    build_case_report(web_state, &case).await
 }
 
 pub(crate) async fn get_reports(
-    State(shared): State<WebState>,
-    Query(span): Query<ReportPeriodQuery>,
+    State(web_state): State<WebState>,
+    Query(period_query): Query<ReportPeriodQuery>,
 ) -> Result<Json<CaseReportList>, HttpRefusal> {
-    load_period_reports(&shared, &span).await.map(Json)
+    load_period_reports(&web_state, &period_query).await.map(Json)
 }
 
 /// Summarizes every case that was open at any time in the period, which ends now.
 pub(crate) async fn load_period_reports(
-    shared: &WebState,
+    web_state: &WebState,
     span: &ReportPeriodQuery,
 ) -> Result<CaseReportList, HttpRefusal> {
     let since: Period = span
         .since_or_default()
         .parse()
         .map_err(|why| HttpRefusal::Malformed(format!("since: {why}; write a span of time such as 30d")))?;
-    let now = shared.clock.now();
+    let now = web_state.clock.now();
     let within = |case: &Case| match &case.phase {
         Phase::Closed { at, .. } => age_at(now, *at) <= since.0,
         _ => true,
     };
-    let all = shared.archive.list_cases(LIST_MAX).await?;
+    let all = web_state.archive.list_cases(LIST_MAX).await?;
     let wanted: Vec<&Case> = all.iter().filter(|case| within(case)).collect();
     let mut cases = Vec::new();
     for case in wanted.iter().take(REPORTS_MAX) {
-        cases.push(CaseSummary::from_report(&build_case_report(shared, case).await?, now));
+        cases.push(CaseSummary::from_report(&build_case_report(web_state, case).await?, now));
     }
     let cut = wanted.len() > REPORTS_MAX || wanted.len() == LIST_MAX;
     let span = jiff::SignedDuration::try_from(since.0).unwrap_or(jiff::SignedDuration::MAX);
@@ -76,8 +76,8 @@ pub(crate) async fn load_period_reports(
     Ok(CaseReportList { since, until: now, cases, cut })
 }
 
-async fn build_case_report(shared: &WebState, case: &Case) -> Result<CaseReport, HttpRefusal> {
-    let journal = load_case_journal(shared, case.id).await?;
+async fn build_case_report(web_state: &WebState, case: &Case) -> Result<CaseReport, HttpRefusal> {
+    let journal = load_case_journal(web_state, case.id).await?;
     let entries: Vec<JournalEntry> = journal.into_iter().map(|(_, entry)| entry).collect();
-    Ok(CaseReport::from_journal(case.id, case.node.clone(), &entries, shared.clock.now()))
+    Ok(CaseReport::from_journal(case.id, case.node.clone(), &entries, web_state.clock.now()))
 }

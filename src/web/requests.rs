@@ -34,8 +34,8 @@ const REPLY_WITHIN: Duration = Duration::from_secs(5);
 const REPLY_POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 pub(crate) async fn post_request(
-    State(shared): State<WebState>,
-    who: Caller,
+    State(web_state): State<WebState>,
+    caller: Caller,
     headers: HeaderMap,
     body: Result<Bytes, BytesRejection>,
 ) -> Result<(StatusCode, Json<RequestReceipt>), HttpRefusal> {
@@ -47,7 +47,7 @@ pub(crate) async fn post_request(
         ))
     })?;
     let key = parse_idempotency_key(&headers)?;
-    let receipt = submit_request(&shared, &who, kind, key).await?;
+    let receipt = submit_request(&web_state, &caller, kind, key).await?;
     Ok((StatusCode::ACCEPTED, Json(receipt)))
 }
 
@@ -59,60 +59,60 @@ pub(crate) fn parse_idempotency_key(headers: &HeaderMap) -> Result<Option<&str>,
     }
 }
 
-/// In a fleet, callers limited to some clusters are refused, because a reload affects all and reports the mistakes of
-/// all files.
+/// Reloads the configuration. In a fleet, callers limited to some clusters are refused, because a reload affects all
+/// clusters and reports the mistakes of all files.
 pub(crate) async fn post_reload(
-    State(shared): State<WebState>,
-    who: Caller,
+    State(web_state): State<WebState>,
+    caller: Caller,
 ) -> Result<Json<ActiveConfig>, HttpRefusal> {
-    if who.clusters.is_some() {
+    if caller.clusters.is_some() {
         return Err(HttpRefusal::Closed);
     }
-    reload_configuration(shared.configuration.as_ref(), &who).await
+    reload_configuration(web_state.configuration.as_ref(), &caller).await
 }
 
 /// Reloads the configuration. If it has mistakes, they are returned and the active configuration stays in force.
 pub(crate) async fn reload_configuration(
     configuration: Option<&Arc<dyn ConfigPort>>,
-    who: &Caller,
+    caller: &Caller,
 ) -> Result<Json<ActiveConfig>, HttpRefusal> {
     let configuration =
         configuration.ok_or_else(|| HttpRefusal::Missing("configuration file to be read again".into()))?;
-    tracing::info!(person = %who.name, "{} asks for the configuration to be read again", who.name);
+    tracing::info!(person = %caller.name, "{} asks for the configuration to be read again", caller.name);
     Ok(Json(configuration.reload_config().await))
 }
 
 /// Stores a request and wakes the loop. A repeat with the same caller, content and key is stored only once.
-pub async fn submit_request(
-    shared: &WebState,
-    who: &Caller,
+pub(crate) async fn submit_request(
+    web_state: &WebState,
+    caller: &Caller,
     kind: RequestKind,
     key: Option<&str>,
 ) -> Result<RequestReceipt, HttpRefusal> {
-    who.require_right(AccessRight::required_for(&kind))?;
+    caller.require_right(AccessRight::required_for(&kind))?;
     validate_request(&kind)?;
     let id = RequestId(match key {
         Some(key) => {
-            let what = json!([who.name, key, kind.to_json_value()]).to_string();
+            let what = json!([caller.name, key, kind.to_json_value()]).to_string();
             hex::encode(&Sha256::digest(what)[..16])
         }
         None => random_hex::<16>(),
     });
-    let request = OperatorRequest { id: id.clone(), by: who.name.clone(), at: shared.clock.now(), ask: kind };
-    shared.store.submit_request(&request).await?;
-    shared.wake.notify_one();
-    tracing::info!(request.id = %id, person = %who.name, "{} asks; request {id} is stored", who.name);
+    let request = OperatorRequest { id: id.clone(), by: caller.name.clone(), at: web_state.clock.now(), ask: kind };
+    web_state.store.submit_request(&request).await?;
+    web_state.wake.notify_one();
+    tracing::info!(request.id = %id, person = %caller.name, "{} asks; request {id} is stored", caller.name);
     Ok(RequestReceipt { request: id })
 }
 
 /// Waits briefly for the reply, so that the page after a form already shows the result. The request stays stored if no
 /// reply arrives in time.
-pub(crate) async fn wait_for_reply(shared: &WebState, receipt: &RequestReceipt) -> Option<RequestReply> {
-    let mut turns = shared.last_turn.clone();
+pub(crate) async fn wait_for_reply(web_state: &WebState, receipt: &RequestReceipt) -> Option<RequestReply> {
+    let mut turns = web_state.last_turn.clone();
     turns.mark_unchanged();
     let asked = async {
         loop {
-            if let Ok(Some(reply)) = shared.store.find_reply(&receipt.request).await {
+            if let Ok(Some(reply)) = web_state.store.find_reply(&receipt.request).await {
                 return reply;
             }
             if let Ok(Err(_)) = tokio::time::timeout(REPLY_POLL_INTERVAL, turns.changed()).await {
@@ -125,7 +125,7 @@ pub(crate) async fn wait_for_reply(shared: &WebState, receipt: &RequestReceipt) 
 
 fn validate_request(kind: &RequestKind) -> Result<(), HttpRefusal> {
     let text: &str = match kind {
-        RequestKind::Round(kind) => validate_round_request(kind)?,
+        RequestKind::Round(kind) => validated_round_request_text(kind)?,
         RequestKind::Recovery(kind) => &kind.user_texts().join(" "),
         RequestKind::Vendor { entry, .. } => &entry.to_string(),
         RequestKind::Drain { node, reason, .. } | RequestKind::Schedule { node, reason, .. } => {
@@ -156,7 +156,7 @@ fn validate_request(kind: &RequestKind) -> Result<(), HttpRefusal> {
 }
 
 /// Validates the names in a round request, and returns its free text. The turn validates the round's file.
-fn validate_round_request(kind: &RoundRequest) -> Result<&str, HttpRefusal> {
+fn validated_round_request_text(kind: &RoundRequest) -> Result<&str, HttpRefusal> {
     let (round, nodes, text): (_, Vec<_>, &str) = match kind {
         RoundRequest::Start { file, .. } => {
             let nodes = file.listed_nodes().iter().chain(&file.except).chain(&file.order);
@@ -178,10 +178,10 @@ fn validate_round_request(kind: &RoundRequest) -> Result<&str, HttpRefusal> {
 }
 
 pub(crate) async fn get_request_reply(
-    State(shared): State<WebState>,
+    State(web_state): State<WebState>,
     Path(request): Path<String>,
 ) -> Result<Json<RequestStatus>, HttpRefusal> {
     let request = RequestId(request);
-    let reply = shared.store.find_reply(&request).await?;
+    let reply = web_state.store.find_reply(&request).await?;
     Ok(Json(RequestStatus { request, reply }))
 }

@@ -58,9 +58,9 @@ impl<S: Clone + Send + Sync + 'static> Routes<S> {
     }
 
     /// Limits the request size and the response time of the routes that were added so far.
-    pub(crate) fn with_limits(self, body_max: usize, timeout: Duration) -> Self {
+    pub(crate) fn with_limits(self, max_body_bytes: usize, timeout: Duration) -> Self {
         let timeout = TimeoutLayer::with_status_code(StatusCode::GATEWAY_TIMEOUT, timeout);
-        self.map_router(|router| router.layer(DefaultBodyLimit::max(body_max)).layer(timeout))
+        self.map_router(|router| router.layer(DefaultBodyLimit::max(max_body_bytes)).layer(timeout))
     }
 
     /// Changes the router, for example to add a fallback. A route that is added this way is closed to everybody.

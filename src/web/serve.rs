@@ -76,7 +76,8 @@ struct TlsState {
 pub struct TlsRenewer(watch::Sender<Option<TlsState>>);
 
 impl TlsRenewer {
-    /// Does nothing for a listener without TLS; whether it uses TLS is fixed when it is bound.
+    /// Replaces the listener's TLS configuration and known clients. Does nothing for a listener without TLS; whether it
+    /// uses TLS is fixed when it is bound.
     pub fn replace_tls(&self, tls: Arc<rustls::ServerConfig>, clients: CertificateClients) {
         self.0.send_if_modified(|now| match now {
             Some(tls_state) => {
@@ -98,7 +99,8 @@ impl BoundListener {
         TlsRenewer(self.tls_state.clone())
     }
 
-    /// `tls` holds the TLS configuration and the clients that may authenticate by certificate.
+    /// Binds a listener to `address`. `tls` holds the TLS configuration and the clients that may authenticate by
+    /// certificate.
     ///
     /// # Errors
     /// The address is in use or does not belong to this machine.
@@ -168,14 +170,14 @@ pub fn load_tls_config(
 }
 
 /// Serves until `stop` is cancelled, then gives responses in progress a few seconds to finish.
-pub async fn serve_http(listening: BoundListener, router: Router, stop: CancellationToken) {
-    serve_with_limits(ConnectionLimits::default(), listening, router, stop).await;
+pub async fn serve_http(listener: BoundListener, router: Router, stop: CancellationToken) {
+    serve_with_limits(ConnectionLimits::default(), listener, router, stop).await;
 }
 
 /// Like [`serve_http`], with custom limits for the public listener and for tests.
 pub async fn serve_with_limits(
     limits: ConnectionLimits,
-    listening: BoundListener,
+    listener: BoundListener,
     router: Router,
     stop: CancellationToken,
 ) {
@@ -185,14 +187,14 @@ pub async fn serve_with_limits(
     loop {
         let accepted = tokio::select! {
             () = stop.cancelled() => break,
-            accepted = accept_connection(&listening.listener, &slots) => accepted,
+            accepted = accept_connection(&listener.listener, &slots) => accepted,
         };
         let Some((stream, peer, slot)) = accepted else {
             tokio::time::sleep(ACCEPT_PAUSE).await;
             continue;
         };
         let Some(peer_slot) = counts.try_acquire_slot(peer, limits.per_address_max) else { continue };
-        let (tls_state, stop) = (listening.tls_state.borrow().clone(), stop.clone());
+        let (tls_state, stop) = (listener.tls_state.borrow().clone(), stop.clone());
         let router = router.clone().layer(axum::Extension(peer));
         open.spawn(async move {
             let _held = (slot, peer_slot);
@@ -211,7 +213,7 @@ pub async fn serve_with_limits(
             }
         });
     }
-    drop(listening);
+    drop(listener);
     open.close();
     let _ = tokio::time::timeout(STOP_WITHIN, open.wait()).await;
 }
@@ -227,10 +229,10 @@ struct ConnectionSlot {
 }
 
 impl ConnectionCounts {
-    fn try_acquire_slot(&self, peer: PeerAddress, max: usize) -> Option<ConnectionSlot> {
+    fn try_acquire_slot(&self, peer: PeerAddress, max_connections: usize) -> Option<ConnectionSlot> {
         let mut taken = self.0.lock_ignoring_poison();
         let here = taken.entry(peer).or_default();
-        if *here >= max {
+        if *here >= max_connections {
             return None;
         }
         *here += 1;

@@ -17,10 +17,10 @@ use tower::ServiceExt;
 
 use crate::AcceptedTokens;
 
-pub(super) async fn send_request(parts: &WebFixture, request: Request<Body>) -> Response<Body> {
+pub(super) async fn send_request(fixture: &WebFixture, request: Request<Body>) -> Response<Body> {
     let alerts = Router::new().route("/alerts/alertmanager", post(|| async { "stored" }));
     // Use a fresh rate limiter for each request, so that a test's wrong tokens do not lock it out.
-    let app = super::WebContext { rate_limiter: Default::default(), ..parts.app.clone() };
+    let app = super::WebContext { rate_limiter: Default::default(), ..fixture.app.clone() };
     super::cluster_router(app, alerts).oneshot(request).await.expect("a router always answers")
 }
 
@@ -45,7 +45,7 @@ async fn body_json(response: Response<Body>) -> Value {
 
 #[tokio::test]
 async fn unauthenticated_callers_see_nothing() {
-    let parts = web_fixture();
+    let fixture = web_fixture();
     for path in [
         "/api/v1/status",
         "/api/v1/cases",
@@ -58,17 +58,17 @@ async fn unauthenticated_callers_see_nothing() {
         "/metrics",
     ] {
         let none = Request::get(path).body(Body::empty()).expect("a valid request");
-        let response = send_request(&parts, none).await;
+        let response = send_request(&fixture, none).await;
         assert_eq!(response.status(), StatusCode::UNAUTHORIZED, "{path}");
         assert!(response.headers().contains_key(header::WWW_AUTHENTICATE));
         assert!(body_json(response).await["error"].as_str().is_some_and(|e| e.contains("Bearer")), "{path}");
         assert_eq!(
-            send_request(&parts, api_get_request(path, "wrong")).await.status(),
+            send_request(&fixture, api_get_request(path, "wrong")).await.status(),
             StatusCode::UNAUTHORIZED,
             "{path}"
         );
         assert_eq!(
-            send_request(&parts, api_get_request(path, "alerts")).await.status(),
+            send_request(&fixture, api_get_request(path, "alerts")).await.status(),
             StatusCode::FORBIDDEN,
             "{path}"
         );
@@ -77,7 +77,7 @@ async fn unauthenticated_callers_see_nothing() {
 
 #[tokio::test]
 async fn roles_may_do_what_they_are_for() {
-    let parts = web_fixture();
+    let fixture = web_fixture();
     let drain = json!({"ask": "drain", "node": "pve2", "reason": "fan", "yes": false});
     let done = json!({"ask": "done", "case": 7, "note": "new fan", "hands_off": true});
     for (token, body, expected) in [
@@ -88,9 +88,9 @@ async fn roles_may_do_what_they_are_for() {
         ("operate", &drain, StatusCode::ACCEPTED),
         ("operate", &done, StatusCode::ACCEPTED),
     ] {
-        assert_eq!(send_request(&parts, api_post_request(token, body)).await.status(), expected, "{token} {body}");
+        assert_eq!(send_request(&fixture, api_post_request(token, body)).await.status(), expected, "{token} {body}");
     }
-    assert_eq!(parts.store.stored_requests().len(), 3, "what was refused is not stored");
+    assert_eq!(fixture.store.stored_requests().len(), 3, "what was refused is not stored");
     for (token, expected) in
         [("alerts", StatusCode::OK), ("operate", StatusCode::FORBIDDEN), ("wrong", StatusCode::UNAUTHORIZED)]
     {
@@ -98,38 +98,38 @@ async fn roles_may_do_what_they_are_for() {
             .header(header::AUTHORIZATION, format!("Bearer {token}"))
             .body(Body::empty())
             .expect("a valid request");
-        assert_eq!(send_request(&parts, request).await.status(), expected, "{token}");
+        assert_eq!(send_request(&fixture, request).await.status(), expected, "{token}");
     }
 }
 
 #[tokio::test]
 async fn a_request_is_stored_and_wakes_the_loop_once_per_key() {
-    let parts = web_fixture();
+    let fixture = web_fixture();
     let drain = json!({"ask": "drain", "node": "pve2", "reason": "fan", "yes": false});
     let mut ids = Vec::new();
     for _ in 0..2 {
         let mut request = api_post_request("operate", &drain);
         request.headers_mut().insert("idempotency-key", "k1".parse().expect("plain"));
-        let response = send_request(&parts, request).await;
+        let response = send_request(&fixture, request).await;
         assert_eq!(response.status(), StatusCode::ACCEPTED);
         ids.push(body_json(response).await["request"].as_str().expect("an id").to_owned());
     }
     assert_eq!(ids[0], ids[1]);
-    assert_eq!(parts.store.stored_requests().len(), 1);
-    assert_eq!(parts.store.stored_requests()[0].by.as_str(), "operate");
-    let woken = tokio::time::timeout(std::time::Duration::from_secs(5), parts.app.wake.notified()).await;
+    assert_eq!(fixture.store.stored_requests().len(), 1);
+    assert_eq!(fixture.store.stored_requests()[0].by.as_str(), "operate");
+    let woken = tokio::time::timeout(std::time::Duration::from_secs(5), fixture.app.wake.notified()).await;
     assert!(woken.is_ok(), "the loop was not woken");
 
     let answered =
-        body_json(send_request(&parts, api_get_request(&format!("/api/v1/requests/{}", ids[0]), "read")).await).await;
+        body_json(send_request(&fixture, api_get_request(&format!("/api/v1/requests/{}", ids[0]), "read")).await).await;
     assert_eq!(answered, json!({"request": ids[0], "reply": {"reply": "accepted", "case": 7}}));
-    let unknown = body_json(send_request(&parts, api_get_request("/api/v1/requests/other", "read")).await).await;
+    let unknown = body_json(send_request(&fixture, api_get_request("/api/v1/requests/other", "read")).await).await;
     assert_eq!(unknown["reply"], Value::Null);
 }
 
 #[tokio::test]
 async fn errors_are_reported_as_json() {
-    let parts = web_fixture();
+    let fixture = web_fixture();
     let big = json!({"ask": "note", "case": 7, "text": "x".repeat(70 << 10)});
     let long = json!({"ask": "note", "case": 7, "text": "x".repeat(5000)});
     let odd = json!({"ask": "drain", "node": "a/b", "reason": "", "yes": false});
@@ -146,83 +146,83 @@ async fn errors_are_reported_as_json() {
         (api_get_request("/api/v1/nodes/gone/verdict", "read"), StatusCode::SERVICE_UNAVAILABLE, "not reachable"),
     ] {
         let path = request.uri().to_string();
-        let response = send_request(&parts, request).await;
+        let response = send_request(&fixture, request).await;
         assert_eq!(response.status(), expected, "{path}");
         let error = body_json(response).await["error"].as_str().map(str::to_owned).unwrap_or_default();
         assert!(error.contains(words), "{path}: {error}");
     }
-    assert!(parts.store.stored_requests().is_empty());
+    assert!(fixture.store.stored_requests().is_empty());
 }
 
 #[tokio::test]
 async fn reading_shows_the_last_turn_and_the_archive() {
-    let parts = web_fixture();
-    let status = body_json(send_request(&parts, api_get_request("/api/v1/status", "read")).await).await;
+    let fixture = web_fixture();
+    let status = body_json(send_request(&fixture, api_get_request("/api/v1/status", "read")).await).await;
     assert_eq!((&status["ready"], &status["cases"][0]["node"]), (&json!(true), &json!("pve2")));
-    let case = body_json(send_request(&parts, api_get_request("/api/v1/cases/7", "technician")).await).await;
+    let case = body_json(send_request(&fixture, api_get_request("/api/v1/cases/7", "technician")).await).await;
     assert_eq!(case["case"]["id"], 7);
     assert!(case["story"][0]["text"].as_str().is_some_and(|t| t.contains("alice")), "{case}");
-    let owed = body_json(send_request(&parts, api_get_request("/api/v1/owed", "read")).await).await;
+    let owed = body_json(send_request(&fixture, api_get_request("/api/v1/owed", "read")).await).await;
     assert_eq!(owed[0]["shell"][0], "ha-manager crm-command node-maintenance disable pve2");
-    let judged = body_json(send_request(&parts, api_get_request("/api/v1/nodes/pve1/verdict", "read")).await).await;
+    let judged = body_json(send_request(&fixture, api_get_request("/api/v1/nodes/pve1/verdict", "read")).await).await;
     assert_eq!(judged["verdict"]["node"], "pve1");
-    let recorded = body_json(send_request(&parts, api_get_request("/api/v1/observed", "read")).await).await;
+    let recorded = body_json(send_request(&fixture, api_get_request("/api/v1/observed", "read")).await).await;
     assert!(recorded["rules"]["limits"].is_object() && recorded["state"]["cases"].is_array());
     let turns = prometheus::IntCounter::new("pitlane_turns_total", "Turns").expect("a valid name");
-    parts.app.registry.register(Box::new(turns)).expect("registered once");
-    let metrics = body_text(send_request(&parts, api_get_request("/metrics", "read")).await).await;
+    fixture.app.registry.register(Box::new(turns)).expect("registered once");
+    let metrics = body_text(send_request(&fixture, api_get_request("/metrics", "read")).await).await;
     assert!(metrics.contains("pitlane_turns_total"), "{metrics}");
 }
 
 #[tokio::test]
 async fn safe_to_power_off_expires_after_15_seconds() {
-    let parts = web_fixture();
+    let fixture = web_fixture();
     let safe = async || {
-        body_json(send_request(&parts, api_get_request("/api/v1/cases/7", "read")).await).await["safe_to_power_off"]
+        body_json(send_request(&fixture, api_get_request("/api/v1/cases/7", "read")).await).await["safe_to_power_off"]
             .clone()
     };
     assert_eq!(safe().await, json!({"Ok": NOON}));
-    parts.clock.set_time(after_noon(15));
+    fixture.clock.set_time(after_noon(15));
     assert_eq!(safe().await, json!({"Ok": NOON}));
-    parts.clock.set_time(after_noon(16));
+    fixture.clock.set_time(after_noon(16));
     assert_eq!(safe().await, json!({"Err": "the last judgement is 16s old"}));
-    let page = body_text(send_request(&parts, console_get_request("/cases/7", "technician")).await).await;
+    let page = body_text(send_request(&fixture, console_get_request("/cases/7", "technician")).await).await;
     assert!(page.contains("Do not power it off") && !page.contains("Safe to power off"), "{page}");
 }
 
 #[tokio::test]
 async fn readiness_needs_a_recent_turn_and_liveness_does_not() {
-    let parts = web_fixture();
+    let fixture = web_fixture();
     let ask = |path: &str| Request::get(path).body(Body::empty()).expect("a valid request");
-    assert_eq!(send_request(&parts, ask("/readyz")).await.status(), StatusCode::OK);
-    parts.clock.set_time(after_noon(31));
-    assert_eq!(send_request(&parts, ask("/readyz")).await.status(), StatusCode::SERVICE_UNAVAILABLE);
-    assert_eq!(send_request(&parts, ask("/livez")).await.status(), StatusCode::OK);
+    assert_eq!(send_request(&fixture, ask("/readyz")).await.status(), StatusCode::OK);
+    fixture.clock.set_time(after_noon(31));
+    assert_eq!(send_request(&fixture, ask("/readyz")).await.status(), StatusCode::SERVICE_UNAVAILABLE);
+    assert_eq!(send_request(&fixture, ask("/livez")).await.status(), StatusCode::OK);
 }
 
 #[tokio::test]
 async fn a_service_that_cannot_see_the_cluster_reports_it_and_is_not_ready() {
-    let parts = web_fixture();
-    parts.make_cluster_unreachable("no member answers");
+    let fixture = web_fixture();
+    fixture.make_cluster_unreachable("no member answers");
     let ask = |path: &str| Request::get(path).body(Body::empty()).expect("a valid request");
-    let response = send_request(&parts, ask("/readyz")).await;
+    let response = send_request(&fixture, ask("/readyz")).await;
     assert_eq!(response.status(), StatusCode::SERVICE_UNAVAILABLE);
     let said = body_text(response).await;
     assert!(said.contains("cannot be seen (unreachable)") && !said.contains("no member"), "{said}");
-    assert_eq!(send_request(&parts, ask("/livez")).await.status(), StatusCode::OK);
-    let status = body_json(send_request(&parts, api_get_request("/api/v1/status", "read")).await).await;
+    assert_eq!(send_request(&fixture, ask("/livez")).await.status(), StatusCode::OK);
+    let status = body_json(send_request(&fixture, api_get_request("/api/v1/status", "read")).await).await;
     assert_eq!((&status["ready"], &status["turns"]), (&json!(false), &json!(true)), "{status}");
     assert!(status["blind"].as_str().is_some_and(|why| why.contains("no member answers")), "{status}");
-    let page = body_text(send_request(&parts, console_get_request("/", "read")).await).await;
+    let page = body_text(send_request(&fixture, console_get_request("/", "read")).await).await;
     assert!(page.contains("pitlane cannot see the cluster") && page.contains("no member answers"), "{page}");
 }
 
 #[tokio::test]
 async fn ages_are_counted_by_the_services_clock() {
-    let parts = web_fixture();
-    parts.clock.set_time(after_noon(7));
-    let case = body_json(send_request(&parts, api_get_request("/api/v1/cases/7", "read")).await).await;
-    let status = body_json(send_request(&parts, api_get_request("/api/v1/status", "read")).await).await;
+    let fixture = web_fixture();
+    fixture.clock.set_time(after_noon(7));
+    let case = body_json(send_request(&fixture, api_get_request("/api/v1/cases/7", "read")).await).await;
+    let status = body_json(send_request(&fixture, api_get_request("/api/v1/status", "read")).await).await;
     for now in [&case["now"], &status["now"]] {
         assert_eq!(now, &json!("2026-01-01T12:00:07Z"));
     }
@@ -231,34 +231,34 @@ async fn ages_are_counted_by_the_services_clock() {
 
 #[tokio::test]
 async fn deliveries_that_nobody_could_read_are_counted_and_shown() {
-    let parts = web_fixture();
-    let status = body_json(send_request(&parts, api_get_request("/api/v1/status", "read")).await).await;
+    let fixture = web_fixture();
+    let status = body_json(send_request(&fixture, api_get_request("/api/v1/status", "read")).await).await;
     assert_eq!(status["unreadable"], 1);
-    let all = body_json(send_request(&parts, api_get_request("/api/v1/alerts/unreadable", "read")).await).await;
+    let all = body_json(send_request(&fixture, api_get_request("/api/v1/alerts/unreadable", "read")).await).await;
     assert_eq!((&all["count"], &all["newest"][0]["beginning"]), (&json!(1), &json!("hello")));
-    let page = body_text(send_request(&parts, console_get_request("/", "read")).await).await;
+    let page = body_text(send_request(&fixture, console_get_request("/", "read")).await).await;
     assert!(page.contains("could not be read: 1."), "{page}");
 }
 
 #[tokio::test]
 async fn a_refused_configuration_appears_in_the_reply_the_status_and_the_console() {
-    let parts = web_fixture();
+    let fixture = web_fixture();
     let reload = |token: &str| {
         let request = Request::post("/api/v1/reload").header(header::AUTHORIZATION, format!("Bearer {token}"));
         request.body(Body::from("{}")).expect("a valid request")
     };
-    assert_eq!(send_request(&parts, reload("technician")).await.status(), StatusCode::FORBIDDEN);
-    let told = body_json(send_request(&parts, reload("operate")).await).await;
+    assert_eq!(send_request(&fixture, reload("technician")).await.status(), StatusCode::FORBIDDEN);
+    let told = body_json(send_request(&fixture, reload("operate")).await).await;
     assert_eq!(told["refused"]["mistakes"][0], "pitlane.yaml:1:1: mdoe");
-    let status = body_json(send_request(&parts, api_get_request("/api/v1/status", "read")).await).await;
+    let status = body_json(send_request(&fixture, api_get_request("/api/v1/status", "read")).await).await;
     assert_eq!(status["config"], told);
-    let page = body_text(send_request(&parts, console_get_request("/", "read")).await).await;
+    let page = body_text(send_request(&fixture, console_get_request("/", "read")).await).await;
     assert!(page.contains("The configuration on disk is wrong"), "{page}");
 }
 
 #[tokio::test]
 async fn a_caller_limited_to_one_cluster_sees_no_configuration_mistakes() {
-    let mut parts = web_fixture();
+    let mut fixture = web_fixture();
     let token = |name: &str, clusters| KnownToken {
         name: name.into(),
         role: Role::Operate,
@@ -266,61 +266,61 @@ async fn a_caller_limited_to_one_cluster_sees_no_configuration_mistakes() {
         clusters,
     };
     let known = vec![token("all", None), token("paris", Some(["paris".into()].into()))];
-    parts.app.access = Arc::new(AcceptedTokens::new(known, false));
-    parts.app.cluster = Some("paris".into());
+    fixture.app.access = Arc::new(AcceptedTokens::new(known, false));
+    fixture.app.cluster = Some("paris".into());
     let reload = |token: &str| {
         let request = Request::post("/api/v1/reload").header(header::AUTHORIZATION, format!("Bearer {token}"));
         request.body(Body::empty()).expect("a valid request")
     };
     let mistakes = async |token: &str| {
-        body_json(send_request(&parts, api_get_request("/api/v1/status", token)).await).await["config"]["refused"]["mistakes"]
+        body_json(send_request(&fixture, api_get_request("/api/v1/status", token)).await).await["config"]["refused"]["mistakes"]
             .to_string()
     };
     assert!(mistakes("all").await.contains("pitlane.yaml"));
     assert!(mistakes("paris").await.contains("people who may see every cluster"));
-    assert_eq!(send_request(&parts, reload("paris")).await.status(), StatusCode::FORBIDDEN);
-    assert_eq!(send_request(&parts, reload("all")).await.status(), StatusCode::OK);
+    assert_eq!(send_request(&fixture, reload("paris")).await.status(), StatusCode::FORBIDDEN);
+    assert_eq!(send_request(&fixture, reload("all")).await.status(), StatusCode::OK);
 }
 
 #[tokio::test]
 async fn the_approver_sees_every_move_of_exactly_that_plan() {
-    let mut parts = web_fixture();
-    parts.wait_for_approval();
-    let page = body_text(send_request(&parts, console_get_request("/cases/7", "operate")).await).await;
+    let mut fixture = web_fixture();
+    fixture.make_case_await_approval();
+    let page = body_text(send_request(&fixture, console_get_request("/cases/7", "operate")).await).await;
     let forecast = "about 14 min; from the default of 1.0 GiB/s a stream, nothing measured yet";
     for words in
         ["web1", "pve3", "keeps running", "is shut down", "a passed-through device", forecast, "Approve and begin now"]
     {
         assert!(page.contains(words), "{words} is not in\n{page}");
     }
-    parts.clear_plans();
-    let page = body_text(send_request(&parts, console_get_request("/cases/7", "operate")).await).await;
+    fixture.clear_plans();
+    let page = body_text(send_request(&fixture, console_get_request("/cases/7", "operate")).await).await;
     assert!(page.contains("made anew") && !page.contains("web1"), "another plan must not stand there: {page}");
 }
 
 #[tokio::test]
 async fn the_planned_drain_time_is_shown_with_the_actual_one() {
-    let parts = web_fixture();
+    let fixture = web_fixture();
     let words = "took 15 min, planned 14 min";
     for path in ["/cases", "/cases/7"] {
-        let page = body_text(send_request(&parts, console_get_request(path, "read")).await).await;
+        let page = body_text(send_request(&fixture, console_get_request(path, "read")).await).await;
         assert!(page.contains(words), "{words} is not in {path}\n{page}");
     }
-    let case = body_json(send_request(&parts, api_get_request("/api/v1/cases/7", "read")).await).await;
+    let case = body_json(send_request(&fixture, api_get_request("/api/v1/cases/7", "read")).await).await;
     assert_eq!(case["case"]["took"]["planned"]["secs"], 840, "{case}");
-    let status = body_json(send_request(&parts, api_get_request("/api/v1/cases", "read")).await).await;
+    let status = body_json(send_request(&fixture, api_get_request("/api/v1/cases", "read")).await).await;
     assert_eq!(status[0]["took"], case["case"]["took"], "{status}");
 }
 
 #[tokio::test]
 async fn a_short_hash_and_an_unknown_node_are_refused_with_a_reason() {
-    let parts = web_fixture();
+    let fixture = web_fixture();
     let approve = json!({"ask": "approve", "case": 7, "hash": "01234567"});
-    let response = send_request(&parts, api_post_request("operate", &approve)).await;
+    let response = send_request(&fixture, api_post_request("operate", &approve)).await;
     assert_eq!(response.status(), StatusCode::BAD_REQUEST);
     let said = body_json(response).await["error"].as_str().map(str::to_owned).unwrap_or_default();
     assert!(said.contains("first 12 characters"), "{said}");
-    let response = send_request(&parts, api_get_request("/api/v1/nodes/stranger/verdict", "read")).await;
+    let response = send_request(&fixture, api_get_request("/api/v1/nodes/stranger/verdict", "read")).await;
     assert_eq!(response.status(), StatusCode::BAD_REQUEST);
     let said = body_json(response).await["error"].as_str().map(str::to_owned).unwrap_or_default();
     assert!(said.contains("stranger is not a member of this cluster"), "{said}");
@@ -328,9 +328,9 @@ async fn a_short_hash_and_an_unknown_node_are_refused_with_a_reason() {
 
 #[tokio::test]
 async fn every_response_has_security_headers() {
-    let parts = web_fixture();
+    let fixture = web_fixture();
     for path in ["/livez", "/login", "/nowhere", "/api/v1/status"] {
-        let response = send_request(&parts, Request::get(path).body(Body::empty()).expect("a valid request")).await;
+        let response = send_request(&fixture, Request::get(path).body(Body::empty()).expect("a valid request")).await;
         let value = |name: &str| response.headers().get(name).and_then(|v| v.to_str().ok()).unwrap_or_default();
         assert!(value("content-security-policy").starts_with("default-src 'none'"), "{path}");
         assert_eq!((value("x-frame-options"), value("cache-control")), ("DENY", "no-store"), "{path}");
@@ -342,19 +342,19 @@ fn console_get_request(path: &str, token: &str) -> Request<Body> {
     request.body(Body::empty()).expect("a valid request")
 }
 
-fn console_form_request(path: &str, token: &str, site: &str, body: &str) -> Request<Body> {
+fn console_form_request(path: &str, token: &str, sec_fetch_site: &str, body: &str) -> Request<Body> {
     Request::post(path)
         .header(header::COOKIE, format!("pitlane={token}"))
         .header(header::CONTENT_TYPE, "application/x-www-form-urlencoded")
-        .header("sec-fetch-site", site)
+        .header("sec-fetch-site", sec_fetch_site)
         .body(Body::from(body.to_owned()))
         .expect("a valid request")
 }
 
 #[tokio::test]
 async fn the_console_lets_in_whoever_has_a_token() {
-    let parts = web_fixture();
-    let response = send_request(&parts, console_form_request("/login", "", "same-origin", "token=technician")).await;
+    let fixture = web_fixture();
+    let response = send_request(&fixture, console_form_request("/login", "", "same-origin", "token=technician")).await;
     assert_eq!(response.status(), StatusCode::SEE_OTHER);
     let cookie = response.headers()[header::SET_COOKIE].to_str().expect("plain").to_owned();
     for part in ["pitlane=technician;", "HttpOnly", "SameSite=Strict"] {
@@ -362,47 +362,48 @@ async fn the_console_lets_in_whoever_has_a_token() {
     }
     for token in ["wrong", "alerts"] {
         let response =
-            send_request(&parts, console_form_request("/login", "", "same-origin", &format!("token={token}"))).await;
+            send_request(&fixture, console_form_request("/login", "", "same-origin", &format!("token={token}"))).await;
         assert_eq!(response.status(), StatusCode::UNAUTHORIZED, "{token}");
         assert!(!response.headers().contains_key(header::SET_COOKIE));
     }
     let stranger = Request::get("/cases").body(Body::empty()).expect("a valid request");
-    assert_eq!(send_request(&parts, stranger).await.headers()[header::LOCATION], "/login");
-    let page = body_text(send_request(&parts, console_get_request("/cases", "read")).await).await;
+    assert_eq!(send_request(&fixture, stranger).await.headers()[header::LOCATION], "/login");
+    let page = body_text(send_request(&fixture, console_get_request("/cases", "read")).await).await;
     assert!(page.contains("pve2") && page.contains("With the technician"), "{page}");
 }
 
 #[tokio::test]
 async fn console_forms_need_the_right_role_and_the_same_site() {
-    let parts = web_fixture();
-    let page = body_text(send_request(&parts, console_get_request("/cases/7", "technician")).await).await;
+    let fixture = web_fixture();
+    let page = body_text(send_request(&fixture, console_get_request("/cases/7", "technician")).await).await;
     assert!(page.contains("/cases/7/done") && !page.contains("/cases/7/abort"), "{page}");
     assert!(page.contains("Safe to power off") && page.contains("checked at"), "{page}");
     assert!(page.contains("pve2: maintenance") && page.contains("Clean FAN3"), "{page}");
     assert!(page.contains("pve2: fan") && page.contains("asked for by alice"), "the technician reads why: {page}");
     assert!(page.contains("says “done”") && !page.contains("CASE"), "{page}");
-    let page = body_text(send_request(&parts, console_get_request("/cases/7", "read")).await).await;
+    let page = body_text(send_request(&fixture, console_get_request("/cases/7", "read")).await).await;
     assert!(!page.contains("/cases/7/done"), "{page}");
 
     let body = "key=k&text=new+fan&hands_off=yes";
-    let stolen = send_request(&parts, console_form_request("/cases/7/done", "technician", "cross-site", body)).await;
+    let stolen = send_request(&fixture, console_form_request("/cases/7/done", "technician", "cross-site", body)).await;
     assert_eq!(stolen.status(), StatusCode::FORBIDDEN);
     let refused =
-        send_request(&parts, console_form_request("/cases/7/abort", "technician", "same-origin", "text=no")).await;
+        send_request(&fixture, console_form_request("/cases/7/abort", "technician", "same-origin", "text=no")).await;
     assert_eq!(refused.status(), StatusCode::FORBIDDEN);
-    assert!(parts.store.stored_requests().is_empty());
+    assert!(fixture.store.stored_requests().is_empty());
     for _ in 0..2 {
-        let done = send_request(&parts, console_form_request("/cases/7/done", "technician", "same-origin", body)).await;
+        let done =
+            send_request(&fixture, console_form_request("/cases/7/done", "technician", "same-origin", body)).await;
         assert_eq!(done.status(), StatusCode::SEE_OTHER);
     }
-    assert_eq!(parts.store.stored_requests().len(), 1, "a form sent twice asks once");
-    let page = body_text(send_request(&parts, console_get_request("/verdict?node=pve1", "operate")).await).await;
+    assert_eq!(fixture.store.stored_requests().len(), 1, "a form sent twice asks once");
+    let page = body_text(send_request(&fixture, console_get_request("/verdict?node=pve1", "operate")).await).await;
     assert!(page.contains("May pve1 leave now?") && page.contains("/drain"), "{page}");
 }
 
 #[tokio::test]
 async fn a_certificate_that_may_deliver_alerts_does_nothing_else() {
-    let parts = web_fixture();
+    let fixture = web_fixture();
     let with = |request: Request<Body>| {
         let (mut head, body) = request.into_parts();
         let name = "am1.example.org".to_owned();
@@ -411,8 +412,8 @@ async fn a_certificate_that_may_deliver_alerts_does_nothing_else() {
         Request::from_parts(head, body)
     };
     let deliver = || Request::post("/alerts/alertmanager").body(Body::empty()).expect("a valid request");
-    assert_eq!(send_request(&parts, deliver()).await.status(), StatusCode::UNAUTHORIZED);
-    assert_eq!(send_request(&parts, with(deliver())).await.status(), StatusCode::OK);
+    assert_eq!(send_request(&fixture, deliver()).await.status(), StatusCode::UNAUTHORIZED);
+    assert_eq!(send_request(&fixture, with(deliver())).await.status(), StatusCode::OK);
     let status = Request::get("/api/v1/status").body(Body::empty()).expect("a valid request");
-    assert_eq!(send_request(&parts, with(status)).await.status(), StatusCode::FORBIDDEN);
+    assert_eq!(send_request(&fixture, with(status)).await.status(), StatusCode::FORBIDDEN);
 }

@@ -20,8 +20,13 @@ enum TestCredentials {
     Certificate(Role),
 }
 
-fn build_request(method: &str, template: &str, entry: RouteAccess, credentials: TestCredentials) -> Request<Body> {
-    let path = template
+fn build_request(
+    method: &str,
+    path_template: &str,
+    access: RouteAccess,
+    credentials: TestCredentials,
+) -> Request<Body> {
+    let path = path_template
         .replace("{node}", "pve1")
         .replace("{case}", "7")
         .replace("{customer}", "acme")
@@ -35,7 +40,7 @@ fn build_request(method: &str, template: &str, entry: RouteAccess, credentials: 
         TestCredentials::Anonymous | TestCredentials::Certificate(_) => None,
     };
     if let Some(token) = token {
-        request = match entry {
+        request = match access {
             RouteAccess::Page(_) => request.header(header::COOKIE, format!("pitlane={token}")),
             _ => request.header(header::AUTHORIZATION, format!("Bearer {token}")),
         };
@@ -51,13 +56,13 @@ fn build_request(method: &str, template: &str, entry: RouteAccess, credentials: 
 
 /// Returns the status with which the request was denied, or `None` if it was let through.
 async fn denial_status(
-    parts: &WebFixture,
+    fixture: &WebFixture,
     method: &str,
     path: &str,
-    entry: RouteAccess,
+    access: RouteAccess,
     credentials: TestCredentials,
 ) -> Option<StatusCode> {
-    let response = send_request(parts, build_request(method, path, entry, credentials)).await;
+    let response = send_request(fixture, build_request(method, path, access, credentials)).await;
     let to_login = response.headers().get(header::LOCATION).is_some_and(|to| to == "/login");
     match response.status() {
         StatusCode::SEE_OTHER if to_login && path != "/logout" => Some(StatusCode::SEE_OTHER),
@@ -73,7 +78,7 @@ async fn each_route_admits_exactly_the_roles_in_the_access_table() {
     let table = crate::cluster_routes().table;
     for &AccessEntry { method, path, access: entry } in &table {
         // Requests are rate-limited by user and by client address, so each route gets a fresh fixture.
-        let parts = web_fixture();
+        let fixture = web_fixture();
         let all = [TestCredentials::Anonymous, TestCredentials::WrongToken].into_iter();
         let all = all.chain(Role::ALL.map(TestCredentials::Token)).chain(Role::ALL.map(TestCredentials::Certificate));
         for credentials in all {
@@ -98,7 +103,7 @@ async fn each_route_admits_exactly_the_roles_in_the_access_table() {
                 }
                 _ => expected,
             };
-            let found = denial_status(&parts, method, path, entry, credentials).await;
+            let found = denial_status(&fixture, method, path, entry, credentials).await;
             assert_eq!(found, expected, "{method} {path} by {credentials:?}");
             asked += 1;
         }
@@ -106,7 +111,7 @@ async fn each_route_admits_exactly_the_roles_in_the_access_table() {
     assert_eq!(asked, table.len() * 12);
 }
 
-/// Adapters build these routes, and one that is missing from the access table is closed to everybody.
+/// Adapters build the webhook routes. A route that is missing from the access table is closed to everybody.
 #[test]
 fn every_webhook_route_is_in_the_access_table() {
     let sources = [include_str!("../adapters/alertmanager/route.rs"), include_str!("../adapters/tickets/hook.rs")];
@@ -123,10 +128,10 @@ fn every_webhook_route_is_in_the_access_table() {
 async fn a_route_missing_from_the_access_table_is_closed_to_everybody() {
     use axum::routing::post;
     use tower::ServiceExt;
-    let parts = web_fixture();
+    let fixture = web_fixture();
     let strange = axum::Router::new().route("/debug/everything", post(|| async { "all of it" }));
     for credentials in Role::ALL.map(TestCredentials::Token) {
-        let router = super::cluster_router(parts.app.clone(), strange.clone());
+        let router = super::cluster_router(fixture.app.clone(), strange.clone());
         let request = build_request("POST", "/debug/everything", RouteAccess::Open, credentials);
         let response = router.oneshot(request).await.expect("a router always answers");
         assert_eq!(response.status(), StatusCode::FORBIDDEN, "{credentials:?}");
@@ -157,16 +162,16 @@ async fn each_request_kind_requires_its_right() {
     for body in &bodies {
         let what: RequestKind = serde_json::from_value(body.clone()).expect("a request");
         for role in Role::ALL {
-            let parts = web_fixture();
+            let fixture = web_fixture();
             let word = body["ask"].as_str().expect("a word");
             let expected = if allowed(role, word) { StatusCode::ACCEPTED } else { StatusCode::FORBIDDEN };
             assert_eq!(
-                send_request(&parts, api_post_request(role.name(), body)).await.status(),
+                send_request(&fixture, api_post_request(role.name(), body)).await.status(),
                 expected,
                 "{role:?} {word}"
             );
             assert_eq!(role.has_right(AccessRight::required_for(&what)), allowed(role, word), "{role:?} {word}");
-            assert_eq!(parts.store.stored_requests().len(), usize::from(allowed(role, word)));
+            assert_eq!(fixture.store.stored_requests().len(), usize::from(allowed(role, word)));
         }
     }
 }
@@ -174,7 +179,7 @@ async fn each_request_kind_requires_its_right() {
 /// A browser presents its client certificate no matter which site the submitted form came from.
 #[tokio::test]
 async fn a_cross_site_page_cannot_use_a_client_certificate() {
-    let parts = web_fixture();
+    let fixture = web_fixture();
     let body = json!({"ask": "pause", "reason": "evil"}).to_string();
     for (name, value, expected) in [
         ("sec-fetch-site", "cross-site", StatusCode::FORBIDDEN),
@@ -187,19 +192,19 @@ async fn a_cross_site_page_cannot_use_a_client_certificate() {
         let request = Request::post("/api/v1/requests").header(name, value).header("host", "pitlane.example");
         let mut request = request.body(Body::from(body.clone())).expect("a valid request");
         request.extensions_mut().insert(KnownClient { name: "alice".to_owned(), role: Role::Operate });
-        assert_eq!(send_request(&parts, request).await.status(), expected, "{name}: {value}");
+        assert_eq!(send_request(&fixture, request).await.status(), expected, "{name}: {value}");
     }
-    assert!(parts.store.stored_requests().iter().all(|request| request.by.as_str() == "alice"));
+    assert!(fixture.store.stored_requests().iter().all(|request| request.by.as_str() == "alice"));
 }
 
 #[tokio::test]
 async fn a_rate_limited_client_gets_retry_after() {
-    let parts = web_fixture();
+    let fixture = web_fixture();
     let mut last = None;
     for _ in 0..30 {
         use tower::ServiceExt;
         // Build a new router each time, as a reload does. That must not reset the rate limit.
-        let router = super::cluster_router(parts.app.clone(), axum::Router::new());
+        let router = super::cluster_router(fixture.app.clone(), axum::Router::new());
         let guess = Request::get("/api/v1/status").header(header::AUTHORIZATION, "Bearer guess");
         let guess = guess.body(Body::empty()).expect("a valid request");
         last = Some(router.oneshot(guess).await.expect("a router always answers"));
@@ -210,8 +215,8 @@ async fn a_rate_limited_client_gets_retry_after() {
     assert!(last.headers().contains_key("content-security-policy"), "hardened as every answer");
 }
 
-/// The templates escape all text. Only these files bypass that: two for built-in drawings, and the two layouts for an
-/// already rendered page.
+/// The templates escape all text. Only four files bypass the escaping: two for built-in drawings, and the two layouts
+/// for an already rendered page.
 #[test]
 fn no_page_bypasses_html_escaping() {
     let root = std::path::Path::new(env!("CARGO_MANIFEST_DIR"));
@@ -233,10 +238,10 @@ fn no_page_bypasses_html_escaping() {
 /// A reload builds a new router without cancelling live queries, so those still count towards the limit.
 #[tokio::test]
 async fn a_reload_does_not_reset_the_live_query_limit() {
-    let parts = web_fixture();
-    let rate_limiter = parts.app.rate_limiter.clone();
+    let fixture = web_fixture();
+    let rate_limiter = fixture.app.rate_limiter.clone();
     let verdict = || {
-        let reloaded = crate::cluster_router(parts.app.clone(), axum::Router::new());
+        let reloaded = crate::cluster_router(fixture.app.clone(), axum::Router::new());
         let request = Request::get("/api/v1/nodes/pve1/verdict").header(header::AUTHORIZATION, "Bearer read");
         reloaded.oneshot(request.body(Body::empty()).expect("a valid request"))
     };
@@ -251,10 +256,10 @@ async fn a_reload_does_not_reset_the_live_query_limit() {
 
 #[tokio::test]
 async fn reports_are_listed_for_a_period_and_an_invalid_period_is_explained() {
-    let parts = web_fixture();
+    let fixture = web_fixture();
     let ask = |path: &str| {
         let request = Request::get(path).header(header::AUTHORIZATION, "Bearer read");
-        send_request(&parts, request.body(Body::empty()).expect("a valid request"))
+        send_request(&fixture, request.body(Body::empty()).expect("a valid request"))
     };
     let body = body_text(ask("/api/v1/reports?since=30d").await).await;
     assert!(body.contains("\"case\":7") && body.contains("\"kept\":0"), "{body}");

@@ -12,42 +12,42 @@ use super::tests::fakes::{WebFixture, web_fixture};
 use super::tests::{body_text, send_request};
 
 fn fixture_with_job_code() -> (WebFixture, String) {
-    let mut parts = web_fixture();
+    let mut fixture = web_fixture();
     let mut jobs = JobSheetSettings::new("secret", Some("https://pitlane.example.org".to_owned()));
     let machine = MachineDetails { place: "hall B, rack 14".into(), serial: Some("5N81-4D0W".into()) };
     jobs.machines = [("pve2".into(), machine)].into();
     jobs.phone = Some("+44 1632 960123".to_owned());
     let code = jobs.access_code(CaseId(7));
-    parts.app.jobs = Arc::new(jobs);
-    (parts, code)
+    fixture.app.jobs = Arc::new(jobs);
+    (fixture, code)
 }
 
 fn get_request(path: &str) -> Request<Body> {
     Request::get(path).body(Body::empty()).expect("a valid request")
 }
 
-fn form_request(path: &str, site: &str, body: &str) -> Request<Body> {
+fn form_request(path: &str, sec_fetch_site: &str, body: &str) -> Request<Body> {
     Request::post(path)
         .header(header::CONTENT_TYPE, "application/x-www-form-urlencoded")
-        .header("sec-fetch-site", site)
+        .header("sec-fetch-site", sec_fetch_site)
         .body(Body::from(body.to_owned()))
         .expect("a valid request")
 }
 
 #[tokio::test]
 async fn the_link_opens_one_job_and_an_invalid_link_looks_like_a_finished_job() {
-    let (parts, code) = fixture_with_job_code();
-    let sheet = body_text(send_request(&parts, get_request(&format!("/job/{code}"))).await).await;
+    let (fixture, code) = fixture_with_job_code();
+    let sheet = body_text(send_request(&fixture, get_request(&format!("/job/{code}"))).await).await;
     for words in
         ["SAFE TO POWER OFF", "hall B, rack 14", "5N81-", "tel:+441632960123", "Clean FAN3", "CHECK AGAIN FIRST"]
     {
         assert!(sheet.contains(words), "{words} is not in\n{sheet}");
     }
     assert!(!sheet.contains("4D0W"), "the end of the serial has to be read on the machine: {sheet}");
-    let none = parts.app.jobs.access_code(CaseId(9));
+    let none = fixture.app.jobs.access_code(CaseId(9));
     let mut answers = Vec::new();
     for wrong in [none.as_str(), "7-0000", "nonsense"] {
-        let answer = send_request(&parts, get_request(&format!("/job/{wrong}"))).await;
+        let answer = send_request(&fixture, get_request(&format!("/job/{wrong}"))).await;
         assert_eq!(answer.status(), StatusCode::NOT_FOUND, "{wrong}");
         answers.push(body_text(answer).await);
     }
@@ -56,9 +56,9 @@ async fn the_link_opens_one_job_and_an_invalid_link_looks_like_a_finished_job() 
 
 #[tokio::test]
 async fn the_technicians_forms_become_requests_for_that_case() {
-    let (parts, code) = fixture_with_job_code();
+    let (fixture, code) = fixture_with_job_code();
     let submit = async |what: &str, body: &str| {
-        let answer = send_request(&parts, form_request(&format!("/job/{code}/{what}"), "same-origin", body)).await;
+        let answer = send_request(&fixture, form_request(&format!("/job/{code}/{what}"), "same-origin", body)).await;
         assert_eq!(answer.status(), StatusCode::SEE_OTHER, "{what}");
         answer.headers()[header::LOCATION].to_str().expect("plain").to_owned()
     };
@@ -69,10 +69,10 @@ async fn the_technicians_forms_become_requests_for_that_case() {
     }
     // Two steps are not ticked, so the page asks for confirmation and stores no request yet.
     let unsure = form_request(&format!("/job/{code}/done"), "same-origin", "key=c&step0=on&text=new+%22fan%22");
-    let unsure = body_text(send_request(&parts, unsure).await).await;
+    let unsure = body_text(send_request(&fixture, unsure).await).await;
     assert!(unsure.contains("Is the work done?") && unsure.contains("new &quot;fan&quot;"), "{unsure}");
     submit("done", "key=c&sure=yes&text=new+fan").await;
-    let asked: Vec<RequestKind> = parts.store.stored_requests().into_iter().map(|request| request.ask).collect();
+    let asked: Vec<RequestKind> = fixture.store.stored_requests().into_iter().map(|request| request.ask).collect();
     let note = |text: &str, call| RequestKind::Note { case: CaseId(7), text: text.to_owned(), call };
     assert_eq!(
         asked[..3],
@@ -91,10 +91,10 @@ async fn the_technicians_forms_become_requests_for_that_case() {
 
 #[tokio::test]
 async fn a_cross_site_form_cannot_act_as_the_technician() {
-    let (parts, code) = fixture_with_job_code();
-    let stolen = send_request(&parts, form_request(&format!("/job/{code}/done"), "cross-site", "text=x")).await;
+    let (fixture, code) = fixture_with_job_code();
+    let stolen = send_request(&fixture, form_request(&format!("/job/{code}/done"), "cross-site", "text=x")).await;
     assert_eq!(stolen.status(), StatusCode::FORBIDDEN);
-    let unknown = send_request(&parts, form_request(&format!("/job/{code}/abort"), "same-origin", "text=x")).await;
+    let unknown = send_request(&fixture, form_request(&format!("/job/{code}/abort"), "same-origin", "text=x")).await;
     assert_eq!(unknown.status(), StatusCode::NOT_FOUND);
-    assert!(parts.store.stored_requests().is_empty());
+    assert!(fixture.store.stored_requests().is_empty());
 }

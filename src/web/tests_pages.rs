@@ -21,9 +21,9 @@ const PAGES: [&str; 7] =
 /// The size limit of a page, in bytes.
 const PAGE_BYTES_MAX: usize = 150_000;
 
-async fn fetch_page(parts: &WebFixture, path: &str) -> String {
+async fn fetch_page(fixture: &WebFixture, path: &str) -> String {
     let request = Request::get(path).header(header::COOKIE, "pitlane=operate");
-    let answer = send_request(parts, request.body(Body::empty()).expect("a valid request")).await;
+    let answer = send_request(fixture, request.body(Body::empty()).expect("a valid request")).await;
     assert_eq!(answer.status(), StatusCode::OK, "{path}");
     body_text(answer).await
 }
@@ -63,21 +63,21 @@ async fn untrusted_names_are_escaped_on_every_page_and_sheet() {
         "\r\n\r\n<svg/onload=alert(1)>\u{202e}",
         long.as_str(),
     ] {
-        let mut parts = web_fixture();
-        parts.set_all_untrusted_text(evil);
-        let sheet = format!("/job/{}", parts.app.jobs.access_code(CaseId(7)));
+        let mut fixture = web_fixture();
+        fixture.set_all_untrusted_text(evil);
+        let sheet = format!("/job/{}", fixture.app.jobs.access_code(CaseId(7)));
         for phase in sample_phases() {
-            parts.set_phase(phase);
+            fixture.set_phase(phase);
             for path in PAGES.into_iter().chain([sheet.as_str()]) {
-                let page = fetch_page(&parts, path).await;
+                let page = fetch_page(&fixture, path).await;
                 for markup in ["<script>", "<img", "<svg/", "<!--", "evil.example>", "onerror=alert(1)>", "\u{202e}"] {
                     assert!(!page.contains(markup), "{markup} of {evil:?} stands on {path}\n{page}");
                 }
                 assert!(page.len() < PAGE_BYTES_MAX, "{path} has {} bytes", page.len());
             }
         }
-        parts.wait_for_approval_with_guest(evil);
-        let page = fetch_page(&parts, "/cases/7").await;
+        fixture.make_guest_move_await_approval(evil);
+        let page = fetch_page(&fixture, "/cases/7").await;
         assert!(
             page.contains("Approve and begin now") && !page.contains("<script>") && !page.contains("<img"),
             "{page}"
@@ -139,7 +139,7 @@ async fn every_request_kind_has_a_form_and_is_in_the_openapi_file() {
         RequestKind::Pause { reason },
         RequestKind::Resume,
     ];
-    let parts = web_fixture();
+    let fixture = web_fixture();
     let description = include_str!("../../docs/openapi.yaml");
     let described = description.lines().find(|line| line.contains("ask: {enum:")).expect("the list");
     for (n, kind) in all.into_iter().enumerate() {
@@ -151,9 +151,9 @@ async fn every_request_kind_has_a_form_and_is_in_the_openapi_file() {
             .header(header::CONTENT_TYPE, "application/x-www-form-urlencoded")
             .header("sec-fetch-site", "same-origin")
             .body(Body::from(format!("text=why&node=pve1&part=PS2&plan=0123456789ab&at={at}")));
-        let answer = send_request(&parts, request.expect("a valid request")).await;
+        let answer = send_request(&fixture, request.expect("a valid request")).await;
         assert_eq!(answer.status(), StatusCode::SEE_OTHER, "{form}");
-        assert_eq!(parts.store.stored_requests().get(n).map(|request| request.ask.clone()), Some(kind), "{form}");
+        assert_eq!(fixture.store.stored_requests().get(n).map(|request| request.ask.clone()), Some(kind), "{form}");
     }
 }
 
@@ -189,16 +189,16 @@ async fn overview_case_and_fleet_agree_on_who_needs_a_person() {
         (verdict(&[&backup, &Wait::HaDisarmed]), true),
         (Wait::ObserveOnly, false),
     ] {
-        let parts = web_fixture();
-        parts.set_phase(Phase::new_preparing(after_noon(0)));
-        parts.set_wait(wait.clone());
+        let fixture = web_fixture();
+        fixture.set_phase(Phase::new_preparing(after_noon(0)));
+        fixture.set_wait(wait.clone());
         for path in ["/", "/cases/7"] {
-            assert_eq!(fetch_page(&parts, path).await.contains("pve2 needs you"), needed, "{path}: {wait}");
+            assert_eq!(fetch_page(&fixture, path).await.contains("pve2 needs you"), needed, "{path}: {wait}");
         }
         let line = ClusterSummary::from_snapshot(
             "lab".into(),
             AutomationMode::Approve,
-            &parts.app.last_turn.borrow(),
+            &fixture.app.last_turn.borrow(),
             after_noon(0),
         );
         assert_eq!(line.person_needed.len(), usize::from(needed), "{wait}");

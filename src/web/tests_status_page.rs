@@ -11,56 +11,56 @@ use super::tests::fakes::{WebFixture, web_fixture};
 use super::tests::{body_text, send_request};
 
 fn fixture_with_status_page() -> WebFixture {
-    let parts = web_fixture();
+    let fixture = web_fixture();
     let provider =
         json!({"name": "A", "url": "https://a.example", "mail": "a@a.example", "zone": "UTC", "language": "en"});
     let texts = Translations::new(LanguageTexts { code: "en".to_owned(), texts: [].into() }, Vec::new());
     let provider = serde_json::from_value(provider).expect("a provider");
-    parts.app.status_page.settings.send_replace(Some(StatusPageSettings::new(
+    fixture.app.status_page.settings.send_replace(Some(StatusPageSettings::new(
         provider,
         &texts,
         &[],
         &["Servers".to_owned()],
     )));
-    parts
+    fixture
 }
 
-async fn post_to_status_page(parts: &WebFixture, what: &str, body: Value) -> (StatusCode, String) {
-    let request = Request::post(format!("/api/v1/news/{what}")).header(header::AUTHORIZATION, "Bearer operate");
+async fn post_to_status_page(fixture: &WebFixture, endpoint: &str, body: Value) -> (StatusCode, String) {
+    let request = Request::post(format!("/api/v1/news/{endpoint}")).header(header::AUTHORIZATION, "Bearer operate");
     let request = request.header("idempotency-key", "once").body(Body::from(body.to_string()));
-    let answer = send_request(parts, request.expect("a valid request")).await;
+    let answer = send_request(fixture, request.expect("a valid request")).await;
     (answer.status(), body_text(answer).await)
 }
 
-async fn stored_posts(parts: &WebFixture) -> Vec<StatusPost> {
-    parts.app.records.read_records(RecordFilter::All).await.expect("the store works")
+async fn stored_posts(fixture: &WebFixture) -> Vec<StatusPost> {
+    fixture.app.records.read_records(RecordFilter::All).await.expect("the store works")
 }
 
 #[tokio::test]
 async fn a_name_is_published_only_if_the_author_allows_it() {
-    let parts = fixture_with_status_page();
+    let fixture = fixture_with_status_page();
     for draft in [json!({"text": "PVE2 burns."}), json!({"say": "known", "title": "pve2"})] {
-        let (status, body) = post_to_status_page(&parts, "posts", draft).await;
+        let (status, body) = post_to_status_page(&fixture, "posts", draft).await;
         assert!(status == StatusCode::BAD_REQUEST && body.contains("(pve2)"), "{body}");
     }
-    assert_eq!(stored_posts(&parts).await, []);
+    assert_eq!(stored_posts(&fixture).await, []);
     assert_eq!(
-        post_to_status_page(&parts, "posts", json!({"text": "pve2", "allow_names": true})).await.0,
+        post_to_status_page(&fixture, "posts", json!({"text": "pve2", "allow_names": true})).await.0,
         StatusCode::OK
     );
 }
 
 #[tokio::test]
 async fn a_post_is_stored_once_and_no_merge_changes_it() {
-    let (parts, draft) = (fixture_with_status_page(), json!({"say": "known", "incident": "new"}));
+    let (fixture, draft) = (fixture_with_status_page(), json!({"say": "known", "incident": "new"}));
     assert_eq!(
-        post_to_status_page(&parts, "posts", draft.clone()).await,
-        post_to_status_page(&parts, "posts", draft).await
+        post_to_status_page(&fixture, "posts", draft.clone()).await,
+        post_to_status_page(&fixture, "posts", draft).await
     );
-    let first = stored_posts(&parts).await.remove(0);
+    let first = stored_posts(&fixture).await.remove(0);
     let changed = StatusPost { text: "changed".to_owned(), ..first.clone() };
-    assert_eq!(post_to_status_page(&parts, "merge", json!([changed])).await.1, r#"{"added":0}"#);
+    assert_eq!(post_to_status_page(&fixture, "merge", json!([changed])).await.1, r#"{"added":0}"#);
     let path = StatusPost { id: "../../index".to_owned(), ..changed };
-    assert_eq!(post_to_status_page(&parts, "merge", json!([path])).await.0, StatusCode::BAD_REQUEST);
-    assert_eq!(stored_posts(&parts).await, [first]);
+    assert_eq!(post_to_status_page(&fixture, "merge", json!([path])).await.0, StatusCode::BAD_REQUEST);
+    assert_eq!(stored_posts(&fixture).await, [first]);
 }

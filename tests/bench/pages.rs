@@ -115,7 +115,7 @@ async fn main() {
     let now = clock.now();
     for number in (1..=cases).rev() {
         let decision = TurnDecision { cases: vec![closed_case(number, nodes, now)], ..TurnDecision::default() };
-        store.commit(&decision, now).await.expect("stored");
+        store.commit_decision(&decision, now).await.expect("stored");
     }
     let reconciler =
         Arc::new(Reconciler::new(minimal_ports(&ports, &store), rules::bench_rules(), Arc::new(Notify::new())));

@@ -6,7 +6,7 @@ mod rules;
 use std::hint::black_box;
 
 use criterion::{Criterion, criterion_group, criterion_main};
-use pitlane::config::planning::parse_instance;
+use pitlane::config::planning::parse_planner_instance;
 use pitlane::decide;
 use pitlane::model::observed::Observed;
 use pitlane::model::state::StoredState;
@@ -25,9 +25,9 @@ fn bench_public_instances(criterion: &mut Criterion) {
         let path = format!("{}/tests/data/planner/{name}.json", env!("CARGO_MANIFEST_DIR"));
         let text = std::fs::read_to_string(&path).expect(&path);
         group.bench_function(format!("{name}, read"), |b| {
-            b.iter(|| parse_instance(black_box(&text), name).expect("a good file"));
+            b.iter(|| parse_planner_instance(black_box(&text), name).expect("a good file"));
         });
-        let inst = parse_instance(&text, name).expect("a good file");
+        let inst = parse_planner_instance(&text, name).expect("a good file");
         for (word, effort) in [("full", SearchEffort::Full), ("quick", SearchEffort::Quick)] {
             let wishes = PlannerOptions { effort, ..PlannerOptions::default() };
             group.bench_function(format!("{name}, {word}"), |b| {

@@ -78,7 +78,7 @@ fn the_published_list_is_the_programs_own() {
 
 #[test]
 fn every_call_is_in_the_list() {
-    let code = read_repo_file("src/adapters/pve/calls.rs");
+    let code = read_repo_file("src/adapters/pve/calls.rs").replace("pub(crate) fn ", "pub fn ");
     let made: BTreeSet<&str> = code
         .match_indices("\npub fn ")
         .filter_map(|(at, head)| code[at + head.len()..].split(['(', '<']).next())
@@ -119,7 +119,7 @@ fn every_listed_proxmox_call_is_used() {
 #[test]
 fn no_code_calls_proxmox_outside_the_list() {
     // `Method::` needs the character before it, or `MoveMethod::` would match.
-    let building = ["Call::new(", "Call::get(", "Call::on_node(", "Call::<", " Method::", "(Method::", ":Method::"];
+    let building = ["PveCall::new(", "Call::get(", "Call::on_node(", "Call::<", " Method::", "(Method::", ":Method::"];
     let makers = files_containing(&building, |name| name.starts_with("src/adapters/pve/"));
     assert_eq!(makers, string_set(&["src/adapters/pve/calls.rs", "src/adapters/pve/request.rs"]));
     // The API's path and token header appear only where requests are built and in the call list, apart from the

@@ -87,13 +87,17 @@ async fn query_ok_to_stop(replay: &Arc<CephReplay>, osd: u32, view: &CephView) -
 async fn a_dead_osd_is_not_missing_once_ceph_has_recovered() {
     let replay = replay_of_tag("dead-osd-out");
     let view = read_view(&replay).await;
-    assert_eq!((view.missing_osds(), view.dead_osds()), (vec![], vec![OsdId(3)]));
+    assert_eq!((view.missing_osds(), view.harmless_down_osds()), (vec![], vec![OsdId(3)]));
     let answer = query_ok_to_stop(&replay, 3, &view).await;
     assert!(answer.ok && answer.ok_pgs == 0 && answer.empty, "{answer:?}");
 
     let mut in_still = view.clone();
     in_still.osds.get_mut(&OsdId(3)).expect("it is there").r#in = true;
-    assert_eq!((in_still.missing_osds(), in_still.dead_osds()), (vec![OsdId(3)], vec![]), "Ceph still waits for it");
+    assert_eq!(
+        (in_still.missing_osds(), in_still.harmless_down_osds()),
+        (vec![OsdId(3)], vec![]),
+        "Ceph still waits for it"
+    );
     let mut healing = view;
     healing.pgs.insert("active+undersized+degraded".to_owned(), 1);
     assert_eq!(healing.missing_osds(), [OsdId(3)], "copies are missing");
@@ -104,7 +108,7 @@ async fn an_osd_without_weight_is_recognised_as_empty() {
     let replay = replay_of_tag("zero-weight-osd");
     let view = read_view(&replay).await;
     assert_eq!(view.weightless, BTreeSet::from([OsdId(3)]));
-    assert!(view.missing_osds().is_empty() && view.dead_osds().is_empty());
+    assert!(view.missing_osds().is_empty() && view.harmless_down_osds().is_empty());
     assert!(query_ok_to_stop(&replay, 3, &view).await.empty);
 }
 

@@ -61,7 +61,7 @@ fn summarize_view(seen: &Seen<CephView>) -> String {
     for (host, flags) in &view.host_flags {
         let _ = write!(text, ", {host}: {}", flags.iter().cloned().collect::<Vec<_>>().join(" "));
     }
-    for (state, n) in view.unclean_pgs() {
+    for (state, n) in view.unclean_pg_counts_by_state() {
         let _ = write!(text, ", {n} {state}");
     }
     for host in view.unmatched_hosts() {

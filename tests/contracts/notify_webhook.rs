@@ -133,7 +133,7 @@ async fn a_notice_that_may_have_arrived_is_sent_again_under_the_same_id() {
     let clock = Arc::new(SettableClock(Mutex::new(test_noon())));
     let store = Arc::new(MemoryStore::in_memory(clock.clone()));
     let decision = TurnDecision { notices: vec![page_notice("case-7/died")], ..TurnDecision::default() };
-    store.commit(&decision, test_noon()).await.expect("commits");
+    store.commit_decision(&decision, test_noon()).await.expect("commits");
     let channels: BTreeMap<ChannelName, Arc<dyn Notifier>> =
         [("oncall".into(), Arc::new(webhook_notifier(&url)) as Arc<dyn Notifier>)].into();
     let mut attempts = 0;
@@ -141,8 +141,8 @@ async fn a_notice_that_may_have_arrived_is_sent_again_under_the_same_id() {
         // Create a new `NoticeDelivery` each time, so that only stored state carries over.
         let delivery =
             NoticeDelivery::new(store.clone(), channels.clone(), clock.clone(), Arc::new(|_: &ChannelName, _| ()));
-        delivery.deliver_due().await.expect("reads");
-        delivery.deliver_due().await.expect("reads: not due yet, so nothing is sent");
+        delivery.deliver_due_notices().await.expect("reads");
+        delivery.deliver_due_notices().await.expect("reads: not due yet, so nothing is sent");
         let mut now = clock.0.lock().expect("nobody panics with it");
         *now = time_after(*now, Duration::from_secs(10));
         attempts += 1;

@@ -33,7 +33,7 @@ async fn old_entries_are_pruned_if_configured_and_the_hash_chain_stays_valid() {
         aged(&["young"], None, FixedStoreClock.now()),
     ];
     let decision = TurnDecision { notes: entries.concat(), cases: vec![open_case(1)], ..TurnDecision::default() };
-    store.commit(&decision, FixedStoreClock.now()).await.expect("holds it");
+    store.commit_decision(&decision, FixedStoreClock.now()).await.expect("holds it");
     let whole = store.verify_journal().await.expect("holds");
     let lines = store.export_journal_lines(None, 0, 9).await.expect("reads");
     let day = Duration::from_secs(24 * 3600);
@@ -47,7 +47,7 @@ async fn old_entries_are_pruned_if_configured_and_the_hash_chain_stays_valid() {
         "what is left says what it said"
     );
     assert_eq!(store.inspect_contents().await.expect("is whole").journal, head);
-    store.commit(&decision_with_remarks(&["next"]), FixedStoreClock.now()).await.expect("holds it");
+    store.commit_decision(&decision_with_remarks(&["next"]), FixedStoreClock.now()).await.expect("holds it");
     assert_eq!(store.verify_journal().await.expect("holds").seq, 6);
     drop(lease);
 }

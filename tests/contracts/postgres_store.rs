@@ -95,7 +95,7 @@ async fn writes_of_a_former_lease_holder_are_refused_and_leave_no_trace() {
         (database.connect_instance(Duration::from_secs(2)).await, database.connect_instance(LONG_LEASE).await);
     let (past, lease) = open_store_as_leader(&first, &cluster, fixed_clock()).await;
     let key = StepId::new(CaseId(1), &"comment/x".into());
-    past.commit(
+    past.commit_decision(
         &TurnDecision { notices: vec![page_notice("n")], ..decision_with_remarks(&["first"]) },
         FixedStoreClock.now(),
     )
@@ -127,7 +127,7 @@ async fn writes_of_a_former_lease_holder_are_refused_and_leave_no_trace() {
     fence.term -= 1;
     let zombie = first.cluster_store(&cluster, Arc::new(StaleLease(fence)), fixed_clock()).expect("has a name");
     for past in [&past, &zombie] {
-        let result = past.commit(&decision_with_remarks(&["second"]), FixedStoreClock.now()).await;
+        let result = past.commit_decision(&decision_with_remarks(&["second"]), FixedStoreClock.now()).await;
         assert!(matches!(&result, Err(CommitError::Store(PortError::Refused(_)))), "{result:?}");
         let done = pitlane::model::step::StepOutcome::Expired;
         assert!(is_fenced(past.record_step_outcome(&key, FixedStoreClock.now(), &done).await));
@@ -148,9 +148,9 @@ async fn writes_of_a_former_lease_holder_are_refused_and_leave_no_trace() {
     let store = second.cluster_store(&cluster, now_its, fixed_clock()).expect("has a name");
     assert_eq!(store.read_journal(None, 0, 9).await.expect("reads").len(), 1);
     assert_eq!(store.list_undelivered().await.expect("reads")[0].tries, 0);
-    assert_eq!(store.list_unreadable(9).await.expect("reads").count, 2);
+    assert_eq!(store.list_unreadable_deliveries(9).await.expect("reads").count, 2);
     assert!(store.ticket_board().list_sheets(9).await.expect("reads").is_empty());
-    store.commit(&decision_with_remarks(&["third"]), FixedStoreClock.now()).await.expect("holds it");
+    store.commit_decision(&decision_with_remarks(&["third"]), FixedStoreClock.now()).await.expect("holds it");
     assert_eq!(store.verify_journal().await.expect("holds").seq, 2);
 }
 
@@ -181,7 +181,7 @@ async fn a_store_without_a_lease_decides_nothing() {
     let fleet = database.connect_instance(LONG_LEASE).await;
     for lease in [Arc::new(NoLease) as Arc<dyn LeaseCheck>, Arc::new(FileLock)] {
         let store = fleet.cluster_store(&unique_cluster_name(), lease, fixed_clock()).expect("has a name");
-        let result = store.commit(&decision_with_remarks(&["x"]), FixedStoreClock.now()).await;
+        let result = store.commit_decision(&decision_with_remarks(&["x"]), FixedStoreClock.now()).await;
         assert!(matches!(&result, Err(CommitError::Store(PortError::Refused(_)))), "{result:?}");
         assert!(store.load_state().await.is_ok(), "it can be looked at");
     }
@@ -198,7 +198,7 @@ async fn clusters_do_not_see_each_other() {
     let (one, _a) = open_store_as_leader(&fleet, &unique_cluster_name(), fixed_clock()).await;
     let (other, _b) = open_store_as_leader(&fleet, &unique_cluster_name(), fixed_clock()).await;
     one.ingest_alerts(vec![alert_episode("a", None)]).await.expect("stores");
-    one.commit(
+    one.commit_decision(
         &TurnDecision { notices: vec![page_notice("n")], ..decision_with_remarks(&["x", "y"]) },
         FixedStoreClock.now(),
     )
@@ -347,7 +347,7 @@ async fn concurrent_starts_create_the_schema_once_and_respect_a_newer_one() {
     }
     let cluster = unique_cluster_name();
     let (store, lease) = open_store_as_leader(&fleets[0], &cluster, fixed_clock()).await;
-    store.commit(&decision_with_remarks(&["x"]), FixedStoreClock.now()).await.expect("holds it");
+    store.commit_decision(&decision_with_remarks(&["x"]), FixedStoreClock.now()).await.expect("holds it");
 
     let (client, connection) = tokio_postgres::connect(&settings.url, tokio_postgres::NoTls).await.expect("connects");
     tokio::spawn(connection);
@@ -378,7 +378,10 @@ async fn dropped_connections_are_reopened_and_commits_stay_atomic() {
             let (mut kept, mut unknown) = (0_u64, 0_u64);
             for n in 0..60 {
                 match store
-                    .commit(&decision_with_remarks(&[&format!("{n} a"), &format!("{n} b")]), FixedStoreClock.now())
+                    .commit_decision(
+                        &decision_with_remarks(&[&format!("{n} a"), &format!("{n} b")]),
+                        FixedStoreClock.now(),
+                    )
                     .await
                 {
                     Ok(()) => kept += 1,
@@ -425,7 +428,7 @@ async fn a_row_that_somebody_changed_is_refused_and_named() {
         let pause =
             pitlane::model::state::OperatorPause { by: "anna".into(), at: FixedStoreClock.now(), reason: "x".into() };
         store
-            .commit(
+            .commit_decision(
                 &TurnDecision { pause: Some(Some(pause)), ..decision_with_remarks(&["x", "y"]) },
                 FixedStoreClock.now(),
             )
@@ -463,7 +466,7 @@ async fn an_import_does_not_overwrite_an_existing_cluster() {
     let (database, cluster) = (shared_database(), unique_cluster_name());
     let fleet = database.connect_instance(LONG_LEASE).await;
     let (store, lease) = open_store_as_leader(&fleet, &cluster, fixed_clock()).await;
-    store.commit(&decision_with_remarks(&["x"]), FixedStoreClock.now()).await.expect("holds it");
+    store.commit_decision(&decision_with_remarks(&["x"]), FixedStoreClock.now()).await.expect("holds it");
     let dir = tempfile::tempdir().expect("a directory");
     drop(pitlane::adapters::store::open_store(dir.path(), fixed_clock()).expect("opens"));
     let result = fleet.import_cluster(dir.path(), &cluster, "x").await;

@@ -170,7 +170,7 @@ async fn apply_operation<S: StorePort + NoticeOutbox>(store: &S, operation: &Sto
                     .map(|pull| pull.then(|| OperatorPause { by: "anna".into(), at: time_at(1), reason: "x".into() })),
                 ..TurnDecision::default()
             };
-            match store.commit(&decision, time_at(2)).await {
+            match store.commit_decision(&decision, time_at(2)).await {
                 Ok(()) => "committed".into(),
                 Err(CommitError::Conflict) => "conflict".into(),
                 Err(CommitError::Store(error)) => error.metric_label().into(),

@@ -79,7 +79,7 @@ async fn what_cannot_be_read_is_kept_and_does_not_block() {
     let answers = served.answers.lock().expect("whole").clone();
     let ingested = IngestCounts { new: 2, ..IngestCounts::default() };
     assert_eq!(answers, [IntakeOutcome::Unreadable, IntakeOutcome::Stored(ingested)]);
-    let kept = served.store.list_unreadable(9).await.expect("reads").newest;
+    let kept = served.store.list_unreadable_deliveries(9).await.expect("reads").newest;
     assert_eq!(kept.len(), 2);
     assert_eq!(kept[0].beginning, "{\"status\":\"firing\"}\n[]\n");
     assert!(kept[0].why.contains("2 alerts") && kept[0].why.contains("labels"), "{}", kept[0].why);

@@ -84,7 +84,7 @@ async fn the_ceph_adapter_works_against_real_daemons() {
 pub async fn check_ceph_view(ceph: &CephClient) {
     // The managers' own pool may still be creating its one placement group.
     let clean = |seen: &Seen<CephView>| {
-        seen.last_value().is_some_and(|view| !view.pgs.is_empty() && view.unclean_pgs().is_empty())
+        seen.last_value().is_some_and(|view| !view.pgs.is_empty() && view.unclean_pg_counts_by_state().is_empty())
     };
     let seen = poll_until("every placement group clean", WAIT_TIMEOUT, || ceph.observe_ceph(), clean).await;
     let view = seen.last_value().expect("a look that sees").clone();
@@ -101,7 +101,7 @@ pub async fn check_ceph_view(ceph: &CephClient) {
     assert!(view.hosts.iter().all(|(node, host)| node.0 == host.0), "{:?}", view.hosts);
     assert_eq!(view.unmatched_hosts().len(), 0);
     assert!(view.active_mgr.is_some() && view.standby_mgrs.len() == 1, "{view:?}");
-    assert!(!view.pgs.is_empty() && view.unclean_pgs().is_empty(), "{:?}", view.pgs);
+    assert!(!view.pgs.is_empty() && view.unclean_pg_counts_by_state().is_empty(), "{:?}", view.pgs);
     let pool = view.pools.iter().find(|p| p.name == "lab").expect("the lab's pool");
     assert_eq!((pool.kind, pool.size, pool.min_size), (PoolKind::Replicated, 3, 2));
     assert_eq!(pool.failure_domain, "host");
@@ -232,7 +232,8 @@ async fn check_lost_quorum_becomes_unknown(lab: &LabEnvironment, ceph: &CephClie
         assert!(out.status.success(), "{}", String::from_utf8_lossy(&out.stderr));
     }
     let whole = |seen: &Seen<CephView>| {
-        seen.last_value().is_some_and(|v| v.osds.values().all(|o| o.up && o.r#in) && v.unclean_pgs().is_empty())
+        seen.last_value()
+            .is_some_and(|v| v.osds.values().all(|o| o.up && o.r#in) && v.unclean_pg_counts_by_state().is_empty())
     };
     let seen = poll_until("all OSDs back and clean", WAIT_TIMEOUT, || ceph.observe_ceph(), whole).await;
     assert_eq!(seen.last_value().expect("seen").hosts, view.hosts);

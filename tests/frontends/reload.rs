@@ -107,7 +107,7 @@ pub fn store_open_cases(dir: &std::path::Path, nodes: &[&str]) {
         let store =
             pitlane::adapters::store::open_store(&dir.join("state"), std::sync::Arc::new(RealClock)).expect("a store");
         let decision = TurnDecision { cases: (1..).zip(nodes).map(case).collect(), ..TurnDecision::default() };
-        store.commit(&decision, at).await.expect("it is written");
+        store.commit_decision(&decision, at).await.expect("it is written");
     });
 }
 

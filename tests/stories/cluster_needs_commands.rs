@@ -83,8 +83,8 @@ fn change_cluster(world: &mut SimCluster, words: &[&str]) -> Result<(), String> 
             world.ceph.as_mut().ok_or("no Ceph")?.pools.push(added);
         }
         ["votes", node, votes] => world.nodes.get_mut(*node).ok_or("no such node")?.votes = parse_number(votes)? as u32,
-        ["expected-votes", votes] => world.human_expects_votes(parse_number(votes)? as u32),
-        ["off", node] => world.human_switches_off(&(*node).into()),
+        ["expected-votes", votes] => world.human_sets_expected_votes(parse_number(votes)? as u32),
+        ["off", node] => world.human_switches_node_off(&(*node).into()),
         _ => return Err("the words do not fit".to_owned()),
     }
     Ok(())

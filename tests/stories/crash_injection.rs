@@ -365,17 +365,17 @@ impl StorePort for CrashingPorts {
         self.store.load_state_read_only().await
     }
 
-    async fn write_counter(&self) -> Result<Option<u64>, PortError> {
-        self.store.write_counter().await
+    async fn read_change_counter(&self) -> Result<Option<u64>, PortError> {
+        self.store.read_change_counter().await
     }
 
     async fn load_episodes(&self, since: Time) -> Result<AlertEpisodes, PortError> {
         self.store.load_episodes(since).await
     }
 
-    async fn commit(&self, decision: &TurnDecision, at: Time) -> Result<(), CommitError> {
+    async fn commit_decision(&self, decision: &TurnDecision, at: Time) -> Result<(), CommitError> {
         let writing = async {
-            let written = self.store.commit(decision, at).await;
+            let written = self.store.commit_decision(decision, at).await;
             if written.is_ok() {
                 self.store.record_notices(&decision.notices);
             }

@@ -190,7 +190,7 @@ struct MockCustomerChannel {
 
 #[async_trait]
 impl CustomerChannel for MockCustomerChannel {
-    async fn send_to(&self, address: &str, message: &LetterMessage) -> RouteOutcome {
+    async fn send_to_address(&self, address: &str, message: &LetterMessage) -> RouteOutcome {
         let sending = async {
             let (mut mailboxes, route) = (self.customers.lock_mailboxes(), format!("{} to {address}", self.name));
             if mailboxes.down.contains(self.name) {

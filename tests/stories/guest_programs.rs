@@ -136,7 +136,7 @@ pub fn park_guest(world: &mut SimCluster, id: GuestId) {
 }
 
 fn orphan_cloudinit_drive(guest: &mut SimGuest) {
-    let drive = guest.cloudinit_drive().map(|(_, volume)| (guest.node.clone(), volume));
+    let drive = guest.cloudinit_key_and_volume().map(|(_, volume)| (guest.node.clone(), volume));
     guest.volumes.old_cloudinit.extend(drive);
 }
 
@@ -162,7 +162,7 @@ pub fn restore_guest(world: &mut SimCluster, id: GuestId, node: &NodeName, stora
     };
     let is_in_the_way =
         |(at, volume): &(NodeName, String)| storage_of(volume) == storage && (storage == SHARED_STORAGE || at == node);
-    if guest.cloudinit_drive().is_some() && guest.volumes.old_cloudinit.iter().any(is_in_the_way) {
+    if guest.cloudinit_key_and_volume().is_some() && guest.volumes.old_cloudinit.iter().any(is_in_the_way) {
         return false;
     }
     for disk in world.guest_setup(id, &guest).disks.iter().filter(|disk| !disk.backed_up) {

@@ -169,7 +169,7 @@ impl StoryRunner {
     /// Advances time to `until`, or less far if the loop's quick poll sees that a migration has ended.
     async fn wait_for_next_turn(&mut self, until: Time) {
         let dead = age_at(self.dead_until, self.now()) > Duration::ZERO;
-        if dead || self.reconciler.is_idle().await {
+        if dead || self.reconciler.has_no_running_migration().await {
             return self.ports.lock_cluster().advance_to(until);
         }
         while self.now() < until {
@@ -194,7 +194,7 @@ impl StoryRunner {
                 self.reconciler.renew_recovery_catalog().await.map_err(TurnError::Commit)?;
                 // Sending fails while a story's customer list is down; the history shows which letters arrived.
                 let _ = self.reconciler.send_letters().await;
-                self.delivery.deliver_due().await.map_err(|_| TurnError::Conflict).and(turned)
+                self.delivery.deliver_due_notices().await.map_err(|_| TurnError::Conflict).and(turned)
             } => Some(turned),
             () = crashes.wait_for_crash() => None,
         };
@@ -308,7 +308,7 @@ impl StoryRunner {
             self.delivery = new_delivery(&self.ports, &self.store, &crashes, &self.rules);
             tokio::select! {
                 biased;
-                round = self.delivery.deliver_due() => round.map_err(|t| t.to_string())?,
+                round = self.delivery.deliver_due_notices() => round.map_err(|t| t.to_string())?,
                 () = crashes.wait_for_crash() => {}
             }
             let left = self.store.list_undelivered().await.map_err(|t| t.to_string())?.len();

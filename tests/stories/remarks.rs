@@ -65,7 +65,7 @@ impl StoryRunner {
         let node = NodeName::from(node);
         let case = snapshot.state.cases.iter().find(|case| case.node == node).ok_or("no case for that node")?;
         Ok(snapshot
-            .check_safe_to_pull(case.id, self.ports.now())
+            .check_safe_to_pull_disks(case.id, self.ports.now())
             .unwrap_or(Err("no disk is served".to_owned()))
             .map(|_| ()))
     }

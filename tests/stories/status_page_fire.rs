@@ -201,7 +201,7 @@ async fn the_status_page_outlives_the_data_centre() {
         "Smoke. Hall 2 burns. We switch off. The fire is out. We may go in. Power is back. All run."
     );
     assert_eq!(site.incidents().len(), 1);
-    assert_eq!(status_page::read_copy(&fixture.path("web")).site, Ok(site));
+    assert_eq!(status_page::read_status_page_copy(&fixture.path("web")).site, Ok(site));
 }
 
 #[tokio::test]

@@ -98,7 +98,7 @@ impl StoryStore {
     /// The cases, cached until the next write. This is called in every turn, and reading takes longer than the turn
     /// itself.
     pub async fn cached_cases(&self) -> Result<Arc<[Case]>, String> {
-        let written = self.write_counter().await.map_err(|why| why.to_string())?;
+        let written = self.read_change_counter().await.map_err(|why| why.to_string())?;
         let known = self.case_cache.lock().unwrap_or_else(PoisonError::into_inner).clone();
         if let Some((_, cases)) = known.filter(|(at, _)| Some(*at) == written) {
             return Ok(cases);

@@ -27,8 +27,8 @@ const FINGERPRINT_MAX: usize = 200;
 pub(super) struct AlertListVisitor<T, F>(F, PhantomData<T>);
 
 impl<T, F: FnMut(T) -> Result<(), String>> AlertListVisitor<T, F> {
-    pub(crate) fn with_callback(take: F) -> Self {
-        Self(take, PhantomData)
+    pub(crate) fn with_callback(callback: F) -> Self {
+        Self(callback, PhantomData)
     }
 }
 
@@ -74,28 +74,28 @@ pub(super) struct RawAlert {
 }
 
 impl RawAlert {
-    pub fn from_json(text: &str) -> Result<Self, String> {
+    pub(super) fn from_json(text: &str) -> Result<Self, String> {
         serde_json::from_str(text).map_err(|error| error.to_string())
     }
 
-    /// Converts the alert to an episode that has not ended.
+    /// Converts the alert to an `AlertEpisode`, the record of one period in which it fires, without an end time.
     pub(crate) fn to_firing_episode(&self, received_at: Time) -> Result<AlertEpisode, String> {
         let labels = self.nonempty_labels()?;
         let start = parse_time_field(&self.starts_at, "startsAt")?
             .filter(|start| *start >= START_MIN)
             .ok_or("startsAt is not set, so the episode cannot be told from others")?;
-        // Truncated to milliseconds, the API's precision, so that an episode has the same key from the webhook and from
-        // a poll.
+        // Truncate the start to milliseconds, the API's precision, so that an alert has the same key from the webhook
+        // and from a poll.
         let starts_at = Time::from_millisecond(start.as_millisecond()).unwrap_or(start);
         Ok(AlertEpisode { fingerprint: self.valid_fingerprint(&labels), labels, starts_at, received_at, ends_at: None })
     }
 
-    /// Returns `None` if `endsAt` is not set.
-    pub fn ends_at(&self) -> Result<Option<Time>, String> {
+    /// The alert's end time; `None` if `endsAt` is not set.
+    pub(super) fn ends_at(&self) -> Result<Option<Time>, String> {
         Ok(parse_time_field(&self.ends_at, "endsAt")?.filter(|end| *end >= START_MIN))
     }
 
-    pub fn updated_at(&self) -> Result<Time, String> {
+    pub(super) fn updated_at(&self) -> Result<Time, String> {
         parse_time_field(&self.updated_at, "updatedAt")?.ok_or_else(|| "it has no updatedAt".to_owned())
     }
 
@@ -114,11 +114,11 @@ impl RawAlert {
         let could_be =
             |value: &&str| (1..=FINGERPRINT_MAX).contains(&value.len()) && value.bytes().all(|b| b.is_ascii_graphic());
         let value = self.fingerprint.as_str().filter(could_be);
-        value.map_or_else(|| compute_fingerprint(labels), |value| Fingerprint::from(value))
+        value.map_or_else(|| compute_fingerprint(labels), Fingerprint::from)
     }
 }
 
-/// Returns `None` if the field is missing or null.
+/// Parses a timestamp field of an alert; `None` if it is missing or null.
 fn parse_time_field(value: &Value, field: &str) -> Result<Option<Time>, String> {
     match value {
         Value::Null => Ok(None),

@@ -11,9 +11,9 @@ pub(crate) enum AlertmanagerCall<'a> {
     /// Lists the names of the configured receivers.
     Receivers,
     Silences,
-    /// Creates a silence, or extends one of ours.
+    /// Creates a silence, or extends one that pitlane created.
     SetSilence,
-    /// Ends our silence with this ID.
+    /// Ends pitlane's silence with this ID.
     EndSilence(&'a str),
 }
 
@@ -26,15 +26,15 @@ impl AlertmanagerCall<'_> {
         }
     }
 
-    /// Returns `None` if a silence ID is not safe to put in a path.
-    pub(crate) fn request_url(self, api: &Url) -> Option<Url> {
+    /// The URL of this call; `None` if a silence ID is not safe to put in a path.
+    pub(crate) fn request_url(self, api_base: &Url) -> Option<Url> {
         match self {
-            Self::Alerts => api.join("alerts").ok(),
-            Self::Receivers => api.join("receivers").ok(),
-            Self::Silences | Self::SetSilence => api.join("silences").ok(),
+            Self::Alerts => api_base.join("alerts").ok(),
+            Self::Receivers => api_base.join("receivers").ok(),
+            Self::Silences | Self::SetSilence => api_base.join("silences").ok(),
             // An ID is a UUID; other characters could change the path.
             Self::EndSilence(id) if id.chars().all(|c| c.is_ascii_alphanumeric() || c == '-') => {
-                api.join(&format!("silence/{id}")).ok()
+                api_base.join(&format!("silence/{id}")).ok()
             }
             Self::EndSilence(_) => None,
         }

@@ -81,18 +81,18 @@ impl ClusterDirectory {
         }
     }
 
-    /// Whether the alert belongs to the cluster `me` and to no other.
+    /// Whether the alert belongs to `own_cluster` and to no other.
     ///
     /// # Errors
     /// That cannot be decided yet.
-    fn is_alert_for_cluster(&self, me: &ClusterName, labels: &Labels) -> Result<bool, String> {
+    fn is_alert_for_cluster(&self, own_cluster: &ClusterName, labels: &Labels) -> Result<bool, String> {
         if self.find_cluster_label(labels).is_none()
-            && self.clusters.get(me).is_some_and(|has| has(labels) == Some(false))
+            && self.clusters.get(own_cluster).is_some_and(|has| has(labels) == Some(false))
         {
             return Ok(false);
         }
         match self.cluster_for_alert(labels) {
-            Ok(cluster) => Ok(cluster == me),
+            Ok(cluster) => Ok(cluster == own_cluster),
             Err(NoCluster::Refused(_)) => Ok(false),
             Err(NoCluster::Later(why)) => Err(why),
         }
@@ -161,24 +161,28 @@ impl AlarmPort for ClusterAlarms {
 mod tests {
     use super::*;
 
-    fn three_clusters(oslo: bool) -> ClusterDirectory {
+    fn directory_with_three_clusters(is_oslo_observed: bool) -> ClusterDirectory {
         let has = |nodes: &'static [&str], seen: bool| -> HasNode {
             Arc::new(move |labels| seen.then(|| labels.get("node").is_some_and(|node| nodes.contains(&node))))
         };
-        let clusters =
-            [("berlin", has(&["pve1", "pve7"], true)), ("paris", has(&["pve1"], true)), ("oslo", has(&["web1"], oslo))];
+        let clusters = [
+            ("berlin", has(&["pve1", "pve7"], true)),
+            ("paris", has(&["pve1"], true)),
+            ("oslo", has(&["web1"], is_oslo_observed)),
+        ];
         let clusters = clusters.map(|(name, has)| (ClusterName::from(name), has)).into();
         ClusterDirectory { clusters, labels: vec!["cluster".into()] }
     }
 
-    fn labels_from_pairs(all: &[(&str, &str)]) -> Labels {
-        all.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect()
+    fn labels_from_pairs(pairs: &[(&str, &str)]) -> Labels {
+        pairs.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect()
     }
 
     #[test]
     fn a_poll_keeps_only_alerts_that_certainly_belong_to_its_cluster() {
         let means = |cluster: &str, all: &[(&str, &str)]| {
-            three_clusters(true).is_alert_for_cluster(&ClusterName::from(cluster), &labels_from_pairs(all))
+            directory_with_three_clusters(true)
+                .is_alert_for_cluster(&ClusterName::from(cluster), &labels_from_pairs(all))
         };
         assert_eq!(means("berlin", &[("node", "pve1"), ("cluster", "berlin")]), Ok(true));
         assert_eq!(means("paris", &[("node", "pve1"), ("cluster", "berlin")]), Ok(false));
@@ -190,7 +194,8 @@ mod tests {
     #[test]
     fn an_unobserved_cluster_leaves_only_the_alerts_undecided_that_may_be_its_own() {
         let means = |all: &[(&str, &str)]| {
-            three_clusters(false).is_alert_for_cluster(&ClusterName::from("berlin"), &labels_from_pairs(all))
+            directory_with_three_clusters(false)
+                .is_alert_for_cluster(&ClusterName::from("berlin"), &labels_from_pairs(all))
         };
         assert!(means(&[("node", "pve7")]).is_err_and(|why| why.contains("oslo")));
         assert_eq!(means(&[("node", "pve7"), ("cluster", "berlin")]), Ok(true));

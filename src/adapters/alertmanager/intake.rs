@@ -1,4 +1,4 @@
-//! Turns a webhook body into durably stored episodes and wakes the loop. It never calls Proxmox and never decides.
+//! Turns a webhook body into durably stored alerts and wakes the loop. It never calls Proxmox and never decides.
 //!
 //! Alertmanager repeats a delivery that it considers failed, after a 4xx forever. So the answer is 200 once the
 //! delivery is stored, whatever it contains; 503 if it could not be stored; and 413 only for a body larger than any
@@ -65,11 +65,12 @@ pub struct WebhookIntake {
 }
 
 impl WebhookIntake {
-    /// `missed` is set when a delivery omitted alerts, which makes the next poll of Alertmanager due at once.
-    pub fn new(limits: IntakeLimits, missed: Arc<AtomicBool>) -> Self {
+    /// `missed_alerts_flag` is set when a delivery omitted alerts, which makes the next poll of Alertmanager due at
+    /// once.
+    pub fn new(limits: IntakeLimits, missed_alerts_flag: Arc<AtomicBool>) -> Self {
         // The semaphore's own maximum is far above any real memory size.
         let byte_budget = Semaphore::new(limits.in_flight_bytes_max.min(Semaphore::MAX_PERMITS));
-        Self { limits, byte_budget, missed }
+        Self { limits, byte_budget, missed: missed_alerts_flag }
     }
 
     /// Returns the bytes reserved for the bodies that are currently being received.
@@ -77,22 +78,23 @@ impl WebhookIntake {
         self.limits.in_flight_bytes_max.saturating_sub(self.byte_budget.available_permits())
     }
 
-    /// Receives and stores one delivery. `declared` is its Content-Length, if it has one.
+    /// Receives and stores one webhook delivery.
     pub(crate) async fn receive_delivery<S, E>(
         &self,
         store: &dyn AlertInbox,
-        wake: &Notify,
+        loop_waker: &Notify,
         now: Time,
-        declared: Option<u64>,
+        content_length: Option<u64>,
         body: S,
     ) -> IntakeOutcome
     where
         S: Stream<Item = Result<Bytes, E>> + Unpin,
     {
-        let collected = match tokio::time::timeout(self.limits.arrives_within, self.read_body(declared, body)).await {
-            Ok(collected) => collected,
-            Err(_) => Err(IntakeOutcome::NotNow("the body did not arrive in time")),
-        };
+        let collected =
+            match tokio::time::timeout(self.limits.arrives_within, self.read_body(content_length, body)).await {
+                Ok(collected) => collected,
+                Err(_) => Err(IntakeOutcome::NotNow("the body did not arrive in time")),
+            };
         let answer = match collected {
             Ok((body, _room)) => self.store_body(store, body, now).await,
             Err(refusal) => refusal,
@@ -101,39 +103,39 @@ impl WebhookIntake {
         // Set the flag before waking the loop, so that its turn sees it.
         if matches!(answer, IntakeOutcome::Truncated { .. }) {
             self.missed.store(true, Ordering::SeqCst);
-            wake.notify_one();
+            loop_waker.notify_one();
         }
         // Wake the loop only for changes. Repeats of known alerts arrive every few seconds and must not trigger turns.
         if matches!(answer, IntakeOutcome::Stored(ingested) if ingested.new + ingested.resolved > 0) {
-            wake.notify_one();
+            loop_waker.notify_one();
         }
         answer
     }
 
     async fn read_body<S, E>(
         &self,
-        declared: Option<u64>,
+        content_length: Option<u64>,
         mut body: S,
     ) -> Result<(Vec<u8>, Vec<SemaphorePermit<'_>>), IntakeOutcome>
     where
         S: Stream<Item = Result<Bytes, E>> + Unpin,
     {
         let max = self.limits.body_bytes_max;
-        let declared = declared.map_or(0, |bytes| usize::try_from(bytes).unwrap_or(usize::MAX));
-        if declared > max {
+        let content_length = content_length.map_or(0, |bytes| usize::try_from(bytes).unwrap_or(usize::MAX));
+        if content_length > max {
             self.discard_body(0, body).await;
             return Err(IntakeOutcome::TooLarge);
         }
         // Reserve the whole size before reading: two bodies that each need the other's share would both fail late.
-        let mut room = match self.reserve_bytes(declared) {
+        let mut room = match self.reserve_bytes(content_length) {
             Ok(room) => vec![room],
             Err(busy) => {
                 self.discard_body(0, body).await;
                 return Err(busy);
             }
         };
-        let mut reserved = declared;
-        let mut whole = Vec::with_capacity(declared.min(max));
+        let mut reserved = content_length;
+        let mut whole = Vec::with_capacity(content_length.min(max));
         while let Some(chunk) = body.next().await {
             let chunk = chunk.map_err(|_| IntakeOutcome::NotNow("the sender broke off"))?;
             let size = whole.len() + chunk.len();
@@ -160,12 +162,12 @@ impl WebhookIntake {
     }
 
     /// Reads and drops the rest of a body, up to four times the limit. If the connection closed while the sender was
-    /// still writing, it would get a broken pipe and miss our answer.
-    async fn discard_body<S, E>(&self, had: usize, mut body: S)
+    /// still writing, it would get a broken pipe and miss the response.
+    async fn discard_body<S, E>(&self, bytes_read: usize, mut body: S)
     where
         S: Stream<Item = Result<Bytes, E>> + Unpin,
     {
-        let mut discarded = had;
+        let mut discarded = bytes_read;
         while discarded < self.limits.body_bytes_max.saturating_mul(4) {
             match body.next().await {
                 Some(Ok(chunk)) => discarded += chunk.len(),
@@ -212,8 +214,8 @@ impl WebhookIntake {
     }
 }
 
-fn log_outcome(answer: &IntakeOutcome) {
-    match answer {
+fn log_outcome(outcome: &IntakeOutcome) {
+    match outcome {
         IntakeOutcome::Stored(_)
         | IntakeOutcome::Truncated { .. }
         | IntakeOutcome::Unreadable
@@ -225,7 +227,7 @@ fn log_outcome(answer: &IntakeOutcome) {
     }
 }
 
-/// Returns `None` if the runtime is shutting down.
+/// Parses a webhook body, and returns it together with the result. `None` if the runtime is shutting down.
 async fn parse_body(body: Vec<u8>, now: Time) -> Option<(Vec<u8>, Result<ParsedDelivery, NotADelivery>)> {
     let small = body.len() <= MAX_INLINE_PARSE_BYTES;
     let parsing = move || {
@@ -236,10 +238,25 @@ async fn parse_body(body: Vec<u8>, now: Time) -> Option<(Vec<u8>, Result<ParsedD
 }
 
 /// Saves all unreadable alerts of a body as one row.
-async fn save_unreadable_alerts(store: &dyn AlertInbox, bad: &UnreadableAlerts, now: Time) -> Result<(), PortError> {
-    if bad.count == 0 {
+async fn save_unreadable_alerts(
+    store: &dyn AlertInbox,
+    unreadable: &UnreadableAlerts,
+    now: Time,
+) -> Result<(), PortError> {
+    if unreadable.count == 0 {
         return Ok(());
     }
-    tracing::warn!(alerts = bad.count, "{} alerts of a delivery could not be read: {}", bad.count, bad.first_error);
-    store.save_unreadable(&bad.sample, &format!("{} alerts; the first: {}", bad.count, bad.first_error), now).await
+    tracing::warn!(
+        alerts = unreadable.count,
+        "{} alerts of a delivery could not be read: {}",
+        unreadable.count,
+        unreadable.first_error
+    );
+    store
+        .save_unreadable(
+            &unreadable.sample,
+            &format!("{} alerts; the first: {}", unreadable.count, unreadable.first_error),
+            now,
+        )
+        .await
 }

@@ -20,20 +20,20 @@ pub(super) struct AlertListing {
     pub first_error: Option<String>,
 }
 
-/// Parses a complete response. `at` is the time of the request, by our clock.
+/// Parses a complete response, keeping the alerts that `is_wanted` accepts. `requested_at` is by pitlane's clock.
 ///
 /// # Errors
 /// The body is not a list, or is truncated.
 pub(super) fn parse_alert_listing(
     body: impl Read,
-    at: Time,
-    wanted: &(dyn Fn(&Labels) -> bool + Send + Sync),
+    requested_at: Time,
+    is_wanted: &(dyn Fn(&Labels) -> bool + Send + Sync),
 ) -> Result<AlertListing, serde_json::Error> {
     let mut listing = AlertListing::default();
     let mut json = serde_json::Deserializer::from_reader(body);
     let each = |alert: Box<RawValue>| {
-        match parse_listed_alert(alert.get(), at) {
-            Ok(one) if wanted(&one.episode.labels) => listing.listed.push(one),
+        match parse_listed_alert(alert.get(), requested_at) {
+            Ok(one) if is_wanted(&one.episode.labels) => listing.listed.push(one),
             Ok(_) => {}
             Err(why) => _ = listing.first_error.get_or_insert(why),
         }
@@ -44,7 +44,7 @@ pub(super) fn parse_alert_listing(
     Ok(listing)
 }
 
-fn parse_listed_alert(alert: &str, at: Time) -> Result<ListedAlert, String> {
+fn parse_listed_alert(alert: &str, requested_at: Time) -> Result<ListedAlert, String> {
     let alert = RawAlert::from_json(alert)?;
     let suppressed = match alert.status["state"].as_str() {
         Some("suppressed") => true,
@@ -53,7 +53,7 @@ fn parse_listed_alert(alert: &str, at: Time) -> Result<ListedAlert, String> {
         Some(other) => return Err(format!("state {other:?} is not known")),
         None => return Err("it has no state".into()),
     };
-    Ok(ListedAlert { episode: alert.to_firing_episode(at)?, updated_at: alert.updated_at()?, suppressed })
+    Ok(ListedAlert { episode: alert.to_firing_episode(requested_at)?, updated_at: alert.updated_at()?, suppressed })
 }
 
 #[cfg(test)]

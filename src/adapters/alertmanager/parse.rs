@@ -1,4 +1,5 @@
-//! Parses a webhook body into episodes. Unknown fields are skipped without being kept in memory.
+//! Parses a webhook body into episodes, each one period in which an alert fires. Unknown fields are skipped without
+//! being kept in memory.
 //!
 //! Each alert's own `status` counts, not the envelope's, which is `firing` as long as any of its alerts fires.
 
@@ -23,7 +24,7 @@ const MAX_UNREADABLE_BYTES: usize = 64 * 1024;
 /// The contents of one webhook body.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct ParsedDelivery {
-    /// At most one episode per fingerprint and start time, in order of first appearance.
+    /// The alerts, at most one per fingerprint and start time, in order of first appearance.
     pub episodes: Vec<AlertEpisode>,
     pub unreadable: UnreadableAlerts,
     /// The number of alerts that Alertmanager omitted because of `max_alerts`.
@@ -100,11 +101,11 @@ impl DeliveryBuilder {
         }
     }
 
-    fn add_unreadable(&mut self, alert: &str, why: &str) {
+    fn add_unreadable_alert(&mut self, alert: &str, error: &str) {
         let bad = &mut self.parsed.unreadable;
         bad.count += 1;
         if bad.count == 1 {
-            bad.first_error = why.to_owned();
+            bad.first_error = error.to_owned();
         }
         // JSON allows line breaks only between tokens, never inside strings, so removing them is safe.
         let line = alert.bytes().filter(|byte| !matches!(byte, b'\n' | b'\r'));
@@ -140,7 +141,7 @@ impl<'de> Visitor<'de> for EnvelopeVisitor<'_> {
                         map.next_value_seed(AlertListVisitor::with_callback(|text: Box<RawValue>| {
                             let read = RawAlert::from_json(text.get()).and_then(|alert| self.0.add_alert(&alert));
                             if let Err(why) = read {
-                                self.0.add_unreadable(text.get(), &why);
+                                self.0.add_unreadable_alert(text.get(), &why);
                             }
                             Ok(())
                         }))?;

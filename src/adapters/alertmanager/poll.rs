@@ -25,7 +25,8 @@ use super::calls::AlertmanagerCall;
 use super::error::PollError;
 use super::listing::{AlertListing, parse_alert_listing};
 
-/// The deadline for a whole request, below the loop's own 11 s. A hundred thousand alerts were measured at 7.7 s.
+/// The deadline for a whole request. It is shorter than the 11 s for which the main loop waits. Listing a hundred
+/// thousand alerts was measured at 7.7 s.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
 /// The size limit for the alert list. A hundred thousand alerts take 58 MB.
@@ -102,16 +103,18 @@ impl Alertmanagers {
         self
     }
 
-    async fn poll_instance(&self, member: &AlertmanagerInstance, at: Time) -> Result<AlertListing, PollError> {
+    async fn poll_instance(&self, instance: &AlertmanagerInstance, polled_at: Time) -> Result<AlertListing, PollError> {
         let limit = self.client.deadline;
-        let (answer, receiver) =
-            tokio::join!(tokio::time::timeout(limit, self.fetch_alerts(member, at)), self.check_receiver(member));
+        let (answer, receiver) = tokio::join!(
+            tokio::time::timeout(limit, self.fetch_alerts(instance, polled_at)),
+            self.check_receiver(instance)
+        );
         receiver?;
         answer.unwrap_or(Err(HttpCallError::TooSlow(limit).into()))
     }
 
-    async fn fetch_alerts(&self, member: &AlertmanagerInstance, at: Time) -> Result<AlertListing, PollError> {
-        let request = self.client.build_request(AlertmanagerCall::Alerts.http_method(), member.alerts_url.clone());
+    async fn fetch_alerts(&self, instance: &AlertmanagerInstance, polled_at: Time) -> Result<AlertListing, PollError> {
+        let request = self.client.build_request(AlertmanagerCall::Alerts.http_method(), instance.alerts_url.clone());
         let mut response = self.client.send_without_deadline(request).await?;
         if response.status() != StatusCode::OK {
             let response_body = response.chunk().await.ok().flatten().unwrap_or_default();
@@ -122,7 +125,7 @@ impl Alertmanagers {
         let reading = tokio::task::spawn_blocking(move || {
             // The JSON parser reads single bytes, so it needs a buffer.
             let body = BufReader::with_capacity(64 << 10, ChunkReader { chunks, current: Bytes::new() });
-            parse_alert_listing(body, at, wanted.as_ref())
+            parse_alert_listing(body, polled_at, wanted.as_ref())
         });
         let mut size = 0;
         while let Some(chunk) = response.chunk().await.map_err(HttpCallError::from)? {
@@ -130,7 +133,7 @@ impl Alertmanagers {
             if size > BODY_MAX {
                 return Err(PollError::BadResponse(format!("it is larger than {} MiB", BODY_MAX >> 20)));
             }
-            // The parser has stopped with an error, which is reported below.
+            // The send fails only if the parser has stopped with an error. That error is reported after the loop.
             if sender.send(chunk).await.is_err() {
                 break;
             }
@@ -148,27 +151,28 @@ impl AlarmPort for Alertmanagers {
     /// The result is dated at the start of the poll; anything listed later is left to the next poll.
     async fn poll_alerts(&self) -> Seen<AlarmsView> {
         let at = self.clock.now();
-        let answers = join_all(self.instances.iter().map(|member| self.poll_instance(member, at))).await;
+        let answers = join_all(self.instances.iter().map(|instance| self.poll_instance(instance, at))).await;
         let mut union: BTreeMap<EpisodeKey, ListedAlert> = BTreeMap::new();
         let mut silent = Vec::new();
         let mut answered = 0;
         let mut last = None;
-        for (member, answer) in self.instances.iter().zip(answers) {
+        for (instance, answer) in self.instances.iter().zip(answers) {
             match answer {
                 Ok(AlertListing { listed, first_error }) => {
                     answered += 1;
-                    silent.extend(first_error.map(|why| format!("{}: an alert could not be read: {why}", member.name)));
+                    silent
+                        .extend(first_error.map(|why| format!("{}: an alert could not be read: {why}", instance.name)));
                     listed.into_iter().for_each(|listed| merge_listed_alert(&mut union, listed));
                 }
                 Err(error) => {
-                    let trouble = PortError::from(error);
-                    silent.push(format!("{}: {}", member.name, trouble.message()));
-                    last = Some(trouble);
+                    let port_error = PortError::from(error);
+                    silent.push(format!("{}: {}", instance.name, port_error.message()));
+                    last = Some(port_error);
                 }
             }
         }
-        if let (0, Some(trouble)) = (answered, last) {
-            return with_error_text(trouble, silent.join("; ")).into();
+        if let (0, Some(port_error)) = (answered, last) {
+            return with_error_text(port_error, silent.join("; ")).into();
         }
         let listed = union.into_values().collect();
         Seen::known(AlarmsView { whole: silent.is_empty(), silent, listed, ..AlarmsView::default() }, at)
@@ -201,7 +205,8 @@ pub(super) fn error_from_status(status: StatusCode, response_body: &[u8]) -> Pol
     }
 }
 
-/// Merges an episode that two instances list: the later update counts, and it is suppressed only if both suppress it.
+/// Adds an alert to the union of all instances' lists. If it is already there, the later update time is kept, and it
+/// stays suppressed only if both instances suppress it.
 fn merge_listed_alert(union: &mut BTreeMap<EpisodeKey, ListedAlert>, listed: ListedAlert) {
     match union.get_mut(&listed.episode.key()) {
         None => drop(union.insert(listed.episode.key(), listed)),

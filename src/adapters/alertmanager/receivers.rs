@@ -21,11 +21,11 @@ struct ListedReceiver {
 impl Alertmanagers {
     /// # Errors
     /// The instance lists its receivers, and the configured one is not among them.
-    pub(super) async fn check_receiver(&self, member: &AlertmanagerInstance) -> Result<(), PollError> {
+    pub(super) async fn check_receiver(&self, instance: &AlertmanagerInstance) -> Result<(), PollError> {
         let Some(wanted) = &self.receiver else { return Ok(()) };
         // An empty list means unknown: a proxy may allow only the alerts path, and every Alertmanager has at least one
         // receiver.
-        let names = tokio::time::timeout(self.client.deadline / 3, self.fetch_receiver_names(member)).await;
+        let names = tokio::time::timeout(self.client.deadline / 3, self.fetch_receiver_names(instance)).await;
         let mut names = names.ok().flatten().unwrap_or_default();
         if names.is_empty() || names.contains(wanted) {
             return Ok(());
@@ -36,10 +36,10 @@ impl Alertmanagers {
         Err(PollError::NoReceiver { wanted: wanted.clone(), known })
     }
 
-    async fn fetch_receiver_names(&self, member: &AlertmanagerInstance) -> Option<Vec<String>> {
+    async fn fetch_receiver_names(&self, instance: &AlertmanagerInstance) -> Option<Vec<String>> {
         let request = self.client.build_request(
             AlertmanagerCall::Receivers.http_method(),
-            AlertmanagerCall::Receivers.request_url(&member.api_url)?,
+            AlertmanagerCall::Receivers.request_url(&instance.api_url)?,
         );
         let answer = self.client.send(request).await.ok().filter(|answer| answer.status() == StatusCode::OK)?;
         let receivers: Vec<ListedReceiver> = serde_json::from_slice(answer.body()).ok()?;

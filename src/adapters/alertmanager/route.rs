@@ -37,8 +37,8 @@ pub struct WebhookState {
 pub struct WebhookTokens(Arc<[[u8; 32]]>);
 
 impl WebhookTokens {
-    pub fn from_known_tokens(known: &[KnownToken]) -> Self {
-        Self(known.iter().filter(|token| token.role == Role::Alerts).map(|token| token.sha256).collect())
+    pub fn from_known_tokens(tokens: &[KnownToken]) -> Self {
+        Self(tokens.iter().filter(|token| token.role == Role::Alerts).map(|token| token.sha256).collect())
     }
 
     /// Creates the set from SHA-256 hashes of tokens.
@@ -56,8 +56,8 @@ impl WebhookTokens {
 }
 
 /// Returns a router with only the webhook, to be merged into the operators' listener.
-pub fn webhook_router(receiver: WebhookState) -> Router {
-    Router::new().route("/alerts/alertmanager", post(handle_delivery)).with_state(receiver)
+pub fn webhook_router(state: WebhookState) -> Router {
+    Router::new().route("/alerts/alertmanager", post(handle_delivery)).with_state(state)
 }
 
 async fn handle_delivery(State(receiver): State<WebhookState>, request: Request) -> Response {
@@ -79,16 +79,16 @@ async fn handle_delivery(State(receiver): State<WebhookState>, request: Request)
     outcome_response(answer)
 }
 
-fn outcome_response(answer: IntakeOutcome) -> Response {
+fn outcome_response(outcome: IntakeOutcome) -> Response {
     let again =
         |text: String| (StatusCode::SERVICE_UNAVAILABLE, [(header::RETRY_AFTER, RETRY_AFTER)], text).into_response();
-    match answer {
-        IntakeOutcome::Stored(hash) => {
-            format!("{} new, {} resolved, {} known\n", hash.new, hash.resolved, hash.known).into_response()
+    match outcome {
+        IntakeOutcome::Stored(counts) => {
+            format!("{} new, {} resolved, {} known\n", counts.new, counts.resolved, counts.known).into_response()
         }
-        IntakeOutcome::Truncated { ingested: hash, left_out } => format!(
+        IntakeOutcome::Truncated { ingested: counts, left_out } => format!(
             "{} new, {} resolved, {} known; {left_out} left out by max_alerts\n",
-            hash.new, hash.resolved, hash.known
+            counts.new, counts.resolved, counts.known
         )
         .into_response(),
         IntakeOutcome::Unreadable => "it could not be read; it is kept for people\n".into_response(),

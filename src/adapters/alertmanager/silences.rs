@@ -24,8 +24,8 @@ use super::calls::AlertmanagerCall;
 use super::error::PollError;
 use super::poll::{AlertmanagerInstance, Alertmanagers, error_from_status, with_error_text};
 
-/// The most silences of ours that are listed. A cluster has one for each node that is out, plus the expired ones of the
-/// last few days.
+/// The limit on how many of pitlane's own silences are listed. A cluster has one for each node that is out of service,
+/// plus the expired ones of the last few days.
 const MAX_OWN_SILENCES: usize = 1_000;
 
 /// A silence as the API lists it, reduced to the fields that pitlane uses.
@@ -83,9 +83,9 @@ impl Alertmanagers {
         }
     }
 
-    async fn with_timeout<T>(&self, what: impl Future<Output = Result<T, PortError>>) -> Result<T, PortError> {
+    async fn with_timeout<T>(&self, operation: impl Future<Output = Result<T, PortError>>) -> Result<T, PortError> {
         let limit = self.client.deadline;
-        let done = tokio::time::timeout(limit, what).await;
+        let done = tokio::time::timeout(limit, operation).await;
         done.unwrap_or_else(|_| Err(PollError::from(HttpCallError::TooSlow(limit)).into()))
     }
 
@@ -105,10 +105,10 @@ impl Alertmanagers {
         self.with_timeout(set).await
     }
 
-    pub(super) async fn end_matching_silences(&self, which: &SilenceSelector) -> Result<(), PortError> {
+    pub(super) async fn end_matching_silences(&self, selector: &SilenceSelector) -> Result<(), PortError> {
         let end = async {
             let found = self.find_own_silences().await?;
-            let is_selected = |own: &&OwnSilence| match which {
+            let is_selected = |own: &&OwnSilence| match selector {
                 SilenceSelector::Mark(mark) => own.summary.mark == *mark,
                 SilenceSelector::Id(id) => own.summary.id == *id,
             };
@@ -120,8 +120,8 @@ impl Alertmanagers {
         self.with_timeout(end).await
     }
 
-    /// Keeps the ID, the start and the order of the matchers; with any other change, Alertmanager would create a new
-    /// silence.
+    /// Moves the end of a silence to `until`. The ID, the start and the order of the matchers are kept, because
+    /// Alertmanager would otherwise create a new silence.
     async fn extend_silence(&self, own: &OwnSilence, silence: &DesiredSilence, until: Time) -> Result<(), PortError> {
         let RawSilence { id, starts_at, matchers, .. } = &own.raw;
         let body = json!({
@@ -133,7 +133,7 @@ impl Alertmanagers {
 
     async fn create_silence(
         &self,
-        answered: &[usize],
+        instance_indices: &[usize],
         silence: &DesiredSilence,
         matchers: &[SilenceMatcher],
         until: Time,
@@ -143,31 +143,31 @@ impl Alertmanagers {
             "matchers": matchers, "startsAt": now.to_string(), "endsAt": until.to_string(),
             "createdBy": CREATED_BY, "comment": silence.render_comment(),
         });
-        self.send_to_one_instance(answered, AlertmanagerCall::SetSilence, Some(body)).await
+        self.send_to_one_instance(instance_indices, AlertmanagerCall::SetSilence, Some(body)).await
     }
 
     /// Sends the call to the first reachable instance. After an error response no other instance is tried, because the
     /// call may have taken effect.
     async fn send_to_one_instance(
         &self,
-        members: &[usize],
+        instance_indices: &[usize],
         call: AlertmanagerCall<'_>,
         body: Option<Value>,
     ) -> Result<(), PortError> {
         let mut silent = Vec::new();
-        for member in members.iter().filter_map(|n| self.instances.get(*n)) {
-            let mut request = self.client.build_request(call.http_method(), call_url(member, call)?);
+        for instance in instance_indices.iter().filter_map(|n| self.instances.get(*n)) {
+            let mut request = self.client.build_request(call.http_method(), call_url(instance, call)?);
             if let Some(body) = &body {
                 request = request.json(body);
             }
             match self.send_request(request).await {
                 Ok(_) => return Ok(()),
                 Err(PollError::Call(failure)) if failure.was_certainly_not_sent() => {
-                    silent.push(format!("{}: {failure}", member.name));
+                    silent.push(format!("{}: {failure}", instance.name));
                 }
                 Err(error) => {
                     let trouble = PortError::from(error);
-                    let text = format!("{}: {}", member.name, trouble.message());
+                    let text = format!("{}: {}", instance.name, trouble.message());
                     return Err(with_error_text(trouble, text));
                 }
             }
@@ -213,12 +213,13 @@ impl Alertmanagers {
         }
     }
 
-    /// Returns one instance's silences that carry a mark of ours.
+    /// Returns the silences on one Alertmanager instance whose comment marks them as created by pitlane.
     async fn fetch_own_silences(
         &self,
-        member: &AlertmanagerInstance,
+        instance: &AlertmanagerInstance,
     ) -> Result<Vec<(RawSilence, ListedSilence)>, PollError> {
-        let url = call_url(member, AlertmanagerCall::Silences).map_err(|_| PollError::Url(member.api_url.clone()))?;
+        let url =
+            call_url(instance, AlertmanagerCall::Silences).map_err(|_| PollError::Url(instance.api_url.clone()))?;
         let body = self.send_request(self.client.build_request(AlertmanagerCall::Silences.http_method(), url)).await?;
         parse_own_silences(&body).map_err(|why| PollError::BadResponse(format!("no list of silences: {why}")))
     }
@@ -230,13 +231,13 @@ impl OwnSilence {
     }
 }
 
-fn call_url(member: &AlertmanagerInstance, call: AlertmanagerCall<'_>) -> Result<Url, PortError> {
-    call.request_url(&member.api_url)
-        .ok_or_else(|| PortError::NotConfigured(format!("{} cannot be asked", member.name)))
+fn call_url(instance: &AlertmanagerInstance, call: AlertmanagerCall<'_>) -> Result<Url, PortError> {
+    call.request_url(&instance.api_url)
+        .ok_or_else(|| PortError::NotConfigured(format!("{} cannot be asked", instance.name)))
 }
 
-/// Other people's silences are skipped whatever their format. An unreadable one of ours is an error, because the list
-/// would be incomplete.
+/// Parses pitlane's own silences from a list, and skips all others whatever their format. An unreadable silence of
+/// pitlane's is an error, because the result would be incomplete.
 fn parse_own_silences(body: &[u8]) -> Result<Vec<(RawSilence, ListedSilence)>, serde_json::Error> {
     let list: Vec<Value> = serde_json::from_slice(body)?;
     let mut own = Vec::new();
@@ -260,11 +261,16 @@ fn parse_own_silences(body: &[u8]) -> Result<Vec<(RawSilence, ListedSilence)>, s
     Ok(own)
 }
 
-fn merge_silence(all: &mut BTreeMap<String, OwnSilence>, member: usize, raw: RawSilence, summary: ListedSilence) {
-    match all.get_mut(&raw.id) {
-        None => _ = all.insert(raw.id.clone(), OwnSilence { raw, summary, known_to: vec![member] }),
+fn merge_silence(
+    silences_by_id: &mut BTreeMap<String, OwnSilence>,
+    instance_index: usize,
+    raw: RawSilence,
+    summary: ListedSilence,
+) {
+    match silences_by_id.get_mut(&raw.id) {
+        None => _ = silences_by_id.insert(raw.id.clone(), OwnSilence { raw, summary, known_to: vec![instance_index] }),
         Some(known) => {
-            known.known_to.push(member);
+            known.known_to.push(instance_index);
             if raw.updated_at > known.raw.updated_at {
                 (known.raw, known.summary) = (raw, summary);
             }

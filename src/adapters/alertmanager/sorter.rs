@@ -133,20 +133,20 @@ mod tests {
         AlertEpisode { fingerprint: Fingerprint::from("x"), labels, starts_at: at, received_at: at, ends_at: None }
     }
 
-    /// Three clusters: two have a pve1, and one of those also a pve7. The third one's members are known only if `seen`
-    /// is true.
+    /// Builds an inbox for three clusters. Berlin has the nodes pve1 and pve7, and Paris has pve1. Oslo's nodes are
+    /// known only if `oslo_observed` is true.
     fn three_cluster_inbox(
-        seen: bool,
+        oslo_observed: bool,
     ) -> (FleetInbox, BTreeMap<&'static str, Arc<RecordingInbox>>, Arc<RecordingInbox>) {
         let (mut inboxes, mut has) = (BTreeMap::new(), BTreeMap::new());
         let sites: [(&str, &[&str], bool); 3] =
-            [("berlin", &["pve1", "pve7"], true), ("paris", &["pve1"], true), ("oslo", &["web1"], seen)];
-        let clusters = sites.map(|(name, nodes, seen)| {
+            [("berlin", &["pve1", "pve7"], true), ("paris", &["pve1"], true), ("oslo", &["web1"], oslo_observed)];
+        let clusters = sites.map(|(name, nodes, oslo_observed)| {
             let inbox = Arc::new(RecordingInbox::default());
             inboxes.insert(name, inbox.clone());
             let nodes: Vec<String> = nodes.iter().map(|node| (*node).to_owned()).collect();
             let of_it: HasNode = Arc::new(move |labels: &Labels| {
-                seen.then(|| labels.get("node").is_some_and(|node| nodes.iter().any(|known| known == node)))
+                oslo_observed.then(|| labels.get("node").is_some_and(|node| nodes.iter().any(|known| known == node)))
             });
             has.insert(ClusterName::from(name), of_it);
             (ClusterName::from(name), ClusterInbox { inbox, wake: Arc::default() })

@@ -37,12 +37,12 @@ struct RunningRead<T> {
 }
 
 impl<T: Clone + Send + Sync + 'static> BackgroundReader<T> {
-    pub fn new(interval: Duration, clock: Arc<dyn Clock>) -> Self {
+    pub(super) fn new(interval: Duration, clock: Arc<dyn Clock>) -> Self {
         Self { interval, clock, state: Mutex::new(ReaderState { last: Seen::NotAsked, reading: None }) }
     }
 
-    /// Returns the last result, and starts a new read with `ask` if one is due.
-    pub(crate) fn latest_result<F>(&self, ask: impl FnOnce() -> F) -> Seen<T>
+    /// Returns the last result, and starts a new read with `start_read` if one is due.
+    pub(crate) fn latest_result<F>(&self, start_read: impl FnOnce() -> F) -> Seen<T>
     where
         F: Future<Output = Seen<T>> + Send + 'static,
     {
@@ -56,7 +56,7 @@ impl<T: Clone + Send + Sync + 'static> BackgroundReader<T> {
         let due = |reading: &RunningRead<T>| reading.task.is_finished() && took(reading) >= self.interval;
         if reading.as_ref().is_none_or(due) {
             let answer = Arc::new(OnceLock::new());
-            let (slot, asking) = (Arc::clone(&answer), ask());
+            let (slot, asking) = (Arc::clone(&answer), start_read());
             let task = AbortOnDropHandle::new(tokio::spawn(async move {
                 let _ = slot.set(asking.await);
             }));
@@ -75,9 +75,9 @@ impl<T: Clone + Send + Sync + 'static> BackgroundReader<T> {
     }
 }
 
-fn pending_first_result<T>(took: Duration) -> Seen<T> {
-    let span = Period::secs(took.as_secs());
-    if took < FIRST_RESULT_WAIT {
+fn pending_first_result<T>(elapsed: Duration) -> Seen<T> {
+    let span = Period::secs(elapsed.as_secs());
+    if elapsed < FIRST_RESULT_WAIT {
         return PortError::NotYet(format!("the BMC is being read, for {span} so far")).into();
     }
     PortError::TooSlow(format!("the BMC has been read for {span} and is not done")).into()
@@ -134,7 +134,7 @@ mod tests {
             self.clock.0.fetch_add(secs, Ordering::Relaxed);
         }
 
-        async fn release_and_await(&self, expected: u64) {
+        async fn release_read_and_await_result(&self, expected: u64) {
             self.permits.add_permits(1);
             while self.latest_result().last_value() != Some(&expected) {
                 tokio::task::yield_now().await;
@@ -153,34 +153,34 @@ mod tests {
             matches!(slow.latest_result(), Seen::Unknown { why: PortError::TooSlow(_) }),
             "a drain waits no longer"
         );
-        slow.release_and_await(1).await;
+        slow.release_read_and_await_result(1).await;
         tokio::task::yield_now().await;
         assert_eq!(slow.read_count.load(Ordering::Relaxed), 2, "the next is on its way: a minute has passed");
         slow.advance_clock(300);
         assert_eq!(slow.latest_result().last_value(), Some(&1));
         assert_eq!(slow.read_count.load(Ordering::Relaxed), 2, "never two at once");
-        slow.release_and_await(2).await;
+        slow.release_read_and_await_result(2).await;
     }
 
     #[tokio::test]
     async fn a_quick_controller_is_asked_once_a_minute() {
         let slow = SlowBmc::new();
         slow.latest_result();
-        slow.release_and_await(1).await;
+        slow.release_read_and_await_result(1).await;
         slow.advance_clock(59);
         slow.latest_result();
         tokio::task::yield_now().await;
         assert_eq!(slow.read_count.load(Ordering::Relaxed), 1);
         slow.advance_clock(1);
         slow.latest_result();
-        slow.release_and_await(2).await;
+        slow.release_read_and_await_result(2).await;
     }
 
     #[tokio::test]
     async fn dropping_the_reader_aborts_its_read_and_invalidating_starts_a_new_one() {
         let slow = SlowBmc::new();
         slow.latest_result();
-        slow.release_and_await(1).await;
+        slow.release_read_and_await_result(1).await;
         slow.background.invalidate();
         assert!(matches!(slow.latest_result(), Seen::Unknown { why: PortError::NotYet(_) }));
         tokio::task::yield_now().await;

@@ -80,19 +80,20 @@ pub struct BmcAdapter {
 }
 
 impl BmcAdapter {
-    /// Sends nothing yet. `private` is our own directory, for the files that keep passwords off the command line.
+    /// Creates the adapter without contacting any BMC. `private_dir` holds the files that keep passwords off the
+    /// command line.
     ///
     /// # Errors
     /// An address, a certificate or a file is configured wrongly.
     pub fn new(
         nodes: BTreeMap<NodeName, BmcConfig>,
-        private: PathBuf,
+        private_dir: PathBuf,
         clock: Arc<dyn Clock>,
     ) -> Result<Self, BmcError> {
         let machine = |(node, config): (NodeName, BmcConfig)| {
             let controller = match config {
                 BmcConfig::Redfish(config) => BmcClient::Redfish(Box::new(redfish::RedfishClient::new(config)?)),
-                BmcConfig::Ipmi(config) => BmcClient::Ipmi(ipmi::IpmiClient::new(&node, config, &private)?),
+                BmcConfig::Ipmi(config) => BmcClient::Ipmi(ipmi::IpmiClient::new(&node, config, &private_dir)?),
             };
             let machine = MachineBmc {
                 controller: Arc::new(controller),
@@ -113,7 +114,7 @@ impl BmcAdapter {
     /// Reads the power state and locator LEDs directly, not in the background.
     pub async fn read_status_now(&self, node: &NodeName) -> Seen<BmcView> {
         match self.bmc_of_node(node) {
-            Ok(machine) => into_seen(&*self.clock, machine.controller.read_status()).await,
+            Ok(machine) => await_as_observation(&*self.clock, machine.controller.read_status()).await,
             Err(why) => why.into(),
         }
     }
@@ -121,7 +122,7 @@ impl BmcAdapter {
     /// Reads the parts list directly, not in the background. That can take minutes.
     pub async fn read_inventory_now(&self, node: &NodeName) -> Seen<PartInventory> {
         match self.bmc_of_node(node) {
-            Ok(machine) => into_seen(&*self.clock, machine.controller.read_inventory()).await,
+            Ok(machine) => await_as_observation(&*self.clock, machine.controller.read_inventory()).await,
             Err(why) => why.into(),
         }
     }
@@ -135,7 +136,7 @@ impl BmcPort for BmcAdapter {
             Err(why) => return why.into(),
         };
         let (controller, clock) = (machine.controller.clone(), self.clock.clone());
-        machine.view.latest_result(|| async move { into_seen(&*clock, controller.read_status()).await })
+        machine.view.latest_result(|| async move { await_as_observation(&*clock, controller.read_status()).await })
     }
 
     async fn read_inventory(&self, node: &NodeName) -> Seen<PartInventory> {
@@ -144,7 +145,7 @@ impl BmcPort for BmcAdapter {
             Err(why) => return why.into(),
         };
         let (controller, clock) = (machine.controller.clone(), self.clock.clone());
-        machine.parts.latest_result(|| async move { into_seen(&*clock, controller.read_inventory()).await })
+        machine.parts.latest_result(|| async move { await_as_observation(&*clock, controller.read_inventory()).await })
     }
 
     async fn set_locate_led(&self, node: &NodeName, target: &LocateTarget, to: OnOff) -> Result<(), PortError> {
@@ -160,10 +161,10 @@ impl BmcPort for BmcAdapter {
     }
 }
 
-async fn into_seen<T>(clock: &dyn Clock, answer: impl Future<Output = Result<T, BmcError>>) -> Seen<T> {
+async fn await_as_observation<T>(clock: &dyn Clock, request: impl Future<Output = Result<T, BmcError>>) -> Seen<T> {
     // Take the time before the request, so that the result's age is never understated.
     let at = clock.now();
-    match answer.await {
+    match request.await {
         Ok(value) => Seen::known(value, at),
         Err(why) => PortError::from(why).into(),
     }

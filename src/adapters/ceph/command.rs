@@ -21,9 +21,10 @@ pub enum CephCommand {
     Metadata(&'static str),
     /// Reads how many placement groups each OSD holds. Used only if `ok-to-stop` counted none.
     OsdDf,
-    /// Asks about all OSDs together; separate answers per OSD prove nothing about a host.
+    /// Asks whether these OSDs may stop together. Separate answers per OSD would prove nothing about a host.
     OkToStop(BTreeSet<OsdId>),
-    /// Takes one host per call, because in a list a bad name only causes a line on stderr.
+    /// Switches `noout` for one host. Several hosts are never sent together, because Ceph reports a bad name in a list
+    /// only as a line on stderr.
     Noout(HostName, OnOff),
     FailMgr(String),
 }

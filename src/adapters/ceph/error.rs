@@ -44,13 +44,13 @@ pub enum CephError {
 
 impl CephError {
     /// Classifies the output of a client that exited with a code other than 0.
-    pub(crate) fn from_output(command: &str, answer: &CephOutput) -> Self {
-        let stderr = answer.stderr.as_str();
+    pub(crate) fn from_output(command: &str, output: &CephOutput) -> Self {
+        let stderr = output.stderr.as_str();
         let (command, text) = (command.to_owned(), last_error_line(stderr));
         let connecting = stderr.contains("error connecting to the cluster");
         // Do not match on the word "keyring": the client warns if its configured keyring is missing, and then continues
         // with the one that we passed.
-        match answer.rc {
+        match output.rc {
             13 if connecting => Self::KeyUnknown,
             13 => Self::Denied { command, text },
             _ if stderr.contains("conf_read_file") => Self::NoConf { text },

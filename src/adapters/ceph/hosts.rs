@@ -73,8 +73,8 @@ pub(crate) type BucketByMember = BTreeMap<NodeName, HostName>;
 /// The buckets of each member that has several, such as `pve1` and `pve1-ssd` split by disk type.
 pub(crate) type SplitBuckets = BTreeMap<NodeName, BTreeSet<HostName>>;
 
-/// A bucket whose OSDs run on two machines, for example after a disk was moved, is ambiguous and appears in neither
-/// map.
+/// Maps each member to the CRUSH host buckets of its OSDs. A bucket whose OSDs run on two machines, for example after a
+/// disk was moved, is ambiguous and appears in neither map.
 pub(crate) fn map_members_to_buckets(
     osds: &BTreeMap<OsdId, Osd>,
     metadata: &[RawOsdMetadata],
@@ -142,7 +142,7 @@ mod tests {
         OsdTreeResponse { nodes }
     }
 
-    fn mapped_members(buckets: &[(&str, &str, &[i64])], daemons: &[(i64, &str)]) -> Vec<(String, String)> {
+    fn member_bucket_pairs(buckets: &[(&str, &str, &[i64])], daemons: &[(i64, &str)]) -> Vec<(String, String)> {
         let tree = tree_with_buckets(buckets);
         let osds = osds_from_tree(&tree).expect("a sound tree");
         let daemons: Vec<RawOsdMetadata> = daemons
@@ -165,7 +165,7 @@ mod tests {
         let buckets: [(&str, &str, &[i64]); 2] = [("rack1-a", "host", &[0, 1]), ("pve1", "host", &[2])];
         let daemons = [(0, "pve1.example.net"), (1, "pve1"), (2, "pve2")];
         assert_eq!(
-            mapped_members(&buckets, &daemons),
+            member_bucket_pairs(&buckets, &daemons),
             [member_and_bucket("pve1", "rack1-a"), member_and_bucket("pve2", "pve1")]
         );
     }
@@ -173,9 +173,9 @@ mod tests {
     #[test]
     fn ambiguous_hosts_are_not_mapped() {
         let two_machines: [(&str, &str, &[i64]); 2] = [("a", "host", &[0, 1]), ("b", "host", &[2])];
-        assert_eq!(mapped_members(&two_machines, &[(0, "pve1"), (1, "pve2"), (2, "pve2")]), []);
+        assert_eq!(member_bucket_pairs(&two_machines, &[(0, "pve1"), (1, "pve2"), (2, "pve2")]), []);
         let bare: [(&str, &str, &[i64]); 1] = [("default", "root", &[0])];
-        assert_eq!(mapped_members(&bare, &[(0, "pve1")]), []);
+        assert_eq!(member_bucket_pairs(&bare, &[(0, "pve1")]), []);
     }
 
     #[test]

@@ -36,7 +36,7 @@ pub use runner::{CephOutput, CephProgram, CephRunner};
 use serde::de::DeserializeOwned;
 use tokio::sync::Semaphore;
 use tokio::time::{Instant, sleep, timeout_at};
-use tracking::{NooutTracker, daemon_machines, unlocated_daemons};
+use tracking::{NooutTracker, machine_by_daemon_name, unlocated_daemon_addresses_by_kind};
 use wire::{
     CephStatusResponse, FsDumpResponse, MgrDumpResponse, OkToStopResponse, OsdDfResponse, OsdDumpResponse,
     OsdFlagsResponse, OsdTreeResponse, QuorumStatusResponse, RawCrushRule, RawDaemonMetadata, RawOsdMetadata,
@@ -45,13 +45,14 @@ use wire::{
 /// Deadlines for calls to Ceph.
 #[derive(Clone, Copy, Debug)]
 pub struct CephTimeouts {
-    /// For one call. A read takes 0.4 s and a write 1 s more; without quorum or a manager, a call hangs.
+    /// The deadline for one call. A read takes 0.4 s and a write 1 s more. Without quorum or a manager, a call hangs.
     pub call: Duration,
-    /// For all calls of one observation together, which must report "unknown" within 15 s.
+    /// The deadline for all calls of one observation together. A failed observation must be reported as unknown within
+    /// 15 s.
     pub observation: Duration,
-    /// For `ok-to-stop`. During a manager failover it blocks for 30 s before it answers EAGAIN.
+    /// The deadline for `ok-to-stop`. During a manager failover, that command blocks for 30 s before it answers EAGAIN.
     pub ok_to_stop: Duration,
-    /// For a write, including the reads before and after it.
+    /// The deadline for a write, including the reads before and after it.
     pub write: Duration,
     /// The pause between retries after EAGAIN, and between checks for a write's effect.
     pub pause: Duration,
@@ -81,7 +82,7 @@ pub struct CephClient {
     noout_tracker: Mutex<NooutTracker>,
 }
 
-/// The commands that every observation runs. `CephStatusResponse` is last, so that its quorum confirms the earlier
+/// The commands that every observation runs. `status` is last, so that the quorum which it reports confirms the earlier
 /// answers.
 const POLLED_COMMANDS: [CephCommand; 5] =
     [CephCommand::OsdTree, CephCommand::OsdDump, CephCommand::MgrDump, CephCommand::FsDump, CephCommand::Status];
@@ -122,12 +123,13 @@ impl CephClient {
         }
     }
 
-    /// Runs a command before `until`, and returns its output whatever the exit code.
-    async fn run_command(&self, command: &CephCommand, until: Instant) -> Result<CephOutput, CephError> {
+    /// Runs a command before `deadline`, and returns its output whatever the exit code.
+    async fn run_command(&self, command: &CephCommand, deadline: Instant) -> Result<CephOutput, CephError> {
         let too_slow = |limit| CephError::TooSlow { command: command.command_line(), limit };
-        let waited = timeout_at(until, self.call_permit.acquire()).await.map_err(|_| too_slow(self.timeouts.call))?;
+        let waited =
+            timeout_at(deadline, self.call_permit.acquire()).await.map_err(|_| too_slow(self.timeouts.call))?;
         let _mine = waited.expect("the semaphore is never closed");
-        let limit = until.saturating_duration_since(Instant::now()).min(match command {
+        let limit = deadline.saturating_duration_since(Instant::now()).min(match command {
             CephCommand::OkToStop(_) => self.timeouts.ok_to_stop,
             _ => self.timeouts.call,
         });
@@ -136,8 +138,8 @@ impl CephClient {
         timeout_at(last, self.runner.run_command(command, limit)).await.map_err(|_| too_slow(limit))?
     }
 
-    async fn query_json<T: DeserializeOwned>(&self, command: &CephCommand, until: Instant) -> Result<T, CephError> {
-        self.query_unless_prefetched(&mut PrefetchedAnswers::new(), command, until).await
+    async fn query_json<T: DeserializeOwned>(&self, command: &CephCommand, deadline: Instant) -> Result<T, CephError> {
+        self.query_unless_prefetched(&mut PrefetchedAnswers::new(), command, deadline).await
     }
 
     /// Parses the prefetched answer if there is one, and otherwise runs the command.
@@ -145,11 +147,11 @@ impl CephClient {
         &self,
         prefetched: &mut PrefetchedAnswers,
         command: &CephCommand,
-        until: Instant,
+        deadline: Instant,
     ) -> Result<T, CephError> {
         let answer = match prefetched.remove(&command.command_line()) {
             Some(answer) => answer,
-            None => self.run_command(command, until).await?,
+            None => self.run_command(command, deadline).await?,
         };
         match answer.rc {
             0 => wire::parse_output(command, &answer.stdout),
@@ -159,40 +161,41 @@ impl CephClient {
 
     /// Runs all polled commands in one client process instead of five. Returns nothing on a failure, because single
     /// calls give better errors.
-    async fn prefetch_answers(&self, until: Instant) -> PrefetchedAnswers {
-        let Ok(Ok(_mine)) = timeout_at(until, self.call_permit.acquire()).await else {
+    async fn prefetch_answers(&self, deadline: Instant) -> PrefetchedAnswers {
+        let Ok(Ok(_mine)) = timeout_at(deadline, self.call_permit.acquire()).await else {
             return PrefetchedAnswers::new();
         };
         // Leave half of the time for single calls.
-        let limit = until.saturating_duration_since(Instant::now()) / 2;
+        let limit = deadline.saturating_duration_since(Instant::now()) / 2;
         let answers = timeout_at(Instant::now() + limit, self.runner.run_batch(&POLLED_COMMANDS, limit)).await;
         POLLED_COMMANDS.iter().map(CephCommand::command_line).zip(answers.ok().flatten().unwrap_or_default()).collect()
     }
 
-    /// Fails unless the monitors have quorum. Every observation starts with this.
-    async fn require_quorum(&self, until: Instant) -> Result<QuorumStatusResponse, CephError> {
-        let quorum: QuorumStatusResponse = self.query_json(&CephCommand::QuorumStatus, until).await?;
+    /// Fails unless the monitors have quorum. Every observation starts with this check.
+    async fn require_quorum(&self, deadline: Instant) -> Result<QuorumStatusResponse, CephError> {
+        let quorum: QuorumStatusResponse = self.query_json(&CephCommand::QuorumStatus, deadline).await?;
         let all: BTreeSet<&String> = quorum.monmap.mons.iter().map(|mon| &mon.name).collect();
         let have = quorum.quorum_names.iter().filter(|name| all.contains(name)).count();
         if have * 2 > all.len() { Ok(quorum) } else { Err(CephError::NoQuorum { have, all: all.len() }) }
     }
 
     async fn read_view(&self) -> Result<CephView, CephError> {
-        let until = Instant::now() + self.timeouts.observation;
-        let quorum = self.require_quorum(until).await?;
-        let mut prefetched = self.prefetch_answers(until).await;
-        let tree = self.query_unless_prefetched(&mut prefetched, &CephCommand::OsdTree, until).await?;
-        let dump: OsdDumpResponse = self.query_unless_prefetched(&mut prefetched, &CephCommand::OsdDump, until).await?;
-        let mgrs = self.query_unless_prefetched(&mut prefetched, &CephCommand::MgrDump, until).await?;
-        let MapCache { rules, metadata, .. } = self.rules_and_metadata(&dump, &mut prefetched, until).await?;
+        let deadline = Instant::now() + self.timeouts.observation;
+        let quorum = self.require_quorum(deadline).await?;
+        let mut prefetched = self.prefetch_answers(deadline).await;
+        let tree = self.query_unless_prefetched(&mut prefetched, &CephCommand::OsdTree, deadline).await?;
+        let dump: OsdDumpResponse =
+            self.query_unless_prefetched(&mut prefetched, &CephCommand::OsdDump, deadline).await?;
+        let mgrs = self.query_unless_prefetched(&mut prefetched, &CephCommand::MgrDump, deadline).await?;
+        let MapCache { rules, metadata, .. } = self.rules_and_metadata(&dump, &mut prefetched, deadline).await?;
         let status: CephStatusResponse =
-            self.query_unless_prefetched(&mut prefetched, &CephCommand::Status, until).await?;
+            self.query_unless_prefetched(&mut prefetched, &CephCommand::Status, deadline).await?;
         // Most clusters have no filesystem.
         let filesystems = match status.serves_no_filesystem() {
             true => None,
-            false => Some(self.query_unless_prefetched(&mut prefetched, &CephCommand::FsDump, until).await?),
+            false => Some(self.query_unless_prefetched(&mut prefetched, &CephCommand::FsDump, deadline).await?),
         };
-        let machines = self.locate_daemons(&quorum, &mgrs, filesystems.as_ref(), &metadata, until).await;
+        let machines = self.locate_daemons(&quorum, &mgrs, filesystems.as_ref(), &metadata, deadline).await;
         let responses =
             view::CephResponses { quorum, tree, dump, mgrs, rules, metadata, status, filesystems, machines };
         let view = responses.into_view()?;
@@ -211,9 +214,9 @@ impl CephClient {
         mgrs: &MgrDumpResponse,
         filesystems: Option<&FsDumpResponse>,
         osds: &[RawOsdMetadata],
-        until: Instant,
+        deadline: Instant,
     ) -> BTreeMap<String, String> {
-        let daemons = unlocated_daemons(quorum, mgrs, filesystems, osds);
+        let daemons = unlocated_daemon_addresses_by_kind(quorum, mgrs, filesystems, osds);
         if daemons.is_empty() {
             return BTreeMap::new();
         }
@@ -223,9 +226,10 @@ impl CephClient {
         }
         let (mut found, mut complete) = (BTreeMap::new(), true);
         for (kind, names) in &daemons {
-            let answer: Result<Vec<RawDaemonMetadata>, _> = self.query_json(&CephCommand::Metadata(kind), until).await;
+            let answer: Result<Vec<RawDaemonMetadata>, _> =
+                self.query_json(&CephCommand::Metadata(kind), deadline).await;
             complete &= answer.is_ok();
-            found.extend(daemon_machines(kind, names, &answer.unwrap_or_default()));
+            found.extend(machine_by_daemon_name(kind, names, &answer.unwrap_or_default()));
         }
         let cache = DaemonHostCache { read_at: Instant::now(), daemons, machines: found.clone() };
         *self.daemon_host_cache.lock_ignoring_poison() = complete.then_some(cache);
@@ -238,7 +242,7 @@ impl CephClient {
         &self,
         dump: &OsdDumpResponse,
         prefetched: &mut PrefetchedAnswers,
-        until: Instant,
+        deadline: Instant,
     ) -> Result<MapCache, CephError> {
         let starts: Option<Vec<(i64, u64)>> = dump.osds.iter().map(|o| Some((o.osd, o.up_from?))).collect();
         let map_version = dump.crush_version.zip(starts);
@@ -248,8 +252,8 @@ impl CephClient {
         }
         // The prefetched status would predate these calls, and the status must come last, so drop it.
         prefetched.remove(&CephCommand::Status.command_line());
-        let rules = self.query_json(&CephCommand::CrushRules, until).await?;
-        let metadata = self.query_json(&CephCommand::OsdMetadata, until).await?;
+        let rules = self.query_json(&CephCommand::CrushRules, deadline).await?;
+        let metadata = self.query_json(&CephCommand::OsdMetadata, deadline).await?;
         let unversioned = map_version.is_none();
         let fresh = MapCache { map_version: map_version.unwrap_or_default(), rules, metadata };
         let keep = (!unversioned).then(|| fresh.clone());
@@ -276,72 +280,72 @@ impl CephClient {
         self.run_ok_to_stop(osds.clone()).await
     }
 
-    async fn run_ok_to_stop(&self, asked: BTreeSet<OsdId>) -> Result<OkToStop, CephError> {
-        let until = Instant::now() + self.timeouts.ok_to_stop;
+    async fn run_ok_to_stop(&self, osds: BTreeSet<OsdId>) -> Result<OkToStop, CephError> {
+        let deadline = Instant::now() + self.timeouts.ok_to_stop;
         // Without quorum Ceph still approves, so check that first.
-        self.require_quorum(until).await?;
-        let command = CephCommand::OkToStop(asked.clone());
+        self.require_quorum(deadline).await?;
+        let command = CephCommand::OkToStop(osds.clone());
         let answer = loop {
-            let answer = self.run_command(&command, until).await?;
+            let answer = self.run_command(&command, deadline).await?;
             match answer.rc {
                 0 | 16 => break answer,
                 // EAGAIN: a manager has just taken over, and will know the answer shortly.
-                11 if Instant::now() + self.timeouts.pause < until => sleep(self.timeouts.pause).await,
+                11 if Instant::now() + self.timeouts.pause < deadline => sleep(self.timeouts.pause).await,
                 _ => return Err(CephError::from_output(&command.command_line(), &answer)),
             }
         };
         let body: OkToStopResponse = wire::parse_output(&command, &answer.stdout)?;
         let garbled = |why: &str| Err(CephError::BadResponse { command: command.command_line(), why: why.to_owned() });
-        if body.osds != asked.iter().map(|id| id.0).collect() {
+        if body.osds != osds.iter().map(|id| id.0).collect() {
             return garbled("it is about other OSDs than those asked for");
         }
         if body.ok_to_stop != (answer.rc == 0) {
             return garbled("its exit code and its body disagree");
         }
         let (ok, ok_pgs, bad_pgs) = (body.ok_to_stop, body.num_ok_pgs, body.num_not_ok_pgs);
-        let empty = ok && ok_pgs == 0 && self.are_osds_empty(&asked, until).await;
-        Ok(OkToStop { asked, ok, ok_pgs, bad_pgs, empty })
+        let empty = ok && ok_pgs == 0 && self.are_osds_empty(&osds, deadline).await;
+        Ok(OkToStop { asked: osds, ok, ok_pgs, bad_pgs, empty })
     }
 
     /// Whether these OSDs hold no placement groups, according to `osd df`. `ok-to-stop` also counts none for OSDs that
     /// do not exist.
-    async fn are_osds_empty(&self, osds: &BTreeSet<OsdId>, until: Instant) -> bool {
-        let Ok(answer) = self.query_json::<OsdDfResponse>(&CephCommand::OsdDf, until).await else { return false };
+    async fn are_osds_empty(&self, osds: &BTreeSet<OsdId>, deadline: Instant) -> bool {
+        let Ok(answer) = self.query_json::<OsdDfResponse>(&CephCommand::OsdDf, deadline).await else { return false };
         let pgs = |id: &OsdId| answer.nodes.iter().find(|osd| osd.id == i64::from(id.0)).map(|osd| osd.pgs);
         osds.iter().all(|id| pgs(id) == Some(0))
     }
 
-    /// Dates the answer at its arrival, because it describes the moment of the last attempt, however long the retries
-    /// took.
-    fn into_seen(&self, answer: Result<OkToStop, CephError>) -> Seen<OkToStop> {
-        match answer {
-            Ok(answer) => Seen::known(answer, self.clock.now()),
+    /// Converts the result of `ok-to-stop` to an observation dated now. The result describes the moment of the last
+    /// attempt, however long the retries took.
+    fn observation_from_result(&self, result: Result<OkToStop, CephError>) -> Seen<OkToStop> {
+        match result {
+            Ok(result) => Seen::known(result, self.clock.now()),
             Err(error) => PortError::from(error).into(),
         }
     }
 
-    async fn switch_noout(&self, host: &HostName, to: OnOff) -> Result<(), CephError> {
-        let until = Instant::now() + self.timeouts.write;
+    async fn switch_noout(&self, host: &HostName, state: OnOff) -> Result<(), CephError> {
+        let deadline = Instant::now() + self.timeouts.write;
         if !command::is_plain_name(host.as_str()) {
             return Err(CephError::InvalidRequest(format!("{:?} is not the name of a host", host.0)));
         }
         // Every write creates a new OSD map, even if it changes nothing, so skip needless ones.
-        if self.has_noout(host, until).await? == (to == OnOff::On) {
+        if self.has_noout(host, deadline).await? == (state == OnOff::On) {
             return Ok(());
         }
         // Setting the flag requires a host bucket, because Ceph would also accept `default`, `hdd` or `osd.4`. Clearing
         // it needs no such check.
-        if to == OnOff::On {
-            let tree: OsdTreeResponse = self.query_json(&CephCommand::OsdTree, until).await?;
+        if state == OnOff::On {
+            let tree: OsdTreeResponse = self.query_json(&CephCommand::OsdTree, deadline).await?;
             if !hosts::is_host_bucket(&tree, host) {
                 return Err(CephError::InvalidRequest(format!("the tree shows no host named {host}")));
             }
         }
-        let command = CephCommand::Noout(host.clone(), to);
-        let doubt = self.run_write(&command, until).await?;
-        match (self.has_noout(host, until).await, doubt) {
-            (Ok(now), _) if now == (to == OnOff::On) => Ok(()),
-            (_, Some(doubt)) => Err(doubt),
+        let command = CephCommand::Noout(host.clone(), state);
+        let unclear_error = self.run_write(&command, deadline).await?;
+        match (self.has_noout(host, deadline).await, unclear_error) {
+            (Ok(now), _) if now == (state == OnOff::On) => Ok(()),
+            (_, Some(unclear_error)) => Err(unclear_error),
             (Ok(_), None) => {
                 let why = format!("the map shows noout of {host} unchanged");
                 Err(CephError::NotDone { command: command.command_line(), why })
@@ -350,17 +354,17 @@ impl CephClient {
         }
     }
 
-    async fn has_noout(&self, host: &HostName, until: Instant) -> Result<bool, CephError> {
-        let flags: OsdFlagsResponse = self.query_json(&CephCommand::OsdDump, until).await?;
+    async fn has_noout(&self, host: &HostName, deadline: Instant) -> Result<bool, CephError> {
+        let flags: OsdFlagsResponse = self.query_json(&CephCommand::OsdDump, deadline).await?;
         Ok(flags.crush_node_flags.get(host.as_str()).is_some_and(|flags| flags.contains("noout")))
     }
 
     async fn fail_over_manager(&self, mgr: &str) -> Result<(), CephError> {
-        let until = Instant::now() + self.timeouts.write;
+        let deadline = Instant::now() + self.timeouts.write;
         if !command::is_plain_name(mgr) {
             return Err(CephError::InvalidRequest(format!("{mgr:?} is not the name of a manager")));
         }
-        let before: MgrDumpResponse = self.query_json(&CephCommand::MgrDump, until).await?;
+        let before: MgrDumpResponse = self.query_json(&CephCommand::MgrDump, deadline).await?;
         match (before.active_name == mgr, before.has_standby(mgr)) {
             (false, true) => return Ok(()),
             (false, false) => return Err(CephError::InvalidRequest(format!("there is no manager named {mgr}"))),
@@ -370,27 +374,27 @@ impl CephClient {
             (true, _) => {}
         }
         let command = CephCommand::FailMgr(mgr.to_owned());
-        let doubt = self.run_write(&command, until).await?;
+        let unclear_error = self.run_write(&command, deadline).await?;
         loop {
-            let now: MgrDumpResponse = self.query_json(&CephCommand::MgrDump, until).await?;
+            let now: MgrDumpResponse = self.query_json(&CephCommand::MgrDump, deadline).await?;
             if now.active_manager().is_some_and(|active| active != mgr) {
                 return Ok(());
             }
-            if Instant::now() + self.timeouts.pause >= until {
+            if Instant::now() + self.timeouts.pause >= deadline {
                 let why = "no other manager has taken over".to_owned();
-                return Err(doubt.unwrap_or(CephError::NotDone { command: command.command_line(), why }));
+                return Err(unclear_error.unwrap_or(CephError::NotDone { command: command.command_line(), why }));
             }
             sleep(self.timeouts.pause).await;
         }
     }
 
-    /// Runs a command that changes something. Returns `Ok(Some(error))` if the outcome is unclear, so that the caller
-    /// must read it back.
-    async fn run_write(&self, command: &CephCommand, until: Instant) -> Result<Option<CephError>, CephError> {
-        match self.run_command(command, until).await {
+    /// Runs a command that changes something. Returns `Ok(Some(error))` if the outcome is unclear; the caller must then
+    /// read the state back.
+    async fn run_write(&self, command: &CephCommand, deadline: Instant) -> Result<Option<CephError>, CephError> {
+        match self.run_command(command, deadline).await {
             Ok(answer) if answer.rc == 0 => Ok(None),
             Ok(answer) => Err(CephError::from_output(&command.command_line(), &answer)),
-            Err(doubt) if doubt.may_have_taken_effect() => Ok(Some(doubt)),
+            Err(unclear_error) if unclear_error.may_have_taken_effect() => Ok(Some(unclear_error)),
             Err(error) => Err(error),
         }
     }
@@ -411,11 +415,11 @@ impl CephPort for CephClient {
     }
 
     async fn check_host_ok_to_stop(&self, host: &HostName, view: &CephView) -> Seen<OkToStop> {
-        self.into_seen(self.query_host_ok_to_stop(host, view).await)
+        self.observation_from_result(self.query_host_ok_to_stop(host, view).await)
     }
 
     async fn check_osds_ok_to_stop(&self, osds: &BTreeSet<OsdId>, view: &CephView) -> Seen<OkToStop> {
-        self.into_seen(self.query_osds_ok_to_stop(osds, view).await)
+        self.observation_from_result(self.query_osds_ok_to_stop(osds, view).await)
     }
 
     async fn set_noout(&self, host: &HostName, to: OnOff) -> Result<(), PortError> {

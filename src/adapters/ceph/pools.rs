@@ -33,7 +33,7 @@ fn parse_pool(pool: &RawPool, dump: &OsdDumpResponse, rules: &[RawCrushRule]) ->
             .ok_or_else(|| garbled(format!("pool {} has no readable erasure profile", pool.pool_name)))?,
         other => return Err(garbled(format!("pool {} is of an unknown type {other}", pool.pool_name))),
     };
-    let (failure_domain, per_host) = failure_domain(&rule.steps);
+    let (failure_domain, per_host) = failure_domain_and_copy_limit(&rule.steps);
     Ok(CephPool {
         name: pool.pool_name.clone(),
         kind,
@@ -61,7 +61,7 @@ fn rule_device_class(steps: &[RawRuleStep]) -> Option<String> {
 ///
 /// The second value is how many copies one bucket of the step above may hold, if the rule gives a number: `choose 3
 /// host, choose 2 osd` puts two on a host, however many OSDs it has.
-fn failure_domain(steps: &[RawRuleStep]) -> (String, Option<u32>) {
+fn failure_domain_and_copy_limit(steps: &[RawRuleStep]) -> (String, Option<u32>) {
     let parts = steps.split(|step| step.op == "take").skip(1).filter(|part| !part.is_empty());
     let parts: Vec<(String, Option<u32>)> = parts.map(failure_domain_of_take).collect();
     match parts.as_slice() {
@@ -76,7 +76,7 @@ fn failure_domain(steps: &[RawRuleStep]) -> (String, Option<u32>) {
     }
 }
 
-/// Computes `failure_domain` for the steps that follow one `take`.
+/// Returns the failure domain and the limit on copies per bucket, for the rule steps that follow one `take`.
 fn failure_domain_of_take(steps: &[RawRuleStep]) -> (String, Option<u32>) {
     let mut chosen = steps.iter().rev().filter(|s| s.op.starts_with("choose")).peekable();
     while let Some(step) = chosen.next() {
@@ -132,7 +132,7 @@ mod tests {
             (&[("take", 0, ""), ("emit", 0, "")], "mixed", None),
         ];
         for (steps, want, per_host) in cases {
-            assert_eq!(failure_domain(&rule_steps(steps)), (want.to_owned(), per_host), "{steps:?}");
+            assert_eq!(failure_domain_and_copy_limit(&rule_steps(steps)), (want.to_owned(), per_host), "{steps:?}");
         }
     }
 

@@ -49,12 +49,17 @@ pub struct CephProgram {
 }
 
 impl CephProgram {
-    fn build_invocation<'a>(&'a self, limit: Duration, words: Vec<String>, input: &'a str) -> ChildInvocation<'a> {
+    fn build_invocation<'a>(
+        &'a self,
+        limit: Duration,
+        command_args: Vec<String>,
+        input: &'a str,
+    ) -> ChildInvocation<'a> {
         let mut args = vec!["--conf".into(), self.conf.clone().into_os_string()];
         args.extend(["--name".into(), self.name.clone().into()]);
         args.extend(["--keyring".into(), self.keyring.clone().into_os_string()]);
         args.extend(["--connect-timeout", CONNECT_SECS, "--format", "json"].map(Into::into));
-        args.extend(words.into_iter().map(Into::into));
+        args.extend(command_args.into_iter().map(Into::into));
         ChildInvocation { program: &self.program, args, input, limit, output_max: OUTPUT_MAX }
     }
 }

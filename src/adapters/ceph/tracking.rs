@@ -21,27 +21,28 @@ const MAX_OBSERVATION_GAP: Duration = Duration::from_secs(300);
 #[derive(Default)]
 pub(crate) struct NooutTracker {
     last_observed_at: Option<Time>,
-    /// `None` for a flag that was set while we were not observing.
+    /// When noout appeared on each host. The time is `None` if the flag was set while pitlane was not observing.
     since: BTreeMap<HostName, Option<Time>>,
 }
 
 impl NooutTracker {
     /// Compares this observation with the previous one, and fills in `view.noout_since`.
-    pub(crate) fn update_noout_times(&mut self, view: &mut CephView, at: Time) {
-        let watched =
-            self.last_observed_at.is_some_and(|before| before <= at && age_at(at, before) <= MAX_OBSERVATION_GAP);
+    pub(crate) fn update_noout_times(&mut self, view: &mut CephView, observed_at: Time) {
+        let watched = self
+            .last_observed_at
+            .is_some_and(|before| before <= observed_at && age_at(observed_at, before) <= MAX_OBSERVATION_GAP);
         let marked: BTreeSet<&HostName> = view.host_flags.keys().filter(|host| view.has_noout(host)).collect();
         self.since.retain(|host, _| marked.contains(host));
         for host in marked {
-            self.since.entry(host.clone()).or_insert(watched.then_some(at));
+            self.since.entry(host.clone()).or_insert(watched.then_some(observed_at));
         }
-        self.last_observed_at = Some(at);
+        self.last_observed_at = Some(observed_at);
         view.noout_since = self.since.iter().filter_map(|(host, since)| Some((host.clone(), (*since)?))).collect();
     }
 }
 
 /// Returns the daemons that are not named after a machine with OSDs, by kind, each with its address if the map has one.
-pub(crate) fn unlocated_daemons(
+pub(crate) fn unlocated_daemon_addresses_by_kind(
     quorum: &QuorumStatusResponse,
     mgrs: &MgrDumpResponse,
     filesystems: Option<&FsDumpResponse>,
@@ -68,7 +69,7 @@ pub(crate) fn unlocated_daemons(
 }
 
 /// Maps daemons such as `mon.a` to the host name in their metadata, or else to their address.
-pub(crate) fn daemon_machines(
+pub(crate) fn machine_by_daemon_name(
     kind: &str,
     daemons: &BTreeMap<String, Option<String>>,
     metadata: &[RawDaemonMetadata],

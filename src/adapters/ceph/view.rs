@@ -53,7 +53,7 @@ impl CephResponses {
             machines: self.machines,
             noout_since: BTreeMap::new(),
             flags: cluster_flags(&self.dump),
-            host_flags: scoped_flags(&self.dump),
+            host_flags: bucket_osd_and_class_flags(&self.dump),
             osds,
         })
     }
@@ -81,7 +81,7 @@ fn health_checks(health: RawHealth) -> BTreeMap<String, CephHealthCheck> {
     health.checks.into_iter().map(|(code, c)| (code, check(c))).collect()
 }
 
-/// Placement groups without a listed state are counted as `unknown`.
+/// Counts the placement groups in each state. Those without a listed state are counted as `unknown`.
 fn pg_counts_by_state(map: &RawPgMap) -> BTreeMap<String, u64> {
     let mut states: BTreeMap<String, u64> = BTreeMap::new();
     for state in &map.pgs_by_state {
@@ -102,7 +102,7 @@ fn cluster_flags(dump: &OsdDumpResponse) -> BTreeSet<String> {
 
 /// Returns the flags of buckets, of single OSDs (key `osd.4`) and of device classes (key `class hdd`); no bucket has
 /// such a name. pitlane sets flags only on buckets, so the other two kinds were always set by an operator.
-fn scoped_flags(dump: &OsdDumpResponse) -> BTreeMap<HostName, BTreeSet<String>> {
+fn bucket_osd_and_class_flags(dump: &OsdDumpResponse) -> BTreeMap<HostName, BTreeSet<String>> {
     const GROUP: [&str; 4] = ["noup", "nodown", "noin", "noout"];
     let of_class = dump.device_class_flags.iter().map(|(class, f)| (HostName::for_device_class(class).0, f.clone()));
     let of_osd = dump.osds.iter().map(|osd| {

@@ -19,7 +19,7 @@ pub(crate) fn parse_output<T: DeserializeOwned>(command: &CephCommand, text: &st
 
 #[derive(Debug, Deserialize)]
 pub(crate) struct QuorumStatusResponse {
-    /// The only sign of a lost quorum is that this is empty or a minority.
+    /// The monitors in quorum. Ceph shows a lost quorum only by listing none or a minority here.
     pub quorum_names: BTreeSet<String>,
     pub monmap: RawMonMap,
 }
@@ -49,7 +49,7 @@ pub(crate) struct CephStatusResponse {
     pub health: RawHealth,
     pub quorum_names: BTreeSet<String>,
     pub pgmap: RawPgMap,
-    /// If this is missing, it is unknown whether there is a filesystem.
+    /// The filesystem map. If it is missing, it is unknown whether there is a filesystem.
     pub fsmap: Option<RawFsMap>,
 }
 
@@ -95,7 +95,7 @@ pub(crate) struct RawMdsMap {
 #[derive(Debug, Deserialize)]
 pub(crate) struct RawMdsInfo {
     pub name: String,
-    /// Such as `up:active`, `up:standby-replay` or `up:rejoin`.
+    /// The server's state, such as `up:active`, `up:standby-replay` or `up:rejoin`.
     pub state: String,
 }
 
@@ -119,7 +119,7 @@ pub(crate) struct RawCheckSummary {
 
 #[derive(Debug, Deserialize)]
 pub(crate) struct RawPgMap {
-    /// Absent while there is no pool.
+    /// The number of placement groups in each state. Ceph omits the field while there is no pool.
     #[serde(default)]
     pub pgs_by_state: Vec<RawPgState>,
     pub num_pgs: u64,
@@ -138,7 +138,7 @@ pub(crate) struct OsdTreeResponse {
 
 #[derive(Debug, Deserialize)]
 pub(crate) struct RawTreeNode {
-    /// Buckets count downwards from -1, OSDs upwards from 0.
+    /// Bucket IDs count downwards from -1, and OSD IDs upwards from 0.
     pub id: i64,
     pub name: String,
     #[serde(rename = "type")]
@@ -147,11 +147,11 @@ pub(crate) struct RawTreeNode {
     pub children: Vec<i64>,
     /// OSDs only: `up`, `down`, `destroyed`.
     pub status: Option<String>,
-    /// OSDs only: 0 is out.
+    /// The OSD's reweight factor, where 0 means that it is out. Buckets have none.
     pub reweight: Option<f64>,
     /// OSDs only: the CRUSH weight; with 0 the OSD gets no data.
     pub crush_weight: Option<f64>,
-    /// OSDs only: `ssd`, `hdd`, …
+    /// The OSD's device class, such as `ssd` or `hdd`. Buckets have none.
     #[serde(default)]
     pub device_class: Option<String>,
 }
@@ -166,7 +166,7 @@ pub(crate) struct OsdDumpResponse {
     pub crush_node_flags: BTreeMap<String, BTreeSet<String>>,
     #[serde(default)]
     pub device_class_flags: BTreeMap<String, BTreeSet<String>>,
-    /// Changes with every change of the CRUSH map.
+    /// A version number that changes with every change of the CRUSH map.
     pub crush_version: Option<u64>,
     pub osds: Vec<RawOsd>,
     pub pools: Vec<RawPool>,
@@ -185,7 +185,7 @@ pub(crate) struct RawOsd {
     pub osd: i64,
     /// The map epoch of the OSD's last start.
     pub up_from: Option<u64>,
-    /// Such as `exists`, `up` and `noout`.
+    /// The OSD's states and flags, such as `exists`, `up` and `noout`.
     #[serde(default)]
     pub state: Vec<String>,
 }
@@ -211,7 +211,7 @@ pub(crate) struct MgrDumpResponse {
 }
 
 impl MgrDumpResponse {
-    /// Returns `None` while a new manager is still starting and cannot answer yet.
+    /// Returns the active manager's name, or `None` while a new manager is still starting and cannot answer yet.
     pub(crate) fn active_manager(&self) -> Option<&str> {
         (self.available && !self.active_name.is_empty()).then_some(self.active_name.as_str())
     }
@@ -224,9 +224,9 @@ impl MgrDumpResponse {
 #[derive(Clone, Debug, Deserialize)]
 pub(crate) struct RawOsdMetadata {
     pub id: i64,
-    /// Absent for an OSD that never started.
+    /// The machine on which the OSD runs. It is absent for an OSD that never started.
     pub hostname: Option<String>,
-    /// Such as `16.2.15`.
+    /// The OSD's Ceph version, such as `16.2.15`.
     pub ceph_version_short: Option<String>,
 }
 
@@ -277,14 +277,14 @@ pub(crate) struct OkToStopResponse {
 }
 
 /// Deserializes OSD IDs, which Ceph writes either as numbers or as strings of digits.
-fn ids<'de, D: Deserializer<'de>>(from: D) -> Result<BTreeSet<u32>, D::Error> {
+fn ids<'de, D: Deserializer<'de>>(deserializer: D) -> Result<BTreeSet<u32>, D::Error> {
     #[derive(Deserialize)]
     #[serde(untagged)]
     enum RawOsdId {
         Number(u32),
         Digits(String),
     }
-    Vec::<RawOsdId>::deserialize(from)?
+    Vec::<RawOsdId>::deserialize(deserializer)?
         .into_iter()
         .map(|id| match id {
             RawOsdId::Number(n) => Ok(n),

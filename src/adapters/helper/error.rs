@@ -44,13 +44,13 @@ pub(crate) enum HelperError {
 
 impl HelperError {
     /// Classifies an exit code other than 0.
-    pub(crate) fn from_output(member: &NodeName, asked: &str, output: &ChildOutput) -> Self {
+    pub(crate) fn from_output(member: &NodeName, request: &str, output: &ChildOutput) -> Self {
         let member = member.clone();
         let text = last_error_line(&output.stderr);
         let text = text.trim_start_matches("pitlane-hand: ").trim_start_matches("pitlane-work: ").to_owned();
         match output.rc {
             1 => Self::Tool { member, text },
-            2 => Self::Usage { member, asked: asked.to_owned() },
+            2 => Self::Usage { member, asked: request.to_owned() },
             3 => Self::Refused { member, text: text.strip_prefix("refused: ").unwrap_or(&text).to_owned() },
             4 => Self::ToolTooSlow { member, text },
             126 | 127 => Self::NotInstalled { member },
@@ -61,9 +61,9 @@ impl HelperError {
         }
     }
 
-    /// Whether the helper was not reached, so that another member may be asked. That is never so once it has answered,
-    /// because a refusal must not be bypassed by asking elsewhere. A connection lost midway counts as not reached:
-    /// every verb is idempotent, so repeating it on another member is safe.
+    /// Whether the helper was not reached, so that another member may be asked. A helper that answered was reached: its
+    /// refusal must not be bypassed by asking elsewhere. A connection lost midway counts as not reached, because every
+    /// request is idempotent and safe to repeat on another member.
     pub(crate) fn is_unreachable(&self) -> bool {
         matches!(self, Self::Connection { .. } | Self::KeyRefused { .. } | Self::WrongHostKey { .. })
     }

@@ -28,7 +28,7 @@ use serde::Deserialize;
 pub use ssh::{HelperConfig, HelperMember};
 use tokio::time::Instant;
 pub(crate) use verb::HelperVerb;
-use verb::switch_argument;
+use verb::on_off_argument;
 
 /// The version of the script next to this file. It increases with each change that must be installed on the members.
 const VERSION: u64 = 2;
@@ -49,7 +49,7 @@ struct HelperShowResponse {
     hand: u64,
     /// The name that the member reports for itself; null if it does not know it.
     node: Option<String>,
-    /// Null if the member cannot determine it.
+    /// Whether the member has quorum; null if it cannot determine that.
     quorate: Option<bool>,
     /// The flags of each CRUSH bucket; null if there is no Ceph, or it does not answer on that member.
     #[serde(default)]
@@ -88,12 +88,12 @@ impl SshHelper {
     async fn run_on_any_member(
         &self,
         verb: HelperVerb<'_>,
-        avoid: &BTreeSet<NodeName>,
+        avoided_nodes: &BTreeSet<NodeName>,
     ) -> Result<(&HelperMember, String), HelperError> {
         let words = verb.to_args();
         let until = Instant::now() + self.config.total_timeout;
         let mut tried = Vec::new();
-        for member in self.config.members.iter().filter(|m| !avoid.contains(&m.node)) {
+        for member in self.config.members.iter().filter(|m| !avoided_nodes.contains(&m.node)) {
             let left = until.saturating_duration_since(Instant::now());
             if left.is_zero() {
                 break;
@@ -118,18 +118,18 @@ impl SshHelper {
     async fn run_on_member(
         &self,
         member: &HelperMember,
-        words: &[&str],
-        limit: std::time::Duration,
+        args: &[&str],
+        timeout: std::time::Duration,
     ) -> Result<String, HelperError> {
-        let output = self.config.run_over_ssh(member, words, limit).await?;
+        let output = self.config.run_over_ssh(member, args, timeout).await?;
         match output.rc {
             0 => Ok(output.stdout),
-            _ => Err(HelperError::from_output(&member.node, &words.join(" "), &output)),
+            _ => Err(HelperError::from_output(&member.node, &args.join(" "), &output)),
         }
     }
 
-    async fn read_helper_status(&self, avoid: &BTreeSet<NodeName>) -> Result<HelperShowResponse, HelperError> {
-        let (member, stdout) = self.run_on_any_member(HelperVerb::Show, avoid).await?;
+    async fn read_helper_status(&self, avoided_nodes: &BTreeSet<NodeName>) -> Result<HelperShowResponse, HelperError> {
+        let (member, stdout) = self.run_on_any_member(HelperVerb::Show, avoided_nodes).await?;
         HelperShowResponse::from_output(member, &stdout)
     }
 
@@ -148,23 +148,23 @@ impl SshHelper {
 
     /// Switches noout and reads it back at once. HA maintenance, by contrast, takes up to 20 s to show and is checked
     /// by the next observation.
-    async fn switch_noout(&self, host: &HostName, to: OnOff, avoid: &NodeName) -> Result<(), HelperError> {
+    async fn switch_noout(&self, host: &HostName, state: OnOff, avoid: &NodeName) -> Result<(), HelperError> {
         let avoid = BTreeSet::from([avoid.clone()]);
         let name = validate_name(host.as_str())?;
-        let doubt = match self.run_on_any_member(HelperVerb::Noout(to, name), &avoid).await {
+        let unclear_error = match self.run_on_any_member(HelperVerb::Noout(state, name), &avoid).await {
             Ok(_) => None,
-            Err(doubt) if doubt.may_have_taken_effect() => Some(doubt),
+            Err(unclear_error) if unclear_error.may_have_taken_effect() => Some(unclear_error),
             Err(error) => return Err(error),
         };
         let snapshot = self.read_helper_status(&avoid).await;
         let flags = snapshot.as_ref().ok().and_then(|snapshot| snapshot.crush_node_flags.as_ref());
         let has_noout = flags.map(|f| f.get(name).is_some_and(|of_host| of_host.contains("noout")));
-        match (has_noout == Some(to == OnOff::On), doubt) {
+        match (has_noout == Some(state == OnOff::On), unclear_error) {
             (true, _) => Ok(()),
-            (false, Some(doubt)) => Err(doubt),
+            (false, Some(unclear_error)) => Err(unclear_error),
             (false, None) => {
                 let member = snapshot?.node.as_deref().unwrap_or_default().into();
-                let what = format!("noout {} {host}", switch_argument(to));
+                let what = format!("noout {} {host}", on_off_argument(state));
                 Err(match has_noout {
                     Some(_) => HelperError::NotDone { member, what },
                     None => HelperError::BadResponse { member, why: "it shows no Ceph flags to read back".to_owned() },

@@ -1,4 +1,5 @@
-//! Calls `pitlane-work` with its own key. It runs on the affected node itself, so no other member can stand in.
+//! Calls `pitlane-work`, the script that updates a node, with its own SSH key. The script runs on the affected node
+//! itself, so no other member can stand in.
 
 use pitlane_model::ids::NodeName;
 use pitlane_model::rounds::HelperJob;
@@ -8,7 +9,7 @@ use pitlane_model::seen::PortError;
 use super::verb::HelperVerb;
 use super::{HelperConfig, HelperError, validate_name};
 
-pub async fn read_software(config: &HelperConfig, node: &NodeName) -> Result<NodeSoftware, PortError> {
+pub(super) async fn read_software(config: &HelperConfig, node: &NodeName) -> Result<NodeSoftware, PortError> {
     let garbled = |why: String| HelperError::BadResponse { member: node.clone(), why };
     let printed = run_work_verb(config, node, HelperVerb::ReadSoftware).await?;
     let software: NodeSoftware = serde_json::from_str(&printed).map_err(|why| garbled(why.to_string()))?;
@@ -23,15 +24,15 @@ pub async fn read_software(config: &HelperConfig, node: &NodeName) -> Result<Nod
 pub(crate) async fn start_job(
     config: &HelperConfig,
     node: &NodeName,
-    id: &str,
+    job_id: &str,
     job: &HelperJob,
 ) -> Result<(), PortError> {
     let verb = match job {
-        HelperJob::Upgrade { hash } => HelperVerb::Upgrade { id: validate_name(id)?, hash: validate_hash(hash)? },
+        HelperJob::Upgrade { hash } => HelperVerb::Upgrade { id: validate_name(job_id)?, hash: validate_hash(hash)? },
         HelperJob::Script { name, hash } => {
-            HelperVerb::Script { id: validate_name(id)?, name: validate_name(name)?, hash: validate_hash(hash)? }
+            HelperVerb::Script { id: validate_name(job_id)?, name: validate_name(name)?, hash: validate_hash(hash)? }
         }
-        HelperJob::Reboot => HelperVerb::Reboot { id: validate_name(id)? },
+        HelperJob::Reboot => HelperVerb::Reboot { id: validate_name(job_id)? },
     };
     run_work_verb(config, node, verb).await.map(drop)
 }

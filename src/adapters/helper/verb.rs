@@ -32,8 +32,8 @@ impl<'a> HelperVerb<'a> {
     pub(crate) fn to_args(self) -> Vec<&'a str> {
         match self {
             Self::Show => vec!["show"],
-            Self::Maintenance(to, node) => vec!["maintenance", switch_argument(to), node],
-            Self::Noout(to, host) => vec!["noout", switch_argument(to), host],
+            Self::Maintenance(to, node) => vec!["maintenance", on_off_argument(to), node],
+            Self::Noout(to, host) => vec!["noout", on_off_argument(to), host],
             Self::FailMgr(name) => vec!["mgr-fail", name],
             Self::ReadSoftware => vec!["work-look"],
             Self::Upgrade { id, hash } => vec!["work-begin", id, "upgrade", hash],
@@ -84,8 +84,8 @@ impl<'a> HelperVerb<'a> {
     }
 }
 
-pub(crate) fn switch_argument(to: OnOff) -> &'static str {
-    match to {
+pub(crate) fn on_off_argument(state: OnOff) -> &'static str {
+    match state {
         OnOff::On => "on",
         OnOff::Off => "off",
     }

@@ -19,7 +19,9 @@ use reqwest::{Method, StatusCode, Url};
 use serde_json::Value;
 
 use super::webhook::{WebhookConfig, WebhookError, idempotency_key, webhook_client};
-use crate::template::{TemplateContext, TemplateRenderError, first_non_empty_text, scalar_to_string, value_at};
+use crate::template::{
+    TemplateContext, TemplateRenderError, first_non_empty_text, non_null_value_at, scalar_to_string,
+};
 use crate::text::{sanitize_line, sanitize_multiline, truncate_with_marker};
 
 /// How many incidents are closed in parallel, so that many can be closed within one delivery.
@@ -99,8 +101,9 @@ impl ServiceChannel {
         Ok(Self { client: webhook_client(&webhook)?, webhook: webhook.url, template, fixed_values, cluster, pages })
     }
 
-    /// Includes the cluster's name, because several clusters may share one account and each numbers its cases from 1.
-    /// It contains no slash, because some servers refuse one in a path however it is encoded.
+    /// Returns the key of a notice's incident at the service. The key includes the cluster's name, because several
+    /// clusters may share one account and each numbers its cases from 1. It has no slash, because some servers refuse
+    /// one in a path however it is encoded.
     fn incident_key(&self, id: &NoticeId) -> TemplateValue {
         let cluster = self.cluster.as_deref().unwrap_or_default();
         TemplateValue::from(idempotency_key(format!("{cluster}/{id}").trim_start_matches('/')).replace('/', "."))
@@ -115,7 +118,7 @@ impl ServiceChannel {
         TemplateContext::from_variables(self.fixed_values.clone())
             .with_variable(
                 "body",
-                TemplateValue::from(sanitize_multiline(without_title(&notice.body, &notice.title)).trim()),
+                TemplateValue::from(sanitize_multiline(body_without_title(&notice.body, &notice.title)).trim()),
             )
             .with_variable("title", TemplateValue::from(title))
             .with_variable("urgency", TemplateValue::from(notice.urgency.name()))
@@ -138,8 +141,8 @@ impl ServiceChannel {
     }
 
     /// Closes the incidents of these notices. Services also accept closing an incident that was never opened.
-    async fn close_incidents(&self, notice: &Notice, over: &[NoticeId]) -> Result<(), ServiceChannelError> {
-        for some in over.chunks(MAX_PARALLEL_CLOSES) {
+    async fn close_incidents(&self, notice: &Notice, ended_ids: &[NoticeId]) -> Result<(), ServiceChannelError> {
+        for some in ended_ids.chunks(MAX_PARALLEL_CLOSES) {
             let mut closing = Vec::new();
             for id in some {
                 closing.push(self.close_incident(notice, id));
@@ -151,8 +154,8 @@ impl ServiceChannel {
 
     async fn close_incident(&self, notice: &Notice, id: &NoticeId) -> Result<(), ServiceChannelError> {
         let Some(end) = &self.template.end else { return Ok(()) };
-        let fill = self.template_values(notice).with_variable("key", self.incident_key(id));
-        self.send_request(end.method, &end.path, &end.body, &fill).await
+        let template_context = self.template_values(notice).with_variable("key", self.incident_key(id));
+        self.send_request(end.method, &end.path, &end.body, &template_context).await
     }
 
     async fn send_request(
@@ -160,7 +163,7 @@ impl ServiceChannel {
         method: NoticeMethod,
         path: &str,
         body: &str,
-        fill: &TemplateContext,
+        template_context: &TemplateContext,
     ) -> Result<(), ServiceChannelError> {
         let method = match method {
             NoticeMethod::POST => Method::POST,
@@ -170,15 +173,15 @@ impl ServiceChannel {
         for (name, text) in &self.template.headers {
             let wrong = |_| ServiceChannelError::Setup(format!("the notice template's header {name} is none"));
             let (header, text) =
-                (name.parse::<HeaderName>().map_err(|e| wrong(e.to_string()))?, fill.render_text(text)?);
+                (name.parse::<HeaderName>().map_err(|e| wrong(e.to_string()))?, template_context.render_text(text)?);
             if !text.is_empty() {
                 let mut value: HeaderValue = text.parse().map_err(|_| wrong(String::new()))?;
                 value.set_sensitive(true);
                 headers.insert(header, value);
             }
         }
-        let url = join_webhook_url(&self.webhook, &fill.render_url(path)?);
-        let request = self.client.build_request(method, url).headers(headers).body(fill.render_json(body)?);
+        let url = join_webhook_url(&self.webhook, &template_context.render_url(path)?);
+        let request = self.client.build_request(method, url).headers(headers).body(template_context.render_json(body)?);
         let answer = self
             .client
             .send(request)
@@ -199,7 +202,7 @@ impl ServiceChannel {
     fn is_accepted(&self, status: StatusCode, response_body: &Value) -> bool {
         let NoticeTemplate { ok, taken, .. } = &self.template;
         let good = if ok.is_empty() { status.is_success() } else { ok.contains(&status.as_u16()) };
-        let holds = |sign: &AcceptanceCheck| match (value_at(response_body, &sign.at), &sign.is) {
+        let holds = |sign: &AcceptanceCheck| match (non_null_value_at(response_body, &sign.at), &sign.is) {
             (Some(Value::Bool(found)), Some(is)) => found.to_string() == *is,
             (Some(found), Some(is)) => scalar_to_string(found).as_ref() == Some(is),
             (found, None) => found.is_some(),
@@ -211,7 +214,7 @@ impl ServiceChannel {
 
 /// Removes the title from the start of the body, because services show it separately. In a fleet, the title is prefixed
 /// with the cluster's name.
-fn without_title<'a>(body: &'a str, title: &str) -> &'a str {
+fn body_without_title<'a>(body: &'a str, title: &str) -> &'a str {
     body.split_once("\n\n").filter(|(first, _)| title.ends_with(first)).map_or(body, |(_, rest)| rest)
 }
 
@@ -242,15 +245,15 @@ impl Notifier for ServiceChannel {
 
 #[async_trait]
 impl CustomerChannel for ServiceChannel {
-    async fn send_to(&self, address: &str, message: &LetterMessage) -> RouteOutcome {
+    async fn send_to_address(&self, address: &str, message: &LetterMessage) -> RouteOutcome {
         let LetterMessage { id, at, subject: title, body, link, .. } = message.clone();
         let (id, urgency) = (NoticeId(id), NoticeUrgency::Tell);
         let notice = Notice { id, at, urgency, title, body, node: None, case: None, to: Vec::new(), ends: Vec::new() };
         let to = TemplateValue::from_serialize(Some(address).filter(|address| !address.is_empty()));
-        let fill =
+        let template_context =
             self.template_values(&notice).with_variable("link", TemplateValue::from(link)).with_variable("to", to);
         let NoticeTemplate { method, path, body, .. } = &self.template;
-        self.send_request(*method, path, body, &fill).await.into()
+        self.send_request(*method, path, body, &template_context).await.into()
     }
 }
 
@@ -272,7 +275,7 @@ mod tests {
 
     #[test]
     fn the_title_is_not_repeated_in_the_body() {
-        assert_eq!(without_title("pve2 died\n\nLook.", "berlin: pve2 died"), "Look.");
-        assert_eq!(without_title("Nothing to do.\n", "a test"), "Nothing to do.\n");
+        assert_eq!(body_without_title("pve2 died\n\nLook.", "berlin: pve2 died"), "Look.");
+        assert_eq!(body_without_title("Nothing to do.\n", "a test"), "Nothing to do.\n");
     }
 }

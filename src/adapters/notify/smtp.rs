@@ -1,5 +1,5 @@
 //! Sends a notice as one email. Its `Message-ID` comes from the notice's ID and creation time, so a resent notice is
-//! the same email, while case 1 after a loss of state differs from the earlier case 1.
+//! the same email. The time keeps notices apart if pitlane loses its state and numbers cases from 1 again.
 
 use async_trait::async_trait;
 use pitlane_model::customers::{LetterMessage, RouteOutcome};
@@ -29,7 +29,7 @@ impl MailChannel {
         let key = format!("{cluster}\n{}\n{}", notice.at, notice.id);
         let thread = notice.case.map(|case| format!("{cluster}\ncase-{case}/notices"));
         let mark = format!("[pitlane {cluster}").trim_end().to_owned();
-        let letter = OutgoingMail {
+        let mail = OutgoingMail {
             key: &key,
             thread: thread.as_deref(),
             subject: &format!("{mark}] {}", notice.title),
@@ -37,7 +37,7 @@ impl MailChannel {
             at: notice.at,
             important: notice.urgency == NoticeUrgency::Page,
         };
-        mailer.send(&letter).await
+        mailer.send(&mail).await
     }
 }
 
@@ -64,7 +64,7 @@ impl Notifier for MailChannel {
 
 #[async_trait]
 impl CustomerChannel for MailChannel {
-    async fn send_to(&self, address: &str, message: &LetterMessage) -> RouteOutcome {
+    async fn send_to_address(&self, address: &str, message: &LetterMessage) -> RouteOutcome {
         let LetterMessage { id, thread, at, reply_to, subject, body, calendar, .. } = message;
         let letter = OutgoingMail { key: id, thread: Some(thread), subject, body, at: *at, important: false };
         match self.mailer.send_with_calendar(&letter, address, reply_to, calendar).await {
@@ -78,9 +78,10 @@ impl CustomerChannel for MailChannel {
 
 /// Whether the server refused us as a sender, not the recipient. A server that does not relay for us says so per
 /// recipient; the address is then valid, and another server may accept it.
-fn is_sender_refused(why: &str) -> bool {
-    let why = why.to_lowercase();
-    !why.contains("5.1.1") && ["5.7.", "5.1.8", "relay", "authenticat", "sender"].iter().any(|sign| why.contains(sign))
+fn is_sender_refused(server_reply: &str) -> bool {
+    let server_reply = server_reply.to_lowercase();
+    !server_reply.contains("5.1.1")
+        && ["5.7.", "5.1.8", "relay", "authenticat", "sender"].iter().any(|sign| server_reply.contains(sign))
 }
 
 #[cfg(test)]

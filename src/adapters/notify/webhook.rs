@@ -98,7 +98,7 @@ pub(crate) fn webhook_client(config: &WebhookConfig) -> Result<HttpClient, Webho
 
 /// Returns the ID as a header value: unchanged, or hashed if it is too long or has characters that a header may not
 /// contain.
-pub fn idempotency_key(id: &str) -> String {
+pub(super) fn idempotency_key(id: &str) -> String {
     let plain = |c: char| c.is_ascii_graphic() && c != '"';
     if id.len() <= 200 && id.chars().all(plain) {
         return id.to_owned();
@@ -124,7 +124,7 @@ impl Notifier for WebhookChannel {
 
 #[async_trait]
 impl CustomerChannel for WebhookChannel {
-    async fn send_to(&self, address: &str, message: &LetterMessage) -> RouteOutcome {
+    async fn send_to_address(&self, address: &str, message: &LetterMessage) -> RouteOutcome {
         let LetterMessage { id, at, subject, body, link, calendar, .. } = message;
         let body = json!({"id": id, "at": at, "to": address, "title": subject, "body": body, "link": link, "calendar": calendar});
         self.post_json(id, body).await.into()

@@ -37,23 +37,23 @@ pub(crate) fn find_bindings(
     config: &RawGuestConfig,
     storages: &BTreeMap<String, StorageStatus>,
 ) -> GuestBindings {
-    let mut bound = GuestBindings::default();
+    let mut bindings = GuestBindings::default();
     match kind {
-        GuestKind::Qemu => add_vm_bindings(&mut bound, config, storages),
-        GuestKind::Lxc => add_container_bindings(&mut bound, config, storages),
+        GuestKind::Qemu => add_vm_bindings(&mut bindings, config, storages),
+        GuestKind::Lxc => add_container_bindings(&mut bindings, config, storages),
     }
     for part in config.numbered_entries("net").flat_map(|(_, value)| value.split(',')) {
         match part.split_once('=') {
-            Some(("bridge", bridge)) => drop(bound.bridges.insert(bridge.to_owned())),
-            Some((_, text)) if is_mac(text) => drop(bound.macs.insert(text.to_ascii_lowercase())),
+            Some(("bridge", bridge)) => drop(bindings.bridges.insert(bridge.to_owned())),
+            Some((_, text)) if is_mac(text) => drop(bindings.macs.insert(text.to_ascii_lowercase())),
             _ => {}
         }
     }
     let script = config
         .get("hookscript")
         .filter(|script| script.split_once(':').is_none_or(|(storage, _)| is_local_storage(storage, storages)));
-    bound.hookscript = script.map(str::to_owned);
-    bound
+    bindings.hookscript = script.map(str::to_owned);
+    bindings
 }
 
 /// Whether a volume is a generated cloud-init drive, on any storage (`local:120/vm-120-cloudinit.qcow2`). It migrates
@@ -66,29 +66,29 @@ pub(crate) fn is_cloudinit_drive(volume: &str) -> bool {
     })
 }
 
-fn add_vm_bindings(bound: &mut GuestBindings, config: &RawGuestConfig, storages: &BTreeMap<String, StorageStatus>) {
+fn add_vm_bindings(bindings: &mut GuestBindings, config: &RawGuestConfig, storages: &BTreeMap<String, StorageStatus>) {
     for family in ["hostpci", "usb", "serial", "parallel", "virtiofs"] {
         let tied = config.numbered_entries(family).filter(|(_, value)| !is_emulated_device(family, value));
-        bound.devices.extend(tied.map(|(key, _)| key.to_owned()));
+        bindings.devices.extend(tied.map(|(key, _)| key.to_owned()));
     }
     if config.get("ivshmem").is_some() {
-        bound.devices.insert("ivshmem".to_owned());
+        bindings.devices.insert("ivshmem".to_owned());
     }
     for family in DRIVE_KEY_PREFIXES {
         for (key, value) in config.numbered_entries(family) {
             let drive = DriveSetting::parse(value);
             if drive.is_cdrom() {
-                bound.add_cdrom(key, &drive, storages);
+                bindings.add_cdrom(key, &drive, storages);
             } else {
-                bound.add_disk(key, &drive, storages);
+                bindings.add_disk(key, &drive, storages);
             }
         }
     }
 }
 
 /// A serial port on a socket and a SPICE USB port are emulated by QEMU, and use no hardware of the node.
-fn is_emulated_device(family: &str, value: &str) -> bool {
-    match family {
+fn is_emulated_device(key_prefix: &str, value: &str) -> bool {
+    match key_prefix {
         "serial" => value == "socket",
         "usb" => value.split(',').any(|part| part == "spice" || part == "host=spice"),
         _ => false,
@@ -105,16 +105,16 @@ fn device_path(value: &str) -> &str {
 }
 
 fn add_container_bindings(
-    bound: &mut GuestBindings,
+    bindings: &mut GuestBindings,
     config: &RawGuestConfig,
     storages: &BTreeMap<String, StorageStatus>,
 ) {
     let rootfs = config.get("rootfs").map(|value| ("rootfs", value));
     for (key, value) in rootfs.into_iter().chain(config.numbered_entries("mp")) {
-        bound.add_disk(key, &DriveSetting::parse(value), storages);
+        bindings.add_disk(key, &DriveSetting::parse(value), storages);
     }
     let bound_to = |(_, value): &(&str, &str)| !UNIVERSAL_DEVICES.contains(&device_path(value));
-    bound.devices.extend(config.numbered_entries("dev").filter(bound_to).map(|(key, _)| key.to_owned()));
+    bindings.devices.extend(config.numbered_entries("dev").filter(bound_to).map(|(key, _)| key.to_owned()));
 }
 
 impl GuestBindings {
@@ -237,38 +237,38 @@ mod tests {
     fn a_guest_on_shared_storage_without_devices_has_no_bindings() {
         let json = r#"{"scsi0":"ceph:vm-1-disk-0,size=32G","ide2":"none,media=cdrom","serial0":"socket","usb0":"spice",
             "net0":"virtio=BC:24:11:00:00:01,bridge=vmbr0","cpu":"host,flags=+aes","ide3":"local:vm-1-cloudinit,media=cdrom","memory":"64"}"#;
-        let bound = find_bindings(GuestKind::Qemu, &config_from_json(json), &shared_and_local_storages());
-        assert!(bound.devices.is_empty() && bound.local_disks.is_empty() && bound.local_cdrom.is_none());
-        assert_eq!(bound.storages, ["ceph".to_owned()].into());
-        assert_eq!(bound.macs, ["bc:24:11:00:00:01".to_owned()].into());
+        let bindings = find_bindings(GuestKind::Qemu, &config_from_json(json), &shared_and_local_storages());
+        assert!(bindings.devices.is_empty() && bindings.local_disks.is_empty() && bindings.local_cdrom.is_none());
+        assert_eq!(bindings.storages, ["ceph".to_owned()].into());
+        assert_eq!(bindings.macs, ["bc:24:11:00:00:01".to_owned()].into());
     }
 
     #[test]
     fn disks_discs_and_devices_of_the_machine_are_found() {
         let json = r#"{"scsi0":"local:1/vm-1-disk-0.qcow2,size=1536M","efidisk0":"local:1/efi.raw,size=528K",
             "ide2":"local:iso/debian.iso,media=cdrom,size=1G","hostpci0":"0000:01:00","usb1":"host=1-2","virtio1":"/dev/sdb"}"#;
-        let bound = find_bindings(GuestKind::Qemu, &config_from_json(json), &shared_and_local_storages());
+        let bindings = find_bindings(GuestKind::Qemu, &config_from_json(json), &shared_and_local_storages());
         let disks = [("local:1/efi.raw".to_owned(), 528 << 10), ("local:1/vm-1-disk-0.qcow2".to_owned(), 1536 << 20)];
-        assert_eq!(bound.local_disks, disks.into());
-        assert_eq!(bound.local_cdrom.as_deref(), Some("local:iso/debian.iso"));
-        assert_eq!(bound.devices.into_iter().collect::<Vec<_>>(), ["hostpci0", "usb1", "virtio1"]);
+        assert_eq!(bindings.local_disks, disks.into());
+        assert_eq!(bindings.local_cdrom.as_deref(), Some("local:iso/debian.iso"));
+        assert_eq!(bindings.devices.into_iter().collect::<Vec<_>>(), ["hostpci0", "usb1", "virtio1"]);
     }
 
     #[test]
     fn a_container_is_tied_by_bind_mounts_but_not_by_shared_ones() {
         let json = r#"{"rootfs":"ceph:vm-2-disk-0,size=8G","mp0":"/srv/data,mp=/data","mp1":"/mnt/nfs,mp=/n,shared=1","dev0":"/dev/ttyUSB0"}"#;
-        let bound = find_bindings(GuestKind::Lxc, &config_from_json(json), &shared_and_local_storages());
-        assert_eq!(bound.devices.into_iter().collect::<Vec<_>>(), ["dev0", "mp0"]);
-        assert!(bound.local_disks.is_empty());
+        let bindings = find_bindings(GuestKind::Lxc, &config_from_json(json), &shared_and_local_storages());
+        assert_eq!(bindings.devices.into_iter().collect::<Vec<_>>(), ["dev0", "mp0"]);
+        assert!(bindings.local_disks.is_empty());
     }
 
     #[test]
     fn a_storage_we_cannot_see_counts_as_local() {
-        let bound = find_bindings(
+        let bindings = find_bindings(
             GuestKind::Lxc,
             &config_from_json(r#"{"rootfs":"hidden:vm-2-disk-0,size=8G"}"#),
             &shared_and_local_storages(),
         );
-        assert_eq!(bound.local_disks, [("hidden:vm-2-disk-0".to_owned(), 8 << 30)].into());
+        assert_eq!(bindings.local_disks, [("hidden:vm-2-disk-0".to_owned(), 8 << 30)].into());
     }
 }

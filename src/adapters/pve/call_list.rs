@@ -60,8 +60,8 @@ const UPID: &str = "UPID:NODE:0000012B:00043B30:6B02228B:qmigrate:100:pitlane@pv
 
 /// Returns every call with every optional parameter. Calls and parameters that are never sent to an 8.4 node appear
 /// only for version 9.
-pub fn example_calls(newest: PveMajorVersion) -> Vec<UntypedCall> {
-    let nine = newest == PveMajorVersion::Nine;
+pub fn example_calls(newest_version: PveMajorVersion) -> Vec<UntypedCall> {
+    let nine = newest_version == PveMajorVersion::Nine;
     let upid = UPID.parse().expect("the name of a task, see above");
     let qemu = GuestOnNode { node: NODE, kind: GuestKind::Qemu, vmid: VMID };
     let lxc = GuestOnNode { node: NODE, kind: GuestKind::Lxc, vmid: VMID };
@@ -106,14 +106,14 @@ pub fn example_calls(newest: PveMajorVersion) -> Vec<UntypedCall> {
         example!(migration_preconditions(qemu), MIGRATE_GUEST),
         example!(guest_running_config(qemu), AUDIT_GUEST),
     ];
-    for at in [qemu, lxc] {
+    for guest in [qemu, lxc] {
         all.extend([
-            example!(node_guests(at.node, at.kind), LIST_GUESTS),
-            example!(guest_config(at), AUDIT_GUEST),
-            example!(guest_status(at), AUDIT_GUEST),
-            example!(start_guest(at), POWER_GUEST),
-            example!(resume_guest(at), POWER_GUEST),
-            example!(shutdown_guest(at, 60), POWER_GUEST),
+            example!(node_guests(guest.node, guest.kind), LIST_GUESTS),
+            example!(guest_config(guest), AUDIT_GUEST),
+            example!(guest_status(guest), AUDIT_GUEST),
+            example!(start_guest(guest), POWER_GUEST),
+            example!(resume_guest(guest), POWER_GUEST),
+            example!(shutdown_guest(guest, 60), POWER_GUEST),
         ]);
     }
     if nine {

@@ -76,11 +76,11 @@ pub fn ha_manager_status() -> PveCall<ManagerStatusResponse> {
 pub fn ha_resources() -> PveCall<Vec<HaResourceRow>> {
     PveCall::get(&["cluster", "ha", "resources"])
 }
-/// Only on 9.x; 8.x answers 501.
+/// Lists the HA rules. Only Proxmox 9.x has this call; 8.x answers 501.
 pub fn ha_rules() -> PveCall<Vec<HaRuleRow>> {
     PveCall::get(&["cluster", "ha", "rules"])
 }
-/// Only on 8.x; 9.x answers 500 once the groups have been migrated to rules.
+/// Lists the HA groups of Proxmox 8.x. Version 9.x answers 500 once the groups have been migrated to rules.
 pub fn ha_groups() -> PveCall<Vec<HaGroupRow>> {
     PveCall::get(&["cluster", "ha", "groups"])
 }
@@ -152,7 +152,7 @@ pub fn guest_config(at: GuestOnNode<'_>) -> PveCall<RawGuestConfig> {
 pub fn guest_status(at: GuestOnNode<'_>) -> PveCall<GuestRow> {
     at.guest_call(Method::GET, &["status", "current"])
 }
-/// On 8.x this exists only for VMs.
+/// Reads what stands in the way of migrating a guest. On Proxmox 8.x this call exists only for VMs.
 pub fn migration_preconditions(at: GuestOnNode<'_>) -> PveCall<PreconditionsResponse> {
     at.guest_call(Method::GET, &["migrate"])
 }
@@ -169,7 +169,7 @@ pub struct QemuMigrationOptions<'a> {
     pub conntrack: Option<bool>,
 }
 
-/// Returns a task ID. For an HA-managed guest, the task only queues the migration.
+/// Starts a VM's migration and returns the task ID. For an HA-managed guest, the task only queues the migration.
 pub fn migrate_qemu(node: &str, vmid: u32, how: &QemuMigrationOptions<'_>) -> PveCall<PerlString> {
     GuestOnNode { node, kind: GuestKind::Qemu, vmid }
         .guest_call(Method::POST, &["migrate"])
@@ -183,7 +183,7 @@ pub fn migrate_qemu(node: &str, vmid: u32, how: &QemuMigrationOptions<'_>) -> Pv
 #[derive(Debug, Clone, Copy, Default)]
 pub struct LxcMigrationOptions<'a> {
     pub target: &'a str,
-    /// Must be set for a running container.
+    /// Shuts the container down and starts it on the target. It must be set for a running container.
     pub restart: bool,
     /// The seconds that the container gets to shut down.
     pub shutdown_secs_max: u32,
@@ -197,7 +197,8 @@ pub fn migrate_lxc(node: &str, vmid: u32, how: &LxcMigrationOptions<'_>) -> PveC
         .with_param("timeout", how.shutdown_secs_max)
 }
 
-/// Proxmox answers 200 with a task ID even if the guest is locked or already running; only the task shows the failure.
+/// Starts a guest. Proxmox answers 200 with a task ID even if the guest is locked or already running; only the task
+/// shows the failure.
 pub fn start_guest(at: GuestOnNode<'_>) -> PveCall<PerlString> {
     at.guest_call(Method::POST, &["status", "start"])
 }

@@ -76,15 +76,17 @@ fn classify_refusal(text: &str) -> PveRefusal {
 }
 
 /// Whether the error says that the node that was asked does not have the guest's configuration file.
-pub(super) fn is_guest_elsewhere(text: &str) -> bool {
-    text.split_once("Configuration file 'nodes/").is_some_and(|(_, rest)| rest.contains(".conf' does not exist"))
+pub(super) fn is_guest_elsewhere(error_message: &str) -> bool {
+    error_message
+        .split_once("Configuration file 'nodes/")
+        .is_some_and(|(_, rest)| rest.contains(".conf' does not exist"))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn error_for(status: u16, reason: &'static [u8], body: &'static str) -> PveError {
+    fn error_for_response(status: u16, reason: &'static [u8], body: &'static str) -> PveError {
         let mut response = Response::new(Bytes::from_static(body.as_bytes()));
         *response.status_mut() = http::StatusCode::from_u16(status).expect("a status");
         response.extensions_mut().insert(ReasonPhrase::from_static(reason));
@@ -93,14 +95,14 @@ mod tests {
 
     #[test]
     fn an_old_node_explains_an_error_only_in_the_reason_phrase() {
-        let error = error_for(500, b"VM is locked (snapshot-delete)", r#"{"data":null}"#);
+        let error = error_for_response(500, b"VM is locked (snapshot-delete)", r#"{"data":null}"#);
         assert_eq!(error.refusal_reason(), Some(PveRefusal::Locked));
         assert!(error.to_string().contains("snapshot-delete"));
     }
 
     #[test]
     fn an_unknown_error_text_is_shown_unchanged() {
-        let error = error_for(500, b"the moon is full", "");
+        let error = error_for_response(500, b"the moon is full", "");
         assert_eq!(error.refusal_reason(), Some(PveRefusal::Other));
         assert!(error.to_string().contains("the moon is full"));
     }

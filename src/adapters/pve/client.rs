@@ -34,8 +34,8 @@ use super::{
 /// The limits that apply to every call.
 #[derive(Debug, Clone, Copy)]
 pub struct PveCallLimits {
-    /// The deadline for all attempts of one call. It is above the 30 s after which the contacted member gives up on the
-    /// executing node, because its 596 is more informative than our own timeout.
+    /// The deadline for all attempts of one call. The contacted member gives up on the executing node after 30 s and
+    /// answers 596. That answer says more than a timeout, so this deadline is longer.
     pub deadline: Duration,
     /// The most concurrent calls that one node executes for us. A node has three blocking workers, and operators use
     /// its web interface at the same time.
@@ -55,8 +55,8 @@ impl Default for PveCallLimits {
 pub struct MemberRoute {
     /// The nodes under maintenance, which must not be asked about the cluster.
     pub avoid: BTreeSet<String>,
-    /// If set, only this member is asked: for a second snapshot, or so that the readings of one observation come from
-    /// one member.
+    /// If set, only this member is asked. That is used to get a second member's snapshot, and to take all readings of
+    /// one observation from one member.
     pub only: Option<String>,
 }
 
@@ -99,7 +99,7 @@ pub struct PveClient {
 }
 
 impl PveClient {
-    /// `endpoints` is in order of preference.
+    /// Creates a client that tries `endpoints` in the given order.
     pub fn new(
         endpoints: Vec<PveEndpoint>,
         transport: Arc<dyn HttpTransport>,
@@ -123,8 +123,8 @@ impl PveClient {
     }
 
     /// Replaces the discovered endpoints, which are used in addition to the configured ones.
-    pub(super) fn set_discovered_endpoints(&self, found: Vec<PveEndpoint>) {
-        let all: Vec<PveEndpoint> = self.configured.iter().cloned().chain(found).collect();
+    pub(super) fn set_discovered_endpoints(&self, discovered: Vec<PveEndpoint>) {
+        let all: Vec<PveEndpoint> = self.configured.iter().cloned().chain(discovered).collect();
         *self.endpoints.lock_ignoring_poison() = all.into();
     }
 
@@ -184,7 +184,7 @@ impl PveClient {
     ) -> Result<Result<http::Response<Bytes>, TransportError>, PveError> {
         let deadline = call.deadline.unwrap_or(self.limits.deadline);
         let too_slow = || PveError::TooSlow { call: call.to_string(), deadline };
-        let slots = self.call_slots_of_node(call.executes_on.as_ref().unwrap_or(&endpoint.node));
+        let slots = self.call_semaphore_for_node(call.executes_on.as_ref().unwrap_or(&endpoint.node));
         // The slot is acquired before anything is sent, so a busy node never causes an unknown outcome.
         let Ok(slot) = timeout_at(until, slots.acquire()).await else {
             let failure = HttpCallError::NoConnection("its places stayed taken".into());
@@ -228,7 +228,7 @@ impl PveClient {
         };
     }
 
-    fn call_slots_of_node(&self, node: &str) -> Arc<Semaphore> {
+    fn call_semaphore_for_node(&self, node: &str) -> Arc<Semaphore> {
         let mut slots = self.call_slots.lock_ignoring_poison();
         let new = || Arc::new(Semaphore::new(self.limits.calls_per_node));
         slots.entry(node.to_owned()).or_insert_with(new).clone()

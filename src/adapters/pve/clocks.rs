@@ -8,17 +8,21 @@ use pitlane_model::ids::NodeName;
 
 use super::{calls, client::MemberRoute, proxmox::ProxmoxAdapter};
 
-/// The number of members asked. It is enough for a majority even with two wrong clocks.
+/// The most members whose clocks are read. Five give a majority even if two clocks are wrong.
 const MEMBERS_MAX: usize = 5;
 
-pub(super) async fn read_clock_offsets(pve: &ProxmoxAdapter, avoid: &BTreeSet<NodeName>, within: Duration) -> Vec<i64> {
+pub(super) async fn read_clock_offsets_secs(
+    pve: &ProxmoxAdapter,
+    avoid: &BTreeSet<NodeName>,
+    timeout: Duration,
+) -> Vec<i64> {
     let route = MemberRoute::avoiding(avoid);
     let mut questions = Vec::new();
     for endpoint in pve.client.ordered_endpoints(&route).into_iter().take(MEMBERS_MAX) {
         let route = route.only_through(&endpoint.node);
         questions.push(async move {
             let call = calls::node_time(&endpoint.node);
-            let answer = tokio::time::timeout(within, pve.client.send_call(&call, &route)).await.ok()?.ok()?;
+            let answer = tokio::time::timeout(timeout, pve.client.send_call(&call, &route)).await.ok()?.ok()?;
             Some(answer.value.time.0.saturating_sub(pve.clock.now().as_second()))
         });
     }

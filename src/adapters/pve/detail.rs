@@ -10,7 +10,7 @@ use pitlane_model::time::Time;
 
 use super::{
     bindings,
-    views::{guest_id, is_flag_set, parse_power, time_from_secs},
+    views::{guest_id_from_vmid, is_flag_set, parse_power, time_from_secs},
     wire,
 };
 
@@ -24,12 +24,13 @@ pub(crate) struct NodeResponses {
     pub version: wire::VersionResponse,
 }
 
-/// `now` is our clock at the time when the node's clock was read.
-pub(crate) fn node_detail(name: &NodeName, answers: &NodeResponses, now: Time) -> NodeDetail {
-    let rows = answers.qemu.iter().chain(&answers.lxc);
-    let live = rows.filter_map(|row| Some((guest_id(row.vmid)?, parse_power(Some(&row.status))))).collect();
-    let clock_ahead = answers.time.time.0 - now.as_second();
-    let tasks: Vec<PveTask> = answers
+/// Builds a node's details from its responses. `now` is pitlane's own time at the moment when the node's clock was
+/// read.
+pub(crate) fn node_detail(name: &NodeName, responses: &NodeResponses, now: Time) -> NodeDetail {
+    let rows = responses.qemu.iter().chain(&responses.lxc);
+    let live = rows.filter_map(|row| Some((guest_id_from_vmid(row.vmid)?, parse_power(Some(&row.status))))).collect();
+    let clock_ahead = responses.time.time.0 - now.as_second();
+    let tasks: Vec<PveTask> = responses
         .tasks
         .iter()
         .filter_map(|row| task_from_row(name, row))
@@ -40,19 +41,19 @@ pub(crate) fn node_detail(name: &NodeName, answers: &NodeResponses, now: Time) -
     NodeDetail {
         live,
         tasks,
-        services: answers.services.iter().filter_map(service_state).collect(),
+        services: responses.services.iter().filter_map(service_name_and_is_running).collect(),
         clock_ahead,
-        version: answers.version.version.0.clone(),
+        version: responses.version.version.0.clone(),
         maintained: if going_down { ShutdownState::ShuttingDown } else { ShutdownState::No },
     }
 }
 
 /// Converts a task's times from its node's clock to ours. An offset of a second or two is only the request's latency,
 /// and is ignored.
-fn adjust_task_times(mut task: PveTask, ahead: i64) -> PveTask {
+fn adjust_task_times(mut task: PveTask, clock_ahead_secs: i64) -> PveTask {
     const SAME_CLOCK_SECS: i64 = 3;
-    if ahead.abs() > SAME_CLOCK_SECS {
-        let shift = jiff::SignedDuration::from_secs(ahead);
+    if clock_ahead_secs.abs() > SAME_CLOCK_SECS {
+        let shift = jiff::SignedDuration::from_secs(clock_ahead_secs);
         let our_time = |at: Time| at.saturating_sub(shift).unwrap_or(at);
         task.started = our_time(task.started);
         if let Some(end) = &mut task.ended {
@@ -63,7 +64,7 @@ fn adjust_task_times(mut task: PveTask, ahead: i64) -> PveTask {
 }
 
 /// Returns the service's name and whether it runs, or `None` if it is not installed.
-fn service_state(row: &wire::ServiceRow) -> Option<(String, bool)> {
+fn service_name_and_is_running(row: &wire::ServiceRow) -> Option<(String, bool)> {
     if matches!(row.unit_state.as_deref(), Some("not-found" | "masked")) {
         return None;
     }
@@ -106,21 +107,21 @@ pub fn guest_detail(
     preconditions: Option<&wire::PreconditionsResponse>,
     storages: &BTreeMap<String, StorageStatus>,
 ) -> GuestDetail {
-    let bound = bindings::find_bindings(kind, config, storages);
+    let bindings_of_guest = bindings::find_bindings(kind, config, storages);
     let setup = super::setup::parse_guest_setup(kind, config);
     let running = live.as_ref().and_then(|live| live.machine.clone());
     let mut detail = GuestDetail {
         live,
         onboot: config.is_set("onboot"),
-        local_disks: bound.local_disks,
-        local_cdrom: bound.local_cdrom,
-        storages: bound.storages,
-        macs: bound.macs,
+        local_disks: bindings_of_guest.local_disks,
+        local_cdrom: bindings_of_guest.local_cdrom,
+        storages: bindings_of_guest.storages,
+        macs: bindings_of_guest.macs,
         addresses: setup.ip_addresses().map(str::to_owned).collect(),
-        cdrom_drive: bound.cdrom_drive,
-        unreplicated: bound.unreplicated,
-        hookscript: bound.hookscript,
-        bridges: bound.bridges,
+        cdrom_drive: bindings_of_guest.cdrom_drive,
+        unreplicated: bindings_of_guest.unreplicated,
+        hookscript: bindings_of_guest.hookscript,
+        bridges: bindings_of_guest.bridges,
         backup_bytes: setup.backup_bytes(),
         identity: setup.identity,
         requirements: setup.requirements,
@@ -129,7 +130,7 @@ pub fn guest_detail(
         ..GuestDetail::default()
     };
     detail.requirements.machine = running.or(detail.requirements.machine.take());
-    let mut devices: BTreeSet<String> = bound.devices;
+    let mut devices: BTreeSet<String> = bindings_of_guest.devices;
     if let Some(preconditions) = preconditions {
         add_preconditions(&mut detail, &mut devices, preconditions);
     }
@@ -147,7 +148,7 @@ fn add_preconditions(
     devices: &mut BTreeSet<String>,
     preconditions: &wire::PreconditionsResponse,
 ) {
-    super::requirements::add_nodes_of_mappings(&mut detail.requirements, preconditions);
+    super::requirements::record_nodes_lacking_mappings(&mut detail.requirements, preconditions);
     devices.extend(preconditions.local_resources.iter().map(|device| device.0.clone()));
     // A mapped device that supports live migration does not bind the guest; whether a target has it is reported per
     // node.
@@ -195,7 +196,7 @@ impl NodeResponses {
     /// Returns the state of every guest that the node lists.
     pub(crate) fn live_states(&self) -> BTreeMap<GuestId, GuestLiveState> {
         let of = |kind, rows: &[wire::GuestRow]| -> Vec<(GuestId, GuestLiveState)> {
-            rows.iter().filter_map(|row| Some((guest_id(row.vmid)?, live_state(kind, row)))).collect()
+            rows.iter().filter_map(|row| Some((guest_id_from_vmid(row.vmid)?, live_state(kind, row)))).collect()
         };
         of(GuestKind::Qemu, &self.qemu).into_iter().chain(of(GuestKind::Lxc, &self.lxc)).collect()
     }

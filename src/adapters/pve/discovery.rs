@@ -35,12 +35,13 @@ const MEMBERS_MAX: usize = 256;
 /// Which discovered members are trusted.
 #[derive(Debug, Clone, Default)]
 pub enum DiscoveryTrust {
-    /// None: only configured members are used.
+    /// No discovered member is trusted; only configured members are used.
     #[default]
     Nobody,
-    /// Those with a certificate of this authority for their node name, which every member's own certificate carries.
+    /// Trusts a member that has a certificate for its node name from the authority in this file. Every member's own
+    /// certificate carries its node name.
     CaFile(PathBuf),
-    /// Those whose certificate is pinned.
+    /// Trusts a member whose certificate is pinned.
     Pinned(BTreeMap<NodeName, Vec<CertificateFingerprint>>),
 }
 
@@ -114,7 +115,7 @@ impl MemberDiscovery {
         Ok(endpoint)
     }
 
-    pub(super) fn excluded_members(&self) -> BTreeMap<NodeName, String> {
+    pub(super) fn exclusion_reasons_by_member(&self) -> BTreeMap<NodeName, String> {
         self.excluded.lock_ignoring_poison().clone()
     }
 }
@@ -218,8 +219,8 @@ mod tests {
         client.endpoints().iter().map(|e| format!("{} {}", e.node, e.base)).collect()
     }
 
-    fn trust_with_pin_for(of: &str) -> DiscoveryTrust {
-        DiscoveryTrust::Pinned([(NodeName::from(of), vec!["BB".repeat(32).parse().expect("64 digits")])].into())
+    fn trust_with_pin_for(node: &str) -> DiscoveryTrust {
+        DiscoveryTrust::Pinned([(NodeName::from(node), vec!["BB".repeat(32).parse().expect("64 digits")])].into())
     }
 
     #[test]
@@ -229,7 +230,7 @@ mod tests {
         let status: ClusterStatusResponse = serde_json::from_str(THREE_MEMBERS).expect("a status");
         others.update_members(&client, &status);
         assert_eq!(endpoint_names(&client), ["pve1 https://192.0.2.11:8006", "pve2 https://pve2:8006"]);
-        let excluded = others.excluded_members();
+        let excluded = others.exclusion_reasons_by_member();
         assert_eq!(excluded.keys().map(NodeName::as_str).collect::<Vec<_>>(), ["pve3"], "{excluded:?}");
         assert!(excluded[&NodeName::from("pve3")].contains("fingerprints"), "{excluded:?}");
     }
@@ -240,7 +241,7 @@ mod tests {
         let others = MemberDiscovery::new(https, DiscoveryTrust::Nobody, &configured);
         others.update_members(&client, &serde_json::from_str(THREE_MEMBERS).expect("a status"));
         assert_eq!(endpoint_names(&client).len(), 1);
-        assert_eq!(others.excluded_members().len(), 2);
+        assert_eq!(others.exclusion_reasons_by_member().len(), 2);
     }
 
     #[test]

@@ -84,7 +84,7 @@ pub enum PveError {
 pub enum CredentialsProblem {
     /// "No ticket": no Authorization header arrived.
     Missing,
-    /// "Authentication failed!" and the like.
+    /// The token arrived and was rejected, with a text such as "Authentication failed!".
     NotAccepted,
 }
 
@@ -93,7 +93,7 @@ pub enum CredentialsProblem {
 pub enum ProxyFailure {
     /// 595: no connection: the node or its daemon is down, or there is no route.
     NotConnected,
-    /// 596: connected, no answer in time.
+    /// 596: the executing node accepted the connection, but did not answer in time.
     NoAnswer,
     /// 597: the response was cut off.
     BrokenOff,

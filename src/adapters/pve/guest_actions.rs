@@ -30,16 +30,16 @@ const CLOCK_SLACK_SECS: i64 = 5;
 const SHUTDOWN_SECS_MAX: u32 = 180;
 
 impl ProxmoxAdapter {
-    pub(super) async fn request_migration(&self, order: &MigrationRequest) -> Result<Upid, PortError> {
-        let route = MemberRoute::avoiding([&order.avoid]);
-        let at = GuestOnNode { node: order.from.as_str(), kind: order.kind, vmid: order.guest.0 };
-        let preconditions = self.recheck_preconditions(at, order, &route).await?;
-        let conntrack = self.conntrack_option(order, preconditions.as_ref(), &route).await;
-        let call = migration_call(order, conntrack)?;
-        let since_secs = self.node_time_secs(&order.from) - CLOCK_SLACK_SECS;
+    pub(super) async fn request_migration(&self, request: &MigrationRequest) -> Result<Upid, PortError> {
+        let route = MemberRoute::avoiding([&request.avoid]);
+        let guest_on_node = GuestOnNode { node: request.from.as_str(), kind: request.kind, vmid: request.guest.0 };
+        let preconditions = self.recheck_preconditions(guest_on_node, request, &route).await?;
+        let conntrack = self.conntrack_option(request, preconditions.as_ref(), &route).await;
+        let call = migration_call(request, conntrack)?;
+        let since_secs = self.node_time_secs(&request.from) - CLOCK_SLACK_SECS;
         match self.client.send_call(&call, &route).await {
             Ok(answer) => Ok(Upid(answer.value.0)),
-            Err(e) if e.is_outcome_unknown() => match self.find_migration_task(order, since_secs, &route).await {
+            Err(e) if e.is_outcome_unknown() => match self.find_migration_task(request, since_secs, &route).await {
                 Some(task) => Ok(task),
                 None => Err(e.into()),
             },
@@ -51,22 +51,22 @@ impl ProxmoxAdapter {
     /// no such check for containers.
     async fn recheck_preconditions(
         &self,
-        at: GuestOnNode<'_>,
-        order: &MigrationRequest,
+        guest_on_node: GuestOnNode<'_>,
+        request: &MigrationRequest,
         route: &MemberRoute,
     ) -> Result<Option<PreconditionsResponse>, PortError> {
-        let preconditions = match self.client.send_call(&calls::migration_preconditions(at), route).await {
+        let preconditions = match self.client.send_call(&calls::migration_preconditions(guest_on_node), route).await {
             Ok(answer) => answer.value,
             Err(PveError::NotImplemented { .. }) => return Ok(None),
             // Nothing has been requested yet, so the error must not suggest that the migration may have begun.
             Err(e) => return Err(error_before_request(e)),
         };
-        match preconditions.not_allowed_nodes.get(order.to.as_str()) {
+        match preconditions.not_allowed_nodes.get(request.to.as_str()) {
             Some(obstacles) if !obstacles.is_empty() => {
                 let why = format!(
                     "guest {} cannot go to {}: {}",
-                    order.guest,
-                    order.to,
+                    request.guest,
+                    request.to,
                     detail::describe_obstacles(obstacles)
                 );
                 Err(PortError::Refused(why))
@@ -75,37 +75,37 @@ impl ProxmoxAdapter {
         }
     }
 
-    /// Whether to ask for the firewall's connection tracking state to be migrated: only for a live migration, if the
-    /// source supports it and the target runs 9.x too. An older node refuses the whole request because of the unknown
-    /// parameter.
+    /// Returns `Some(true)` if the firewall's connection tracking state should be migrated. That needs a live
+    /// migration, a source that supports it, and a target that runs 9.x. Otherwise the parameter is omitted, because an
+    /// older node would refuse the whole request.
     async fn conntrack_option(
         &self,
-        order: &MigrationRequest,
+        request: &MigrationRequest,
         preconditions: Option<&PreconditionsResponse>,
         route: &MemberRoute,
     ) -> Option<bool> {
-        if order.how == MoveMethod::Offline || !is_flag_set(preconditions?.has_dbus_vmstate) {
+        if request.how == MoveMethod::Offline || !is_flag_set(preconditions?.has_dbus_vmstate) {
             return None;
         }
-        let target = self.client.send_call(&calls::node_version(order.to.as_str()), route).await.ok()?;
+        let target = self.client.send_call(&calls::node_version(request.to.as_str()), route).await.ok()?;
         (target.value.major_minor()?.0 >= 9).then_some(true)
     }
 
-    /// Finds the task that an unanswered request may have started: by our token, for this guest, and not older than the
-    /// request.
+    /// Finds the task that an unanswered migration request may have started. The task must belong to pitlane's token
+    /// and this guest, and be no older than the request.
     async fn find_migration_task(
         &self,
-        order: &MigrationRequest,
+        request: &MigrationRequest,
         since_secs: i64,
         route: &MemberRoute,
     ) -> Option<Upid> {
         let filter = TaskFilter {
-            vmid: Some(order.guest.0),
+            vmid: Some(request.guest.0),
             since_secs: Some(since_secs),
             limit: Some(20),
             ..TaskFilter::default()
         };
-        let rows = self.client.send_call(&calls::node_tasks(order.from.as_str(), &filter), route).await.ok()?.value;
+        let rows = self.client.send_call(&calls::node_tasks(request.from.as_str(), &filter), route).await.ok()?.value;
         let names = rows.into_iter().filter_map(|row| Some((row.upid.parse::<upid::ParsedUpid>().ok()?, row.upid)));
         let own_tasks = names.filter(|(name, _)| {
             matches!(name.kind.as_str(), "qmigrate" | "vzmigrate" | "hamigrate")
@@ -121,11 +121,11 @@ impl ProxmoxAdapter {
         self.clock.now().as_second() + ahead.get(node).copied().unwrap_or(0)
     }
 
-    pub(super) async fn request_cancel(&self, on: &NodeName, task: &Upid, avoid: &NodeName) -> Result<(), PortError> {
+    pub(super) async fn request_cancel(&self, node: &NodeName, task: &Upid, avoid: &NodeName) -> Result<(), PortError> {
         let name: upid::ParsedUpid =
             task.as_str().parse().map_err(|e: upid::BadUpid| PortError::BadResponse(e.to_string()))?;
-        if name.node != on.as_str() {
-            return Err(PortError::BadResponse(format!("task {task} does not run on {on}")));
+        if name.node != node.as_str() {
+            return Err(PortError::BadResponse(format!("task {task} does not run on {node}")));
         }
         match self.client.send_call(&calls::cancel_task(&name), &MemberRoute::avoiding([avoid])).await {
             // A task whose log is gone ended long ago.
@@ -138,21 +138,25 @@ impl ProxmoxAdapter {
         &self,
         guest: GuestId,
         kind: GuestKind,
-        on: &NodeName,
+        node: &NodeName,
         avoid: &NodeName,
     ) -> Result<(), PortError> {
         let route = MemberRoute::avoiding([avoid]);
-        let at = GuestOnNode { node: on.as_str(), kind, vmid: guest.0 };
-        let current =
-            self.client.send_call(&calls::guest_status(at), &route).await.map_err(error_before_request)?.value;
+        let guest_on_node = GuestOnNode { node: node.as_str(), kind, vmid: guest.0 };
+        let current = self
+            .client
+            .send_call(&calls::guest_status(guest_on_node), &route)
+            .await
+            .map_err(error_before_request)?
+            .value;
         let live = detail::live_state(kind, &current);
         match (live.power, live.qemu.as_deref()) {
             (PowerState::Running, Some("paused" | "postmigrate" | "suspended" | "prelaunch")) => {
-                self.submit_task(calls::resume_guest(at), &route).await
+                self.submit_task(calls::resume_guest(guest_on_node), &route).await
             }
             // The guest is already running, so there is nothing to do.
             (PowerState::Running, _) => Ok(()),
-            _ => self.submit_task(calls::start_guest(at), &route).await,
+            _ => self.submit_task(calls::start_guest(guest_on_node), &route).await,
         }
     }
 
@@ -160,16 +164,20 @@ impl ProxmoxAdapter {
         &self,
         guest: GuestId,
         kind: GuestKind,
-        on: &NodeName,
+        node: &NodeName,
         avoid: &NodeName,
     ) -> Result<(), PortError> {
         let route = MemberRoute::avoiding([avoid]);
-        let at = GuestOnNode { node: on.as_str(), kind, vmid: guest.0 };
-        let current =
-            self.client.send_call(&calls::guest_status(at), &route).await.map_err(error_before_request)?.value;
+        let guest_on_node = GuestOnNode { node: node.as_str(), kind, vmid: guest.0 };
+        let current = self
+            .client
+            .send_call(&calls::guest_status(guest_on_node), &route)
+            .await
+            .map_err(error_before_request)?
+            .value;
         match detail::live_state(kind, &current).power {
             PowerState::Stopped => Ok(()),
-            _ => self.submit_task(calls::shutdown_guest(at, SHUTDOWN_SECS_MAX), &route).await,
+            _ => self.submit_task(calls::shutdown_guest(guest_on_node, SHUTDOWN_SECS_MAX), &route).await,
         }
     }
 
@@ -179,8 +187,8 @@ impl ProxmoxAdapter {
     }
 }
 
-/// Converts an error that occurred before the request was sent. `TooSlow` becomes `Unreachable`, because it would imply
-/// that the action may have begun.
+/// Converts an error that occurred before the request was sent. `TooSlow` becomes `Unreachable`, because `TooSlow`
+/// would imply that the action may have begun.
 fn error_before_request(error: PveError) -> PortError {
     match PortError::from(error) {
         PortError::TooSlow(text) => PortError::Unreachable(text),
@@ -188,17 +196,17 @@ fn error_before_request(error: PveError) -> PortError {
     }
 }
 
-fn migration_call(order: &MigrationRequest, conntrack: Option<bool>) -> Result<PveCall<PerlString>, PortError> {
-    let (node, target) = (order.from.as_str(), order.to.as_str());
+fn migration_call(request: &MigrationRequest, conntrack: Option<bool>) -> Result<PveCall<PerlString>, PortError> {
+    let (node, target) = (request.from.as_str(), request.to.as_str());
     let qemu = |online, with_local_disks| {
         let how = QemuMigrationOptions { target, online, with_local_disks, conntrack };
-        Ok(calls::migrate_qemu(node, order.guest.0, &how))
+        Ok(calls::migrate_qemu(node, request.guest.0, &how))
     };
     let lxc = |restart| {
         let how = LxcMigrationOptions { target, restart, shutdown_secs_max: SHUTDOWN_SECS_MAX };
-        Ok(calls::migrate_lxc(node, order.guest.0, &how))
+        Ok(calls::migrate_lxc(node, request.guest.0, &how))
     };
-    match (order.kind, order.how) {
+    match (request.kind, request.how) {
         (GuestKind::Qemu, MoveMethod::Live) => qemu(true, false),
         // A replicated disk is also a local disk.
         (GuestKind::Qemu, MoveMethod::LiveWithDisks | MoveMethod::ToReplica) => qemu(true, true),
@@ -207,7 +215,7 @@ fn migration_call(order: &MigrationRequest, conntrack: Option<bool>) -> Result<P
         (GuestKind::Lxc, MoveMethod::Offline) => lxc(false),
         (GuestKind::Qemu, MoveMethod::Restart | MoveMethod::RestartWithDisks)
         | (GuestKind::Lxc, MoveMethod::Live | MoveMethod::LiveWithDisks | MoveMethod::ToReplica) => {
-            Err(PortError::Refused(format!("guest {} cannot move {} in Proxmox", order.guest, order.how)))
+            Err(PortError::Refused(format!("guest {} cannot move {} in Proxmox", request.guest, request.how)))
         }
     }
 }

@@ -17,7 +17,8 @@ use super::error::PveError;
 use super::pins::PinMonitor;
 use super::transport::{HttpTransport, TransportError};
 
-/// Longer than the longest deadline in [`super::client_for_url`], which is what normally ends a slow call.
+/// The HTTP client's deadline. It is longer than any deadline in [`super::client`], so that those normally end a slow
+/// call.
 const DEADLINE: Duration = Duration::from_secs(130);
 /// The server silently closes an idle connection after 5 s, so we drop ours earlier.
 const IDLE_CONNECTION_MAX: Duration = Duration::from_secs(4);
@@ -68,30 +69,30 @@ impl HttpsTransport {
         Ok(HttpsTransport { clients: RwLock::new(clients), limits, pins })
     }
 
-    /// Adds an endpoint that listens at `at`, so that its name is not resolved. Adding the same one again changes
+    /// Adds an endpoint that listens at `address`, so that its name is not resolved. Adding the same one again changes
     /// nothing.
     ///
     /// # Errors
-    /// [`PveError::Setup`] when its trust cannot be loaded.
+    /// [`PveError::Setup`] when its trusted certificates cannot be loaded.
     pub(super) fn add_endpoint(
         &self,
         endpoint: &PveEndpoint,
-        at: SocketAddr,
+        address: SocketAddr,
         trust: &TlsTrust,
     ) -> Result<(), PveError> {
         let known = |clients: &BTreeMap<String, EndpointClient>| {
             clients.get(&endpoint.base).is_some_and(|found| match &found.discovered {
-                Some((there, trusted)) => *there == at && trusted == trust,
+                Some((there, trusted)) => *there == address && trusted == trust,
                 None => true,
             })
         };
         if known(&self.clients.read_ignoring_poison()) {
             return Ok(());
         }
-        let client = build_client(endpoint, Some(at), trust, self.limits)?;
-        self.pins.add_member(endpoint, Some(at), trust);
+        let client = build_client(endpoint, Some(address), trust, self.limits)?;
+        self.pins.add_member(endpoint, Some(address), trust);
         let mut clients = self.clients.write_ignoring_poison();
-        clients.insert(endpoint.base.clone(), EndpointClient { client, discovered: Some((at, trust.clone())) });
+        clients.insert(endpoint.base.clone(), EndpointClient { client, discovered: Some((address, trust.clone())) });
         Ok(())
     }
 
@@ -103,7 +104,7 @@ impl HttpsTransport {
 
 fn build_client(
     endpoint: &PveEndpoint,
-    at: Option<SocketAddr>,
+    address: Option<SocketAddr>,
     trust: &TlsTrust,
     limits: PveConnectionLimits,
 ) -> Result<Arc<HttpClient>, PveError> {
@@ -113,7 +114,7 @@ fn build_client(
         connect_timeout: limits.connect,
         body_max: limits.body_bytes_max,
         idle_timeout: IDLE_CONNECTION_MAX,
-        dns_override: at.map(|at| (endpoint.node.clone(), at)),
+        dns_override: address.map(|address| (endpoint.node.clone(), address)),
         ..http::HttpClientSettings::default()
     });
     client.map(Arc::new).map_err(|e| PveError::Setup { what: format!("the client for {endpoint}"), source: e.into() })

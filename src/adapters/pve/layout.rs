@@ -22,7 +22,7 @@ pub(super) async fn read_cluster_layout(
         (NodeName::from(member.node.0.as_str()), present_addresses([&member.ring0_addr, &member.ring1_addr]).collect())
     });
     Ok(ClusterLayout {
-        stores: enabled.map(|row| (row.storage.0.clone(), survey::store_from_row(row))).collect(),
+        stores: enabled.map(|row| (row.storage.0.clone(), survey::storage_definition_from_row(row))).collect(),
         votes: views::build_votes(&members, &qdevice),
         links: links.collect(),
     })
@@ -42,9 +42,9 @@ fn present_addresses(fields: [&Option<wire::PerlString>; 2]) -> impl Iterator<It
     fields.into_iter().flatten().map(|address| address.0.clone())
 }
 
-/// A CephFS storage's configuration does not name its pools, so this assumes the names that `pveceph fs create` gives
-/// them.
-pub(super) fn ceph_storage(row: &wire::StorageConfigRow) -> Option<CephStorage> {
+/// Returns the pools and monitors of a Ceph storage, or `None` for another type. A CephFS storage's configuration does
+/// not name its pools, so the names that `pveceph fs create` gives them are assumed.
+pub(super) fn ceph_storage_from_row(row: &wire::StorageConfigRow) -> Option<CephStorage> {
     let pools = match row.kind.0.as_str() {
         "rbd" => {
             let pools = [row.pool.as_deref().or(Some("rbd")), row.data_pool.as_deref()];

@@ -53,7 +53,7 @@ fn node_name(name: PerlShortString) -> NodeName {
     NodeName(name.0)
 }
 
-/// Returns `None` if the status names no node.
+/// Converts the status of one HA-managed guest. Returns `None` if the status names no node.
 fn service_from_status(status: RawServiceStatus) -> Option<HaService> {
     Some(HaService {
         node: node_name(status.node?),
@@ -64,8 +64,8 @@ fn service_from_status(status: RawServiceStatus) -> Option<HaService> {
     })
 }
 
-fn parse_node_state(word: &str) -> HaNodeState {
-    match word {
+fn parse_node_state(text: &str) -> HaNodeState {
+    match text {
         "online" => HaNodeState::Online,
         "maintenance" => HaNodeState::Maintenance,
         "fence" => HaNodeState::Fence,
@@ -74,8 +74,8 @@ fn parse_node_state(word: &str) -> HaNodeState {
     }
 }
 
-fn parse_lrm_mode(word: &str) -> LrmMode {
-    match word {
+fn parse_lrm_mode(text: &str) -> LrmMode {
+    match text {
         "active" => LrmMode::Active,
         "maintenance" => LrmMode::Maintenance,
         "restart" | "reboot" => LrmMode::Restart,

@@ -32,11 +32,12 @@ pub(super) struct ChosenMember {
 }
 
 impl ObservationReader<'_> {
-    /// Returns the first member whose status is `good` or, if there is none, the first that answered.
+    /// Returns the first member whose status passes `is_acceptable`. If none does, returns the first member that
+    /// answered.
     pub(super) async fn choose_member(
         &self,
         route: &MemberRoute,
-        good: impl Fn(&ClusterStatusResponse) -> bool,
+        is_acceptable: impl Fn(&ClusterStatusResponse) -> bool,
     ) -> Result<ChosenMember, PortError> {
         let endpoints = self.pve.client.ordered_endpoints(route);
         let mut left = endpoints.iter();
@@ -54,7 +55,7 @@ impl ObservationReader<'_> {
             };
             let Ok(answer) = timeout(wait, asked.next()).await else { continue };
             match answer {
-                Some((_, Ok(start))) if good(&start.status) => return Ok(start),
+                Some((_, Ok(start))) if is_acceptable(&start.status) => return Ok(start),
                 Some((_, Ok(start))) => other = other.or(Some(start)),
                 Some((endpoint, Err(why))) => {
                     self.pve.client.demote_endpoint(endpoint);

@@ -55,7 +55,7 @@ pub(super) async fn read_ha_rules(pve: &ProxmoxAdapter, avoid: &BTreeSet<NodeNam
     let (mut rules, _) = reader.read_rules_and_groups(&reader.route).await?;
     if !rules.resources.is_empty() {
         let release = reader.call_before_deadline(calls::api_version(), &reader.route).await?.value;
-        rules.datacenter.counts_managed_only = views::counts_managed_only(&release.version);
+        rules.datacenter.counts_managed_only = views::scheduler_counts_only_ha_guests(&release.version);
     }
     Ok(rules)
 }
@@ -76,132 +76,141 @@ impl ObservationReader<'_> {
         timeout_at(self.until, self.pve.client.send_call(&call, route)).await.unwrap_or_else(|_| Err(late()))
     }
 
-    async fn read_cluster_facts(&self, detailed: bool) -> PveView {
-        let start = match self.choose_member(&self.route, |status| status.reported_quorum() != Some(false)).await {
-            Ok(start) => start,
-            Err(why) => return unknown_view(&why, detailed),
-        };
-        let through = self.route.only_through(start.member.as_str());
-        let quorate = start.status.reported_quorum() != Some(false);
+    async fn read_cluster_facts(&self, include_details: bool) -> PveView {
+        let chosen_member =
+            match self.choose_member(&self.route, |status| status.reported_quorum() != Some(false)).await {
+                Ok(chosen_member) => chosen_member,
+                Err(why) => return unknown_view(&why, include_details),
+            };
+        let through = self.route.only_through(chosen_member.member.as_str());
+        let quorate = chosen_member.status.reported_quorum() != Some(false);
         let (first, second, ha, ha_rules, votes, privileges) = tokio::join!(
-            self.read_snapshot(&start),
-            self.read_if_wanted(detailed, self.read_second_snapshot(&start.member)),
-            self.read_ha_status(&through, quorate, &start.member),
-            self.read_if_wanted(detailed, self.read_rules_and_groups(&through)),
-            self.read_if_wanted(detailed, self.read_votes(&through)),
+            self.read_snapshot(&chosen_member),
+            self.read_if_wanted(include_details, self.read_second_snapshot(&chosen_member.member)),
+            self.read_ha_status(&through, quorate, &chosen_member.member),
+            self.read_if_wanted(include_details, self.read_rules_and_groups(&through)),
+            self.read_if_wanted(include_details, self.read_votes(&through)),
             self.read_privileges(&through),
         );
-        let (first, ha) = (into_seen(first), into_seen(ha));
-        let ha_rules = self.with_scheduler_counting(ha_rules, &ha, &first, &through).await;
-        PveView { first, second, ha, ha_rules, votes, privileges: into_seen(privileges), ..PveView::default() }
+        let (first, ha) = (observation_from_reading(first), observation_from_reading(ha));
+        let ha_rules = self.add_scheduler_counting_mode(ha_rules, &ha, &first, &through).await;
+        PveView {
+            first,
+            second,
+            ha,
+            ha_rules,
+            votes,
+            privileges: observation_from_reading(privileges),
+            ..PveView::default()
+        }
     }
 
     async fn read_if_wanted<T>(&self, wanted: bool, reading: impl Future<Output = TimedReading<T>>) -> Seen<T> {
-        if wanted { into_seen(reading.await) } else { Seen::NotAsked }
+        if wanted { observation_from_reading(reading.await) } else { Seen::NotAsked }
     }
 
-    async fn read_snapshot(&self, start: &ChosenMember) -> TimedReading<ClusterSnapshot> {
-        let through = self.route.only_through(start.member.as_str());
+    async fn read_snapshot(&self, chosen_member: &ChosenMember) -> TimedReading<ClusterSnapshot> {
+        let through = self.route.only_through(chosen_member.member.as_str());
         let resources = self.call_before_deadline(calls::cluster_resources(), &through).await?.value;
-        Ok((snapshot::build_snapshot(&start.member, &start.status, &resources)?, start.at))
+        Ok((snapshot::build_snapshot(&chosen_member.member, &chosen_member.status, &resources)?, chosen_member.at))
     }
 
     /// Reads another member's snapshot, whether or not that member has quorum.
-    async fn read_second_snapshot(&self, first: &NodeName) -> TimedReading<ClusterSnapshot> {
+    async fn read_second_snapshot(&self, first_member: &NodeName) -> TimedReading<ClusterSnapshot> {
         let mut route = self.route.clone();
-        route.avoid.insert(first.to_string());
+        route.avoid.insert(first_member.to_string());
         let allowed = self.pve.client.endpoints().iter().any(|endpoint| route.allows_endpoint(endpoint));
         if !allowed {
-            let why = format!("beside {first} no other member may be asked; name one more in the configuration");
+            let why = format!("beside {first_member} no other member may be asked; name one more in the configuration");
             return Err(PortError::NotConfigured(why));
         }
         self.read_snapshot(&self.choose_member(&route, |_| true).await?).await
     }
 
-    async fn read_ha_status(&self, through: &MemberRoute, quorate: bool, member: &NodeName) -> TimedReading<HaView> {
+    async fn read_ha_status(&self, route: &MemberRoute, quorate: bool, member: &NodeName) -> TimedReading<HaView> {
         if !quorate {
             return Err(PortError::Refused(format!("{member} has no quorum, so it shows HA's old state")));
         }
         let at = self.pve.clock.now();
-        let status = self.call_before_deadline(calls::ha_manager_status(), through).await?.value;
+        let status = self.call_before_deadline(calls::ha_manager_status(), route).await?.value;
         Ok((manager::ha_view_from_status(status)?, at))
     }
 
-    async fn read_rules_and_groups(&self, through: &MemberRoute) -> TimedReading<HaRules> {
+    async fn read_rules_and_groups(&self, route: &MemberRoute) -> TimedReading<HaRules> {
         let at = self.pve.clock.now();
-        let resources = self.call_before_deadline(calls::ha_resources(), through).await?.value;
+        let resources = self.call_before_deadline(calls::ha_resources(), route).await?.value;
         // 8.x has only groups and 9.x ends up with only rules; during the upgrade a cluster may have both.
-        let (rules, has_rules) = match self.call_before_deadline(calls::ha_rules(), through).await {
+        let (rules, has_rules) = match self.call_before_deadline(calls::ha_rules(), route).await {
             Ok(answer) => (answer.value, true),
             Err(PveError::NotImplemented { .. }) => (Vec::new(), false),
             Err(e) => return Err(e.into()),
         };
         let grouped = resources.iter().any(|resource| resource.group.is_some());
-        let groups = if !has_rules || grouped { self.read_ha_groups(through).await? } else { Vec::new() };
-        let options = self.call_before_deadline(calls::cluster_options(), through).await?.value;
+        let groups = if !has_rules || grouped { self.read_ha_groups(route).await? } else { Vec::new() };
+        let options = self.call_before_deadline(calls::cluster_options(), route).await?.value;
         Ok((views::build_ha_rules(&resources, &rules, &groups, &options), at))
     }
 
-    /// Which guests HA's basic scheduler counts depends on the release of the HA master. If that cannot be read
-    /// quickly, the behaviour of releases since March 2026 is assumed.
-    async fn with_scheduler_counting(
+    /// Adds to the rules which guests HA's basic scheduler counts. That depends on the release of the HA master. If the
+    /// release cannot be read quickly, the behaviour of releases since March 2026 is assumed.
+    async fn add_scheduler_counting_mode(
         &self,
         mut rules: Seen<HaRules>,
         ha: &Seen<HaView>,
         cluster: &Seen<ClusterSnapshot>,
-        through: &MemberRoute,
+        route: &MemberRoute,
     ) -> Seen<HaRules> {
         let master = ha.last_value().filter(|ha| ha.is_in_use()).and_then(|ha| ha.master.as_ref());
         let online = |node: &&NodeName| cluster.last_value().is_some_and(|cluster| cluster.is_online(node));
         let Some(master) = master.filter(online) else { return rules };
         if let Seen::Known { value, .. } = &mut rules
             && value.datacenter.scheduler == HaScheduler::Basic
-            && let version_call = self.call_before_deadline(calls::node_version(master.as_str()), through)
+            && let version_call = self.call_before_deadline(calls::node_version(master.as_str()), route)
             && let Ok(Ok(release)) = timeout(RELEASE_TIMEOUT, version_call).await
         {
-            value.datacenter.counts_managed_only = views::counts_managed_only(&release.value.version);
+            value.datacenter.counts_managed_only = views::scheduler_counts_only_ha_guests(&release.value.version);
         }
         rules
     }
 
-    async fn read_ha_groups(&self, through: &MemberRoute) -> Result<Vec<HaGroupRow>, PveError> {
-        match self.call_before_deadline(calls::ha_groups(), through).await {
+    async fn read_ha_groups(&self, route: &MemberRoute) -> Result<Vec<HaGroupRow>, PveError> {
+        match self.call_before_deadline(calls::ha_groups(), route).await {
             Ok(answer) => Ok(answer.value),
             Err(e) if e.refusal_reason() == Some(PveRefusal::GroupsAreRules) => Ok(Vec::new()),
             Err(e) => Err(e),
         }
     }
 
-    async fn read_votes(&self, through: &MemberRoute) -> TimedReading<CorosyncVotes> {
+    async fn read_votes(&self, route: &MemberRoute) -> TimedReading<CorosyncVotes> {
         let at = self.pve.clock.now();
-        let members = self.call_before_deadline(calls::cluster_members(), through).await?;
-        let qdevice = self.call_before_deadline(calls::qdevice_status(), through).await?;
+        let members = self.call_before_deadline(calls::cluster_members(), route).await?;
+        let qdevice = self.call_before_deadline(calls::qdevice_status(), route).await?;
         Ok((views::build_votes(&members.value, &qdevice.value), at))
     }
 
-    async fn read_privileges(&self, through: &MemberRoute) -> TimedReading<TokenPrivileges> {
+    async fn read_privileges(&self, route: &MemberRoute) -> TimedReading<TokenPrivileges> {
         let at = self.pve.clock.now();
-        let permissions = self.call_before_deadline(calls::token_permissions(), through).await?;
+        let permissions = self.call_before_deadline(calls::token_permissions(), route).await?;
         Ok((views::build_privileges(&permissions.value), at))
     }
 }
 
-pub(super) fn into_seen<T>(found: TimedReading<T>) -> Seen<T> {
-    match found {
+pub(super) fn observation_from_reading<T>(reading: TimedReading<T>) -> Seen<T> {
+    match reading {
         Ok((value, at)) => Seen::known(value, at),
         Err(why) => Seen::Unknown { why },
     }
 }
 
 /// Returns the view for a cluster in which no member answered: everything requested is unknown, for the same reason.
-fn unknown_view(why: &PortError, detailed: bool) -> PveView {
+fn unknown_view(why: &PortError, include_details: bool) -> PveView {
     let mut view = PveView {
         first: why.clone().into(),
         ha: why.clone().into(),
         privileges: why.clone().into(),
         ..PveView::default()
     };
-    if detailed {
+    if include_details {
         view.second = why.clone().into();
         view.ha_rules = why.clone().into();
         view.votes = why.clone().into();

@@ -20,7 +20,7 @@ use super::{
     classify::is_guest_elsewhere,
     detail::{self, NodeResponses},
     error::{PveError, PveRefusal},
-    observe::{ObservationReader, TimedReading, into_seen},
+    observe::{ObservationReader, TimedReading, observation_from_reading},
     survey,
     wire::PreconditionsResponse,
 };
@@ -109,7 +109,7 @@ impl ObservationReader<'_> {
             true => PortError::NotYet(format!("guest {id} has just left {}", guest.node)),
             false => why,
         });
-        (id, into_seen(found))
+        (id, observation_from_reading(found))
     }
 
     async fn read_node_detail(
@@ -149,7 +149,7 @@ impl ObservationReader<'_> {
         &self,
         id: GuestId,
         guest: &Guest,
-        live: Option<GuestLiveState>,
+        live_state: Option<GuestLiveState>,
         context: &GuestReadContext<'_>,
     ) -> TimedReading<GuestDetail> {
         ensure_not_offline(&guest.node, context.snapshot)?;
@@ -161,9 +161,13 @@ impl ObservationReader<'_> {
         let config = if migrates_live { calls::guest_running_config(at_node) } else { calls::guest_config(at_node) };
         let config = self.call_before_deadline(config, &self.route).await?.value;
         let preconditions = self.read_preconditions(at_node).await?;
-        let live = match live {
+        let live_state = match live_state {
             // For a locked VM, the node's list does not say whether it runs or is paused after an aborted migration.
-            Some(live) if live.lock.is_none() || live.qemu.is_some() || guest.kind == GuestKind::Lxc => live,
+            Some(live_state)
+                if live_state.lock.is_none() || live_state.qemu.is_some() || guest.kind == GuestKind::Lxc =>
+            {
+                live_state
+            }
             _ => detail::live_state(
                 guest.kind,
                 &self.call_before_deadline(calls::guest_status(at_node), &self.route).await?.value,
@@ -171,7 +175,7 @@ impl ObservationReader<'_> {
         };
         let none = BTreeMap::new();
         let storages = context.snapshot.and_then(|o| o.nodes.get(&guest.node)).map_or(&none, |node| &node.storages);
-        let mut detail = detail::guest_detail(guest.kind, Some(live), &config, preconditions.as_ref(), storages);
+        let mut detail = detail::guest_detail(guest.kind, Some(live_state), &config, preconditions.as_ref(), storages);
         if !detail.local_disks.is_empty()
             && let Some(jobs) = context.jobs.get(&guest.node)
         {
@@ -193,8 +197,8 @@ impl ObservationReader<'_> {
         }
     }
 
-    async fn read_preconditions(&self, at: GuestOnNode<'_>) -> Result<Option<PreconditionsResponse>, PortError> {
-        match self.call_before_deadline(calls::migration_preconditions(at), &self.route).await {
+    async fn read_preconditions(&self, guest: GuestOnNode<'_>) -> Result<Option<PreconditionsResponse>, PortError> {
+        match self.call_before_deadline(calls::migration_preconditions(guest), &self.route).await {
             Ok(answer) => Ok(Some(answer.value)),
             // 8.x has no preconditions for containers. A locked guest has none at all, and its lock is reported
             // elsewhere.

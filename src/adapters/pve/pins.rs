@@ -34,10 +34,10 @@ struct PinnedMember {
 }
 
 impl PinMonitor {
-    /// Members that are not trusted by a pin are ignored.
-    pub(crate) fn add_member(&self, endpoint: &PveEndpoint, at: Option<SocketAddr>, trust: &TlsTrust) {
+    /// Starts monitoring a member's certificate. A member whose certificate is not pinned is ignored.
+    pub(crate) fn add_member(&self, endpoint: &PveEndpoint, address: Option<SocketAddr>, trust: &TlsTrust) {
         if matches!(trust, TlsTrust::Pinned(_)) {
-            let member = PinnedMember { url: endpoint.base.clone(), at, trust: trust.clone() };
+            let member = PinnedMember { url: endpoint.base.clone(), at: address, trust: trust.clone() };
             let mut watched = self.lock_state();
             watched.members.insert(endpoint.node.as_str().into(), member);
             watched.read_at = None;

@@ -56,8 +56,9 @@ pub struct ProxmoxOptions {
 }
 
 impl ProxmoxOptions {
-    /// Uses the default limits. An observation ends before the loop's own 11 s deadline, so that one slow response, or
-    /// a node with more than a hundred guests, does not discard everything else that was read.
+    /// Creates options with the default limits. An observation times out before the main loop's own 11 s deadline.
+    /// Otherwise one slow response, or a node with more than a hundred guests, would discard everything else that was
+    /// read.
     pub fn new(members: Vec<ProxmoxMember>, token: ApiToken) -> ProxmoxOptions {
         ProxmoxOptions {
             members,
@@ -148,11 +149,11 @@ impl PvePort for ProxmoxAdapter {
     }
 
     fn skipped_members(&self) -> BTreeMap<NodeName, String> {
-        self.discovery.as_ref().map(MemberDiscovery::excluded_members).unwrap_or_default()
+        self.discovery.as_ref().map(MemberDiscovery::exclusion_reasons_by_member).unwrap_or_default()
     }
 
     async fn read_clock_offsets(&self, avoid: &BTreeSet<NodeName>, within: Duration) -> Vec<i64> {
-        super::clocks::read_clock_offsets(self, avoid, within).await
+        super::clocks::read_clock_offsets_secs(self, avoid, within).await
     }
 
     fn certificate_pins(&self) -> BTreeMap<NodeName, PinState> {
@@ -187,7 +188,7 @@ impl PvePort for ProxmoxAdapter {
         if !setup.requirements.mappings.is_empty()
             && let Ok(preconditions) = self.client.send_call(&calls::migration_preconditions(at), &route).await
         {
-            super::requirements::add_nodes_of_mappings(&mut setup.requirements, &preconditions.value);
+            super::requirements::record_nodes_lacking_mappings(&mut setup.requirements, &preconditions.value);
         }
         Ok(setup)
     }

@@ -19,7 +19,8 @@ pub struct PveCall<T> {
     pub method: Method,
     /// The path below `/api2/json`, with each segment already percent-encoded.
     pub path: String,
-    /// Sent in the query for GET and DELETE, which must not have a body, and as a form otherwise.
+    /// The call's parameters. GET and DELETE must not have a body, so they send them in the query. Other methods send a
+    /// form.
     pub parameters: Vec<CallParameter>,
     /// The node to which the contacted member forwards the call; `None` if that member answers it itself.
     pub executes_on: Option<String>,

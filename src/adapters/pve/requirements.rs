@@ -29,7 +29,10 @@ pub(crate) fn parse_requirements(kind: GuestKind, config: &RawGuestConfig) -> Gu
 
 /// Records on which nodes each resource mapping is missing. For a token without `Mapping.Audit`, the migration
 /// preconditions are the only source of that.
-pub(crate) fn add_nodes_of_mappings(requirements: &mut GuestRequirements, preconditions: &PreconditionsResponse) {
+pub(crate) fn record_nodes_lacking_mappings(
+    requirements: &mut GuestRequirements,
+    preconditions: &PreconditionsResponse,
+) {
     // Early 8.x releases list no nodes for a running guest.
     if preconditions.allowed_nodes.is_none() && preconditions.not_allowed_nodes.is_empty() {
         return;
@@ -42,8 +45,8 @@ pub(crate) fn add_nodes_of_mappings(requirements: &mut GuestRequirements, precon
 }
 
 /// Returns the enabled CPU flags: `aes` and `md_clear` for `flags=+aes;-pcid;+md-clear`.
-fn added_cpu_flags(cpu: &str) -> BTreeSet<String> {
-    let flags = property_value(cpu, "flags").into_iter().flat_map(|flags| flags.split(';'));
+fn added_cpu_flags(cpu_setting: &str) -> BTreeSet<String> {
+    let flags = property_value(cpu_setting, "flags").into_iter().flat_map(|flags| flags.split(';'));
     flags.filter_map(|flag| flag.strip_prefix('+')).map(|flag| flag.replace(['-', '.'], "_")).collect()
 }
 
@@ -134,10 +137,10 @@ mod tests {
             r#"{"hostpci0":"mapping=gpu,mdev=nvidia-660","hostpci1":"0000:01:00","usb0":"mapping=dongle","virtiofs0":"share,cache=auto"}"#,
         );
         let answer = |json| serde_json::from_str::<PreconditionsResponse>(json).expect("preconditions");
-        add_nodes_of_mappings(&mut read, &answer(r#"{"running":1}"#));
+        record_nodes_lacking_mappings(&mut read, &answer(r#"{"running":1}"#));
         assert!(read.mappings.values().all(|mapping| mapping.missing_on.is_none()), "it names no node");
         let named = answer(r#"{"not_allowed_nodes":{"pve2":{},"pve3":{"unavailable-resources":["usb0"]}}}"#);
-        add_nodes_of_mappings(&mut read, &named);
+        record_nodes_lacking_mappings(&mut read, &named);
         let found = read.mappings.values();
         let found = found.map(|one| (one.name.as_str(), one.shareable, one.missing_on.as_ref().map(BTreeSet::len)));
         let expected = [("gpu", true, Some(0)), ("dongle", false, Some(1)), ("share", true, Some(0))];

@@ -57,13 +57,14 @@ pub(crate) fn parse_guest_setup(kind: GuestKind, config: &RawGuestConfig) -> Gue
 
 /// Returns a drive's options, except those that describe the volume itself, which Proxmox sets when the volume is
 /// attached.
-fn drive_options(value: &str) -> Option<String> {
+fn drive_options(drive_setting: &str) -> Option<String> {
     let of_volume = |part: &str| ["size=", "format=", "ms-cert="].iter().any(|name| part.starts_with(name));
-    let options: Vec<_> = value.split(',').skip(1).filter(|part| !of_volume(part)).collect();
+    let options: Vec<_> = drive_setting.split(',').skip(1).filter(|part| !of_volume(part)).collect();
     (!options.is_empty()).then(|| options.join(","))
 }
 
-/// Selects guests as vzdump does: by pool, else by list, else all.
+/// Converts a backup job. Its guests are selected as vzdump does: those of its pool if it names one, otherwise those in
+/// its list, otherwise all.
 pub(crate) fn backup_job_from_row(row: &BackupJobRow) -> BackupJob {
     let ids = |list: &Option<PerlString>| {
         list.iter().flat_map(|list| list.split([',', ';', ' '])).filter_map(|id| id.parse().ok().map(GuestId)).collect()
@@ -87,7 +88,7 @@ pub(crate) fn backup_job_from_row(row: &BackupJobRow) -> BackupJob {
 mod tests {
     use super::*;
 
-    fn disk_summaries(setup: &GuestSetup) -> Vec<(&str, u64, bool, bool)> {
+    fn disk_gib_and_flags(setup: &GuestSetup) -> Vec<(&str, u64, bool, bool)> {
         setup.disks.iter().map(|disk| (disk.key.as_str(), disk.bytes >> 30, disk.backed_up, disk.replicated)).collect()
     }
 
@@ -100,7 +101,7 @@ mod tests {
             "ide2":"local:iso/a.iso,media=cdrom","ide3":"tank:vm-1-cloudinit,media=cdrom","startup":"up=30,order=2",
             "protection":1,"parent":"before-upgrade"}"#,
         );
-        assert_eq!(disk_summaries(&vm), [("scsi0", 32, true, true), ("scsi1", 1024, false, false)]);
+        assert_eq!(disk_gib_and_flags(&vm), [("scsi0", 32, true, true), ("scsi1", 1024, false, false)]);
         assert_eq!((vm.backup_bytes(), vm.start_order, vm.discs.len()), (32 << 30, Some(2), 1));
         assert_eq!(vm.cloudinit, Some(("ide3".to_owned(), "tank:vm-1-cloudinit".to_owned())));
         assert_eq!(vm.unused, ["tank:vm-1-disk-2".to_owned()].into());
@@ -111,8 +112,11 @@ mod tests {
             r#"{"rootfs":"tank:subvol-2-disk-0,size=8G","mp0":"tank:subvol-2-disk-1,mp=/a,size=9G","mp1":"tank:subvol-2-disk-2,mp=/b,backup=1,size=1G",
             "mp2":"/srv,mp=/c","net0":"name=eth0,bridge=vmbr0,ip=192.0.2.7/24,ip6=auto"}"#,
         );
-        assert_eq!(disk_summaries(&ct), [("rootfs", 8, true, true), ("mp0", 9, false, true), ("mp1", 1, true, true)]);
-        assert_eq!((ct.network_values("ip").collect(), ct.devices.len()), (vec!["192.0.2.7/24"], 1));
+        assert_eq!(
+            disk_gib_and_flags(&ct),
+            [("rootfs", 8, true, true), ("mp0", 9, false, true), ("mp1", 1, true, true)]
+        );
+        assert_eq!((ct.network_option_values("ip").collect(), ct.devices.len()), (vec!["192.0.2.7/24"], 1));
     }
 
     #[test]

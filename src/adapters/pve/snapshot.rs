@@ -10,14 +10,14 @@ use pitlane_model::observed::{ClusterSnapshot, Guest, GuestKind, NodeCapacity, N
 use pitlane_model::seen::PortError;
 use pitlane_model::text::address;
 
-use super::views::{guest_id, int_as_secs, is_flag_set, parse_power, stat_as_cores, stat_as_u64};
+use super::views::{guest_id_from_vmid, int_as_secs, is_flag_set, parse_power, stat_as_cores, stat_as_u64};
 use super::wire::{self, ResourceRow};
 
-fn bad_response(what: String) -> PortError {
-    PortError::BadResponse(what)
+fn bad_response(message: String) -> PortError {
+    PortError::BadResponse(message)
 }
 
-/// `resources` is the response of `member` to `/cluster/resources`.
+/// Builds the cluster's snapshot as `member` sees it. `resources` is that member's response to `/cluster/resources`.
 ///
 /// # Errors
 /// A required field is missing.
@@ -26,7 +26,7 @@ pub fn build_snapshot(
     status: &wire::ClusterStatusResponse,
     resources: &[ResourceRow],
 ) -> Result<ClusterSnapshot, PortError> {
-    let (quorate, mut nodes) = (parse_quorum(member, status)?, parse_members(member, status)?);
+    let (quorate, mut nodes) = (parse_has_quorum(member, status)?, parse_members(member, status)?);
     let mut guests = Vec::with_capacity(resources.len());
     for row in resources {
         match &*row.kind {
@@ -53,7 +53,7 @@ pub fn build_snapshot(
     Ok(ClusterSnapshot { member: member.clone(), cluster, quorate, nodes, guests: guests.into_iter().collect() })
 }
 
-fn parse_quorum(member: &NodeName, status: &wire::ClusterStatusResponse) -> Result<bool, PortError> {
+fn parse_has_quorum(member: &NodeName, status: &wire::ClusterStatusResponse) -> Result<bool, PortError> {
     match status.cluster_row() {
         Some(_) => {
             status.reported_quorum().ok_or_else(|| bad_response(format!("{member} does not say if it is quorate")))
@@ -79,9 +79,9 @@ fn parse_members<'a>(
 }
 
 fn guest_from_row(row: &ResourceRow) -> Option<(GuestId, Guest)> {
-    // Without `vmid`, take it from the ID, such as `qemu/100`, which every version has.
+    // If `vmid` is missing, take the number from the row's ID, such as `qemu/100`, which every version has.
     let id = match row.vmid {
-        Some(vmid) => guest_id(vmid)?,
+        Some(vmid) => guest_id_from_vmid(vmid)?,
         None => GuestId(row.id.split_once('/')?.1.parse().ok()?),
     };
     let memory = stat_as_u64(row.maxmem);
@@ -104,7 +104,8 @@ fn guest_from_row(row: &ResourceRow) -> Option<(GuestId, Guest)> {
 }
 
 fn capacity_from_row(row: &ResourceRow) -> Option<NodeCapacity> {
-    // The figures are missing for an offline node, and without the privilege. Zero would look like a full node.
+    // Proxmox omits the figures for an offline node, and if the token lacks the privilege. Return `None` then, because
+    // zero would look like a full node.
     row.maxmem?.0?;
     Some(NodeCapacity {
         cores: stat_as_cores(row.maxcpu),

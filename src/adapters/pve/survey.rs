@@ -32,28 +32,34 @@ pub(super) const BACKUP_LIST_TIMEOUT: Duration = Duration::from_secs(125);
 const SHARED_STORAGE_TYPES: [&str; 9] =
     ["pbs", "nfs", "cifs", "cephfs", "rbd", "iscsi", "iscsidirect", "zfs", "glusterfs"];
 
-/// `each_list` is the deadline for each backup list; without it, all lists share the deadline of an observation.
+/// Reads the backups, replication jobs and processors for the verdict on one node. `backup_list_timeout` applies to
+/// each backup list; without it, all lists share the deadline of an observation.
 pub(super) async fn read_node_survey(
     pve: &ProxmoxAdapter,
     node: &NodeName,
     avoid: &BTreeSet<NodeName>,
-    each_list: Option<Duration>,
+    backup_list_timeout: Option<Duration>,
 ) -> NodeSurvey {
     let at = pve.clock.now();
     let until = Instant::now() + pve.observation_timeout;
     let route = MemberRoute::avoiding(avoid);
-    // Stop the lists a tenth before the deadline, so that one that hangs becomes unknown and the rest can still be
-    // assembled.
+    // Stop reading the backup lists when a tenth of the time is left. A list that hangs then becomes unknown, and the
+    // rest can still be assembled.
     let listed_until = until - pve.observation_timeout / 10;
-    let surveyor = SurveyReader { pve, route, node, until, listed_until, each_list, online: OnceCell::new() };
+    let surveyor = SurveyReader { pve, route, node, until, listed_until, backup_list_timeout, online: OnceCell::new() };
     let (replicas, stores, machines) =
-        tokio::join!(surveyor.read_replicas(), surveyor.read_storages(), surveyor.read_machines());
-    NodeSurvey { asked_at: at, replicas: into_seen(replicas, at), stores: into_seen(stores, at), machines }
+        tokio::join!(surveyor.read_replicas(), surveyor.read_storages(), surveyor.read_all_node_capabilities());
+    NodeSurvey {
+        asked_at: at,
+        replicas: observation_from_result(replicas, at),
+        stores: observation_from_result(stores, at),
+        machines,
+    }
 }
 
-fn into_seen<T>(found: Result<T, PortError>, at: Time) -> Seen<T> {
-    match found {
-        Ok(value) => Seen::known(value, at),
+fn observation_from_result<T>(result: Result<T, PortError>, read_at: Time) -> Seen<T> {
+    match result {
+        Ok(value) => Seen::known(value, read_at),
         Err(why) => why.into(),
     }
 }
@@ -66,14 +72,18 @@ struct SurveyReader<'a> {
     until: Instant,
     /// The earlier deadline for reads that others depend on: the online members and the backup lists.
     listed_until: Instant,
-    each_list: Option<Duration>,
+    backup_list_timeout: Option<Duration>,
     online: OnceCell<Result<BTreeSet<NodeName>, PortError>>,
 }
 
 impl SurveyReader<'_> {
-    async fn call_until<T: DeserializeOwned>(&self, call: &PveCall<T>, until: Instant) -> Result<T, PortError> {
-        let limit = until.saturating_duration_since(Instant::now());
-        match timeout_at(until, self.pve.client.send_call(call, &self.route)).await {
+    async fn call_before_deadline<T: DeserializeOwned>(
+        &self,
+        call: &PveCall<T>,
+        deadline: Instant,
+    ) -> Result<T, PortError> {
+        let limit = deadline.saturating_duration_since(Instant::now());
+        match timeout_at(deadline, self.pve.client.send_call(call, &self.route)).await {
             Ok(answer) => Ok(answer?.value),
             Err(_) => {
                 Err(PortError::TooSlow(format!("{call}: too slow, no answer within {:.0} s", limit.as_secs_f64())))
@@ -87,28 +97,29 @@ impl SurveyReader<'_> {
     }
 
     async fn read_online_members(&self) -> Result<BTreeSet<NodeName>, PortError> {
-        let status = self.call_until(&calls::cluster_status(), self.listed_until).await?;
+        let status = self.call_before_deadline(&calls::cluster_status(), self.listed_until).await?;
         let up = status.member_rows().filter(|row| is_flag_set(row.online));
         Ok(up.filter_map(|row| row.name.as_ref().map(|name| NodeName::from(name.0.as_str()))).collect())
     }
 
     async fn read_replicas(&self) -> Result<Vec<ReplicationJob>, PortError> {
-        let rows = self.call_until(&calls::replication_jobs(self.node.as_str()), self.until).await?;
+        let rows = self.call_before_deadline(&calls::replication_jobs(self.node.as_str()), self.until).await?;
         Ok(rows.iter().filter_map(replica_from_row).collect())
     }
 
     async fn read_storages(&self) -> Result<BTreeMap<String, StorageDefinition>, PortError> {
-        let rows = self.call_until(&calls::storage_configs(), self.until).await?;
+        let rows = self.call_before_deadline(&calls::storage_configs(), self.until).await?;
         let enabled = rows.iter().filter(|row| row.disable != Some(wire::PerlBool(true)));
         let mut stores: BTreeMap<String, StorageDefinition> =
-            enabled.clone().map(|row| (row.storage.0.clone(), store_from_row(row))).collect();
+            enabled.clone().map(|row| (row.storage.0.clone(), storage_definition_from_row(row))).collect();
         let keeps = |row: &&wire::StorageConfigRow| row.content.0.iter().any(|kind| &**kind == "backup");
         let mut names: Vec<String> = enabled.filter(keeps).map(|row| row.storage.0.clone()).collect();
         let lists = match self.online_members().await {
             Err(why) => names.into_iter().map(|name| (name, why.clone().into())).collect(),
             Ok(online) => {
                 let others = local_storages_of_other_nodes(self.node, &names, &stores, online);
-                names.retain(|name| stores.get(name).is_some_and(|store| is_identified_by_name(self.node, store)));
+                names
+                    .retain(|name| stores.get(name).is_some_and(|store| is_storage_name_unambiguous(self.node, store)));
                 names.extend(others.iter().map(|(name, _)| name.clone()));
                 stores.extend(others);
                 // A backup server is the slowest, so it comes last and gets the remaining time.
@@ -125,16 +136,16 @@ impl SurveyReader<'_> {
         Ok(stores)
     }
 
-    /// Adds the backup jobs' notes templates. If they cannot be read, notes that name no guest look like another
-    /// guest's name, which can only add a warning.
+    /// Adds the backup jobs' notes templates to the storages. If the jobs cannot be read, a backup's notes may be
+    /// mistaken for another guest's name. At worst that adds a warning.
     async fn add_notes_templates(&self, stores: &mut BTreeMap<String, StorageDefinition>) {
         let has_notes =
             |store: &StorageDefinition| store.backups.last_value().into_iter().flatten().any(|one| one.notes.is_some());
         if !stores.values().any(has_notes) {
             return;
         }
-        let until = self.each_list.map_or(self.until, |_| Instant::now() + self.pve.observation_timeout);
-        let jobs = self.call_until(&calls::backup_jobs(), until).await.unwrap_or_default();
+        let until = self.backup_list_timeout.map_or(self.until, |_| Instant::now() + self.pve.observation_timeout);
+        let jobs = self.call_before_deadline(&calls::backup_jobs(), until).await.unwrap_or_default();
         for (name, store) in stores.iter_mut().filter(|(_, store)| has_notes(store)) {
             let writing = jobs.iter().filter(|job| job.storage.as_deref().is_none_or(|to| to == storage_of(name)));
             store.notes_templates = writing.filter_map(|job| Some(job.notes_template.as_ref()?.0.clone())).collect();
@@ -143,19 +154,19 @@ impl SurveyReader<'_> {
 
     async fn read_backup_lists(
         &self,
-        names: Vec<String>,
+        storage_names: Vec<String>,
         stores: &BTreeMap<String, StorageDefinition>,
         online: &BTreeSet<NodeName>,
     ) -> Vec<(String, Seen<Vec<GuestBackup>>)> {
         let named: Vec<(&str, &StorageDefinition)> =
-            names.iter().filter_map(|name| Some((name.as_str(), stores.get(name)?))).collect();
+            storage_names.iter().filter_map(|name| Some((name.as_str(), stores.get(name)?))).collect();
         let (groups, unlistable) = group_storages_by_member(self.node, &named, online);
         let unreachable = || PortError::Unreachable("no member that has it is online".to_owned()).into();
         let mut lists: Vec<_> = unlistable.into_iter().map(|name| (name.to_owned(), unreachable())).collect();
         // A loop instead of a closure, because the compiler cannot prove that a closure's future is `Send`.
         let mut reads = Vec::new();
-        for (member, names) in groups {
-            reads.push(self.read_backups_on_member(member, names));
+        for (member, storage_names) in groups {
+            reads.push(self.read_backups_on_member(member, storage_names));
         }
         lists.extend(join_all(reads).await.into_iter().flatten());
         lists
@@ -167,63 +178,63 @@ impl SurveyReader<'_> {
     async fn read_backups_on_member(
         &self,
         member: &NodeName,
-        names: Vec<&str>,
+        storage_names: Vec<&str>,
     ) -> Vec<(String, Seen<Vec<GuestBackup>>)> {
         let mut lists = Vec::new();
-        for (done, name) in names.iter().enumerate() {
+        for (done, name) in storage_names.iter().enumerate() {
             let at = self.pve.clock.now();
             let now = Instant::now();
             let until = self
-                .each_list
-                .map_or(next_shared_deadline(now, self.listed_until, names.len() - done), |each| now + each);
+                .backup_list_timeout
+                .map_or(next_shared_deadline(now, self.listed_until, storage_names.len() - done), |each| now + each);
             let mut call = calls::storage_backups(member.as_str(), storage_of(name));
-            call.deadline = self.each_list;
-            let listed = self.call_until(&call, until).await;
+            call.deadline = self.backup_list_timeout;
+            let listed = self.call_before_deadline(&call, until).await;
             let backups = listed.map(|rows| rows.iter().filter_map(backup_from_row).collect());
-            lists.push(((*name).to_owned(), into_seen(backups, at)));
+            lists.push(((*name).to_owned(), observation_from_result(backups, at)));
         }
         lists
     }
 
-    async fn read_machines(&self) -> BTreeMap<NodeName, Seen<NodeCapabilities>> {
+    async fn read_all_node_capabilities(&self) -> BTreeMap<NodeName, Seen<NodeCapabilities>> {
         let Ok(online) = self.online_members().await else { return BTreeMap::new() };
         let mut reads = Vec::new();
         for name in online {
-            reads.push(self.read_machine(name));
+            reads.push(self.read_node_capabilities(name));
         }
         stream::iter(reads).buffer_unordered(MACHINES_AT_ONCE).collect().await
     }
 
-    async fn read_machine(&self, name: &NodeName) -> (NodeName, Seen<NodeCapabilities>) {
+    async fn read_node_capabilities(&self, name: &NodeName) -> (NodeName, Seen<NodeCapabilities>) {
         let at = self.pve.clock.now();
         let node = name.as_str();
         let (status, machines, bridges) =
             (calls::node_status(node), calls::node_machines(node), calls::node_bridges(node));
         let storages = calls::node_storages(node);
         let (status, machines, bridges, storages) = tokio::join!(
-            self.call_until(&status, self.until),
-            self.call_until(&machines, self.listed_until),
-            self.call_until(&bridges, self.listed_until),
-            self.call_until(&storages, self.listed_until),
+            self.call_before_deadline(&status, self.until),
+            self.call_before_deadline(&machines, self.listed_until),
+            self.call_before_deadline(&bridges, self.listed_until),
+            self.call_before_deadline(&storages, self.listed_until),
         );
         // A list that this version or token does not provide stays empty, and is then not checked.
         let machine = status.map(|status| {
             let mut machine = NodeCapabilities {
                 revisions: machines.into_iter().flatten().map(|row| row.id.0).collect(),
                 bridges: bridges.into_iter().flatten().map(|row| row.iface.0).collect(),
-                ..machine_from_status(&status)
+                ..capabilities_from_status(&status)
             };
             machine
                 .update_storages(storages.map(|rows| wire::StorageStatusRow::inactive_storage_names(rows.into_iter())));
             machine
         });
-        (name.clone(), into_seen(machine, at))
+        (name.clone(), observation_from_result(machine, at))
     }
 }
 
-/// Whether the storage's name alone identifies it. It does not if several other nodes each have a local storage of that
-/// name.
-fn is_identified_by_name(node: &NodeName, store: &StorageDefinition) -> bool {
+/// Whether the storage's name alone identifies it. The name is ambiguous if several other nodes each have a local
+/// storage of that name.
+fn is_storage_name_unambiguous(node: &NodeName, store: &StorageDefinition) -> bool {
     store.shared || store.nodes.len() < 2 || store.nodes.contains(node)
 }
 
@@ -248,14 +259,14 @@ fn local_storages_of_other_nodes(
     own.flat_map(at).collect()
 }
 
-/// Returns the deadline for the next of `left` reads that share the remaining time equally.
-fn next_shared_deadline(now: Instant, until: Instant, left: usize) -> Instant {
-    let each = until.saturating_duration_since(now) / u32::try_from(left).unwrap_or(u32::MAX).max(1);
+/// Returns the deadline for the next read, when the remaining reads share the remaining time equally.
+fn next_shared_deadline(now: Instant, deadline: Instant, remaining_reads: usize) -> Instant {
+    let each = deadline.saturating_duration_since(now) / u32::try_from(remaining_reads).unwrap_or(u32::MAX).max(1);
     now + each
 }
 
-/// Assigns each storage to the member that lists it, and also returns the storages that no member can list. Only shared
-/// storages advance the rotation.
+/// Assigns each storage to the member on which its backups are listed, and also returns the storages that no member can
+/// list. Shared storages are spread over the members in turn.
 fn group_storages_by_member<'a>(
     node: &'a NodeName,
     stores: &[(&'a str, &StorageDefinition)],
@@ -273,8 +284,9 @@ fn group_storages_by_member<'a>(
     (groups, unlistable)
 }
 
-/// Chooses where a storage is read: a shared one on a member that stays, a local one on its own node. The members
-/// rotate, so that hanging storages cannot occupy all call slots of one member that the observation also uses.
+/// Chooses the member on which a storage is read. A shared storage is read on a member that stays in service, and a
+/// local one on its own node. The members take turns, so that hanging storages cannot use up one member's limit of
+/// concurrent calls.
 fn member_for_storage<'a>(
     node: &'a NodeName,
     store: &StorageDefinition,
@@ -308,7 +320,7 @@ pub(super) fn replica_from_row(row: &wire::ReplicationJobRow) -> Option<Replicat
     })
 }
 
-pub(super) fn store_from_row(row: &wire::StorageConfigRow) -> StorageDefinition {
+pub(super) fn storage_definition_from_row(row: &wire::StorageConfigRow) -> StorageDefinition {
     let kind = row.kind.0.clone();
     let server = row.server.as_ref().or(row.portal.as_ref()).map(|server| server.0.clone());
     let shared = SHARED_STORAGE_TYPES.contains(&kind.as_str()) || row.shared == Some(wire::PerlBool(true));
@@ -326,7 +338,7 @@ pub(super) fn store_from_row(row: &wire::StorageConfigRow) -> StorageDefinition 
         row.encryption_key.as_ref().map(|key| key.0.clone()),
     );
     let on_storage = row.base.as_deref().map(|volume| pitlane_model::observed::storage_of(volume).to_owned());
-    let ceph = super::layout::ceph_storage(row);
+    let ceph = super::layout::ceph_storage_from_row(row);
     StorageDefinition {
         kind,
         shared,
@@ -343,7 +355,7 @@ pub(super) fn store_from_row(row: &wire::StorageConfigRow) -> StorageDefinition 
     }
 }
 
-/// Returns `None` for an empty file, and for one whose guest or time is unknown.
+/// Converts a listed backup. Returns `None` for an empty file, and for one whose guest or time is unknown.
 fn backup_from_row(row: &wire::BackupRow) -> Option<GuestBackup> {
     if row.size.is_some_and(|size| size.0 == 0) {
         return None;
@@ -364,7 +376,7 @@ fn backup_from_row(row: &wire::BackupRow) -> Option<GuestBackup> {
     })
 }
 
-fn machine_from_status(status: &wire::NodeStatusResponse) -> NodeCapabilities {
+fn capabilities_from_status(status: &wire::NodeStatusResponse) -> NodeCapabilities {
     let cpu = status.cpuinfo.as_ref();
     let flags = cpu.and_then(|cpu| cpu.flags.as_ref()).map(|flags| flags.split_whitespace().map(str::to_owned));
     NodeCapabilities {
@@ -380,7 +392,11 @@ mod tests {
     use super::*;
 
     fn stores_from_json(json: &str) -> Vec<StorageDefinition> {
-        serde_json::from_str::<Vec<wire::StorageConfigRow>>(json).expect("rows").iter().map(store_from_row).collect()
+        serde_json::from_str::<Vec<wire::StorageConfigRow>>(json)
+            .expect("rows")
+            .iter()
+            .map(storage_definition_from_row)
+            .collect()
     }
 
     #[test]

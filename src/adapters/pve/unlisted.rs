@@ -14,7 +14,7 @@ use pitlane_model::seen::{PortError, Seen};
 use super::calls::{self, GuestKind};
 use super::observe::ObservationReader;
 use super::observe_details::LiveStatesByNode;
-use super::views::guest_id;
+use super::views::guest_id_from_vmid;
 
 /// How many members are asked concurrently.
 const MEMBERS_AT_ONCE: usize = 16;
@@ -26,13 +26,13 @@ impl ObservationReader<'_> {
     pub(super) async fn explain_unlisted_guests(
         &self,
         view: &PveView,
-        wanted: &[GuestId],
+        guests: &[GuestId],
         live_states: &LiveStatesByNode,
     ) -> Vec<(GuestId, PortError)> {
-        if wanted.is_empty() {
+        if guests.is_empty() {
             return Vec::new();
         }
-        let all = |why: &PortError| wanted.iter().map(|id| (*id, why.clone())).collect();
+        let all = |why: &PortError| guests.iter().map(|id| (*id, why.clone())).collect();
         let snapshot = match &view.first {
             Seen::Known { value, .. } if value.quorate => value,
             Seen::Known { value, .. } => {
@@ -50,7 +50,7 @@ impl ObservationReader<'_> {
             reads.push(self.member_guest_list(name, live_states));
         }
         let lists: GuestListsByMember = stream::iter(reads).buffer_unordered(MEMBERS_AT_ONCE).collect().await;
-        wanted.iter().map(|id| (*id, unlisted_guest_error(*id, &lists))).collect()
+        guests.iter().map(|id| (*id, unlisted_guest_error(*id, &lists))).collect()
     }
 
     async fn member_guest_list(
@@ -70,7 +70,7 @@ impl ObservationReader<'_> {
             self.call_before_deadline(calls::node_guests(name.as_str(), GuestKind::Qemu), &self.route),
             self.call_before_deadline(calls::node_guests(name.as_str(), GuestKind::Lxc), &self.route),
         )?;
-        Ok(qemu.value.iter().chain(&lxc.value).filter_map(|row| guest_id(row.vmid)).collect())
+        Ok(qemu.value.iter().chain(&lxc.value).filter_map(|row| guest_id_from_vmid(row.vmid)).collect())
     }
 }
 

@@ -1,5 +1,5 @@
 //! Converts Proxmox's HA rules, votes, privileges and single values to the model's types. The cluster snapshot is built
-//! in [`super::opinion`], and the HA manager's status in [`super::manager`].
+//! in [`super::snapshot`], and the HA manager's status in [`super::manager`].
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -30,10 +30,10 @@ pub(crate) fn build_ha_rules(
 ) -> HaRules {
     let datacenter = DatacenterOptions {
         scheduler: if options.uses_basic_scheduler() { HaScheduler::Basic } else { HaScheduler::Weighing },
-        // This depends on the release of the HA master, which is read separately.
+        // Which guests the scheduler counts depends on the release of the HA master. That release is read separately.
         counts_managed_only: false,
         workers: options.max_ha_workers(),
-        bwlimit: options.migration_bandwidth_limit(),
+        bwlimit: options.max_migration_bytes_per_sec(),
     };
     let mut out = HaRules { auto_rebalance: options.has_auto_rebalance(), datacenter, ..HaRules::default() };
     for resource in resources {
@@ -63,28 +63,28 @@ pub(crate) fn build_ha_rules(
 
 /// Whether HA's basic scheduler counts only HA-managed guests. It does before release 9.1.7, the first with ha-manager
 /// 5.1.2 or later.
-pub(crate) fn counts_managed_only(release: &str) -> bool {
+pub(crate) fn scheduler_counts_only_ha_guests(release: &str) -> bool {
     let numbers: Vec<u32> = release.split(['.', '-', '~']).map_while(|n| n.parse().ok()).collect();
     !numbers.is_empty() && numbers < vec![9, 1, 7]
 }
 
-fn add_rule(out: &mut HaRules, rule: &wire::HaRuleRow) {
+fn add_rule(ha_rules: &mut HaRules, rule: &wire::HaRuleRow) {
     let name = rule.rule.0.clone();
     if !rule.errors.is_empty() {
         // Proxmox silently ignores a rule that has errors.
         let messages: Vec<String> =
             rule.errors.values().flat_map(|t| t.as_slice().iter().map(|text| text.0.clone())).collect();
-        out.broken.insert(name, messages.join("; "));
+        ha_rules.broken.insert(name, messages.join("; "));
         return;
     }
     let guests = rule.resources.0.iter().filter_map(|sid| guest_id_from_sid(sid)).collect();
     if &*rule.kind == "node-affinity" {
         let nodes = parse_node_priorities(&rule.nodes);
-        out.nodes.push(NodeAffinity { rule: name, guests, nodes, strict: is_flag_set(rule.strict) });
+        ha_rules.nodes.push(NodeAffinity { rule: name, guests, nodes, strict: is_flag_set(rule.strict) });
         return;
     }
     let kind = if rule.affinity.as_deref() == Some("positive") { AffinityKind::Together } else { AffinityKind::Apart };
-    out.guests.push(ResourceAffinity { rule: name, guests, kind });
+    ha_rules.guests.push(ResourceAffinity { rule: name, guests, kind });
 }
 
 /// Parses entries such as `pve1:2`, which has priority 2. Without a number the priority is 0.
@@ -96,7 +96,8 @@ fn parse_node_priorities(nodes: &wire::PerlList) -> BTreeMap<NodeName, i64> {
     split.map(|(name, priority)| (NodeName::from(name), priority)).collect()
 }
 
-/// A disconnected quorum device still counts towards the expected votes.
+/// Builds the votes of the members and the quorum device. A disconnected quorum device still counts towards the
+/// expected votes.
 pub(crate) fn build_votes(members: &[wire::ClusterMemberRow], qdevice: &wire::QdeviceResponse) -> CorosyncVotes {
     let votes = |member: &wire::ClusterMemberRow| member.quorum_votes.map_or(1, |n| u32::try_from(n.0).unwrap_or(0));
     let nodes: BTreeMap<_, _> =
@@ -105,8 +106,9 @@ pub(crate) fn build_votes(members: &[wire::ClusterMemberRow], qdevice: &wire::Qd
     CorosyncVotes { nodes, qdevice: of_qdevice, qdevice_away: qdevice.is_configured() && !qdevice.is_casting_vote() }
 }
 
-/// Proxmox omits a path on which nothing is granted, so the parent path would seem to apply even if it does not
-/// propagate. The relevant branches are therefore always listed explicitly.
+/// Converts the token's permissions. Proxmox omits a path on which nothing is granted, so a privilege on the parent
+/// path would seem to apply even if it does not propagate. The paths that pitlane needs are therefore always listed
+/// explicitly.
 pub(crate) fn build_privileges(permissions: &wire::PermissionsResponse) -> TokenPrivileges {
     let of = |privileges: &wire::PerlMap<PerlBool>| privileges.keys().cloned().collect::<BTreeSet<String>>();
     let mut granted: BTreeMap<_, _> =
@@ -128,7 +130,7 @@ pub(crate) fn guest_id_from_sid(sid: &str) -> Option<GuestId> {
     id.parse().ok().map(GuestId)
 }
 
-pub fn guest_id(vmid: PerlInt) -> Option<GuestId> {
+pub fn guest_id_from_vmid(vmid: PerlInt) -> Option<GuestId> {
     u32::try_from(vmid.0).ok().map(GuestId)
 }
 
@@ -172,7 +174,7 @@ mod tests {
         for (release, managed_only) in
             [("9.2.11", false), ("9.1.7", false), ("9.1.6", true), ("8.4-1", true), ("10.0", false), ("?", false)]
         {
-            assert_eq!(counts_managed_only(release), managed_only, "{release}");
+            assert_eq!(scheduler_counts_only_ha_guests(release), managed_only, "{release}");
         }
     }
 

@@ -71,16 +71,16 @@ impl PrometheusClient {
         let mut seen =
             QueryCoverage { nodes: BTreeSet::new(), targets: BTreeSet::new(), targets_with_node: BTreeSet::new() };
         if let Some(anybody) = node_matching::query_for_all_targets(&query) {
-            seen.targets = self.fetch_targets(&anybody).await?;
+            seen.targets = self.fetch_scrape_targets(&anybody).await?;
             if seen.targets.is_empty() {
                 return Ok(seen);
             }
         }
         for node in nodes {
             let key = FaultKey { node: node.clone(), class: String::new(), component: String::new() };
-            let mut targets = self.fetch_targets(&template::fill_placeholders(&query, &key)?).await?;
+            let mut targets = self.fetch_scrape_targets(&template::fill_placeholders(&query, &key)?).await?;
             if let Some(has_other_source) = self.naming.fallback_query(&query, node).filter(|_| targets.is_empty()) {
-                targets = self.fetch_targets(&template::fill_placeholders(&has_other_source, &key)?).await?;
+                targets = self.fetch_scrape_targets(&template::fill_placeholders(&has_other_source, &key)?).await?;
             }
             if !targets.is_empty() {
                 seen.nodes.insert(node.clone());
@@ -91,7 +91,7 @@ impl PrometheusClient {
     }
 
     /// Returns the `instance` labels of the query's samples, with an empty string for a sample that has none.
-    async fn fetch_targets(&self, promql: &str) -> Result<BTreeSet<String>, SensorError> {
+    async fn fetch_scrape_targets(&self, promql: &str) -> Result<BTreeSet<String>, SensorError> {
         match self.fetch_samples(promql).await {
             Ok(samples) => {
                 Ok(samples.into_iter().map(|mut sample| sample.metric.remove("instance").unwrap_or_default()).collect())

@@ -94,7 +94,7 @@ impl From<SensorError> for PortError {
             SensorError::ServerError(_) => Self::Unreachable(text),
             SensorError::Unauthorised(_) | SensorError::Refused(_) => Self::Refused(text),
             SensorError::BadResponse(_) => Self::BadResponse(text),
-            // This is not a connection problem: Prometheus answered with an empty result.
+            // A missing sample is not a connection problem: Prometheus answered, with an empty result.
             SensorError::NoSample => Self::NotFound(text),
         }
     }
@@ -167,9 +167,11 @@ impl PrometheusClient {
 
     /// Runs all of the policy's queries concurrently and combines their results.
     ///
-    /// One bad reading decides. A query that fails might have reported a problem, so it prevents a good reading; a
-    /// query without samples is ignored. If the alert names the part and a query selects it by name, only such a query
-    /// can report it healthy: when a part drops off the bus, the node's remaining parts still look fine.
+    /// One bad reading makes the result bad. A failed query prevents a good result, because it might have reported a
+    /// problem. A query without samples is ignored.
+    ///
+    /// If a query selects the alert's part by name, only such a query can report the part healthy. The reason is that a
+    /// node's remaining parts still look fine when one drops off the bus.
     async fn read_all_queries(
         &self,
         fault: &FaultKey,
@@ -244,21 +246,21 @@ fn bad_response(why: &str) -> SensorError {
     SensorError::BadResponse(why.to_owned())
 }
 
-fn extract_samples(answer: QueryResponse) -> Result<Vec<SampleRow>, SensorError> {
-    if answer.status != "success" {
-        let why = answer.error.unwrap_or_else(|| "it did not say why".to_owned());
+fn extract_samples(response: QueryResponse) -> Result<Vec<SampleRow>, SensorError> {
+    if response.status != "success" {
+        let why = response.error.unwrap_or_else(|| "it did not say why".to_owned());
         return Err(SensorError::Refused(why.chars().filter(|c| !c.is_control()).take(200).collect()));
     }
     // A front end for several servers flags a partial result, or warns, if one of them did not respond. Such a result
     // is not used.
-    if answer.partial {
+    if response.partial {
         return Err(bad_response("it is partial: some of the storage did not answer"));
     }
     // Prometheus 2.48 and similar versions also put informational notes among the warnings; ignore those.
-    if let Some(warning) = answer.warnings.iter().find(|warning| !warning.starts_with("PromQL info")) {
+    if let Some(warning) = response.warnings.iter().find(|warning| !warning.starts_with("PromQL info")) {
         return Err(bad_response(&format!("it warns: {}", warning.chars().take(200).collect::<String>())));
     }
-    let data = answer.data.ok_or_else(|| bad_response("it has no data"))?;
+    let data = response.data.ok_or_else(|| bad_response("it has no data"))?;
     if data.result_type != "vector" {
         return Err(bad_response(&format!("the query gives a {}, not a vector", data.result_type)));
     }

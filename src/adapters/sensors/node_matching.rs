@@ -25,7 +25,7 @@ pub(super) struct NodeMatchers {
 }
 
 impl NodeMatchers {
-    pub fn new(mapping: &NodeMapping) -> Self {
+    pub(super) fn new(mapping: &NodeMapping) -> Self {
         let NodeMapping { node_labels, map, site: cluster_matcher } = mapping;
         let any = |names: &mut dyn Iterator<Item = &String>| {
             names.map(|name| regex::escape(name)).collect::<Vec<_>>().join("|")
@@ -55,7 +55,7 @@ impl NodeMatchers {
         let all: Option<Vec<String>> = labels
             .map(|matcher| replace_node_matcher(template, &format!("{matcher}{}", self.cluster_matcher)))
             .collect();
-        // The line break ends a comment that the query may end with.
+        // The query may end with a PromQL comment, so a line break must come before the closing parenthesis.
         all.map(|all| all.iter().map(|query| format!("({query}\n)")).collect::<Vec<_>>().join(" or "))
     }
 }

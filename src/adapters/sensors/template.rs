@@ -42,7 +42,7 @@ enum StringRole {
 ///
 /// # Errors
 /// The template is invalid, or cannot be filled in safely for this fault.
-pub fn fill_placeholders(template: &str, fault: &FaultKey) -> Result<String, QueryTemplateError> {
+pub(super) fn fill_placeholders(template: &str, fault: &FaultKey) -> Result<String, QueryTemplateError> {
     let mut query = String::with_capacity(template.len() + 64);
     let mut state = ScanState::Code;
     // The nesting depth of `{…}`. `=` is a label matcher only inside braces.
@@ -105,13 +105,13 @@ fn resolve_placeholder<'a>(name: &str, fault: &'a FaultKey) -> Result<(&'static 
     }
 }
 
-fn classify_string(before: &str, braces: u32) -> StringRole {
-    let before = before.trim_end();
-    if braces == 0 {
+fn classify_string(preceding_text: &str, brace_depth: u32) -> StringRole {
+    let preceding_text = preceding_text.trim_end();
+    if brace_depth == 0 {
         StringRole::Other
-    } else if before.ends_with("=~") || before.ends_with("!~") {
+    } else if preceding_text.ends_with("=~") || preceding_text.ends_with("!~") {
         StringRole::Regex
-    } else if before.ends_with('=') {
+    } else if preceding_text.ends_with('=') {
         StringRole::Equal
     } else {
         StringRole::Other

@@ -30,9 +30,9 @@ fn fan_query() -> SensorQuery {
     }
 }
 
-/// Starts a server that replies with the complete HTTP response that `answer` returns for the request head, or stays
-/// silent for `None`. Returns its URL and the last request.
-async fn start_server(answer: impl Fn(&str) -> Option<String> + Send + 'static) -> (Url, Arc<Mutex<String>>) {
+/// Starts an HTTP server. `respond` gets each request's head and returns the complete response, or `None` to stay
+/// silent. Returns the server's URL and a handle to the last request.
+async fn start_server(respond: impl Fn(&str) -> Option<String> + Send + 'static) -> (Url, Arc<Mutex<String>>) {
     let listener = TcpListener::bind("127.0.0.1:0").await.expect("a free port");
     let address = listener.local_addr().expect("it is bound");
     let request = Arc::new(Mutex::new(String::new()));
@@ -48,7 +48,7 @@ async fn start_server(answer: impl Fn(&str) -> Option<String> + Send + 'static) 
                 }
             }
             let head = String::from_utf8_lossy(&head).into_owned();
-            let response = answer(&head);
+            let response = respond(&head);
             *keep.lock().expect("no panic while held") = head;
             match response {
                 Some(text) => drop(stream.write_all(text.as_bytes()).await),
@@ -68,14 +68,14 @@ fn vector_response(samples: &str) -> Option<String> {
     http_response("200 OK", &format!(r#"{{"status":"success","data":{{"resultType":"vector","result":[{samples}]}}}}"#))
 }
 
-fn sample_json(at: i64, value: &str) -> String {
-    format!(r#"{{"metric":{{"name":"FAN3"}},"value":[{at}.25,"{value}"]}}"#)
+fn sample_json(unix_secs: i64, value: &str) -> String {
+    format!(r#"{{"metric":{{"name":"FAN3"}},"value":[{unix_secs}.25,"{value}"]}}"#)
 }
 
-/// Longer than any response in these tests takes.
+/// A request timeout that is longer than any response in these tests takes.
 const TIMEOUT: Duration = Duration::from_secs(10);
 
-fn new_client(url: Url, limit: Duration) -> PrometheusClient {
+fn new_client(url: Url, timeout: Duration) -> PrometheusClient {
     // Ignore the error: another test may already have installed the provider.
     let _ = rustls::crypto::ring::default_provider().install_default();
     let config = PrometheusConfig {
@@ -86,12 +86,12 @@ fn new_client(url: Url, limit: Duration) -> PrometheusClient {
         certificate: None,
     };
     let mut prometheus = PrometheusClient::new(config, Arc::new(FixedClock)).expect("a good configuration");
-    prometheus.client.deadline = limit;
+    prometheus.client.deadline = timeout;
     prometheus
 }
 
-async fn read_with_response(answer: Option<String>) -> Seen<SensorReading> {
-    let (url, _) = start_server(move |_| answer.clone()).await;
+async fn read_sensor_given_response(response: Option<String>) -> Seen<SensorReading> {
+    let (url, _) = start_server(move |_| response.clone()).await;
     new_client(url, TIMEOUT).read_sensor(&fan_fault(), &fan_query()).await
 }
 
@@ -100,9 +100,9 @@ async fn every_sample_must_be_good() {
     let two = |a, b| vector_response(&format!("{},{}", sample_json(NOW - 1, a), sample_json(NOW - 2, b)));
     let at = Time::from_millisecond((NOW - 2) * 1000 + 250).expect("in range");
     let good = SensorReading { good: true, text: "2 of 2 samples good".into() };
-    assert_eq!(read_with_response(two("1", "1")).await, Seen::known(good, at));
+    assert_eq!(read_sensor_given_response(two("1", "1")).await, Seen::known(good, at));
     let bad = SensorReading { good: false, text: "1 of 2 samples good".into() };
-    assert_eq!(read_with_response(two("1", "0")).await, Seen::known(bad, at));
+    assert_eq!(read_sensor_given_response(two("1", "0")).await, Seen::known(bad, at));
 }
 
 #[tokio::test]
@@ -112,12 +112,12 @@ async fn a_note_about_the_query_is_no_warning() {
         let body = answer.split_once("\r\n\r\n").expect("a body").1.replace(r#"{"status":"success","data""#, note);
         http_response("200 OK", &body).expect("an answer")
     });
-    assert!(matches!(read_with_response(answer).await, Seen::Known { .. }));
+    assert!(matches!(read_sensor_given_response(answer).await, Seen::Known { .. }));
 }
 
 #[tokio::test]
 async fn an_old_answer_is_stale() {
-    let old = read_with_response(vector_response(&sample_json(NOW - 60, "1"))).await;
+    let old = read_sensor_given_response(vector_response(&sample_json(NOW - 60, "1"))).await;
     let reason = old.fresh_value(FixedClock.now(), Duration::from_secs(15));
     assert!(matches!(reason, Err(UnseenReason::Stale { .. })), "{reason:?}");
 }
@@ -147,7 +147,7 @@ async fn every_unusable_response_gives_an_unknown_reading() {
         (http_response("200 OK", &"x".repeat((1 << 20) + 1)), "nonsense", "more than 1048576 bytes"),
     ];
     for (answer, kind, words) in table {
-        let Seen::Unknown { why } = read_with_response(answer).await else {
+        let Seen::Unknown { why } = read_sensor_given_response(answer).await else {
             panic!("{words}: it must not be known");
         };
         assert_eq!(why.metric_label(), kind, "{why}");

@@ -42,7 +42,7 @@ struct SmtpTls {
 impl SmtpServer {
     /// # Errors
     /// The configured host name or certificates are invalid.
-    pub fn new(config: &SmtpConfig) -> Result<Self, SmtpError> {
+    pub(super) fn new(config: &SmtpConfig) -> Result<Self, SmtpError> {
         let mode = match config.tls {
             MailTls::None | MailTls::Unencrypted => TransportMode::Clear,
             MailTls::Starttls => TransportMode::Starttls(SmtpTls::new(config)?),
@@ -52,7 +52,7 @@ impl SmtpServer {
     }
 
     /// Connects and exchanges greetings. `timeout` applies to each of the host's addresses separately.
-    pub async fn connect(&self, timeout: Duration) -> Result<AsyncSmtpConnection, SmtpError> {
+    pub(super) async fn connect(&self, timeout: Duration) -> Result<AsyncSmtpConnection, SmtpError> {
         let tcp = self.connect_tcp(timeout).await.map_err(|e| SmtpError::NoConnection(e.to_string()))?;
         match &self.mode {
             TransportMode::Clear => exchange_greetings(Box::new(tcp)).await,

@@ -30,9 +30,9 @@ fn sample_mail<'a>(subject: &'a str, body: &'a str) -> OutgoingMail<'a> {
     OutgoingMail { key: "lab\ncase-7/died", thread: Some("lab\ncase-7"), subject, body, at, important: true }
 }
 
-fn format_mail(letter: &OutgoingMail<'_>) -> String {
-    let post = new_client();
-    let text = post.format_message(letter, &post.message_id(letter.key)).unwrap_or_else(|e| panic!("{e}"));
+fn format_mail(mail: &OutgoingMail<'_>) -> String {
+    let client = new_client();
+    let text = client.format_message(mail, &client.message_id(mail.key)).unwrap_or_else(|e| panic!("{e}"));
     String::from_utf8(text).expect("letters are ASCII")
 }
 
@@ -72,14 +72,14 @@ fn a_hostile_label_writes_no_header() {
 
 #[test]
 fn the_same_key_gives_the_same_message_id() {
-    let (post, other) = (new_client(), "lab\ncase-7/closed");
-    let id = post.message_id("lab\ncase-7/died");
+    let (client, other) = (new_client(), "lab\ncase-7/closed");
+    let id = client.message_id("lab\ncase-7/died");
     assert_eq!(id, self::new_client().message_id("lab\ncase-7/died"));
-    assert_ne!(id, post.message_id(other));
+    assert_ne!(id, client.message_id(other));
     assert!(id.starts_with("<pitlane.") && id.ends_with("@lab.example>"), "{id}");
     let text = format_mail(&sample_mail("Lüfter steht", "Lüfter 3 in pve2 steht.\n"));
     assert!(text.contains(&format!("Message-ID: {id}\r\n")), "{text}");
-    let root = post.message_id("lab\ncase-7");
+    let root = client.message_id("lab\ncase-7");
     assert!(text.contains(&format!("In-Reply-To: {root}\r\n")) && text.contains(&format!("References: {root}\r\n")));
     let first = OutgoingMail { thread: Some("lab\ncase-7/died"), ..sample_mail("a", "b") };
     assert!(!format_mail(&first).contains("In-Reply-To"), "the root answers nobody");
@@ -120,9 +120,9 @@ fn password_login() -> MailLogin {
     MailLogin::Password { user: "pitlane".into(), password: "secret".into() }
 }
 
-/// Starts a mail server that accepts only the token in `good`, and then every mail. Returns its port and the lines it
-/// received.
-async fn start_xoauth2_server(good: Arc<Mutex<String>>) -> (u16, Arc<Mutex<Vec<String>>>) {
+/// Starts a mail server that accepts only the login in `valid_token`, and then every mail. Returns its port and the
+/// lines it received.
+async fn start_xoauth2_server(valid_token: Arc<Mutex<String>>) -> (u16, Arc<Mutex<Vec<String>>>) {
     let listener = TcpListener::bind("127.0.0.1:0").await.expect("a free port");
     let port = listener.local_addr().expect("bound").port();
     let received: Arc<Mutex<Vec<String>>> = Arc::default();
@@ -139,7 +139,7 @@ async fn start_xoauth2_server(good: Arc<Mutex<String>>) -> (u16, Arc<Mutex<Vec<S
                     "." => "250 taken",
                     _ if text => continue,
                     "EHLO" => "250-mail.lab.example\r\n250 AUTH PLAIN XOAUTH2",
-                    "AUTH" if line == format!("AUTH XOAUTH2 {}", good.lock().expect("unhurt")) => "235 good",
+                    "AUTH" if line == format!("AUTH XOAUTH2 {}", valid_token.lock().expect("unhurt")) => "235 good",
                     // Base64 of {"status":"401"}. XOAUTH2 sends this challenge before the final rejection.
                     "AUTH" => "334 eyJzdGF0dXMiOiI0MDEifQ==",
                     "DATA" => "354 go on",
@@ -163,15 +163,15 @@ async fn a_token_is_read_anew_for_each_letter() {
     let good = Arc::new(Mutex::new(coded("EBAQ==")));
     let (port, received) = start_xoauth2_server(good.clone()).await;
     let login = Some(MailLogin::TokenFile { user: "pitlane".into(), file: file.clone() });
-    let post = SmtpClient::new(SmtpConfig { port, login, ..loopback_config() }).unwrap_or_else(|e| panic!("{e}"));
+    let client = SmtpClient::new(SmtpConfig { port, login, ..loopback_config() }).unwrap_or_else(|e| panic!("{e}"));
     std::fs::write(&file, "token-1\n").expect("writes");
-    let sent = post.send(&sample_mail("first", "x")).await;
+    let sent = client.send(&sample_mail("first", "x")).await;
     assert!(sent.is_ok(), "{sent:?} {received:?}");
     *good.lock().expect("unhurt") = coded("IBAQ==");
-    let why = post.send(&sample_mail("late", "x")).await.expect_err("the token has ended").to_string();
+    let why = client.send(&sample_mail("late", "x")).await.expect_err("the token has ended").to_string();
     assert!(why.contains("refused the login") && why.contains("renewed?") && !why.contains("token-1"), "{why}");
     std::fs::write(&file, "token-2\n").expect("writes");
-    assert!(post.send(&sample_mail("second", "x")).await.is_ok());
+    assert!(client.send(&sample_mail("second", "x")).await.is_ok());
     std::fs::write(&file, "\n").expect("writes");
-    assert!(matches!(post.send(&sample_mail("none", "x")).await, Err(SmtpError::Setup(_))));
+    assert!(matches!(client.send(&sample_mail("none", "x")).await, Err(SmtpError::Setup(_))));
 }

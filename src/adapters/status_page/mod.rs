@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use pitlane_model::api::call_catalog::{CallEffect, ExternalCall, ExternalSystem};
-pub use read::{CopyContents, read_copy};
+pub use read::{StatusPageCopyContents, read_status_page_copy};
 pub use write::{lock_directory, replace_directory, write_changed_files};
 
 use super::child::{self, ChildInvocation, last_error_line};
@@ -19,17 +19,18 @@ const OUTPUT_MAX: usize = 10 << 20;
 ///
 /// # Errors
 /// A one-line description of why the command failed.
-pub async fn run_shell_command(command: &str, dir: &Path, home: &Path, limit: Duration) -> Result<(), String> {
+pub async fn run_shell_command(command: &str, dir: &Path, home: &Path, timeout: Duration) -> Result<(), String> {
     let script = format!("export HOME=\"$2\"; umask 022; cd \"$1\"; shift 2\n{command}");
     let args = vec!["-ec".into(), script.into(), "sh".into(), dir.into(), home.into()];
-    let run = ChildInvocation { program: &PathBuf::from("/bin/sh"), args, input: "", limit, output_max: OUTPUT_MAX };
+    let run =
+        ChildInvocation { program: &PathBuf::from("/bin/sh"), args, input: "", limit: timeout, output_max: OUTPUT_MAX };
     match child::run_child(run).await.map_err(|why| why.to_string())? {
         output if output.rc == 0 => Ok(()),
         output => Err(format!("exit code {}: {}", output.rc, last_error_line(&output.stderr))),
     }
 }
 
-/// Lists the commands that pitlane can run on the status page's copy.
+/// Lists the commands that pitlane can run to pull and push the static copy of the status page.
 pub fn list_calls() -> Vec<ExternalCall> {
     vec![
         ExternalCall::new(

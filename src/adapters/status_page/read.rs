@@ -11,17 +11,17 @@ use pitlane_model::text::translations::is_language_code;
 const STATE_BYTES_MAX: u64 = 32 << 20;
 const POST_BYTES_MAX: u64 = 64 << 10;
 
-pub struct CopyContents {
+pub struct StatusPageCopyContents {
     /// The state file, or why it cannot be used.
     pub site: Result<StatusPageData, String>,
-    /// The posts in the state file, followed by those in separate files.
+    /// The announcements on the status page: first those in the state file, then those in separate files.
     pub posts: Vec<StatusPost>,
-    /// Why posts were skipped. One corrupt file must not keep the status page from being published.
+    /// Why announcements were skipped. One corrupt file must not keep the status page from being published.
     pub skipped: Vec<String>,
 }
 
-pub fn read_copy(dir: &Path) -> CopyContents {
-    let site = read_validated_json(&dir.join(STATE_FILE), STATE_BYTES_MAX, validate_state_file);
+pub fn read_status_page_copy(dir: &Path) -> StatusPageCopyContents {
+    let site = read_validated_json(&dir.join(STATE_FILE), STATE_BYTES_MAX, state_file_validation_errors);
     let (mut posts, mut skipped) = (site.as_ref().map(|site| site.posts.clone()).unwrap_or_default(), Vec::new());
     let dir = dir.join(POSTS_DIR);
     let paths = match fs::read_dir(&dir) {
@@ -37,20 +37,20 @@ pub fn read_copy(dir: &Path) -> CopyContents {
             Err(why) => skipped.push(why),
         }
     }
-    CopyContents { site, posts, skipped }
+    StatusPageCopyContents { site, posts, skipped }
 }
 
-fn validate_state_file(site: &StatusPageData) -> Vec<String> {
-    let codes = site.settings.other_languages.iter().map(|language| &language.code);
+fn state_file_validation_errors(page_data: &StatusPageData) -> Vec<String> {
+    let codes = page_data.settings.other_languages.iter().map(|language| &language.code);
     let codes = codes.filter(|code| !is_language_code(code)).map(|code| format!("{code:?} is no language"));
-    codes.chain(site.posts.iter().flat_map(StatusPost::validation_errors)).collect()
+    codes.chain(page_data.posts.iter().flat_map(StatusPost::validation_errors)).collect()
 }
 
-fn read_validated_json<T: FromJson>(path: &Path, max: u64, mistakes: fn(&T) -> Vec<String>) -> Result<T, String> {
+fn read_validated_json<T: FromJson>(path: &Path, max_bytes: u64, mistakes: fn(&T) -> Vec<String>) -> Result<T, String> {
     let read = || -> Result<T, Box<dyn std::error::Error>> {
         let metadata = fs::symlink_metadata(path)?;
-        if !metadata.is_file() || metadata.len() > max {
-            return Err(format!("it is no plain file of at most {max} bytes").into());
+        if !metadata.is_file() || metadata.len() > max_bytes {
+            return Err(format!("it is no plain file of at most {max_bytes} bytes").into());
         }
         let value = T::from_json(&fs::read(path)?)?;
         let mistakes = mistakes(&value);

@@ -24,7 +24,8 @@ pub fn replace_directory(link: &Path, files: &StatusPageFiles) -> io::Result<()>
 }
 
 /// Writes into a directory that pitlane does not own, such as a git clone, and removes nothing. Each file is written
-/// atomically: posts first, so that none is lost, then new files, so that no link is broken, and the index pages last.
+/// atomically. Announcements come first, so that none is lost. New files follow, so that no link is broken, and the
+/// index pages come last.
 ///
 /// # Errors
 /// Any I/O error.

@@ -9,7 +9,7 @@ use super::documents::{format_timestamp, parse_timestamp};
 use super::error::StoreError;
 use super::sql::{SqlQuery, SqlRow, SqlTransaction, query};
 
-pub(crate) fn select_all() -> SqlQuery {
+pub(crate) fn all_slots_query() -> SqlQuery {
     query!("SELECT budget, cluster, node, case_id, since FROM places ORDER BY budget, cluster, node")
 }
 
@@ -26,15 +26,20 @@ pub(crate) fn parse_slots(rows: &[SqlRow]) -> Result<Vec<BudgetSlot>, StoreError
     rows.iter().map(one).collect()
 }
 
-/// Takes a slot unless others already hold `max`. The caller's transaction must lock out other claims on this budget.
-pub fn claim_slot(tx: &mut dyn SqlTransaction, slot: &BudgetSlot, max: u32) -> Result<SlotClaimResult, StoreError> {
+/// Takes a slot in a shared budget, unless other nodes already hold `max_slots`. The caller's transaction must lock out
+/// other claims on this budget.
+pub(super) fn claim_slot(
+    tx: &mut dyn SqlTransaction,
+    slot: &BudgetSlot,
+    max_slots: u32,
+) -> Result<SlotClaimResult, StoreError> {
     let (budget, node) = (&slot.budget.0, slot.node.as_str());
     let others = tx.query_first_row(query!(
         "SELECT count(*) FROM places WHERE budget = ?2 AND NOT (cluster = ?1 AND node = ?3)",
         budget,
         node,
     ))?;
-    if others.map_or(Ok(0), |row| row.get_u64(0))? >= u64::from(max) {
+    if others.map_or(Ok(0), |row| row.get_u64(0))? >= u64::from(max_slots) {
         return Ok(SlotClaimResult::Full);
     }
     tx.execute(query!(
@@ -48,7 +53,7 @@ pub fn claim_slot(tx: &mut dyn SqlTransaction, slot: &BudgetSlot, max: u32) -> R
     Ok(SlotClaimResult::Granted)
 }
 
-pub fn release_slot(tx: &mut dyn SqlTransaction, slot: &BudgetSlot) -> Result<(), StoreError> {
+pub(super) fn release_slot(tx: &mut dyn SqlTransaction, slot: &BudgetSlot) -> Result<(), StoreError> {
     let give = "DELETE FROM places WHERE cluster = ?1 AND budget = ?2 AND node = ?3";
     tx.execute(query!(give, &slot.budget.0, slot.node.as_str()))
 }

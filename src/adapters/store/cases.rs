@@ -25,7 +25,7 @@ pub(crate) fn save_cases(
     decision: &TurnDecision,
 ) -> Result<(), StoreError> {
     let find = |case: &Case| {
-        query!("SELECT id, revision, drained_at FROM cases WHERE cluster = ?1 AND id = ?2", case.id.0).for_update()
+        query!("SELECT id, revision, drained_at FROM cases WHERE cluster = ?1 AND id = ?2", case.id.0).with_row_lock()
     };
     let mut known = BTreeMap::new();
     for row in tx.query_batch(decision.cases.iter().map(find).collect())?.iter().flatten() {
@@ -40,7 +40,7 @@ pub(crate) fn save_cases(
         known.insert(row.id, (row.revision, row.drained_at.clone()));
         tx.execute(row.into_upsert())?;
         if revision == 0 {
-            meta.set_next_case(meta.next_case()?.max(case.id.0.saturating_add(1)));
+            meta.set_next_case_number(meta.next_case_number()?.max(case.id.0.saturating_add(1)));
         }
     }
     Ok(())
@@ -72,30 +72,30 @@ macro_rules! select {
     };
 }
 
-pub(crate) fn select_all() -> SqlQuery {
+pub(crate) fn all_cases_query() -> SqlQuery {
     select!("ORDER BY id")
 }
 
-pub(crate) fn select_open() -> SqlQuery {
+pub(crate) fn open_cases_query() -> SqlQuery {
     select!("AND closed_at IS NULL ORDER BY id")
 }
 
-/// Selects the cases closed at or after `at`, in order of closing.
-pub(crate) fn select_closed_since(at: &str) -> SqlQuery {
-    select!("AND closed_at >= ?2 ORDER BY closed_at, id", at)
+/// Builds the query for the cases closed at or after `timestamp`, in order of closing.
+pub(crate) fn cases_closed_since_query(timestamp: &str) -> SqlQuery {
+    select!("AND closed_at >= ?2 ORDER BY closed_at, id", timestamp)
 }
 
 /// Selects open cases before closed ones, newest first within each group.
-pub(crate) fn select_newest(limit: usize) -> SqlQuery {
+pub(crate) fn newest_cases_query(limit: usize) -> SqlQuery {
     select!("ORDER BY closed_at IS NOT NULL, id DESC LIMIT ?2", limit)
 }
 
-pub(crate) fn select_by_id(id: CaseId) -> SqlQuery {
+pub(crate) fn case_by_id_query(id: CaseId) -> SqlQuery {
     select!("AND id = ?2", id.0)
 }
 
-/// Parses the rows of one of the `select_*` queries into cases, each with the time at which it began to drain.
-pub(crate) fn parse_cases(rows: &[SqlRow]) -> Result<Vec<(Case, Option<Time>)>, StoreError> {
+/// Parses rows of the `cases` table into cases, each with the time at which it began to drain.
+pub(crate) fn parse_cases_with_drain_starts(rows: &[SqlRow]) -> Result<Vec<(Case, Option<Time>)>, StoreError> {
     let one = |row: &SqlRow| {
         let case = CaseRow {
             id: row.get_u64(0)?,
@@ -106,7 +106,7 @@ pub(crate) fn parse_cases(rows: &[SqlRow]) -> Result<Vec<(Case, Option<Time>)>, 
             closed_at: row.get_optional_text(5)?.map(str::to_owned),
             doc: row.get_text(6)?.to_owned(),
         };
-        case.into_case(row.get_optional_bytes(7)?)
+        case.into_case_and_drain_start(row.get_optional_bytes(7)?)
     };
     rows.iter().map(one).collect()
 }
@@ -122,9 +122,12 @@ struct CaseRow {
 }
 
 impl CaseRow {
-    /// Builds the row to write, with the next revision. A drain start that is already stored takes precedence over
-    /// `began`.
-    fn from_case(case: &Case, noted: Option<String>, began: Option<Time>) -> Result<Self, StoreError> {
+    /// Builds the row to write, with the next revision. `stored_drain_start` takes precedence over `drain_start`.
+    fn from_case(
+        case: &Case,
+        stored_drain_start: Option<String>,
+        drain_start: Option<Time>,
+    ) -> Result<Self, StoreError> {
         let what = format!("case {}", case.id);
         let stored = Case { revision: case.revision + 1, ..case.clone() };
         let doc = to_json(&what, &stored)?;
@@ -134,13 +137,13 @@ impl CaseRow {
             Phase::Closed { at, .. } => Some(format_timestamp(at)),
             _ => None,
         };
-        let drained_at = match noted {
+        let drained_at = match stored_drain_start {
             Some(first) => {
                 // Validate the old value, because the new checksum would otherwise cover up its corruption.
                 parse_timestamp(&what, &first)?;
                 Some(first)
             }
-            None => began.map(format_timestamp),
+            None => drain_start.map(format_timestamp),
         };
         let (node, phase) = (case.node.as_str().to_owned(), case.phase.name().to_string());
         Ok(Self { id: case.id.0, node, phase, revision: stored.revision, drained_at, closed_at, doc })
@@ -181,7 +184,7 @@ impl CaseRow {
     ///
     /// # Errors
     /// The checksum does not match, or the document is invalid or contradicts the other columns.
-    fn into_case(self, stored_checksum: Option<&[u8]>) -> Result<(Case, Option<Time>), StoreError> {
+    fn into_case_and_drain_start(self, stored_checksum: Option<&[u8]>) -> Result<(Case, Option<Time>), StoreError> {
         let what = format!("case {} ({})", self.id, self.node);
         if stored_checksum.is_some_and(|stored_checksum| stored_checksum != self.compute_checksum()) {
             return Err(StoreError::corrupt_row(what));

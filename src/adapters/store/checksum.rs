@@ -15,9 +15,9 @@ pub(super) type RowChecksum = [u8; 32];
 
 /// Hashes the columns. Each is prefixed with a presence flag and its length, so different rows never yield the same
 /// input, and NULL differs from an empty string.
-pub(super) fn checksum_columns(parts: &[Option<&str>]) -> RowChecksum {
+pub(super) fn checksum_columns(columns: &[Option<&str>]) -> RowChecksum {
     let mut digest = Sha256::new();
-    for part in parts {
+    for part in columns {
         digest.update([u8::from(part.is_some())]);
         let part = part.unwrap_or_default();
         digest.update((part.len() as u64).to_be_bytes());
@@ -30,8 +30,8 @@ pub(super) fn step_checksum(id: &str, case: u64, tries: u32, at: &str, outcome: 
     checksum_columns(&[Some(id), Some(&case.to_string()), Some(&tries.to_string()), Some(at), Some(outcome)])
 }
 
-pub(super) fn request_checksum(id: &str, at: &str, doc: &str) -> RowChecksum {
-    checksum_columns(&[Some(id), Some(at), Some(doc)])
+pub(super) fn request_checksum(id: &str, at: &str, document_json: &str) -> RowChecksum {
+    checksum_columns(&[Some(id), Some(at), Some(document_json)])
 }
 
 pub(super) fn episode_checksum(

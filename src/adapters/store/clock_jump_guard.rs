@@ -25,7 +25,7 @@ impl ClockJumpGuard {
 
     /// Returns whether data may be deleted at `now`, and the state to store for the next check.
     #[must_use]
-    pub(super) fn check_clock(self, now: Time) -> (bool, Self) {
+    pub(super) fn may_delete_and_next_state(self, now: Time) -> (bool, Self) {
         let checked_at = Some(now);
         let Some(last) = self.checked_at else { return (true, Self { checked_at, paused_until: None }) };
         if now > time_after(last, JUMP_THRESHOLD) {
@@ -49,14 +49,14 @@ mod tests {
     }
 
     /// For each of these consecutive check times, whether deletion is allowed.
-    fn deletion_allowed_at(times: &[u64]) -> Vec<bool> {
-        let mut patience = ClockJumpGuard::default();
+    fn deletion_allowed_at(check_times_secs: &[u64]) -> Vec<bool> {
+        let mut guard = ClockJumpGuard::default();
         let ask = |secs: &u64| {
-            let (goes, next) = patience.check_clock(time_at(*secs));
-            patience = next;
-            goes
+            let (may_delete, next) = guard.may_delete_and_next_state(time_at(*secs));
+            guard = next;
+            may_delete
         };
-        times.iter().map(ask).collect()
+        check_times_secs.iter().map(ask).collect()
     }
 
     #[test]

@@ -7,7 +7,7 @@ use pitlane_model::time::Time;
 
 use super::error::StoreError;
 
-/// How long closed cases, ended episodes and answered requests stay available to decisions, for example to recognise a
+/// How long closed cases, ended alerts and answered requests stay available to decisions, for example to recognise a
 /// recurring fault.
 pub(super) const DECISION_HISTORY: Duration = Duration::from_secs(30 * 24 * 3600);
 
@@ -22,16 +22,16 @@ pub(super) fn timestamp_before(now: Time, span: Duration) -> String {
     format_timestamp(now.saturating_sub(span).unwrap_or(Time::MIN))
 }
 
-pub(super) fn parse_timestamp(what: &str, text: &str) -> Result<Time, StoreError> {
-    text.parse().map_err(|e| StoreError::invalid_document(what, e))
+pub(super) fn parse_timestamp(document_name: &str, text: &str) -> Result<Time, StoreError> {
+    text.parse().map_err(|e| StoreError::invalid_document(document_name, e))
 }
 
-pub(super) fn to_json(what: &str, value: &impl ToJson) -> Result<String, StoreError> {
-    value.to_json().map_err(|e| StoreError::invalid_document(what, e))
+pub(super) fn to_json(document_name: &str, value: &impl ToJson) -> Result<String, StoreError> {
+    value.to_json().map_err(|e| StoreError::invalid_document(document_name, e))
 }
 
-pub(super) fn from_json<T: FromJson>(what: &str, text: &str) -> Result<T, StoreError> {
-    T::from_json(text.as_bytes()).map_err(|e| StoreError::invalid_document(what, e))
+pub(super) fn from_json<T: FromJson>(document_name: &str, text: &str) -> Result<T, StoreError> {
+    T::from_json(text.as_bytes()).map_err(|e| StoreError::invalid_document(document_name, e))
 }
 
 #[cfg(test)]

@@ -1,7 +1,8 @@
-//! Keeps the alert episodes in memory, so that a turn reads only the rows that changed.
+//! Keeps the alert episodes in memory, so that a turn reads only the rows that changed. An episode is one period during
+//! which an alert fires.
 //!
-//! The cache is never updated from a write. Writes only log the keys that they touch, and those rows are read back, so
-//! a write that failed or whose outcome is unknown cannot put anything into the cache that the database does not hold.
+//! The cache is never updated from a write. Writes only log the keys that they touch, and those rows are read back. So
+//! a failed or uncertain write cannot put anything into the cache that the database does not hold.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
@@ -14,13 +15,13 @@ use super::episodes::{self, sort_key};
 use super::error::StoreError;
 use super::sql::{SqlDatabase, SqlTransaction, TransactionMode};
 
-/// All rows are read again this often, to find what no log shows: corruption, and edits by other programs.
+/// All rows are read again this often, to find what the change log misses: corruption, and edits by other programs.
 const FULL_READ_INTERVAL: Duration = Duration::from_secs(600);
 
 /// The most changed keys that a log reports. Beyond this, one scan is cheaper than a lookup for each.
 pub(super) const CHANGED_KEYS_MAX: usize = 20_000;
 
-/// A position in a database's log of changed episodes.
+/// A position in a database's log of changed alert rows.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ChangeCursor {
     pub(super) position: u64,
@@ -28,7 +29,7 @@ pub struct ChangeCursor {
     pub(super) history: String,
 }
 
-/// What a transaction's snapshot holds that an earlier one did not.
+/// The alert rows that changed between an earlier transaction and this one.
 #[derive(Default)]
 pub struct EpisodeChanges {
     /// The keys of at least all rows that were inserted, updated or deleted; `None` if the log cannot tell.
@@ -52,7 +53,7 @@ struct CachedEpisodes {
     fully_read_at: Duration,
 }
 
-/// All episodes that are firing or ended after `complete_after`, in the order of [`sort_key`].
+/// A list of all alerts that are firing or ended after `complete_after`, in the order of [`sort_key`].
 #[derive(Clone)]
 struct EpisodeWindow {
     episodes: AlertEpisodes,
@@ -62,7 +63,7 @@ struct EpisodeWindow {
 /// The rows that one transaction read.
 enum EpisodeRows {
     All(Vec<AlertEpisode>),
-    /// A key without a row was deleted. Both lists are sorted.
+    /// The changed keys and their current rows, both sorted. A key that has no row was deleted.
     Changed {
         keys: Vec<EpisodeKey>,
         rows: Vec<AlertEpisode>,
@@ -70,17 +71,18 @@ enum EpisodeRows {
 }
 
 impl EpisodeCache {
-    /// Returns the episodes that are firing or ended after `since`. `now` is the monotonic time.
+    /// Returns the alerts that are firing or ended after `since`.
     pub(super) async fn load_episodes(
         &self,
         database: &impl SqlDatabase,
         since: Time,
-        now: Duration,
+        monotonic_now: Duration,
     ) -> Result<AlertEpisodes, StoreError> {
         let mut cached = self.cached.lock().await;
         let known = cached.as_ref().map(|cached| cached.window.episodes.clone()).unwrap_or_default();
         let usable = cached.clone().filter(|cached| {
-            cached.window.complete_after <= since && now.saturating_sub(cached.fully_read_at) < FULL_READ_INTERVAL
+            cached.window.complete_after <= since
+                && monotonic_now.saturating_sub(cached.fully_read_at) < FULL_READ_INTERVAL
         });
         let after = usable.as_ref().map(|cached| cached.cursor.clone());
         let (rows, cursor) = if after.as_ref().is_some_and(|cursor| database.is_latest_change(cursor)) {
@@ -92,7 +94,7 @@ impl EpisodeCache {
         let (EpisodeRows::All(read) | EpisodeRows::Changed { rows: read, .. }) = &rows;
         self.rows_read.fetch_add(read.len() as u64, Ordering::Relaxed);
         let (window, fully_read_at) = match rows {
-            EpisodeRows::All(all) => (EpisodeWindow { episodes: all.into(), complete_after: since }, now),
+            EpisodeRows::All(all) => (EpisodeWindow { episodes: all.into(), complete_after: since }, monotonic_now),
             EpisodeRows::Changed { keys, rows } => {
                 let before = usable.expect("changes are read only after a cached cursor");
                 (before.window.with_changes(&keys, rows, since), before.fully_read_at)
@@ -108,16 +110,16 @@ impl EpisodeCache {
     }
 }
 
-/// Reads the log and the rows from one snapshot, so that no write is seen in part.
+/// Reads the change log and the alert rows from one database snapshot, so that no write is seen in part.
 fn read_rows(
     tx: &mut dyn SqlTransaction,
     after: Option<&ChangeCursor>,
     since: Time,
-    known: &[AlertEpisode],
+    cached_episodes: &[AlertEpisode],
 ) -> Result<(EpisodeRows, Option<ChangeCursor>), StoreError> {
     let EpisodeChanges { keys, cursor } = tx.list_episode_changes(after)?;
     let Some(mut keys) = keys.filter(|_| after.is_some()) else {
-        return Ok((EpisodeRows::All(episodes::reload_episodes_since(tx, since, known)?), cursor));
+        return Ok((EpisodeRows::All(episodes::reload_episodes_since(tx, since, cached_episodes)?), cursor));
     };
     keys.sort_unstable_by(|one, other| (one.starts_at, &one.fingerprint).cmp(&(other.starts_at, &other.fingerprint)));
     keys.dedup();
@@ -126,8 +128,8 @@ fn read_rows(
 }
 
 impl EpisodeWindow {
-    /// Replaces the episodes of `keys` with `rows`, and drops those that ended at or before `since`. The list is copied
-    /// only if it changes, because the last turn's snapshot shares it.
+    /// Replaces the alerts that have these `keys` with `rows`, and drops those that ended at or before `since`. The
+    /// list is copied only if it changes, because the last turn's snapshot shares it.
     fn with_changes(self, keys: &[EpisodeKey], rows: Vec<AlertEpisode>, since: Time) -> Self {
         let expired_end = |episode: &AlertEpisode| episode.ends_at.filter(|end| *end <= since);
         let last_expired = self.episodes.iter().chain(&rows).filter_map(expired_end).max();
@@ -149,7 +151,8 @@ impl EpisodeWindow {
         merged.extend(rows);
         merged.retain(|episode| expired_end(episode).is_none());
         merged.shrink_to_fit();
-        // Advance only as far as episodes were dropped: a concurrent caller may ask with a slightly earlier `since`.
+        // Advance `complete_after` only to the end of the last dropped alert, because a concurrent caller may ask with
+        // a slightly earlier `since`.
         let complete_after = last_expired.map_or(self.complete_after, |end| end.max(self.complete_after));
         Self { episodes: merged.into(), complete_after }
     }

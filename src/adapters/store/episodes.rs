@@ -15,11 +15,14 @@ use super::error::StoreError;
 use super::sql::{SqlQuery, SqlRow, SqlTransaction, query};
 
 /// Stores the alerts of one webhook delivery, and wakes the loop if any is new or resolved.
-pub fn ingest_alerts(tx: &mut dyn SqlTransaction, alerts: &[AlertEpisode]) -> Result<IngestCounts, StoreError> {
+pub(super) fn ingest_alerts(tx: &mut dyn SqlTransaction, alerts: &[AlertEpisode]) -> Result<IngestCounts, StoreError> {
     let mut stored = EpisodeBatch::load_for_update(tx, alerts.iter().map(AlertEpisode::key))?;
     let mut count = IngestCounts::default();
     for alert in alerts {
-        stored.apply_merge(firings::merge_delivered(&stored.with_fingerprint(&alert.fingerprint), alert), &mut count);
+        stored.apply_merge(
+            firings::merge_delivered(&stored.episodes_with_fingerprint(&alert.fingerprint), alert),
+            &mut count,
+        );
     }
     if count.new + count.resolved > 0 {
         tx.request_wake();
@@ -28,26 +31,27 @@ pub fn ingest_alerts(tx: &mut dyn SqlTransaction, alerts: &[AlertEpisode]) -> Re
     Ok(count)
 }
 
-/// Stores the alerts that Alertmanager lists and ends those in `gone`. Only this can make an ended episode fire again.
-pub fn sync_active_alerts(
+/// Stores the alerts that Alertmanager lists, and ends those in `unlisted_keys`. Only this function can make an ended
+/// alert fire again.
+pub(super) fn sync_active_alerts(
     tx: &mut dyn SqlTransaction,
     listed: &[ListedAlert],
-    gone: &[EpisodeKey],
-    at: Time,
+    unlisted_keys: &[EpisodeKey],
+    polled_at: Time,
 ) -> Result<IngestCounts, StoreError> {
-    let keys = listed.iter().map(|listed| listed.episode.key()).chain(gone.iter().cloned());
+    let keys = listed.iter().map(|listed| listed.episode.key()).chain(unlisted_keys.iter().cloned());
     let mut stored = EpisodeBatch::load_for_update(tx, keys)?;
     let mut count = IngestCounts::default();
     for listed in listed {
         stored.apply_merge(
-            firings::merge_listed(&stored.with_fingerprint(&listed.episode.fingerprint), listed),
+            firings::merge_listed(&stored.episodes_with_fingerprint(&listed.episode.fingerprint), listed),
             &mut count,
         );
     }
-    for key in gone {
+    for key in unlisted_keys {
         let known = stored.0.get(&(key.fingerprint.clone(), key.starts_at)).map(|(known, _)| known);
         if let Some(known) = known.filter(|known| known.is_firing()) {
-            let ended = AlertEpisode { ends_at: Some(at.max(known.starts_at)), ..known.clone() };
+            let ended = AlertEpisode { ends_at: Some(polled_at.max(known.starts_at)), ..known.clone() };
             stored.apply_merge(
                 firings::MergedEpisodes { change: EpisodeChange::Resolved, changed: vec![ended] },
                 &mut count,
@@ -58,28 +62,28 @@ pub fn sync_active_alerts(
     Ok(count)
 }
 
-/// Loads the episodes that are still firing or ended after `since`, ordered by start.
+/// Loads the alerts that are still firing or ended after `since`, ordered by start.
 pub(crate) fn load_episodes_since(tx: &mut dyn SqlTransaction, since: Time) -> Result<Vec<AlertEpisode>, StoreError> {
     reload_episodes_since(tx, since, &[])
 }
 
-/// Like [`load_episodes_since`]. Unchanged episodes share their memory with the sorted list `known`, which is still in
-/// use.
+/// Loads the alerts that are still firing or ended after `since`. An alert that is unchanged in the sorted list
+/// `cached_episodes` shares its memory with that entry.
 pub(super) fn reload_episodes_since(
     tx: &mut dyn SqlTransaction,
     since: Time,
-    known: &[AlertEpisode],
+    cached_episodes: &[AlertEpisode],
 ) -> Result<Vec<AlertEpisode>, StoreError> {
     let found = query!(
         "SELECT fingerprint, starts_at, ends_at, received_at, labels, seal FROM episodes
          WHERE cluster = ?1 AND (ends_at IS NULL OR ends_at > ?2)",
         format_timestamp(since),
     );
-    let mut all = Vec::with_capacity(known.len());
+    let mut all = Vec::with_capacity(cached_episodes.len());
     tx.for_each_row(found, &mut |row| {
         let episode = parse_episode(row)?;
-        all.push(match known.binary_search_by_key(&sort_key(&episode), sort_key) {
-            Ok(index) if known[index] == episode => known[index].clone(),
+        all.push(match cached_episodes.binary_search_by_key(&sort_key(&episode), sort_key) {
+            Ok(index) if cached_episodes[index] == episode => cached_episodes[index].clone(),
             _ => episode,
         });
         Ok(())
@@ -89,7 +93,7 @@ pub(super) fn reload_episodes_since(
     Ok(all)
 }
 
-/// Loads those of the episodes that exist, in the order of `keys`.
+/// Loads the stored alerts with these keys, in the order of `keys`. A key without a row is skipped.
 pub(super) fn load_episodes_by_key(
     tx: &mut dyn SqlTransaction,
     keys: &[EpisodeKey],
@@ -113,23 +117,23 @@ pub(super) fn load_episodes_by_key(
     Ok(found)
 }
 
-/// Loaded episodes are ordered by this key.
+/// Returns the key by which loaded alerts are ordered: the start time, then the fingerprint.
 pub(super) fn sort_key(episode: &AlertEpisode) -> (Time, &Fingerprint) {
     (episode.starts_at, &episode.fingerprint)
 }
 
-/// Runs a DELETE statement that returns fingerprint and starts_at, and logs the deleted episodes.
-pub(super) fn delete_episodes(tx: &mut dyn SqlTransaction, delete: SqlQuery) -> Result<(), StoreError> {
+/// Runs a DELETE statement that returns fingerprint and starts_at, and adds the deleted keys to the change log.
+pub(super) fn delete_episodes(tx: &mut dyn SqlTransaction, delete_query: SqlQuery) -> Result<(), StoreError> {
     // A row with an unreadable key was never loaded, so its deletion needs no entry.
     let key = |row: &SqlRow| {
         Some(EpisodeKey { fingerprint: row.get_text(0).ok()?.into(), starts_at: row.get_text(1).ok()?.parse().ok()? })
     };
-    let deleted = tx.query_rows(delete)?.iter().filter_map(key).collect();
+    let deleted = tx.query_rows(delete_query)?.iter().filter_map(key).collect();
     tx.log_episode_changes(deleted);
     Ok(())
 }
 
-/// The stored episodes that incoming alerts may affect, with their pending changes.
+/// The stored alert rows that incoming alerts may affect, with their pending changes.
 struct EpisodeBatch(BTreeMap<(Fingerprint, Time), (AlertEpisode, PendingChange)>);
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -140,8 +144,9 @@ enum PendingChange {
 }
 
 impl EpisodeBatch {
-    /// Loads and locks, for each label set, the episodes that had not ended before its earliest key. Rows are locked in
-    /// fingerprint order, so that two instances cannot deadlock.
+    /// Loads and locks the stored rows that incoming alerts may affect. For each fingerprint, those are the rows that
+    /// had not ended before its earliest start in `keys`. Rows are locked in fingerprint order, so that two instances
+    /// cannot deadlock.
     fn load_for_update(
         tx: &mut dyn SqlTransaction,
         keys: impl Iterator<Item = EpisodeKey>,
@@ -158,7 +163,7 @@ impl EpisodeBatch {
                 fingerprint.as_str(),
                 format_timestamp(*start),
             )
-            .for_update()
+            .with_row_lock()
         };
         let mut stored = BTreeMap::new();
         for row in tx.query_batch(first.iter().map(find).collect())?.iter().flatten() {
@@ -168,7 +173,7 @@ impl EpisodeBatch {
         Ok(Self(stored))
     }
 
-    fn with_fingerprint(&self, fingerprint: &Fingerprint) -> Vec<&AlertEpisode> {
+    fn episodes_with_fingerprint(&self, fingerprint: &Fingerprint) -> Vec<&AlertEpisode> {
         let at = |start| (fingerprint.clone(), start);
         self.0.range(at(Time::MIN)..=at(Time::MAX)).map(|(_, (episode, _))| episode).collect()
     }
@@ -213,11 +218,11 @@ impl EpisodeBatch {
     }
 }
 
-fn bind_episode(text: &'static str, episode: &AlertEpisode) -> Result<SqlQuery, StoreError> {
+fn bind_episode(sql: &'static str, episode: &AlertEpisode) -> Result<SqlQuery, StoreError> {
     let (starts_at, ends_at) = (format_timestamp(episode.starts_at), episode.ends_at.map(format_timestamp));
     let (received_at, labels) = (format_timestamp(episode.received_at), to_json("an alert's labels", &episode.labels)?);
     let seal = episode_checksum(episode.fingerprint.as_str(), &starts_at, ends_at.as_deref(), &received_at, &labels);
-    Ok(query!(text, episode.fingerprint.as_str(), starts_at, ends_at, received_at, labels, seal))
+    Ok(query!(sql, episode.fingerprint.as_str(), starts_at, ends_at, received_at, labels, seal))
 }
 
 /// Parses a row with the columns fingerprint, starts_at, ends_at, received_at, labels and seal.
@@ -239,7 +244,7 @@ pub(crate) fn parse_episode(row: &SqlRow) -> Result<AlertEpisode, StoreError> {
         Some(seal) if seal != written => Err(StoreError::corrupt_row("it")),
         _ => read(),
     };
-    // Format the episode's description only on error: there may be a hundred thousand episodes.
+    // Format the alert's description only on error, because there may be a hundred thousand rows.
     read.map_err(|error| match error {
         StoreError::Document { why, .. } => {
             StoreError::invalid_document(format!("the episode of alert {fingerprint} from {starts_at}"), why)

@@ -143,13 +143,13 @@ pub enum StoreError {
 
 impl StoreError {
     /// The error for a row that differs from what was written.
-    pub(super) fn corrupt_row(what: impl Into<String>) -> Self {
-        Self::invalid_document(what, "its seal is broken: the disk, or somebody's hand, has changed it")
+    pub(super) fn corrupt_row(row_name: impl Into<String>) -> Self {
+        Self::invalid_document(row_name, "its seal is broken: the disk, or somebody's hand, has changed it")
     }
 
     /// The error for a document that cannot be parsed or fails validation.
-    pub(super) fn invalid_document(what: impl Into<String>, why: impl ToString) -> Self {
-        Self::Document { what: what.into(), why: why.to_string() }
+    pub(super) fn invalid_document(document_name: impl Into<String>, why: impl ToString) -> Self {
+        Self::Document { what: document_name.into(), why: why.to_string() }
     }
 
     /// The error and all of its sources, on one line.
@@ -165,19 +165,19 @@ impl StoreError {
 }
 
 /// Returns a closure for `map_err` that wraps an SQLite error with the operation that failed.
-pub(super) fn map_sqlite_error(doing: &'static str) -> impl FnOnce(rusqlite::Error) -> StoreError {
-    move |source| classify_sqlite_error(doing, source)
+pub(super) fn map_sqlite_error(operation: &'static str) -> impl FnOnce(rusqlite::Error) -> StoreError {
+    move |source| classify_sqlite_error(operation, source)
 }
 
 /// Picks the variant for SQLite's error code, so that the message tells the administrator what to fix.
-fn classify_sqlite_error(doing: &'static str, source: rusqlite::Error) -> StoreError {
+fn classify_sqlite_error(operation: &'static str, source: rusqlite::Error) -> StoreError {
     use rusqlite::ErrorCode;
     match source.sqlite_error_code() {
-        Some(ErrorCode::DatabaseCorrupt | ErrorCode::NotADatabase) => StoreError::Corrupt { doing, source },
-        Some(ErrorCode::DiskFull) => StoreError::DiskFull { doing, source },
-        Some(ErrorCode::ReadOnly) => StoreError::ReadOnly { doing, source },
-        Some(ErrorCode::SystemIoFailure | ErrorCode::CannotOpen) => StoreError::Disk { doing, source },
-        _ => StoreError::Sql { doing, source },
+        Some(ErrorCode::DatabaseCorrupt | ErrorCode::NotADatabase) => StoreError::Corrupt { doing: operation, source },
+        Some(ErrorCode::DiskFull) => StoreError::DiskFull { doing: operation, source },
+        Some(ErrorCode::ReadOnly) => StoreError::ReadOnly { doing: operation, source },
+        Some(ErrorCode::SystemIoFailure | ErrorCode::CannotOpen) => StoreError::Disk { doing: operation, source },
+        _ => StoreError::Sql { doing: operation, source },
     }
 }
 

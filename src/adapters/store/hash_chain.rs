@@ -31,8 +31,8 @@ pub struct JournalHead {
 impl_from_json!(JournalHead);
 impl_to_json!(JournalHead);
 
-fn is_zero(entries: &u64) -> bool {
-    *entries == 0
+fn is_zero(count: &u64) -> bool {
+    *count == 0
 }
 
 impl JournalHead {
@@ -50,8 +50,8 @@ impl JournalHead {
     }
 }
 
-/// Returns the row that stores `note` after `head`, its hash, and the new head.
-pub(super) fn link_entry(
+/// Returns the row that stores `entry` after `head`, the row's hash, and the journal's new head.
+pub(super) fn chain_entry_to_head(
     head: &JournalHead,
     entry: &JournalEntry,
 ) -> Result<(JournalRow, [u8; 32], JournalHead), StoreError> {
@@ -94,9 +94,9 @@ impl ChainVerifier {
     }
 
     /// Checks that the last verified entry is the separately recorded head, which detects a truncated journal.
-    pub(super) fn verify_end(self, recorded: &JournalHead) -> Result<JournalHead, StoreError> {
-        if *recorded != self.last {
-            let why = format!("it is the last one, and entry {} should be", recorded.seq);
+    pub(super) fn verify_end(self, recorded_head: &JournalHead) -> Result<JournalHead, StoreError> {
+        if *recorded_head != self.last {
+            let why = format!("it is the last one, and entry {} should be", recorded_head.seq);
             return Err(StoreError::Journal { seq: self.last.seq, why });
         }
         Ok(JournalHead { begins_after: self.begins_after, ..self.last })

@@ -46,17 +46,20 @@ pub(crate) fn inspect_store(tx: &mut dyn SqlTransaction) -> Result<InspectionRep
         from_json::<JournalEntry>(&format!("journal entry {}", entry.seq), &entry.doc).map(drop)
     };
     let journal = journal::verify_chain(tx, entry)?;
-    let cases = cases::parse_cases(&tx.query_rows(cases::select_all())?)?;
+    let cases = cases::parse_cases_with_drain_starts(&tx.query_rows(cases::all_cases_query())?)?;
     let open: Vec<_> = cases.iter().filter(|(case, _)| case.is_open()).collect();
-    let steps = steps::parse_attempts(&tx.query_rows(steps::select_all())?)?;
-    requests::parse_requests(&tx.query_rows(requests::select_unanswered())?)?;
-    let requests =
-        verify_documents::<OperatorRequest>(tx, "request", query!("SELECT id, doc FROM requests WHERE cluster = ?1"))?;
+    let steps = steps::parse_attempts(&tx.query_rows(steps::all_steps_query())?)?;
+    requests::parse_requests(&tx.query_rows(requests::unanswered_requests_query())?)?;
+    let requests = verify_and_count_documents::<OperatorRequest>(
+        tx,
+        "request",
+        query!("SELECT id, doc FROM requests WHERE cluster = ?1"),
+    )?;
     let answered = "SELECT id, reply FROM requests WHERE cluster = ?1 AND reply IS NOT NULL";
-    verify_documents::<RequestReply>(tx, "the reply to request", query!(answered))?;
+    verify_and_count_documents::<RequestReply>(tx, "the reply to request", query!(answered))?;
     let deliveries = "SELECT notice, outcome FROM deliveries WHERE cluster = ?1";
-    verify_documents::<StepOutcome>(tx, "the delivery of", query!(deliveries))?;
-    notices::load_undelivered(tx)?;
+    verify_and_count_documents::<StepOutcome>(tx, "the delivery of", query!(deliveries))?;
+    notices::load_undelivered_notices(tx)?;
     records::verify_checksums(tx)?;
     Ok(InspectionReport {
         commits: None,
@@ -66,14 +69,14 @@ pub(crate) fn inspect_store(tx: &mut dyn SqlTransaction) -> Result<InspectionRep
         steps: steps.len(),
         requests,
         episodes: episodes::load_episodes_since(tx, Time::UNIX_EPOCH)?.len(),
-        notices: verify_notices(tx)?,
-        work_orders: work_orders::load_sheets(tx, work_orders::select_newest(usize::MAX))?.len(),
-        unreadable: usize::try_from(unreadable::load_unreadable(tx, 0)?.count).unwrap_or(usize::MAX),
+        notices: verify_and_count_notices(tx)?,
+        work_orders: work_orders::load_work_order_sheets(tx, work_orders::newest_work_orders_query(usize::MAX))?.len(),
+        unreadable: usize::try_from(unreadable::load_unreadable_deliveries(tx, 0)?.count).unwrap_or(usize::MAX),
         journal,
     })
 }
 
-fn verify_notices(tx: &mut dyn SqlTransaction) -> Result<usize, StoreError> {
+fn verify_and_count_notices(tx: &mut dyn SqlTransaction) -> Result<usize, StoreError> {
     let rows = tx.query_rows(query!("SELECT id, doc FROM notices WHERE cluster = ?1"))?;
     for row in &rows {
         let what = format!("notice {}", row.get_text(0)?);
@@ -86,12 +89,12 @@ fn verify_notices(tx: &mut dyn SqlTransaction) -> Result<usize, StoreError> {
 }
 
 /// Checks that every document in the query's result parses as `T`, and returns their number.
-fn verify_documents<T: FromJson>(
+fn verify_and_count_documents<T: FromJson>(
     tx: &mut dyn SqlTransaction,
     what: &str,
-    documents: SqlQuery,
+    documents_query: SqlQuery,
 ) -> Result<usize, StoreError> {
-    let rows = tx.query_rows(documents)?;
+    let rows = tx.query_rows(documents_query)?;
     let read = |row: &SqlRow| from_json::<T>(&format!("{what} {}", row.get_text(0)?), row.get_text(1)?).map(drop);
     rows.iter().try_for_each(read)?;
     Ok(rows.len())

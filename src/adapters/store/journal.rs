@@ -8,7 +8,7 @@ use pitlane_model::journal::JournalEntry;
 use super::checksum::to_hex;
 use super::documents::{from_json, to_json};
 use super::error::StoreError;
-use super::hash_chain::{ChainVerifier, JournalHead, JournalRow, link_entry};
+use super::hash_chain::{ChainVerifier, JournalHead, JournalRow, chain_entry_to_head};
 use super::meta::MetaTable;
 use super::sql::{SqlRow, SqlTransaction, query};
 
@@ -22,7 +22,8 @@ const BEGIN_KEY: &str = "journal_begin";
 /// How many entries are read per query when verifying the whole journal.
 const PAGE_SIZE: usize = 2_000;
 
-/// Appends after the recorded head instead of the last row, so that a truncation stays detectable.
+/// Appends entries to the journal. They follow the recorded head, not the last row, so that a truncation stays
+/// detectable.
 pub(crate) fn append_entries(
     tx: &mut dyn SqlTransaction,
     meta: &mut MetaTable,
@@ -33,7 +34,7 @@ pub(crate) fn append_entries(
     }
     let mut head = recorded_head(meta)?;
     for note in entries {
-        let (entry, hash, next) = link_entry(&head, note)?;
+        let (entry, hash, next) = chain_entry_to_head(&head, note)?;
         tx.execute(query!(
             "INSERT INTO journal (cluster, seq, case_id, at, doc, hash) VALUES (?1, ?2, ?3, ?4, ?5, ?6)",
             entry.seq,
@@ -48,22 +49,26 @@ pub(crate) fn append_entries(
     Ok(())
 }
 
-/// Reads the entries numbered above `after`, oldest first: those of `case`, or all if it is `None`.
+/// Reads the journal entries numbered above `after_seq`, oldest first. If `case` is given, only its entries are read.
 pub(crate) fn read_entries(
     tx: &mut dyn SqlTransaction,
     case: Option<CaseId>,
-    after: u64,
+    after_seq: u64,
     limit: usize,
 ) -> Result<Vec<(u64, JournalEntry)>, StoreError> {
     let found = match case {
         Some(case) => query!(
             "SELECT seq, doc FROM journal WHERE cluster = ?1 AND case_id = ?4 AND seq > ?2 ORDER BY seq LIMIT ?3",
-            after,
+            after_seq,
             limit,
             case.0,
         ),
         None => {
-            query!("SELECT seq, doc FROM journal WHERE cluster = ?1 AND seq > ?2 ORDER BY seq LIMIT ?3", after, limit,)
+            query!(
+                "SELECT seq, doc FROM journal WHERE cluster = ?1 AND seq > ?2 ORDER BY seq LIMIT ?3",
+                after_seq,
+                limit,
+            )
         }
     };
     let entry = |row: &SqlRow| {
@@ -83,7 +88,7 @@ pub(crate) fn read_last_seq(tx: &mut dyn SqlTransaction) -> Result<u64, StoreErr
 pub(crate) fn export_json_lines(
     tx: &mut dyn SqlTransaction,
     case: Option<CaseId>,
-    after: u64,
+    after_seq: u64,
     limit: usize,
 ) -> Result<Vec<(u64, String)>, StoreError> {
     let begin = recorded_beginning(&MetaTable::load(tx)?)?;
@@ -91,7 +96,7 @@ pub(crate) fn export_json_lines(
         "SELECT it.seq, it.case_id, it.at, it.doc, it.hash, previous.hash FROM journal AS it
          LEFT JOIN journal AS previous ON previous.cluster = it.cluster AND previous.seq = it.seq - 1
          WHERE it.cluster = ?1 AND it.seq > ?2 AND (?4 IS NULL OR it.case_id = ?4) ORDER BY it.seq LIMIT ?3",
-        after,
+        after_seq,
         limit,
         case.map(|case| case.0),
     );
@@ -107,13 +112,13 @@ pub(crate) fn export_json_lines(
     tx.query_rows(entries)?.iter().map(line).collect()
 }
 
-/// Verifies the whole hash chain and calls `each` for every entry.
+/// Verifies the whole hash chain and calls `on_entry` for every entry.
 ///
 /// # Errors
 /// [`StoreError::Journal`] names the first entry that breaks the chain.
 pub(crate) fn verify_chain(
     tx: &mut dyn SqlTransaction,
-    mut each: impl FnMut(&JournalRow) -> Result<(), StoreError>,
+    mut on_entry: impl FnMut(&JournalRow) -> Result<(), StoreError>,
 ) -> Result<JournalHead, StoreError> {
     let meta = MetaTable::load(tx)?;
     let (mut verifier, mut after) = (ChainVerifier::starting_after(recorded_beginning(&meta)?), 0);
@@ -126,7 +131,7 @@ pub(crate) fn verify_chain(
         for row in &page {
             let (entry, hash) = parse_journal_row(row)?;
             verifier.verify_next(&entry, &hash)?;
-            each(&entry)?;
+            on_entry(&entry)?;
         }
         match page.last() {
             Some(last) => after = last.get_i64(0)?,
@@ -135,25 +140,25 @@ pub(crate) fn verify_chain(
     }
 }
 
-/// Finds up to `at_most` of the oldest entries that may be deleted, stopping at the first that is not older than
-/// `horizon` or belongs to an open case. Returns the last one's number and their count. Records the new beginning in
-/// `meta`, which must be written before the entries are deleted.
+/// Finds up to `limit` of the oldest entries that may be deleted, and returns the last one's number and their count.
+/// The search stops at an entry that is not older than `cutoff` or belongs to an open case. The journal's new beginning
+/// is set in `meta`, which must be saved before the entries are deleted.
 ///
 /// # Errors
 /// [`StoreError::Journal`] if the entries break the chain; they are kept as evidence.
 pub(crate) fn mark_expired_entries(
     tx: &mut dyn SqlTransaction,
     meta: &mut MetaTable,
-    horizon: &str,
-    at_most: usize,
+    cutoff: &str,
+    limit: usize,
 ) -> Result<Option<(u64, usize)>, StoreError> {
     let begin = recorded_beginning(meta)?;
     let answers = tx.query_batch(vec![
         query!("SELECT id FROM cases WHERE cluster = ?1 AND closed_at IS NULL"),
         query!(
             "SELECT seq, case_id, at, doc, hash FROM journal WHERE cluster = ?1 AND at < ?2 ORDER BY seq LIMIT ?3",
-            horizon,
-            at_most,
+            cutoff,
+            limit,
         ),
     ])?;
     let open: BTreeSet<u64> = answers[0].iter().map(|row| row.get_u64(0)).collect::<Result<_, _>>()?;

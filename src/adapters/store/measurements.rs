@@ -7,8 +7,11 @@ use super::error::StoreError;
 use super::sql::{SqlTransaction, query};
 
 /// Stores the first measurement of each task, and deletes all but the newest `MEASURED_MAX`.
-pub fn save_measurements(tx: &mut dyn SqlTransaction, measured: &[MeasuredMigration]) -> Result<(), StoreError> {
-    for one in measured {
+pub(super) fn save_measurements(
+    tx: &mut dyn SqlTransaction,
+    measurements: &[MeasuredMigration],
+) -> Result<(), StoreError> {
+    for one in measurements {
         tx.execute(query!(
             "INSERT INTO measured (cluster, task, ended, doc) VALUES (?1, ?2, ?3, ?4) ON CONFLICT DO NOTHING",
             &one.task.0,
@@ -24,7 +27,7 @@ pub fn save_measurements(tx: &mut dyn SqlTransaction, measured: &[MeasuredMigrat
 }
 
 /// Loads the measurements, oldest first.
-pub fn load_measurements(tx: &mut dyn SqlTransaction) -> Result<Vec<MeasuredMigration>, StoreError> {
+pub(super) fn load_measurements(tx: &mut dyn SqlTransaction) -> Result<Vec<MeasuredMigration>, StoreError> {
     let rows = tx.query_rows(query!(
         "SELECT doc FROM measured WHERE cluster = ?1 ORDER BY ended, task LIMIT ?2",
         MEASURED_MAX,

@@ -13,13 +13,13 @@ const NEXT_CASE_KEY: &str = "next_case";
 
 /// The entries of the `meta` table, and the keys whose changes are not yet written.
 #[derive(Debug, Default)]
-pub struct MetaTable {
+pub(super) struct MetaTable {
     entries: BTreeMap<String, String>,
     changed: Vec<String>,
 }
 
 impl MetaTable {
-    pub(crate) fn select_all() -> SqlQuery {
+    pub(crate) fn all_entries_query() -> SqlQuery {
         query!("SELECT key, value FROM meta WHERE cluster = ?1")
     }
 
@@ -38,16 +38,16 @@ impl MetaTable {
         if is_intact { Ok(meta) } else { Err(StoreError::corrupt_row("the store's own record")) }
     }
 
-    pub fn load(tx: &mut dyn SqlTransaction) -> Result<Self, StoreError> {
-        Self::from_rows(&tx.query_rows(Self::select_all())?)
+    pub(super) fn load(tx: &mut dyn SqlTransaction) -> Result<Self, StoreError> {
+        Self::from_rows(&tx.query_rows(Self::all_entries_query())?)
     }
 
-    pub fn get(&self, key: &str) -> Option<&str> {
+    pub(super) fn get(&self, key: &str) -> Option<&str> {
         self.entries.get(key).map(String::as_str)
     }
 
     /// Sets an entry, or removes it if `value` is `None`.
-    pub fn set(&mut self, key: &str, value: Option<String>) {
+    pub(super) fn set(&mut self, key: &str, value: Option<String>) {
         match value {
             Some(value) => self.entries.insert(key.to_owned(), value),
             None => self.entries.remove(key),
@@ -67,14 +67,14 @@ impl MetaTable {
     }
 
     /// The number that the next case gets; numbers begin at 1.
-    pub fn next_case(&self) -> Result<u64, StoreError> {
+    pub(super) fn next_case_number(&self) -> Result<u64, StoreError> {
         match self.get(NEXT_CASE_KEY) {
             Some(text) => text.parse().map_err(|e| StoreError::invalid_document("the next case's number", e)),
             None => Ok(1),
         }
     }
 
-    pub(crate) fn set_next_case(&mut self, number: u64) {
+    pub(crate) fn set_next_case_number(&mut self, number: u64) {
         self.set(NEXT_CASE_KEY, Some(number.to_string()));
     }
 

@@ -53,21 +53,21 @@ pub(crate) fn save_notices(tx: &mut dyn SqlTransaction, notices: &[Notice]) -> R
     Ok(())
 }
 
-/// Selects the ids of notices created since `horizon` or belonging to open cases.
-pub(crate) fn select_known_ids(horizon: &str) -> SqlQuery {
+/// Builds the query for the IDs of notices that were created since `cutoff` or belong to an open case.
+pub(crate) fn known_notice_ids_query(cutoff: &str) -> SqlQuery {
     query!(
         "SELECT id FROM notices WHERE cluster = ?1 AND at >= ?2
          UNION SELECT notices.id FROM notices JOIN cases ON cases.cluster = notices.cluster AND cases.id = notices.case_id
          WHERE cases.cluster = ?1 AND cases.closed_at IS NULL",
-        horizon,
+        cutoff,
     )
 }
 
-pub(crate) fn parse_known_ids(rows: &[SqlRow]) -> Result<BTreeSet<NoticeId>, StoreError> {
+pub(crate) fn parse_notice_ids(rows: &[SqlRow]) -> Result<BTreeSet<NoticeId>, StoreError> {
     rows.iter().map(|row| Ok(NoticeId(row.get_text(0)?.to_owned()))).collect()
 }
 
-pub(crate) fn select_failing_deliveries() -> SqlQuery {
+pub(crate) fn failing_deliveries_query() -> SqlQuery {
     query!(
         "SELECT channel, notice, outcome FROM deliveries
          JOIN notices ON notices.cluster = deliveries.cluster AND notices.id = deliveries.notice
@@ -78,19 +78,21 @@ pub(crate) fn select_failing_deliveries() -> SqlQuery {
 
 /// Returns, for each failing channel, its oldest undelivered notice and the error.
 pub(crate) fn parse_failing_deliveries(rows: &[SqlRow]) -> Result<BTreeMap<ChannelName, FailingChannel>, StoreError> {
-    let mut silent = BTreeMap::new();
+    let mut failing_channels = BTreeMap::new();
     for row in rows {
         let (channel, notice) = (row.get_text(0)?.to_owned(), row.get_text(1)?.to_owned());
         if let StepOutcome::Failed { trouble: error } =
             from_json(&format!("the delivery of {notice}"), row.get_text(2)?)?
         {
-            silent.entry(ChannelName(channel)).or_insert(FailingChannel { first: NoticeId(notice), trouble: error });
+            failing_channels
+                .entry(ChannelName(channel))
+                .or_insert(FailingChannel { first: NoticeId(notice), trouble: error });
         }
     }
-    Ok(silent)
+    Ok(failing_channels)
 }
 
-pub(crate) fn load_undelivered(tx: &mut dyn SqlTransaction) -> Result<Vec<UndeliveredNotice>, StoreError> {
+pub(crate) fn load_undelivered_notices(tx: &mut dyn SqlTransaction) -> Result<Vec<UndeliveredNotice>, StoreError> {
     let owed = query!(
         "SELECT doc, channel, tries, at FROM (
              SELECT notices.doc AS doc, channel, tries, deliveries.at AS at, seq,
@@ -115,9 +117,9 @@ pub(crate) fn record_delivery_attempt(
     id: &NoticeId,
     channel: &ChannelName,
     at: Time,
-    sent: &Result<(), PortError>,
+    send_result: &Result<(), PortError>,
 ) -> Result<(), StoreError> {
-    let (outcome, done) = match sent {
+    let (outcome, done) = match send_result {
         Ok(()) => (StepOutcome::Done { ticket: None }, true),
         Err(error) => (StepOutcome::Failed { trouble: error.clone() }, false),
     };
@@ -137,9 +139,9 @@ pub(crate) fn record_delivery_attempt(
     ))
 }
 
-/// The statements that delete up to `at_once` notices from before `horizon` that are fully delivered and belong to no
-/// open case.
-pub(crate) fn pruning_queries(horizon: &str, at_once: usize) -> [SqlQuery; 2] {
+/// Returns the statements that delete up to `limit` notices older than `cutoff`. A notice is kept while it is
+/// undelivered or its case is open.
+pub(crate) fn notice_pruning_queries(cutoff: &str, limit: usize) -> [SqlQuery; 2] {
     [
         query!(
             "DELETE FROM deliveries WHERE cluster = ?1 AND notice IN (SELECT id FROM notices WHERE cluster = ?1 AND at < ?2
@@ -148,8 +150,8 @@ pub(crate) fn pruning_queries(horizon: &str, at_once: usize) -> [SqlQuery; 2] {
                 AND NOT EXISTS (SELECT 1 FROM cases
                                 WHERE cases.cluster = ?1 AND cases.id = notices.case_id AND closed_at IS NULL)
                 ORDER BY seq LIMIT ?3)",
-            horizon,
-            at_once,
+            cutoff,
+            limit,
         ),
         // A notice without delivery rows has nothing pending.
         query!(
@@ -157,7 +159,7 @@ pub(crate) fn pruning_queries(horizon: &str, at_once: usize) -> [SqlQuery; 2] {
                 AND NOT EXISTS (SELECT 1 FROM deliveries AS owed WHERE owed.cluster = ?1 AND owed.notice = notices.id)
                 AND NOT EXISTS (SELECT 1 FROM cases
                                 WHERE cases.cluster = ?1 AND cases.id = notices.case_id AND closed_at IS NULL)",
-            horizon,
+            cutoff,
         ),
     ]
 }

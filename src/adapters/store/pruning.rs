@@ -25,8 +25,8 @@ const CASES_PER_PASS: usize = 100;
 
 const PRUNED_AT: &str = "pruned_at";
 
-/// How long closed cases and journal entries are kept; `None` means forever. A period shorter than decisions look back
-/// is raised to that.
+/// How long closed cases and journal entries are kept; `None` means forever. They are always kept for at least as long
+/// as decisions look back.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct RetentionPeriods {
     pub closed_cases: Option<Duration>,
@@ -63,8 +63,8 @@ macro_rules! old {
 
 const EXPIRED_EPISODES: [(&str, &str); 2] = [
     old!("episodes", "fingerprint, starts_at", "episodes WHERE cluster = ?1 AND ends_at < ?2"),
-    // Episodes whose end was never delivered. A label set fires only once at a time, so a later episode proves that
-    // this one is over.
+    // Also expire alerts whose end was never delivered. A label set fires only once at a time, so a later row with the
+    // same labels proves that the earlier one has ended.
     old!(
         "episodes",
         "fingerprint, starts_at",
@@ -77,7 +77,11 @@ const EXPIRED_EPISODES: [(&str, &str); 2] = [
 const EXPIRED_REQUESTS: (&str, &str) = old!("requests", "id", "requests WHERE cluster = ?1 AND replied_at < ?2");
 
 /// Deletes one batch of expired rows. If more remain, pruning stays due and the next turn continues.
-pub(crate) fn prune_expired(tx: &mut dyn SqlTransaction, keep: RetentionPeriods, now: Time) -> Result<(), StoreError> {
+pub(crate) fn prune_expired(
+    tx: &mut dyn SqlTransaction,
+    retention_periods: RetentionPeriods,
+    now: Time,
+) -> Result<(), StoreError> {
     let mut meta = MetaTable::load(tx)?;
     let horizon = timestamp_before(now, DECISION_HISTORY);
     let mut more = false;
@@ -89,10 +93,10 @@ pub(crate) fn prune_expired(tx: &mut dyn SqlTransaction, keep: RetentionPeriods,
         episodes::delete_episodes(tx, query!(delete, &horizon, ROWS_PER_PASS))?;
     }
     let mut deletions = vec![query!(EXPIRED_REQUESTS.1, &horizon, ROWS_PER_PASS)];
-    deletions.extend(notices::pruning_queries(&horizon, ROWS_PER_PASS));
+    deletions.extend(notices::notice_pruning_queries(&horizon, ROWS_PER_PASS));
     if update_clock_jump_guard(&mut meta, now) {
-        deletions.push(records::pruning_query(&timestamp_before(now, ARCHIVED_AGE_MAX.0)));
-        more |= queue_history_deletions(tx, &mut meta, keep, now, &mut deletions)?;
+        deletions.push(records::record_pruning_query(&timestamp_before(now, ARCHIVED_AGE_MAX.0)));
+        more |= queue_history_deletions(tx, &mut meta, retention_periods, now, &mut deletions)?;
     }
     if !more {
         meta.set(PRUNED_AT, Some(format_timestamp(now)));
@@ -107,8 +111,8 @@ pub(crate) fn prune_expired(tx: &mut dyn SqlTransaction, keep: RetentionPeriods,
 fn update_clock_jump_guard(meta: &mut MetaTable, now: Time) -> bool {
     let time = |meta: &MetaTable, key| meta.get(key).and_then(|text| text.parse().ok());
     let [asked, rests] = ClockJumpGuard::KEYS;
-    let (may_delete, next) =
-        ClockJumpGuard { checked_at: time(meta, asked), paused_until: time(meta, rests) }.check_clock(now);
+    let (may_delete, next) = ClockJumpGuard { checked_at: time(meta, asked), paused_until: time(meta, rests) }
+        .may_delete_and_next_state(now);
     for (key, value) in [(asked, next.checked_at), (rests, next.paused_until)] {
         meta.set(key, value.map(format_timestamp));
     }
@@ -120,18 +124,18 @@ fn update_clock_jump_guard(meta: &mut MetaTable, now: Time) -> bool {
 fn queue_history_deletions(
     tx: &mut dyn SqlTransaction,
     meta: &mut MetaTable,
-    keep: RetentionPeriods,
+    retention_periods: RetentionPeriods,
     now: Time,
     deletions: &mut Vec<SqlQuery>,
 ) -> Result<bool, StoreError> {
     let horizon = |retention: Duration| timestamp_before(now, retention.max(ARCHIVED_AGE_MAX.0));
     let mut more = false;
-    if let Some(retention) = keep.closed_cases {
-        let old = find_expired_cases(tx, &horizon(retention))?;
+    if let Some(retention) = retention_periods.closed_cases {
+        let old = find_expired_case_ids(tx, &horizon(retention))?;
         more |= old.len() >= CASES_PER_PASS;
         deletions.extend(old.into_iter().flat_map(case_deletion_queries));
     }
-    if let Some(retention) = keep.journal {
+    if let Some(retention) = retention_periods.journal {
         match journal::mark_expired_entries(tx, meta, &horizon(retention), ROWS_PER_PASS) {
             Ok(None) => {}
             Ok(Some((last, expired_count))) => {
@@ -148,9 +152,9 @@ fn queue_history_deletions(
     Ok(more)
 }
 
-/// Finds cases closed before `horizon`. A case is kept if it has an open work order or an undelivered notice, or the
-/// newest work order, whose number must not be reused.
-fn find_expired_cases(tx: &mut dyn SqlTransaction, horizon: &str) -> Result<Vec<u64>, StoreError> {
+/// Returns the IDs of deletable cases that were closed before `cutoff`. A case is kept if it has an open work order or
+/// an undelivered notice. The case with the newest work order is also kept, so that the order's number is not reused.
+fn find_expired_case_ids(tx: &mut dyn SqlTransaction, cutoff: &str) -> Result<Vec<u64>, StoreError> {
     let rows = tx.query_rows(query!(
         "SELECT id FROM cases WHERE cluster = ?1 AND closed_at < ?2
          AND NOT EXISTS (SELECT 1 FROM work_orders AS it WHERE it.cluster = ?1 AND it.case_id = cases.id
@@ -159,7 +163,7 @@ fn find_expired_cases(tx: &mut dyn SqlTransaction, horizon: &str) -> Result<Vec<
                          JOIN notices AS it ON it.cluster = owed.cluster AND it.id = owed.notice
                          WHERE owed.cluster = ?1 AND it.case_id = cases.id AND owed.done = FALSE)
          ORDER BY closed_at LIMIT ?3",
-        horizon,
+        cutoff,
         CASES_PER_PASS,
     ))?;
     rows.iter().map(|row| row.get_u64(0)).collect()

@@ -20,8 +20,8 @@ impl RatesCache {
         known.as_ref().filter(|(hour, _)| *hour == now.as_second() / HOUR).map(|(_, rates)| rates.clone())
     }
 
-    pub(super) fn recompute_rates(&self, all: &[MeasuredMigration], now: Time) -> MigrationRates {
-        let rates = MigrationRates::from_measurements(all, now);
+    pub(super) fn recompute_rates(&self, measurements: &[MeasuredMigration], now: Time) -> MigrationRates {
+        let rates = MigrationRates::from_measurements(measurements, now);
         *self.0.lock_ignoring_poison() = Some((now.as_second() / HOUR, rates.clone()));
         rates
     }

@@ -39,45 +39,49 @@ pub(crate) fn save_records(tx: &mut dyn SqlTransaction, writes: &[RecordWrite]) 
 pub(crate) fn load_documents(
     tx: &mut dyn SqlTransaction,
     kind: &str,
-    select: &RecordFilter,
+    filter: &RecordFilter,
 ) -> Result<Vec<String>, StoreError> {
-    let rows = tx.query_rows(match select {
+    let rows = tx.query_rows(match filter {
         RecordFilter::All => select!("AND kind = ?2", kind),
         RecordFilter::Key(key) => select!("AND kind = ?2 AND key = ?3", kind, key),
         RecordFilter::Prefix(first) => {
             select!("AND kind = ?2 AND key >= ?3 AND key < ?4", kind, first, format!("{first}{}", char::MAX))
         }
         RecordFilter::OfCase(case) => select!("AND kind = ?2 AND case_id = ?3", kind, case.0),
-        RecordFilter::Pending => select_pending(kind),
+        RecordFilter::Pending => pending_records_query(kind),
     })?;
     rows.iter().map(|row| verified_document(row).map(str::to_owned)).collect()
 }
 
-/// Loads the documents of a kind with keys from `first` to `last`.
-pub(super) fn load_range(
+/// Loads the documents of one kind of record, with keys from `first_key` to `last_key`.
+pub(super) fn load_documents_in_key_range(
     tx: &mut dyn SqlTransaction,
     kind: &str,
-    first: &str,
-    last: &str,
+    first_key: &str,
+    last_key: &str,
 ) -> Result<Vec<String>, StoreError> {
-    let rows = tx.query_rows(select!("AND kind = ?2 AND key >= ?3 AND key <= ?4", kind, first, last))?;
+    let rows = tx.query_rows(select!("AND kind = ?2 AND key >= ?3 AND key <= ?4", kind, first_key, last_key))?;
     rows.iter().map(|row| verified_document(row).map(str::to_owned)).collect()
 }
 
-/// Deletes the records of a kind with keys up to and including `last`.
-pub(super) fn delete_up_to(tx: &mut dyn SqlTransaction, kind: &str, last: &str) -> Result<(), StoreError> {
-    tx.execute(query!("DELETE FROM records WHERE cluster = ?1 AND kind = ?2 AND key <= ?3", kind, last))
+/// Deletes the records of one kind, with keys up to and including `last_key`.
+pub(super) fn delete_records_up_to_key(
+    tx: &mut dyn SqlTransaction,
+    kind: &str,
+    last_key: &str,
+) -> Result<(), StoreError> {
+    tx.execute(query!("DELETE FROM records WHERE cluster = ?1 AND kind = ?2 AND key <= ?3", kind, last_key))
 }
 
-pub(crate) fn select_for_open_cases() -> SqlQuery {
+pub(crate) fn open_case_records_query() -> SqlQuery {
     select!("AND case_id IN (SELECT id FROM cases WHERE cluster = ?1 AND closed_at IS NULL)")
 }
 
-pub(crate) fn select_by_kinds([first, second, third]: [&str; 3]) -> SqlQuery {
+pub(crate) fn records_of_kinds_query([first, second, third]: [&str; 3]) -> SqlQuery {
     select!("AND kind IN (?2, ?3, ?4)", first, second, third)
 }
 
-pub(crate) fn select_pending(kind: &str) -> SqlQuery {
+pub(crate) fn pending_records_query(kind: &str) -> SqlQuery {
     select!("AND kind = ?2 AND pending = 1", kind)
 }
 
@@ -96,11 +100,11 @@ pub(crate) fn verify_checksums(tx: &mut dyn SqlTransaction) -> Result<(), StoreE
     tx.for_each_row(select!(""), &mut |row| verified_document(row).map(drop))
 }
 
-/// The statement that deletes the records of cases closed before `horizon`.
-pub(crate) fn pruning_query(horizon: &str) -> SqlQuery {
+/// The statement that deletes the records of cases closed before `cutoff`.
+pub(crate) fn record_pruning_query(cutoff: &str) -> SqlQuery {
     query!(
         "DELETE FROM records WHERE cluster = ?1 AND case_id IN (SELECT id FROM cases WHERE cluster = ?1 AND closed_at < ?2)",
-        horizon,
+        cutoff,
     )
 }
 

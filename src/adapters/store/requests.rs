@@ -50,7 +50,7 @@ pub(crate) fn load_reply(tx: &mut dyn SqlTransaction, id: &RequestId) -> Result<
     doc.map(|doc| from_json(&format!("the reply to request {id}"), doc)).transpose()
 }
 
-pub(crate) fn select_unanswered() -> SqlQuery {
+pub(crate) fn unanswered_requests_query() -> SqlQuery {
     query!("SELECT id, at, doc, seal FROM requests WHERE cluster = ?1 AND replied_at IS NULL ORDER BY at, id")
 }
 
@@ -74,7 +74,7 @@ pub(crate) fn parse_requests(rows: &[SqlRow]) -> Result<Vec<OperatorRequest>, St
 pub(crate) fn save_replies(
     tx: &mut dyn SqlTransaction,
     replies: &BTreeMap<RequestId, RequestReply>,
-    at: Time,
+    replied_at: Time,
 ) -> Result<(), StoreError> {
     let find =
         |id: &RequestId| query!("SELECT doc FROM requests WHERE cluster = ?1 AND id = ?2 AND reply IS NULL", &id.0);
@@ -86,7 +86,7 @@ pub(crate) fn save_replies(
             "UPDATE requests SET reply = ?3, replied_at = ?4, seal = NULL WHERE cluster = ?1 AND id = ?2",
             &id.0,
             to_json(&format!("the reply to request {id}"), reply)?,
-            format_timestamp(at),
+            format_timestamp(replied_at),
         ))?;
         if matches!(reply, RequestReply::Accepted { .. }) {
             work_orders::apply_done_request(tx, &request)?;

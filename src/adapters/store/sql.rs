@@ -30,7 +30,7 @@ macro_rules! query {
 pub(super) use query;
 
 impl SqlQuery {
-    pub(crate) fn for_update(self) -> Self {
+    pub(crate) fn with_row_lock(self) -> Self {
         Self { for_update: true, ..self }
     }
 }
@@ -178,13 +178,13 @@ pub trait SqlTransaction {
     /// Runs the queries and returns their rows in the same order. They see this transaction's earlier writes.
     fn query_batch(&mut self, queries: Vec<SqlQuery>) -> Result<Vec<Vec<SqlRow>>, StoreError>;
 
-    /// Calls `row` for each result row, for results that are too large to hold in memory.
+    /// Calls `on_row` for each result row. Use it for results that are too large to hold in memory.
     fn for_each_row(
         &mut self,
         query: SqlQuery,
-        row: &mut dyn FnMut(&SqlRow) -> Result<(), StoreError>,
+        on_row: &mut dyn FnMut(&SqlRow) -> Result<(), StoreError>,
     ) -> Result<(), StoreError> {
-        self.query_rows(query)?.iter().try_for_each(row)
+        self.query_rows(query)?.iter().try_for_each(on_row)
     }
 
     /// Executes a statement without a result. It may be deferred until the next query or the commit.
@@ -193,10 +193,10 @@ pub trait SqlTransaction {
     /// Signals that this transaction stores input for a decision. Other instances see the signal after the commit.
     fn request_wake(&mut self) {}
 
-    /// Logs that this transaction inserts, updates or deletes these episodes. Every such statement must be logged.
+    /// Logs that this transaction inserts, updates or deletes these alert rows. Every such statement must be logged.
     fn log_episode_changes(&mut self, keys: Vec<EpisodeKey>);
 
-    /// Lists the episodes that changed since `after`. It must be the first call in a reading transaction.
+    /// Lists the alert rows that changed since the cursor `after`. It must be the first call in a reading transaction.
     fn list_episode_changes(&mut self, after: Option<&ChangeCursor>) -> Result<EpisodeChanges, StoreError>;
 
     /// Runs one query and returns its rows.
@@ -217,7 +217,7 @@ pub enum TransactionMode {
     Read,
     /// Like `Read`, with a long timeout for operator commands that read everything.
     ReadAll,
-    /// Stores external input. Any instance may do this.
+    /// Stores external input, such as alerts and requests. It needs no lease, so any instance may use it.
     Ingest,
     /// Imports a whole cluster, with a long timeout.
     Import,
@@ -231,17 +231,17 @@ pub trait SqlDatabase: Send + Sync + 'static {
     /// another transaction, so it must keep no state outside the database.
     fn run_transaction<T, F>(
         &self,
-        access: TransactionMode,
-        doing: &'static str,
+        mode: TransactionMode,
+        operation: &'static str,
         work: F,
     ) -> impl Future<Output = Result<T, StoreError>> + Send
     where
         T: Send + 'static,
         F: Fn(&mut dyn SqlTransaction) -> Result<T, StoreError> + Send + 'static;
 
-    /// See [`pitlane_ports::StorePort::write_counter`].
+    /// See [`pitlane_ports::StorePort::read_change_counter`].
     fn write_count(&self) -> impl Future<Output = Result<Option<u64>, StoreError>> + Send;
 
-    /// Whether it is known without a query that no episode has changed since `cursor`.
+    /// Whether it is known without a query that no stored alert has changed since `cursor`.
     fn is_latest_change(&self, cursor: &ChangeCursor) -> bool;
 }

@@ -67,8 +67,8 @@ impl<D: SqlDatabase> SqlStore<D> {
     }
 
     /// Sets how long closed cases and the journal are kept. The default is forever.
-    pub fn set_retention(&self, keep: RetentionPeriods) {
-        *self.shared.retention.lock_ignoring_poison() = keep;
+    pub fn set_retention(&self, periods: RetentionPeriods) {
+        *self.shared.retention.lock_ignoring_poison() = periods;
     }
 
     /// How many rows [`StorePort::load_episodes`] has read from the database so far.
@@ -87,18 +87,18 @@ impl<D: SqlDatabase> SqlStore<D> {
         .await
     }
 
-    /// Exports up to `limit` journal entries numbered above `after` as JSON lines with their hashes, for one case or
-    /// for all.
+    /// Exports up to `limit` journal entries numbered above `after_seq`, as JSON lines with their hashes. If `case` is
+    /// given, only its entries are exported.
     ///
     /// # Errors
     /// The database could not be read.
     pub async fn export_journal_lines(
         &self,
         case: Option<CaseId>,
-        after: u64,
+        after_seq: u64,
         limit: usize,
     ) -> Result<Vec<(u64, String)>, StoreError> {
-        let read = move |tx: &mut dyn SqlTransaction| journal::export_json_lines(tx, case, after, limit);
+        let read = move |tx: &mut dyn SqlTransaction| journal::export_json_lines(tx, case, after_seq, limit);
         self.run_transaction(TransactionMode::Read, "reading the journal", read).await
     }
 
@@ -112,19 +112,19 @@ impl<D: SqlDatabase> SqlStore<D> {
 
     async fn run_transaction<T, F>(
         &self,
-        access: TransactionMode,
-        doing: &'static str,
+        mode: TransactionMode,
+        operation: &'static str,
         work: F,
     ) -> Result<T, StoreError>
     where
         T: Send + 'static,
         F: Fn(&mut dyn SqlTransaction) -> Result<T, StoreError> + Send + 'static,
     {
-        self.shared.database.run_transaction(access, doing, work).await
+        self.shared.database.run_transaction(mode, operation, work).await
     }
 
     /// Returns the stored state, and whether pruning is due.
-    async fn read_state(&self, now: Time) -> Result<(StoredState, bool), StoreError> {
+    async fn read_state_and_pruning_due(&self, now: Time) -> Result<(StoredState, bool), StoreError> {
         let load = move |tx: &mut dyn SqlTransaction| {
             let (state, meta) = state::load_state(tx, now)?;
             Ok((state, pruning::is_pruning_due(&meta, now)))
@@ -163,24 +163,25 @@ impl<D: SqlDatabase> SqlStore<D> {
 impl<D: SqlDatabase> StorePort for SqlStore<D> {
     async fn load_state(&self) -> Result<StoredState, PortError> {
         let now = self.shared.clock.now();
-        // This fails while the disk refuses writes, so that no decision is made that could not be saved.
+        // Counting the writes fails while the disk refuses them. That keeps the loop from making a decision that could
+        // not be saved.
         self.shared.database.write_count().await?;
-        let (mut state, pruning_due) = self.read_state(now).await?;
+        let (mut state, pruning_due) = self.read_state_and_pruning_due(now).await?;
         if pruning_due {
             self.prune_expired(now).await;
             // Read again, so that the decision does not use rows that were just deleted.
-            state = self.read_state(now).await?.0;
+            state = self.read_state_and_pruning_due(now).await?.0;
         }
         Ok(StoredState { rates: self.load_migration_rates(now).await, ..state })
     }
 
     async fn load_state_read_only(&self) -> Result<StoredState, PortError> {
         let now = self.shared.clock.now();
-        let (state, _) = self.read_state(now).await?;
+        let (state, _) = self.read_state_and_pruning_due(now).await?;
         Ok(StoredState { rates: self.load_migration_rates(now).await, ..state })
     }
 
-    async fn write_counter(&self) -> Result<Option<u64>, PortError> {
+    async fn read_change_counter(&self) -> Result<Option<u64>, PortError> {
         Ok(self.shared.database.write_count().await?)
     }
 
@@ -189,7 +190,7 @@ impl<D: SqlDatabase> StorePort for SqlStore<D> {
         Ok(episodes.load_episodes(database.as_ref(), since, clock.monotonic_elapsed()).await?)
     }
 
-    async fn commit(&self, decision: &TurnDecision, at: Time) -> Result<(), CommitError> {
+    async fn commit_decision(&self, decision: &TurnDecision, at: Time) -> Result<(), CommitError> {
         let decision = TurnDecision {
             cases: decision.cases.clone(),
             notes: decision.notes.clone(),
@@ -210,7 +211,7 @@ impl<D: SqlDatabase> StorePort for SqlStore<D> {
 
     async fn record_step_outcome(&self, step: &StepId, at: Time, outcome: &StepOutcome) -> Result<(), PortError> {
         let (step, outcome) = (step.clone(), outcome.clone());
-        let write = move |tx: &mut dyn SqlTransaction| steps::record_outcome(tx, &step, at, &outcome);
+        let write = move |tx: &mut dyn SqlTransaction| steps::record_step_outcome(tx, &step, at, &outcome);
         Ok(self.run_transaction(TransactionMode::Decide, "recording a step", write).await?)
     }
 
@@ -231,14 +232,16 @@ impl<D: SqlDatabase> StorePort for SqlStore<D> {
         if listed.is_empty() && gone.is_empty() {
             return Ok(IngestCounts::default());
         }
-        // Requires the lease, so that a former holder's outdated list cannot overwrite a newer one.
+        // Storing the polled alerts requires the lease, so that a former holder's outdated list cannot overwrite a
+        // newer one.
         let write = move |tx: &mut dyn SqlTransaction| episodes::sync_active_alerts(tx, &listed, &gone, at);
         Ok(self.run_transaction(TransactionMode::Decide, "storing what fires", write).await?)
     }
 
     async fn save_unreadable(&self, body: &[u8], why: &str, at: Time) -> Result<(), PortError> {
         let (stored, size, why) = (unreadable::truncate_body(body).to_vec(), body.len(), why.to_owned());
-        let write = move |tx: &mut dyn SqlTransaction| unreadable::save_unreadable(tx, &stored, size, &why, at);
+        let write =
+            move |tx: &mut dyn SqlTransaction| unreadable::save_unreadable_delivery(tx, &stored, size, &why, at);
         Ok(self.run_transaction(TransactionMode::Ingest, "storing an unreadable delivery", write).await?)
     }
 
@@ -272,7 +275,7 @@ impl<D: SqlDatabase> StorePort for SqlStore<D> {
 #[async_trait]
 impl<D: SqlDatabase> NoticeOutbox for SqlStore<D> {
     async fn list_undelivered(&self) -> Result<Vec<UndeliveredNotice>, PortError> {
-        Ok(self.run_transaction(TransactionMode::Read, "reading the outbox", notices::load_undelivered).await?)
+        Ok(self.run_transaction(TransactionMode::Read, "reading the outbox", notices::load_undelivered_notices).await?)
     }
 
     async fn record_delivery(
@@ -327,12 +330,12 @@ impl<D: SqlDatabase> ArchivePort for SqlStore<D> {
 
     async fn read_attempt_log(&self, case: CaseId) -> Result<BTreeMap<StepId, StepAttempt>, PortError> {
         let read =
-            move |tx: &mut dyn SqlTransaction| steps::parse_attempts(&tx.query_rows(steps::select_for_case(case))?);
+            move |tx: &mut dyn SqlTransaction| steps::parse_attempts(&tx.query_rows(steps::case_steps_query(case))?);
         Ok(self.run_transaction(TransactionMode::Read, "reading the ledger", read).await?)
     }
 
-    async fn list_unreadable(&self, newest: usize) -> Result<UnreadableDeliveries, PortError> {
-        let read = move |tx: &mut dyn SqlTransaction| unreadable::load_unreadable(tx, newest);
+    async fn list_unreadable_deliveries(&self, newest: usize) -> Result<UnreadableDeliveries, PortError> {
+        let read = move |tx: &mut dyn SqlTransaction| unreadable::load_unreadable_deliveries(tx, newest);
         Ok(self.run_transaction(TransactionMode::Read, "listing unreadable deliveries", read).await?)
     }
 }

@@ -27,14 +27,14 @@ const PAUSE_KEY: &str = "pause";
 ///
 /// # Errors
 /// [`StoreError::Conflict`] if the stored state has changed since the decision read it.
-pub(crate) fn save_decision(tx: &mut dyn SqlTransaction, decision: &TurnDecision, at: Time) -> Result<(), StoreError> {
+pub(crate) fn save_decision(tx: &mut dyn SqlTransaction, decision: &TurnDecision, now: Time) -> Result<(), StoreError> {
     let mut meta = MetaTable::load(tx)?;
     cases::save_cases(tx, &mut meta, decision)?;
-    steps::save_as_owed(tx, &decision.steps, at)?;
+    steps::save_steps_as_owed(tx, &decision.steps, now)?;
     journal::append_entries(tx, &mut meta, &decision.notes)?;
     notices::save_notices(tx, &decision.notices)?;
     records::save_records(tx, &decision.records)?;
-    requests::save_replies(tx, &decision.replies, at)?;
+    requests::save_replies(tx, &decision.replies, now)?;
     if let Some(pause) = &decision.pause {
         meta.set(PAUSE_KEY, pause.as_ref().map(|pause| to_json("the pause", pause)).transpose()?);
     }
@@ -42,12 +42,12 @@ pub(crate) fn save_decision(tx: &mut dyn SqlTransaction, decision: &TurnDecision
 }
 
 /// Loads the state with one batch of queries. The migration rates are left at their default.
-pub fn load_state(tx: &mut dyn SqlTransaction, now: Time) -> Result<(StoredState, MetaTable), StoreError> {
+pub(super) fn load_state(tx: &mut dyn SqlTransaction, now: Time) -> Result<(StoredState, MetaTable), StoreError> {
     let horizon = timestamp_before(now, DECISION_HISTORY);
     let answers = tx.query_batch(vec![
-        MetaTable::select_all(),
-        cases::select_open(),
-        cases::select_closed_since(&horizon),
+        MetaTable::all_entries_query(),
+        cases::open_cases_query(),
+        cases::cases_closed_since_query(&horizon),
         // Older cases are read only for nodes with an open case, so an idle turn reads none.
         query!(
             "SELECT id, node, closed_at, drained_at, doc FROM cases
@@ -57,13 +57,13 @@ pub fn load_state(tx: &mut dyn SqlTransaction, now: Time) -> Result<(StoredState
             timestamp_before(now, ARCHIVED_AGE_MAX.0),
             ARCHIVED_COUNT_MAX,
         ),
-        requests::select_unanswered(),
-        steps::select_for_open_cases(),
-        notices::select_known_ids(&horizon),
-        notices::select_failing_deliveries(),
-        records::select_for_open_cases(),
-        records::select_pending(Round::KIND),
-        records::select_by_kinds([Outage::KIND, RestoreTest::KIND, CardCounts::KIND]),
+        requests::unanswered_requests_query(),
+        steps::open_cases_steps_query(),
+        notices::known_notice_ids_query(&horizon),
+        notices::failing_deliveries_query(),
+        records::open_case_records_query(),
+        records::pending_records_query(Round::KIND),
+        records::records_of_kinds_query([Outage::KIND, RestoreTest::KIND, CardCounts::KIND]),
     ])?;
     let [meta, open, closed, earlier, unanswered, steps, known, failing, records, round, recovery] = &answers[..]
     else {
@@ -71,14 +71,14 @@ pub fn load_state(tx: &mut dyn SqlTransaction, now: Time) -> Result<(StoredState
     };
     let meta = MetaTable::from_rows(meta)?;
     let state = StoredState {
-        cases: cases::parse_cases(open)?.into_iter().map(|(case, _)| case).collect(),
+        cases: cases::parse_cases_with_drain_starts(open)?.into_iter().map(|(case, _)| case).collect(),
         past: parse_closed_cases(closed)?,
         earlier: parse_archived_cases(earlier)?,
         requests: requests::parse_requests(unanswered)?,
         paused: meta.get(PAUSE_KEY).map(|doc| from_json("the pause", doc)).transpose()?,
         ledger: steps::parse_attempts(steps)?,
-        next_case: meta.next_case()?,
-        told: notices::parse_known_ids(known)?,
+        next_case: meta.next_case_number()?,
+        told: notices::parse_notice_ids(known)?,
         silent: notices::parse_failing_deliveries(failing)?,
         rates: MigrationRates::default(),
         maintenances: records::parse_records(records)?,
@@ -94,19 +94,19 @@ pub fn load_state(tx: &mut dyn SqlTransaction, now: Time) -> Result<(StoredState
 }
 
 /// Lists open cases before closed ones, newest first within each group.
-pub fn list_cases(tx: &mut dyn SqlTransaction, limit: usize) -> Result<Vec<Case>, StoreError> {
-    let rows = tx.query_rows(cases::select_newest(limit))?;
-    Ok(cases::parse_cases(&rows)?.into_iter().map(|(case, _)| case).collect())
+pub(super) fn list_cases(tx: &mut dyn SqlTransaction, limit: usize) -> Result<Vec<Case>, StoreError> {
+    let rows = tx.query_rows(cases::newest_cases_query(limit))?;
+    Ok(cases::parse_cases_with_drain_starts(&rows)?.into_iter().map(|(case, _)| case).collect())
 }
 
 pub(crate) fn load_case(tx: &mut dyn SqlTransaction, id: CaseId) -> Result<Option<Case>, StoreError> {
-    let rows = tx.query_rows(cases::select_by_id(id))?;
-    Ok(cases::parse_cases(&rows)?.pop().map(|(case, _)| case))
+    let rows = tx.query_rows(cases::case_by_id_query(id))?;
+    Ok(cases::parse_cases_with_drain_starts(&rows)?.pop().map(|(case, _)| case))
 }
 
 fn parse_closed_cases(rows: &[SqlRow]) -> Result<Vec<ClosedCase>, StoreError> {
     let mut past = Vec::with_capacity(rows.len());
-    for (case, drained_at) in cases::parse_cases(rows)? {
+    for (case, drained_at) in cases::parse_cases_with_drain_starts(rows)? {
         if let Phase::Closed { at, ref ending, .. } = case.phase {
             let called_off = matches!(ending, case::CaseEnding::Aborted { .. });
             let drained_at = drained_at.filter(|_| case.counts_against_daily_limit());

@@ -12,42 +12,48 @@ use super::documents::{format_timestamp, from_json, parse_timestamp, to_json};
 use super::error::StoreError;
 use super::sql::{SqlQuery, SqlRow, SqlTransaction, query};
 
-pub(crate) fn save_as_owed(tx: &mut dyn SqlTransaction, steps: &[Step], at: Time) -> Result<(), StoreError> {
+pub(crate) fn save_steps_as_owed(tx: &mut dyn SqlTransaction, steps: &[Step], now: Time) -> Result<(), StoreError> {
     let mut tries: BTreeMap<&StepId, u32> = BTreeMap::new();
-    let known = tx.query_batch(steps.iter().map(|step| select_by_id(&step.id)).collect())?;
+    let known = tx.query_batch(steps.iter().map(|step| step_by_id_query(&step.id)).collect())?;
     for (step, row) in steps.iter().zip(known) {
-        let before = row.first().map_or(Ok(0), |row| read_tries(row, 0))?;
+        let before = row.first().map_or(Ok(0), |row| read_attempt_count(row, 0))?;
         let tries = tries.entry(&step.id).or_insert(before);
         *tries = tries.saturating_add(1);
-        tx.execute(upsert_step(&step.id, step.case.0, *tries, at, &StepOutcome::Owed)?)?;
+        tx.execute(upsert_step_query(&step.id, step.case.0, *tries, now, &StepOutcome::Owed)?)?;
     }
     Ok(())
 }
 
 /// Records the outcome of a step that was saved as owed.
-pub(crate) fn record_outcome(
+pub(crate) fn record_step_outcome(
     tx: &mut dyn SqlTransaction,
     id: &StepId,
     at: Time,
     outcome: &StepOutcome,
 ) -> Result<(), StoreError> {
-    let known = tx.query_first_row(select_by_id(id))?.ok_or_else(|| StoreError::NeverPlanned(id.clone()))?;
-    tx.execute(upsert_step(id, known.get_u64(1)?, read_tries(&known, 0)?, at, outcome)?)
+    let known = tx.query_first_row(step_by_id_query(id))?.ok_or_else(|| StoreError::NeverPlanned(id.clone()))?;
+    tx.execute(upsert_step_query(id, known.get_u64(1)?, read_attempt_count(&known, 0)?, at, outcome)?)
 }
 
-fn select_by_id(id: &StepId) -> SqlQuery {
+fn step_by_id_query(id: &StepId) -> SqlQuery {
     query!("SELECT tries, case_id FROM steps WHERE cluster = ?1 AND id = ?2", &id.0)
 }
 
-fn upsert_step(id: &StepId, case: u64, tries: u32, at: Time, outcome: &StepOutcome) -> Result<SqlQuery, StoreError> {
+fn upsert_step_query(
+    id: &StepId,
+    case_id: u64,
+    tries: u32,
+    at: Time,
+    outcome: &StepOutcome,
+) -> Result<SqlQuery, StoreError> {
     let (at, outcome) = (format_timestamp(at), to_json(&format!("step {id}"), outcome)?);
-    let seal = step_checksum(&id.0, case, tries, &at, &outcome);
+    let seal = step_checksum(&id.0, case_id, tries, &at, &outcome);
     Ok(query!(
         "INSERT INTO steps (cluster, id, case_id, tries, at, outcome, seal) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)
          ON CONFLICT (cluster, id) DO UPDATE SET tries = excluded.tries, at = excluded.at, outcome = excluded.outcome,
                                                  case_id = excluded.case_id, seal = excluded.seal",
         &id.0,
-        case,
+        case_id,
         i64::from(tries),
         at,
         outcome,
@@ -55,11 +61,11 @@ fn upsert_step(id: &StepId, case: u64, tries: u32, at: Time, outcome: &StepOutco
     ))
 }
 
-pub(crate) fn select_all() -> SqlQuery {
+pub(crate) fn all_steps_query() -> SqlQuery {
     query!("SELECT id, tries, at, outcome, case_id, seal FROM steps WHERE cluster = ?1")
 }
 
-pub(crate) fn select_for_open_cases() -> SqlQuery {
+pub(crate) fn open_cases_steps_query() -> SqlQuery {
     query!(
         "SELECT steps.id, tries, at, outcome, case_id, steps.seal FROM steps
          JOIN cases ON cases.cluster = steps.cluster AND cases.id = case_id
@@ -67,15 +73,16 @@ pub(crate) fn select_for_open_cases() -> SqlQuery {
     )
 }
 
-pub(crate) fn select_for_case(case: CaseId) -> SqlQuery {
+pub(crate) fn case_steps_query(case: CaseId) -> SqlQuery {
     query!("SELECT id, tries, at, outcome, case_id, seal FROM steps WHERE cluster = ?1 AND case_id = ?2", case.0)
 }
 
-/// Parses the rows of `select_all`, `select_for_open_cases` or `select_for_case`, and verifies their checksums.
+/// Parses rows of the `steps` table into each step's attempts, and verifies the rows' checksums.
 pub(crate) fn parse_attempts(rows: &[SqlRow]) -> Result<AttemptLog, StoreError> {
     let mut ledger = BTreeMap::new();
     for row in rows {
-        let (id, tries, at, outcome) = (row.get_text(0)?, read_tries(row, 1)?, row.get_text(2)?, row.get_text(3)?);
+        let (id, tries, at, outcome) =
+            (row.get_text(0)?, read_attempt_count(row, 1)?, row.get_text(2)?, row.get_text(3)?);
         let what = format!("step {id}");
         let written = step_checksum(id, row.get_u64(4)?, tries, at, outcome);
         if row.get_optional_bytes(5)?.is_some_and(|seal| seal != written) {
@@ -87,6 +94,6 @@ pub(crate) fn parse_attempts(rows: &[SqlRow]) -> Result<AttemptLog, StoreError> 
     Ok(ledger)
 }
 
-fn read_tries(row: &SqlRow, column: usize) -> Result<u32, StoreError> {
+fn read_attempt_count(row: &SqlRow, column: usize) -> Result<u32, StoreError> {
     Ok(u32::try_from(row.get_u64(column)?).unwrap_or(u32::MAX))
 }

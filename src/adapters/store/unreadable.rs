@@ -22,12 +22,12 @@ pub(crate) fn truncate_body(body: &[u8]) -> &[u8] {
 }
 
 /// Stores the beginning of a delivery. `size` is the length of the whole body.
-pub fn save_unreadable(
+pub(super) fn save_unreadable_delivery(
     tx: &mut dyn SqlTransaction,
     beginning: &[u8],
     size: usize,
-    why: &str,
-    at: Time,
+    parse_error: &str,
+    received_at: Time,
 ) -> Result<(), StoreError> {
     let last = tx.query_first_row(query!("SELECT id FROM poison WHERE cluster = ?1 ORDER BY id DESC LIMIT 1"))?;
     // If two instances pick the same id, one transaction conflicts and is retried.
@@ -35,19 +35,22 @@ pub fn save_unreadable(
     tx.execute(query!(
         "INSERT INTO poison (cluster, id, at, why, size, body) VALUES (?1, ?2, ?3, ?4, ?5, ?6)",
         id,
-        format_timestamp(at),
-        why,
+        format_timestamp(received_at),
+        parse_error,
         size,
         beginning,
     ))?;
     tx.execute(query!("DELETE FROM poison WHERE cluster = ?1 AND id <= ?2", id.saturating_sub(ROWS_MAX)))
 }
 
-/// Loads the number of stored deliveries and the `newest` most recent ones.
-pub(crate) fn load_unreadable(tx: &mut dyn SqlTransaction, newest: usize) -> Result<UnreadableDeliveries, StoreError> {
+/// Loads the number of stored unreadable alert deliveries, and up to `limit` of the most recent ones.
+pub(crate) fn load_unreadable_deliveries(
+    tx: &mut dyn SqlTransaction,
+    limit: usize,
+) -> Result<UnreadableDeliveries, StoreError> {
     let answers = tx.query_batch(vec![
         query!("SELECT count(*) FROM poison WHERE cluster = ?1"),
-        query!("SELECT at, why, size, body FROM poison WHERE cluster = ?1 ORDER BY id DESC LIMIT ?2", newest),
+        query!("SELECT at, why, size, body FROM poison WHERE cluster = ?1 ORDER BY id DESC LIMIT ?2", limit),
     ])?;
     let one = |row: &SqlRow| {
         let body = row.get_bytes(3)?;

@@ -50,7 +50,7 @@ impl<D: SqlDatabase> TicketBoard<D> {
     /// # Errors
     /// The database could not be read, or a stored work order cannot be parsed.
     pub async fn list_sheets(&self, limit: usize) -> Result<Vec<WorkOrderSheet>, PortError> {
-        let read = move |tx: &mut dyn SqlTransaction| load_sheets(tx, select_newest(limit));
+        let read = move |tx: &mut dyn SqlTransaction| load_work_order_sheets(tx, newest_work_orders_query(limit));
         Ok(self.database.run_transaction(TransactionMode::Read, "listing work orders", read).await?)
     }
 
@@ -59,19 +59,19 @@ impl<D: SqlDatabase> TicketBoard<D> {
     /// # Errors
     /// As for [`TicketBoard::list_sheets`].
     pub async fn find_sheet(&self, case: CaseId) -> Result<Option<WorkOrderSheet>, PortError> {
-        let read = move |tx: &mut dyn SqlTransaction| load_sheets(tx, select_latest_for_case(case));
+        let read = move |tx: &mut dyn SqlTransaction| load_work_order_sheets(tx, latest_case_work_order_query(case));
         Ok(self.database.run_transaction(TransactionMode::Read, "reading a work order", read).await?.pop())
     }
 
     async fn update_work_order(
         &self,
-        key: &StepId,
+        step_id: &StepId,
         case: CaseId,
         kind: UpdateKind,
         text: &str,
     ) -> Result<(), PortError> {
-        let (key, text, at) = (key.clone(), text.to_owned(), self.clock.now());
-        let write = move |tx: &mut dyn SqlTransaction| apply_update(tx, &key, case, kind, &text, at);
+        let (step_id, text, at) = (step_id.clone(), text.to_owned(), self.clock.now());
+        let write = move |tx: &mut dyn SqlTransaction| update_work_order_if_exists(tx, &step_id, case, kind, &text, at);
         match (self.database.run_transaction(TransactionMode::Decide, "writing on a work order", write).await?, kind) {
             // Closing a work order that was never opened succeeds: the case was aborted before that step.
             (true, _) | (false, UpdateKind::Close) => Ok(()),
@@ -103,7 +103,7 @@ impl<D: SqlDatabase> TicketPort for TicketBoard<D> {
     }
 
     async fn observe_work_order(&self, case: CaseId) -> Seen<WorkOrderView> {
-        // Asked before the read: what is read was true then at the earliest.
+        // Take the time before the read, so that the result never looks fresher than it is.
         let at = self.clock.now();
         match self.find_sheet(case).await {
             Ok(Some(sheet)) => Seen::known(WorkOrderView::from_status(sheet.ticket, sheet.status), at),
@@ -122,13 +122,13 @@ enum UpdateKind {
 
 fn insert_work_order(
     tx: &mut dyn SqlTransaction,
-    key: &StepId,
+    step_id: &StepId,
     case: CaseId,
     order: &WorkOrder,
-    at: Time,
+    opened_at: Time,
 ) -> Result<TicketRef, StoreError> {
     if let Some(known) =
-        tx.query_first_row(query!("SELECT number FROM work_orders WHERE cluster = ?1 AND key = ?2", &key.0))?
+        tx.query_first_row(query!("SELECT number FROM work_orders WHERE cluster = ?1 AND key = ?2", &step_id.0))?
     {
         return Ok(ticket_ref(known.get_i64(0)?));
     }
@@ -138,18 +138,19 @@ fn insert_work_order(
     tx.execute(query!(
         "INSERT INTO work_orders (cluster, number, key, case_id, at, status, doc) VALUES (?1, ?2, ?3, ?4, ?5, 'open', ?6)",
         number,
-        &key.0,
+        &step_id.0,
         case.0,
-        format_timestamp(at),
+        format_timestamp(opened_at),
         to_json("a work order", order)?,
     ))?;
     Ok(ticket_ref(number))
 }
 
-/// Adds a comment and applies its status change, once per `key`. Returns `false` if the case has no work order.
-fn apply_update(
+/// Adds a comment to the case's work order and applies the status change, once per `step_id`. Returns `false` if the
+/// case has no work order.
+fn update_work_order_if_exists(
     tx: &mut dyn SqlTransaction,
-    key: &StepId,
+    step_id: &StepId,
     case: CaseId,
     kind: UpdateKind,
     text: &str,
@@ -160,7 +161,7 @@ fn apply_update(
             "SELECT number FROM work_orders WHERE cluster = ?1 AND case_id = ?2 ORDER BY number DESC LIMIT 1",
             case.0
         ),
-        query!("SELECT place FROM comments WHERE cluster = ?1 AND key = ?2", &key.0),
+        query!("SELECT place FROM comments WHERE cluster = ?1 AND key = ?2", &step_id.0),
         query!("SELECT place FROM comments WHERE cluster = ?1 ORDER BY place DESC LIMIT 1"),
     ])?;
     let Some(order) = answers[0].first() else { return Ok(false) };
@@ -176,7 +177,7 @@ fn apply_update(
     };
     tx.execute(query!(
         "INSERT INTO comments (cluster, key, number, place, at, kind, text) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)",
-        &key.0,
+        &step_id.0,
         number,
         last.saturating_add(1),
         format_timestamp(at),
@@ -210,7 +211,7 @@ pub(super) fn apply_done_request(tx: &mut dyn SqlTransaction, request: &Operator
     ))
 }
 
-pub(super) fn select_newest(limit: usize) -> SqlQuery {
+pub(super) fn newest_work_orders_query(limit: usize) -> SqlQuery {
     query!(
         "SELECT number, case_id, at, closed_at, status, doc FROM work_orders WHERE cluster = ?1
          ORDER BY number DESC LIMIT ?2",
@@ -218,7 +219,7 @@ pub(super) fn select_newest(limit: usize) -> SqlQuery {
     )
 }
 
-fn select_latest_for_case(case: CaseId) -> SqlQuery {
+fn latest_case_work_order_query(case: CaseId) -> SqlQuery {
     query!(
         "SELECT number, case_id, at, closed_at, status, doc FROM work_orders WHERE cluster = ?1 AND case_id = ?2
          ORDER BY number DESC LIMIT 1",
@@ -226,8 +227,11 @@ fn select_latest_for_case(case: CaseId) -> SqlQuery {
     )
 }
 
-pub(super) fn load_sheets(tx: &mut dyn SqlTransaction, which: SqlQuery) -> Result<Vec<WorkOrderSheet>, StoreError> {
-    let orders = tx.query_rows(which)?;
+pub(super) fn load_work_order_sheets(
+    tx: &mut dyn SqlTransaction,
+    work_orders_query: SqlQuery,
+) -> Result<Vec<WorkOrderSheet>, StoreError> {
+    let orders = tx.query_rows(work_orders_query)?;
     let (Some(newest), Some(oldest)) = (orders.first(), orders.last()) else { return Ok(Vec::new()) };
     let mut comments: BTreeMap<i64, Vec<WorkOrderComment>> = BTreeMap::new();
     for row in tx.query_rows(query!(
@@ -239,10 +243,13 @@ pub(super) fn load_sheets(tx: &mut dyn SqlTransaction, which: SqlQuery) -> Resul
         let at = parse_timestamp(&format!("work order {}", ticket_ref(number)), row.get_text(1)?)?;
         comments.entry(number).or_default().push(WorkOrderComment { at, text: row.get_text(2)?.to_owned() });
     }
-    orders.iter().map(|row| parse_sheet(row, comments.remove(&row.get_i64(0)?).unwrap_or_default())).collect()
+    orders
+        .iter()
+        .map(|row| parse_work_order_sheet(row, comments.remove(&row.get_i64(0)?).unwrap_or_default()))
+        .collect()
 }
 
-fn parse_sheet(row: &SqlRow, comments: Vec<WorkOrderComment>) -> Result<WorkOrderSheet, StoreError> {
+fn parse_work_order_sheet(row: &SqlRow, comments: Vec<WorkOrderComment>) -> Result<WorkOrderSheet, StoreError> {
     let ticket = ticket_ref(row.get_i64(0)?);
     let what = format!("work order {ticket}");
     Ok(WorkOrderSheet {

@@ -27,7 +27,7 @@ pub(crate) struct TicketResponse {
 }
 
 impl TicketHttpClient {
-    /// `certificate` is the client certificate.
+    /// Creates a client for the ticket system named `system`. `certificate` is the TLS client certificate.
     ///
     /// # Errors
     /// The certificates cannot be read.
@@ -50,7 +50,7 @@ impl TicketHttpClient {
     /// There was no response, or its status is 401, 429 or 5xx. Every other response is returned as `Ok`.
     pub(crate) async fn send_request(
         &self,
-        doing: &'static str,
+        operation: &'static str,
         method: Method,
         url: Url,
         headers: HeaderMap,
@@ -62,7 +62,7 @@ impl TicketHttpClient {
         }
         let answer = self.client.send(request).await.map_err(|failure| {
             let system = self.system.clone();
-            TicketError::Call { system, doing, failure }
+            TicketError::Call { system, doing: operation, failure }
         })?;
         let etag = answer.headers().get(ETAG).and_then(|tag| tag.to_str().ok()).map(str::to_owned);
         let json = match answer.body() {
@@ -73,13 +73,13 @@ impl TicketHttpClient {
         let (system, status) = (self.system.clone(), answer.status);
         match status {
             StatusCode::UNAUTHORIZED => Err(TicketError::Unauthorised { system, status }),
-            StatusCode::TOO_MANY_REQUESTS => Err(TicketError::Unavailable { system, doing, status }),
-            _ if status.is_server_error() => Err(TicketError::Unavailable { system, doing, status }),
+            StatusCode::TOO_MANY_REQUESTS => Err(TicketError::Unavailable { system, doing: operation, status }),
+            _ if status.is_server_error() => Err(TicketError::Unavailable { system, doing: operation, status }),
             _ => Ok(answer),
         }
     }
 
-    pub(crate) fn bad_response(&self, why: impl Into<String>) -> TicketError {
+    pub(crate) fn bad_response_error(&self, why: impl Into<String>) -> TicketError {
         TicketError::BadResponse { system: self.system.clone(), why: why.into() }
     }
 }
@@ -92,15 +92,20 @@ impl TicketResponse {
     /// body.
     pub(crate) fn into_success_body(
         self,
-        caller: &TicketHttpClient,
-        doing: &'static str,
+        client: &TicketHttpClient,
+        operation: &'static str,
         extract_reason: impl FnOnce(&Value) -> Option<String>,
     ) -> Result<Value, TicketError> {
         if !self.status.is_success() {
             let why =
                 self.json.as_ref().and_then(extract_reason).map(|text| sanitize_message(&text)).unwrap_or_default();
-            return Err(TicketError::Refused { system: caller.system.clone(), doing, status: self.status, why });
+            return Err(TicketError::Refused {
+                system: client.system.clone(),
+                doing: operation,
+                status: self.status,
+                why,
+            });
         }
-        self.json.ok_or_else(|| caller.bad_response(format!("the answer to {doing} is no JSON")))
+        self.json.ok_or_else(|| client.bad_response_error(format!("the answer to {operation} is no JSON")))
     }
 }

@@ -89,23 +89,23 @@ pub struct TicketSetupReport {
 #[async_trait]
 pub trait TicketSystem: Send + Sync {
     /// Finds all tickets with this correlation id, in any status.
-    async fn find_tickets(&self, id: &str, scope: SearchScope) -> Result<Vec<ExternalTicket>, TicketError>;
+    async fn find_tickets(&self, correlation_id: &str, scope: SearchScope) -> Result<Vec<ExternalTicket>, TicketError>;
     /// Creates a ticket and returns its number. The ticket may exist even after an error.
     async fn create_ticket(&self, ticket: &NewTicket<'_>) -> Result<String, TicketError>;
     /// Reads a ticket's current state by its number; unlike search results, it is never outdated.
-    async fn read_ticket(&self, number: &str, id: &str) -> Result<ExternalTicket, TicketError>;
+    async fn read_ticket(&self, number: &str, correlation_id: &str) -> Result<ExternalTicket, TicketError>;
     /// Writes the correlation id into the field of a ticket that has it only in its title.
-    async fn set_correlation_id(&self, number: &str, id: &str) -> Result<(), TicketError>;
-    async fn set_status(&self, number: &str, to: TargetStatus, text: &str) -> Result<(), TicketError>;
+    async fn set_correlation_id(&self, number: &str, correlation_id: &str) -> Result<(), TicketError>;
+    async fn set_status(&self, number: &str, status: TargetStatus, text: &str) -> Result<(), TicketError>;
     async fn add_comment(&self, number: &str, receipt: &str, text: &str) -> Result<(), TicketError>;
-    /// Whether the ticket has a comment with this receipt.
+    /// Whether the ticket has a comment with this receipt, the marker of the step that posted it.
     async fn has_comment(&self, number: &str, receipt: &str) -> Result<bool, TicketError>;
     /// Changes the ticket's title.
     async fn set_title(&self, number: &str, title: &str) -> Result<(), TicketError>;
     /// Checks that everything the configuration names exists in the system. Returns one message per problem.
     async fn check_configuration(&self) -> Vec<String>;
     /// An additional read-only check for an operator's test: reports configured terms that the system does not know.
-    async fn check_vocabulary(&self, _survey: &mut TicketSetupReport) -> Result<(), TicketError> {
+    async fn check_configured_terms(&self, _survey: &mut TicketSetupReport) -> Result<(), TicketError> {
         Ok(())
     }
     /// Fails if the system does not accept the credentials. Needed because some systems answer an unauthenticated
@@ -116,7 +116,7 @@ pub trait TicketSystem: Send + Sync {
     /// Derives a ticket's API number from its display name, if the system allows that.
     fn number_from_name(&self, name: &str) -> Option<String>;
     /// The name of the status that means "done" in this system.
-    fn done_status(&self) -> Option<&str>;
+    fn done_status_name(&self) -> Option<&str>;
     /// How long a new ticket may be missing from search results; zero if the search is always current.
     fn search_lag(&self) -> Duration;
 }
@@ -137,7 +137,7 @@ pub struct TeamTickets {
     cluster: String,
     clock: Arc<dyn Clock>,
     started_at: Time,
-    /// When each case last had a create call with an unknown outcome. Not kept across restarts.
+    /// For each case, when a call to create its ticket last ended with an unknown outcome. Not kept across restarts.
     uncertain_creates: Mutex<BTreeMap<CaseId, Time>>,
     /// The cases whose ticket was opened, by this process or by an earlier one.
     opened: Mutex<BTreeMap<CaseId, OpenedTicket>>,
@@ -165,26 +165,26 @@ impl TeamTickets {
 
     /// Checks the setup as far as possible without writing anything, for an operator's test.
     pub async fn check_setup(&self) -> TicketSetupReport {
-        let mut survey =
+        let mut report =
             TicketSetupReport { problems: self.check_configuration().await, ..TicketSetupReport::default() };
-        if !survey.problems.is_empty() {
-            return survey;
+        if !report.problems.is_empty() {
+            return report;
         }
-        survey.confirmed.push(format!("{} answers; what the configuration names is there", self.system));
+        report.confirmed.push(format!("{} answers; what the configuration names is there", self.system));
         let looked = async {
             // Case numbers begin at 1, so any result for case 0 means that the search ignores its filter.
             let found = self.api.find_tickets(&self.correlation_id(CaseId(0)), SearchScope::FieldAndTitle).await?;
             if !found.is_empty() {
-                survey.problems.push(format!("its search finds {} tickets of a case that never was", found.len()));
+                report.problems.push(format!("its search finds {} tickets of a case that never was", found.len()));
                 return Ok(());
             }
-            survey.confirmed.push("its search answers, and finds nothing of a case that never was".to_owned());
-            self.api.check_vocabulary(&mut survey).await
+            report.confirmed.push("its search answers, and finds nothing of a case that never was".to_owned());
+            self.api.check_configured_terms(&mut report).await
         };
         if let Err(error) = looked.await {
-            survey.problems.push(error.to_string());
+            report.problems.push(error.to_string());
         }
-        survey
+        report
     }
 
     fn correlation_id(&self, case: CaseId) -> String {
@@ -227,9 +227,13 @@ impl TeamTickets {
     }
 
     /// Reads the ticket by its number, because the search result may be outdated.
-    async fn refresh_ticket(&self, found: &ExternalTicket, id: &str) -> Result<ExternalTicket, TicketError> {
-        let now = self.api.read_ticket(&found.number, id).await?;
-        Ok(ExternalTicket { name: found.name.clone(), ..now })
+    async fn refresh_ticket(
+        &self,
+        search_result: &ExternalTicket,
+        correlation_id: &str,
+    ) -> Result<ExternalTicket, TicketError> {
+        let now = self.api.read_ticket(&search_result.number, correlation_id).await?;
+        Ok(ExternalTicket { name: search_result.name.clone(), ..now })
     }
 
     /// Returns the case's ticket, after restoring a lost correlation field and cancelling the duplicates that pitlane
@@ -247,7 +251,7 @@ impl TeamTickets {
             let why = "it has none afterwards; does the robot have the right to change that field?".to_owned();
             return Err(TicketError::NotApplied { system, doing, why });
         };
-        // A copy made by a person has a different title, and is left alone.
+        // A person's clone of the ticket has a different title, so it does not count as a duplicate.
         let duplicate = |t: &&ExternalTicket| t.number != first.number && t.title == first.title;
         for extra in all.iter().filter(duplicate).filter(|t| !is_finished(t.status)) {
             if is_finished(self.refresh_ticket(extra, &id).await?.status) {
@@ -264,13 +268,13 @@ impl TeamTickets {
     async fn set_status_and_verify(
         &self,
         number: &str,
-        id: &str,
-        to: TargetStatus,
+        correlation_id: &str,
+        status: TargetStatus,
         text: &str,
     ) -> Result<(), TicketError> {
-        self.api.set_status(number, to, text).await?;
-        let now = self.api.read_ticket(number, id).await?;
-        let applied = match to {
+        self.api.set_status(number, status, text).await?;
+        let now = self.api.read_ticket(number, correlation_id).await?;
+        let applied = match status {
             TargetStatus::Open => !is_finished(now.status),
             TargetStatus::Closed | TargetStatus::Cancelled => is_finished(now.status),
         };
@@ -283,14 +287,19 @@ impl TeamTickets {
 
     async fn ensure_open_ticket(
         &self,
-        key: &StepId,
+        step_id: &StepId,
         case: CaseId,
         order: &WorkOrder,
     ) -> Result<TicketRef, TicketError> {
         let id = self.correlation_id(case);
         let title = format!("{} [{id}]", order.title);
-        let ticket =
-            NewTicket { id: &id, case, title, body: render_ticket_body(&id, order, self.api.done_status()), order };
+        let ticket = NewTicket {
+            id: &id,
+            case,
+            title,
+            body: render_ticket_body(&id, order, self.api.done_status_name()),
+            order,
+        };
         let mut first = self.resolve_case_ticket(case).await?;
         if first.is_none() {
             self.confirm_no_ticket(case).await?;
@@ -314,7 +323,7 @@ impl TeamTickets {
             // The ticket is already closed: it dates from before the store was reset, or somebody closed it at once.
             // Either way, reopen it so that the work must be reported done again.
             self.set_status_and_verify(&first.number, &id, TargetStatus::Open, "").await?;
-            self.comment_once(&first.number, key, &ticket.body).await?;
+            self.comment_once(&first.number, step_id, &ticket.body).await?;
         }
         if first.title != ticket.title {
             self.api.set_title(&first.number, &ticket.title).await?;
@@ -323,8 +332,8 @@ impl TeamTickets {
         Ok(TicketRef(first.name))
     }
 
-    /// Checks that an empty search really means that no ticket exists. It does not while an unrecorded create may be
-    /// newer than the search index, or if the credentials are rejected.
+    /// Checks that an empty search result really means that no ticket exists. Fails if the search index may not yet
+    /// show a recently created ticket, or if the credentials are rejected.
     async fn confirm_no_ticket(&self, case: CaseId) -> Result<(), TicketError> {
         let lag = self.api.search_lag();
         let unclear = self.uncertain_creates.lock_ignoring_poison().get(&case).copied();
@@ -335,9 +344,9 @@ impl TeamTickets {
         self.api.check_authentication().await
     }
 
-    /// Adds the comment unless it is empty or the ticket already has one with this step's receipt.
-    async fn comment_once(&self, number: &str, key: &StepId, text: &str) -> Result<(), TicketError> {
-        let receipt = step_receipt(key);
+    /// Adds the comment, unless the text is empty or this step has already posted it on the ticket.
+    async fn comment_once(&self, number: &str, step_id: &StepId, text: &str) -> Result<(), TicketError> {
+        let receipt = comment_marker_for_step(step_id);
         if text.trim().is_empty() || self.api.has_comment(number, &receipt).await? {
             return Ok(());
         }
@@ -379,15 +388,15 @@ impl TicketPort for TeamTickets {
 
     async fn reopen_work_order(&self, key: &StepId, case: CaseId, text: &str) -> Result<(), PortError> {
         let ticket = self.require_case_ticket(case).await?;
-        // The comment is written last and serves as the receipt. If it exists, any later status change is the
-        // technician's and must stay.
-        if self.api.has_comment(&ticket.number, &step_receipt(key)).await? {
+        // The comment is written last, so it proves that this step has run. If it exists, any later status change is
+        // the technician's and must stay.
+        if self.api.has_comment(&ticket.number, &comment_marker_for_step(key)).await? {
             return Ok(());
         }
         if is_finished(ticket.status) {
             self.set_status_and_verify(&ticket.number, &self.correlation_id(case), TargetStatus::Open, text).await?;
         }
-        Ok(self.api.add_comment(&ticket.number, &step_receipt(key), text).await?)
+        Ok(self.api.add_comment(&ticket.number, &comment_marker_for_step(key), text).await?)
     }
 
     async fn add_comment(&self, key: &StepId, case: CaseId, text: &str) -> Result<(), PortError> {
@@ -438,8 +447,8 @@ fn status_label(status: WorkOrderStatus) -> &'static str {
 }
 
 /// The marker in a comment which shows that this step has already posted it.
-fn step_receipt(key: &StepId) -> String {
-    format!("pitlane {key}")
+fn comment_marker_for_step(step_id: &StepId) -> String {
+    format!("pitlane {step_id}")
 }
 
 /// A key that sorts ticket numbers numerically: `9` before `10`, `OPS-9` before `OPS-10`.
@@ -452,15 +461,15 @@ fn ticket_sort_key(number: &str) -> (usize, String, usize, String) {
 
 /// Renders the ticket's text. The id has its own line, so that people and text searches find it. The text also says how
 /// to report "done" in this system, since its reader may have no access to pitlane.
-fn render_ticket_body(id: &str, order: &WorkOrder, done: Option<&str>) -> String {
+fn render_ticket_body(correlation_id: &str, order: &WorkOrder, done_status_name: Option<&str>) -> String {
     let list: String = order.checklist.iter().map(|line| format!("- {line}\n")).collect();
-    let done = done.map_or_else(String::new, |word| {
+    let done_status_name = done_status_name.map_or_else(String::new, |word| {
         format!(
             "\nDone? Say so in pitlane, as above, or set this ticket to \"{word}\": both say the same. The node is \
                  checked before it goes back to work.\n"
         )
     });
-    format!("{}\n\n{list}{done}\n{id}\n", order.body.trim_end())
+    format!("{}\n\n{list}{done_status_name}\n{correlation_id}\n", order.body.trim_end())
 }
 
 #[cfg(test)]

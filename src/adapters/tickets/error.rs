@@ -12,7 +12,7 @@ use crate::template::TemplateRenderError;
 pub enum TicketError {
     #[error("{0}")]
     Setup(String),
-    #[error("{system}, while {doing}: {failure}{}", uncertainty_suffix(failure))]
+    #[error("{system}, while {doing}: {failure}{}", unknown_outcome_suffix(failure))]
     Call { system: String, doing: &'static str, failure: HttpCallError },
     #[error("{system} is not at work ({status}) while {doing}")]
     Unavailable { system: String, doing: &'static str, status: StatusCode },
@@ -37,11 +37,11 @@ pub enum TicketError {
     Lagging { system: String, lag: Duration },
 }
 
-fn reason_suffix(why: &str) -> String {
-    if why.is_empty() { String::new() } else { format!(": {why}") }
+fn reason_suffix(reason: &str) -> String {
+    if reason.is_empty() { String::new() } else { format!(": {reason}") }
 }
 
-fn uncertainty_suffix(failure: &HttpCallError) -> &'static str {
+fn unknown_outcome_suffix(failure: &HttpCallError) -> &'static str {
     if failure.was_certainly_not_sent() { "" } else { "; it may have happened" }
 }
 

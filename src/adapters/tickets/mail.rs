@@ -26,7 +26,7 @@ pub struct MailTickets {
 }
 
 impl MailTickets {
-    /// `cluster` must be valid within a correlation id, which the configuration ensures.
+    /// Creates the port. `cluster` must be valid within a correlation id, which the configuration ensures.
     ///
     /// # Errors
     /// The mail settings are invalid.
@@ -39,7 +39,7 @@ impl MailTickets {
         Ok(Self { board, smtp: Arc::new(SmtpClient::new(config)?), cluster: cluster.to_owned(), clock })
     }
 
-    /// Returns a copy that writes to another board.
+    /// Returns a clone of this port that writes its work orders to `board`.
     pub fn with_board(&self, board: Arc<dyn TicketPort>) -> Self {
         Self { board, smtp: self.smtp.clone(), cluster: self.cluster.clone(), clock: self.clock.clone() }
     }
@@ -47,16 +47,16 @@ impl MailTickets {
     async fn send_mail(&self, key: &StepId, case: CaseId, title: &str, text: &str) -> Result<(), PortError> {
         let id = correlation_id(&self.cluster, case);
         let key_of = |key: &StepId| format!("{}\n{key}", self.cluster);
-        let letter = OutgoingMail {
+        let mail = OutgoingMail {
             key: &key_of(key),
             // The thread's root is the step that opens the work order, so this must match that step's id.
             thread: Some(&key_of(&StepId::new(case, &StepKey::OPEN_WORK_ORDER))),
             subject: &format!("{title} [{id}]"),
-            body: &format!("{}\n\n{}\n\n{id}\n", text.trim_end(), reply_instructions(case)),
+            body: &format!("{}\n\n{}\n\n{id}\n", text.trim_end(), how_to_report_done(case)),
             at: self.clock.now(),
             important: false,
         };
-        let missed = self.smtp.send(&letter).await?;
+        let missed = self.smtp.send(&mail).await?;
         if missed.is_empty() {
             return Ok(());
         }
@@ -68,7 +68,7 @@ impl MailTickets {
     }
 }
 
-fn reply_instructions(case: CaseId) -> String {
+fn how_to_report_done(case: CaseId) -> String {
     format!(
         "Nobody reads answers to this mail. When the work is done, say so in pitlane's console, or: pitlane done {case}"
     )

@@ -50,8 +50,9 @@ impl TicketPort for MirroredTickets {
         }
     }
 
-    /// Reads only the team's system. Reports on the board arrive as requests, so nothing is lost; and since the board
-    /// does not see the team's "done", its ticket would look reopened.
+    /// Reads only the team's ticket system. A technician's "done" on the built-in board is not lost, because it arrives
+    /// as a request. The board is not read, because it does not learn of the team's "done" and its ticket would look
+    /// reopened.
     async fn observe_work_order(&self, case: CaseId) -> Seen<WorkOrderView> {
         self.team.observe_work_order(case).await
     }

@@ -28,7 +28,7 @@ pub use rt::{RequestTracker, RtConfig};
 
 /// Lists the calls that pitlane can make to ticket systems. A template's paths are the operator's own; the
 /// configuration rejects a template that deletes anything but its own session.
-pub fn list_calls() -> Vec<ExternalCall> {
+pub fn list_ticket_system_calls() -> Vec<ExternalCall> {
     let mut all = rt::RtCall::list_calls();
     for method in ["GET", "POST", "PUT", "PATCH"] {
         let effect = if method == "GET" { CallEffect::Read } else { CallEffect::Tell };

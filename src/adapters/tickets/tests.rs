@@ -30,11 +30,11 @@ impl CountingTickets {
         Arc::new(Self { name, ..Self::default() })
     }
 
-    fn count_call(&self, what: &AtomicUsize) -> Result<(), PortError> {
+    fn count_call(&self, counter: &AtomicUsize) -> Result<(), PortError> {
         if self.down.load(SeqCst) {
             return Err(PortError::Unreachable(format!("{} is down", self.name)));
         }
-        what.fetch_add(1, SeqCst);
+        counter.fetch_add(1, SeqCst);
         Ok(())
     }
 }
@@ -72,7 +72,7 @@ impl TicketPort for CountingTickets {
 
 const CASE: CaseId = CaseId(1);
 
-fn open_step_id() -> StepId {
+fn work_order_step_id() -> StepId {
     StepId::new(CASE, &"work-order".into())
 }
 
@@ -86,14 +86,17 @@ async fn while_the_teams_system_is_down_the_board_is_written_and_the_step_fails(
     let (board, team) = (CountingTickets::with_name("WO-1"), CountingTickets::with_name("RT-7"));
     let both = MirroredTickets { board: board.clone(), team: team.clone() };
     team.down.store(true, SeqCst);
-    assert!(both.open_work_order(&open_step_id(), CASE, &sample_work_order()).await.is_err());
-    assert!(both.add_comment(&open_step_id(), CASE, "x").await.is_err());
-    assert!(both.reopen_work_order(&open_step_id(), CASE, "x").await.is_err());
-    assert!(both.close_work_order(&open_step_id(), CASE, "x").await.is_err());
+    assert!(both.open_work_order(&work_order_step_id(), CASE, &sample_work_order()).await.is_err());
+    assert!(both.add_comment(&work_order_step_id(), CASE, "x").await.is_err());
+    assert!(both.reopen_work_order(&work_order_step_id(), CASE, "x").await.is_err());
+    assert!(both.close_work_order(&work_order_step_id(), CASE, "x").await.is_err());
     assert_eq!((board.opened.load(SeqCst), board.changes.load(SeqCst)), (1, 3));
     team.down.store(false, SeqCst);
-    assert_eq!(both.open_work_order(&open_step_id(), CASE, &sample_work_order()).await, Ok(TicketRef::from("RT-7")));
-    assert_eq!(both.close_work_order(&open_step_id(), CASE, "x").await, Ok(()));
+    assert_eq!(
+        both.open_work_order(&work_order_step_id(), CASE, &sample_work_order()).await,
+        Ok(TicketRef::from("RT-7"))
+    );
+    assert_eq!(both.close_work_order(&work_order_step_id(), CASE, "x").await, Ok(()));
 }
 
 #[tokio::test]
@@ -142,7 +145,7 @@ async fn a_read_is_cached_until_it_expires_or_the_system_signals_a_change() {
     polled.invalidate_cache();
     assert_eq!(lookups().await, 3);
     // A change made by pitlane invalidates the cached entry.
-    polled.reopen_work_order(&open_step_id(), CASE, "x").await.expect("up");
+    polled.reopen_work_order(&work_order_step_id(), CASE, "x").await.expect("up");
     assert_eq!(lookups().await, 4);
     // A failed read is retried sooner, but not in every turn.
     team.down.store(true, SeqCst);

@@ -30,7 +30,7 @@ pub(crate) fn find_lacking_privileges(config: &ClusterConfig, privileges: &Token
         // down.
         add(privilege != "VM.PowerMgmt" || shuts_down, &format!("{privilege} on {path}: {without}"), INIT_REMEDY);
     }
-    let has = |privilege: &str, path: &str| is_granted_within(privileges, privilege, path);
+    let has = |privilege: &str, path: &str| is_granted_at_or_below(privileges, privilege, path);
     if !has("Pool.Audit", "/pool") {
         let owners = rules.customers.as_ref().is_some_and(|rules| rules.owners.contains(&OwnerSource::Pool));
         let without = match owners {
@@ -42,7 +42,8 @@ pub(crate) fn find_lacking_privileges(config: &ClusterConfig, privileges: &Token
     if !has("Datastore.Allocate", "/storage") {
         let pair = [("VM.Backup", "/vms"), ("Datastore.AllocateSpace", "/storage")];
         let absent: Vec<_> = pair.into_iter().filter(|(privilege, path)| !has(privilege, path)).collect();
-        // If only one of the two privileges was granted, the operator evidently wants backups checked.
+        // Listing backups takes two privileges. If only one was granted, the operator evidently wants backups checked,
+        // so the other is needed.
         let needed = requires_backups(config) || absent.len() == 1;
         for (privilege, path) in absent {
             add(needed, &format!("{privilege} on {path}: backups are not observable"), BACKUPS_REMEDY);
@@ -57,7 +58,7 @@ pub(crate) fn requires_backups(config: &ClusterConfig) -> bool {
 }
 
 /// Whether the privilege is granted on `path` itself, or on any pool, storage or guest below it.
-fn is_granted_within(privileges: &TokenPrivileges, privilege: &str, path: &str) -> bool {
+fn is_granted_at_or_below(privileges: &TokenPrivileges, privilege: &str, path: &str) -> bool {
     let below = format!("{path}/");
     privileges.has_privilege(privilege, path)
         || privileges.granted.iter().any(|(at, granted)| at.starts_with(&below) && granted.contains(privilege))

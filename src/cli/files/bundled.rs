@@ -99,10 +99,10 @@ pub(crate) fn bundled_files() -> Vec<BundledFile> {
     all
 }
 
-fn json_schema_file<T: JsonSchema>(name: &str, of: &str) -> BundledFile {
+fn json_schema_file<T: JsonSchema>(name: &str, subject: &str) -> BundledFile {
     BundledFile {
         path: format!("schemas/{name}.json"),
-        about: format!("The JSON Schema of {of}"),
+        about: format!("The JSON Schema of {subject}"),
         text: format!("{:#}\n", schema_of::<T>()).into(),
         program: false,
     }

@@ -16,45 +16,49 @@ const DISCOVERED_KEYS: [&str; 8] = [
     "http.tokens_file",
 ];
 
-pub(crate) fn differing_keys(existing: &str, found: &str) -> Vec<&'static str> {
-    let [existing, found] = [existing, found].map(|text| {
+pub(crate) fn differing_config_keys(existing_config: &str, discovered_config: &str) -> Vec<&'static str> {
+    let [existing_config, discovered_config] = [existing_config, discovered_config].map(|text| {
         parse_document::<ConfigFile>(text, &mut Mistakes::default()).map_or(Value::Null, |document| document.json)
     });
     let mut keys = DISCOVERED_KEYS.to_vec();
-    keys.retain(|key| !contains_settings(value_at(&existing, key), value_at(&found, key)));
+    keys.retain(|key| {
+        !contains_settings(value_at_dotted_key(&existing_config, key), value_at_dotted_key(&discovered_config, key))
+    });
     let key = "proxmox.endpoints";
-    if needs_endpoint_update(value_at(&existing, key), value_at(&found, key)) {
+    if needs_endpoint_update(value_at_dotted_key(&existing_config, key), value_at_dotted_key(&discovered_config, key)) {
         keys.push(key);
     }
     // Domains that the operator configured are more likely to match the alerts than the output of `hostname -d`.
     let key = "mapping.domains";
-    if value_at(&existing, key).is_null() && !value_at(&found, key).is_null() {
+    if value_at_dotted_key(&existing_config, key).is_null() && !value_at_dotted_key(&discovered_config, key).is_null() {
         keys.push(key);
     }
     keys
 }
 
-fn value_at<'a>(file: &'a Value, key: &str) -> &'a Value {
-    key.split('.').fold(file, |value, name| &value[name])
+fn value_at_dotted_key<'a>(document: &'a Value, key: &str) -> &'a Value {
+    key.split('.').fold(document, |value, name| &value[name])
 }
 
-fn contains_settings(existing: &Value, found: &Value) -> bool {
-    match (existing, found) {
+fn contains_settings(existing: &Value, discovered: &Value) -> bool {
+    match (existing, discovered) {
         (_, Value::Null) => true,
-        (_, Value::Object(found)) => found.iter().all(|(key, value)| contains_settings(&existing[key], value)),
-        (Value::Array(existing), Value::Array(found)) => {
-            existing.len() == found.len()
-                && found.iter().all(|new| existing.iter().any(|old| contains_settings(old, new)))
+        (_, Value::Object(discovered)) => {
+            discovered.iter().all(|(key, value)| contains_settings(&existing[key], value))
         }
-        _ => existing == found,
+        (Value::Array(existing), Value::Array(discovered)) => {
+            existing.len() == discovered.len()
+                && discovered.iter().all(|new| existing.iter().any(|old| contains_settings(old, new)))
+        }
+        _ => existing == discovered,
     }
 }
 
-/// Whether a member's address changed, or a second endpoint was found while only one is configured. Further endpoints
-/// are not needed, because any member lists all others.
-fn needs_endpoint_update(existing: &Value, found: &Value) -> bool {
-    let [existing, found] = [existing, found].map(|list| list.as_array().map_or(&[][..], Vec::as_slice));
-    found.iter().any(|new| match existing.iter().find(|old| old["node"] == new["node"]) {
+/// Whether the configured endpoints need an update. They do if a member's address changed, or if only one is configured
+/// and a second was discovered. More are not needed, because any member lists all others.
+fn needs_endpoint_update(existing: &Value, discovered: &Value) -> bool {
+    let [existing, discovered] = [existing, discovered].map(|list| list.as_array().map_or(&[][..], Vec::as_slice));
+    discovered.iter().any(|new| match existing.iter().find(|old| old["node"] == new["node"]) {
         Some(old) => old["url"] != new["url"],
         None => existing.len() < 2,
     })
@@ -62,24 +66,24 @@ fn needs_endpoint_update(existing: &Value, found: &Value) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::differing_keys;
+    use super::differing_config_keys;
     use crate::args::DiscoverArgs;
     use crate::discover::{DiscoveredCeph, DiscoveredCluster, ExistingSetup, render_config_yaml};
 
-    fn config_discovered_via(member: usize, members: usize) -> String {
+    fn config_discovered_via(member_number: usize, member_count: usize) -> String {
         let name = |n| format!("pve{n}").as_str().into();
         let found = DiscoveredCluster {
-            member: name(member),
+            member: name(member_number),
             version: None,
             quorate: true,
-            nodes: (1..=members).map(|n| (name(n), Some(format!("192.0.2.{n}")))).collect(),
-            guests: 40 + member,
+            nodes: (1..=member_count).map(|n| (name(n), Some(format!("192.0.2.{n}")))).collect(),
+            guests: 40 + member_number,
             ha_guests: None,
             ceph: DiscoveredCeph::None,
             lacking: Vec::new(),
         };
         let args = DiscoverArgs {
-            endpoint: format!("https://192.0.2.{member}:8006"),
+            endpoint: format!("https://192.0.2.{member_number}:8006"),
             api_token_file: "secrets/proxmox".into(),
             api_ca_file: Some("ca.pem".into()),
             fingerprint: None,
@@ -98,7 +102,7 @@ mod tests {
             (config_discovered_via(1, 5).replace("192.0.2.2", "192.0.2.22"), &["hand", "proxmox.endpoints"]),
             (config_discovered_via(1, 5).replace("setup: none", "setup: external"), &["ceph"]),
         ] {
-            assert_eq!(differing_keys(&existing, &found), expected, "{found}");
+            assert_eq!(differing_config_keys(&existing, &found), expected, "{found}");
         }
     }
 }

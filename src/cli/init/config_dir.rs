@@ -23,13 +23,14 @@ impl ConfigDir {
     /// The directory cannot be written.
     pub(crate) fn open(dir: &Path) -> Result<Self, CliError> {
         let root = fs::metadata("/proc/self").is_ok_and(|me| std::os::unix::fs::MetadataExt::uid(&me) == 0);
-        let owner =
-            root.then(|| fs::read_to_string("/etc/passwd").ok().and_then(|text| parse_service_ids(&text))).flatten();
+        let owner = root
+            .then(|| fs::read_to_string("/etc/passwd").ok().and_then(|text| parse_service_uid_gid(&text)))
+            .flatten();
         let place = Self { dir: dir.to_owned(), owner };
         let secrets = place.path("secrets");
         let made =
             fs::create_dir_all(&secrets).and_then(|()| fs::set_permissions(&secrets, PermissionsExt::from_mode(0o700)));
-        made.map_err(|why| place.write_error(&secrets, &why))?;
+        made.map_err(|why| place.cannot_write_error(&secrets, &why))?;
         place.chown_to_service(&secrets)?;
         Ok(place)
     }
@@ -49,10 +50,10 @@ impl ConfigDir {
 
     /// # Errors
     /// The file cannot be written.
-    pub(crate) fn write_file(&self, name: &str, text: &str, secret: bool) -> Result<(), CliError> {
+    pub(crate) fn write_file(&self, name: &str, text: &str, is_secret: bool) -> Result<(), CliError> {
         let path = self.path(name);
-        let mode = if secret { 0o600 } else { 0o644 };
-        atomic_file::write_atomically(&path, text, mode, self.owner).map_err(|why| self.write_error(&path, &why))
+        let mode = if is_secret { 0o600 } else { 0o644 };
+        atomic_file::write_atomically(&path, text, mode, self.owner).map_err(|why| self.cannot_write_error(&path, &why))
     }
 
     /// # Errors
@@ -60,7 +61,7 @@ impl ConfigDir {
     pub(crate) fn remove_file(&self, name: &str) -> Result<(), CliError> {
         let path = self.path(name);
         match fs::remove_file(&path) {
-            Err(why) if why.kind() != std::io::ErrorKind::NotFound => Err(self.write_error(&path, &why)),
+            Err(why) if why.kind() != std::io::ErrorKind::NotFound => Err(self.cannot_write_error(&path, &why)),
             _ => Ok(()),
         }
     }
@@ -69,10 +70,10 @@ impl ConfigDir {
     /// The owner of the file cannot be changed.
     pub(crate) fn chown_to_service(&self, path: &Path) -> Result<(), CliError> {
         let Some((user, group)) = self.owner else { return Ok(()) };
-        chown(path, Some(user), Some(group)).map_err(|why| self.write_error(path, &why))
+        chown(path, Some(user), Some(group)).map_err(|why| self.cannot_write_error(path, &why))
     }
 
-    fn write_error(&self, path: &Path, why: &std::io::Error) -> CliError {
+    fn cannot_write_error(&self, path: &Path, why: &std::io::Error) -> CliError {
         let text = format!(
             "{} cannot be written: {why}; run this as root, or write --config DIR/pitlane.yaml",
             path.display()
@@ -82,7 +83,7 @@ impl ConfigDir {
 }
 
 /// Finds the user and group ID of the service in the text of `/etc/passwd`.
-fn parse_service_ids(passwd: &str) -> Option<(u32, u32)> {
+fn parse_service_uid_gid(passwd: &str) -> Option<(u32, u32)> {
     let line = passwd.lines().find_map(|line| line.strip_prefix(SERVICE_USER)?.strip_prefix(':'))?;
     let mut fields = line.split(':').skip(1);
     Some((fields.next()?.parse().ok()?, fields.next()?.parse().ok()?))
@@ -93,7 +94,7 @@ mod tests {
     #[test]
     fn the_services_user_is_found_by_its_whole_name() {
         let passwd = "root:x:0:0:root:/root:/bin/bash\npitlane-x:x:7:7::/:/bin/sh\npitlane:x:998:997::/var/lib/pitlane:/bin/sh\n";
-        assert_eq!(super::parse_service_ids(passwd), Some((998, 997)));
-        assert_eq!(super::parse_service_ids("root:x:0:0::/:/bin/sh"), None);
+        assert_eq!(super::parse_service_uid_gid(passwd), Some((998, 997)));
+        assert_eq!(super::parse_service_uid_gid("root:x:0:0::/:/bin/sh"), None);
     }
 }

@@ -17,20 +17,20 @@ pub(crate) struct WrittenConfig {
 
 pub(crate) fn write_discovered_config(
     global: &GlobalArgs,
-    place: &ConfigDir,
+    config_dir: &ConfigDir,
     text: &str,
 ) -> Result<WrittenConfig, CliError> {
     let name = global.config.file_name();
     let name = name.map_or_else(|| "pitlane.yaml".into(), |name| name.to_string_lossy().into_owned());
-    let file = place.path(&name);
+    let file = config_dir.path(&name);
     let shown = file.display();
-    if !place.has_file(&name) {
-        place.write_file(&name, text, false)?;
+    if !config_dir.has_file(&name) {
+        config_dir.write_file(&name, text, false)?;
         let text = format!("{shown} is written, in mode observe: pitlane changes nothing in the cluster.");
         return Ok(WrittenConfig { file, text });
     }
     let existing = std::fs::read_to_string(&file).unwrap_or_default();
-    let changed_keys = config_diff::differing_keys(&existing, text);
+    let changed_keys = config_diff::differing_config_keys(&existing, text);
     if existing == text || changed_keys.is_empty() && pitlane_config::load_service_config(&global.config).is_ok() {
         let text = format!("{shown} says all this already, and is unchanged.");
         return Ok(WrittenConfig { file, text });
@@ -38,12 +38,12 @@ pub(crate) fn write_discovered_config(
     let differs =
         if changed_keys.is_empty() { String::new() } else { format!(" It differs in {}.", format_list(changed_keys)) };
     let new_name = format!("{name}.new");
-    place.write_file(&new_name, text, false)?;
+    config_dir.write_file(&new_name, text, false)?;
     let text = format!(
         "{shown} is unchanged, and counts{}. What was found now lies beside it, in {new_name}: take over what you want.{differs}",
         describe_existing_config(global)
     );
-    Ok(WrittenConfig { file: place.path(&new_name), text })
+    Ok(WrittenConfig { file: config_dir.path(&new_name), text })
 }
 
 fn describe_existing_config(global: &GlobalArgs) -> String {

@@ -22,13 +22,14 @@ pub(crate) fn member_domains(sections: &BTreeMap<String, String>) -> BTreeSet<St
         .collect()
 }
 
-/// Returns each member's URL if all of them are reachable under the name in their certificate and trusted by this
-/// machine's authorities. Such certificates need no pin, so renewing them is harmless. Otherwise returns nothing,
-/// because all members must be trusted in the same way.
+/// Returns each member's URL, keyed by member name, if this machine's authorities trust every member under the name in
+/// its certificate. Such certificates need no pinned fingerprint, so renewing them is harmless.
+///
+/// Returns an empty map if any member fails, because all members must be trusted in the same way.
 pub(crate) async fn find_trusted_urls(
     config_dir: &ConfigDir,
     sections: &BTreeMap<String, String>,
-    local: &dyn LocalBackend,
+    backend: &dyn LocalBackend,
 ) -> BTreeMap<String, String> {
     let urls = parse_section_pairs(sections, "urls");
     if !urls.keys().eq(parse_section_pairs(sections, "members").keys()) {
@@ -38,8 +39,9 @@ pub(crate) async fn find_trusted_urls(
     for (node, url) in &urls {
         let args = discover_args_for_url(config_dir, url);
         // Check which member responds: a shared name may lead to a different one.
-        checks
-            .push(async move { local.discover_cluster(&args).await.is_ok_and(|found| found.member.as_str() == node) });
+        checks.push(
+            async move { backend.discover_cluster(&args).await.is_ok_and(|found| found.member.as_str() == node) },
+        );
     }
     let all_trusted = join_all(checks).await.into_iter().all(|trusted| trusted);
     if all_trusted { urls } else { BTreeMap::new() }

@@ -14,8 +14,8 @@ use crate::client::default_token_file;
 use crate::exit::CliError;
 
 /// Writes `tokens.yaml` unless it exists. Returns the path of the user's token file if `tokens.yaml` was written.
-pub(crate) fn register_first_operator(place: &ConfigDir) -> Result<Option<PathBuf>, CliError> {
-    let Some(file) = default_token_file().filter(|_| !place.has_file("tokens.yaml")) else { return Ok(None) };
+pub(crate) fn register_first_operator(config_dir: &ConfigDir) -> Result<Option<PathBuf>, CliError> {
+    let Some(file) = default_token_file().filter(|_| !config_dir.has_file("tokens.yaml")) else { return Ok(None) };
     if !file.exists() {
         write_new_token(&file)?;
     }
@@ -28,7 +28,7 @@ pub(crate) fn register_first_operator(place: &ConfigDir) -> Result<Option<PathBu
          sha256: {}}}\n",
         sha256
     );
-    place.write_file("tokens.yaml", &text, true)?;
+    config_dir.write_file("tokens.yaml", &text, true)?;
     Ok(Some(file))
 }
 

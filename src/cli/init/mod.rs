@@ -49,13 +49,18 @@ fn usage_error(text: impl Into<String>) -> CliError {
     CliError::new(CliExit::Usage, text)
 }
 
-pub async fn run_init(global: &GlobalArgs, args: &InitArgs, local: &dyn LocalBackend, printer: Printer) -> CliResult {
+pub(crate) async fn run_init(
+    global: &GlobalArgs,
+    args: &InitArgs,
+    backend: &dyn LocalBackend,
+    printer: Printer,
+) -> CliResult {
     let dir = global.config.parent().filter(|dir| !dir.as_os_str().is_empty()).unwrap_or(Path::new("."));
     args.member.as_deref().map_or(Ok(()), validate_root_login)?;
     if args.undo {
         let config_dir = ConfigDir::open(dir)?;
         return run_until_interrupted(
-            undo::run_init_undo(global, args, &config_dir, local, printer),
+            undo::run_init_undo(global, args, &config_dir, backend, printer),
             "The same command goes on where it was",
         )
         .await;
@@ -72,14 +77,14 @@ pub async fn run_init(global: &GlobalArgs, args: &InitArgs, local: &dyn LocalBac
     }
     let config_dir = ConfigDir::open(dir)?;
     let again = "The same command goes on where it was; pitlane init --undo MEMBER takes back what was made";
-    run_until_interrupted(perform_setup(global, args, &config_dir, local, printer), again).await
+    run_until_interrupted(perform_setup(global, args, &config_dir, backend, printer), again).await
 }
 
-/// Runs `steps`, or fails on Ctrl-C with the message `again`, which says how to resume.
-async fn run_until_interrupted(steps: impl Future<Output = CliResult>, again: &str) -> CliResult {
+/// Runs `work`. On Ctrl-C it fails with `resume_hint`, which says how to resume.
+async fn run_until_interrupted(work: impl Future<Output = CliResult>, resume_hint: &str) -> CliResult {
     tokio::select! {
-        ended = steps => ended,
-        _ = tokio::signal::ctrl_c() => Err(CliError::new(CliExit::Interrupted, format!("interrupted. {again}"))),
+        ended = work => ended,
+        _ = tokio::signal::ctrl_c() => Err(CliError::new(CliExit::Interrupted, format!("interrupted. {resume_hint}"))),
     }
 }
 
@@ -88,11 +93,11 @@ async fn perform_setup(
     global: &GlobalArgs,
     args: &InitArgs,
     config_dir: &ConfigDir,
-    local: &dyn LocalBackend,
+    backend: &dyn LocalBackend,
     printer: Printer,
 ) -> CliResult {
     let key = ensure_ssh_key(config_dir).await?;
-    let script = assemble_script(MEMBER_SCRIPT, &script_variables(&key, !config_dir.has_file("secrets/proxmox")));
+    let script = assemble_script(MEMBER_SCRIPT, &setup_script_variables(&key, !config_dir.has_file("secrets/proxmox")));
     if args.print {
         let _ = std::io::stdout().write_all(script.as_bytes());
         return Ok(CliExit::Done);
@@ -110,7 +115,7 @@ async fn perform_setup(
     })?;
     save_setup_files(config_dir, &sections)?;
     let token = first_operator::register_first_operator(config_dir)?;
-    let mut urls = dns_names::find_trusted_urls(config_dir, &sections, local).await;
+    let mut urls = dns_names::find_trusted_urls(config_dir, &sections, backend).await;
     if args.endpoint.as_ref().is_some_and(|given| !urls.values().any(|url| url == given)) {
         urls.clear();
     }
@@ -118,7 +123,7 @@ async fn perform_setup(
         Some(url) => dns_names::discover_args_for_url(config_dir, url),
         None => choose_discovery_endpoint(config_dir, &sections, args)?,
     };
-    let found = match local.discover_cluster(&discover_args).await {
+    let found = match backend.discover_cluster(&discover_args).await {
         // The token was deleted on the cluster, so the stored secret is useless.
         Err(DiscoveryError::NotAuthenticated(error)) if !sections.contains_key("proxmox") => {
             config_dir.remove_file("secrets/proxmox")?;
@@ -148,8 +153,8 @@ async fn perform_setup(
     printer.print_hint(&format!("\n{}\n", written.text));
     let question = CheckOptions { node: None, all: false, standalone: true };
     let global = GlobalArgs { config: written.file, ..global.clone() };
-    warn_about_pin_expiry(&global, local, printer).await;
-    check::run_check(&global, &question, local, printer).await?;
+    warn_about_pin_expiry(&global, backend, printer).await;
+    check::run_check(&global, &question, backend, printer).await?;
     if let Some(token) = token {
         printer.print_hint(&format!("\nYour token for the service is in {}.", token.display()));
     }
@@ -164,10 +169,10 @@ async fn perform_setup(
 }
 
 /// Warns when the first of the pinned certificates will expire.
-async fn warn_about_pin_expiry(global: &GlobalArgs, local: &dyn LocalBackend, printer: Printer) {
+async fn warn_about_pin_expiry(global: &GlobalArgs, backend: &dyn LocalBackend, printer: Printer) {
     let Ok(service) = pitlane_config::load_service_config(&global.config) else { return };
     let Ok(config) = service.find_cluster(global.cluster.as_deref()) else { return };
-    let pins = local.check_certificate_pins(config).await;
+    let pins = backend.check_certificate_pins(config).await;
     let first = pins.iter().min_by_key(|(_, pin)| match pin {
         PinState::Matches { expires_at, .. } => Some(*expires_at),
         PinState::Replaced { .. } => None,
@@ -216,25 +221,30 @@ async fn ensure_ssh_key(config_dir: &ConfigDir) -> Result<String, CliError> {
 }
 
 /// Assembles the script for the member. Its header comment stays first, for whoever reads it there.
-fn assemble_script(text: &str, parameters: &str) -> String {
-    let (comment, rest) = text.split_once("set -eu\n").unwrap_or(("", text));
+fn assemble_script(template: &str, variable_assignments: &str) -> String {
+    let (comment, rest) = template.split_once("set -eu\n").unwrap_or(("", template));
     let (_, shared) = CLUSTER_SCRIPT.split_once('\n').unwrap_or(("", CLUSTER_SCRIPT));
-    format!("{comment}{parameters}set -eu\n{shared}{rest}")
+    format!("{comment}{variable_assignments}set -eu\n{shared}{rest}")
 }
 
-fn script_variables(key: &str, needs_token: bool) -> String {
+fn setup_script_variables(ssh_public_key: &str, needs_token: bool) -> String {
     let quoted = |text: &str| format!("'{}'", text.replace('\'', r"'\''"));
     let token = if needs_token { TOKEN_NAME } else { "" };
     let host = std::fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default();
     let here: String = host.trim().chars().filter(|c| c.is_ascii_alphanumeric() || *c == '-').collect();
     // Derive the installation's id from its key, because host names need not be unique.
-    let id = hex::encode(&Sha256::digest(key)[..4]);
-    format!("TOKEN={token}\nHERE={}\nID={id}\nKEY={}\nHELPER={}\n", quoted(&here), quoted(key), quoted(HELPER_SCRIPT))
+    let id = hex::encode(&Sha256::digest(ssh_public_key)[..4]);
+    format!(
+        "TOKEN={token}\nHERE={}\nID={id}\nKEY={}\nHELPER={}\n",
+        quoted(&here),
+        quoted(ssh_public_key),
+        quoted(HELPER_SCRIPT)
+    )
 }
 
 /// Asks the user to confirm, unless `--yes` was given.
-fn ask_for_confirmation(member: &str, question: &str, yes: bool) -> Result<(), CliError> {
-    if yes {
+fn ask_for_confirmation(member: &str, question: &str, skip_prompt: bool) -> Result<(), CliError> {
+    if skip_prompt {
         return Ok(());
     }
     if !std::io::stdin().is_terminal() {
@@ -334,9 +344,9 @@ mod tests {
 
     use super::{MEMBER_SCRIPT, validate_root_login};
 
-    fn rights_for_grants(on_root: &[&str], on_vms: &[&str]) -> TokenRights {
+    fn rights_for_grants(root_privileges: &[&str], vm_privileges: &[&str]) -> TokenRights {
         let owned = |all: &[&str]| all.iter().map(|&one| one.to_owned()).collect();
-        let granted = [("/".to_owned(), owned(on_root)), ("/vms".to_owned(), owned(on_vms))].into();
+        let granted = [("/".to_owned(), owned(root_privileges)), ("/vms".to_owned(), owned(vm_privileges))].into();
         TokenRights::from_privileges(&TokenPrivileges { granted }, &REQUIRED_PRIVILEGES)
     }
 

@@ -27,8 +27,8 @@ Every command of it: pitlane init --undo --print";
 pub(crate) async fn run_init_undo(
     global: &GlobalArgs,
     args: &InitArgs,
-    place: &ConfigDir,
-    local: &dyn LocalBackend,
+    config_dir: &ConfigDir,
+    backend: &dyn LocalBackend,
     printer: Printer,
 ) -> CliResult {
     let script = assemble_script(SCRIPT, "");
@@ -39,13 +39,14 @@ pub(crate) async fn run_init_undo(
         );
         return Ok(CliExit::Done);
     }
-    ensure_nothing_owed(global, local).await?;
+    ensure_nothing_owed(global, backend).await?;
     let text = match (&args.answer, &args.member) {
         (Some(file), _) => crate::input::read_text(file)?,
         (None, Some(member)) => {
             ask_for_confirmation(member, QUESTION, args.yes)?;
-            // Remove the local token first: the script revokes it first, even if a later part fails.
-            place.remove_file("secrets/proxmox")?;
+            // Remove the local token before running the script. The script revokes that token as its first action, so
+            // it is useless even if a later part fails.
+            config_dir.remove_file("secrets/proxmox")?;
             run_script_on_member(member, &script).await?
         }
         (None, None) => {
@@ -56,7 +57,7 @@ pub(crate) async fn run_init_undo(
         return Err(usage_error("the member did not come to the end; run the same command again"));
     }
     for secret in SECRETS {
-        place.remove_file(secret)?;
+        config_dir.remove_file(secret)?;
     }
     printer.print_hint(&format!(
         "pitlane has no access to the cluster any more; pitlane init MEMBER gives it back. The secrets that opened it are removed here; \
@@ -68,7 +69,7 @@ pub(crate) async fn run_init_undo(
 }
 
 /// Refuses while anything is owed: without its permissions pitlane could not undo its changes to the cluster.
-async fn ensure_nothing_owed(global: &GlobalArgs, local: &dyn LocalBackend) -> Result<(), CliError> {
+async fn ensure_nothing_owed(global: &GlobalArgs, backend: &dyn LocalBackend) -> Result<(), CliError> {
     let never_ran =
         |state: &StoreLocation| matches!(state, StoreLocation::Dir(dir) if !dir.join("pitlane.db").exists());
     if !global.config.exists() {
@@ -84,7 +85,7 @@ async fn ensure_nothing_owed(global: &GlobalArgs, local: &dyn LocalBackend) -> R
             format!("{error}; so it is unknown whether something is still taken from the cluster"),
         )
     };
-    let archive = local.open_archive(&state).await.map_err(unknown_error)?;
+    let archive = backend.open_archive(&state).await.map_err(unknown_error)?;
     let cases = archive.list_cases(CASES_MAX).await.map_err(unknown_error)?;
     if cases.iter().any(|case| OwedView::from_case(case).is_some()) {
         return Err(CliError::new(

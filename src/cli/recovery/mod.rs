@@ -99,11 +99,11 @@ enum RecoveryCommand {
 pub(crate) async fn run_recovery_command(
     global: &GlobalArgs,
     args: &RecoveryArgs,
-    local: &dyn LocalBackend,
+    backend: &dyn LocalBackend,
     printer: Printer,
 ) -> CliResult {
     let offline = args.offline || matches!(args.command, Some(RecoveryCommand::Plan { offline: true, .. }));
-    let source = &RecoverySource { global, local, offline };
+    let source = &RecoverySource { global, local: backend, offline };
     let Some(command) = args.command.clone() else {
         return show_plan_or_cards(source, args.node.as_deref(), false, printer).await;
     };
@@ -136,12 +136,12 @@ pub(crate) async fn run_recovery_command(
 async fn show_plan_or_cards(
     source: &RecoverySource<'_>,
     node: Option<&str>,
-    always_plan: bool,
+    always_show_plan: bool,
     printer: Printer,
 ) -> CliResult {
     let query = RecoveryQuery { node: node.map(super::parse_node_name).transpose()?, trial: None };
     let view = source.read_view(&query, printer).await?;
-    match view.plan.as_ref().filter(|plan| always_plan || plan.offline || plan.since.is_some()) {
+    match view.plan.as_ref().filter(|plan| always_show_plan || plan.offline || plan.since.is_some()) {
         Some(plan) => printer.print_result(&view, || plan.to_string()),
         None if view.read_at.is_none() => {
             return Err(CliError::new(

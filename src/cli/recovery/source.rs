@@ -41,7 +41,8 @@ impl RecoverySource<'_> {
                     .find_cluster(self.global.cluster.as_deref())
                     .map_err(|why| CliError::new(CliExit::Usage, why))?,
             ),
-            // On a laptop, the configuration may refer to secret files that exist only on the dead machine.
+            // Continue without the configuration. On a laptop, it may refer to secret files that exist only on
+            // pitlane's own, failed machine.
             Err(_) => {
                 printer.print_hint(
                     "The configuration cannot be used (pitlane config check says why): the cluster is not asked, and the \

@@ -4,7 +4,7 @@ mod args;
 
 use std::path::Path;
 
-pub use args::NewsCommand;
+pub(crate) use args::NewsCommand;
 use args::NewsTransfer;
 use pitlane_model::json::ToJson;
 use pitlane_model::status_page::{
@@ -19,14 +19,14 @@ use super::client::ServiceClient;
 use super::{CliError, CliExit, CliResult, GlobalArgs, LocalBackend, Printer};
 
 const NEWS_PATH: &str = "/api/v1/news";
-/// The most bytes of posts sent in one request; below the service's limit for a body.
+/// The most bytes of status page posts sent in one request; below the service's limit for a body.
 const MERGE_MAX: usize = 60_000;
 const POSTS_SHOWN: usize = 10;
 const RESOLVED_SHOWN: usize = 3;
 
 /// A directory with the files of the status page.
 pub trait StatusPageCopy: Send + Sync {
-    /// Returns the site and, for each post that was skipped, the reason.
+    /// Reads the status page's data. Also returns the reason for each status update that had to be skipped.
     fn read_site(&self) -> Result<(StatusPageData, Vec<String>), CliError>;
 
     fn write_site(&self, site: &StatusPageData, now: Time) -> Result<(), CliError>;
@@ -35,13 +35,13 @@ pub trait StatusPageCopy: Send + Sync {
 pub(crate) async fn run_news_command(
     global: &GlobalArgs,
     command: &NewsCommand,
-    local: &dyn LocalBackend,
+    backend: &dyn LocalBackend,
     printer: Printer,
 ) -> CliResult {
     let client = || ServiceClient::new(global);
     match command {
         NewsCommand::Post(args) => match &args.copy {
-            Some(dir) => post_into_copy(&*local.open_status_page_copy(dir), &args.to_draft(), printer)?,
+            Some(dir) => post_into_static_copy(&*backend.open_status_page_copy(dir), &args.to_draft(), printer)?,
             None => post_via_service(global, &args.to_draft(), printer).await?,
         },
         NewsCommand::Shift { lead, note } => {
@@ -53,22 +53,22 @@ pub(crate) async fn run_news_command(
             let view = match copy {
                 Some(dir) => StatusPageView {
                     now: Time::now(),
-                    site: read_copy(&*local.open_status_page_copy(dir), printer)?,
+                    site: read_static_copy(&*backend.open_status_page_copy(dir), printer)?,
                     shifts: Vec::new(),
                     copy: None,
                 },
                 None => client()?.get_json(NEWS_PATH).await?,
             };
-            printer.print_result(&view, || format_overview(&view));
+            printer.print_result(&view, || format_status_page_overview(&view));
         }
         NewsCommand::News { copy: Some(_), .. } => {
             return Err(CliError::new(CliExit::Usage, "export and merge need the service; leave --copy out"));
         }
         NewsCommand::News { transfer: Some(NewsTransfer::Export { dir }), .. } => {
-            export_site(&client()?, &*local.open_status_page_copy(dir), dir, printer).await?
+            export_site(&client()?, &*backend.open_status_page_copy(dir), dir, printer).await?
         }
         NewsCommand::News { transfer: Some(NewsTransfer::Merge { dir }), .. } => {
-            merge_copy_posts(&client()?, &*local.open_status_page_copy(dir), printer).await?
+            merge_static_copy_posts(&client()?, &*backend.open_status_page_copy(dir), printer).await?
         }
     }
     Ok(CliExit::Done)
@@ -91,65 +91,73 @@ async fn post_via_service(global: &GlobalArgs, draft: &PostDraft, printer: Print
     Ok(())
 }
 
-fn post_into_copy(copy: &dyn StatusPageCopy, draft: &PostDraft, printer: Printer) -> Result<(), CliError> {
-    let (mut site, now) = (read_copy(copy, printer)?, Time::now());
+fn post_into_static_copy(
+    static_copy: &dyn StatusPageCopy,
+    draft: &PostDraft,
+    printer: Printer,
+) -> Result<(), CliError> {
+    let (mut site, now) = (read_static_copy(static_copy, printer)?, Time::now());
     // Round to milliseconds, because some feed readers reject more digits.
     let now = now.round(jiff::Unit::Millisecond).unwrap_or(now);
     let post = draft
         .to_post(&site, random_hex::<ID_BYTES>(), now)
         .map_err(|all| CliError::new(CliExit::Usage, all.join("\n")))?;
     site.merge_posts(vec![post.clone()]);
-    copy.write_site(&site, now)?;
+    static_copy.write_site(&site, now)?;
     printer.print_result(&post, || describe_post(&site, &post));
     printer.print_hint("It is only in this directory: push it to the web server now.");
     Ok(())
 }
 
-fn read_copy(copy: &dyn StatusPageCopy, printer: Printer) -> Result<StatusPageData, CliError> {
-    let (site, skipped) = copy.read_site()?;
+fn read_static_copy(static_copy: &dyn StatusPageCopy, printer: Printer) -> Result<StatusPageData, CliError> {
+    let (site, skipped) = static_copy.read_site()?;
     skipped.iter().for_each(|why| printer.print_hint(&format!("A post is left out: {why}")));
     Ok(site)
 }
 
-/// The posts of a copy that the service does not have.
+/// The status updates in the status page's static copy that the service does not have.
 fn unmerged_posts(
-    copy: &dyn StatusPageCopy,
-    served: &StatusPageData,
+    static_copy: &dyn StatusPageCopy,
+    served_page: &StatusPageData,
     printer: Printer,
 ) -> Result<Vec<StatusPost>, CliError> {
-    let site = read_copy(copy, printer)?;
-    let (theirs, ours) = (&site.settings.provider.url, &served.settings.provider.url);
+    let site = read_static_copy(static_copy, printer)?;
+    let (theirs, ours) = (&site.settings.provider.url, &served_page.settings.provider.url);
     if theirs != ours {
         let text = format!("this is a copy of {theirs}, and the service has {ours}; name another directory or cluster");
         return Err(CliError::new(CliExit::Usage, text));
     }
-    Ok(site.posts.into_iter().filter(|post| !served.posts.iter().any(|known| known.id == post.id)).collect())
+    Ok(site.posts.into_iter().filter(|post| !served_page.posts.iter().any(|known| known.id == post.id)).collect())
 }
 
 async fn export_site(
     client: &ServiceClient,
-    copy: &dyn StatusPageCopy,
+    static_copy: &dyn StatusPageCopy,
     dir: &Path,
     printer: Printer,
 ) -> Result<(), CliError> {
     let StatusPageView { now, mut site, .. } = client.get_json(NEWS_PATH).await?;
     if dir.join(STATE_FILE).exists() {
-        site.merge_posts(unmerged_posts(copy, &site, printer)?);
+        site.merge_posts(unmerged_posts(static_copy, &site, printer)?);
     } else if dir.join("index.html").exists() {
         return Err(CliError::new(
             CliExit::Usage,
             format!("{} holds another site; name an empty directory", dir.display()),
         ));
     }
-    copy.write_site(&site, now)?;
+    static_copy.write_site(&site, now)?;
     printer
         .print_result(&json!({"dir": dir.to_string_lossy()}), || format!("The status page is in {}.\n", dir.display()));
     Ok(())
 }
 
-async fn merge_copy_posts(client: &ServiceClient, copy: &dyn StatusPageCopy, printer: Printer) -> Result<(), CliError> {
+async fn merge_static_copy_posts(
+    client: &ServiceClient,
+    static_copy: &dyn StatusPageCopy,
+    printer: Printer,
+) -> Result<(), CliError> {
     let StatusPageView { site, .. } = client.get_json(NEWS_PATH).await?;
-    let posts = unmerged_posts(copy, &site, printer)?;
+    let posts = unmerged_posts(static_copy, &site, printer)?;
     let largest = posts.iter().map(|post| post.to_json().unwrap_or_default().len()).max().unwrap_or(1);
     let mut added = 0;
     for some in posts.chunks((MERGE_MAX / largest).max(1)) {
@@ -167,11 +175,11 @@ fn describe_post(site: &StatusPageData, post: &StatusPost) -> String {
     format!("Post {} {what} incident {}: {}\n  {text}\n", post.id, post.incident, words.post_title(post))
 }
 
-fn format_overview(StatusPageView { now, site, shifts, copy }: &StatusPageView) -> String {
+fn format_status_page_overview(StatusPageView { now, site, shifts, copy }: &StatusPageView) -> String {
     let (words, now) = (site.settings.default_wording(), *now);
     let mut lines = vec![format!("{}: {}", site.settings.provider.url, words.headline(site.service_level(None)))];
     lines.extend(site.next_promised_update(now).map(|promise| words.describe_promise(promise, now)));
-    lines.extend(site.shift_lead(now).map(|lead| words.describe_lead(lead)));
+    lines.extend(site.shift_lead(now).map(|lead| words.describe_shift_lead(lead)));
     if let Some(shift) = shifts.iter().find(|shift| !shift.note.is_empty()) {
         lines.push(format!("Hand-over note by {}, {}:", shift.by, words.format_time(shift.at, now)));
         lines.extend(shift.note.lines().map(|line| format!("  {line}")));

@@ -13,7 +13,7 @@ also_open:
   - {day: 2026-11-28, from: 22:00, to: 04:00}
 ";
 
-fn mistakes_in(text: &str) -> String {
+fn calendar_mistakes_in(text: &str) -> String {
     let mut mistakes = Mistakes::for_file("x.calendar.yaml");
     let calendar = parse_calendar(text, &mut mistakes);
     mistakes
@@ -95,13 +95,13 @@ fn every_mistake_has_its_place_and_its_remedy() {
                 "1:11: calendar: \"staffed hours\" is not a calendar's name",
             ),
         ],
-        mistakes_in,
+        calendar_mistakes_in,
     );
 }
 
 #[test]
 fn all_mistakes_are_reported_at_once() {
-    let said = mistakes_in(
+    let said = calendar_mistakes_in(
         "calendar: x\nzone: Mars\nopen:\n  - {days: [mon], from: 9, to: 10:00}\n  - {days: [mno], from: 09:00, to: 09:00}\n",
     );
     assert_eq!(said.lines().count(), 4, "{said}");
@@ -110,20 +110,20 @@ fn all_mistakes_are_reported_at_once() {
 #[test]
 fn a_calendar_that_never_opens_is_reported() {
     for text in ["calendar: x\nzone: UTC\n", "calendar: x\nzone: UTC\nopen: []\n"] {
-        let said = mistakes_in(text);
+        let said = calendar_mistakes_in(text);
         assert!(said.contains("this calendar never opens"), "{said}");
     }
     // An invalid window does not also cause the "never opens" mistake.
-    let said = mistakes_in("calendar: x\nzone: UTC\nopen: 7\n");
+    let said = calendar_mistakes_in("calendar: x\nzone: UTC\nopen: 7\n");
     assert!(!said.contains("never opens"), "{said}");
 }
 
-/// Loads a policy that refers to the calendar `named`, with `files` in the same directory. Returns the calendar's name
-/// or the mistakes.
-fn load_policy_with_calendars(named: &str, files: &[(&str, &str)]) -> String {
+/// Loads a policy that refers to `calendar_name`, with `files` in the same directory. Returns the name of the calendar
+/// that it got, or the mistakes.
+fn load_policy_with_calendars(calendar_name: &str, files: &[(&str, &str)]) -> String {
     let dir = tempfile::tempdir().expect("a directory");
     let fan = crate::shipped::shipped_policy_text("fan").expect("it is shipped");
-    let fan = fan.replace("mode: approve", &format!("mode: approve, when: {named}"));
+    let fan = fan.replace("mode: approve", &format!("mode: approve, when: {calendar_name}"));
     std::fs::write(dir.path().join("fan.yaml"), fan).expect("writable");
     for (name, text) in files {
         std::fs::write(dir.path().join(name), text).expect("writable");

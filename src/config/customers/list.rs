@@ -1,7 +1,7 @@
 //! Reads the customer list, as CSV or JSON.
 //!
 //! Other programs write the list, so no mistake in it stops the service. An unreadable row or cell is noted and
-//! skipped. Work then waits, because a guest has no owner or a customer was not reached.
+//! skipped. A maintenance that depends on it then waits, because a guest has no owner or a customer was not reached.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -110,11 +110,11 @@ impl CustomerListReader {
     }
 
     /// Adds a row to the list. A further row of the same customer adds guests and addresses.
-    fn add_row(&self, id: CustomerId, row: &mut CustomerRow, all: &mut CustomerList) {
+    fn add_row(&self, id: CustomerId, row: &mut CustomerRow, list: &mut CustomerList) {
         for guest in row.parse_cell_items("guests", |text| {
             text.parse().map(GuestId).map_err(|_| format!("{text:?} is no guest; write its number"))
         }) {
-            let owners = all.guests.entry(guest).or_default();
+            let owners = list.guests.entry(guest).or_default();
             if owners.insert(id.clone()) && owners.len() > 1 {
                 row.add_note(format!(
                     "guest {guest} belongs to another customer, too, and so has no known owner; keep one"
@@ -123,7 +123,7 @@ impl CustomerListReader {
         }
         let mut routes = row.parse_cell_items("mail", |address| self.parse_mail_routes(address)).concat();
         routes.extend(row.parse_cell_items("channels", |text| self.parse_channel_routes(text)).concat());
-        let customer = all.customers.entry(id.clone()).or_insert_with(|| self.parse_customer(id, row));
+        let customer = list.customers.entry(id.clone()).or_insert_with(|| self.parse_customer(id, row));
         for route in routes {
             if !customer.routes.contains(&route) {
                 customer.routes.push(route);
@@ -192,20 +192,25 @@ impl CustomerListReader {
 }
 
 impl<'a> CustomerRow<'a> {
-    fn cell_text(&self, name: &str) -> &'a str {
-        let column = COLUMNS.iter().zip(self.columns).find(|(names, _)| names[0] == name).and_then(|(_, at)| *at);
+    fn cell_text(&self, column_name: &str) -> &'a str {
+        let column =
+            COLUMNS.iter().zip(self.columns).find(|(names, _)| names[0] == column_name).and_then(|(_, at)| *at);
         column.and_then(|at| self.cells.get(at)).unwrap_or_default()
     }
 
-    fn parse_cell<T>(&mut self, name: &str, read: impl Fn(&str) -> Result<T, String>) -> Option<T> {
-        let cell = Some(self.cell_text(name)).filter(|cell| !cell.is_empty())?;
-        read(cell).map_err(|why| self.add_note(format!("{name}: {why}"))).ok()
+    fn parse_cell<T>(&mut self, column_name: &str, parse: impl Fn(&str) -> Result<T, String>) -> Option<T> {
+        let cell = Some(self.cell_text(column_name)).filter(|cell| !cell.is_empty())?;
+        parse(cell).map_err(|why| self.add_note(format!("{column_name}: {why}"))).ok()
     }
 
-    fn parse_cell_items<T>(&mut self, name: &str, read: impl Fn(&str) -> Result<T, String>) -> Vec<T> {
-        let words =
-            self.cell_text(name).split(|c: char| c.is_whitespace() || ",;".contains(c)).filter(|word| !word.is_empty());
-        words.filter_map(|word| read(word).map_err(|why| self.add_note(format!("{name}: {why}"))).ok()).collect()
+    fn parse_cell_items<T>(&mut self, column_name: &str, parse: impl Fn(&str) -> Result<T, String>) -> Vec<T> {
+        let words = self
+            .cell_text(column_name)
+            .split(|c: char| c.is_whitespace() || ",;".contains(c))
+            .filter(|word| !word.is_empty());
+        words
+            .filter_map(|word| parse(word).map_err(|why| self.add_note(format!("{column_name}: {why}"))).ok())
+            .collect()
     }
 
     fn add_note(&mut self, text: impl Into<String>) {
@@ -235,7 +240,10 @@ fn table_from_json(text: &str) -> Result<CsvTable, String> {
     let row = |object: &Map<String, Value>| {
         keys.iter().map(|key| object.get(*key).map(json_cell_text).unwrap_or_default()).collect()
     };
-    let rows =
-        objects.iter().zip(1..).map(|(object, number)| (SourcePosition::from_marker(number, 0), row(object))).collect();
+    let rows = objects
+        .iter()
+        .zip(1..)
+        .map(|(object, number)| (SourcePosition::from_parser_position(number, 0), row(object)))
+        .collect();
     Ok(CsvTable { headers: keys.iter().map(|key| key.to_lowercase()).collect(), rows })
 }

@@ -47,19 +47,19 @@ pub struct CustomerSettings {
 }
 
 /// Checks the rules that span several keys of `customers` and the sections that it depends on.
-pub(super) fn check_customers_section(file: &mut SectionChecker) {
-    if file.has_valid("customers") && !file.is_written("public") {
-        file.report_mistake("customers", "their letters lead to the public pages; add the section public");
+pub(super) fn check_customers_section(checker: &mut SectionChecker) {
+    if checker.has_valid("customers") && !checker.is_written("public") {
+        checker.report_mistake("customers", "their letters lead to the public pages; add the section public");
     }
-    for (i, name) in file.get_list("customers.mail").iter().enumerate() {
-        if let Some(name) = name.as_str().filter(|name| !file.is_written(&format!("notify.channels.{name}.smtp"))) {
-            file.report_mistake(
+    for (i, name) in checker.get_list("customers.mail").iter().enumerate() {
+        if let Some(name) = name.as_str().filter(|name| !checker.is_written(&format!("notify.channels.{name}.smtp"))) {
+            checker.report_mistake(
                 &format!("customers.mail.{i}"),
                 format!("{name} is no mail server; name one of notify.channels that has smtp"),
             );
         }
     }
-    let Some(mut customers) = file.subsection("customers") else { return };
+    let Some(mut customers) = checker.subsection("customers") else { return };
     customers.require_one_of(&["file", "url"]);
     customers.forbid_both("ca_file", "fingerprint");
     if customers.get_str("url").is_some_and(is_unencrypted_remote) {

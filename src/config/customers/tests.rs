@@ -2,7 +2,9 @@ use pitlane_model::customers::CustomerList;
 
 use super::*;
 use crate::Mistakes;
-use crate::tests::{assert_each_reported_once, load_with_files, mistakes_with_files, notes_with_files};
+use crate::tests::{
+    assert_each_reported_once, load_config_and_format_mistakes, load_config_and_format_notes, load_config_with_files,
+};
 
 const GOOD: &str = "public: {provider: A, url: 'https://a.example', mail: help@a.example}
 notify:
@@ -17,7 +19,7 @@ customers:
 ";
 
 fn parse_customer_list(text: &str) -> Result<CustomerList, String> {
-    let config = load_with_files(GOOD, &[]).expect("good");
+    let config = load_config_with_files(GOOD, &[]).expect("good");
     let mut mistakes = Mistakes::default();
     let list = CustomerListReader::from_config(&config, config.texts.clone())
         .expect("configured")
@@ -53,7 +55,7 @@ fn invalid_input_is_not_taken_for_an_empty_list() {
 #[test]
 fn all_mistakes_in_the_list_are_noted_with_their_line() {
     let list = "id,mail,zone,guests,langauge\r\nacme,nobody,Mars,101\r\nb/c,b@a.example\r\nbeta,b@a.example,,101 x\r\nc,c@a.example,,1,2,3\r\n";
-    let said = notes_with_files(GOOD, &[("list.csv", list)]);
+    let said = load_config_and_format_notes(GOOD, &[("list.csv", list)]);
     for expected in [
         "list.csv:1:1: the column \"langauge\" is not read; did you mean language?",
         "list.csv:2:1: mail: \"nobody\" is no mail address",
@@ -77,5 +79,7 @@ fn mistakes_in_the_section_are_reported() {
         ("holidays", "holydays", "did you mean holidays"),
         ("go_on", "goon", "go_on"),
     ];
-    assert_each_reported_once(GOOD, &changes, |config| mistakes_with_files(config, &[("list.csv", "id,mail\n")]));
+    assert_each_reported_once(GOOD, &changes, |config| {
+        load_config_and_format_mistakes(config, &[("list.csv", "id,mail\n")])
+    });
 }

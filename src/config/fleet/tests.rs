@@ -7,25 +7,25 @@ const FLEET: &str =
     "state: state\nkill_file: stop\nhttp: {listen: '127.0.0.1:0', tokens_file: tokens.yaml}\nclusters: clusters\n";
 
 /// Writes a fleet's file, a tokens file and cluster files into a temporary directory.
-fn write_fleet_files(fleet: &str, tokens: &str, clusters: &[(&str, &str)]) -> (tempfile::TempDir, PathBuf) {
+fn write_fleet_files(fleet_yaml: &str, tokens: &str, cluster_files: &[(&str, &str)]) -> (tempfile::TempDir, PathBuf) {
     let dir = tempfile::tempdir().expect("a directory");
     let write = |name: &str, text: &str| std::fs::write(dir.path().join(name), text).expect("writable");
     std::fs::create_dir(dir.path().join("clusters")).expect("a directory");
-    write("pitlane.yaml", fleet);
+    write("pitlane.yaml", fleet_yaml);
     write("tokens.yaml", tokens);
-    for (name, text) in clusters {
+    for (name, text) in cluster_files {
         write(&format!("clusters/{name}"), text);
     }
     let path = dir.path().join("pitlane.yaml");
     (dir, path)
 }
 
-fn tokens_yaml(more: &str) -> String {
-    format!("tokens:\n  - {{name: alice, role: operate, sha256: {SHA}{more}}}\n")
+fn tokens_yaml(extra_fields: &str) -> String {
+    format!("tokens:\n  - {{name: alice, role: operate, sha256: {SHA}{extra_fields}}}\n")
 }
 
-fn fleet_mistakes(fleet: &str, clusters: &[(&str, &str)]) -> String {
-    let (_dir, path) = write_fleet_files(fleet, &tokens_yaml(""), clusters);
+fn fleet_mistakes(fleet_yaml: &str, cluster_files: &[(&str, &str)]) -> String {
+    let (_dir, path) = write_fleet_files(fleet_yaml, &tokens_yaml(""), cluster_files);
     load_service_config(&path).expect_err("must be refused").to_string()
 }
 

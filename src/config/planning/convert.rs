@@ -58,7 +58,7 @@ pub(crate) fn convert_instance(file: &InstanceFile) -> Result<PlannerInstance, V
     for (i, rule) in file.rules.iter().enumerate() {
         let guests = rule.guests.iter().enumerate();
         let guests = guests.filter_map(|(j, guest)| {
-            mistakes.find_index(&names.guests, "guest", guest, || format!("rules.{i}.guests.{j}"))
+            mistakes.find_index_or_report(&names.guests, "guest", guest, || format!("rules.{i}.guests.{j}"))
         });
         rules.push(PlannerAffinityRule {
             id: rule.id.clone(),
@@ -105,34 +105,34 @@ impl InstanceMistakes {
         self.0.push(InstanceMistake { path: path.into(), text: text.into() });
     }
 
-    fn index_unique_names<'a>(&mut self, what: &str, names: impl Iterator<Item = &'a str>) -> IndexByName<'a> {
+    fn index_unique_names<'a>(&mut self, item_kind: &str, names: impl Iterator<Item = &'a str>) -> IndexByName<'a> {
         let mut indexes = IndexByName::new();
         for (i, name) in names.enumerate() {
             if let Some(first) = indexes.insert(name, i) {
-                let text = format!("{what} {name} stands here twice, first as {what}s.{first}");
-                self.add_mistake(format!("{what}s.{i}.id"), text);
+                let text = format!("{item_kind} {name} stands here twice, first as {item_kind}s.{first}");
+                self.add_mistake(format!("{item_kind}s.{i}.id"), text);
             }
         }
         indexes
     }
 
-    fn find_index(
+    fn find_index_or_report(
         &mut self,
         indexes: &IndexByName,
-        what: &str,
+        item_kind: &str,
         name: &str,
         path: impl FnOnce() -> String,
     ) -> Option<usize> {
         let found = indexes.get(name).copied();
         if found.is_none() {
-            self.add_mistake(path(), format!("there is no {what} {name:?} among {what}s"));
+            self.add_mistake(path(), format!("there is no {item_kind} {name:?} among {item_kind}s"));
         }
         found
     }
 
-    fn check_number(&mut self, value: f64, positive: bool, path: impl FnOnce() -> String) {
-        if !(0.0..MIB_MAX).contains(&value) || positive && value == 0.0 {
-            let least = if positive { "more than 0" } else { "0 or more" };
+    fn check_number(&mut self, value: f64, must_be_positive: bool, path: impl FnOnce() -> String) {
+        if !(0.0..MIB_MAX).contains(&value) || must_be_positive && value == 0.0 {
+            let least = if must_be_positive { "more than 0" } else { "0 or more" };
             self.add_mistake(path(), format!("{value} makes no sense here; write {least}"));
         }
     }
@@ -168,7 +168,7 @@ impl InstanceMistakes {
         }
         for (list, nodes) in [("drain", &file.drain), ("returning", &file.returning)] {
             for (i, node) in nodes.iter().enumerate() {
-                self.find_index(&names.nodes, "node", node, || format!("{list}.{i}"));
+                self.find_index_or_report(&names.nodes, "node", node, || format!("{list}.{i}"));
             }
         }
         match file.kind {
@@ -185,18 +185,21 @@ impl InstanceMistakes {
 }
 
 /// Converts device names to indexes, each with its count.
-fn device_counts(devices: &std::collections::BTreeMap<String, u32>, names: &NameIndexes) -> Vec<(usize, i64)> {
+fn device_indexes_with_counts(
+    devices: &std::collections::BTreeMap<String, u32>,
+    names: &NameIndexes,
+) -> Vec<(usize, i64)> {
     devices.iter().filter_map(|(name, n)| Some((*names.devices.get(name.as_str())?, i64::from(*n)))).collect()
 }
 
 fn convert_node(
-    i: usize,
+    node_index: usize,
     node: &NodeFile,
     file: &InstanceFile,
     names: &NameIndexes,
     mistakes: &mut InstanceMistakes,
 ) -> PlannerNode {
-    let path = |key: &str| format!("nodes.{i}.{key}");
+    let path = |key: &str| format!("nodes.{node_index}.{key}");
     let all = mistakes.check_whole_mib(node.mem_mib, || path("mem_mib"));
     let reserved = mistakes.check_whole_mib(node.mem_reserved_mib, || path("mem_reserved_mib"));
     if reserved > all {
@@ -207,7 +210,9 @@ fn convert_node(
     let mut storages = Vec::with_capacity(node.storages.len());
     for (name, free) in &node.storages {
         let path = path(&format!("storages.{name}"));
-        let Some(at) = mistakes.find_index(&names.storages, "storage", name, || path.clone()) else { continue };
+        let Some(at) = mistakes.find_index_or_report(&names.storages, "storage", name, || path.clone()) else {
+            continue;
+        };
         let shared = file.storages.get(name).is_none_or(|s| s.shared);
         if free.is_none() && !shared {
             let text = format!("storage {name} is local: its free MiB count, write them instead of null");
@@ -234,24 +239,29 @@ fn convert_node(
             _ => PlannerNodeRole::Closed,
         },
         storages,
-        devices: device_counts(&node.devices, names),
+        devices: device_indexes_with_counts(&node.devices, names),
     }
 }
 
-fn convert_guest(i: usize, guest: &GuestFile, names: &NameIndexes, mistakes: &mut InstanceMistakes) -> PlannerGuest {
-    let path = |key: &str| format!("guests.{i}.{key}");
+fn convert_guest(
+    guest_index: usize,
+    guest: &GuestFile,
+    names: &NameIndexes,
+    mistakes: &mut InstanceMistakes,
+) -> PlannerGuest {
+    let path = |key: &str| format!("guests.{guest_index}.{key}");
     let memory = mistakes.check_whole_mib(guest.mem_mib, || path("mem_mib"));
     mistakes.check_number(guest.mem_used_mib, false, || path("mem_used_mib"));
     mistakes.check_number(guest.dirty_mbps, false, || path("dirty_mbps"));
     let mut disks = Vec::with_capacity(guest.disks.len());
     for (j, (storage, mib)) in guest.disks.iter().enumerate() {
         let mib = mistakes.check_whole_mib(*mib, || path(&format!("disks.{j}.1")));
-        let at = mistakes.find_index(&names.storages, "storage", storage, || path(&format!("disks.{j}.0")));
+        let at = mistakes.find_index_or_report(&names.storages, "storage", storage, || path(&format!("disks.{j}.0")));
         disks.extend(at.map(|at| (at, mib)));
     }
     // An unknown node is reported as a mistake, so its placeholder index 0 is never used.
     let mut find = |name: &str, key: &dyn Fn() -> String| {
-        mistakes.find_index(&names.nodes, "node", name, || path(&key())).unwrap_or_default()
+        mistakes.find_index_or_report(&names.nodes, "node", name, || path(&key())).unwrap_or_default()
     };
     let node = find(&guest.node, &|| "node".to_owned());
     let home = guest.home.as_ref().map(|home| find(home, &|| "home".to_owned()));
@@ -275,7 +285,7 @@ fn convert_guest(i: usize, guest: &GuestFile, names: &NameIndexes, mistakes: &mu
         may_stop: guest.may_stop,
         ha: guest.ha,
         disks,
-        devices: device_counts(&guest.devices, names),
+        devices: device_indexes_with_counts(&guest.devices, names),
         restarts: allowed.clone(),
         allowed,
         prefer: prefer.unwrap_or_default(),

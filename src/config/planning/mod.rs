@@ -16,7 +16,7 @@ use super::reader::parse_document;
 use super::yaml_tree;
 
 /// The most mistakes reported for one file; that is enough to show a pattern.
-const REPORTED_MAX: usize = 40;
+const MAX_REPORTED_MISTAKES: usize = 40;
 
 /// The largest file, in bytes, that is parsed again with positions, which takes forty times its size in memory. For a
 /// larger file only serde's first error is reported.
@@ -24,8 +24,8 @@ const REPARSE_BYTES_MAX: usize = 8 << 20;
 
 /// # Errors
 /// All mistakes in the instance, with their positions.
-pub fn parse_instance(text: &str, name: &str) -> Result<PlannerInstance, Mistakes> {
-    let mut mistakes = Mistakes::for_file(name);
+pub fn parse_planner_instance(text: &str, file_name: &str) -> Result<PlannerInstance, Mistakes> {
+    let mut mistakes = Mistakes::for_file(file_name);
     let wrong = match serde_json::from_str(text) {
         Err(error) => find_all_mistakes(text, &error),
         Ok(file) => match convert::convert_instance(&file) {
@@ -39,16 +39,16 @@ pub fn parse_instance(text: &str, name: &str) -> Result<PlannerInstance, Mistake
             }
         },
     };
-    let more = wrong.len().saturating_sub(REPORTED_MAX);
-    let last = wrong.iter().take(REPORTED_MAX).map(|(place, _)| *place).max().unwrap_or(SourcePosition::START);
-    wrong.into_iter().take(REPORTED_MAX).for_each(|(place, text)| mistakes.add_mistake(place, text));
+    let more = wrong.len().saturating_sub(MAX_REPORTED_MISTAKES);
+    let last = wrong.iter().take(MAX_REPORTED_MISTAKES).map(|(place, _)| *place).max().unwrap_or(SourcePosition::START);
+    wrong.into_iter().take(MAX_REPORTED_MISTAKES).for_each(|(place, text)| mistakes.add_mistake(place, text));
     if more > 0 {
         mistakes.add_mistake(last, format!("and {more} more of the kind"));
     }
     mistakes.into_result(None)
 }
 
-/// Parses a text that serde rejected again, to find all its mistakes.
+/// Finds all mistakes in a text that serde rejected, by parsing it a second time.
 fn find_all_mistakes(text: &str, error: &serde_json::Error) -> Vec<(SourcePosition, String)> {
     let place = SourcePosition { line: error.line().max(1), column: error.column().max(1) };
     if !matches!(error.classify(), serde_json::error::Category::Data) {

@@ -4,17 +4,17 @@ use pitlane_planner::PlannerResult;
 use pitlane_planner::instance::PlannerInstance;
 use serde_json::{Value, json};
 
-pub fn plan_to_json(inst: &PlannerInstance, planned: &PlannerResult) -> Value {
-    let guest = |at: usize| inst.guests[at].id.as_str();
-    let node = |at: usize| inst.nodes[at].id.as_str();
-    let moves = planned.moves.iter().map(|m| {
+pub fn plan_to_json(instance: &PlannerInstance, result: &PlannerResult) -> Value {
+    let guest = |at: usize| instance.guests[at].id.as_str();
+    let node = |at: usize| instance.nodes[at].id.as_str();
+    let moves = result.moves.iter().map(|m| {
         let after: Vec<&str> = m.after.iter().map(|at| guest(*at)).collect();
         json!({"guest": guest(m.guest), "to": node(m.to), "wave": m.wave, "after": after})
     });
     // Shutdowns come last, when all other guests are safe: they free no room that a move waits for.
-    let stops = planned.stops.iter();
+    let stops = result.stops.iter();
     let stops = stops.map(|at| json!({"guest": guest(*at), "action": "stop", "wave": 0, "after": []}));
-    let unplaced = planned.left.iter().map(|left| {
+    let unplaced = result.left.iter().map(|left| {
         let mut entry = json!({"guest": guest(left.guest), "why": left.why.name()});
         if !left.blockers.is_empty() {
             let blockers = left.blockers.iter();
@@ -22,19 +22,19 @@ pub fn plan_to_json(inst: &PlannerInstance, planned: &PlannerResult) -> Value {
         }
         entry
     });
-    let f = &planned.forecast;
+    let f = &result.forecast;
     let round = |x: f64, to: f64| (x * to).round() / to;
     let mut plan = json!({
         "format": "pitlane-plan/1",
-        "instance": inst.id,
+        "instance": instance.id,
         "moves": moves.chain(stops).collect::<Vec<_>>(),
         "unplaced": unplaced.collect::<Vec<_>>(),
         "schedule": {
             "admission": "guarded",
-            "max_parallel": inst.params.max_parallel,
-            "per_source": inst.params.slots_out,
-            "per_target": inst.params.slots_in,
-            "guard_dirty": planned.guard_dirty,
+            "max_parallel": instance.params.max_parallel,
+            "per_source": instance.params.slots_out,
+            "per_target": instance.params.slots_in,
+            "guard_dirty": result.guard_dirty,
             "head_of_line": false,
         },
         "forecast": {
@@ -46,7 +46,7 @@ pub fn plan_to_json(inst: &PlannerInstance, planned: &PlannerResult) -> Value {
             "made_room": f.made_room,
         },
     });
-    if let Some(canary) = planned.canary {
+    if let Some(canary) = result.canary {
         plan["canary"] = guest(canary).into();
     }
     plan

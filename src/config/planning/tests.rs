@@ -3,7 +3,7 @@ use pitlane_planner::{MoveAdmission, PlannerOptions, check_plan, plan_moves};
 
 use super::*;
 
-const SMALL: &str = r#"{"format":"pitlane-plan-instance/1","id":"t","kind":"drain",
+const SMALL_INSTANCE: &str = r#"{"format":"pitlane-plan-instance/1","id":"t","kind":"drain",
 "params":{"cpu_overcommit":4,"n_plus_one":"off","slots_out":4,"slots_in":2,"max_parallel":null,"stream_mbps":8000,"setup_s":3,"restart_s":12,"cold_s":45,"offline_s":2},
 "storages":{"ceph":{"shared":true},"zfs":{"shared":false}},
 "nodes":[
@@ -14,15 +14,15 @@ const SMALL: &str = r#"{"format":"pitlane-plan-instance/1","id":"t","kind":"drai
 {"id":"g1","type":"qemu","node":"a","running":true,"cpu":2,"mem_mib":100,"mem_used_mib":80,"cpu_used":1,"dirty_mbps":5,"migrate":"live","ha":true,"disks":[["ceph",10]]}],
 "rules":[]}"#;
 
-fn mistakes_after_replacing(from: &str, to: &str) -> String {
-    assert!(SMALL.contains(from), "{from} is not in the sample");
-    let text = SMALL.replacen(from, to, 1);
-    parse_instance(&text, "x.json").expect_err(to).to_string()
+fn mistakes_after_replacing(old_text: &str, new_text: &str) -> String {
+    assert!(SMALL_INSTANCE.contains(old_text), "{old_text} is not in the sample");
+    let text = SMALL_INSTANCE.replacen(old_text, new_text, 1);
+    parse_planner_instance(&text, "x.json").expect_err(new_text).to_string()
 }
 
 #[test]
 fn a_good_file_is_read() {
-    let inst = parse_instance(SMALL, "x.json").expect("good");
+    let inst = parse_planner_instance(SMALL_INSTANCE, "x.json").expect("good");
     assert_eq!((inst.nodes.len(), inst.guests.len()), (2, 1));
     assert_eq!(inst.guests_to_move().collect::<Vec<_>>(), [0]);
 }
@@ -59,21 +59,23 @@ fn a_disk_without_a_size_is_reported_with_its_position() {
 
 #[test]
 fn all_mistakes_come_at_once() {
-    let text = SMALL.replacen("\"node\":\"a\"", "\"node\":\"c\"", 1).replace("[[\"ceph\",10]]", "[[\"x\",1.5]]");
-    let said = parse_instance(&text, "x.json").expect_err("three mistakes").to_string();
+    let text =
+        SMALL_INSTANCE.replacen("\"node\":\"a\"", "\"node\":\"c\"", 1).replace("[[\"ceph\",10]]", "[[\"x\",1.5]]");
+    let said = parse_planner_instance(&text, "x.json").expect_err("three mistakes").to_string();
     assert_eq!(said.lines().count(), 3, "{said}");
 }
 
 #[test]
 fn only_the_first_mistake_of_a_large_file_is_reported() {
     let large = "0,".repeat(REPARSE_BYTES_MAX / 2);
-    let text = SMALL.replacen("\"nodes\":[", &format!("\"nodes\":[{large}"), 1);
-    let said = parse_instance(&text, "x.json").expect_err("numbers are no nodes").to_string();
+    let text = SMALL_INSTANCE.replacen("\"nodes\":[", &format!("\"nodes\":[{large}"), 1);
+    let said = parse_planner_instance(&text, "x.json").expect_err("numbers are no nodes").to_string();
     assert!(said.starts_with("x.json:") && said.lines().count() == 1, "{said}");
     assert!(said.contains("invalid type: integer `0`"), "{said}");
 }
 
-/// The public instances, each with the highest allowed ratio of makespan to lower bound.
+/// The planner's sample inputs in `tests/data/planner`. Each comes with the highest allowed ratio of its plan's total
+/// duration to the lower bound.
 const PUBLIC_INSTANCES: [(&str, f64); 6] = [
     ("p1-n3-u50", 1.03),
     ("p2-n8-u70", 1.03),
@@ -88,7 +90,7 @@ fn the_public_instances_are_planned_close_to_the_bound() {
     for (name, ratio) in PUBLIC_INSTANCES {
         let path = format!("{}/../../tests/data/planner/{name}.json", env!("CARGO_MANIFEST_DIR"));
         let text = std::fs::read_to_string(&path).expect(&path);
-        let inst = parse_instance(&text, name).unwrap_or_else(|wrong| panic!("{wrong}"));
+        let inst = parse_planner_instance(&text, name).unwrap_or_else(|wrong| panic!("{wrong}"));
         let planned =
             plan_moves(&inst, &PlannerOptions::default()).unwrap_or_else(|refused| panic!("{name}: {refused}"));
         let f = planned.forecast;

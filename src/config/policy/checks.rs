@@ -99,7 +99,7 @@ fn check_queries_and_texts(file: &mut SectionChecker) {
     }
 }
 
-fn check_placeholders(file: &mut SectionChecker, key: &str, text: &str, known: &[&'static str]) {
+fn check_placeholders(file: &mut SectionChecker, key: &str, text: &str, known_placeholders: &[&'static str]) {
     let mut rest = text;
     while let Some(start) = rest.find("{{") {
         let Some(end) = rest[start..].find("}}") else {
@@ -107,10 +107,12 @@ fn check_placeholders(file: &mut SectionChecker, key: &str, text: &str, known: &
             return;
         };
         let name = rest[start + 2..start + end].trim();
-        if !known.contains(&name) {
-            let hint = closest_match(name, known.iter().copied()).unwrap_or("node");
-            let text =
-                format!("{{{{ {name} }}}} is not known; write {{{{ {hint} }}}} ({} are filled in)", format_list(known));
+        if !known_placeholders.contains(&name) {
+            let hint = closest_match(name, known_placeholders.iter().copied()).unwrap_or("node");
+            let text = format!(
+                "{{{{ {name} }}}} is not known; write {{{{ {hint} }}}} ({} are filled in)",
+                format_list(known_placeholders)
+            );
             file.report_mistake(key, text);
         } else if rest[start..start + end + 2] != format!("{{{{ {name} }}}}") {
             file.report_mistake(key, format!("write {{{{ {name} }}}} with one space on each side of the name"));

@@ -6,7 +6,7 @@ use pitlane_model::time::Period;
 use super::*;
 use crate::tests::assert_each_reported_once;
 
-const GOOD: &str = r#"policy: fan
+const VALID_POLICY: &str = r#"policy: fan
 match: ['alarm_class="fan"']
 confirm: {steady_for: 10m, or_episodes: 3, within: 1h, clears_after: 30m}
 respond: {action: drain, mode: approve, time_box: 4h}
@@ -17,7 +17,7 @@ prove:
   checks: [alerts_clear]
 "#;
 
-fn mistakes_in(text: &str) -> String {
+fn policy_mistakes(text: &str) -> String {
     let mut mistakes = Mistakes::for_file("fan.yaml");
     let policy = parse_policy(text, &mut mistakes);
     mistakes
@@ -30,7 +30,7 @@ fn mistakes_in(text: &str) -> String {
 #[test]
 fn a_good_file_becomes_a_policy_with_its_defaults() {
     let mut mistakes = Mistakes::for_file("fan.yaml");
-    let policy = parse_policy(GOOD, &mut mistakes);
+    let policy = parse_policy(VALID_POLICY, &mut mistakes);
     let policy = mistakes.into_result(policy).expect("a good file");
     assert_eq!(policy.class, "fan");
     assert_eq!(policy.respond.containers, ContainerPolicy::Ask);
@@ -41,7 +41,7 @@ fn a_good_file_becomes_a_policy_with_its_defaults() {
 #[test]
 fn every_mistake_has_its_place_and_its_remedy() {
     assert_each_reported_once(
-        GOOD,
+        VALID_POLICY,
         &[
             ("steady_for: 10m", "staedy_for: 10m", "3:11: confirm.staedy_for is not known; did you mean steady_for?"),
             (
@@ -109,18 +109,18 @@ fn every_mistake_has_its_place_and_its_remedy() {
             ("  soak: 2h\n", "", "prove.soak is missing; write for example 10m"),
             ("time_box: 4h", "time_box:", "respond.time_box needs a text, found nothing; write for example 10m"),
         ],
-        mistakes_in,
+        policy_mistakes,
     );
 }
 
 #[test]
 fn all_mistakes_come_at_once() {
-    let text = GOOD
+    let text = VALID_POLICY
         .replace("steady_for", "staedy_for")
         .replace("action: drain", "action: flee")
         .replace("soak: 2h", "soak: 5m")
         .replace("{{ node }}", "{{ nodes }}");
-    let said = mistakes_in(&text);
+    let said = policy_mistakes(&text);
     let lines: Vec<&str> = said.lines().collect();
     assert_eq!(lines.len(), 4, "{said}");
     let places: Vec<usize> = lines.iter().filter_map(|l| l.split(':').nth(1)?.parse().ok()).collect();
@@ -138,7 +138,8 @@ fn the_shipped_policies_are_good_and_manual_is_always_there() {
     assert!(shipped::POLICIES.is_sorted(), "they are asked in the order of their files");
 
     let dir = tempfile::tempdir().expect("a directory");
-    std::fs::write(dir.path().join("mine.yaml"), GOOD.replace("policy: fan", "policy: mine")).expect("writable");
+    std::fs::write(dir.path().join("mine.yaml"), VALID_POLICY.replace("policy: fan", "policy: mine"))
+        .expect("writable");
     let policies = load_policies(Some(dir.path()), &mut mistakes);
     let names: Vec<&str> = policies.iter().map(|p| p.name.as_str()).collect();
     assert_eq!(names, ["mine", "manual"], "{mistakes}");
@@ -152,7 +153,7 @@ fn two_files_with_one_policy_and_an_empty_directory_are_mistakes() {
     load_policies(Some(dir.path()), &mut mistakes);
     assert!(mistakes.to_string().contains("no policy here"), "{mistakes}");
     for name in ["a.yaml", "b.yaml"] {
-        std::fs::write(dir.path().join(name), GOOD).expect("writable");
+        std::fs::write(dir.path().join(name), VALID_POLICY).expect("writable");
     }
     let mut mistakes = Mistakes::default();
     load_policies(Some(dir.path()), &mut mistakes);
@@ -193,8 +194,8 @@ fn either_list_of_matchers_can_match_an_alert() {
 /// An unknown class has no default sensor queries; a known class needs no `sensor` section.
 #[test]
 fn sensors_ok_needs_a_sensor_source() {
-    let asks = GOOD.replacen("[alerts_clear]", "[sensors_ok]", 1);
-    let said = mistakes_in(&asks.replacen("policy: fan", "policy: fan\nclass: tape", 1));
+    let asks = VALID_POLICY.replacen("[alerts_clear]", "[sensors_ok]", 1);
+    let said = policy_mistakes(&asks.replacen("policy: fan", "policy: fan\nclass: tape", 1));
     let expected = "10:11: prove.checks: it asks for sensors_ok and the policy names no sensor";
     assert!(said.contains(expected), "{said}");
     let mut mistakes = Mistakes::for_file("fan.yaml");
@@ -206,7 +207,7 @@ fn sensors_ok_needs_a_sensor_source() {
 fn a_sensor_has_one_query_or_a_list_of_them() {
     let sensors = |text: &str| {
         let mut mistakes = Mistakes::for_file("fan.yaml");
-        let policy = parse_policy(&format!("{GOOD}sensor: {text}\n"), &mut mistakes);
+        let policy = parse_policy(&format!("{VALID_POLICY}sensor: {text}\n"), &mut mistakes);
         mistakes.into_result(policy).map(|policy| policy.sensor.expect("a sensor").promql)
     };
     assert_eq!(sensors("{promql: up}").expect("right"), ["up"]);

@@ -5,7 +5,10 @@ use std::fs;
 
 use pitlane_model::time::Period;
 
-use super::{CERTIFICATE, SSH_KEY, assert_each_reported_once, load_with_files, mistakes_with_files, notes_with_files};
+use super::{
+    CERTIFICATE, SSH_KEY, assert_each_reported_once, load_config_and_format_mistakes, load_config_and_format_notes,
+    load_config_with_files,
+};
 use crate::{Mistakes, cluster_hints, load_cluster_config, policy};
 
 const TOKEN: &str = "pitlane@pve!ctl=12345678-1234-1234-1234-123456789abc";
@@ -88,7 +91,7 @@ fn certificates_and_keys_are_read_as_they_will_be_used() {
                 http: {tls: {cert: bom.pem, key: bom.key}}\n\
                 hand: {key: ssh, known_hosts: hosts, members: [{node: pve1, address: 192.0.2.11}]}\n\
                 prometheus: {url: 'https://192.0.2.5', ca_file: ca.pem, cert_file: bom.pem, key_file: bom.key}\n";
-    load_with_files(good, &files).unwrap_or_else(|mistakes| panic!("{mistakes}"));
+    load_config_with_files(good, &files).unwrap_or_else(|mistakes| panic!("{mistakes}"));
     assert_each_reported_once(
         good,
         &[
@@ -112,7 +115,7 @@ fn certificates_and_keys_are_read_as_they_will_be_used() {
                 "prometheus.key_file: this key belongs to another certificate",
             ),
         ],
-        |text| mistakes_with_files(text, &files),
+        |text| load_config_and_format_mistakes(text, &files),
     );
     // Problems with SSH keys are only notes, because the rest of the service works without the helper.
     assert_each_reported_once(
@@ -128,11 +131,12 @@ fn certificates_and_keys_are_read_as_they_will_be_used() {
             ("key: ssh", "key: ssh.ppk", "ssh.ppk is PuTTY's"),
             ("known_hosts: hosts", "known_hosts: marked", "hand.known_hosts: "),
         ],
-        |text| notes_with_files(text, &files),
+        |text| load_config_and_format_notes(text, &files),
     );
 }
 
-/// A service that holds a node must start after an upgrade with the files that an older version accepted.
+/// After an upgrade, a service with a node in maintenance must still start with the files that an older version
+/// accepted.
 #[test]
 fn a_slip_in_a_number_or_an_address_is_corrected_and_noted() {
     let good = "proxmox: {endpoints: [{node: pve1, url: 'https://192.0.2.11:8006/'}], token_file: token}\n\
@@ -167,11 +171,11 @@ fn a_slip_in_a_number_or_an_address_is_corrected_and_noted() {
             ),
             ("90s", "0s", "limits.ha_stuck_after: 10s is used, because 0s is out of range"),
         ],
-        |text| notes_with_files(text, &[("token", TOKEN)]),
+        |text| load_config_and_format_notes(text, &[("token", TOKEN)]),
     );
     let slips = good.replace("8006/", "8006/#v1:0").replace("2147483648", "2048").replace("15s", "15m");
     let slips = slips.replace("prometheus/'", "prometheus/query'");
-    let config = load_with_files(&slips, &[("token", TOKEN)]).unwrap_or_else(|mistakes| panic!("{mistakes}"));
+    let config = load_config_with_files(&slips, &[("token", TOKEN)]).unwrap_or_else(|mistakes| panic!("{mistakes}"));
     let endpoint = config.proxmox.as_ref().map(|proxmox| proxmox.endpoints[0].url.as_str());
     let prometheus = config.prometheus.as_ref().map(|prometheus| prometheus.url.as_str());
     assert_eq!(endpoint, Some("https://192.0.2.11:8006"));
@@ -179,7 +183,8 @@ fn a_slip_in_a_number_or_an_address_is_corrected_and_noted() {
     assert_eq!((config.rules.packing.node_reserve, config.rules.limits.fresh_for), (2 << 30, Period::mins(2)));
 }
 
-/// A doubtful file that only one outside system needs is just noted, so that the others keep working.
+/// A file that looks wrong causes just a note if only one outside system needs it. The connections to the other systems
+/// then keep working.
 #[test]
 fn a_secret_or_an_authority_that_looks_wrong_keeps_nothing_else_from_starting() {
     let files = [
@@ -209,10 +214,10 @@ fn a_secret_or_an_authority_that_looks_wrong_keeps_nothing_else_from_starting() 
             ("ca_file: ca.pem}}}\na", "ca_file: der.pem}}}\na", "until then no certificate is believed there"),
             ("ca_file: ca.pem}}}\nt", "ca_file: der.pem}}}\nt", "until then no certificate is believed there"),
         ],
-        |text| notes_with_files(text, &files),
+        |text| load_config_and_format_notes(text, &files),
     );
     // A template may use a whole header as its secret.
-    assert_eq!(notes_with_files(&good.replace("{token: gitlab}", "{token: token}"), &files), "");
+    assert_eq!(load_config_and_format_notes(&good.replace("{token: gitlab}", "{token: token}"), &files), "");
 }
 
 #[test]
@@ -226,7 +231,7 @@ fn lookalike_spaces_and_quotes_are_reported_with_their_position() {
             ("mode: observe", "```yaml\nmode: observe", "1:1: this line is Markdown; take it out"),
             ("self: {outside: true}", "self:\n\toutside: true", "3:1: a tab stands here; YAML wants blanks"),
         ],
-        |text| mistakes_with_files(text, &[]),
+        |text| load_config_and_format_mistakes(text, &[]),
     );
     // If the character can simply be removed, the cleaned value is used and a note is added.
     assert_each_reported_once(
@@ -245,17 +250,18 @@ fn lookalike_spaces_and_quotes_are_reported_with_their_position() {
             ),
             ("name: lab", "name: “lab”", "3:7: “lab” stands in curly quotes; write \"lab\""),
         ],
-        |text| notes_with_files(text, &[]),
+        |text| load_config_and_format_notes(text, &[]),
     );
     for name in ["lab\u{a0}", "l\u{200b}ab", "“lab”"] {
-        let config = load_with_files(&good.replace("lab", name), &[]).unwrap_or_else(|mistakes| panic!("{mistakes}"));
+        let config =
+            load_config_with_files(&good.replace("lab", name), &[]).unwrap_or_else(|mistakes| panic!("{mistakes}"));
         assert_eq!(config.cluster.as_deref(), Some("lab"));
     }
-    assert_eq!(notes_with_files(&good.replace("lab", "“a” and “b”"), &[]), "", "they belong to the text");
+    assert_eq!(load_config_and_format_notes(&good.replace("lab", "“a” and “b”"), &[]), "", "they belong to the text");
 }
 
 /// Loads a policy directory with these files. Returns the number of policies and the mistakes.
-fn load_policy_dir(files: &[(&str, &[u8])]) -> (usize, Mistakes) {
+fn policy_count_and_mistakes(files: &[(&str, &[u8])]) -> (usize, Mistakes) {
     let dir = tempfile::tempdir().expect("a directory");
     for (name, bytes) in files {
         fs::write(dir.path().join(name), bytes).expect("writable");
@@ -269,14 +275,15 @@ fn load_policy_dir(files: &[(&str, &[u8])]) -> (usize, Mistakes) {
 fn a_policy_skipped_for_its_file_name_is_noted() {
     let manual = include_bytes!("../../../policies/manual.yaml").as_slice();
     for name in ["fan.yml", "fan.YAML", "fan.yaml.txt", "fan.test.yml", "nights.calendar.yml"] {
-        let (policies, mut mistakes) = load_policy_dir(&[("manual.yaml", manual), (name, b"policy: fan\n")]);
+        let (policies, mut mistakes) = policy_count_and_mistakes(&[("manual.yaml", manual), (name, b"policy: fan\n")]);
         assert!(policies == 1 && mistakes.is_empty(), "the others are in force: {mistakes}");
         let stem = name.trim_end_matches(".txt").rsplit_once('.').expect("an ending").0;
         let expected = format!("{name} is not read; call it {stem}.yaml");
         let notes = mistakes.take_notes();
         assert!(notes.len() == 1 && notes[0].text.contains(&expected), "{notes:?}\n{expected}");
     }
-    let (policies, mistakes) = load_policy_dir(&[("manual.yaml", manual), ("README.txt", b""), (".fan.yml", b"")]);
+    let (policies, mistakes) =
+        policy_count_and_mistakes(&[("manual.yaml", manual), ("README.txt", b""), (".fan.yml", b"")]);
     assert!(policies == 1 && mistakes.is_empty(), "{mistakes}");
 }
 
@@ -326,11 +333,11 @@ fn invalid_utf8_is_reported_at_its_first_byte() {
     };
     let latin = said(b"# caf\xe9\nmode: observe\n");
     assert!(latin.ends_with("pitlane.yaml:1:6: this is not UTF-8; save the file as UTF-8"), "{latin}");
-    let (_, mistakes) = load_policy_dir(&[("fan.yaml", b"policy: fan\n# gepr\xfcft\n")]);
+    let (_, mistakes) = policy_count_and_mistakes(&[("fan.yaml", b"policy: fan\n# gepr\xfcft\n")]);
     assert!(mistakes.to_string().contains("fan.yaml:2:7: this is not UTF-8"), "{mistakes}");
     let fan = include_str!("../../../policies/fan.yaml").replace("mode: approve", "mode: approve, when: nights");
     let nights = b"calendar: nights\nzone: UTC\nopen: []  # \xfc\n".as_slice();
-    let (_, mistakes) = load_policy_dir(&[("fan.yaml", fan.as_bytes()), ("nights.calendar.yaml", nights)]);
+    let (_, mistakes) = policy_count_and_mistakes(&[("fan.yaml", fan.as_bytes()), ("nights.calendar.yaml", nights)]);
     let told = mistakes.to_string();
     assert!(told.lines().count() == 1 && told.contains("nights.calendar.yaml:3:13: this is not UTF-8"), "{told}");
 }

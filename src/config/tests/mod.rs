@@ -16,18 +16,18 @@ pub(crate) static CERTIFICATE: LazyLock<(String, String)> = LazyLock::new(|| {
 });
 
 /// Just enough of an OpenSSH key without a passphrase to pass validation.
-pub const SSH_KEY: &str =
+pub(crate) const SSH_KEY: &str =
     "-----BEGIN OPENSSH PRIVATE KEY-----\nb3BlbnNzaC1rZXktdjEAAAAABG5vbmU\n-----END OPENSSH PRIVATE KEY-----\n";
 
 /// A part of a valid file, its replacement, and the message expected as a result.
 pub(crate) type FileEdit = (&'static str, &'static str, &'static str);
 
-/// Applies each edit to `good`, and asserts that it causes the expected message and no other.
-pub(crate) fn assert_each_reported_once(good: &str, changes: &[FileEdit], mistakes_in: impl Fn(&str) -> String) {
+/// Applies each edit to `valid_text`, and asserts that it causes the expected message and no other.
+pub(crate) fn assert_each_reported_once(valid_text: &str, edits: &[FileEdit], mistakes_in: impl Fn(&str) -> String) {
     let mut wrong = Vec::new();
-    for (from, to, expected) in changes {
-        assert!(good.contains(from), "{from:?} is not in the good file");
-        let said = mistakes_in(&good.replacen(from, to, 1));
+    for (from, to, expected) in edits {
+        assert!(valid_text.contains(from), "{from:?} is not in the good file");
+        let said = mistakes_in(&valid_text.replacen(from, to, 1));
         if !said.contains(expected) || said.lines().count() != 1 {
             wrong.push(format!("{to:?}\n  said      {said}\n  expected  {expected}"));
         }
@@ -36,7 +36,7 @@ pub(crate) fn assert_each_reported_once(good: &str, changes: &[FileEdit], mistak
 }
 
 /// Loads `config` from a temporary directory that also holds `files`.
-pub(crate) fn load_with_files(config: &str, files: &[(&str, &str)]) -> Result<ClusterConfig, Mistakes> {
+pub(crate) fn load_config_with_files(config: &str, files: &[(&str, &str)]) -> Result<ClusterConfig, Mistakes> {
     let dir = tempfile::tempdir().expect("a directory");
     let (certificate, key) = &*CERTIFICATE;
     let common = [("pitlane.yaml", config), ("ca.pem", certificate), ("ca.key", key), ("ssh", SSH_KEY)];
@@ -47,16 +47,16 @@ pub(crate) fn load_with_files(config: &str, files: &[(&str, &str)]) -> Result<Cl
 }
 
 /// Returns the notes for a configuration that is expected to load.
-pub(crate) fn notes_with_files(config: &str, files: &[(&str, &str)]) -> String {
-    match load_with_files(config, files) {
+pub(crate) fn load_config_and_format_notes(config: &str, files: &[(&str, &str)]) -> String {
+    match load_config_with_files(config, files) {
         Ok(config) => config.notes.iter().map(|note| format!("{note}\n")).collect(),
         Err(mistakes) => format!("refused\n{mistakes}"),
     }
 }
 
 /// Returns the mistakes of a configuration that is expected to be refused.
-pub(crate) fn mistakes_with_files(config: &str, files: &[(&str, &str)]) -> String {
-    match load_with_files(config, files) {
+pub(crate) fn load_config_and_format_mistakes(config: &str, files: &[(&str, &str)]) -> String {
+    match load_config_with_files(config, files) {
         Ok(_) => format!("nothing is wrong with\n{config}"),
         Err(mistakes) => mistakes.to_string(),
     }

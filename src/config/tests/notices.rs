@@ -4,10 +4,10 @@ use pitlane_model::ids::GuestId;
 use pitlane_model::notice::ChannelHost;
 use pitlane_model::settings::mail::{MailLogin, MailTls};
 
-use super::{assert_each_reported_once, load_with_files, mistakes_with_files};
+use super::{assert_each_reported_once, load_config_and_format_mistakes, load_config_with_files};
 use crate::notice_template::SHIPPED_NOTICE_TEMPLATES;
 
-const GOOD: &str = "notify:
+const VALID_CONFIG: &str = "notify:
   channels:
     ops: {webhook: 'https://ntfy.example', template: ntfy, values: {topic: pitlane}, guest: 105}
     pager: {webhook: 'https://events.example', template: pagerduty, token_file: token}
@@ -15,16 +15,16 @@ const GOOD: &str = "notify:
   page: [pager]
 ";
 
-const GATEWAY: &str = "service: the gateway
+const GATEWAY_TEMPLATE: &str = "service: the gateway
 headers: {X-Urgency: '{{ urgency }}'}
 body: '{\"text\": {{ title|cut(160) }}{% if link %}, \"url\": {{ link }}{% endif %}}'
 ";
 
-const FILES: [(&str, &str); 3] = [("token", "abc\n"), ("gateway.yaml", GATEWAY), ("word", "a b c\n")];
+const FILES: [(&str, &str); 3] = [("token", "abc\n"), ("gateway.yaml", GATEWAY_TEMPLATE), ("word", "a b c\n")];
 
 #[test]
 fn a_template_is_named_or_a_file() {
-    let config = load_with_files(GOOD, &FILES).unwrap_or_else(|mistakes| panic!("{mistakes}"));
+    let config = load_config_with_files(VALID_CONFIG, &FILES).unwrap_or_else(|mistakes| panic!("{mistakes}"));
     let names = config.notify.channels.values().map(|channel| channel.template.as_ref().expect("one").service.as_str());
     assert_eq!(names.collect::<Vec<_>>(), ["ntfy", "the gateway", "PagerDuty"]);
     assert_eq!(config.rules.notify.incidents, ["pager".into()].into());
@@ -34,7 +34,7 @@ fn a_template_is_named_or_a_file() {
 #[test]
 fn template_mistakes_are_reported_with_their_position() {
     assert_each_reported_once(
-        GOOD,
+        VALID_CONFIG,
         &[
             ("template: ntfy", "template: nfty", "ops.template: there is no template nfty; did you mean ntfy?"),
             ("template: ntfy", "template: my.yaml", "my.yaml: No such file"),
@@ -48,10 +48,10 @@ fn template_mistakes_are_reported_with_their_position() {
             ),
             (", template: gateway.yaml", ", values: {a: b}", "own.values: only a template uses them"),
         ],
-        |text| mistakes_with_files(text, &FILES),
+        |text| load_config_and_format_mistakes(text, &FILES),
     );
     assert_each_reported_once(
-        GATEWAY,
+        GATEWAY_TEMPLATE,
         &[
             ("title|cut", "titel|cut", "gateway.yaml:3:7: body: it cannot be filled"),
             ("{{ title|cut(160) }}", "{{ title }} x", "it is no JSON when it is filled"),
@@ -59,13 +59,13 @@ fn template_mistakes_are_reported_with_their_position() {
             ("{% if link %}, ", ", {% if link %}", "it is no JSON when it is filled"),
             ("service: the gateway", "servce: x", "did you mean service?"),
         ],
-        |text| mistakes_with_files(GOOD, &[FILES[0], ("gateway.yaml", text)]),
+        |text| load_config_and_format_mistakes(VALID_CONFIG, &[FILES[0], ("gateway.yaml", text)]),
     );
 }
 
 #[test]
 fn all_mistakes_of_all_channels_come_at_once() {
-    let said = mistakes_with_files(
+    let said = load_config_and_format_mistakes(
         "notify:
   channels:
     a: {template: telegram, webhook: 'https://a.example'}
@@ -89,7 +89,7 @@ fn every_shipped_template_is_valid_and_documented() {
     for (name, _) in SHIPPED_NOTICE_TEMPLATES {
         assert!(manual.contains(&format!("(notices/{name}.yaml)")), "docs/NOTICES.md lacks {name}");
         let text = format!("notify: {{channels: {{it: {{webhook: 'https://a.example', template: {name}}}}}}}");
-        let said = mistakes_with_files(&text, &[]);
+        let said = load_config_and_format_mistakes(&text, &[]);
         let own = said.lines().find(|line| line.contains(".yaml") && !line.contains("pitlane.yaml"));
         assert_eq!(own, None, "{said}");
     }
@@ -108,7 +108,7 @@ fn mail_works_with_an_oauth_token_or_without_a_login() {
         to: [ann@example.org]
 ";
     let smtp = |text: &str| {
-        let config = load_with_files(text, &FILES).unwrap_or_else(|mistakes| panic!("{mistakes}"));
+        let config = load_config_with_files(text, &FILES).unwrap_or_else(|mistakes| panic!("{mistakes}"));
         config.notify.channels[&"ops".into()].smtp.clone().expect("it is mail")
     };
     assert!(matches!(smtp(good).to_login(), Some(MailLogin::TokenFile { file, .. }) if file.ends_with("token")));
@@ -124,6 +124,6 @@ fn mail_works_with_an_oauth_token_or_without_a_login() {
             ("token\n", "token\n        tls: none\n", "none is for a server on this machine"),
             ("_file: token", "_file: nowhere", "oauth_token_file: cannot read"),
         ],
-        |text| mistakes_with_files(text, &FILES),
+        |text| load_config_and_format_mistakes(text, &FILES),
     );
 }

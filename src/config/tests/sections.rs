@@ -4,10 +4,10 @@ use pitlane_model::rules::{AlarmsSetup, AutomationMode, Budgets, HelperSetup, Lo
 use pitlane_model::settings::mail::{MailLogin, MailTls};
 use pitlane_model::time::Period;
 
-use super::{assert_each_reported_once, load_with_files, mistakes_with_files};
+use super::{assert_each_reported_once, load_config_and_format_mistakes, load_config_with_files};
 use crate::{ClusterConfig, load_cluster_config};
 
-const GOOD: &str = r#"mode: approve
+const VALID_CONFIG: &str = r#"mode: approve
 state: state
 proxmox:
   endpoints:
@@ -34,12 +34,12 @@ const FILES: [(&str, &str); 4] = [
 ];
 
 fn load_valid_config(text: &str) -> ClusterConfig {
-    load_with_files(text, &FILES).unwrap_or_else(|mistakes| panic!("{mistakes}"))
+    load_config_with_files(text, &FILES).unwrap_or_else(|mistakes| panic!("{mistakes}"))
 }
 
 #[test]
 fn a_valid_file_yields_its_settings() {
-    let config = load_valid_config(GOOD);
+    let config = load_valid_config(VALID_CONFIG);
     assert_eq!((config.rules.mode, config.rules.helper), (AutomationMode::Approve, HelperSetup::Absent));
     assert!(config.state.is_absolute() && config.state.ends_with("state"));
     assert_eq!(config.rules.budgets, Budgets { nodes_out_max: 2, ..Budgets::default() });
@@ -115,7 +115,7 @@ notify:
 #[test]
 fn every_mistake_has_its_place_and_its_remedy() {
     assert_each_reported_once(
-        GOOD,
+        VALID_CONFIG,
         &[
             ("mode: approve", "mode: aprove", "pitlane.yaml:1:7: mode cannot be \"aprove\"; did you mean approve?"),
             ("mode: approve", "mdoe: approve", "pitlane.yaml:1:1: mdoe is not known; did you mean mode?"),
@@ -176,7 +176,7 @@ fn every_mistake_has_its_place_and_its_remedy() {
             ("4GiB}", "4GiB}\nclusters: state", "--cluster"),
             ("4GiB}", "4GiB}\ncluster_labels: [a]", "they tell alerts of several clusters apart, and here is one"),
         ],
-        |text| mistakes_with_files(text, &FILES),
+        |text| load_config_and_format_mistakes(text, &FILES),
     );
 }
 
@@ -196,9 +196,9 @@ fn mistakes_in_the_http_section_are_reported() {
                 "a.example.org is there twice; which of the two roles should count?",
             ),
         ],
-        |text| mistakes_with_files(text, &FILES),
+        |text| load_config_and_format_mistakes(text, &FILES),
     );
-    let open = mistakes_with_files("http: {listen: '0.0.0.0:9690'}\n", &FILES);
+    let open = load_config_and_format_mistakes("http: {listen: '0.0.0.0:9690'}\n", &FILES);
     assert!(
         open.contains("1:16: http.listen: beyond loopback tokens would travel in the clear; add http.tls"),
         "{open}"
@@ -246,7 +246,7 @@ prometheus: {url: 'http://127.0.0.1:9090'}
             ("9090'}", "9090', ca_file: word}", "prometheus.ca_file: "),
             ("9090'}", "9090', token_file: tokens.yaml}", "must hold one line, the secret alone"),
         ],
-        |text| mistakes_with_files(text, &FILES),
+        |text| load_config_and_format_mistakes(text, &FILES),
     );
 }
 
@@ -262,7 +262,7 @@ fn mistakes_in_the_store_section_are_reported() {
             ("keep: 7", "keep: 0", "3:42: store.backup.keep: 0 is out of range"),
             ("400d", "399d", "4:24: store.keep.closed_cases: 399d is out of range; write 400d or more"),
         ],
-        |text| mistakes_with_files(text, &FILES),
+        |text| load_config_and_format_mistakes(text, &FILES),
     );
     let database = "name: lab\nstore:\n  postgres: {url: 'postgres://pitlane@db/pitlane', lease: 15s}\n";
     assert_each_reported_once(
@@ -279,7 +279,7 @@ fn mistakes_in_the_store_section_are_reported() {
             ("@db/pitlane", "@db/pitlane?sslrootcert=/no/ca", "store.postgres.url: sslrootcert: cannot read /no/ca"),
             ("lease: 15s", "lease: 15s, cert_file: ca.pem", "store.postgres.cert_file: it needs key_file beside it"),
         ],
-        |text| mistakes_with_files(text, &FILES),
+        |text| load_config_and_format_mistakes(text, &FILES),
     );
 }
 
@@ -307,7 +307,7 @@ fn mistakes_in_the_bmc_section_are_reported() {
             ("22, user", "22, fingerprint: '00', user", "bmc.nodes.pve2.fingerprint: this is no SHA-256"),
             ("22, user", "22, system: '1', user", "4:38: bmc.nodes.pve2.system: it belongs to redfish; take it out"),
         ],
-        |text| mistakes_with_files(text, &FILES),
+        |text| load_config_and_format_mistakes(text, &FILES),
     );
 }
 
@@ -376,15 +376,15 @@ fn mistakes_in_notify_channels_are_reported() {
                 "11:10: notify.tell.0: there is no channel osp; the channels are ops, oncall",
             ),
         ],
-        |text| mistakes_with_files(text, &FILES),
+        |text| load_config_and_format_mistakes(text, &FILES),
     );
 }
 
 #[test]
 fn mistakes_of_all_files_come_in_one_run() {
-    let text = GOOD.replace("approve", "aprove").replace("4GiB", "4GB").replace("node: pve2", "node: pve1");
+    let text = VALID_CONFIG.replace("approve", "aprove").replace("4GiB", "4GB").replace("node: pve2", "node: pve1");
     let tokens = ("tokens.yaml", "tokens: [{name: bob, role: root, sha256: 12}]\n");
-    let said = mistakes_with_files(&text, &[FILES[0], tokens]);
+    let said = load_config_and_format_mistakes(&text, &[FILES[0], tokens]);
     for expected in ["1:7: mode", "6:14: proxmox.endpoints", "14:25: packing", "tokens.yaml:1:28"] {
         assert!(said.contains(expected), "{expected} is not in\n{said}");
     }

@@ -4,11 +4,11 @@ use pitlane_model::settings::mail::MailTls;
 use pitlane_model::settings::tickets::TicketStatusNames;
 use pitlane_model::time::Period;
 
-use super::{assert_each_reported_once, load_with_files, mistakes_with_files};
+use super::{assert_each_reported_once, load_config_and_format_mistakes, load_config_with_files};
 use crate::ticket_template::SHIPPED_TICKET_TEMPLATES;
 use crate::{ClusterConfig, TicketKind, cluster_hints};
 
-const RT: &str = "name: lab
+const REQUEST_TRACKER_CONFIG: &str = "name: lab
 tickets:
   kind: rt
   url: https://rt.example.org/
@@ -16,7 +16,7 @@ tickets:
   queue: Hardware
 ";
 
-const HTTP: &str = "name: lab
+const HTTP_CONFIG: &str = "name: lab
 tickets:
   kind: http
   url: https://desk.example.org/
@@ -25,13 +25,13 @@ tickets:
   secret_files: {token: robot}
 ";
 
-const MAIL: &str = "name: lab
+const MAIL_CONFIG: &str = "name: lab
 tickets:
   kind: mail
   smtp: {host: 127.0.0.1, tls: none, from: pitlane@example.org, to: [work@example.org]}
 ";
 
-const DESK: &str = r#"system: Desk
+const DESK_TEMPLATE: &str = r#"system: Desk
 headers: {Authorization: "Bearer {{ secrets.token }}"}
 find:
   request: {path: "/tickets?q={{ id }}"}
@@ -54,15 +54,15 @@ cancel: {method: PUT, path: "/tickets/{{ ticket }}", body: '{"state": "refused"}
 statuses: {open: [open], done: [closed], cancelled: [refused]}
 "#;
 
-const FILES: [(&str, &str); 3] = [("desk.yaml", DESK), ("robot", "1-23-abc\n"), ("bell", "short\n")];
+const FILES: [(&str, &str); 3] = [("desk.yaml", DESK_TEMPLATE), ("robot", "1-23-abc\n"), ("bell", "short\n")];
 
 fn load_valid_config(text: &str) -> ClusterConfig {
-    load_with_files(text, &FILES).unwrap_or_else(|mistakes| panic!("{mistakes}"))
+    load_config_with_files(text, &FILES).unwrap_or_else(|mistakes| panic!("{mistakes}"))
 }
 
 #[test]
 fn valid_ticket_sections_yield_their_settings() {
-    let config = load_valid_config(RT);
+    let config = load_valid_config(REQUEST_TRACKER_CONFIG);
     let tickets = config.tickets.as_ref().expect("a ticket system");
     assert_eq!(
         (tickets.kind, tickets.field.as_str(), tickets.poll),
@@ -73,19 +73,19 @@ fn valid_ticket_sections_yield_their_settings() {
         (&TicketStatusNames::request_tracker_defaults(), "1-23-abc")
     );
     assert!(!format!("{config:?}").contains("1-23-abc"), "a secret shows itself");
-    let tickets = load_valid_config(HTTP).file.tickets.expect("a ticket system");
+    let tickets = load_valid_config(HTTP_CONFIG).file.tickets.expect("a ticket system");
     assert_eq!((tickets.template.expect("it is read").system.as_str(), tickets.secrets.len()), ("Desk", 1));
-    let smtp = load_valid_config(MAIL).file.tickets.and_then(|tickets| tickets.smtp).expect("a mail server");
+    let smtp = load_valid_config(MAIL_CONFIG).file.tickets.and_then(|tickets| tickets.smtp).expect("a mail server");
     assert_eq!((smtp.port(), smtp.tls, smtp.to.len()), (25, MailTls::None, 1));
     assert!(load_valid_config("tickets: {kind: board}\n").tickets.is_none());
-    load_valid_config(&RT.replace("https://rt.example.org/", "https://rest.example.org/rt"));
+    load_valid_config(&REQUEST_TRACKER_CONFIG.replace("https://rt.example.org/", "https://rest.example.org/rt"));
 }
 
 #[test]
 fn every_mistake_has_its_place_and_its_remedy() {
-    let said = |text: &str| mistakes_with_files(text, &FILES);
+    let said = |text: &str| load_config_and_format_mistakes(text, &FILES);
     assert_each_reported_once(
-        RT,
+        REQUEST_TRACKER_CONFIG,
         &[
             ("name: lab\n", "", "2:3: tickets: name is missing, by which ours are found again"),
             ("name: lab", "name: my lab", "1:7: name: \"my lab\" cannot stand in a ticket or a silence; write letters"),
@@ -119,7 +119,7 @@ fn every_mistake_has_its_place_and_its_remedy() {
         said,
     );
     assert_each_reported_once(
-        MAIL,
+        MAIL_CONFIG,
         &[
             (
                 "kind: mail",
@@ -145,7 +145,7 @@ fn every_mistake_has_its_place_and_its_remedy() {
 #[test]
 fn a_template_that_cannot_be_rendered_is_reported_on_loading() {
     assert_each_reported_once(
-        DESK,
+        DESK_TEMPLATE,
         &[
             (
                 "{{ secrets.token }}",
@@ -161,10 +161,10 @@ fn a_template_that_cannot_be_rendered_is_reported_on_loading() {
             ("cancelled: [refused]", "cancelled: [closed]", "statuses: \"closed\" stands there twice"),
             ("method: PUT", "method: DELETE", "reopen.method: pitlane deletes nothing in a ticket system"),
         ],
-        |desk| mistakes_with_files(HTTP, &[("desk.yaml", desk), FILES[1]]),
+        |desk| load_config_and_format_mistakes(HTTP_CONFIG, &[("desk.yaml", desk), FILES[1]]),
     );
-    let misspelt = DESK.replace("reopen:", "reopn:").replace("status: /state, id", "staet: /state, id");
-    let said = mistakes_with_files(HTTP, &[("desk.yaml", &misspelt), FILES[1]]);
+    let misspelt = DESK_TEMPLATE.replace("reopen:", "reopn:").replace("status: /state, id", "staet: /state, id");
+    let said = load_config_and_format_mistakes(HTTP_CONFIG, &[("desk.yaml", &misspelt), FILES[1]]);
     assert!(said.contains("reopn is not known; did you mean reopen?"), "{said}");
     assert!(said.contains("find.ticket.staet is not known"), "{said}");
 }
@@ -176,10 +176,12 @@ fn secrets_that_everybody_may_read_are_hinted_at() {
     let write = |name: &str, text: &str| std::fs::write(dir.path().join(name), text).expect("writable");
     FILES.iter().for_each(|(name, text)| write(name, text));
     std::fs::set_permissions(dir.path().join("robot"), PermissionsExt::from_mode(0o644)).expect("ours");
-    let mail = MAIL.replace("tls: none", "tls: tls, user: u, password_file: robot");
-    for (text, key) in
-        [(RT, "tickets.token_file"), (HTTP, "tickets.secret_files.token"), (&mail, "tickets.smtp.password_file")]
-    {
+    let mail = MAIL_CONFIG.replace("tls: none", "tls: tls, user: u, password_file: robot");
+    for (text, key) in [
+        (REQUEST_TRACKER_CONFIG, "tickets.token_file"),
+        (HTTP_CONFIG, "tickets.secret_files.token"),
+        (&mail, "tickets.smtp.password_file"),
+    ] {
         write("pitlane.yaml", text);
         let config = crate::load_cluster_config(&dir.path().join("pitlane.yaml")).unwrap_or_else(|m| panic!("{m}"));
         let mut hints = cluster_hints(&config);
@@ -198,7 +200,7 @@ tickets:
   values: {user: robot, queue: Hands, customer: robot@example.org}
   secret_files: {password: robot}
 ";
-    let config = load_with_files(good, &FILES).unwrap_or_else(|mistakes| panic!("{mistakes}"));
+    let config = load_config_with_files(good, &FILES).unwrap_or_else(|mistakes| panic!("{mistakes}"));
     let template = config.tickets.as_ref().and_then(|tickets| tickets.template.as_ref());
     assert_eq!(template.map(|template| template.system.as_str()), Some("Znuny"));
     assert_each_reported_once(
@@ -209,11 +211,11 @@ tickets:
             ("queue: Hands, ", "", "5:13: tickets.template: znuny needs values.queue beside it"),
             ("password: robot", "word: robot", "tickets.template: znuny needs secret_files.password beside it"),
         ],
-        |text| mistakes_with_files(text, &FILES),
+        |text| load_config_and_format_mistakes(text, &FILES),
     );
     for (name, _) in SHIPPED_TICKET_TEMPLATES {
         let bare = format!("name: lab\ntickets: {{kind: http, url: 'https://tickets.example', template: {name}}}\n");
-        let said = mistakes_with_files(&bare, &FILES);
+        let said = load_config_and_format_mistakes(&bare, &FILES);
         assert!(said.lines().all(|line| line.contains(&format!("{name} needs "))), "{said}");
     }
 }

@@ -24,23 +24,28 @@ pub(crate) enum CephStoppage {
     },
 }
 
-/// Monitors are counted from the quorum, because Ceph's own `mon ok-to-stop` says yes for a monitor that it does not know.
+/// Returns a wait if Ceph's monitors would lose their majority without the node. They are counted from the quorum,
+/// because Ceph's own `mon ok-to-stop` says yes for a monitor that it does not know.
 pub(super) fn obstacle_to_power_off(node: &NodeName, view: &DecisionView) -> Result<Option<Wait>, Wait> {
     if !view.has_ceph() {
         return Ok(None);
     }
-    let (left, monitors) = (view.monitors_left_without(node)?, view.ceph_status()?.monitors.len());
+    let (left, monitors) = (view.count_monitors_without_node(node)?, view.ceph_status()?.monitors.len());
     Ok((left * 2 <= monitors).then_some(Wait::MonQuorumAtRisk { left, monitors }))
 }
 
 /// How many copies of the pool's worst-affected placement group remain while the host is down.
 pub(crate) fn copies_after_leaving(ceph: &CephView, pool: &CephPool, host: Option<&HostName>) -> u32 {
-    copies_without(pool, host.map(|host| count_pool_osds(ceph, pool, ceph.osds_on_host(host).map(|(id, _)| id))))
+    copies_after_host_losses(
+        pool,
+        host.map(|host| count_pool_osds(ceph, pool, ceph.osds_on_host(host).map(|(id, _)| id))),
+    )
 }
 
-/// The copies that remain. `lost` gives, for each host that is down, the number of its OSDs that hold the pool.
-fn copies_without(pool: &CephPool, lost: impl IntoIterator<Item = u32>) -> u32 {
-    lost.into_iter().fold(pool.size, |left, osds| left.saturating_sub(max_copies_on_host(pool, osds)))
+/// How many replicas of the pool's data remain. `osds_per_lost_host` gives, for each host that is down, the number of
+/// its OSDs that hold the pool.
+fn copies_after_host_losses(pool: &CephPool, osds_per_lost_host: impl IntoIterator<Item = u32>) -> u32 {
+    osds_per_lost_host.into_iter().fold(pool.size, |left, osds| left.saturating_sub(max_copies_on_host(pool, osds)))
 }
 
 /// For each node, what would stop in Ceph if it failed in addition to the members and hosts that are already down.
@@ -54,7 +59,8 @@ pub(crate) fn stoppages_by_failed_node<'a>(
     let with_osds_up: BTreeSet<_> = ceph.osds.values().filter(|osd| osd.up).map(|osd| &osd.host).collect();
     let down: BTreeSet<_> =
         by_host.keys().copied().filter(|host| !with_osds_up.contains(host)).chain(offline).collect();
-    let has_inactive_pgs = ceph.unclean_pgs().keys().any(|state| !state.split('+').any(|word| word == "active"));
+    let has_inactive_pgs =
+        ceph.unclean_pg_counts_by_state().keys().any(|state| !state.split('+').any(|word| word == "active"));
 
     let mut stops: BTreeMap<_, Vec<_>> =
         nodes.keys().map(|node| (node, Vec::from_iter(monitor_quorum_loss(ceph, node, nodes)))).collect();
@@ -71,7 +77,8 @@ pub(crate) fn stoppages_by_failed_node<'a>(
                 .sum();
             // A dead node's OSDs are marked out after ten minutes, long before their copies are rebuilt.
             let rebuilds = has_inactive_pgs && nodes.get(*node).is_some_and(|row| !row.online);
-            let left = copies_without(pool, lost).min(room).min(pool.size.saturating_sub(u32::from(rebuilds)));
+            let left =
+                copies_after_host_losses(pool, lost).min(room).min(pool.size.saturating_sub(u32::from(rebuilds)));
             if left < pool.min_size {
                 let heals = room >= pool.min_size && left >= min_copies_for_data(pool);
                 stops.push(CephStoppage::Pool { name: pool.name.clone(), left, needed: pool.min_size, heals });
@@ -81,18 +88,18 @@ pub(crate) fn stoppages_by_failed_node<'a>(
     stops
 }
 
-/// Reports if the monitors lose their majority when `dead` fails. A monitor whose machine is unknown counts as
+/// Reports if the monitors lose their majority when `failed_node` fails. A monitor whose machine is unknown counts as
 /// surviving.
 fn monitor_quorum_loss(
     ceph: &CephView,
-    dead: &NodeName,
+    failed_node: &NodeName,
     nodes: &BTreeMap<NodeName, NodeStatus>,
 ) -> Option<CephStoppage> {
     let is_lost = |monitor: &&String| {
         let machine = ceph.machines.get(&format!("mon.{monitor}")).unwrap_or(monitor);
         let mut members = nodes.iter();
         let member = members.find(|(name, row)| name.as_str() == machine || row.address.as_ref() == Some(machine));
-        member.is_some_and(|(name, row)| name == dead || !row.online)
+        member.is_some_and(|(name, row)| name == failed_node || !row.online)
     };
     let (left, monitors) = (ceph.quorum.iter().filter(|monitor| !is_lost(monitor)).count(), ceph.monitors.len());
     (left * 2 <= monitors).then_some(CephStoppage::Monitors { left, monitors })
@@ -108,10 +115,10 @@ pub(crate) fn count_pool_osds<'a>(ceph: &CephView, pool: &CephPool, osds: impl I
 
 /// The most copies of one placement group that one host can hold. With a custom bucket type or an ambiguous CRUSH rule
 /// the worst is assumed: one copy on each of the host's OSDs.
-pub(crate) fn max_copies_on_host(pool: &CephPool, osds: u32) -> u32 {
+pub(crate) fn max_copies_on_host(pool: &CephPool, osd_count: u32) -> u32 {
     let spread = is_host_level_or_above(&pool.failure_domain);
     let most = if spread { 1 } else { pool.per_host.unwrap_or(u32::MAX) };
-    pool.size.min(osds).min(most)
+    pool.size.min(osd_count).min(most)
 }
 
 /// The fewest copies or shards from which the pool's data can still be read.
@@ -126,12 +133,12 @@ pub(crate) fn min_copies_for_data(pool: &CephPool) -> u32 {
 mod tests {
     use super::*;
 
-    fn shards_on_host(domain: &str, per_host: Option<u32>, size: u32, osds: u32) -> u32 {
-        let kind = PoolKind::Erasure { data: size - 2 };
+    fn shards_on_host(domain: &str, per_host: Option<u32>, pool_size: u32, osd_count: u32) -> u32 {
+        let kind = PoolKind::Erasure { data: pool_size - 2 };
         let (name, failure_domain) = ("ec".to_owned(), domain.to_owned());
         max_copies_on_host(
-            &CephPool { name, kind, size, min_size: size - 1, failure_domain, per_host, class: None },
-            osds,
+            &CephPool { name, kind, size: pool_size, min_size: pool_size - 1, failure_domain, per_host, class: None },
+            osd_count,
         )
     }
 

@@ -13,7 +13,7 @@ pub(super) mod storage_servers;
 
 use pitlane_model::ids::NodeName;
 use pitlane_model::wait::Wait;
-pub use served_storage::{READING_AGE_MAX, has_storage_server, running_guests, serves_guests};
+pub use served_storage::{READING_AGE_MAX, has_storage_server, running_guests, serves_storage_to_guests};
 
 use super::view::DecisionView;
 

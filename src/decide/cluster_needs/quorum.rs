@@ -18,9 +18,9 @@ pub(crate) struct VoteCount {
 }
 
 impl VoteCount {
-    /// Counts the remaining votes. `stays` tells whether a member is online and will remain so.
-    pub(crate) fn from_votes(votes: &CorosyncVotes, stays: impl Fn(&NodeName) -> bool) -> Self {
-        let staying = votes.nodes.iter().filter(|(node, _)| stays(node)).map(|(_, votes)| *votes);
+    /// Counts the remaining votes. `stays_online` tells whether a member is online and will remain so.
+    pub(crate) fn from_votes(votes: &CorosyncVotes, stays_online: impl Fn(&NodeName) -> bool) -> Self {
+        let staying = votes.nodes.iter().filter(|(node, _)| stays_online(node)).map(|(_, votes)| *votes);
         Self {
             left: staying.clone().sum::<u32>() + votes.current_qdevice_votes(),
             total: votes.expected_votes(),

@@ -12,11 +12,11 @@ const WITHOUT_OWN_COPIES: [&str; 9] = ["nfs", "cifs", "iscsi", "iscsidirect", "z
 
 /// Whether the storage may keep its copies on the members. A shared directory or a third-party plugin could be
 /// anything, so it counts until the configuration says who serves it.
-pub(crate) fn may_be_on_members(name: &str, store: &StorageDefinition, rules: &RecoveryRules) -> bool {
-    let declared = rules.served_outside.contains(name)
-        || rules.served_by.contains_key(name)
-        || rules.served_by_node.contains_key(name);
-    // If the server is localhost, each member mounts its own copy.
+pub(crate) fn may_store_data_on_members(storage_name: &str, store: &StorageDefinition, rules: &RecoveryRules) -> bool {
+    let declared = rules.served_outside.contains(storage_name)
+        || rules.served_by.contains_key(storage_name)
+        || rules.served_by_node.contains_key(storage_name);
+    // If the server is localhost, each member mounts its own replica of the storage.
     let from_localhost = store.server.as_deref().is_some_and(|server| ServerHost::parse(server).is_loopback());
     store.shared
         && store.may_hold_disks()

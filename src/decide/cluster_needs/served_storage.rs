@@ -12,7 +12,7 @@ use pitlane_model::seen::Seen;
 use pitlane_model::wait::{ReadingSource, Wait};
 
 use super::storage_servers::{ServerCandidate, ServerFinder, StorageServer};
-use crate::view::{DecisionView, not_read_yet};
+use crate::view::{DecisionView, wait_for_unread_source};
 
 /// How old a storage reading may be. The configuration seldom changes, and is read again every minute while that is
 /// possible.
@@ -27,11 +27,11 @@ pub(crate) struct ServedStorage<'a> {
 }
 
 impl ServedStorage<'_> {
-    /// Whether the drain interrupts the storage. `stopping` lists the virtual machines that cannot migrate live. A
-    /// container always restarts when it moves, also under HA.
-    pub(crate) fn is_interrupted(&self, stopping: &BTreeSet<GuestId>, cluster: &ClusterSnapshot) -> bool {
+    /// Whether the drain interrupts the storage. `stopping_guests` lists the virtual machines that cannot migrate live.
+    /// A container always restarts when it moves, also under HA.
+    pub(crate) fn is_interrupted(&self, stopping_guests: &BTreeSet<GuestId>, cluster: &ClusterSnapshot) -> bool {
         let is_container = |id| cluster.guests.get(&id).is_some_and(|guest| guest.kind == GuestKind::Lxc);
-        self.guest.is_none_or(|id| stopping.contains(&id) || is_container(id))
+        self.guest.is_none_or(|id| stopping_guests.contains(&id) || is_container(id))
     }
 
     /// Why the storage must stay available, if running guests use it.
@@ -41,7 +41,7 @@ impl ServedStorage<'_> {
     pub(crate) fn obstacle_to_interruption(&self, node: &NodeName, view: &DecisionView) -> Result<Option<Wait>, Wait> {
         let (mut disks, mut cd_images, mut unread) = (Vec::new(), Vec::new(), None);
         let possible = running_guests(view.cluster()?).filter(|(id, guest)| {
-            may_be_open(self.store) && self.store.is_available_on(&guest.node) && Some(*id) != self.guest
+            may_hold_open_files(self.store) && self.store.is_available_on(&guest.node) && Some(*id) != self.guest
         });
         for (id, _) in possible {
             match recent_reading(view.seen.storage.guests.get(&id), view) {
@@ -79,48 +79,55 @@ pub(crate) fn storage_layout<'a>(node: &NodeName, view: &DecisionView<'a>) -> Re
 /// The storages or the node's addresses are not observed.
 pub(crate) fn storages_served_on<'a>(node: &NodeName, view: &DecisionView<'a>) -> Result<Vec<ServedStorage<'a>>, Wait> {
     let Some(layout) = storage_layout(node, view)? else { return Ok(Vec::new()) };
-    let needs_addresses = layout.stores.values().any(|store| store.server.is_some() && may_be_open(store));
+    let needs_addresses = layout.stores.values().any(|store| store.server.is_some() && may_hold_open_files(store));
     if needs_addresses && view.cluster()?.is_online(node) {
         recent_reading(view.seen.storage.interfaces.get(node), view)?;
     }
-    Ok(find_served(node, &view.seen.pve, &view.seen.storage, view.rules))
+    Ok(find_served_storages(node, &view.seen.pve, &view.seen.storage, view.rules))
 }
 
-/// Checked in each turn of a drain, because a guest may have started on a served storage since the verdict.
+/// Checks that no guest which the drain stops serves a storage in use. This runs in each turn of a drain, because a
+/// guest may have started on such a storage since the verdict.
 ///
 /// # Errors
 /// Running guests would lose a storage, or that cannot be determined.
-pub(crate) fn check_leaving(node: &NodeName, stopping: &BTreeSet<GuestId>, view: &DecisionView) -> Result<(), Wait> {
-    first_obstacle(node, view, |served, cluster| served.guest.is_some() && served.is_interrupted(stopping, cluster))?
-        .map_or(Ok(()), Err)
+pub(crate) fn check_drain_keeps_storages(
+    node: &NodeName,
+    stopping_guests: &BTreeSet<GuestId>,
+    view: &DecisionView,
+) -> Result<(), Wait> {
+    first_storage_obstacle(node, view, |served, cluster| {
+        served.guest.is_some() && served.is_interrupted(stopping_guests, cluster)
+    })?
+    .map_or(Ok(()), Err)
 }
 
 /// Why this guest must not be restarted.
 ///
 /// # Errors
 /// It cannot be determined whether running guests use a storage that it serves.
-pub(crate) fn obstacle_to_restart(id: GuestId, on: &NodeName, view: &DecisionView) -> Result<Option<Wait>, Wait> {
-    first_obstacle(on, view, |served, _| served.guest == Some(id))
+pub(crate) fn obstacle_to_restart(id: GuestId, node: &NodeName, view: &DecisionView) -> Result<Option<Wait>, Wait> {
+    first_storage_obstacle(node, view, |served, _| served.guest == Some(id))
 }
 
 pub(super) fn obstacle_to_power_off(node: &NodeName, view: &DecisionView) -> Result<Option<Wait>, Wait> {
-    first_obstacle(node, view, |served, _| served.guest.is_none())
+    first_storage_obstacle(node, view, |served, _| served.guest.is_none())
 }
 
-fn first_obstacle(
+fn first_storage_obstacle(
     node: &NodeName,
     view: &DecisionView,
-    counts: impl Fn(&ServedStorage, &ClusterSnapshot) -> bool,
+    is_affected: impl Fn(&ServedStorage, &ClusterSnapshot) -> bool,
 ) -> Result<Option<Wait>, Wait> {
     let (cluster, all) = (view.cluster()?, storages_served_on(node, view)?);
-    let mut counted = all.iter().filter(|served| counts(served, cluster));
+    let mut counted = all.iter().filter(|served| is_affected(served, cluster));
     counted.find_map(|served| served.obstacle_to_interruption(node, view).transpose()).transpose()
 }
 
 /// Whether the node serves a storage that guests may have open. If it does, the turn must read which storages the
 /// running guests use.
-pub fn serves_guests(node: &NodeName, pve: &PveView, readings: &StorageReadings, rules: &Rules) -> bool {
-    find_served(node, pve, readings, rules).iter().any(|served| may_be_open(served.store))
+pub fn serves_storage_to_guests(node: &NodeName, pve: &PveView, readings: &StorageReadings, rules: &Rules) -> bool {
+    find_served_storages(node, pve, readings, rules).iter().any(|served| may_hold_open_files(served.store))
 }
 
 /// Whether any storage names a server. If one does, the members' addresses must be read.
@@ -128,14 +135,15 @@ pub fn has_storage_server(layout: &ClusterLayout) -> bool {
     layout.stores.values().any(|store| store.server.is_some())
 }
 
-/// A guest whose state is unknown counts as running, unless its node is offline.
+/// The guests that run on online nodes. A guest whose state is unknown counts as running.
 pub fn running_guests(cluster: &ClusterSnapshot) -> impl Iterator<Item = (GuestId, &Guest)> {
     let runs = |guest: &Guest| guest.power != PowerState::Stopped && !guest.template && cluster.is_online(&guest.node);
     cluster.guests.iter().filter(move |(_, guest)| runs(guest)).map(|(id, guest)| (*id, guest))
 }
 
-/// Running guests keep disks and CD images open, but no backups, templates or snippets.
-fn may_be_open(store: &StorageDefinition) -> bool {
+/// Whether running guests may have files open on the storage. They keep disks and CD images open, but no backups,
+/// templates or snippets.
+fn may_hold_open_files(store: &StorageDefinition) -> bool {
     store.may_hold_disks() || store.content.contains("iso")
 }
 
@@ -162,7 +170,7 @@ fn member_addresses(readings: &StorageReadings) -> Vec<(&NodeName, &String)> {
     links.chain(interfaces).flat_map(|(node, all)| all.iter().map(move |one| (node, one))).collect()
 }
 
-fn find_served<'a>(
+fn find_served_storages<'a>(
     node: &NodeName,
     pve: &'a PveView,
     readings: &'a StorageReadings,
@@ -194,9 +202,10 @@ fn find_served<'a>(
     here.collect()
 }
 
-fn recent_reading<'a, T>(seen: Option<&'a Seen<T>>, view: &DecisionView) -> Result<&'a T, Wait> {
+fn recent_reading<'a, T>(reading: Option<&'a Seen<T>>, view: &DecisionView) -> Result<&'a T, Wait> {
     let source = ReadingSource::Storages;
-    seen.ok_or_else(|| not_read_yet(source))?
+    reading
+        .ok_or_else(|| wait_for_unread_source(source))?
         .fresh_value(view.now, READING_AGE_MAX)
         .map_err(|why| Wait::CannotSee { source, why })
 }

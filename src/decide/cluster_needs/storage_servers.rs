@@ -70,14 +70,14 @@ impl<'a> ServerFinder<'a> {
         shared.filter_map(|(name, store)| Some((name.as_str(), self.find_server(name, store)?))).collect()
     }
 
-    /// LVM on an iSCSI storage has that storage's server.
-    fn find_server(&self, name: &str, store: &StorageDefinition) -> Option<StorageServer> {
+    /// Finds the member or guest that serves the storage. LVM on an iSCSI storage has the server of that iSCSI storage.
+    fn find_server(&self, storage_name: &str, store: &StorageDefinition) -> Option<StorageServer> {
         let base = store.on_storage.as_deref().and_then(|base| self.stores.get_key_value(base));
-        let mut names = [Some(name), base.map(|(name, _)| name.as_str())].into_iter().flatten();
-        if let Some(declared) = names.find_map(|name| self.declared_server(name)) {
+        let mut names = [Some(storage_name), base.map(|(storage_name, _)| storage_name.as_str())].into_iter().flatten();
+        if let Some(declared) = names.find_map(|storage_name| self.declared_server(storage_name)) {
             return declared;
         }
-        // Gluster's server only tells the clients where the copies are.
+        // Ignore Gluster's `server`: it only tells the clients where the replicas are.
         let server = base.map_or(store, |(_, base)| base).server.as_deref().filter(|_| store.kind != "glusterfs")?;
         let host = ServerHost::parse(server);
         let guest = || {
@@ -90,11 +90,11 @@ impl<'a> ServerFinder<'a> {
     }
 
     /// The server that pitlane's configuration declares. `Some(None)` if it is declared to be outside the cluster.
-    fn declared_server(&self, name: &str) -> Option<Option<StorageServer>> {
-        let node = self.rules.served_by_node.get(name).filter(|node| self.nodes.contains_key(*node));
-        let guest = self.rules.served_by.get(name).map(|guest| StorageServer::Guest(*guest));
+    fn declared_server(&self, storage_name: &str) -> Option<Option<StorageServer>> {
+        let node = self.rules.served_by_node.get(storage_name).filter(|node| self.nodes.contains_key(*node));
+        let guest = self.rules.served_by.get(storage_name).map(|guest| StorageServer::Guest(*guest));
         let server = node.cloned().map(StorageServer::Node).or(guest);
-        (server.is_some() || self.rules.served_outside.contains(name)).then_some(server)
+        (server.is_some() || self.rules.served_outside.contains(storage_name)).then_some(server)
     }
 
     pub(crate) fn find_member(&self, host: &ServerHost) -> Option<&'a NodeName> {

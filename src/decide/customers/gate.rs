@@ -1,5 +1,5 @@
-//! Checks whether the customers' answers allow the work to begin. No answer counts as consent only if the policy says
-//! so and the customer's letter was accepted in time.
+//! Checks whether the customers' answers allow the work to begin. A customer's silence counts as consent only if the
+//! policy says so and the letter was accepted in time.
 
 use std::collections::BTreeMap;
 
@@ -24,11 +24,13 @@ pub(crate) enum CustomerHold {
     Silence(NoAnswerRule),
 }
 
+/// Checks that the customers' answers allow the work to begin.
+///
 /// # Errors
 /// The work may not begin. Missing answers are reported from `call_before` on, so that the operator has time to
 /// telephone.
-pub(crate) fn check_customer_consent(turn: &CaseContext, plan: &Plan) -> Result<(), Wait> {
-    let (case, view, schedule) = (&turn.case, turn.view, &turn.case.schedule);
+pub(crate) fn check_customer_consent(context: &CaseContext, plan: &Plan) -> Result<(), Wait> {
+    let (case, view, schedule) = (&context.case, context.view, &context.case.schedule);
     let (Some(rules), Some(audience)) = (&view.rules.customers, AffectedCustomers::from_plan(plan, case, view)) else {
         return Ok(());
     };
@@ -80,7 +82,7 @@ pub(crate) fn awaited_customers<'a>(
     let mut all = BTreeMap::new();
     for owner in audience.recipients() {
         let id = &owner.customer.id;
-        all.extend(hold_reason(owner, correspondences.get(id), case).map(|hold| (id, hold)));
+        all.extend(why_customer_holds_work(owner, correspondences.get(id), case).map(|hold| (id, hold)));
     }
     let objected =
         correspondences.iter().filter(|(_, correspondence)| correspondence.contact_status() == ContactStatus::Objected);
@@ -88,7 +90,11 @@ pub(crate) fn awaited_customers<'a>(
     all
 }
 
-fn hold_reason(owner: &GuestOwner, correspondence: Option<&Correspondence>, case: &Case) -> Option<CustomerHold> {
+fn why_customer_holds_work(
+    owner: &GuestOwner,
+    correspondence: Option<&Correspondence>,
+    case: &Case,
+) -> Option<CustomerHold> {
     let asked = correspondence.filter(|correspondence| !has_worse_harm(&owner.guests, &correspondence.newest.guests));
     let silence = match asked.is_some_and(|correspondence| was_notified_in_time(owner, correspondence))
         || worst_harm(&owner.guests) == GuestHarm::Nothing
@@ -110,8 +116,8 @@ fn hold_reason(owner: &GuestOwner, correspondence: Option<&Correspondence>, case
     }
 }
 
-/// Whether the letter was accepted as early as the customer was promised, and no later than the last reminder would be
-/// sent.
+/// Whether the customer's letter was accepted for delivery early enough: by the notice period promised to the customer,
+/// and by the time of the last reminder.
 fn was_notified_in_time(owner: &GuestOwner, correspondence: &Correspondence) -> bool {
     let Period(notice) = owner.customer.notice.max(owner.rule.announce.iter().min().copied()).unwrap_or_default();
     correspondence.accepted_at().is_some_and(|at| time_after(at, notice) <= correspondence.newest.update.begins)

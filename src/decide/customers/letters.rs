@@ -16,7 +16,7 @@ use pitlane_model::status_page::maintenance::{EtaStatus, GuestHarm, MaintenanceS
 use pitlane_model::time::{Period, time_after};
 
 use super::audience::{self, AffectedCustomers};
-use crate::preflight::channels_on;
+use crate::preflight::channels_hosted_on_node;
 use crate::turn::CaseContext;
 use crate::view::DecisionView;
 
@@ -25,17 +25,17 @@ const REMINDER_GAP: Duration = Duration::from_secs(3600);
 
 /// Writes the letters that are due. `audience` comes from the approved plan, if this turn has one.
 pub(crate) fn write_due_letters(
-    turn: &mut CaseContext,
+    context: &mut CaseContext,
     update: &MaintenanceUpdate,
     audience: Option<&AffectedCustomers>,
-    out: &mut TurnDecision,
+    decision: &mut TurnDecision,
 ) {
-    let (case, view) = (&turn.case, turn.view);
+    let (case, view) = (&context.case, context.view);
     let Some(rules) = &view.rules.customers else { return };
     let correspondences = Correspondence::group_by_customer(case.id, &view.state.letters, &view.state.answers);
     let mut letters: Vec<CustomerLetter> = correspondences
         .values()
-        .filter_map(|correspondence| next_letter(correspondence, update, audience, rules, turn))
+        .filter_map(|correspondence| next_letter(correspondence, update, audience, rules, context))
         .collect();
     if let Some(audience) =
         audience.filter(|_| update.stage == MaintenanceStage::Announced || update.stage.is_under_way())
@@ -46,10 +46,10 @@ pub(crate) fn write_due_letters(
     let mut counts: BTreeMap<LetterOccasion, usize> = BTreeMap::new();
     for letter in letters {
         *counts.entry(letter.occasion).or_default() += 1;
-        out.records.push(letter.to_write());
+        decision.records.push(letter.to_write());
     }
     for (occasion, customers) in counts {
-        turn.record_event(JournalEvent::LettersWritten { occasion, customers });
+        context.record_event(JournalEvent::LettersWritten { occasion, customers });
     }
 }
 
@@ -84,9 +84,9 @@ fn next_letter(
     update: &MaintenanceUpdate,
     audience: Option<&AffectedCustomers>,
     rules: &CustomerRules,
-    turn: &CaseContext,
+    context: &CaseContext,
 ) -> Option<CustomerLetter> {
-    let (last, case, view) = (correspondence.newest, &turn.case, turn.view);
+    let (last, case, view) = (correspondence.newest, &context.case, context.view);
     // After a letter about an outage, write again only if a new plan affects this customer's guests.
     let concerned =
         audience.is_some_and(|audience| audience.recipients().any(|owner| owner.customer.id == last.customer));
@@ -106,9 +106,10 @@ fn next_letter(
             LetterOccasion::Moved
         }
         _ if graver => LetterOccasion::Changed,
-        // The work was postponed by a clock that has since been set back. The answers for this date stay valid.
+        // The work was postponed only because the clock was ahead, and the clock has since been set back. The answers
+        // for this date stay valid.
         (MaintenanceStage::Announced, MaintenanceStage::Postponed) => LetterOccasion::Announced,
-        (MaintenanceStage::Announced, _) => due_reminder(correspondence, &guests, rules, turn)?,
+        (MaintenanceStage::Announced, _) => due_reminder(correspondence, &guests, rules, context)?,
         _ if update.eta != EtaStatus::OnTime && update.ends != last.update.ends => LetterOccasion::Late,
         _ => return None,
     };
@@ -131,14 +132,15 @@ fn next_letter(
     })
 }
 
-fn current_guest_effects(last: &CustomerLetter, audience: Option<&AffectedCustomers>) -> GuestEffects {
-    let Some(audience) = audience else { return last.guests.clone() };
-    let mut guests = audience.owners.get(&last.customer).map(|owner| owner.guests.clone()).unwrap_or_default();
-    for (id, before) in &last.guests {
+fn current_guest_effects(last_letter: &CustomerLetter, audience: Option<&AffectedCustomers>) -> GuestEffects {
+    let Some(audience) = audience else { return last_letter.guests.clone() };
+    let mut guests = audience.owners.get(&last_letter.customer).map(|owner| owner.guests.clone()).unwrap_or_default();
+    for (id, before) in &last_letter.guests {
         let now =
             guests.entry(*id).or_insert(GuestEffect { harm: GuestHarm::Nothing, off_for: None, ..before.clone() });
-        // Keep the earlier harm if the guest has only lost its tag, or is off in the middle of its restart.
-        if now.harm < before.harm && (audience.unowned.contains(id) || last.update.stage.is_under_way()) {
+        // Keep the harm from the previous letter if the guest has only lost its owner's tag, or is off in the middle of
+        // its restart.
+        if now.harm < before.harm && (audience.unowned.contains(id) || last_letter.update.stage.is_under_way()) {
             *now = before.clone();
         }
     }
@@ -151,19 +153,19 @@ fn due_reminder(
     correspondence: &Correspondence,
     guests: &GuestEffects,
     rules: &CustomerRules,
-    turn: &CaseContext,
+    context: &CaseContext,
 ) -> Option<LetterOccasion> {
-    let (last, now) = (correspondence.newest, turn.view.now);
+    let (last, now) = (correspondence.newest, context.view.now);
     let daytime =
-        BusinessHours::for_customer(audience::customer_list(turn.view).ok()?.customers.get(&last.customer)?, rules);
-    if now >= turn.case.schedule.pending_date()?.begins || !daytime.contains(now) {
+        BusinessHours::for_customer(audience::customer_list(context.view).ok()?.customers.get(&last.customer)?, rules);
+    if now >= context.case.schedule.pending_date()?.begins || !daytime.contains(now) {
         return None;
     }
     let due = |before: &Period| {
-        let at = last.update.begins.checked_sub(before.0).ok().and_then(|at| daytime.latest_before(at));
+        let at = last.update.begins.checked_sub(before.0).ok().and_then(|at| daytime.latest_reminder_time(at));
         at.is_some_and(|at| time_after(last.update.at, REMINDER_GAP) <= at && at <= now)
     };
-    let announce = audience::rule_for_harm(last.update.harm, rules, &turn.case, turn.view).announce;
+    let announce = audience::rule_for_harm(last.update.harm, rules, &context.case, context.view).announce;
     let nearest = announce.iter().filter(|before| due(before)).min()?;
     match correspondence.contact_status() {
         _ if has_worse_harm(&last.guests, guests) => Some(LetterOccasion::Changed),
@@ -174,5 +176,5 @@ fn due_reminder(
 }
 
 fn channels_on_case_node(case: &Case, view: &DecisionView) -> Option<BTreeSet<ChannelName>> {
-    Some(channels_on(&case.node, view).ok()?.into_iter().cloned().collect())
+    Some(channels_hosted_on_node(&case.node, view).ok()?.into_iter().cloned().collect())
 }

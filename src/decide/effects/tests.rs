@@ -14,7 +14,7 @@ use super::moves::move_retries;
 use super::moves::slots::MigrationSlots;
 use super::*;
 use crate::fixture::{
-    NOW, case_in_phase, change_snapshots, draining_phase, empty_test_plan, migration_task, node_detail_with,
+    NOW, case_in_phase, change_snapshots, draining_phase, empty_test_plan, migration_task, node_detail_with_tasks,
     observed_cluster, running_vm_on, secs_after_noon, test_rules,
 };
 use crate::turn::CaseContext;
@@ -27,7 +27,7 @@ fn observed_with_tasks(tasks: Vec<PveTask>) -> Observed {
     let mut seen = observed_cluster();
     change_snapshots(&mut seen, |snapshot| drop(snapshot.guests.insert(GUEST, running_vm_on("pve2"))));
     seen.pve.guests.insert(GUEST, Seen::known(GuestDetail::default(), secs_after_noon(NOW)));
-    seen.pve.nodes.insert("pve2".into(), Seen::known(node_detail_with(tasks), secs_after_noon(NOW)));
+    seen.pve.nodes.insert("pve2".into(), Seen::known(node_detail_with_tasks(tasks), secs_after_noon(NOW)));
     seen
 }
 
@@ -47,8 +47,9 @@ fn only_what_failed_since_the_drain_began_counts_as_a_failed_try() {
     assert!(moving.running.is_none());
 }
 
-/// The guest's location and the number of steps, for a move requested `ago` seconds ago whose task is not listed yet.
-fn evacuate_after_request(ago: u64) -> (GuestLocation, usize) {
+/// The guest's location and the number of steps, for a move requested `secs_ago` seconds ago whose task is not listed
+/// yet.
+fn evacuate_after_request(secs_ago: u64) -> (GuestLocation, usize) {
     let (state, rules, seen) = (StoredState::default(), test_rules(), observed_with_tasks(Vec::new()));
     let view = DecisionView::new(&state, &seen, &rules);
     let go = PlannedMigration {
@@ -73,13 +74,13 @@ fn evacuate_after_request(ago: u64) -> (GuestLocation, usize) {
         native: false,
         no_failback: false,
         first_home: None,
-        at: GuestLocation::Leaving { to: Some("pve3".into()), since: secs_after_noon(NOW - ago) },
+        at: GuestLocation::Leaving { to: Some("pve3".into()), since: secs_after_noon(NOW - secs_ago) },
         missing: None,
     };
     case.owed.guests.insert(GUEST, debt);
-    let mut turn = CaseContext::new(&view, case);
-    assert_eq!(evacuate_guests(&mut turn), Err(Wait::GuestsStillOnNode { guests: vec![GUEST] }));
-    (turn.case.owed.guests[&GUEST].at.clone(), turn.steps.len())
+    let mut context = CaseContext::new(&view, case);
+    assert_eq!(evacuate_guests(&mut context), Err(Wait::GuestsStillOnNode { guests: vec![GUEST] }));
+    (context.case.owed.guests[&GUEST].at.clone(), context.steps.len())
 }
 
 #[test]
@@ -90,7 +91,7 @@ fn a_move_that_was_asked_for_a_moment_ago_has_time_to_show() {
 }
 
 /// Whether a drain sets HA maintenance in a cluster that uses HA, if its plan does or does not include it.
-fn takes_maintenance(planned: bool) -> bool {
+fn drain_sets_maintenance(plan_has_maintenance: bool) -> bool {
     let (state, mut seen) = (StoredState::default(), observed_cluster());
     let rules = Rules { helper: HelperSetup::Installed, ..test_rules() };
     let service = HaService {
@@ -104,22 +105,22 @@ fn takes_maintenance(planned: bool) -> bool {
     seen.pve.ha = Seen::known(ha, secs_after_noon(NOW));
     let view = DecisionView::new(&state, &seen, &rules);
     let mut plan = empty_test_plan();
-    plan.maintenance = planned;
-    let mut turn = CaseContext::new(&view, case_in_phase(draining_phase(NOW - 60, plan)));
-    let result = hold_maintenance(&mut turn);
-    assert_eq!(result.is_err(), planned, "{result:?}");
-    assert_eq!(turn.steps.len(), usize::from(planned));
-    turn.case.owed.maintenance.is_some()
+    plan.maintenance = plan_has_maintenance;
+    let mut context = CaseContext::new(&view, case_in_phase(draining_phase(NOW - 60, plan)));
+    let result = hold_maintenance(&mut context);
+    assert_eq!(result.is_err(), plan_has_maintenance, "{result:?}");
+    assert_eq!(context.steps.len(), usize::from(plan_has_maintenance));
+    context.case.owed.maintenance.is_some()
 }
 
 #[test]
 fn a_drain_takes_the_maintenance_that_was_approved_and_no_other() {
-    assert!(takes_maintenance(true));
-    assert!(!takes_maintenance(false), "HA came into use after the approval");
+    assert!(drain_sets_maintenance(true));
+    assert!(!drain_sets_maintenance(false), "HA came into use after the approval");
 }
 
-/// The ids of the silences that no case owes, if they were read `secs` seconds ago.
-fn leaked_with_reading_age(secs: u64) -> Vec<String> {
+/// The ids of the silences that no case owes, if they were read `reading_age_secs` ago.
+fn leaked_silence_ids(reading_age_secs: u64) -> Vec<String> {
     let (state, mut rules, mut seen) = (StoredState::default(), test_rules(), observed_cluster());
     rules.silences = Some(SilenceRules {
         cluster: "lab".into(),
@@ -141,13 +142,13 @@ fn leaked_with_reading_age(secs: u64) -> Vec<String> {
         silenced("over", "lab", false, false),
         silenced("another cluster's", "row", false, true),
     ];
-    seen.silences = Seen::known(SilencesView { silences, silent: Vec::new() }, secs_after_noon(NOW - secs));
+    seen.silences = Seen::known(SilencesView { silences, silent: Vec::new() }, secs_after_noon(NOW - reading_age_secs));
     leaked_silences(&DecisionView::new(&state, &seen, &rules), &[]).into_iter().collect()
 }
 
 #[test]
 fn a_leaked_silence_is_ended_only_on_a_fresh_reading() {
-    assert_eq!([0, 10, 11, 30].map(leaked_with_reading_age), [vec!["ours"], vec!["ours"], vec![], vec![]]);
+    assert_eq!([0, 10, 11, 30].map(leaked_silence_ids), [vec!["ours"], vec!["ours"], vec![], vec![]]);
 }
 
 #[test]
@@ -159,14 +160,15 @@ fn a_node_is_busy_while_anything_goes_there_or_leaves_it() {
 
 /// The counts of failed tries and of journal entries for a move that was requested a minute ago and has not moved the
 /// guest.
-fn count_failures(tasks: Vec<PveTask>, accepted: bool) -> (u32, usize) {
+fn count_failures_and_entries(tasks: Vec<PveTask>, accepted: bool) -> (u32, usize) {
     let (tries, notes) = check_repeated_move(None, tasks, accepted);
     (tries.map_or(0, |tries| tries.failed), notes)
 }
 
-/// Checks a move that was requested a minute ago, given the failures already counted in `before`.
+/// Checks a move that was requested a minute ago. Returns the guest's failed migrations and the number of journal
+/// entries.
 fn check_repeated_move(
-    before: Option<FailedMigrations>,
+    earlier_failures: Option<FailedMigrations>,
     tasks: Vec<PveTask>,
     accepted: bool,
 ) -> (Option<FailedMigrations>, usize) {
@@ -178,15 +180,15 @@ fn check_repeated_move(
         state.ledger.insert(StepId::new(CaseId(1), &StepKey::Evacuate(GUEST)), last);
     }
     let view = DecisionView::new(&state, &seen, &rules);
-    let mut turn = CaseContext::new(&view, case_in_phase(draining_phase(NOW - 3600, empty_test_plan())));
-    turn.case.owed.tries.extend(before.map(|tries| (GUEST, tries)));
+    let mut context = CaseContext::new(&view, case_in_phase(draining_phase(NOW - 3600, empty_test_plan())));
+    context.case.owed.tries.extend(earlier_failures.map(|tries| (GUEST, tries)));
     let since = secs_after_noon(NOW - 60);
     let moving = migration_tasks(GUEST, &"pve2".into(), since, &view).expect("it is seen");
-    move_retries::check_move(&mut turn, GUEST, &StepKey::Evacuate(GUEST), &moving, since);
-    (turn.case.owed.tries.remove(&GUEST), turn.journal.len())
+    move_retries::check_move(&mut context, GUEST, &StepKey::Evacuate(GUEST), &moving, since);
+    (context.case.owed.tries.remove(&GUEST), context.journal.len())
 }
 
-/// Tasks are dated in whole seconds of the node's clock.
+/// The failure seems to precede its request here, because tasks are dated in whole seconds of the node's clock.
 #[test]
 fn a_move_that_fails_at_once_tells_why_and_counts_once() {
     let at_once = || vec![migration_task(NOW - 61, Some((NOW - 61, "storage 'iso' is not online")))];
@@ -200,10 +202,14 @@ fn a_move_that_fails_at_once_tells_why_and_counts_once() {
 
 #[test]
 fn a_move_that_was_accepted_and_did_not_arrive_is_a_failed_try_whatever_the_list_says() {
-    assert_eq!(count_failures(Vec::new(), true), (1, 1), "its task is missing from the list");
-    assert_eq!(count_failures(Vec::new(), false), (0, 0), "nobody has accepted it");
+    assert_eq!(count_failures_and_entries(Vec::new(), true), (1, 1), "its task is missing from the list");
+    assert_eq!(count_failures_and_entries(Vec::new(), false), (0, 0), "nobody has accepted it");
     let ended = |status| vec![migration_task(NOW - 58, Some((NOW - 5, status)))];
-    assert_eq!(count_failures(ended("no room"), true), (1, 1));
-    assert_eq!(count_failures(ended("OK"), true), (0, 0), "the list of guests is older than that of tasks");
-    assert_eq!(count_failures(ended("VM 7 already running on pve3"), true), (0, 1), "it has cleared the remains");
+    assert_eq!(count_failures_and_entries(ended("no room"), true), (1, 1));
+    assert_eq!(count_failures_and_entries(ended("OK"), true), (0, 0), "the list of guests is older than that of tasks");
+    assert_eq!(
+        count_failures_and_entries(ended("VM 7 already running on pve3"), true),
+        (0, 1),
+        "it has cleared the remains"
+    );
 }

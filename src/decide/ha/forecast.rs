@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{ClusterSnapshot, HaRules, HaView, PowerState};
 
-use super::{BasicScheduler, counted_nodes, is_moved_by_ha, usable_nodes};
+use super::{BasicScheduler, is_moved_by_ha, nodes_counting_guest, usable_nodes};
 
 /// What HA will do with the guests of one node.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -18,19 +18,19 @@ pub(crate) struct HaForecast {
     pub stalls: BTreeMap<GuestId, String>,
 }
 
-/// Simulates one cycle of the HA manager for the guests on `leaving`. `None` if the scheduler cannot be predicted.
+/// Simulates one cycle of the HA manager for the guests on `leaving_node`. `None` if the scheduler cannot be predicted.
 pub(crate) fn forecast_ha_moves(
-    leaving: &NodeName,
+    leaving_node: &NodeName,
     cluster: &ClusterSnapshot,
     ha: &HaView,
     rules: &HaRules,
 ) -> Option<HaForecast> {
-    let places = ha.services.keys().map(|id| (*id, counted_nodes(*id, ha).collect())).collect();
+    let places = ha.services.keys().map(|id| (*id, nodes_counting_guest(*id, ha).collect())).collect();
     let unmanaged =
         cluster.guests.iter().filter(|(id, guest)| guest.power == PowerState::Running && !ha.services.contains_key(id));
     let scheduler = BasicScheduler::new(rules, places, unmanaged.map(|(_, guest)| &guest.node))?;
-    let here = cluster.guests_on(leaving).filter(|(id, _)| is_moved_by_ha(**id, ha, rules));
-    Some(scheduler.distribute_guests(here.map(|(id, row)| (*id, row.kind)), &usable_nodes(leaving, cluster, ha)))
+    let here = cluster.guests_on(leaving_node).filter(|(id, _)| is_moved_by_ha(**id, ha, rules));
+    Some(scheduler.distribute_guests(here.map(|(id, row)| (*id, row.kind)), &usable_nodes(leaving_node, cluster, ha)))
 }
 
 #[cfg(test)]

@@ -19,8 +19,8 @@ pub(crate) struct BasicScheduler<'a> {
 }
 
 impl<'a> BasicScheduler<'a> {
-    /// `unmanaged` yields the node of each running guest outside HA. Returns `None` if the datacenter uses another
-    /// scheduler, which weighs load that changes by the second.
+    /// Models the scheduler; `unmanaged` yields the node of each running guest outside HA. Returns `None` if the
+    /// datacenter uses another scheduler, which weighs load that changes by the second.
     pub(crate) fn new(
         rules: &'a HaRules,
         places: BTreeMap<GuestId, Vec<&'a NodeName>>,
@@ -48,7 +48,9 @@ impl<'a> BasicScheduler<'a> {
         let mut cycle = ManagerCycle { scheduler: self, moved: BTreeMap::new(), guests_on: self.guests_on.clone() };
         let mut forecast = HaForecast::default();
         for guest in order.into_values() {
-            match allowed_by_node_rules(guest, usable, self.rules).and_then(|open| cycle.place_guest(guest, open)) {
+            match allowed_by_node_rules(guest, usable, self.rules)
+                .and_then(|candidates| cycle.place_guest(guest, candidates))
+            {
                 Ok(node) => drop(forecast.to.insert(guest, node.clone())),
                 Err(why) => drop(forecast.stalls.insert(guest, why)),
             }
@@ -64,14 +66,14 @@ struct ManagerCycle<'s, 'a> {
 }
 
 impl<'a> ManagerCycle<'_, 'a> {
-    /// Chooses the guest's target among `open`, the nodes that the node affinity rules allow.
-    fn place_guest(&mut self, guest: GuestId, open: BTreeSet<&'a NodeName>) -> Result<&'a NodeName, String> {
-        let open = self.apply_together_rules(guest, self.apply_apart_rules(guest, open)?);
+    /// Chooses the guest's target among `candidates`, the nodes that the node affinity rules allow.
+    fn place_guest(&mut self, guest: GuestId, candidates: BTreeSet<&'a NodeName>) -> Result<&'a NodeName, String> {
+        let candidates = self.apply_together_rules(guest, self.apply_apart_rules(guest, candidates)?);
         let own = self.nodes_of_guest(guest).to_vec();
         let weight = |node: &NodeName| {
             self.guests_on.get(node).copied().unwrap_or(0).saturating_sub(usize::from(own.contains(&node)))
         };
-        let chosen = open.into_iter().min_by_key(|node| (weight(node), *node));
+        let chosen = candidates.into_iter().min_by_key(|node| (weight(node), *node));
         let chosen = chosen.ok_or_else(|| "no other node is online for HA".to_owned())?;
         for node in own {
             self.guests_on.entry(node).and_modify(|count| *count -= 1);
@@ -84,33 +86,33 @@ impl<'a> ManagerCycle<'_, 'a> {
     fn apply_apart_rules(
         &self,
         guest: GuestId,
-        mut open: BTreeSet<&'a NodeName>,
+        mut candidates: BTreeSet<&'a NodeName>,
     ) -> Result<BTreeSet<&'a NodeName>, String> {
         for rule in self.affinity_rules_for(guest, AffinityKind::Apart) {
             let others = || rule.guests.iter().filter(|other| **other != guest);
-            open.retain(|node| !others().any(|other| self.nodes_of_guest(*other).contains(node)));
-            if open.is_empty() {
+            candidates.retain(|node| !others().any(|other| self.nodes_of_guest(*other).contains(node)));
+            if candidates.is_empty() {
                 return Err(format!(
                     "rule {} keeps it apart from the guests on every node that HA would use",
                     rule.rule
                 ));
             }
         }
-        Ok(open)
+        Ok(candidates)
     }
 
-    /// Narrows `open` to the node with most of the guests that this one must be kept together with, if there is such a
-    /// node.
-    fn apply_together_rules(&self, guest: GuestId, open: BTreeSet<&'a NodeName>) -> BTreeSet<&'a NodeName> {
+    /// Narrows `candidates` to the node that holds most of the guest's partners in "keep together" rules. If no
+    /// candidate holds a partner, all remain.
+    fn apply_together_rules(&self, guest: GuestId, candidates: BTreeSet<&'a NodeName>) -> BTreeSet<&'a NodeName> {
         let mut partners: BTreeMap<&NodeName, usize> = BTreeMap::new();
         let others = self.affinity_rules_for(guest, AffinityKind::Together).flat_map(|rule| &rule.guests);
         let nodes =
             others.filter(|other| **other != guest).filter_map(|other| self.nodes_of_guest(*other).last().copied());
-        for node in nodes.filter(|node| open.contains(node)) {
+        for node in nodes.filter(|node| candidates.contains(node)) {
             *partners.entry(node).or_default() += 1;
         }
         let most = partners.into_iter().min_by_key(|(node, count)| (Reverse(*count), *node));
-        most.map_or(open, |(node, _)| [node].into())
+        most.map_or(candidates, |(node, _)| [node].into())
     }
 
     fn nodes_of_guest(&self, guest: GuestId) -> &[&'a NodeName] {

@@ -10,10 +10,10 @@ use pitlane_model::seen::Seen;
 use crate::turn::CaseContext;
 
 /// Gives recorded parts the names that the BMC currently uses.
-pub(crate) fn adopt_new_part_names(turn: &mut CaseContext) {
-    let Some(seen) = turn.view.seen.inventory.get(&turn.case.node) else { return };
+pub(crate) fn adopt_new_part_names(context: &mut CaseContext) {
+    let Some(seen) = context.view.seen.inventory.get(&context.case.node) else { return };
     let Seen::Known { value: now, .. } = seen.for_source(PartSource::Bmc) else { return };
-    let parts = &mut turn.case.parts;
+    let parts = &mut context.case.parts;
     let Some(base) = parts.baseline.get(&PartSource::Bmc) else { return };
     for (old, new) in match_renamed_parts(&base.inventory.parts, now) {
         rename_part(parts, &old, new);
@@ -38,9 +38,9 @@ fn rename_part(parts: &mut CaseHardware, old: &PartKey, new: PartKey) {
 type NamedPart<'a> = (&'a PartKey, &'a HardwarePart);
 
 /// Pairs old names with new ones: first by serial number, then for power supplies in the order of their bays.
-fn match_renamed_parts(recorded: &BTreeMap<PartKey, HardwarePart>, now: &PartInventory) -> Vec<(PartKey, PartKey)> {
-    let mut missing: Vec<_> = recorded.iter().filter(|(key, _)| !now.parts.contains_key(key)).collect();
-    let mut came: Vec<_> = now.parts.iter().filter(|(key, _)| !recorded.contains_key(key)).collect();
+fn match_renamed_parts(recorded: &BTreeMap<PartKey, HardwarePart>, current: &PartInventory) -> Vec<(PartKey, PartKey)> {
+    let mut missing: Vec<_> = recorded.iter().filter(|(key, _)| !current.parts.contains_key(key)).collect();
+    let mut came: Vec<_> = current.parts.iter().filter(|(key, _)| !recorded.contains_key(key)).collect();
     let mut names = Vec::new();
     let fits: [fn(NamedPart, NamedPart) -> bool; 2] = [
         |(old, was), (new, is)| old.kind == new.kind && was.serial.is_some() && was.serial == is.serial,
@@ -56,8 +56,8 @@ fn match_renamed_parts(recorded: &BTreeMap<PartKey, HardwarePart>, now: &PartInv
     names
 }
 
-/// Releases up to 0.1.0 record the power supplies of an HPE server as `NAME_AFFIXES` and `NAME #2`. Later releases add
-/// the bay: `NAME 1`.
+/// Whether `new` is the power supply `old` with its bay added to the name. Releases up to 0.1.0 record the power
+/// supplies of an HPE server as `NAME` and `NAME #2`. Later releases add the bay: `NAME 1`.
 fn is_same_name_with_bay(old: &PartKey, new: &PartKey) -> bool {
     let Some((name, bay)) = new.slot.rsplit_once(' ') else { return false };
     let old_name = old.slot.split_once(" #").map_or(old.slot.as_str(), |(name, _)| name);

@@ -12,10 +12,10 @@ fn inventory_of(parts: &[(PartKind, &str, HardwarePart)]) -> PartInventory {
     PartInventory { parts: parts.collect(), ..PartInventory::default() }
 }
 
-fn differences_text(source: PartSource, before: &PartInventory, now: &PartInventory) -> Vec<String> {
+fn differences_text(source: PartSource, before: &PartInventory, after: &PartInventory) -> Vec<String> {
     let at = "2026-01-01T00:00:00Z".parse().expect("a valid instant");
     let base = InventoryBaseline { at, inventory: before.clone() };
-    find_differences(source, &base, now).iter().map(|(key, d)| d.describe_for_part(key, source)).collect()
+    find_differences(source, &base, after).iter().map(|(key, d)| d.describe_for_part(key, source)).collect()
 }
 
 #[test]
@@ -96,9 +96,9 @@ fn a_part_is_named_by_its_slot_or_in_full_and_never_by_guess() {
     assert_eq!(find_part_by_name(&parts, "FAN9"), Err("the list of parts has no FAN9".to_owned()));
 }
 
-fn merged_baseline(source: PartSource, first: &PartInventory, then: &PartInventory) -> PartInventory {
+fn merged_baseline(source: PartSource, first_reading: &PartInventory, later_reading: &PartInventory) -> PartInventory {
     let at = "2026-01-01T00:00:00Z".parse().expect("a valid instant");
-    merge_into_baseline(source, &InventoryBaseline { at, inventory: first.clone() }, then)
+    merge_into_baseline(source, &InventoryBaseline { at, inventory: first_reading.clone() }, later_reading)
 }
 
 #[test]
@@ -165,7 +165,8 @@ fn a_kind_that_cannot_be_read_is_unknown_and_the_rest_is_compared() {
         let lists = NodeInventories { asked_at: at, proxmox: Seen::NotAsked, bmc: Seen::known(parts, at) };
         seen.inventory.insert("pve2".into(), lists);
         let (state, rules) = (StoredState::default(), fixture::test_rules());
-        compare_with_baseline(&case, &DecisionView::new(&state, &seen, &rules)).map_err(|mismatch| match mismatch {
+        compare_parts_with_baseline(&case, &DecisionView::new(&state, &seen, &rules)).map_err(|mismatch| match mismatch
+        {
             PartsMismatch::Unseen(wait) => wait.to_string(),
             PartsMismatch::Differs(text) => text,
         })
@@ -175,7 +176,8 @@ fn a_kind_that_cannot_be_read_is_unknown_and_the_rest_is_compared() {
     let unseen = compared(without(std::slice::from_ref(&fan))).expect_err("nobody sees the disk");
     assert_eq!(unseen, "cannot see the BMC: refused: disk: the BMC wants a licence");
     assert_eq!(compared(without(&[])), Err("fan FAN1 is gone, says the BMC".to_owned()));
-    // A kind that was never readable is not missed later. Once it has been read, it is in the baseline.
+    // A kind of part that was never readable is not reported as missing later. Once it has been read, it is in the
+    // baseline.
     let never = without(std::slice::from_ref(&fan));
     assert_eq!(merged_baseline(PartSource::Bmc, &never, &never), never);
     assert_eq!(
@@ -184,23 +186,23 @@ fn a_kind_that_cannot_be_read_is_unknown_and_the_rest_is_compared() {
     );
 }
 
-/// The baseline's slot names after a turn in which the BMC lists `now`, and the result of the comparison.
-fn rename_and_compare(before: PartInventory, now: PartInventory) -> (Vec<String>, Result<(), String>) {
+/// The baseline's slot names after a turn in which the BMC lists `after`, and the result of the comparison.
+fn rename_and_compare(before: PartInventory, after: PartInventory) -> (Vec<String>, Result<(), String>) {
     let at = fixture::secs_after_noon(fixture::NOW);
     let mut case = fixture::case_in_phase(Phase::Confirming { since: at });
     case.parts.baseline.insert(PartSource::Bmc, InventoryBaseline { at, inventory: before });
     let mut seen = fixture::observed_cluster();
-    let lists = NodeInventories { asked_at: at, proxmox: Seen::NotAsked, bmc: Seen::known(now, at) };
+    let lists = NodeInventories { asked_at: at, proxmox: Seen::NotAsked, bmc: Seen::known(after, at) };
     seen.inventory.insert("pve2".into(), lists);
     let (state, rules) = (StoredState::default(), fixture::test_rules());
     let view = DecisionView::new(&state, &seen, &rules);
-    let mut turn = CaseContext::new(&view, case);
-    adopt_new_part_names(&mut turn);
-    let compared = compare_with_baseline(&turn.case, &view).map_err(|mismatch| match mismatch {
+    let mut context = CaseContext::new(&view, case);
+    adopt_new_part_names(&mut context);
+    let compared = compare_parts_with_baseline(&context.case, &view).map_err(|mismatch| match mismatch {
         PartsMismatch::Unseen(wait) => wait.to_string(),
         PartsMismatch::Differs(text) => text,
     });
-    let record = &turn.case.parts.baseline[&PartSource::Bmc].inventory.parts;
+    let record = &context.case.parts.baseline[&PartSource::Bmc].inventory.parts;
     (record.keys().map(|key| key.slot.clone()).collect(), compared)
 }
 
@@ -209,7 +211,7 @@ fn a_renamed_part_is_the_same_part() {
     let psu = |name, serial| (PartKind::PowerSupply, name, good_part(serial, None));
     let old = || inventory_of(&[psu("HpePSU", Some("A")), psu("HpePSU #2", Some("B"))]);
     let bays = |names: [&str; 2]| names.map(str::to_owned).to_vec();
-    // pitlane was updated. In the later cases a power supply was also replaced or pulled.
+    // An update of pitlane changed the names. In the further examples a power supply was also replaced or pulled.
     let same = inventory_of(&[psu("HpePSU 1", Some("A")), psu("HpePSU 2", Some("B"))]);
     assert_eq!(rename_and_compare(old(), same), (bays(["HpePSU 1", "HpePSU 2"]), Ok(())));
     let replaced = inventory_of(&[psu("HpePSU 1", Some("C")), psu("HpePSU 2", Some("B"))]);
@@ -220,7 +222,7 @@ fn a_renamed_part_is_the_same_part() {
     let nameless = inventory_of(&[psu("HpePSU", None), psu("HpePSU #2", None)]);
     let bay = inventory_of(&[psu("HpePSU 1", None), psu("HpePSU 2", None)]);
     assert_eq!(rename_and_compare(nameless, bay), (bays(["HpePSU 1", "HpePSU 2"]), Ok(())));
-    // The BMC's firmware was updated.
+    // An update of the BMC's firmware changed the name.
     let fan = |name| inventory_of(&[(PartKind::Fan, name, good_part(Some("F"), None))]);
     assert_eq!(rename_and_compare(fan("Fan 1"), fan("System Fan 1")), (vec!["System Fan 1".to_owned()], Ok(())));
 }

@@ -5,7 +5,7 @@ use pitlane_model::observed::TaskLog;
 
 use super::log_values::split_timestamp;
 
-/// A paging notice has room for one sentence.
+/// The maximum length of a failure reason. A paging notice has room for one sentence.
 const REASON_CHARS_MAX: usize = 200;
 /// Errors that only say that something failed. The line before them gives the cause.
 const VAGUE_ERRORS: [&str; 2] = ["check log", "remote command failed with exit code"];
@@ -35,7 +35,7 @@ pub fn parse_failure_reason(log: &TaskLog) -> Option<String> {
     let lines: Vec<&str> = log.lines.iter().map(|line| split_timestamp(line).1.trim()).collect();
     let errors = lines.iter().enumerate().rev().filter_map(|(at, line)| Some((at, error_text(line)?)));
     let errors = errors.filter(|(_, text)| text.chars().any(char::is_alphanumeric));
-    let specific = errors.clone().find(|(_, text)| !is_vague(text)).map(|(_, text)| text);
+    let specific = errors.clone().find(|(_, text)| !is_vague_error(text)).map(|(_, text)| text);
     let before = || {
         errors.clone().next_back().and_then(|(at, text)| {
             let above = at.checked_sub(1).and_then(|above| lines.get(above)).copied();
@@ -43,7 +43,7 @@ pub fn parse_failure_reason(log: &TaskLog) -> Option<String> {
         })
     };
     let text = specific.or_else(before).or_else(|| lines.iter().rev().find_map(|line| task_error_text(line)))?;
-    let text = match without_command(text) {
+    let text = match shorten_quoted_command(text) {
         Some(short) => output_of_failed_command(&lines).map_or_else(|| clean_error_text(&short), clean_error_text),
         None => clean_error_text(text),
     };
@@ -52,15 +52,15 @@ pub fn parse_failure_reason(log: &TaskLog) -> Option<String> {
 
 /// Shortens `copying failed - command 'a | b' failed: exit code 255` to `copying failed - a command failed: exit code
 /// 255`. `None` if the text quotes no command.
-fn without_command(text: &str) -> Option<String> {
+fn shorten_quoted_command(text: &str) -> Option<String> {
     let (before, rest) = text.split_once("command '")?;
     let (_, how) = rest.rsplit_once("' failed: ")?;
     Some(format!("{before}a command failed: {how}"))
 }
 
 fn output_of_failed_command<'a>(lines: &[&'a str]) -> Option<&'a str> {
-    let at = lines.iter().position(|line| error_text(line).and_then(without_command).is_some())?;
-    let above = lines[..at].iter().rev().take(OUTPUT_LINES).filter(|line| without_command(line).is_none());
+    let at = lines.iter().position(|line| error_text(line).and_then(shorten_quoted_command).is_some())?;
+    let above = lines[..at].iter().rev().take(OUTPUT_LINES).filter(|line| shorten_quoted_command(line).is_none());
     above.copied().find(|line| {
         let line = line.to_lowercase();
         FAILURE_PHRASES.iter().any(|phrase| line.contains(phrase))
@@ -76,7 +76,7 @@ fn error_text(line: &str) -> Option<&str> {
     }
 }
 
-fn is_vague(text: &str) -> bool {
+fn is_vague_error(text: &str) -> bool {
     VAGUE_ERRORS.iter().any(|phrase| text.contains(phrase))
 }
 

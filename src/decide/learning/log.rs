@@ -21,8 +21,8 @@ const FLOW_SECS_MIN: i64 = 3;
 /// No migration takes this long; a larger difference means that the clock was changed.
 const MIGRATION_SECS_MAX: i64 = 7 * 24 * 3600;
 
-/// Parses the log of a task that ended at `ended`. [`MeasuredMigration::dirty`] is set only if QEMU logged it, which it
-/// does when it exceeds the stream's rate.
+/// Parses the log of a task that ended at `ended`. [`MeasuredMigration::dirty`] is set only if QEMU logged it. QEMU
+/// does so when the guest rewrites memory faster than it is sent.
 ///
 /// Returns `None` if the migration failed or the log is not a migration's.
 pub(crate) fn parse_migration_log(task: &PveTask, ended: Time, log: &TaskLog) -> Option<MeasuredMigration> {
@@ -54,29 +54,29 @@ struct LogParser {
 }
 
 impl LogParser {
-    fn parse_line(&mut self, at: Option<i64>, text: &str) {
-        self.first = self.first.or(at);
+    fn parse_line(&mut self, timestamp_secs: Option<i64>, text: &str) {
+        self.first = self.first.or(timestamp_secs);
         if let Some(rest) = text.strip_prefix("starting migration of ") {
             self.to = rest.split_once("to node '").and_then(|(_, rest)| parse_node_name(rest.split('\'').next()?));
         } else if text.starts_with("starting online/live migration") {
             self.live = true;
         } else if text.starts_with("start migrate command") {
-            self.flow.extend(at.map(|at| (at, 0)));
+            self.flow.extend(timestamp_secs.map(|timestamp_secs| (timestamp_secs, 0)));
         } else if let Some(rest) = text.strip_prefix("migration active, transferred ") {
-            self.parse_memory_progress(at, rest);
+            self.parse_memory_progress(timestamp_secs, rest);
         } else if let Some(rest) = text.strip_prefix("migration completed, transferred ") {
-            self.flow.extend(at.zip(parse_size(rest).map(|(sent, _)| sent)));
+            self.flow.extend(timestamp_secs.zip(parse_size(rest).map(|(sent, _)| sent)));
         } else if let Some(rest) = text.strip_prefix("average migration speed: ") {
             self.downtime_ms = rest.split_once("downtime ").and_then(|(_, rest)| parse_millis(rest));
-            self.completed = self.completed.or(at);
+            self.completed = self.completed.or(timestamp_secs);
         } else if text.starts_with("migration status: completed") {
-            self.completed = self.completed.or(at);
+            self.completed = self.completed.or(timestamp_secs);
         } else if text.starts_with("shutdown CT") {
-            self.shut_down = at;
+            self.shut_down = timestamp_secs;
         } else if text.starts_with("copying local disk images") || text.starts_with("found local volume") {
             self.copied = true;
         } else if text.starts_with("migration finished successfully") {
-            self.finished = at;
+            self.finished = timestamp_secs;
         } else if text.starts_with("ERROR:") || text.starts_with("TASK ERROR") {
             self.failed = true;
         } else if let Some((drive, rest)) = text.split_once(": transferred ") {
@@ -84,26 +84,26 @@ impl LogParser {
         }
     }
 
-    fn parse_memory_progress(&mut self, at: Option<i64>, rest: &str) {
-        self.flow.extend(at.zip(parse_size(rest).map(|(sent, _)| sent)));
-        if let Some((_, rest)) = rest.split_once("VM dirties lots of memory: ") {
-            self.dirty.extend(parse_size(rest).map(|(rate, _)| rate));
+    fn parse_memory_progress(&mut self, timestamp_secs: Option<i64>, progress_text: &str) {
+        self.flow.extend(timestamp_secs.zip(parse_size(progress_text).map(|(sent, _)| sent)));
+        if let Some((_, progress_text)) = progress_text.split_once("VM dirties lots of memory: ") {
+            self.dirty.extend(parse_size(progress_text).map(|(rate, _)| rate));
         }
     }
 
     /// Parses a line like `drive-scsi0: transferred 1.1 GiB of 32.0 GiB (3.44%) in 5s`, which has no timestamp.
-    fn parse_mirror_progress(&mut self, drive: &str, rest: &str) {
-        let sent = parse_size(rest).map(|(sent, _)| sent);
-        let secs = rest.rsplit_once(" in ").and_then(|(_, rest)| parse_duration_secs(rest));
+    fn parse_mirror_progress(&mut self, drive: &str, progress_text: &str) {
+        let sent = parse_size(progress_text).map(|(sent, _)| sent);
+        let secs = progress_text.rsplit_once(" in ").and_then(|(_, progress_text)| parse_duration_secs(progress_text));
         if let (true, Some(sent), Some(secs)) = (drive.len() < 64, sent, secs) {
             self.drives.insert(drive.to_owned(), (sent, secs));
         }
     }
 
-    fn into_measurement(mut self, task: &PveTask, ended: Time, cut: bool) -> Option<MeasuredMigration> {
+    fn into_measurement(mut self, task: &PveTask, ended: Time, is_log_truncated: bool) -> Option<MeasuredMigration> {
         let all = millis_between(self.first?, self.finished?)?;
         let memory = self.memory_transfer().filter(|sent| sent.millis <= all);
-        let disks = if cut { None } else { self.disk_transfer() };
+        let disks = if is_log_truncated { None } else { self.disk_transfer() };
         let wire = [memory, disks].into_iter().flatten().fold(0u64, |all, sent| all.saturating_add(sent.millis));
         // The fixed overhead is the total minus the transfers, so it is known only if every transfer's duration is.
         let whole = !self.copied && (memory.is_some() || !self.live) && (disks.is_some() || self.drives.is_empty());
@@ -139,7 +139,7 @@ impl LogParser {
         Some(MeasuredTransfer { bytes, millis, rate })
     }
 
-    /// Drives are copied one after the other.
+    /// The total transfer of all drives. Their times add up, because drives are copied one after the other.
     fn disk_transfer(&self) -> Option<MeasuredTransfer> {
         let mut sum = (0_u64, 0_u64);
         for (bytes, secs) in self.drives.values() {
@@ -152,14 +152,16 @@ impl LogParser {
 }
 
 /// Bytes per second over the intervals that were not stalls.
-fn rate_without_stalls(flow: &[(i64, u64)]) -> Option<u64> {
-    let steps = flow.windows(2).map(|pair| (pair[1].0.saturating_sub(pair[0].0), pair[1].1.checked_sub(pair[0].1)));
+fn rate_without_stalls(timestamped_bytes_sent: &[(i64, u64)]) -> Option<u64> {
+    let steps = timestamped_bytes_sent
+        .windows(2)
+        .map(|pair| (pair[1].0.saturating_sub(pair[0].0), pair[1].1.checked_sub(pair[0].1)));
     let flowing = steps.filter(|(secs, more)| (0..=STALL_SECS).contains(secs) && more.is_some());
     let (secs, sent) = flowing.fold((0, 0_u64), |(s, b), (secs, more)| (s + secs, b.saturating_add(more.unwrap_or(0))));
     bytes_per_second(sent, secs)
 }
 
-/// Validates the name, because a log is untrusted input.
+/// Parses a node name and validates it, because a log is untrusted input.
 fn parse_node_name(text: &str) -> Option<NodeName> {
     let fits = |c: char| c.is_ascii_alphanumeric() || "-._".contains(c);
     (!text.is_empty() && text.len() <= 63 && text.chars().all(fits)).then(|| text.into())
@@ -170,8 +172,8 @@ fn parse_millis(text: &str) -> Option<u64> {
 }
 
 /// The milliseconds between two timestamps; `None` if the difference is negative or implausibly large.
-fn millis_between(from: i64, to: i64) -> Option<u64> {
-    let secs = to.checked_sub(from).filter(|secs| (0..=MIGRATION_SECS_MAX).contains(secs))?;
+fn millis_between(start_secs: i64, end_secs: i64) -> Option<u64> {
+    let secs = end_secs.checked_sub(start_secs).filter(|secs| (0..=MIGRATION_SECS_MAX).contains(secs))?;
     Some(u64::try_from(secs).ok()? * 1000)
 }
 

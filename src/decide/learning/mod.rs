@@ -13,7 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 pub use failure_reason::parse_failure_reason;
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::observed::{NodeDetail, PveTask, TaskLog, is_dated_since};
+use pitlane_model::observed::{NodeDetail, PveTask, TaskLog, is_task_dated_since};
 use pitlane_model::rates::MeasuredMigration;
 use pitlane_model::seen::Seen;
 use pitlane_model::state::StoredState;
@@ -40,7 +40,7 @@ pub fn failed_tasks_to_explain<'a>(
 ) -> Vec<&'a PveTask> {
     let owed = |guest: GuestId, task: &PveTask| {
         let owes = |case: &&pitlane_model::case::Case| case.owed.guests.contains_key(&guest);
-        state.cases.iter().find(owes).is_some_and(|case| is_dated_since(task.started, case.active_since()))
+        state.cases.iter().find(owes).is_some_and(|case| is_task_dated_since(task.started, case.active_since()))
     };
     let mut failed: Vec<&PveTask> = nodes
         .values()
@@ -56,17 +56,18 @@ pub fn failed_tasks_to_explain<'a>(
     failed
 }
 
-/// Measures a migration from its task log. `used` is the guest's used memory in bytes, if known.
+/// Measures a migration from its task log. `memory_used` is the guest's used memory in bytes, if known.
 ///
 /// Returns `None` if the task failed or its log cannot be parsed.
-pub fn measure_migration(task: &PveTask, log: &TaskLog, used: Option<u64>) -> Option<MeasuredMigration> {
+pub fn measure_migration(task: &PveTask, log: &TaskLog, memory_used: Option<u64>) -> Option<MeasuredMigration> {
     let ended = task.ended.as_ref().filter(|end| end.is_success())?.at;
     let mut measured = log::parse_migration_log(task, ended, log)?;
     let sent = measured.memory.and_then(|sent| Some((sent.rate?, sent.bytes)));
-    // Bytes sent beyond the used memory were rewritten during the migration: `sent = rate · time` and `used = (rate −
-    // dirty) · time`.
-    let resent = sent.zip(used).map(|((rate, bytes), used)| {
-        let above = bytes.saturating_sub(used);
+    // Estimate the rate at which the guest rewrites its memory: bytes sent beyond the used memory were rewritten during
+    // the migration. From `sent = rate · time` and `used = (rate − dirty) · time` follows `dirty = rate · (sent − used)
+    // / sent`.
+    let resent = sent.zip(memory_used).map(|((rate, bytes), memory_used)| {
+        let above = bytes.saturating_sub(memory_used);
         u64::try_from(u128::from(rate) * u128::from(above) / u128::from(bytes.max(1))).unwrap_or(rate)
     });
     measured.dirty = measured.dirty.or(resent);

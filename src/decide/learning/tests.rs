@@ -161,7 +161,8 @@ fn bytes_sent_beyond_used_memory_give_the_dirty_rate() {
     assert!(half.abs_diff(rate / 2) < rate / 50, "{half} of {rate}");
 }
 
-/// QEMU logs the dirty rate only while it is too high, and one burst is not typical of the guest.
+/// The median is used because QEMU logs the dirty rate only while it is too high, and one burst is not typical of the
+/// guest.
 #[test]
 fn the_dirty_rate_is_the_median_of_the_readings() {
     let head = "2026-03-01 10:00:00 starting migration of VM 100 to node 'pve1' (10.0.0.1)";

@@ -10,8 +10,9 @@ use super::{MigrationObstacle, MigrationTargets, choose_move_method, node_bindin
 use crate::cluster_needs::served_storage::obstacle_to_restart;
 use crate::view::DecisionView;
 
-/// Returns how the guest can migrate to `home`, or why it cannot. `case_node` is the node whose survey is used.
-/// Processors are not compared here, because the one that the guest started on is stored with its debt.
+/// Returns how the guest can migrate to `home`, or why it cannot. The facts about storages and nodes come from the
+/// survey made for `case_node`. Processors are not compared here, because the one that the guest started on is stored
+/// with its debt.
 ///
 /// # Errors
 /// A required fact cannot be observed.
@@ -26,8 +27,8 @@ pub(crate) fn failback_method(
     let stopped = detail.current_power(guest.power) == PowerState::Stopped;
     let targets = MigrationTargets::for_failback(id, guest, detail, Some(case_node), view)?;
     let tie = match stopped {
-        true => node_bindings::binding_in_any_state(targets.guest_needs(), detail),
-        false => node_bindings::binding_while_running(targets.guest_needs(), detail, case_node, view)?,
+        true => node_bindings::node_binding_in_any_state(targets.guest_needs(), detail),
+        false => node_bindings::node_binding_while_running(targets.guest_needs(), detail, case_node, view)?,
     };
     if let Some(obstacle) = tie {
         return Ok(Err(obstacle));

@@ -11,7 +11,7 @@ mod replicas;
 mod targets;
 
 pub(crate) use failback::failback_method;
-pub use obstacle::MigrationObstacle;
+pub(crate) use obstacle::MigrationObstacle;
 use pitlane_model::ids::GuestId;
 use pitlane_model::observed::{ClusterSnapshot, Guest, GuestDetail, GuestKind, PowerState};
 use pitlane_model::plan::MoveMethod;
@@ -28,7 +28,7 @@ pub(crate) const HIBERNATED: &str = "suspended";
 
 /// How a guest leaves its node in a drain.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Migratability {
+pub(crate) enum Migratability {
     /// HA moves it once the node is in maintenance.
     Ha,
     Move(MoveMethod),
@@ -40,15 +40,15 @@ pub enum Migratability {
     Stuck(MigrationObstacle),
 }
 
-/// Decides how one guest leaves its node. `agreed` means that an operator reads and approves the plan.
+/// Decides how one guest leaves its node. `is_reviewed` means that an operator reads and approves the plan.
 ///
 /// # Errors
 /// A required fact cannot be observed.
-pub fn guest_migratability(
+pub(crate) fn guest_migratability(
     id: GuestId,
     guest: &Guest,
     policy: &Policy,
-    agreed: bool,
+    is_reviewed: bool,
     view: &DecisionView,
 ) -> Result<Migratability, Wait> {
     if guest.template {
@@ -74,22 +74,23 @@ pub fn guest_migratability(
     if !by_ha && detail.current_power(guest.power) == PowerState::Stopped {
         return Ok(stopped_guest_migratability(guest, detail, &targets, view.cluster()?));
     }
-    if let Some(obstacle) = node_bindings::binding_while_running(targets.guest_needs(), detail, &guest.node, view)? {
+    if let Some(obstacle) = node_bindings::node_binding_while_running(targets.guest_needs(), detail, &guest.node, view)?
+    {
         return Ok(match policy.respond.immovable {
             // HA would treat a shutdown as the owner's request and keep the guest stopped.
-            ImmovablePolicy::ShutDown if agreed && !by_ha => Migratability::ShutDown(obstacle.why),
+            ImmovablePolicy::ShutDown if is_reviewed && !by_ha => Migratability::ShutDown(obstacle.why),
             _ => Migratability::Stuck(obstacle),
         });
     }
     if let Some(script) = &detail.hookscript
         && !policy.respond.hookscripts_everywhere
-        && !agreed
+        && !is_reviewed
     {
         return Ok(Migratability::Stuck(node_bindings::hookscript_obstacle(script)));
     }
     let may_restart = match policy.respond.containers {
         ContainerPolicy::Restart => true,
-        ContainerPolicy::Ask => agreed,
+        ContainerPolicy::Ask => is_reviewed,
         ContainerPolicy::Stay => false,
     };
     if guest.kind == GuestKind::Lxc && !may_restart {
@@ -113,7 +114,8 @@ fn choose_move_method(kind: GuestKind, detail: &GuestDetail) -> MoveMethod {
     }
 }
 
-/// A stopped guest that needs something on this node stays there: elsewhere it would arrive but never start.
+/// Decides whether a stopped guest moves. One that needs something on this node stays there: elsewhere it would arrive
+/// but never start.
 fn stopped_guest_migratability(
     guest: &Guest,
     detail: &GuestDetail,
@@ -141,7 +143,7 @@ fn stopped_guest_migratability(
     }
     let others = cluster.nodes.keys().filter(|node| **node != guest.node && cluster.is_online(node));
     let unmet = others.map(|node| {
-        Some(placement::find_obstacle(targets.guest_needs(), &targets.node_offer(node)?)?.with_node_name(node))
+        Some(placement::find_unmet_requirement(targets.guest_needs(), &targets.node_offer(node)?)?.with_node_name(node))
     });
     match unmet.collect::<Option<Vec<_>>>().as_deref() {
         Some([first, ..]) => {

@@ -18,8 +18,8 @@ use crate::view::DecisionView;
 const SNAPSHOT_PRESERVING_STORAGES: [&str; 2] = ["zfspool", "btrfs"];
 
 /// Returns what binds a guest to its node whether it is running or stopped.
-pub(crate) fn binding_in_any_state(needs: &GuestNeeds, detail: &GuestDetail) -> Option<MigrationObstacle> {
-    if let Some(unmet) = placement::find_binding(needs) {
+pub(crate) fn node_binding_in_any_state(needs: &GuestNeeds, detail: &GuestDetail) -> Option<MigrationObstacle> {
+    if let Some(unmet) = placement::find_tie_to_node(needs) {
         return Some(MigrationObstacle::new(unmet.reason, unmet.remedy));
     }
     let (id, kind) = (needs.id, needs.kind);
@@ -36,14 +36,14 @@ pub(crate) fn binding_in_any_state(needs: &GuestNeeds, detail: &GuestDetail) -> 
 ///
 /// # Errors
 /// A storage type matters and cannot be observed.
-pub(crate) fn binding_while_running(
+pub(crate) fn node_binding_while_running(
     needs: &GuestNeeds,
     detail: &GuestDetail,
     survey_node: &NodeName,
     view: &DecisionView,
 ) -> Result<Option<MigrationObstacle>, Wait> {
     let (id, kind) = (needs.id, needs.kind);
-    if let Some(obstacle) = binding_in_any_state(needs, detail) {
+    if let Some(obstacle) = node_binding_in_any_state(needs, detail) {
         return Ok(Some(obstacle));
     }
     if let Some((volume, names)) = find_unmovable_snapshots(kind, detail, survey_node, view)? {
@@ -57,8 +57,8 @@ pub(crate) fn binding_while_running(
     Ok(replicas::failed_replication_obstacle(kind, detail))
 }
 
-/// The API token cannot check whether other nodes have a local hook script, and without the script the guest does not
-/// start there.
+/// The obstacle for a guest with a local hook script. The API token cannot check whether other nodes have the script,
+/// and without it the guest does not start there.
 pub(crate) fn hookscript_obstacle(script: &str) -> MigrationObstacle {
     MigrationObstacle::new(
         format!(

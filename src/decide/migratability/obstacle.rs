@@ -5,23 +5,23 @@ use pitlane_model::wait::Wait;
 
 /// Why a guest cannot migrate, and what would allow it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct MigrationObstacle {
+pub(crate) struct MigrationObstacle {
     pub why: String,
     /// The remedy; empty if the standard advice applies.
     pub help: String,
 }
 
 impl MigrationObstacle {
-    pub fn new(why: impl Into<String>, help: impl Into<String>) -> Self {
+    pub(crate) fn new(why: impl Into<String>, help: impl Into<String>) -> Self {
         Self { why: why.into(), help: help.into() }
     }
 
     pub(crate) fn into_wait(self, guest: GuestId) -> Wait {
-        Wait::Unmovable { guest, help: self.special_help(), why: self.why }
+        Wait::Unmovable { guest, help: self.specific_remedy(), why: self.why }
     }
 
-    /// Returns `None` if the standard advice applies.
-    pub(crate) fn special_help(&self) -> Option<String> {
+    /// The remedy for this obstacle, or `None` if the standard advice applies.
+    pub(crate) fn specific_remedy(&self) -> Option<String> {
         (!self.help.is_empty()).then(|| self.help.clone())
     }
 }

@@ -8,7 +8,8 @@ use pitlane_model::observed::{GuestDetail, GuestKind, ReplicationJob};
 
 use super::obstacle::MigrationObstacle;
 
-/// A VM whose replication jobs all fail cannot migrate. A container can still be copied in full to other nodes.
+/// The obstacle for a VM whose replication jobs all fail, so that it cannot migrate. A container has none, because it
+/// can still be copied in full to other nodes.
 pub(crate) fn failed_replication_obstacle(kind: GuestKind, detail: &GuestDetail) -> Option<MigrationObstacle> {
     let failing = detail.replicas.first().filter(|_| {
         kind == GuestKind::Qemu && !detail.local_disks.is_empty() && detail.replicas.iter().all(|job| job.failed > 0)

@@ -26,23 +26,23 @@ pub(crate) struct MigrationTargets<'a> {
 }
 
 impl<'a> MigrationTargets<'a> {
-    /// Creates the check for a migration that pitlane starts while it drains `leaving`.
+    /// Creates the check for a migration that pitlane starts while it drains `leaving_node`.
     ///
     /// # Errors
     /// The cluster cannot be observed.
     pub(crate) fn for_drain(
         id: GuestId,
-        row: &'a Guest,
+        guest: &'a Guest,
         detail: &'a GuestDetail,
-        leaving: &NodeName,
+        leaving_node: &NodeName,
         view: &DecisionView<'a>,
     ) -> Result<Self, Wait> {
-        let case = view.state.cases.iter().find(|case| &case.node == leaving);
+        let case = view.state.cases.iter().find(|case| &case.node == leaving_node);
         let round = case.and_then(|case| match case.worker() {
             Worker::Technician => None,
             Worker::Helper(work) => Some((work, &case.node)),
         });
-        Ok(Self { round, ..Self::new(id, row, detail, view.node_survey(leaving).ok(), view)? })
+        Ok(Self { round, ..Self::new(id, guest, detail, view.node_survey(leaving_node).ok(), view)? })
     }
 
     /// Creates the check for a migration back to the home node. `case_node` is the node whose survey is used, if any.
@@ -52,12 +52,12 @@ impl<'a> MigrationTargets<'a> {
     /// The cluster cannot be observed.
     pub(crate) fn for_failback(
         id: GuestId,
-        row: &'a Guest,
+        guest: &'a Guest,
         detail: &'a GuestDetail,
         case_node: Option<&NodeName>,
         view: &DecisionView<'a>,
     ) -> Result<Self, Wait> {
-        let mut targets = Self::new(id, row, detail, case_node.and_then(|node| view.node_survey(node).ok()), view)?;
+        let mut targets = Self::new(id, guest, detail, case_node.and_then(|node| view.node_survey(node).ok()), view)?;
         targets.needs.compares_host_processor = false;
         Ok(targets)
     }
@@ -84,7 +84,7 @@ impl<'a> MigrationTargets<'a> {
         self
     }
 
-    /// Adapts the check to a restart by HA after the guest's next node fails.
+    /// Adapts the check to a restart by HA, which follows if the node that the guest moves to fails.
     pub(crate) fn with_ha_restart(mut self) -> Self {
         self.needs.arrival = ArrivalMethod::StartByHa;
         self.with_ha_migration()
@@ -109,7 +109,7 @@ impl<'a> MigrationTargets<'a> {
         if let Some(why) = self.detail.refused.get(node).cloned().or_else(|| self.refusal_by_replication(node)) {
             return Some(MigrationObstacle::new(why, ""));
         }
-        match placement::find_obstacle(&self.needs, &self.node_offer(node)?) {
+        match placement::find_unmet_requirement(&self.needs, &self.node_offer(node)?) {
             Some(unmet) => Some(MigrationObstacle::new(format!("it {}", unmet.reason), unmet.remedy)),
             None => self.refusal_by_round(node),
         }
@@ -120,7 +120,7 @@ impl<'a> MigrationTargets<'a> {
     pub(crate) fn unverified_needs(&self, node: &NodeName, snippets_everywhere: bool) -> Vec<UnmetRequirement> {
         let mut needs = self.needs.clone();
         needs.local_snippets.retain(|_| !snippets_everywhere);
-        self.node_offer(node).map_or_else(Vec::new, |offer| placement::find_doubts(&needs, &offer))
+        self.node_offer(node).map_or_else(Vec::new, |offer| placement::find_uncertain_requirements(&needs, &offer))
     }
 
     fn refusal_by_replication(&self, node: &NodeName) -> Option<String> {
@@ -141,7 +141,8 @@ impl<'a> MigrationTargets<'a> {
         let (work, leaving) = self.round.filter(|_| self.needs.arrival == ArrivalMethod::LiveMigration)?;
         let source = &self.row.node;
         // A guest that is moved only to make room must also be able to migrate back.
-        let is_one_way = work.is_downgrade(node, source) || (source != leaving && work.is_downgrade(source, node));
+        let is_one_way =
+            work.is_qemu_downgrade(node, source) || (source != leaving && work.is_qemu_downgrade(source, node));
         is_one_way.then(|| MigrationObstacle::new("it has other packages during the round", ""))
     }
 }

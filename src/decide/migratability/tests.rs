@@ -29,13 +29,13 @@ fn replication_job(target: &str, failed: u32) -> ReplicationJob {
     }
 }
 
-/// An observation with guest 7 on `pve2`, whose storage `tank` has the type `kind`.
-fn observed_with_guest(row: &Guest, detail: GuestDetail, kind: &str) -> Observed {
+/// An observation with guest 7 on `pve2`, whose storage `tank` has the type `storage_type`.
+fn observed_with_guest(guest: &Guest, detail: GuestDetail, storage_type: &str) -> Observed {
     let mut seen = observed_cluster();
-    change_snapshots(&mut seen, |snapshot| drop(snapshot.guests.insert(GUEST, row.clone())));
+    change_snapshots(&mut seen, |snapshot| drop(snapshot.guests.insert(GUEST, guest.clone())));
     seen.pve.guests.insert(GUEST, Seen::known(detail, secs_after_noon(NOW)));
     let store = StorageDefinition {
-        kind: kind.into(),
+        kind: storage_type.into(),
         shared: false,
         nodes: Default::default(),
         server: None,
@@ -66,10 +66,10 @@ fn observed_with_guest(row: &Guest, detail: GuestDetail, kind: &str) -> Observed
     seen
 }
 
-fn migratability_of(row: &Guest, detail: GuestDetail, kind: &str, agreed: bool) -> Migratability {
-    let (seen, state, rules) = (observed_with_guest(row, detail, kind), StoredState::default(), test_rules());
+fn migratability_of(guest: &Guest, detail: GuestDetail, storage_type: &str, is_reviewed: bool) -> Migratability {
+    let (seen, state, rules) = (observed_with_guest(guest, detail, storage_type), StoredState::default(), test_rules());
     let view = DecisionView::new(&state, &seen, &rules);
-    guest_migratability(GUEST, row, &rules.policies[0], agreed, &view).expect("all is seen")
+    guest_migratability(GUEST, guest, &rules.policies[0], is_reviewed, &view).expect("all is seen")
 }
 
 fn container_on_pve2() -> Guest {

@@ -40,10 +40,10 @@ pub(crate) fn short_hash(text: &str) -> String {
 }
 
 /// The notice for a journal entry, if it has one.
-pub(super) fn notice_for_event(what: &JournalEvent, case: &Case) -> Option<NoticeText> {
+pub(super) fn notice_for_event(event: &JournalEvent, case: &Case) -> Option<NoticeText> {
     let (id, node) = (case.id, &case.node);
     let show = format!("pitlane show {id}");
-    let text = match what {
+    let text = match event {
         JournalEvent::NodeDied { aboard: on_node, .. } => notice_text(
             Page,
             "died",
@@ -77,7 +77,7 @@ pub(super) fn notice_for_event(what: &JournalEvent, case: &Case) -> Option<Notic
             &format!("frozen-{guest}"),
             format!("{node}: {wait}"),
             "can only wait: Proxmox lets no token unlock a guest. When it is unlocked, pitlane wakes it and goes on.",
-            wait.remedy_for(id),
+            wait.remedy_for_case(id),
         ),
         JournalEvent::GuestUnhealthy { wait: wait @ Wait::GuestDown { guest, why, .. } } => notice_text(
             Page,
@@ -87,7 +87,7 @@ pub(super) fn notice_for_event(what: &JournalEvent, case: &Case) -> Option<Notic
                 GuestDownCause::Locked { .. } => "starts it when it is unlocked.",
                 GuestDownCause::StartFailed(_) | GuestDownCause::NotStarted => "has tried to start it a few times.",
             },
-            wait.remedy_for(id),
+            wait.remedy_for_case(id),
         ),
         JournalEvent::BroughtBack { guest, from, to, why, .. } => notice_text(
             Page,
@@ -179,7 +179,9 @@ pub(super) fn notice_for_event(what: &JournalEvent, case: &Case) -> Option<Notic
             format!("{node}: guest {guest} ({name}) cannot go home"),
             &format!("leaves it where it is and goes on: {why}."),
             match case.owed.guests.get(guest) {
-                Some(debt) => format!("when the reason is gone: {}", undo_commands::return_guest_command(*guest, debt)),
+                Some(debt) => {
+                    format!("when the reason is gone: {}", undo_commands::command_to_return_guest(*guest, debt))
+                }
                 None => "move it by hand when the reason is gone".to_owned(),
             },
         ),
@@ -235,10 +237,10 @@ pub(super) fn notice_for_event(what: &JournalEvent, case: &Case) -> Option<Notic
                 n => format!("{n} guests are not at home; {show} names them"),
             },
         ),
-        JournalEvent::Waits { wait: Wait::SecondFailure { what, .. } } => notice_text(
+        JournalEvent::Waits { wait: Wait::SecondFailure { what: event, .. } } => notice_text(
             Page,
             "second-failure",
-            format!("second failure while {node} is out: {what}"),
+            format!("second failure while {node} is out: {event}"),
             "begins nothing new and holds what it holds.",
             format!("look at the other failure first; pitlane abort {id} --reason WHY gives everything back"),
         ),
@@ -280,7 +282,7 @@ pub(super) fn notice_for_event(what: &JournalEvent, case: &Case) -> Option<Notic
                 Some(_) => "tries on by itself, each time after a longer pause, ten times in all.",
                 None => "does not try that guest again by itself.",
             },
-            wait.remedy_for(id),
+            wait.remedy_for_case(id),
         ),
         // A guest that was moved back has already had its own notice.
         JournalEvent::Waits { wait: wait @ Wait::Unmovable { guest, .. } }
@@ -291,7 +293,7 @@ pub(super) fn notice_for_event(what: &JournalEvent, case: &Case) -> Option<Notic
                 &format!("unmovable-{guest}"),
                 format!("{node}: {wait}"),
                 "holds what it holds and waits.",
-                wait.remedy_for(id),
+                wait.remedy_for_case(id),
             )
         }
         JournalEvent::Waits { wait: wait @ Wait::HaStuck { guest, .. } } => notice_text(
@@ -299,21 +301,21 @@ pub(super) fn notice_for_event(what: &JournalEvent, case: &Case) -> Option<Notic
             &format!("ha-stuck-{guest}"),
             format!("{node}: {wait}"),
             "waits: HA moves its own guests, and tries again by itself.",
-            wait.remedy_for(id),
+            wait.remedy_for_case(id),
         ),
         JournalEvent::Waits { wait: wait @ Wait::HaFailbackCpuMismatch { guest, why, .. } } => notice_text(
             Page,
             &format!("unlike-{guest}"),
             format!("{node}: HA would bring guest {guest} home to an unlike processor"),
             &format!("keeps the HA maintenance, and with it the node out: {why}."),
-            wait.remedy_for(id),
+            wait.remedy_for_case(id),
         ),
         JournalEvent::Waits { wait: wait @ Wait::HaDisarmed } if case.is_holding_node() => notice_text(
             Tell,
             "ha-disarmed",
             format!("{node}: {wait}, and the case cannot go on"),
             "holds what it holds; HA takes nothing in and moves nobody.",
-            wait.remedy_for(id),
+            wait.remedy_for_case(id),
         ),
         JournalEvent::Waits { wait: Wait::Approval { hash } } => notice_text(
             Tell,
@@ -327,7 +329,7 @@ pub(super) fn notice_for_event(what: &JournalEvent, case: &Case) -> Option<Notic
             &format!("approve-too-{}", hash.short_form()),
             format!("{node} wants to leave: {wait}"),
             "waits; nothing is touched until a second person agrees.",
-            wait.remedy_for(id),
+            wait.remedy_for_case(id),
         ),
         JournalEvent::Waits { wait: wait @ (Wait::Verdict { reasons } | Wait::NotInPlaceNow { reasons }) }
             if is_only_window_closed(reasons) =>
@@ -337,7 +339,7 @@ pub(super) fn notice_for_event(what: &JournalEvent, case: &Case) -> Option<Notic
                 "waits-for-its-window",
                 format!("{node} waits for its window"),
                 &format!("waits: {wait}."),
-                wait.remedy_for(id),
+                wait.remedy_for_case(id),
             )
         }
         JournalEvent::Waits {
@@ -347,7 +349,7 @@ pub(super) fn notice_for_event(what: &JournalEvent, case: &Case) -> Option<Notic
             "may-not-leave",
             format!("{node} is sick and may not leave now"),
             &format!("waits: {wait}."),
-            wait.remedy_for(id),
+            wait.remedy_for_case(id),
         ),
         _ => return None,
     };

@@ -13,10 +13,10 @@ use crate::turn::CaseContext;
 
 const DOES_NOT_BEGIN: &str = "does not begin while this is so.";
 
-pub(super) fn planned_work_notice(what: &JournalEvent, case: &Case) -> Option<NoticeText> {
+pub(super) fn planned_work_notice(event: &JournalEvent, case: &Case) -> Option<NoticeText> {
     let (id, node) = (case.id, &case.node);
-    let title = || format!("{node}: {what}");
-    Some(match what {
+    let title = || format!("{node}: {event}");
+    Some(match event {
         JournalEvent::FaultBeforeTheDate { fault, emergency } => {
             let (does, todo) = match emergency {
                 true => (
@@ -38,7 +38,7 @@ pub(super) fn planned_work_notice(what: &JournalEvent, case: &Case) -> Option<No
             wait.name(),
             format!("{node}: {wait}"),
             "holds what it holds, and waits.",
-            wait.remedy_for(id),
+            wait.remedy_for_case(id),
         ),
         JournalEvent::Waits { wait } => {
             match wait {
@@ -54,7 +54,7 @@ pub(super) fn planned_work_notice(what: &JournalEvent, case: &Case) -> Option<No
                 &dated_subject(case, wait.name()),
                 format!("{node}, planned work: {wait}"),
                 DOES_NOT_BEGIN,
-                wait.remedy_for(id),
+                wait.remedy_for_case(id),
             )
         }
         _ => return None,
@@ -63,8 +63,8 @@ pub(super) fn planned_work_notice(what: &JournalEvent, case: &Case) -> Option<No
 
 /// Notices about the upcoming date and the customers' answers. They do not come from the journal, because a case has
 /// only one wait, which could hide them.
-pub(super) fn date_notices(turn: &CaseContext) -> Vec<NoticeText> {
-    let (case, view) = (&turn.case, turn.view);
+pub(super) fn planned_date_notices(context: &CaseContext) -> Vec<NoticeText> {
+    let (case, view) = (&context.case, context.view);
     let open = case.schedule.pending_date().is_some_and(|date| !is_date_missed(date, case, view));
     if !open || is_time_unknown(view) || !matches!(case.phase, Phase::Preparing { .. }) {
         return Vec::new();
@@ -96,19 +96,23 @@ pub(super) fn date_notices(turn: &CaseContext) -> Vec<NoticeText> {
     if missing && view.rules.customers.as_ref().is_some_and(|rules| left <= rules.call_before.0) {
         all.push(to_call("calls", "answers of customers are missing"));
     }
-    if let Some(wait) = case.wait.as_ref().filter(|wait| left.is_zero() && wait.needs_operator_action()) {
+    // Customers were promised this date, so page also for a wait that needs no operator at other times.
+    if let Some(wait) =
+        case.wait.as_ref().filter(|wait| left.is_zero() && wait.is_open_ended() && !wait.is_omitted_from_journal())
+    {
         all.push(notice_text(
             Page,
             &dated_subject(case, "due"),
             format!("{node}, planned for now: {wait}"),
             DOES_NOT_BEGIN,
-            wait.remedy_for(id),
+            wait.remedy_for_case(id),
         ));
     }
     all
 }
 
-/// The subject includes the date, so that rescheduled work gets new notices.
-fn dated_subject(case: &Case, about: &str) -> String {
-    format!("planned-{}/{about}", case.schedule.date.map_or(0, |date| date.begins.as_second()))
+/// Builds the part of a notice's id that says what it is about. It includes the work's date, so that rescheduled work
+/// gets new notices.
+fn dated_subject(case: &Case, topic: &str) -> String {
+    format!("planned-{}/{topic}", case.schedule.date.map_or(0, |date| date.begins.as_second()))
 }

@@ -10,92 +10,94 @@ use pitlane_model::wait::Wait;
 
 use super::presence::detect_node_death;
 use crate::disks;
-use crate::faults::episodes_in_window;
-use crate::in_place::{find_confirmed_fault, initial_state};
+use crate::faults::count_firings_in_window;
+use crate::in_place::{find_confirmed_fault, initial_in_place_state};
 use crate::inventory::{self, PartsMismatch};
 use crate::part_health;
 use crate::turn::CaseContext;
 
-pub(super) fn run_confirming(turn: &mut CaseContext) -> Result<Phase, Wait> {
-    // A case that returns to this phase from a service in place still holds noout.
-    if !turn.case.owed.is_settled()
-        && let Ok(Some(died)) = detect_node_death(turn)
+pub(super) fn run_confirming(context: &mut CaseContext) -> Result<Phase, Wait> {
+    // A case that returns to this phase after a disk repair on the running node still holds noout, so watch for the
+    // node's death.
+    if !context.case.owed.is_settled()
+        && let Ok(Some(died)) = detect_node_death(context)
     {
         return Ok(died);
     }
-    // Record the parts early, so that one that vanishes before the alarm is confirmed is still missed.
-    inventory::record_baseline(turn);
-    match confirm_or_dismiss(turn)? {
+    // Record the parts early, so that one that vanishes before the alarm is confirmed is still reported as missing.
+    inventory::record_parts_baseline(context);
+    match confirm_or_dismiss_alarm(context)? {
         Some(phase) => Ok(phase),
-        None => Err(unconfirmed_wait(turn)?),
+        None => Err(unconfirmed_wait(context)?),
     }
 }
 
-fn confirm_or_dismiss(turn: &mut CaseContext) -> Result<Option<Phase>, Wait> {
-    if let Some((_, entry, policy)) = find_confirmed_fault(&turn.case, turn.view)? {
-        turn.record_event(entry);
+fn confirm_or_dismiss_alarm(context: &mut CaseContext) -> Result<Option<Phase>, Wait> {
+    if let Some((_, entry, policy)) = find_confirmed_fault(&context.case, context.view)? {
+        context.record_event(entry);
         // The case follows the confirmed fault's policy, whichever alarm opened it.
-        turn.case.policy = policy.name.clone();
-        turn.case.in_place = initial_state(policy);
-        return Ok(Some(Phase::new_preparing(turn.view.now)));
+        context.case.policy = policy.name.clone();
+        context.case.in_place = initial_in_place_state(policy);
+        return Ok(Some(Phase::new_preparing(context.view.now)));
     }
-    dismiss_false_alarm(turn)
+    dismiss_false_alarm(context)
 }
 
 /// Ends the case as a false alarm if every fault has been quiet for long enough and every sensor reads good.
-pub(super) fn dismiss_false_alarm(turn: &mut CaseContext) -> Result<Option<Phase>, Wait> {
-    let now = turn.view.now;
+pub(super) fn dismiss_false_alarm(context: &mut CaseContext) -> Result<Option<Phase>, Wait> {
+    let now = context.view.now;
     let mut readings = Vec::new();
-    for key in &turn.case.faults {
-        let policy = turn.view.fault_policy(&turn.case, key)?;
-        if let Some(fault) = turn.view.find_fault(key)? {
+    for key in &context.case.faults {
+        let policy = context.view.fault_policy(&context.case, key)?;
+        if let Some(fault) = context.view.find_fault(key)? {
             match fault.quiet_since() {
                 Some(since) if age_at(now, since) >= policy.confirm.clears_after.0 => {}
                 _ => return Ok(None),
             }
         }
     }
-    for key in &turn.case.faults {
-        let policy = turn.view.fault_policy(&turn.case, key)?;
-        // After a service in place the disk is a new one, and has already been proved.
-        let served = !turn.case.owed.is_settled();
+    for key in &context.case.faults {
+        let policy = context.view.fault_policy(&context.case, key)?;
+        // If the case owes something, its disk was already replaced on the running node. The new disk has been proved
+        // and needs no check.
+        let served = !context.case.owed.is_settled();
         if policy.respond.action == FaultResponse::InPlace && !served {
             // A disk that has dropped off its bus raises no alarm either, so check that it works.
             let unproved = |wait: Wait| Wait::QuietButUnproved { why: wait.to_string() };
-            let disk = disks::find_faulty_disk(key, turn.view).map_err(unproved)?;
-            disks::check_osds_up(&disk, turn.view).map_err(unproved)?;
+            let disk = disks::find_faulty_disk(key, context.view).map_err(unproved)?;
+            disks::check_osds_up(&disk, context.view).map_err(unproved)?;
         }
         let Some(query) = &policy.sensor else {
             return Err(Wait::QuietButUnproved { why: format!("policy {} names no sensor", policy.name) });
         };
-        match part_health::part_reading(key, query, &turn.case, turn.view) {
+        match part_health::part_reading(key, query, &context.case, context.view) {
             Ok(reading) if reading.good => readings.push(reading.text),
             Ok(reading) => return Err(Wait::QuietButUnproved { why: reading.text }),
             Err(wait) => return Err(Wait::QuietButUnproved { why: wait.to_string() }),
         }
     }
     // A part that has vanished raises no alarm and the remaining ones read good, so compare the parts too.
-    if has_inventory_check(turn)? {
-        inventory::compare_with_baseline(&turn.case, turn.view).map_err(|mismatch| match mismatch {
+    if has_inventory_check(context)? {
+        inventory::compare_parts_with_baseline(&context.case, context.view).map_err(|mismatch| match mismatch {
             PartsMismatch::Unseen(wait) => Wait::QuietButUnproved { why: wait.to_string() },
             PartsMismatch::Differs(text) => Wait::QuietButUnproved { why: text },
         })?;
     }
-    turn.record_event(JournalEvent::FalseAlarm { reading: readings.join(", ") });
-    Ok(Some(turn.giving_back_phase(CaseEnding::FalseAlarm, None)))
+    context.record_event(JournalEvent::FalseAlarm { reading: readings.join(", ") });
+    Ok(Some(context.giving_back_phase(CaseEnding::FalseAlarm, None)))
 }
 
 /// Whether the policy's proof includes a comparison of the parts.
-fn has_inventory_check(turn: &CaseContext) -> Result<bool, Wait> {
-    Ok(turn.view.case_policy(&turn.case)?.prove.checks.contains(&ProofCheck::Inventory))
+fn has_inventory_check(context: &CaseContext) -> Result<bool, Wait> {
+    Ok(context.view.case_policy(&context.case)?.prove.checks.contains(&ProofCheck::Inventory))
 }
 
-fn unconfirmed_wait(turn: &CaseContext) -> Result<Wait, Wait> {
-    let policy = turn.view.case_policy(&turn.case)?;
+fn unconfirmed_wait(context: &CaseContext) -> Result<Wait, Wait> {
+    let policy = context.view.case_policy(&context.case)?;
     let mut episodes = 0;
-    for key in &turn.case.faults {
-        if let Some(fault) = turn.view.find_fault(key)? {
-            episodes = episodes.max(episodes_in_window(fault, policy, turn.view.now));
+    for key in &context.case.faults {
+        if let Some(fault) = context.view.find_fault(key)? {
+            episodes = episodes.max(count_firings_in_window(fault, policy, context.view.now));
         }
     }
     Ok(Wait::Unconfirmed { episodes, needed: policy.confirm.or_episodes, steady_for: policy.confirm.steady_for })

@@ -20,78 +20,79 @@ use crate::effects::{
 use crate::emptiness;
 use crate::turn::CaseContext;
 
-pub(super) fn run_giving_back(turn: &mut CaseContext) -> Result<Phase, Wait> {
-    if turn.case.owed.is_settled() {
-        return close_case(turn);
+pub(super) fn run_giving_back(context: &mut CaseContext) -> Result<Phase, Wait> {
+    if context.case.owed.is_settled() {
+        return close_case(context);
     }
-    if let Some(phase) = stop_return_on_relapse(turn)? {
+    if let Some(phase) = stop_return_on_relapse(context)? {
         return Ok(phase);
     }
-    let Phase::GivingBack { why, .. } = &turn.case.phase else { return Err(Wait::Technician) };
+    let Phase::GivingBack { why, .. } = &context.case.phase else { return Err(Wait::Technician) };
     let why = why.clone();
-    adopt_original_homes(turn);
+    adopt_original_homes(context);
     // Only closing the case waits for the LED and the silence, so their results are checked last.
-    let led_result = switch_off_locate_leds(turn);
-    let silence = release_silence(turn);
+    let led_result = switch_off_locate_leds(context);
+    let silence = release_silence(context);
     if let CaseEnding::Retired { .. } = why {
-        give_up_returns_to_node(turn);
-        abandon_locate_leds(turn, "its node is retired");
-        release_noout(turn)?;
+        give_up_returns_to_node(context);
+        abandon_locate_leds(context, "its node is retired");
+        release_noout(context)?;
     } else {
-        if turn.case.owed.noout.is_some() {
-            if !turn.case.heal {
-                presence::check_node_back(turn)?;
-                wait_for_clean_ceph(turn)?;
+        if context.case.owed.noout.is_some() {
+            if !context.case.heal {
+                presence::check_node_back(context)?;
+                wait_for_clean_ceph(context)?;
             }
-            release_noout(turn)?;
+            release_noout(context)?;
         }
-        presence::check_node_back(turn)?;
-        check_ha_failback(turn)?;
-        wait_for_ha_storages(turn)?;
+        presence::check_node_back(context)?;
+        check_ha_failback(context)?;
+        wait_for_ha_storages(context)?;
     }
-    release_maintenance(turn)?;
-    return_guests(turn)?;
+    release_maintenance(context)?;
+    return_guests(context)?;
     led_result?;
-    close_work_order(turn, &format!("Closed: {why}."))?;
+    close_work_order(context, &format!("Closed: {why}."))?;
     silence?;
-    close_case(turn)
+    close_case(context)
 }
 
 /// Stops the return if the node's fault fires again. If nothing has been released yet, the node goes straight back to
 /// the technician; otherwise it needs a new verdict and a new drain.
-fn stop_return_on_relapse(turn: &mut CaseContext) -> Result<Option<Phase>, Wait> {
+fn stop_return_on_relapse(context: &mut CaseContext) -> Result<Option<Phase>, Wait> {
     let Phase::GivingBack { why: CaseEnding::Returned | CaseEnding::RepairedInPlace, handover: Some(_), .. } =
-        &turn.case.phase
+        &context.case.phase
     else {
         return Ok(None);
     };
-    let Some(fault) = turn.view.first_blocking_fault(&turn.case)?.map(|fault| fault.key.clone()) else {
+    let Some(fault) = context.view.first_blocking_fault(&context.case)?.map(|fault| fault.key.clone()) else {
         return Ok(None);
     };
-    let in_place = matches!(&turn.case.phase, Phase::GivingBack { handover: Some(Handover::InPlace { .. }), .. });
-    let all_held = if in_place { !was_release_tried(turn) } else { is_still_drained(turn)? };
-    turn.record_event(JournalEvent::ReturnStopped { fault: fault.clone() });
-    // Healing was requested while the node's OSDs were down. They are up again, so the next repair needs noout again.
-    if turn.view.missing_osds(&turn.case)?.is_empty() {
-        turn.case.heal = false;
+    let in_place = matches!(&context.case.phase, Phase::GivingBack { handover: Some(Handover::InPlace { .. }), .. });
+    let all_held = if in_place { !was_flag_release_tried(context) } else { is_still_drained(context)? };
+    context.record_event(JournalEvent::ReturnStopped { fault: fault.clone() });
+    // A person let Ceph rebalance (`pitlane heal`) while the node's OSDs were down. They are up again, so the next
+    // repair needs noout again.
+    if context.view.missing_osds(&context.case)?.is_empty() {
+        context.case.heal = false;
     }
-    let wanted = turn.view.fault_policy(&turn.case, &fault)?.respond.action;
+    let wanted = context.view.fault_policy(&context.case, &fault)?.respond.action;
     if in_place && wanted == FaultResponse::Drain {
         // The disk is repaired. This fault is about another part, and is not confirmed yet.
-        if let Some(order) = &mut turn.case.owed.work_order {
+        if let Some(order) = &mut context.case.owed.work_order {
             order.record_reopening(&format!("{fault} fails"));
         }
-        return Ok(Some(Phase::Confirming { since: turn.view.now }));
+        return Ok(Some(Phase::Confirming { since: context.view.now }));
     }
     let why = format!("{fault} fails again");
     if all_held {
-        return Ok(return_to_technician(turn, &why));
+        return Ok(return_to_technician(context, &why));
     }
-    if let Some(order) = &mut turn.case.owed.work_order {
+    if let Some(order) = &mut context.case.owed.work_order {
         order.record_reopening(&why);
     }
-    let cluster = turn.view.cluster()?;
-    for (id, debt) in &mut turn.case.owed.guests {
+    let cluster = context.view.cluster()?;
+    for (id, debt) in &mut context.case.owed.guests {
         let Some(guest) = cluster.guests.get(id) else { continue };
         debt.at = match &debt.at {
             same @ (GuestLocation::Stays { .. } | GuestLocation::ShutDown) => same.clone(),
@@ -100,52 +101,54 @@ fn stop_return_on_relapse(turn: &mut CaseContext) -> Result<Option<Phase>, Wait>
             _ => GuestLocation::Away { node: guest.node.clone() },
         };
     }
-    Ok(Some(Phase::new_preparing(turn.view.now)))
+    Ok(Some(Phase::new_preparing(context.view.now)))
 }
 
 /// Whether no release of a flag has been tried, and no guest is on the node or returning to it.
-fn is_still_drained(turn: &CaseContext) -> Result<bool, Wait> {
-    let coming = turn.case.owed.guests_to_return().any(|(_, debt)| matches!(debt.at, GuestLocation::Returning { .. }));
-    Ok(!was_release_tried(turn)
+fn is_still_drained(context: &CaseContext) -> Result<bool, Wait> {
+    let coming =
+        context.case.owed.guests_to_return().any(|(_, debt)| matches!(debt.at, GuestLocation::Returning { .. }));
+    Ok(!was_flag_release_tried(context)
         && !coming
-        && emptiness::active_guests_on(turn.view.cluster()?, &turn.case.node).is_empty())
+        && emptiness::active_guests_on(context.view.cluster()?, &context.case.node).is_empty())
 }
 
 /// Whether ending HA maintenance or clearing noout has been tried.
-fn was_release_tried(turn: &CaseContext) -> bool {
-    turn.was_tried_in_phase(&StepKey::Noout(OnOff::Off)) || turn.was_tried_in_phase(&StepKey::Maintenance(OnOff::Off))
+fn was_flag_release_tried(context: &CaseContext) -> bool {
+    context.was_tried_in_phase(&StepKey::Noout(OnOff::Off))
+        || context.was_tried_in_phase(&StepKey::Maintenance(OnOff::Off))
 }
 
 /// Waits until all OSDs of the host are up and in and every PG is clean, for several seconds. In the first second after
 /// an OSD returns everything looks clean, because peering has not started.
-fn wait_for_clean_ceph(turn: &mut CaseContext) -> Result<(), Wait> {
-    let now = turn.view.now;
+fn wait_for_clean_ceph(context: &mut CaseContext) -> Result<(), Wait> {
+    let now = context.view.now;
     let checked = (|| {
-        let down = turn.view.missing_osds(&turn.case)?;
+        let down = context.view.missing_osds(&context.case)?;
         if !down.is_empty() {
             return Err(Wait::OsdsDown { osds: down });
         }
-        turn.view.ensure_pgs_clean_for_node(&turn.case.node)
+        context.view.ensure_pgs_clean_for_node(&context.case.node)
     })();
-    let Phase::GivingBack { clean_since, .. } = &mut turn.case.phase else { return Ok(()) };
-    match (checked, clean_since.filter(|since| turn.view.is_watched_since(*since))) {
+    let Phase::GivingBack { clean_since, .. } = &mut context.case.phase else { return Ok(()) };
+    match (checked, clean_since.filter(|since| context.view.is_watched_since(*since))) {
         (Err(wait), _) => {
             *clean_since = None;
             Err(wait)
         }
-        (Ok(()), Some(since)) if age_at(now, since) >= turn.view.rules.limits.clean_for.0 => Ok(()),
+        (Ok(()), Some(since)) if age_at(now, since) >= context.view.rules.limits.clean_for.0 => Ok(()),
         (Ok(()), since) => {
             *clean_since = Some(since.unwrap_or(now));
-            let (host, _) = turn.case.owed.noout.clone().ok_or(Wait::MaintenanceStillOn)?;
+            let (host, _) = context.case.owed.noout.clone().ok_or(Wait::MaintenanceStillOn)?;
             Err(Wait::NooutStillSet { host })
         }
     }
 }
 
 /// Makes a guest's original node its home again, if another case had moved it before this one found it.
-fn adopt_original_homes(turn: &mut CaseContext) {
+fn adopt_original_homes(context: &mut CaseContext) {
     let left = |debt: &&mut GuestDebt| !debt.is_settled() && debt.at != GuestLocation::OnNode;
-    for debt in turn.case.owed.guests.values_mut().filter(left) {
+    for debt in context.case.owed.guests.values_mut().filter(left) {
         if let Some(home) = debt.first_home.take() {
             debt.home = home;
         }
@@ -153,28 +156,28 @@ fn adopt_original_homes(turn: &mut CaseContext) {
 }
 
 /// Gives up returning guests to the retired node. Guests that made room on other nodes still return to those.
-fn give_up_returns_to_node(turn: &mut CaseContext) {
-    let node = &turn.case.node;
-    let its_own = turn.case.owed.guests_to_return().filter(|(_, debt)| &debt.home == node);
+fn give_up_returns_to_node(context: &mut CaseContext) {
+    let node = &context.case.node;
+    let its_own = context.case.owed.guests_to_return().filter(|(_, debt)| &debt.home == node);
     let away: Vec<_> = its_own.map(|(id, debt)| (id, debt.name.clone())).collect();
     for (id, name) in away {
         let why = "its node is retired".to_owned();
-        turn.record_event(JournalEvent::StaysAway { guest: id, name, why: why.clone() });
-        if let Some(debt) = turn.case.owed.guests.get_mut(&id) {
+        context.record_event(JournalEvent::StaysAway { guest: id, name, why: why.clone() });
+        if let Some(debt) = context.case.owed.guests.get_mut(&id) {
             debt.at = GuestLocation::Stays { node: None, why };
         }
     }
 }
 
-fn close_case(turn: &mut CaseContext) -> Result<Phase, Wait> {
-    let Some(paid) = SettledProof::from_owed(&turn.case.owed) else { return Err(Wait::WorkOrderPending) };
-    let Phase::GivingBack { why, .. } = &turn.case.phase else { return Err(Wait::WorkOrderPending) };
+fn close_case(context: &mut CaseContext) -> Result<Phase, Wait> {
+    let Some(paid) = SettledProof::from_owed(&context.case.owed) else { return Err(Wait::WorkOrderPending) };
+    let Phase::GivingBack { why, .. } = &context.case.phase else { return Err(Wait::WorkOrderPending) };
     let ending = why.clone();
-    let took = crate::faults::whole_seconds(age_at(turn.view.now, turn.case.opened_at));
-    turn.record_event(JournalEvent::Closed {
+    let took = crate::faults::whole_seconds(age_at(context.view.now, context.case.opened_at));
+    context.record_event(JournalEvent::Closed {
         ending: ending.clone(),
         took,
-        stay: turn.case.owed.count_staying_guests(),
+        stay: context.case.owed.count_staying_guests(),
     });
-    Ok(Phase::Closed { at: turn.view.now, ending, paid })
+    Ok(Phase::Closed { at: context.view.now, ending, paid })
 }

@@ -22,61 +22,61 @@ use crate::effects::{
 };
 use crate::emptiness;
 use crate::in_place::find_disks_to_service;
-use crate::plan::needs_maintenance;
+use crate::plan::needs_ha_maintenance;
 use crate::turn::CaseContext;
 use crate::view::DecisionView;
 
-pub(super) fn run_handed_over(turn: &mut CaseContext) -> Result<Phase, Wait> {
-    let in_place = matches!(&turn.case.phase, Phase::HandedOver { handover: Handover::InPlace { .. }, .. });
-    let halfway = matches!(&turn.case.phase, Phase::HandedOver { handover: Handover::Halfway, .. });
+pub(super) fn run_handed_over(context: &mut CaseContext) -> Result<Phase, Wait> {
+    let in_place = matches!(&context.case.phase, Phase::HandedOver { handover: Handover::InPlace { .. }, .. });
+    let halfway = matches!(&context.case.phase, Phase::HandedOver { handover: Handover::Halfway, .. });
     // The node still has its guests. If it dies they are stranded, and the work on a single disk is over.
     if (in_place || halfway)
-        && let Ok(Some(died)) = detect_node_death(turn)
+        && let Ok(Some(died)) = detect_node_death(context)
     {
         return Ok(died);
     }
     if in_place {
-        add_newly_failed_disks(turn);
+        add_newly_failed_disks(context);
     }
-    let drained = matches!(&turn.case.phase, Phase::HandedOver { handover: Handover::Drained { .. }, .. });
+    let drained = matches!(&context.case.phase, Phase::HandedOver { handover: Handover::Drained { .. }, .. });
     // A dead node that is switched on for a test must stay empty, and Ceph must wait when it is switched off again.
-    let on_again = matches!(&turn.case.phase, Phase::HandedOver { handover: Handover::Died { .. }, .. })
-        && turn.view.cluster().is_ok_and(|cluster| cluster.is_online(&turn.case.node));
+    let on_again = matches!(&context.case.phase, Phase::HandedOver { handover: Handover::Died { .. }, .. })
+        && context.view.cluster().is_ok_and(|cluster| cluster.is_online(&context.case.node));
     // If the node has left the cluster, no flag can be set for it and it is unknown whether it is empty.
-    let member = presence::check_still_member(turn);
+    let membership = presence::check_still_member(context);
     // A request to let Ceph heal takes priority over noout, also for a node that died.
-    let flags_held = match turn.case.heal {
-        true => release_noout(turn),
-        false if member.is_err() => member,
-        false if drained || in_place || halfway || on_again => hold_flags(turn),
+    let flags_held = match context.case.heal {
+        true => release_noout(context),
+        false if membership.is_err() => membership,
+        false if drained || in_place || halfway || on_again => hold_flags(context),
         false => Ok(()),
     };
     // A work order error is reported later: `pitlane done` must work even while the ticket system is down.
-    let order = match halfway {
+    let work_order_result = match halfway {
         // The work is cancelled, so the work order is not reopened.
-        true => comment_cancellation(turn),
-        false => open_work_order(turn).and_then(|()| comment_cancellation(turn)),
+        true => comment_cancellation(context),
+        false => open_work_order(context).and_then(|()| comment_cancellation(context)),
     };
-    let led_result = light_locate_leds(turn);
+    let led_result = light_locate_leds(context);
     // Only a drained node is silenced. Alerts of a node that died or keeps running must reach people.
     match drained {
-        true => hold_silence(turn),
-        false => drop(release_silence(turn)),
+        true => hold_silence(context),
+        false => drop(release_silence(context)),
     }
-    let claim = match obtain_done_claim(turn) {
+    let claim = match obtain_done_claim(context) {
         // Dangers are reported only until the work is done: a second failure must not keep a repaired node from
         // returning.
         Err(wait) => {
             // A danger is reported before a flag that cannot be set, because a technician is at the machine.
-            let danger = match second_failure::find_second_failure(&turn.case, turn.view) {
-                Ok(None) if !(in_place || halfway) => match obstacle_to_power_off(&turn.case.node, turn.view) {
-                    Ok(None) => unexpected_guests_wait(turn),
+            let danger = match second_failure::find_second_failure(&context.case, context.view) {
+                Ok(None) if !(in_place || halfway) => match obstacle_to_power_off(&context.case.node, context.view) {
+                    Ok(None) => unexpected_guests_wait(context),
                     alone => alone,
                 },
                 second => second,
             };
             if let Ok(danger) = &danger {
-                warn_on_work_order(turn, danger.as_ref());
+                warn_on_work_order(context, danger.as_ref());
             }
             if let Ok(Some(danger)) = danger {
                 return Err(danger);
@@ -84,8 +84,8 @@ pub(super) fn run_handed_over(turn: &mut CaseContext) -> Result<Phase, Wait> {
             flags_held?;
             danger?;
             // The ticket system's error comes after the dangers, because it may last for days and would hide them.
-            order?;
-            return Err(match (&turn.case.in_place, wait) {
+            work_order_result?;
+            return Err(match (&context.case.in_place, wait) {
                 (Some(parts), Wait::Technician) if in_place => {
                     Wait::DisksWithTechnician { osds: parts.osds.iter().copied().collect() }
                 }
@@ -94,32 +94,32 @@ pub(super) fn run_handed_over(turn: &mut CaseContext) -> Result<Phase, Wait> {
         }
         Ok(claim) => claim,
     };
-    let node = turn.case.node.clone();
-    presence::check_node_back(turn)?;
-    let Phase::HandedOver { handover, cancelled, .. } = &turn.case.phase else {
+    let node = context.case.node.clone();
+    presence::check_node_back(context)?;
+    let Phase::HandedOver { handover, cancelled, .. } = &context.case.phase else {
         return Err(Wait::Technician);
     };
     let (handover, cancelled) = (handover.clone(), cancelled.clone());
     if !handover.is_node_in_service() {
-        turn.record_event(JournalEvent::NodeBack { node });
+        context.record_event(JournalEvent::NodeBack { node });
     }
-    Ok(Phase::Proving { since: turn.view.now, handover, claim, good_since: None, cancelled })
+    Ok(Phase::Proving { since: context.view.now, handover, claim, good_since: None, cancelled })
 }
 
-/// Adds disks of the node whose faults were confirmed meanwhile, since the technician is already there. Ceph is then
-/// asked about all of them together.
-fn add_newly_failed_disks(turn: &mut CaseContext) {
-    let Ok(found) = find_disks_to_service(&turn.case, turn.view) else { return };
-    let known = turn.case.in_place.clone().unwrap_or_default();
+/// Adds the node's newly failed disks to the service in progress, since the technician is already there. Ceph is then
+/// asked whether all of the disks may stop together.
+fn add_newly_failed_disks(context: &mut CaseContext) {
+    let Ok(found) = find_disks_to_service(&context.case, context.view) else { return };
+    let known = context.case.in_place.clone().unwrap_or_default();
     if found.osds == known.osds {
         return;
     }
     let disks: Vec<String> = found.disks.difference(&known.disks).cloned().collect();
-    turn.record_event(JournalEvent::DisksAdded { disks });
-    if let Phase::HandedOver { handover: Handover::InPlace { osds, .. }, .. } = &mut turn.case.phase {
+    context.record_event(JournalEvent::DisksAdded { disks });
+    if let Phase::HandedOver { handover: Handover::InPlace { osds, .. }, .. } = &mut context.case.phase {
         osds.extend(&found.osds);
     }
-    turn.case.in_place = Some(found);
+    context.case.in_place = Some(found);
 }
 
 /// Reports that the LED could not be lit, but only if the case otherwise just waits for the technician.
@@ -137,20 +137,20 @@ fn wait_or_led_error(wait: Wait, led_result: Result<(), Wait>) -> Wait {
 
 /// The wait for guests that arrived on the node while the technician has it. pitlane reports them but does not move
 /// them.
-pub(crate) fn unexpected_guests_wait(turn: &CaseContext) -> Result<Option<Wait>, Wait> {
-    let cluster = turn.view.cluster()?;
-    if !cluster.is_online(&turn.case.node) {
+pub(crate) fn unexpected_guests_wait(context: &CaseContext) -> Result<Option<Wait>, Wait> {
+    let cluster = context.view.cluster()?;
+    if !cluster.is_online(&context.case.node) {
         return Ok(None);
     }
-    let guests: Vec<_> = emptiness::active_guests_on(cluster, &turn.case.node).into_iter().collect();
+    let guests: Vec<_> = emptiness::active_guests_on(cluster, &context.case.node).into_iter().collect();
     Ok((!guests.is_empty()).then_some(Wait::GuestsStartedOnNode { guests }))
 }
 
 /// The technician's claim that the work is done, from a request or from the ticket system.
-fn obtain_done_claim(turn: &mut CaseContext) -> Result<DoneClaim, Wait> {
-    let now = turn.view.now;
-    let ticket_status = work_order_status(turn);
-    let Phase::HandedOver { claim, cancelled, .. } = &mut turn.case.phase else {
+fn obtain_done_claim(context: &mut CaseContext) -> Result<DoneClaim, Wait> {
+    let now = context.view.now;
+    let ticket_status = work_order_status(context);
+    let Phase::HandedOver { claim, cancelled, .. } = &mut context.case.phase else {
         return Err(Wait::Technician);
     };
     if let Some(claim) = claim {
@@ -164,12 +164,12 @@ fn obtain_done_claim(turn: &mut CaseContext) -> Result<DoneClaim, Wait> {
             let by = Person::from("the ticket system");
             let new = DoneClaim { by: by.clone(), at: now, note: String::new(), source: ClaimSource::InTheTicket };
             *claim = Some(new.clone());
-            turn.record_event(JournalEvent::ClaimedDone { by, note: String::new() });
+            context.record_event(JournalEvent::ClaimedDone { by, note: String::new() });
             Ok(new)
         }
         // A cancelled ticket does not prove that nobody is working on the machine.
         Some(WorkOrderStatus::Cancelled) => {
-            let ticket = turn.case.owed.work_order.as_ref().and_then(|debt| debt.ticket.clone());
+            let ticket = context.case.owed.work_order.as_ref().and_then(|debt| debt.ticket.clone());
             Err(Wait::WorkOrderCancelled { ticket: ticket.unwrap_or_else(|| TicketRef::from("")) })
         }
         Some(WorkOrderStatus::Open | WorkOrderStatus::InProgress) | None => Err(Wait::Technician),
@@ -181,7 +181,7 @@ fn obtain_done_claim(turn: &mut CaseContext) -> Result<DoneClaim, Wait> {
 ///
 /// # Errors
 /// Why it must not be switched off.
-pub fn check_safe_to_power_off(case: &Case, view: &DecisionView) -> Result<Time, Wait> {
+pub(crate) fn check_safe_to_power_off(case: &Case, view: &DecisionView) -> Result<Time, Wait> {
     if let Phase::HandedOver { handover: Handover::InPlace { .. }, .. } = &case.phase {
         return Err(Wait::ServedInPlace { node: case.node.clone() });
     }
@@ -209,7 +209,7 @@ pub fn check_safe_to_power_off(case: &Case, view: &DecisionView) -> Result<Time,
             return Err(Wait::NooutPending { host: host.clone() });
         }
     }
-    if needs_maintenance(view)?
+    if needs_ha_maintenance(view)?
         && view.cluster()?.is_online(&case.node)
         && !view.ha_status()?.is_in_maintenance(&case.node)
     {
@@ -220,7 +220,7 @@ pub fn check_safe_to_power_off(case: &Case, view: &DecisionView) -> Result<Time,
 
 /// Checks whether the serviced disks may be pulled at this moment. The result is never stored, and is valid for 15
 /// seconds. `None` if no disk is being serviced.
-pub fn check_safe_to_pull(case: &Case, view: &DecisionView) -> Option<Result<Time, Wait>> {
+pub(crate) fn check_safe_to_pull(case: &Case, view: &DecisionView) -> Option<Result<Time, Wait>> {
     let (osds, claim, cancelled) = match &case.phase {
         Phase::HandedOver { handover: Handover::InPlace { osds, .. }, claim, cancelled, .. } => {
             (osds, claim, cancelled)
@@ -243,9 +243,9 @@ fn check_osds_may_stop(case: &Case, osds: &BTreeSet<OsdId>, view: &DecisionView)
     if let Some(wait) = second_failure::find_second_failure(case, view)? {
         return Err(wait);
     }
-    let answer = view.osds_ok_to_stop(&case.node, osds)?;
-    if !answer.ok {
-        return Err(Wait::DisksNeeded { osds: osds.iter().copied().collect(), bad_pgs: answer.bad_pgs });
+    let ok_to_stop = view.osds_ok_to_stop(&case.node, osds)?;
+    if !ok_to_stop.ok {
+        return Err(Wait::DisksNeeded { osds: osds.iter().copied().collect(), bad_pgs: ok_to_stop.bad_pgs });
     }
     Ok(view.now)
 }

@@ -22,22 +22,22 @@ use super::turn::CaseContext;
 ///
 /// # Errors
 /// Why the case stays in its phase.
-pub(super) fn run_phase(turn: &mut CaseContext) -> Result<Phase, Wait> {
-    adopt_new_part_names(turn);
-    if matches!(turn.case.phase, Phase::HandedOver { .. } | Phase::Proving { .. } | Phase::Stranded { .. }) {
-        restart_evacuated_guests(turn);
+pub(super) fn run_phase(context: &mut CaseContext) -> Result<Phase, Wait> {
+    adopt_new_part_names(context);
+    if matches!(context.case.phase, Phase::HandedOver { .. } | Phase::Proving { .. } | Phase::Stranded { .. }) {
+        restart_evacuated_guests(context);
     }
-    if let Some(work) = turn.case.active_helper_work().cloned() {
-        return crate::rounds::working::run_helper_work(turn, work);
+    if let Some(work) = context.case.active_helper_work().cloned() {
+        return crate::rounds::working::run_helper_work(context, work);
     }
-    match &turn.case.phase {
-        Phase::Confirming { .. } => confirming::run_confirming(turn),
-        Phase::Preparing { .. } => preparing::run_preparing(turn),
-        Phase::Draining { .. } => draining::run_draining(turn),
-        Phase::HandedOver { .. } => handed_over::run_handed_over(turn),
-        Phase::Proving { .. } => proving::run_proving(turn),
-        Phase::GivingBack { .. } => giving_back::run_giving_back(turn),
-        Phase::Stranded { .. } => stranded::run_stranded(turn),
+    match &context.case.phase {
+        Phase::Confirming { .. } => confirming::run_confirming(context),
+        Phase::Preparing { .. } => preparing::run_preparing(context),
+        Phase::Draining { .. } => draining::run_draining(context),
+        Phase::HandedOver { .. } => handed_over::run_handed_over(context),
+        Phase::Proving { .. } => proving::run_proving(context),
+        Phase::GivingBack { .. } => giving_back::run_giving_back(context),
+        Phase::Stranded { .. } => stranded::run_stranded(context),
         closed @ Phase::Closed { .. } => Ok(closed.clone()),
     }
 }

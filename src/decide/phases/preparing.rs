@@ -22,7 +22,9 @@ use crate::customers;
 use crate::effects::restart_guests_on_home_node;
 use crate::inventory;
 use crate::plan::PlanWithProblems;
-use crate::preflight::{WindowOpen, find_open_window, is_only_window_closed, judge_in_place, verdict_and_plan};
+use crate::preflight::{
+    WindowOpen, find_open_window, is_only_window_closed, verdict_and_plan, verdict_for_disk_service,
+};
 use crate::queue;
 use crate::resolve::unknown_domain;
 use crate::rounds;
@@ -32,78 +34,79 @@ use crate::time_box;
 use crate::turn::CaseContext;
 use crate::view::DecisionView;
 
-pub(super) fn run_preparing(turn: &mut CaseContext) -> Result<Phase, Wait> {
-    if matches!(turn.case.origin, CaseOrigin::Alarm { .. })
-        && turn.case.owed.is_settled()
-        && let Ok(Some(phase)) = dismiss_false_alarm(turn)
+pub(super) fn run_preparing(context: &mut CaseContext) -> Result<Phase, Wait> {
+    if matches!(context.case.origin, CaseOrigin::Alarm { .. })
+        && context.case.owed.is_settled()
+        && let Ok(Some(phase)) = dismiss_false_alarm(context)
     {
         return Ok(phase);
     }
-    // A case that already holds something must notice here if its node dies.
-    if !turn.case.owed.is_settled()
-        && let Ok(Some(died)) = detect_node_death(turn)
+    // A case that has already changed the cluster must notice here if its node dies.
+    if !context.case.owed.is_settled()
+        && let Ok(Some(died)) = detect_node_death(context)
     {
         return Ok(died);
     }
-    schedule::check_date_not_missed(turn)?;
-    // Work with a date is planned even while it is held back, because its letters need the plan.
-    turn.held_back.clone().filter(|_| turn.case.schedule.date.is_none()).map_or(Ok(()), Err)?;
-    restart_guests_on_home_node(turn)?;
-    inventory::record_baseline(turn);
-    check_not_in_storm(&turn.case, turn.view)?;
-    queue::check_queue_position(turn)?;
-    let policy = turn.view.case_policy(&turn.case)?;
-    let (verdict, plan) = match turn.case.in_place {
-        Some(_) => prepare_in_place(turn)?,
+    schedule::check_date_not_missed(context)?;
+    // A case with a scheduled date is planned even while it may not start, because its letters need the plan.
+    context.held_back.clone().filter(|_| context.case.schedule.date.is_none()).map_or(Ok(()), Err)?;
+    restart_guests_on_home_node(context)?;
+    inventory::record_parts_baseline(context);
+    check_not_in_storm(&context.case, context.view)?;
+    queue::check_queue_position(context)?;
+    let policy = context.view.case_policy(&context.case)?;
+    let (verdict, plan) = match context.case.in_place {
+        Some(_) => prepare_in_place(context)?,
         None => {
             let (verdict, planned) =
-                verdict_and_plan(&turn.case.node, Some(&turn.case), policy, &turn.view_with_new_moves());
+                verdict_and_plan(&context.case.node, Some(&context.case), policy, &context.view_with_new_moves());
             let plan = planned.as_ref().ok().map(|planned| planned.plan.clone());
-            turn.verdict_with_plan = Some((verdict.clone(), plan));
-            request_room_candidates(turn, &planned)?;
-            if !verdict.is_clear() && !may_approve_early(turn, policy, &verdict) {
+            context.verdict_with_plan = Some((verdict.clone(), plan));
+            request_reads_to_make_room(context, &planned)?;
+            if !verdict.is_clear() && !may_approve_early(context, policy, &verdict) {
                 schedule::tolerate_early_refusal(
                     Wait::Verdict { reasons: verdict.blocking_reasons() },
                     &planned,
-                    turn,
+                    context,
                 )?;
             }
             (verdict, planned?.plan)
         }
     };
-    time_box::ensure_time_box_fits(&turn.case, &plan, turn.view)?;
-    schedule::carry_over_approval(turn, &plan);
-    let approval = resolve_approval(turn, &plan);
-    journal_new_plan(turn, &plan);
+    time_box::ensure_time_box_fits(&context.case, &plan, context.view)?;
+    schedule::carry_over_approval(context, &plan);
+    let approval = resolve_approval(context, &plan);
+    journal_new_plan(context, &plan);
 
-    let mode = turn.view.rules.effective_mode(policy);
-    let is_automatic = mode == AutomationMode::Act && matches!(turn.case.origin, CaseOrigin::Alarm { .. });
+    let mode = context.view.rules.effective_mode(policy);
+    let is_automatic = mode == AutomationMode::Act && matches!(context.case.origin, CaseOrigin::Alarm { .. });
     // The configuration forbids combining act mode with a second person. Even so, a plan that needs two approvals never
     // starts without them.
-    let by_itself =
-        is_automatic && !policy.respond.second_person && !unknown_domain::needs_approval(&turn.case, turn.view);
+    let needs_no_approval =
+        is_automatic && !policy.respond.second_person && !unknown_domain::needs_approval(&context.case, context.view);
     if mode == AutomationMode::Observe {
         return Err(Wait::ObserveOnly);
     }
-    if !by_itself {
-        second_person::ensure_fully_approved(policy, &turn.case, approval.as_ref(), &plan)?;
+    if !needs_no_approval {
+        second_person::ensure_fully_approved(policy, &context.case, approval.as_ref(), &plan)?;
     }
-    turn.approved = true;
-    schedule::store_approved_effects(turn, &plan, approval.as_ref());
-    customers::check_customer_consent(turn, &plan)?;
-    schedule::ensure_date_reached(&turn.case, turn.view)?;
-    turn.held_back.clone().map_or(Ok(()), Err)?;
+    context.approved = true;
+    schedule::store_approved_effects(context, &plan, approval.as_ref());
+    customers::check_customer_consent(context, &plan)?;
+    schedule::ensure_date_reached(&context.case, context.view)?;
+    context.held_back.clone().map_or(Ok(()), Err)?;
     if !verdict.is_clear() {
         let reasons = verdict.blocking_reasons();
-        return Err(match turn.case.in_place {
+        return Err(match context.case.in_place {
             Some(_) => Wait::NotInPlaceNow { reasons },
             None => Wait::Verdict { reasons },
         });
     }
-    begin_drain(turn, &verdict, plan, approval)
+    begin_drain(context, &verdict, plan, approval)
 }
 
-/// Keeps a case that holds nothing yet from starting while its fault is part of an alarm storm.
+/// Keeps a case from starting while its fault is part of an alarm storm (the same fault on many nodes at once). A case
+/// that has already changed the cluster goes on.
 ///
 /// # Errors
 /// The fault belongs to a storm.
@@ -133,14 +136,15 @@ fn check_not_in_storm(case: &Case, view: &DecisionView) -> Result<(), Wait> {
 
 /// Whether only the calendar blocks the plan, so that people can already approve it. It then starts when the window
 /// opens, if it is unchanged. In `observe` mode the journal shows the plan only when it would start.
-fn may_approve_early(turn: &CaseContext, policy: &Policy, verdict: &Verdict) -> bool {
-    turn.view.rules.effective_mode(policy) != AutomationMode::Observe
+fn may_approve_early(context: &CaseContext, policy: &Policy, verdict: &Verdict) -> bool {
+    context.view.rules.effective_mode(policy) != AutomationMode::Observe
         && is_only_window_closed(&verdict.blocking_reasons())
 }
 
-/// If a guest has no target and unread guests might make room, has those read in the next turn.
-fn request_room_candidates(turn: &mut CaseContext, planned: &Result<PlanWithProblems, Wait>) -> Result<(), Wait> {
-    let (Ok(planned), Phase::Preparing { room, .. }) = (planned, &mut turn.case.phase) else { return Ok(()) };
+/// If a guest has no target, moving other guests might make room for it. Requests the details of those guests for the
+/// next turn.
+fn request_reads_to_make_room(context: &mut CaseContext, planned: &Result<PlanWithProblems, Wait>) -> Result<(), Wait> {
+    let (Ok(planned), Phase::Preparing { room, .. }) = (planned, &mut context.case.phase) else { return Ok(()) };
     let before = room.len();
     room.extend(planned.guests_to_read.iter().copied());
     if room.len() == before {
@@ -151,32 +155,32 @@ fn request_room_candidates(turn: &mut CaseContext, planned: &Result<PlanWithProb
 
 /// The verdict and plan for a service in place. The disks are stored in the case, so that the next turn asks Ceph about
 /// exactly these.
-fn prepare_in_place(turn: &mut CaseContext) -> Result<(Verdict, Plan), Wait> {
-    let (verdict, planned) = judge_in_place(&turn.case, turn.view);
-    turn.verdict_with_plan = Some((verdict.clone(), planned.as_ref().ok().map(|(plan, _)| plan.clone())));
+fn prepare_in_place(context: &mut CaseContext) -> Result<(Verdict, Plan), Wait> {
+    let (verdict, planned) = verdict_for_disk_service(&context.case, context.view);
+    context.verdict_with_plan = Some((verdict.clone(), planned.as_ref().ok().map(|(plan, _)| plan.clone())));
     if let Ok((_, disks)) = &planned {
-        turn.case.in_place = Some(disks.clone());
+        context.case.in_place = Some(disks.clone());
     }
-    if !verdict.is_clear() && !may_approve_early(turn, turn.view.case_policy(&turn.case)?, &verdict) {
+    if !verdict.is_clear() && !may_approve_early(context, context.view.case_policy(&context.case)?, &verdict) {
         return Err(Wait::NotInPlaceNow { reasons: verdict.blocking_reasons() });
     }
     Ok((verdict, planned?.0))
 }
 
 /// Journals the plan if it differs from the last one journaled.
-fn journal_new_plan(turn: &mut CaseContext, plan: &Plan) {
+fn journal_new_plan(context: &mut CaseContext, plan: &Plan) {
     let hash = plan.approval_hash();
-    let Phase::Preparing { shown, .. } = &mut turn.case.phase else { return };
+    let Phase::Preparing { shown, .. } = &mut context.case.phase else { return };
     if shown.as_ref() == Some(&hash) {
         return;
     }
     let first = shown.replace(hash.clone()).is_none();
     if first {
-        journal_recurring_faults(turn);
+        journal_recurring_faults(context);
     }
     let (moves, ha) = (plan.moves.len(), plan.ha.len());
     let osds: Vec<_> = plan.in_place.iter().copied().collect();
-    turn.record_event(match osds.is_empty() {
+    context.record_event(match osds.is_empty() {
         true => {
             let (stays, stops) = (plan.stays.len(), Some(plan.stops.len()));
             JournalEvent::Planned { moves, ha, stays, stops, hash }
@@ -184,14 +188,14 @@ fn journal_new_plan(turn: &mut CaseContext, plan: &Plan) {
         false => JournalEvent::PlannedInPlace { node: plan.node.clone(), osds: osds.clone(), hash },
     });
     for wait in &plan.warnings {
-        turn.record_event(JournalEvent::Warned { wait: wait.clone() });
+        context.record_event(JournalEvent::Warned { wait: wait.clone() });
     }
-    let observe = turn
+    let observe = context
         .view
-        .case_policy(&turn.case)
-        .is_ok_and(|policy| turn.view.rules.effective_mode(policy) == AutomationMode::Observe);
+        .case_policy(&context.case)
+        .is_ok_and(|policy| context.view.rules.effective_mode(policy) == AutomationMode::Observe);
     if observe {
-        turn.record_event(match osds.is_empty() {
+        context.record_event(match osds.is_empty() {
             true => JournalEvent::WouldDrain { moves, ha },
             false => JournalEvent::WouldServe { osds },
         });
@@ -199,76 +203,78 @@ fn journal_new_plan(turn: &mut CaseContext, plan: &Plan) {
 }
 
 /// Journals the history of each part that was repaired before.
-fn journal_recurring_faults(turn: &mut CaseContext) {
-    for RecurringFault { fault, times, within, cases, needs_replacement } in recurring_faults(&turn.case, turn.view) {
-        turn.record_event(JournalEvent::FaultRecurred { fault, times, within, cases, enough: needs_replacement });
+fn journal_recurring_faults(context: &mut CaseContext) {
+    for RecurringFault { fault, times, within, cases, needs_replacement } in
+        recurring_faults(&context.case, context.view)
+    {
+        context.record_event(JournalEvent::FaultRecurred { fault, times, within, cases, enough: needs_replacement });
     }
 }
 
 /// The approval for exactly this plan. An approval of another plan is discarded, and that is journaled.
-fn resolve_approval(turn: &mut CaseContext, plan: &Plan) -> Option<PlanApproval> {
-    let now = turn.view.now;
-    let Phase::Preparing { approval, .. } = &mut turn.case.phase else { return None };
+fn resolve_approval(context: &mut CaseContext, plan: &Plan) -> Option<PlanApproval> {
+    let now = context.view.now;
+    let Phase::Preparing { approval, .. } = &mut context.case.phase else { return None };
     let given = approval.clone();
     if let Some(given) = given {
         if given.hash == plan.approval_hash() {
             return Some(given);
         }
         *approval = None;
-        turn.record_event(JournalEvent::ApprovalVoid { hash: given.hash });
+        context.record_event(JournalEvent::ApprovalVoid { hash: given.hash });
     }
-    second_person::advance_approval(&turn.case, now, &plan.approval_hash())
-        .or_else(|| rounds::approval_from_round(&turn.case, plan, turn.view))
+    second_person::approval_given_in_advance(&context.case, now, &plan.approval_hash())
+        .or_else(|| rounds::approval_from_round(&context.case, plan, context.view))
 }
 
 /// Records the OSDs that must be there when the node is back. If the case starts a second drain, the first list is
 /// kept.
-fn record_expected_osds(turn: &mut CaseContext) -> Result<(), Wait> {
-    if !turn.view.has_ceph() || !(turn.case.owed.is_settled() || turn.case.parts.osds.is_empty()) {
+fn record_expected_osds(context: &mut CaseContext) -> Result<(), Wait> {
+    if !context.view.has_ceph() || !(context.case.owed.is_settled() || context.case.parts.osds.is_empty()) {
         return Ok(());
     }
-    let ceph = turn.view.ceph_status()?;
-    if let Some(host) = turn.view.crush_host(&turn.case.node)? {
-        turn.case.parts.osds = ceph.osds_on_host(host).map(|(id, _)| *id).collect();
+    let ceph = context.view.ceph_status()?;
+    if let Some(host) = context.view.crush_host(&context.case.node)? {
+        context.case.parts.osds = ceph.osds_on_host(host).map(|(id, _)| *id).collect();
     }
-    turn.case.parts.osds_out = ceph.osds.iter().filter(|(_, osd)| !osd.r#in).map(|(id, _)| *id).collect();
+    context.case.parts.osds_out = ceph.osds.iter().filter(|(_, osd)| !osd.r#in).map(|(id, _)| *id).collect();
     Ok(())
 }
 
 /// Journals which other policy's calendar lets the case start before its own policy's window opens.
-fn journal_early_start(turn: &mut CaseContext, needs: Duration) {
-    let Ok(own) = turn.view.case_policy(&turn.case) else { return };
-    if let Ok(WindowOpen { policy, .. }) = find_open_window(Some(&turn.case), own, needs, turn.view)
+fn journal_early_start(context: &mut CaseContext, expected_duration: Duration) {
+    let Ok(own) = context.view.case_policy(&context.case) else { return };
+    if let Ok(WindowOpen { policy, .. }) = find_open_window(Some(&context.case), own, expected_duration, context.view)
         && policy != own.name
     {
-        turn.record_event(JournalEvent::BeginsSooner { policy });
+        context.record_event(JournalEvent::BeginsSooner { policy });
     }
 }
 
 fn begin_drain(
-    turn: &mut CaseContext,
+    context: &mut CaseContext,
     verdict: &Verdict,
     plan: Plan,
     approval: Option<PlanApproval>,
 ) -> Result<Phase, Wait> {
-    if let Some(first) = turn.starting_node.clone() {
+    if let Some(first) = context.starting_node.clone() {
         return Err(Wait::OtherDrainFirst { first });
     }
-    inventory::wait_for_first_reading(turn)?;
-    inventory::journal_baseline(turn);
-    record_expected_osds(turn)?;
-    super::storages_back::record_active_storages(turn)?;
+    inventory::wait_for_first_reading(context)?;
+    inventory::journal_parts_baseline(context);
+    record_expected_osds(context)?;
+    super::storages_back::record_active_storages(context)?;
     let hash = plan.approval_hash();
-    let needs = Duration::from_secs(plan.forecast.map_or(0, |forecast| forecast.secs));
+    let expected_duration = Duration::from_secs(plan.forecast.map_or(0, |forecast| forecast.secs));
     let osds: Vec<_> = plan.in_place.iter().copied().collect();
     let clearance = DrainClearance::from_verdict(verdict, plan, approval).ok_or(Wait::Approval { hash })?;
-    schedule::record_drain_start(turn, clearance.plan());
-    journal_early_start(turn, needs);
-    let node = turn.case.node.clone();
-    turn.record_event(match osds.is_empty() {
+    schedule::record_drain_start(context, clearance.plan());
+    journal_early_start(context, expected_duration);
+    let node = context.case.node.clone();
+    context.record_event(match osds.is_empty() {
         true => JournalEvent::DrainBegins { node },
         false => JournalEvent::ServiceBegins { node, osds },
     });
     let (course, failed_at) = (Vec::new(), BTreeMap::new());
-    Ok(Phase::Draining { since: turn.view.now, clearance, empty: None, course, failed_at })
+    Ok(Phase::Draining { since: context.view.now, clearance, empty: None, course, failed_at })
 }

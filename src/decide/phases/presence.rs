@@ -10,17 +10,17 @@ use crate::turn::CaseContext;
 use crate::view::DecisionView;
 
 /// Checks that the node is online, because the case cannot continue without it.
-pub(super) fn check_node_back(turn: &CaseContext) -> Result<(), Wait> {
-    if turn.view.cluster()?.is_online(&turn.case.node) {
+pub(super) fn check_node_back(context: &CaseContext) -> Result<(), Wait> {
+    if context.view.cluster()?.is_online(&context.case.node) {
         return Ok(());
     }
-    check_still_member(turn)?;
+    check_still_member(context)?;
     Err(Wait::NodeNotBack)
 }
 
 /// Checks that the case's node is still a member of the cluster.
-pub(crate) fn check_still_member(turn: &CaseContext) -> Result<(), Wait> {
-    check_is_member(&turn.case.node, turn.view)
+pub(crate) fn check_still_member(context: &CaseContext) -> Result<(), Wait> {
+    check_is_member(&context.case.node, context.view)
 }
 
 pub(super) fn check_is_member(node: &NodeName, view: &DecisionView) -> Result<(), Wait> {
@@ -32,22 +32,22 @@ pub(super) fn check_is_member(node: &NodeName, view: &DecisionView) -> Result<()
 
 /// Returns the `Stranded` phase if the queried members agree that the node is offline with guests on it. Nothing can be
 /// migrated then.
-pub(super) fn detect_node_death(turn: &mut CaseContext) -> Result<Option<Phase>, Wait> {
-    let node = turn.case.node.clone();
-    let cluster = turn.view.cluster()?;
-    let second = turn.view.second_snapshot(&node)?;
+pub(super) fn detect_node_death(context: &mut CaseContext) -> Result<Option<Phase>, Wait> {
+    let node = context.case.node.clone();
+    let cluster = context.view.cluster()?;
+    let second = context.view.second_member_snapshot(&node)?;
     if cluster.is_online(&node) || second.is_some_and(|member| member.is_online(&node)) {
         return Ok(None);
     }
-    turn.view.ensure_guests_visible()?;
-    let stranded_guests = emptiness::stranded_guests(cluster, &turn.case);
+    context.view.ensure_guests_visible()?;
+    let stranded_guests = emptiness::stranded_guests(cluster, &context.case);
     if stranded_guests.is_empty() {
         return Ok(None);
     }
-    turn.record_event(JournalEvent::NodeDied { node, aboard: stranded_guests.len() });
-    let cancelled = match &turn.case.phase {
+    context.record_event(JournalEvent::NodeDied { node, aboard: stranded_guests.len() });
+    let cancelled = match &context.case.phase {
         Phase::HandedOver { cancelled, .. } => cancelled.clone(),
         _ => None,
     };
-    Ok(Some(Phase::Stranded { since: turn.view.now, cancelled }))
+    Ok(Some(Phase::Stranded { since: context.view.now, cancelled }))
 }

@@ -26,17 +26,17 @@ use crate::turn::CaseContext;
 /// A larger clock offset disturbs corosync and Ceph's monitors.
 const CLOCK_OFF_MAX_SECS: i64 = 5;
 /// An alert rule with a range of 30 minutes and the same `keep_firing_for` fires this long after the repair.
-const ALARM_LINGERS_MAX: Duration = Duration::from_secs(3600);
+const MAX_ALARM_AFTER_REPAIR: Duration = Duration::from_secs(3600);
 /// The services that a node needs to work as a cluster member.
 const REQUIRED_SERVICES: [&str; 5] = ["corosync", "pve-cluster", "pvedaemon", "pveproxy", "pvestatd"];
 
-pub(super) fn run_proving(turn: &mut CaseContext) -> Result<Phase, Wait> {
-    let next = advance_proof(turn);
+pub(super) fn run_proving(context: &mut CaseContext) -> Result<Phase, Wait> {
+    let next = advance_proof(context);
     if let Err(wait) = &next
         && !matches!(wait, Wait::Soaking { .. })
     {
         // The checks must be observed to pass without a gap, so any other wait restarts the soak.
-        reset_soak_timer(&mut turn.case);
+        reset_soak_timer(&mut context.case);
     }
     next
 }
@@ -48,132 +48,134 @@ pub(crate) fn reset_soak_timer(case: &mut Case) {
     }
 }
 
-fn advance_proof(turn: &mut CaseContext) -> Result<Phase, Wait> {
-    if let Some(back) = handle_withdrawn_claim(turn) {
+fn advance_proof(context: &mut CaseContext) -> Result<Phase, Wait> {
+    if let Some(back) = handle_withdrawn_claim(context) {
         return Ok(back);
     }
-    let silence = release_silence(turn);
-    let node = turn.case.node.clone();
-    let in_place = matches!(&turn.case.phase, Phase::Proving { handover: Handover::InPlace { .. }, .. });
-    let works_on = matches!(&turn.case.phase, Phase::Proving { handover, .. } if handover.is_node_in_service());
-    if works_on && let Ok(Some(died)) = detect_node_death(turn) {
+    let silence = release_silence(context);
+    let node = context.case.node.clone();
+    let in_place = matches!(&context.case.phase, Phase::Proving { handover: Handover::InPlace { .. }, .. });
+    let works_on = matches!(&context.case.phase, Phase::Proving { handover, .. } if handover.is_node_in_service());
+    if works_on && let Ok(Some(died)) = detect_node_death(context) {
         return Ok(died);
     }
-    if !turn.view.cluster()?.is_online(&node) {
-        if turn.case.heal {
-            release_noout(turn)?;
+    if !context.view.cluster()?.is_online(&node) {
+        if context.case.heal {
+            release_noout(context)?;
         }
-        presence::check_still_member(turn)?;
+        presence::check_still_member(context)?;
         return Err(Wait::NodeNotBack);
     }
-    match hold_flags(turn) {
+    match hold_flags(context) {
         // In `observe` mode pitlane sets no flags, but still releases those that it has set.
         Ok(()) | Err(Wait::ObserveOnly) => {}
         Err(wait) => return Err(wait),
     }
-    let policy = turn.view.case_policy(&turn.case)?;
-    let Phase::Proving { cancelled, good_since, .. } = &turn.case.phase else {
+    let policy = context.view.case_policy(&context.case)?;
+    let Phase::Proving { cancelled, good_since, .. } = &context.case.phase else {
         return Err(Wait::NodeNotBack);
     };
-    let (cancelled, good_since) = (cancelled.clone(), good_since.filter(|since| turn.view.is_watched_since(*since)));
+    let (cancelled, good_since) = (cancelled.clone(), good_since.filter(|since| context.view.is_watched_since(*since)));
     if policy.prove.checks.contains(&ProofCheck::Inventory) {
-        inventory::journal_replacements(turn);
+        inventory::journal_replacements(context);
     }
     for check in &policy.prove.checks {
         let about_the_part = matches!(check, ProofCheck::AlertsClear | ProofCheck::SensorsOk);
         if cancelled.is_some() && about_the_part {
             continue;
         }
-        if let Err(why) = run_proof_check(*check, turn) {
-            return handle_failed_check(turn, *check, why);
+        if let Err(why) = run_proof_check(*check, context) {
+            return handle_failed_check(context, *check, why);
         }
     }
     let soak = match &cancelled {
-        Some(_) => turn.case.soak_period(policy).0.min(MAX_SOAK_AFTER_ABORT),
-        None => turn.case.soak_period(policy).0,
+        Some(_) => context.case.soak_period(policy).0.min(MAX_SOAK_AFTER_ABORT),
+        None => context.case.soak_period(policy).0,
     };
     let period = pitlane_model::time::Period(soak);
     let Some(since) = good_since else {
         // The soak starts only after the silence has ended, so that alerts during it reach people.
         silence?;
-        turn.record_event(JournalEvent::ProofBegins { soak: period });
-        set_soak_start(turn, Some(turn.view.now));
-        return Err(Wait::Soaking { until: time_after(turn.view.now, soak) });
+        context.record_event(JournalEvent::ProofBegins { soak: period });
+        set_soak_start(context, Some(context.view.now));
+        return Err(Wait::Soaking { until: time_after(context.view.now, soak) });
     };
-    if age_at(turn.view.now, since) < soak {
+    if age_at(context.view.now, since) < soak {
         return Err(Wait::Soaking { until: time_after(since, soak) });
     }
-    turn.record_event(JournalEvent::Proved { soak: period });
-    journal_replaced_osds(turn);
+    context.record_event(JournalEvent::Proved { soak: period });
+    journal_replaced_osds(context);
     let why = match cancelled {
         Some(c) => CaseEnding::Aborted { by: c.by, reason: c.reason },
         None if in_place => CaseEnding::RepairedInPlace,
         None => CaseEnding::Returned,
     };
-    Ok(begin_giving_back(turn, why))
+    Ok(begin_giving_back(context, why))
 }
 
 /// Journals that a new disk came with a new OSD, because Ceph's lists have changed.
-fn journal_replaced_osds(turn: &mut CaseContext) {
-    let Phase::Proving { handover: Handover::InPlace { osds, beside }, .. } = &turn.case.phase else {
-        return journal_replaced_host_osds(turn);
+fn journal_replaced_osds(context: &mut CaseContext) {
+    let Phase::Proving { handover: Handover::InPlace { osds, beside }, .. } = &context.case.phase else {
+        return journal_replaced_host_osds(context);
     };
-    let Ok(new) = in_place::check_osds_back(&turn.case, osds, beside, turn.view) else { return };
-    let Ok(ceph) = turn.view.ceph_status() else { return };
+    let Ok(new) = in_place::check_osds_back(&context.case, osds, beside, context.view) else { return };
+    let Ok(ceph) = context.view.ceph_status() else { return };
     let gone: Vec<_> = osds.iter().filter(|id| !ceph.osds.contains_key(id)).copied().collect();
     if !new.is_empty() && !gone.is_empty() {
-        turn.record_event(JournalEvent::OsdReplaced { gone, new: new.into_iter().collect() });
+        context.record_event(JournalEvent::OsdReplaced { gone, new: new.into_iter().collect() });
     }
 }
 
 /// Journals the changed OSDs of a drained node that was reinstalled or got new disks.
-fn journal_replaced_host_osds(turn: &mut CaseContext) {
-    let before = &turn.case.parts.osds;
-    let (Ok(Some(host)), Ok(ceph)) = (turn.view.crush_host(&turn.case.node), turn.view.ceph_status()) else { return };
+fn journal_replaced_host_osds(context: &mut CaseContext) {
+    let before = &context.case.parts.osds;
+    let (Ok(Some(host)), Ok(ceph)) = (context.view.crush_host(&context.case.node), context.view.ceph_status()) else {
+        return;
+    };
     let now: BTreeSet<OsdId> = ceph.osds_on_host(host).map(|(id, _)| *id).collect();
     let gone: Vec<OsdId> = before.difference(&now).copied().collect();
     let new: Vec<OsdId> = now.difference(before).copied().collect();
     if !new.is_empty() && !gone.is_empty() {
-        turn.record_event(JournalEvent::OsdReplaced { gone, new });
+        context.record_event(JournalEvent::OsdReplaced { gone, new });
     }
 }
 
 /// Returns to the hand-over if the technician closed the ticket and then reopened it, and may be working on the
 /// machine. This is no new repair attempt: the ticket is already open and nothing failed.
-fn handle_withdrawn_claim(turn: &mut CaseContext) -> Option<Phase> {
-    let Phase::Proving { claim, handover, cancelled, .. } = &turn.case.phase else { return None };
-    if claim.source != ClaimSource::InTheTicket || !is_ticket_open_again(turn, claim.at) {
+fn handle_withdrawn_claim(context: &mut CaseContext) -> Option<Phase> {
+    let Phase::Proving { claim, handover, cancelled, .. } = &context.case.phase else { return None };
+    if claim.source != ClaimSource::InTheTicket || !is_ticket_open_again(context, claim.at) {
         return None;
     }
     let (handover, cancelled) = (handover.clone(), cancelled.clone());
-    turn.record_event(JournalEvent::WorkResumed);
-    Some(turn.handed_over_phase(handover, cancelled))
+    context.record_event(JournalEvent::WorkResumed);
+    Some(context.handed_over_phase(handover, cancelled))
 }
 
-fn begin_giving_back(turn: &mut CaseContext, why: CaseEnding) -> Phase {
-    let handover = match &turn.case.phase {
+fn begin_giving_back(context: &mut CaseContext, ending: CaseEnding) -> Phase {
+    let handover = match &context.case.phase {
         Phase::Proving { handover, .. } => Some(handover.clone()),
         _ => None,
     };
-    turn.record_event(JournalEvent::ReturnBegins { why: why.clone() });
-    turn.giving_back_phase(why, handover)
+    context.record_event(JournalEvent::ReturnBegins { why: ending.clone() });
+    context.giving_back_phase(ending, handover)
 }
 
-fn set_soak_start(turn: &mut CaseContext, since: Option<Time>) {
-    if let Phase::Proving { good_since, .. } = &mut turn.case.phase {
+fn set_soak_start(context: &mut CaseContext, since: Option<Time>) {
+    if let Phase::Proving { good_since, .. } = &mut context.case.phase {
         *good_since = since;
     }
 }
 
 /// Handles a check that does not pass. The node goes back to the technician if the check fails after having passed, or
 /// has not passed for too long.
-fn handle_failed_check(turn: &mut CaseContext, check: ProofCheck, why: ProofFailure) -> Result<Phase, Wait> {
-    let now = turn.view.now;
-    let Phase::Proving { good_since, since, .. } = &turn.case.phase else { return Err(Wait::NodeNotBack) };
+fn handle_failed_check(context: &mut CaseContext, check: ProofCheck, failure: ProofFailure) -> Result<Phase, Wait> {
+    let now = context.view.now;
+    let Phase::Proving { good_since, since, .. } = &context.case.phase else { return Err(Wait::NodeNotBack) };
     // Count from the node's return: the claim may be hours older, and a booting machine needs time.
-    let patience_over = age_at(now, *since) >= turn.view.rules.limits.proof_patience.0;
-    let (text, goes_back) = match why {
-        // The facts were not read yet; the next turn reads them.
+    let patience_over = age_at(now, *since) >= context.view.rules.limits.proof_patience.0;
+    let (text, goes_back) = match failure {
+        // The data for the check has not been read yet; the next turn reads it.
         ProofFailure::Unseen(wait) if wait.needs_detailed_read() => return Err(wait),
         ProofFailure::Unseen(wait) => (wait.to_string(), false),
         ProofFailure::Elsewhere(text) => (text, false),
@@ -184,34 +186,34 @@ fn handle_failed_check(turn: &mut CaseContext, check: ProofCheck, why: ProofFail
     if !goes_back {
         return Err(wait);
     }
-    turn.record_event(JournalEvent::ProofBroken { check, why: text.clone() });
-    return_to_technician(turn, &text).ok_or(wait)
+    context.record_event(JournalEvent::ProofBroken { check, why: text.clone() });
+    return_to_technician(context, &text).ok_or(wait)
 }
 
 /// Returns the hand-over phase, and reopens the work order for another repair attempt.
-pub(super) fn return_to_technician(turn: &mut CaseContext, why: &str) -> Option<Phase> {
-    let (handover, cancelled) = match &turn.case.phase {
+pub(super) fn return_to_technician(context: &mut CaseContext, reason: &str) -> Option<Phase> {
+    let (handover, cancelled) = match &context.case.phase {
         Phase::Proving { handover, cancelled, .. } => (handover.clone(), cancelled.clone()),
         Phase::GivingBack { handover: Some(handover), .. } => (handover.clone(), None),
         _ => return None,
     };
-    if let Some(order) = &mut turn.case.owed.work_order {
-        order.record_reopening(why);
+    if let Some(order) = &mut context.case.owed.work_order {
+        order.record_reopening(reason);
     }
-    if let Some(work) = &mut turn.case.work {
-        work.result.failure = Some(why.to_owned());
+    if let Some(work) = &mut context.case.work {
+        work.result.failure = Some(reason.to_owned());
     }
-    Some(turn.handed_over_phase(handover, cancelled))
+    Some(context.handed_over_phase(handover, cancelled))
 }
 
 /// The current result of every check of the proof, for display. The decision itself stops at the first failure.
-pub(crate) fn proof_check_results(turn: &CaseContext) -> Vec<ProofCheckStatus> {
-    let Phase::Proving { cancelled, .. } = &turn.case.phase else { return Vec::new() };
-    let Ok(policy) = turn.view.case_policy(&turn.case) else { return Vec::new() };
+pub(crate) fn proof_check_results(context: &CaseContext) -> Vec<ProofCheckStatus> {
+    let Phase::Proving { cancelled, .. } = &context.case.phase else { return Vec::new() };
+    let Ok(policy) = context.view.case_policy(&context.case) else { return Vec::new() };
     let about_the_part = |check: &ProofCheck| matches!(check, ProofCheck::AlertsClear | ProofCheck::SensorsOk);
     let wanted = policy.prove.checks.iter().filter(|check| cancelled.is_none() || !about_the_part(check));
     let line = |check: &ProofCheck| {
-        let why = run_proof_check(*check, turn).err().map(|why| match why {
+        let why = run_proof_check(*check, context).err().map(|why| match why {
             ProofFailure::Unseen(wait) => wait.to_string(),
             ProofFailure::Elsewhere(text) | ProofFailure::NotYet(text) | ProofFailure::Bad(text) => text,
         });
@@ -238,10 +240,10 @@ impl From<Wait> for ProofFailure {
     }
 }
 
-fn run_proof_check(check: ProofCheck, turn: &CaseContext) -> Result<(), ProofFailure> {
-    let (view, case) = (turn.view, &turn.case);
+fn run_proof_check(check: ProofCheck, context: &CaseContext) -> Result<(), ProofFailure> {
+    let (view, case) = (context.view, &context.case);
     match check {
-        ProofCheck::AlertsClear => check_alerts_clear(turn)?,
+        ProofCheck::AlertsClear => check_alerts_clear(context)?,
         ProofCheck::SensorsOk => {
             for key in &case.faults {
                 let of_fault = view.fault_policy(case, key)?;
@@ -254,17 +256,19 @@ fn run_proof_check(check: ProofCheck, turn: &CaseContext) -> Result<(), ProofFai
                 }
             }
         }
-        ProofCheck::Inventory => inventory::compare_with_baseline(case, view).map_err(|mismatch| match mismatch {
-            PartsMismatch::Unseen(wait) => ProofFailure::Unseen(wait),
-            PartsMismatch::Differs(text) => ProofFailure::Bad(text),
-        })?,
+        ProofCheck::Inventory => {
+            inventory::compare_parts_with_baseline(case, view).map_err(|mismatch| match mismatch {
+                PartsMismatch::Unseen(wait) => ProofFailure::Unseen(wait),
+                PartsMismatch::Differs(text) => ProofFailure::Bad(text),
+            })?
+        }
         ProofCheck::NodeServices => {
             let services = &view.node_detail(&case.node)?.services;
             let down: Vec<_> = REQUIRED_SERVICES.iter().filter(|name| services.get(**name) != Some(&true)).collect();
             if !down.is_empty() {
                 return Err(ProofFailure::NotYet(format!("{} not running on {}", format_list(down), case.node)));
             }
-            let lost = super::storages_back::lost_storages(turn)?;
+            let lost = super::storages_back::lost_storages(context)?;
             if !lost.is_empty() {
                 return Err(ProofFailure::NotYet(format!("storage {} not active on {}", format_list(lost), case.node)));
             }
@@ -280,7 +284,7 @@ fn run_proof_check(check: ProofCheck, turn: &CaseContext) -> Result<(), ProofFai
                 return Err(ProofFailure::NotYet(format!("the node's clock is {off} s {way} ours")));
             }
         }
-        ProofCheck::OsdsUp => check_host_osds_up(turn)?,
+        ProofCheck::OsdsUp => check_host_osds_up(context)?,
         ProofCheck::PgsClean => {
             if view.has_ceph() {
                 view.ensure_pgs_clean_for_node(&case.node).map_err(|wait| match wait {
@@ -294,35 +298,37 @@ fn run_proof_check(check: ProofCheck, turn: &CaseContext) -> Result<(), ProofFai
 }
 
 /// Alert rules keep firing for a while after a repair. The proof waits for that without reopening the work order.
-fn check_alerts_clear(turn: &CaseContext) -> Result<(), ProofFailure> {
-    let view = turn.view;
+fn check_alerts_clear(context: &CaseContext) -> Result<(), ProofFailure> {
+    let view = context.view;
     // The absence of alerts counts only if Alertmanager can be read.
     if view.rules.alarms != AlarmsSetup::Delivered {
         view.listed_alarms()?;
     }
-    let failing = view.blocking_faults(&turn.case)?;
+    let failing = view.blocking_faults(&context.case)?;
     let Some(first) = failing.first() else { return Ok(()) };
     let fires = |fault: &Fault| format!("the alarm fires: {}", fault.key);
     let patience = view.rules.limits.proof_patience.0;
-    let in_extra_time = matches!(&turn.case.phase, Phase::Proving { since, good_since: None, .. }
-        if (patience..patience.saturating_add(ALARM_LINGERS_MAX)).contains(&age_at(view.now, *since)));
+    let in_extra_time = matches!(&context.case.phase, Phase::Proving { since, good_since: None, .. }
+        if (patience..patience.saturating_add(MAX_ALARM_AFTER_REPAIR)).contains(&age_at(view.now, *since)));
     if !in_extra_time {
         return Err(ProofFailure::Bad(fires(first)));
     }
     for fault in &failing {
-        if !has_good_sensor(fault, turn)? {
+        if !has_good_sensor(fault, context)? {
             return Err(ProofFailure::Bad(fires(fault)));
         }
     }
     Err(ProofFailure::Elsewhere(format!("{}; its sensor reads good, so the alert is expected to end", fires(first))))
 }
 
+/// Whether the faulty part has a sensor that reads healthy.
+///
 /// # Errors
 /// The part has a sensor that cannot be read at the moment.
-fn has_good_sensor(fault: &Fault, turn: &CaseContext) -> Result<bool, Wait> {
-    let sensor = turn.view.fault_policy(&turn.case, &fault.key)?.sensor.as_ref();
-    let Some(query) = sensor.filter(|_| turn.case.faults.contains(&fault.key)) else { return Ok(false) };
-    match part_health::part_reading(&fault.key, query, &turn.case, turn.view) {
+fn has_good_sensor(fault: &Fault, context: &CaseContext) -> Result<bool, Wait> {
+    let sensor = context.view.fault_policy(&context.case, &fault.key)?.sensor.as_ref();
+    let Some(query) = sensor.filter(|_| context.case.faults.contains(&fault.key)) else { return Ok(false) };
+    match part_health::part_reading(&fault.key, query, &context.case, context.view) {
         Ok(reading) => Ok(reading.good),
         Err(Wait::CannotSee {
             why: UnseenReason::Unknown(PortError::NotFound(_) | PortError::NotConfigured(_)),
@@ -334,14 +340,14 @@ fn has_good_sensor(fault: &Fault, turn: &CaseContext) -> Result<bool, Wait> {
 
 /// Checks that the host has at least as many OSDs as before. A reinstalled machine comes back with none, and then no
 /// OSD shows as down.
-fn check_osd_count(turn: &CaseContext) -> Result<(), ProofFailure> {
-    let Phase::Proving { cancelled: None, .. } = &turn.case.phase else { return Ok(()) };
-    let parts = &turn.case.parts;
+fn check_osd_count(context: &CaseContext) -> Result<(), ProofFailure> {
+    let Phase::Proving { cancelled: None, .. } = &context.case.phase else { return Ok(()) };
+    let parts = &context.case.parts;
     if parts.osds.is_empty() || parts.osds_given_up.is_some() {
         return Ok(());
     }
-    let ceph = turn.view.ceph_status()?;
-    let now: BTreeSet<OsdId> = match turn.view.crush_host(&turn.case.node)? {
+    let ceph = context.view.ceph_status()?;
+    let now: BTreeSet<OsdId> = match context.view.crush_host(&context.case.node)? {
         Some(host) => ceph.osds_on_host(host).map(|(id, _)| *id).collect(),
         None => BTreeSet::new(),
     };
@@ -352,22 +358,24 @@ fn check_osd_count(turn: &CaseContext) -> Result<(), ProofFailure> {
     Err(ProofFailure::NotYet(format!(
         "{} gone from {}, and no other came in place",
         format_osds_with_verb(&gone),
-        turn.case.node
+        context.case.node
     )))
 }
 
-fn check_host_osds_up(turn: &CaseContext) -> Result<(), ProofFailure> {
-    if let Phase::Proving { handover: Handover::InPlace { osds, beside }, cancelled, .. } = &turn.case.phase {
+fn check_host_osds_up(context: &CaseContext) -> Result<(), ProofFailure> {
+    if let Phase::Proving { handover: Handover::InPlace { osds, beside }, cancelled, .. } = &context.case.phase {
         // After a cancellation a removed OSD is the operator's concern; only the remaining OSDs have to work.
         let none = BTreeSet::new();
         let beside = if cancelled.is_some() { &none } else { beside };
-        return in_place::check_osds_back(&turn.case, osds, beside, turn.view).map(|_| ()).map_err(|wait| match wait {
-            unknown @ (Wait::CannotSee { .. } | Wait::CephNoQuorum { .. }) => ProofFailure::Unseen(unknown),
-            wait => ProofFailure::NotYet(wait.to_string()),
+        return in_place::check_osds_back(&context.case, osds, beside, context.view).map(|_| ()).map_err(|wait| {
+            match wait {
+                unknown @ (Wait::CannotSee { .. } | Wait::CephNoQuorum { .. }) => ProofFailure::Unseen(unknown),
+                wait => ProofFailure::NotYet(wait.to_string()),
+            }
         });
     }
-    check_osd_count(turn)?;
-    let down = turn.view.missing_osds(&turn.case)?;
+    check_osd_count(context)?;
+    let down = context.view.missing_osds(&context.case)?;
     if down.is_empty() {
         Ok(())
     } else {
@@ -382,17 +390,17 @@ mod tests {
     use pitlane_model::state::StoredState;
 
     use super::*;
-    use crate::fixture::{NOW, case_in_phase, node_detail_with, observed_cluster, secs_after_noon, test_rules};
+    use crate::fixture::{NOW, case_in_phase, node_detail_with_tasks, observed_cluster, secs_after_noon, test_rules};
     use crate::view::DecisionView;
 
-    /// Whose clock is blamed if the node's is `ahead` of pitlane's, which was changed by `off` since it last agreed
-    /// with a member.
-    fn blamed_clock(ahead: i64, off: i64) -> &'static str {
-        let (rules, state, mut seen) = (test_rules(), StoredState::default(), observed_cluster());
-        let detail = NodeDetail { clock_ahead: ahead, ..node_detail_with(Vec::new()) };
-        seen.pve.nodes.insert("pve2".into(), Seen::known(detail, secs_after_noon(NOW)));
-        seen.clock_off = off;
-        let view = DecisionView::new(&state, &seen, &rules);
+    /// Whose clock the time check blames. `node_ahead_secs` is the node's lead over pitlane's clock. `own_jump_secs` is
+    /// how far pitlane's clock was changed since it last agreed with a member.
+    fn blamed_clock(node_ahead_secs: i64, own_jump_secs: i64) -> &'static str {
+        let (rules, state, mut observed) = (test_rules(), StoredState::default(), observed_cluster());
+        let detail = NodeDetail { clock_ahead: node_ahead_secs, ..node_detail_with_tasks(Vec::new()) };
+        observed.pve.nodes.insert("pve2".into(), Seen::known(detail, secs_after_noon(NOW)));
+        observed.clock_off = own_jump_secs;
+        let view = DecisionView::new(&state, &observed, &rules);
         match run_proof_check(
             ProofCheck::TimeSync,
             &CaseContext::new(&view, case_in_phase(Phase::new_preparing(secs_after_noon(0)))),

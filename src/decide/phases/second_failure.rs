@@ -19,11 +19,11 @@ use crate::view::DecisionView;
 pub(crate) fn find_second_failure(case: &Case, view: &DecisionView) -> Result<Option<Wait>, Wait> {
     let cluster = view.cluster()?;
     // A node that another case holds is no failure; the budget allowed it.
-    let ours = view.nodes_held_by_other_cases(&case.node);
+    let held_nodes = view.nodes_held_by_other_cases(&case.node);
     let offline: Vec<_> = cluster
         .nodes
         .iter()
-        .filter(|(name, row)| !row.online && **name != case.node && !ours.contains(name))
+        .filter(|(name, row)| !row.online && **name != case.node && !held_nodes.contains(name))
         .map(|(name, _)| name)
         .filter(|name| !is_off_on_purpose(name, cluster, view))
         .collect();
@@ -37,9 +37,9 @@ pub(crate) fn find_second_failure(case: &Case, view: &DecisionView) -> Result<Op
         let ceph = view.ceph_status()?;
         let host = ceph.hosts.get(&case.node);
         let worked_on: BTreeSet<_> =
-            ours.iter().copied().chain([&case.node]).flat_map(|node| ceph.buckets_of_node(node)).collect();
+            held_nodes.iter().copied().chain([&case.node]).flat_map(|node| ceph.buckets_of_node(node)).collect();
         // In a service in place only the serviced disks may be down; the rest of the host keeps running.
-        let served = case.in_place.as_ref().filter(|_| in_place::is_under_way(case)).map(|parts| &parts.osds);
+        let served = case.in_place.as_ref().filter(|_| in_place::is_in_place_under_way(case)).map(|parts| &parts.osds);
         let expected = |id: &OsdId, osd: &Osd| match served {
             Some(osds) if Some(&osd.host) == host => osds.contains(id),
             _ => worked_on.contains(&osd.host),

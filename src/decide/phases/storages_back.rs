@@ -3,35 +3,37 @@
 
 use pitlane_model::wait::Wait;
 
-use crate::placement::storages::{active_storages, is_reporting};
+use crate::placement::storages::{active_storages, is_node_reporting};
 use crate::turn::CaseContext;
 
-/// Called when the drain begins. If the case starts a second drain, the storages from the first are kept.
-pub(super) fn record_active_storages(turn: &mut CaseContext) -> Result<(), Wait> {
-    let row = turn.view.cluster()?.nodes.get(&turn.case.node);
-    let active = row.into_iter().flat_map(active_storages).filter(|name| !is_reported_down_by_node(turn, name));
+/// Records the node's active storages when the drain begins. If the case starts a second drain, the storages from the
+/// first are kept.
+pub(super) fn record_active_storages(context: &mut CaseContext) -> Result<(), Wait> {
+    let row = context.view.cluster()?.nodes.get(&context.case.node);
+    let active = row.into_iter().flat_map(active_storages).filter(|name| !node_reports_storage_down(context, name));
     let active: Vec<String> = active.map(str::to_owned).collect();
-    turn.case.parts.storages.extend(active);
+    context.case.parts.storages.extend(active);
     Ok(())
 }
 
 /// The storages that were active on the node before the work and are inactive. Storages that were removed or disabled,
 /// or have failed on all other nodes too, are not counted.
-pub(super) fn lost_storages<'t>(turn: &'t CaseContext) -> Result<Vec<&'t String>, Wait> {
-    let (cluster, node) = (turn.view.cluster()?, &turn.case.node);
+pub(super) fn lost_storages<'t>(context: &'t CaseContext) -> Result<Vec<&'t String>, Wait> {
+    let (cluster, node) = (context.view.cluster()?, &context.case.node);
     let Some(own) = cluster.nodes.get(node) else { return Ok(Vec::new()) };
     let has_failed_everywhere = |name: &String| {
-        let others = cluster.nodes.iter().filter(|(other, row)| *other != node && is_reporting(row));
+        let others = cluster.nodes.iter().filter(|(other, row)| *other != node && is_node_reporting(row));
         let mut listed = others.filter_map(|(_, row)| row.storages.get(name)).filter(|one| one.shared).peekable();
         listed.peek().is_some() && listed.all(|one| one.inactive)
     };
-    let is_inactive =
-        |name: &String| own.storages.get(name).is_some_and(|one| one.inactive || is_reported_down_by_node(turn, name));
-    Ok(turn.case.parts.storages.iter().filter(|name| is_inactive(name) && !has_failed_everywhere(name)).collect())
+    let is_inactive = |name: &String| {
+        own.storages.get(name).is_some_and(|one| one.inactive || node_reports_storage_down(context, name))
+    };
+    Ok(context.case.parts.storages.iter().filter(|name| is_inactive(name) && !has_failed_everywhere(name)).collect())
 }
 
 /// Asks the node's own report, because after a quick reboot the cluster's list still shows the state from before it.
-fn is_reported_down_by_node(turn: &CaseContext, storage: &str) -> bool {
-    let inventory = turn.view.seen.inventory.get(&turn.case.node).and_then(|seen| seen.proxmox.last_value());
+fn node_reports_storage_down(context: &CaseContext, storage: &str) -> bool {
+    let inventory = context.view.seen.inventory.get(&context.case.node).and_then(|seen| seen.proxmox.last_value());
     inventory.is_some_and(|inventory| inventory.storages_down.contains(storage))
 }

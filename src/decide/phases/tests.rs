@@ -24,9 +24,9 @@ fn observed_dead_node() -> Observed {
 }
 
 /// The outcome of the confirming phase for a case that does or does not hold noout.
-fn confirming_outcome(seen: &Observed, noout: bool) -> &'static str {
+fn confirming_outcome(observed: &Observed, holds_noout: bool) -> &'static str {
     let (state, rules) = (StoredState::default(), test_rules());
-    let view = DecisionView::new(&state, seen, &rules);
+    let view = DecisionView::new(&state, observed, &rules);
     let mut case = case_in_phase(Phase::Confirming { since: secs_after_noon(0) });
     case.faults.insert(FaultKey { node: "pve2".into(), class: "psu".into(), component: "PS1".into() });
     let debt = Debt {
@@ -36,7 +36,7 @@ fn confirming_outcome(seen: &Observed, noout: bool) -> &'static str {
         seen: true,
         unsure: false,
     };
-    case.owed.noout = noout.then(|| ("pve2".into(), debt));
+    case.owed.noout = holds_noout.then(|| ("pve2".into(), debt));
     match confirming::run_confirming(&mut CaseContext::new(&view, case)) {
         Ok(Phase::Stranded { .. }) => "stranded",
         Ok(_) => "goes on",
@@ -95,8 +95,8 @@ fn a_stopped_return_records_every_guests_location() {
         };
         case.owed.guests.insert(GuestId(id), debt);
     }
-    let mut turn = CaseContext::new(&view, case);
-    assert!(matches!(giving_back::run_giving_back(&mut turn), Ok(Phase::Preparing { .. })));
-    let now: Vec<_> = turn.case.owed.guests.into_values().map(|debt| debt.at).collect();
+    let mut context = CaseContext::new(&view, case);
+    assert!(matches!(giving_back::run_giving_back(&mut context), Ok(Phase::Preparing { .. })));
+    let now: Vec<_> = context.case.owed.guests.into_values().map(|debt| debt.at).collect();
     assert_eq!(now, [GuestLocation::OnNode, coming(5), away, stays]);
 }

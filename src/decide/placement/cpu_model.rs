@@ -1,7 +1,7 @@
 //! Checks that the node has every feature of the guest's named processor model. QEMU refuses to start the guest
 //! otherwise, live or cold.
 
-use super::host_processor::{describe_features, missing_visible_flags, sees_host_processor};
+use super::host_processor::{describe_cpu_features, missing_visible_flags, sees_host_processor};
 use super::{GuestNeeds, NodeOffer, UnmetRequirement};
 
 // The CPU flags, in Linux's spelling, that each of Proxmox's generic levels adds to the previous one.
@@ -11,7 +11,7 @@ const V3: &[&str] = &["avx", "avx2", "bmi1", "bmi2", "f16c", "fma", "abm", "movb
 const V4: &[&str] = &["avx512f", "avx512bw", "avx512cd", "avx512dq", "avx512vl"];
 const LEVELS: [&[&str]; 4] = [V2, AES, V3, V4];
 
-/// Models that need nothing beyond their levels, with the number of [`LEVELS`] that each includes.
+/// The generic CPU models, each with the number of entries of [`LEVELS`] that it needs. They need no other flags.
 const GENERIC_MODELS: [(&str, usize); 6] =
     [("kvm64", 0), ("qemu64", 0), ("x86-64-v2", 1), ("x86-64-v2-AES", 2), ("x86-64-v3", 3), ("x86-64-v4", 4)];
 
@@ -52,7 +52,7 @@ pub(super) fn check_cpu_model(guest: &GuestNeeds, node: &NodeOffer) -> Option<Un
     let missing: Vec<&str> = missing.collect();
     let remedy = || format!("give guest {} a processor model that {} can run, and restart it", guest.id, node.name);
     if !missing.is_empty() {
-        let reason = format!("lacks {}, which the guest's model {model} needs", describe_features(&missing));
+        let reason = format!("lacks {}, which the guest's model {model} needs", describe_cpu_features(&missing));
         return Some(UnmetRequirement::new_certain(reason, remedy()));
     }
     // Only QEMU knows the full feature list of a vendor or custom model, but it is a subset of what the guest's current
@@ -60,7 +60,7 @@ pub(super) fn check_cpu_model(guest: &GuestNeeds, node: &NodeOffer) -> Option<Un
     let source = source.filter(|_| generic.is_none() && !sees_host_processor(guest.requirements))?;
     let missing = missing_visible_flags(source, offered);
     (!missing.is_empty()).then(|| {
-        let reason = format!("lacks {}, which the guest's model {model} may need", describe_features(&missing));
+        let reason = format!("lacks {}, which the guest's model {model} may need", describe_cpu_features(&missing));
         UnmetRequirement::new_possible(reason, remedy())
     })
 }

@@ -28,12 +28,12 @@ pub(crate) fn check_host_processor(guest: &GuestNeeds, node: &NodeOffer) -> Opti
         return None;
     }
     let remedy = format!("give guest {} a named processor model that both nodes have, and restart it", guest.id);
-    Some(match missing_features(source, target).as_slice() {
+    Some(match missing_cpu_features(source, target).as_slice() {
         [] => UnmetRequirement::new_possible(
-            format!("has the same processor model, but does not list {}", describe_features(&differing)),
+            format!("has the same processor model, but does not list {}", describe_cpu_features(&differing)),
             format!("compare microcode, BIOS settings and kernels of the two nodes; or {remedy}"),
         ),
-        missing => UnmetRequirement::new_certain(format!("lacks {}", describe_features(missing)), remedy),
+        missing => UnmetRequirement::new_certain(format!("lacks {}", describe_cpu_features(missing)), remedy),
     })
 }
 
@@ -43,7 +43,7 @@ pub(crate) fn sees_host_processor(requirements: &GuestRequirements) -> bool {
 
 /// The features that a guest sees on `source` and would certainly miss on `target`. Between equal models only
 /// instruction sets count, which microcode or the BIOS can disable; other differences mostly come from the kernels.
-pub(crate) fn missing_features<'a>(source: &'a NodeCapabilities, target: &'a NodeCapabilities) -> Vec<&'a str> {
+pub(crate) fn missing_cpu_features<'a>(source: &'a NodeCapabilities, target: &'a NodeCapabilities) -> Vec<&'a str> {
     let is_same_model = !source.model.is_empty() && source.model == target.model;
     let mut missing = missing_visible_flags(source, target);
     missing.retain(|flag| !is_same_model || is_instruction_set(flag));
@@ -55,7 +55,7 @@ pub(super) fn missing_visible_flags<'a>(source: &'a NodeCapabilities, target: &'
 }
 
 /// Formats flags as in `the processor features avx2, bmi1, bmi2 and 4 more`.
-pub(crate) fn describe_features(flags: &[&str]) -> String {
+pub(crate) fn describe_cpu_features(flags: &[&str]) -> String {
     match flags {
         [one] => format!("the processor feature {one}"),
         few if few.len() <= NAMED_FEATURES_MAX => format!("the processor features {}", few.join(", ")),

@@ -24,8 +24,8 @@ pub(super) fn check_cd_image(guest: &GuestNeeds) -> Option<UnmetRequirement> {
     })
 }
 
-/// Every start of the guest reads these files. pitlane's token cannot list snippets, so it is unknown whether another
-/// node has a copy.
+/// Warns about hook scripts and cloud-init files on local storage, which every start of the guest reads. pitlane's
+/// token cannot list snippets, so it is unknown whether another node has them.
 pub(super) fn check_snippets(guest: &GuestNeeds, _: &NodeOffer) -> Option<UnmetRequirement> {
     let named = |(role, file): &(FileRole, &str)| match role {
         FileRole::HookScript => format!("the hook script {file}"),

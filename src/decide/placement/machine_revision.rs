@@ -10,7 +10,7 @@ pub(super) fn check_machine_revision(guest: &GuestNeeds, node: &NodeOffer) -> Op
     // Try an exact match first: parsing a hundred revisions for each pair of guest and node would dominate a verdict's
     // time.
     let is_listed = offered.revisions.contains(machine.trim_end_matches("+pve0"));
-    (!is_listed && is_too_new(machine, &offered.revisions)).then(|| {
+    (!is_listed && is_machine_too_new(machine, &offered.revisions)).then(|| {
         let remedy =
             format!("upgrade {} first, or restart guest {} with an older machine version", node.name, guest.id);
         UnmetRequirement::new_certain(
@@ -32,11 +32,12 @@ fn parse_revision(machine: &str) -> Option<MachineRevision> {
 }
 
 /// Whether `machine` is newer than the revisions that a node supports. `false` if the node lists none.
-fn is_too_new(machine: &str, known: &BTreeSet<String>) -> bool {
+fn is_machine_too_new(machine: &str, supported_revisions: &BTreeSet<String>) -> bool {
     let Some(wanted @ (major, minor, pve)) = parse_revision(machine) else { return false };
-    let known: Vec<MachineRevision> = known.iter().filter_map(|machine| parse_revision(machine)).collect();
-    let Some(newest) = known.iter().max() else { return false };
-    let same = known.iter().filter(|(a, b, _)| (*a, *b) == (major, minor)).map(|(.., pve)| *pve).max();
+    let supported_revisions: Vec<MachineRevision> =
+        supported_revisions.iter().filter_map(|machine| parse_revision(machine)).collect();
+    let Some(newest) = supported_revisions.iter().max() else { return false };
+    let same = supported_revisions.iter().filter(|(a, b, _)| (*a, *b) == (major, minor)).map(|(.., pve)| *pve).max();
     match same {
         Some(most) => pve > most,
         None => wanted > *newest,
@@ -61,8 +62,12 @@ mod tests {
             ("pc-q35-11.2", true, true),
             ("q35", false, false),
         ] {
-            assert_eq!((is_too_new(machine, &old), is_too_new(machine, &new)), (on_old, on_new), "{machine}");
-            assert!(!is_too_new(machine, &BTreeSet::new()), "nothing is seen of that node");
+            assert_eq!(
+                (is_machine_too_new(machine, &old), is_machine_too_new(machine, &new)),
+                (on_old, on_new),
+                "{machine}"
+            );
+            assert!(!is_machine_too_new(machine, &BTreeSet::new()), "nothing is seen of that node");
         }
     }
 }

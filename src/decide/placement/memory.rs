@@ -9,10 +9,11 @@ use pitlane_model::observed::{Guest, GuestKind, MemoryUse, NodeCapacity};
 use pitlane_model::rules::PackingRules;
 use pitlane_model::text::words::format_size;
 
-/// One part in this many of a node's memory stays free, for the page cache and for growth between two readings.
-const HEADROOM_PARTS: u64 = 100;
-/// A guest's use is rounded up to one part in this many of its size, so that a plan does not change with each reading.
-const USE_PARTS: u64 = 8;
+/// Divides a node's memory to give the share that stays free, for the page cache and for growth between two readings.
+const HEADROOM_DIVISOR: u64 = 100;
+/// Divides a guest's memory size into steps. Its use is rounded up to a whole step, so that a plan does not change with
+/// each reading.
+const USE_ROUNDING_STEPS: u64 = 8;
 
 /// A node's free memory under both limits, in bytes. A negative value means that it is already too full.
 #[derive(Clone, Debug)]
@@ -27,7 +28,7 @@ pub(crate) struct MemoryRoom {
     in_use: u64,
 }
 
-/// What a guest takes of each limit, in bytes.
+/// The bytes that a guest takes of a node's two memory limits: by configured size and by real use.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct MemoryDemand {
     pub by_size: u64,
@@ -37,10 +38,11 @@ pub(crate) struct MemoryDemand {
 impl MemoryDemand {
     /// The demand of a guest on a node other than its home node. It may grow there, so its full share counts even if it
     /// uses less.
-    pub(crate) fn for_arrival(kind: GuestKind, configured: u64, used: u64, packing: &PackingRules) -> Self {
-        let part = (configured / USE_PARTS).max(1);
-        let used = used.div_ceil(part).saturating_mul(part).min(configured);
-        let cost = share_of_size_limit(kind, configured, packing).max(packing.memory_cost(kind, used));
+    pub(crate) fn for_arrival(kind: GuestKind, configured_bytes: u64, used_bytes: u64, packing: &PackingRules) -> Self {
+        let part = (configured_bytes / USE_ROUNDING_STEPS).max(1);
+        let used_bytes = used_bytes.div_ceil(part).saturating_mul(part).min(configured_bytes);
+        let cost = share_of_size_limit(kind, configured_bytes, packing)
+            .max(packing.memory_bytes_with_overhead(kind, used_bytes));
         Self { by_size: cost, by_use: cost }
     }
 
@@ -50,13 +52,13 @@ impl MemoryDemand {
     }
 }
 
-/// What a running guest counts against the limit by size, overhead included.
-pub(crate) fn share_of_size_limit(kind: GuestKind, configured: u64, packing: &PackingRules) -> u64 {
-    packing.memory_cost(kind, (configured as f64 / packing.memory_overcommit) as u64)
+/// The bytes that a running guest counts against the node's limit on configured memory, overhead included.
+pub(crate) fn share_of_size_limit(kind: GuestKind, configured_bytes: u64, packing: &PackingRules) -> u64 {
+    packing.memory_bytes_with_overhead(kind, (configured_bytes as f64 / packing.memory_overcommit) as u64)
 }
 
 impl MemoryRoom {
-    /// The node's free memory before its guests are deducted with [`MemoryRoom::count_resident`].
+    /// The node's free memory before its guests are deducted with [`MemoryRoom::deduct_resident_guest`].
     pub(crate) fn new(capacity: NodeCapacity, measured: Option<&MemoryUse>, packing: &PackingRules) -> Self {
         let reported = MemoryUse::from_capacity(capacity);
         let MemoryUse { bytes, steady, host, .. } = *measured.unwrap_or(&reported);
@@ -66,7 +68,7 @@ impl MemoryRoom {
             host.saturating_sub_unsigned(packing.node_reserve.saturating_add(packing.reclaimable_memory));
         let at_risk =
             if packing.memory_overcommit > 1.0 { u64::MAX } else { u64::try_from(beyond_reserve).unwrap_or(0) };
-        let headroom = at_risk.min(capacity.memory / HEADROOM_PARTS);
+        let headroom = at_risk.min(capacity.memory / HEADROOM_DIVISOR);
         let limit = i128::from(capacity.memory.saturating_sub(packing.node_reserve));
         Self {
             by_size: limit,
@@ -79,8 +81,8 @@ impl MemoryRoom {
     }
 
     /// Deducts a guest that runs on the node, from the limit by size only: its use is already in the node's figure.
-    pub(crate) fn count_resident(&mut self, share: u64) {
-        self.by_size -= i128::from(share);
+    pub(crate) fn deduct_resident_guest(&mut self, share_bytes: u64) {
+        self.by_size -= i128::from(share_bytes);
     }
 
     pub(crate) fn reserve_memory(&mut self, demand: MemoryDemand) {
@@ -88,10 +90,10 @@ impl MemoryRoom {
         self.by_use -= i128::from(demand.by_use);
     }
 
-    /// Raises the limit by size to at least `sizes`, so that a node takes back its guests even if it was overcommitted
-    /// before the drain.
-    pub(crate) fn allow_at_least(&mut self, sizes: u64) {
-        let more = (i128::from(sizes) - self.limit).max(0);
+    /// Raises the limit on configured memory to at least `bytes`, so that a node takes back its guests even if it was
+    /// overcommitted before the drain.
+    pub(crate) fn raise_size_limit_to(&mut self, bytes: u64) {
+        let more = (i128::from(bytes) - self.limit).max(0);
         self.limit += more;
         self.by_size += more;
     }
@@ -101,7 +103,7 @@ impl MemoryRoom {
         self.limit
     }
 
-    pub(crate) fn left_by_size(&self) -> i128 {
+    pub(crate) fn bytes_under_size_limit(&self) -> i128 {
         self.by_size
     }
 
@@ -116,11 +118,11 @@ impl MemoryRoom {
         if exact < 0 { exact - self.rounding } else { (exact - self.rounding).max(0) }
     }
 
-    /// The limit up to which the planner may fill this node, if at most `most_arriving` bytes can arrive. Real use
-    /// counts only if it can matter, so that on a spacious cluster the plan depends on the configuration alone and
-    /// stays the same in every turn.
-    pub(crate) fn limit_for_plan(&self, most_arriving: u64) -> i128 {
-        let has_room_for_all = self.by_use - self.rounding >= i128::from(most_arriving);
+    /// The memory limit up to which the planner may fill this node. Real use lowers it only if the arriving guests
+    /// might not all fit. On a spacious cluster the plan thus depends on the configuration alone and stays the same in
+    /// every turn.
+    pub(crate) fn limit_for_plan(&self, max_arriving_bytes: u64) -> i128 {
+        let has_room_for_all = self.by_use - self.rounding >= i128::from(max_arriving_bytes);
         self.limit + if has_room_for_all { 0 } else { self.free_beyond_size_limit().min(0) }
     }
 
@@ -132,10 +134,10 @@ impl MemoryRoom {
 
     /// For example `memory: 512 MiB short, with 60.0 GiB of 62.0 GiB assigned to guests and 12.0 GiB of 64.0 GiB in
     /// use`.
-    pub(crate) fn describe_shortfall(&self, mib: i128) -> String {
+    pub(crate) fn describe_shortfall(&self, missing_mib: i128) -> String {
         let bytes = |amount: i128| format_size(u64::try_from(amount).unwrap_or(0));
         format!(
-            "memory: {mib} MiB short, with {} of {} assigned to guests and {} of {} in use",
+            "memory: {missing_mib} MiB short, with {} of {} assigned to guests and {} of {} in use",
             bytes(self.limit - self.by_size),
             bytes(self.limit),
             format_size(self.in_use),
@@ -143,14 +145,14 @@ impl MemoryRoom {
         )
     }
 
-    /// A clause for a remedy, naming the setting that may make room for a guest that uses `guest_uses` bytes.
-    pub(crate) fn setting_that_may_help(&self, guest_uses: u64) -> Option<&'static str> {
+    /// A clause for a remedy, naming the setting that may make room for the guest.
+    pub(crate) fn setting_that_may_help(&self, guest_used_bytes: u64) -> Option<&'static str> {
         let host_uses_more_than_reserved =
-            self.free_beyond_size_limit() < -i128::from(self.total / HEADROOM_PARTS) - self.rounding;
+            self.free_beyond_size_limit() < -i128::from(self.total / HEADROOM_DIVISOR) - self.rounding;
         if host_uses_more_than_reserved {
             return Some("if ZFS's cache fills the nodes, limit it or set packing.reclaimable_memory");
         }
-        (self.free_beyond_size_limit() > 0 && self.by_use >= i128::from(guest_uses))
+        (self.free_beyond_size_limit() > 0 && self.by_use >= i128::from(guest_used_bytes))
             .then_some("if guests use less than their size, raise packing.memory_overcommit")
     }
 }

@@ -12,14 +12,14 @@
 mod bridges;
 mod cpu_model;
 mod devices;
-pub mod host_processor;
+pub(crate) mod host_processor;
 mod local_files;
 mod machine_revision;
 mod mappings;
-pub mod memory;
+pub(crate) mod memory;
 mod needs;
 pub(crate) mod proxmox_version;
-pub mod storages;
+pub(crate) mod storages;
 #[cfg(test)]
 mod tests;
 mod threads;
@@ -49,8 +49,8 @@ const REQUIREMENTS: [fn(&GuestNeeds, &NodeOffer) -> Option<UnmetRequirement>; 9]
 /// A requirement that is not met, or may not be.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct UnmetRequirement {
-    /// For a binding, a full clause about the guest. Otherwise a phrase that follows the node's name: `has no bridge
-    /// vmbr7`.
+    /// Why the requirement is not met. If the guest is tied to its node, this is a full clause about the guest.
+    /// Otherwise it is a phrase that follows the target node's name: `has no bridge vmbr7`.
     pub reason: String,
     /// What the operator can do. If it is empty, the default advice is shown.
     pub remedy: String,
@@ -74,16 +74,16 @@ impl UnmetRequirement {
 }
 
 /// Why no other node can take the guest.
-pub(crate) fn find_binding(guest: &GuestNeeds) -> Option<UnmetRequirement> {
+pub(crate) fn find_tie_to_node(guest: &GuestNeeds) -> Option<UnmetRequirement> {
     BINDINGS.iter().find_map(|check| check(guest))
 }
 
 /// Why the guest would not run on this node.
-pub(crate) fn find_obstacle(guest: &GuestNeeds, node: &NodeOffer) -> Option<UnmetRequirement> {
+pub(crate) fn find_unmet_requirement(guest: &GuestNeeds, node: &NodeOffer) -> Option<UnmetRequirement> {
     REQUIREMENTS.iter().filter_map(|check| check(guest, node)).find(|unmet| unmet.is_certain)
 }
 
 /// The requirements that this node may not meet, where pitlane cannot tell.
-pub(crate) fn find_doubts(guest: &GuestNeeds, node: &NodeOffer) -> Vec<UnmetRequirement> {
+pub(crate) fn find_uncertain_requirements(guest: &GuestNeeds, node: &NodeOffer) -> Vec<UnmetRequirement> {
     REQUIREMENTS.iter().filter_map(|check| check(guest, node)).filter(|unmet| !unmet.is_certain).collect()
 }

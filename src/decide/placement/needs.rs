@@ -65,9 +65,10 @@ pub(crate) struct NodeOffer<'a> {
 }
 
 impl<'a> GuestNeeds<'a> {
-    /// The hook script is left out, because the policy decides whether such a guest moves (`decide::way`).
-    pub(crate) fn for_migration(id: GuestId, row: &'a Guest, detail: &'a GuestDetail, source: NodeOffer<'a>) -> Self {
-        let is_live = row.kind == GuestKind::Qemu && detail.current_power(row.power) != PowerState::Stopped;
+    /// What the guest needs of the target of a migration. The hook script is left out, because the policy decides
+    /// whether a guest with one moves.
+    pub(crate) fn for_migration(id: GuestId, guest: &'a Guest, detail: &'a GuestDetail, source: NodeOffer<'a>) -> Self {
+        let is_live = guest.kind == GuestKind::Qemu && detail.current_power(guest.power) != PowerState::Stopped;
         let is_shared = |volume: &str| source.row.storages.get(storage_of(volume)).is_some_and(|one| one.shared);
         let snippets = files_with_role(&detail.requirements, FileRole::CloudInitSnippet);
         // A live migration does not regenerate the cloud-init drive, so it does not read the snippets.
@@ -77,7 +78,7 @@ impl<'a> GuestNeeds<'a> {
         let is_seen = |bridge: &&String| source.machine.is_some_and(|machine| machine.bridges.contains(*bridge));
         Self {
             id,
-            kind: row.kind,
+            kind: guest.kind,
             arrival: if is_live { ArrivalMethod::LiveMigration } else { ArrivalMethod::OfflineMigration },
             requirements: &detail.requirements,
             source: source.name,
@@ -103,7 +104,7 @@ impl<'a> GuestNeeds<'a> {
         arrival: ArrivalMethod,
     ) -> Self {
         let (setup, source_machine) = (&recovery_info.setup, cluster.machines.get(&recovery_info.node));
-        let is_local = |volume: &str| !cluster.is_shared(storage_of(volume));
+        let is_local = |volume: &str| !cluster.is_storage_shared(storage_of(volume));
         let script = setup.hookscript.as_deref().map(|script| (FileRole::HookScript, script));
         let snippets = script.into_iter().chain(files_with_role(&setup.requirements, FileRole::CloudInitSnippet));
         let files = setup.requirements.files.iter();
@@ -127,7 +128,7 @@ impl<'a> GuestNeeds<'a> {
             source: &recovery_info.node,
             source_machine,
             storages: storages.filter(|name| cluster.stores.contains_key(*name)).collect(),
-            bridges: setup.network_values("bridge").filter(is_seen).collect(),
+            bridges: setup.network_option_values("bridge").filter(is_seen).collect(),
             devices: unmapped.map(String::as_str).collect(),
             local_volumes: Vec::new(),
             local_cd: local_cd.map(|(drive, image)| LocalCd { image, drive: Some(drive), snapshots: None }),
@@ -142,17 +143,17 @@ impl<'a> GuestNeeds<'a> {
 }
 
 impl<'a> NodeOffer<'a> {
-    pub(crate) fn from_survey(name: &'a NodeName, row: &'a NodeStatus, survey: Option<&'a NodeSurvey>) -> Self {
-        Self { name, row, machine: survey.and_then(|survey| survey.machines.get(name)?.last_value()) }
+    pub(crate) fn from_survey(name: &'a NodeName, status: &'a NodeStatus, survey: Option<&'a NodeSurvey>) -> Self {
+        Self { name, row: status, machine: survey.and_then(|survey| survey.machines.get(name)?.last_value()) }
     }
 
-    /// `None` if the processor's features are unknown.
+    /// The node's capabilities, or `None` if its processor's features are unknown.
     pub(crate) fn known_processor(&self) -> Option<&'a NodeCapabilities> {
         self.machine.filter(|machine| !machine.flags.is_empty())
     }
 }
 
-fn files_with_role(requirements: &GuestRequirements, wanted: FileRole) -> impl Iterator<Item = (FileRole, &str)> {
-    let files = requirements.files.iter().filter(move |(_, role)| **role == wanted);
+fn files_with_role(requirements: &GuestRequirements, wanted_role: FileRole) -> impl Iterator<Item = (FileRole, &str)> {
+    let files = requirements.files.iter().filter(move |(_, role)| **role == wanted_role);
     files.map(|(file, role)| (*role, file.as_str()))
 }

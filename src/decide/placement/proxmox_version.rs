@@ -17,13 +17,17 @@ pub(crate) fn version_conflict(source: &NodeCapabilities, target: &NodeCapabilit
         .then(|| format!("runs Proxmox {}, older than {}", target.version, source.version))
 }
 
-/// Compares only major and minor version: within `9.2`, guests migrate in both directions.
-pub(crate) fn is_older_release(one: &str, other: &str) -> bool {
+/// Whether `version` is older than `reference_version`. Only the major and minor numbers count: within `9.2`, guests
+/// migrate in both directions.
+pub(crate) fn is_older_release(version: &str, reference_version: &str) -> bool {
     let numbers = |text: &str| -> Option<(u32, u32)> {
         let mut parts = text.split('.');
         Some((parts.next()?.parse().ok()?, parts.next()?.parse().ok()?))
     };
-    one != other && numbers(one).zip(numbers(other)).is_some_and(|(one, other)| one < other)
+    version != reference_version
+        && numbers(version)
+            .zip(numbers(reference_version))
+            .is_some_and(|(version, reference_version)| version < reference_version)
 }
 
 #[cfg(test)]

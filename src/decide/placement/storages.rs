@@ -8,7 +8,7 @@ use pitlane_model::observed::NodeStatus;
 use super::{ArrivalMethod, GuestNeeds, NodeOffer, UnmetRequirement};
 
 pub(super) fn check_storages_active(guest: &GuestNeeds, node: &NodeOffer) -> Option<UnmetRequirement> {
-    if !is_reporting(node.row) {
+    if !is_node_reporting(node.row) {
         return None;
     }
     let name = node.name;
@@ -43,11 +43,11 @@ pub(crate) fn is_storage_down(node: &NodeOffer, storage: &str) -> bool {
 }
 
 /// The storages that the cluster's list shows as usable on this node.
-pub(crate) fn active_storages(row: &NodeStatus) -> BTreeSet<&str> {
-    row.storages.iter().filter(|(_, storage)| !storage.inactive).map(|(name, _)| name.as_str()).collect()
+pub(crate) fn active_storages(node_status: &NodeStatus) -> BTreeSet<&str> {
+    node_status.storages.iter().filter(|(_, storage)| !storage.inactive).map(|(name, _)| name.as_str()).collect()
 }
 
 /// Whether the node's storage rows are meaningful. They are all unknown if it is offline or its status daemon hangs.
-pub(crate) fn is_reporting(row: &NodeStatus) -> bool {
-    row.online && row.capacity.is_some()
+pub(crate) fn is_node_reporting(node_status: &NodeStatus) -> bool {
+    node_status.online && node_status.capacity.is_some()
 }

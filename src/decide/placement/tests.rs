@@ -15,19 +15,26 @@ fn machine_with_flags(model: &str, flags: &str) -> NodeCapabilities {
     }
 }
 
-/// Checks a live migration with this processor setting: `Some(true)` for an obstacle, `Some(false)` for a doubt, `None`
-/// if it is fine.
-fn check_migration(cpu: &str, added: &[&str], source: &NodeCapabilities, target: &NodeCapabilities) -> Option<bool> {
+/// Checks a live migration with this processor setting. `Some(true)` if a requirement is certainly unmet, `Some(false)`
+/// if it may be, `None` if all are met.
+fn cpu_mismatch_is_certain(
+    cpu_model: &str,
+    added_flags: &[&str],
+    source: &NodeCapabilities,
+    target: &NodeCapabilities,
+) -> Option<bool> {
     let capacity = Some(NodeCapacity { cores: 8, memory: 1 << 36, memory_used: 0, uptime: 1 });
     let row = NodeStatus { online: true, address: None, capacity, storages: Default::default() };
-    let cpu_flags = added.iter().map(|flag| (*flag).to_owned()).collect();
-    let requirements = GuestRequirements { cpu: Some(cpu.to_owned()), cpu_flags, ..GuestRequirements::default() };
+    let cpu_flags = added_flags.iter().map(|flag| (*flag).to_owned()).collect();
+    let requirements = GuestRequirements { cpu: Some(cpu_model.to_owned()), cpu_flags, ..GuestRequirements::default() };
     let (listed, detail) = (running_vm_on("pve1"), GuestDetail { requirements, ..GuestDetail::default() });
     let (from, to) = (NodeName::from("pve1"), NodeName::from("pve2"));
     let source = NodeOffer { name: &from, row: &row, machine: Some(source) };
     let needs = GuestNeeds::for_migration(GuestId(7), &listed, &detail, source);
     let target = NodeOffer { name: &to, row: &row, machine: Some(target) };
-    find_obstacle(&needs, &target).or_else(|| find_doubts(&needs, &target).pop()).map(|unmet| unmet.is_certain)
+    find_unmet_requirement(&needs, &target)
+        .or_else(|| find_uncertain_requirements(&needs, &target).pop())
+        .map(|unmet| unmet.is_certain)
 }
 
 #[test]
@@ -46,7 +53,7 @@ fn a_named_model_needs_its_level_and_its_added_features() {
         ("custom-mine", &[], &plain, Some(false)),
         ("custom-mine", &[], &new, None),
     ] {
-        assert_eq!(check_migration(cpu, added, &new, target), expected, "{cpu} {added:?} on {}", target.model);
+        assert_eq!(cpu_mismatch_is_certain(cpu, added, &new, target), expected, "{cpu} {added:?} on {}", target.model);
     }
 }
 
@@ -61,13 +68,13 @@ fn a_guest_that_sees_the_host_processor_needs_all_that_it_sees() {
         ("Xeon Gold 6230", "fpu avx2 rtm md_clear avx512_vnni", None),
     ] {
         assert_eq!(
-            check_migration("host", &[], &source, &machine_with_flags(model, flags)),
+            cpu_mismatch_is_certain("host", &[], &source, &machine_with_flags(model, flags)),
             expected,
             "{model} {flags}"
         );
     }
     assert_eq!(
-        check_migration("host", &[], &source, &NodeCapabilities::default()),
+        cpu_mismatch_is_certain("host", &[], &source, &NodeCapabilities::default()),
         Some(true),
         "an unseen processor is no"
     );

@@ -15,7 +15,8 @@ pub(super) fn check_volume_owners(guest: &GuestNeeds) -> Option<UnmetRequirement
     ))
 }
 
-/// On a directory storage the folder names the owner, and on all others the volume's name does.
+/// The id of the guest that owns the volume. On a directory storage it is in the folder's name, and on all others in
+/// the volume's name.
 fn parse_volume_owner(volume: &str) -> Option<u32> {
     let mut parts = volume.split_once(':')?.1.rsplit('/');
     let name = parts.next()?;

@@ -46,27 +46,32 @@ pub(crate) struct ResourceNeed {
 }
 
 /// What `guest` needs on its target when it leaves by this method.
-pub(crate) fn need_on_target(
+pub(crate) fn resources_needed_on_target(
     guest: &Guest,
     detail: &GuestDetail,
-    how: MoveMethod,
+    method: MoveMethod,
     packing: &PackingRules,
 ) -> ResourceNeed {
-    need_with_memory(arrival_memory_demand(guest, packing), guest, detail, how)
+    resources_needed_with_memory(arrival_memory_demand(guest, packing), guest, detail, method)
 }
 
 /// What `guest` needs on its home node when it returns.
-pub(crate) fn need_at_home(
+pub(crate) fn resources_needed_at_home(
     guest: &Guest,
     detail: &GuestDetail,
-    how: MoveMethod,
+    method: MoveMethod,
     packing: &PackingRules,
 ) -> ResourceNeed {
-    need_with_memory(MemoryDemand::for_return(guest, packing), guest, detail, how)
+    resources_needed_with_memory(MemoryDemand::for_return(guest, packing), guest, detail, method)
 }
 
-fn need_with_memory(memory: MemoryDemand, guest: &Guest, detail: &GuestDetail, how: MoveMethod) -> ResourceNeed {
-    let (memory, cpus) = if how == MoveMethod::Offline { Default::default() } else { (memory, guest.cpus) };
+fn resources_needed_with_memory(
+    memory: MemoryDemand,
+    guest: &Guest,
+    detail: &GuestDetail,
+    method: MoveMethod,
+) -> ResourceNeed {
+    let (memory, cpus) = if method == MoveMethod::Offline { Default::default() } else { (memory, guest.cpus) };
     ResourceNeed { memory, cpus, disks: disk_bytes_by_storage(detail) }
 }
 
@@ -102,12 +107,15 @@ pub(crate) fn arrival_memory_demand(guest: &Guest, packing: &PackingRules) -> Me
 
 /// The nodes that can accept guests from `leaving`, with their free capacity, and those that cannot, with the reason.
 /// Guests that are moving to a node already count there in full.
-pub(crate) fn target_rooms(leaving: &NodeName, view: &DecisionView) -> Result<(NodeRooms, ClosedNodes), Wait> {
+pub(crate) fn free_capacity_of_targets(
+    leaving_node: &NodeName,
+    view: &DecisionView,
+) -> Result<(NodeRooms, ClosedNodes), Wait> {
     let mut rooms = NodeRooms::new();
     let mut closed = ClosedNodes::new();
-    let taken_by_others = view.nodes_held_by_other_cases(leaving);
+    let taken_by_others = view.nodes_held_by_other_cases(leaving_node);
     let residents = guests_by_node(view)?;
-    for node in view.cluster()?.nodes.keys().filter(|node| *node != leaving) {
+    for node in view.cluster()?.nodes.keys().filter(|node| *node != leaving_node) {
         match if taken_by_others.contains(node) {
             Err("in maintenance".to_owned())
         } else {
@@ -126,7 +134,7 @@ pub(crate) fn target_rooms(leaving: &NodeName, view: &DecisionView) -> Result<(N
 
 /// A node's free capacity for returning guests, or why it accepts none. It takes back what it ran before, even if it
 /// was overcommitted then; only memory that is really in use can keep a guest out.
-pub(crate) fn room_at_home(node: &NodeName, view: &DecisionView) -> Result<Result<NodeRoom, String>, Wait> {
+pub(crate) fn free_capacity_for_return(node: &NodeName, view: &DecisionView) -> Result<Result<NodeRoom, String>, Wait> {
     let mut room = match free_capacity(node, guests_by_node(view)?.get(node), view)? {
         Ok(room) => room,
         closed => return Ok(closed),
@@ -141,7 +149,7 @@ pub(crate) fn room_at_home(node: &NodeName, view: &DecisionView) -> Result<Resul
             memory.saturating_add(arrival_memory_demand(guest, &view.rules.packing).by_size.next_multiple_of(1 << 20));
         cpus += i128::from(guest.cpus) * 100;
     }
-    room.memory.allow_at_least(memory);
+    room.memory.raise_size_limit_to(memory);
     let more_cpus = (cpus - room.cpus_max).max(0);
     (room.cpus_max, room.cpus) = (room.cpus_max + more_cpus, room.cpus + more_cpus);
     Ok(Ok(room))
@@ -174,7 +182,7 @@ fn free_capacity(
         }
         if guest.power != PowerState::Stopped {
             room.cpus -= i128::from(guest.cpus) * 100;
-            count_memory(&mut room.memory, node, id, guest, view);
+            deduct_guest_memory(&mut room.memory, node, id, guest, view);
         }
         if &guest.node != node
             && let Ok(detail) = view.guest_detail(id)
@@ -187,7 +195,7 @@ fn free_capacity(
 
 /// Deducts a guest's memory. A guest that a drain brings here may still grow to its planned size, as a restarted
 /// container does.
-fn count_memory(room: &mut MemoryRoom, node: &NodeName, id: GuestId, guest: &Guest, view: &DecisionView) {
+fn deduct_guest_memory(room: &mut MemoryRoom, node: &NodeName, id: GuestId, guest: &Guest, view: &DecisionView) {
     let packing = &view.rules.packing;
     let debt = view.state.cases.iter().find_map(|case| case.owed.guests.get(&id));
     let (is_here, is_visitor) = (&guest.node == node, debt.map(|debt| &debt.home != node));
@@ -196,7 +204,7 @@ fn count_memory(room: &mut MemoryRoom, node: &NodeName, id: GuestId, guest: &Gue
             let planned = arrival_memory_demand(guest, packing);
             room.reserve_memory(MemoryDemand { by_use: planned.by_use.saturating_sub(guest.memory_used), ..planned });
         }
-        (true, _) => room.count_resident(memory::share_of_size_limit(guest.kind, guest.memory, packing)),
+        (true, _) => room.deduct_resident_guest(memory::share_of_size_limit(guest.kind, guest.memory, packing)),
         (false, Some(false)) => room.reserve_memory(MemoryDemand::for_return(guest, packing)),
         (false, _) => room.reserve_memory(arrival_memory_demand(guest, packing)),
     }
@@ -251,8 +259,8 @@ impl NodeRoom {
         self.reserve_disk_space(&need.disks);
     }
 
-    fn reserve_disk_space(&mut self, disks: &BTreeMap<String, u64>) {
-        for (storage, bytes) in disks {
+    fn reserve_disk_space(&mut self, bytes_by_storage: &BTreeMap<String, u64>) {
+        for (storage, bytes) in bytes_by_storage {
             if let Some(StorageStatus { free: Some(free), .. }) = self.storages.get_mut(storage) {
                 *free = free.saturating_sub(*bytes);
             }

@@ -1,4 +1,4 @@
-//! Builds the planner's instance from the observed cluster: nodes, storages, guests, rules and running moves.
+//! Builds the planner's input from the observed cluster: nodes, storages, guests, rules and running moves.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,10 +15,10 @@ use pitlane_planner::instance::{
 use pitlane_planner::{HaMoveModel, PlannerOptions, SearchEffort};
 
 use super::capacity::{arrival_memory_demand, disk_bytes_by_storage};
-use super::real_memory_use::{max_arriving_memory, residents_worth_moving};
+use super::real_memory_use::{guests_worth_displacing, max_arriving_memory};
 use super::{
-    ClosedNodes, GuestDeparture, LivePlanInput, NodeRoom, NodeRooms, PlacementRequest, moves_in_progress, problem_kind,
-    room_at_home, target_rooms,
+    ClosedNodes, GuestDeparture, LivePlanInput, NodeRoom, NodeRooms, PlacementRequest, free_capacity_for_return,
+    free_capacity_of_targets, moves_in_progress, problem_kind,
 };
 use crate::migratability::{MigrationObstacle, MigrationTargets};
 use crate::placement::{self, memory};
@@ -26,7 +26,7 @@ use crate::view::DecisionView;
 
 const MIB: u64 = 1 << 20;
 /// Converts bytes per second to Mbit/s.
-const MBIT: f64 = 8e-6;
+const MBIT_PER_BYTE: f64 = 8e-6;
 /// HA's workers per node if the datacenter configuration sets none.
 const WORKERS_DEFAULT: u32 = 4;
 /// The time from the maintenance command to HA's first migration. HA's worker polls every 5 s and its manager every 10
@@ -56,9 +56,9 @@ impl LivePlanInput {
             .map(|(id, _)| *id)
             .collect();
         let mut live = Self {
-            placing: empty_instance(request, view),
-            timing: empty_instance(request, view),
-            wishes: PlannerOptions::default(),
+            placing: empty_planner_input(request, view),
+            timing: empty_planner_input(request, view),
+            options: PlannerOptions::default(),
             nodes,
             guests,
             closed: ClosedNodes::new(),
@@ -72,13 +72,14 @@ impl LivePlanInput {
         for name in live.nodes.clone() {
             live.add_node(&name, request, open.get(&name), most_arriving, view)?;
         }
-        let request = &PlacementRequest { residents: residents_worth_moving(request, &open, view)?, ..request.clone() };
+        let request =
+            &PlacementRequest { residents: guests_worth_displacing(request, &open, view)?, ..request.clone() };
         live.rooms = open;
         for id in live.guests.clone() {
             live.add_guest(id, &cluster.guests[&id], request, moving.contains_key(&id), view)?;
         }
         live.add_affinity_rules(view.ha_rules()?);
-        live.fill_timing(view);
+        live.build_timing_input(view);
         live.set_planner_options(request, &moving, view);
         Ok(live)
     }
@@ -102,7 +103,7 @@ impl LivePlanInput {
         name: &NodeName,
         request: &PlacementRequest,
         room: Option<&NodeRoom>,
-        most_arriving: Option<u64>,
+        max_arriving_bytes: Option<u64>,
         view: &DecisionView,
     ) -> Result<(), Wait> {
         let row = &view.cluster()?.nodes[name];
@@ -116,7 +117,7 @@ impl LivePlanInput {
         let of_closed = row.capacity.map_or(0, |c| c.memory.saturating_sub(packing.node_reserve));
         // The planner supports one memory limit. For a return, real use is checked before each move instead, because it
         // changes as guests leave.
-        let memory = match (room, most_arriving) {
+        let memory = match (room, max_arriving_bytes) {
             (None, _) => i128::from(of_closed),
             (Some(room), Some(most)) => room.memory.limit_for_plan(most),
             (Some(room), None) => room.memory.size_limit(),
@@ -141,7 +142,7 @@ impl LivePlanInput {
             id: name.to_string(),
             cores: cores.max(cores_at_home),
             memory: (memory.max(0) / i128::from(MIB)) as i64,
-            nic: packing.configured_bandwidth(name).unwrap_or(WIRE_DEFAULT) as f64 * MBIT,
+            nic: packing.configured_bandwidth(name).unwrap_or(WIRE_DEFAULT) as f64 * MBIT_PER_BYTE,
             role,
             storages,
             devices: Vec::new(),
@@ -162,9 +163,9 @@ impl LivePlanInput {
     fn add_guest(
         &mut self,
         id: GuestId,
-        row: &Guest,
+        observed_guest: &Guest,
         request: &PlacementRequest,
-        moving: bool,
+        is_moving: bool,
         view: &DecisionView,
     ) -> Result<(), Wait> {
         let going = request.going.get(&id).cloned();
@@ -172,46 +173,51 @@ impl LivePlanInput {
         let running = match &going {
             Some(GuestDeparture::Ours(how)) => *how != MoveMethod::Offline,
             Some(_) => true,
-            None => row.power != PowerState::Stopped,
+            None => observed_guest.power != PowerState::Stopped,
         };
         // A staying guest's real use is already in its node's figure. Counting it here would change the plan with every
         // reading.
-        let is_owed =
-            view.state.cases.iter().any(|case| case.owed.guests.get(&id).is_some_and(|debt| debt.home != row.node));
-        let memory = match going.is_some() || moving || is_owed || request.promised.contains_key(&id) {
-            true => arrival_memory_demand(row, &view.rules.packing).by_size,
-            false => memory::share_of_size_limit(row.kind, row.memory, &view.rules.packing),
+        let is_owed = view
+            .state
+            .cases
+            .iter()
+            .any(|case| case.owed.guests.get(&id).is_some_and(|debt| debt.home != observed_guest.node));
+        let memory = match going.is_some() || is_moving || is_owed || request.promised.contains_key(&id) {
+            true => arrival_memory_demand(observed_guest, &view.rules.packing).by_size,
+            false => memory::share_of_size_limit(observed_guest.kind, observed_guest.memory, &view.rules.packing),
         };
         let mut guest = PlannerGuest {
             // Zero-padded, so that the ids sort numerically.
             id: format!("{:010}", id.0),
-            node: self.node_index(request.promised.get(&id).unwrap_or(&row.node)).unwrap_or_default(),
+            node: self.node_index(request.promised.get(&id).unwrap_or(&observed_guest.node)).unwrap_or_default(),
             running,
-            cpus: row.cpus,
+            cpus: observed_guest.cpus,
             memory: memory.div_ceil(MIB) as i64,
             used: 0.0,
             dirty: 0.0,
-            way: planner_move_method(going.as_ref(), row, moving),
+            way: planner_move_method(going.as_ref(), observed_guest, is_moving),
             may_stop: going == Some(GuestDeparture::Down),
-            ha: row.ha,
+            ha: observed_guest.ha,
             disks: Vec::new(),
             devices: Vec::new(),
             allowed: None,
-            restarts: self.ha_restart_nodes(id, row, view.ha_rules()?),
+            restarts: self.ha_restart_nodes(id, observed_guest, view.ha_rules()?),
             prefer: Vec::new(),
             home: request.homes.get(&id).and_then(|home| self.node_index(home)),
         };
         // A guest that is already moving counts on its target, where the storage figures already include its disks.
         if let Some(GuestDeparture::Ours(_)) = going
-            && !moving
+            && !is_moving
         {
             let detail = view.guest_detail(id)?;
             for (storage, bytes) in disk_bytes_by_storage(detail) {
                 guest.disks.push((self.intern_storage(&storage), bytes.div_ceil(MIB) as i64));
             }
             let mut refused = match &request.leaving {
-                Some(leaving) => MigrationTargets::for_drain(id, row, detail, leaving, view)?.refusing_nodes(),
-                None => MigrationTargets::for_failback(id, row, detail, None, view)?.refusing_nodes(),
+                Some(leaving) => {
+                    MigrationTargets::for_drain(id, observed_guest, detail, leaving, view)?.refusing_nodes()
+                }
+                None => MigrationTargets::for_failback(id, observed_guest, detail, None, view)?.refusing_nodes(),
             };
             let lost = request.lost.get(&id).into_iter().flatten();
             refused.extend(lost.map(|(node, why)| (node.clone(), MigrationObstacle::new(why, ""))));
@@ -225,8 +231,9 @@ impl LivePlanInput {
         if let Some(GuestDeparture::Ha(nodes)) = &going {
             guest.allowed = Some(self.sorted_node_indices(nodes.iter()));
             if let Ok(detail) = view.guest_detail(id) {
-                let targets = MigrationTargets::for_drain(id, row, detail, &row.node, view)?.with_ha_restart();
-                self.restrict_restarts(&mut guest, &targets);
+                let targets = MigrationTargets::for_drain(id, observed_guest, detail, &observed_guest.node, view)?
+                    .with_ha_restart();
+                self.restrict_ha_restart_nodes(&mut guest, &targets);
             }
         }
         self.placing.guests.push(guest);
@@ -235,20 +242,20 @@ impl LivePlanInput {
 
     /// The nodes on which HA could restart the guest after a node failure. `None` means all, as with a rule that is not
     /// strict.
-    fn ha_restart_nodes(&self, id: GuestId, row: &Guest, rules: &HaRules) -> Option<Vec<NodeIndex>> {
+    fn ha_restart_nodes(&self, id: GuestId, guest: &Guest, rules: &HaRules) -> Option<Vec<NodeIndex>> {
         let strict = |rule: &&pitlane_model::observed::NodeAffinity| {
             rule.strict && rule.guests.contains(&id) && !rules.broken.contains_key(&rule.rule)
         };
-        let rule = rules.nodes.iter().find(strict).filter(|_| row.ha)?;
+        let rule = rules.nodes.iter().find(strict).filter(|_| guest.ha)?;
         Some(self.sorted_node_indices(rule.nodes.keys()))
     }
 
     /// Removes the nodes that cannot run the guest from those on which HA could restart it.
-    fn restrict_restarts(&self, guest: &mut PlannerGuest, targets: &MigrationTargets) {
+    fn restrict_ha_restart_nodes(&self, guest: &mut PlannerGuest, targets: &MigrationTargets) {
         let can_run = |at: &NodeIndex| {
             targets
                 .node_offer(&self.nodes[*at])
-                .is_none_or(|node| placement::find_obstacle(targets.guest_needs(), &node).is_none())
+                .is_none_or(|node| placement::find_unmet_requirement(targets.guest_needs(), &node).is_none())
         };
         let mut able: Vec<NodeIndex> = (0..self.nodes.len()).filter(can_run).collect();
         if able.len() < self.nodes.len() {
@@ -268,25 +275,30 @@ impl LivePlanInput {
         }
     }
 
-    /// Builds the timing instance from current readings. The placing instance assumes that all memory is sent and no
-    /// guest writes to it.
-    fn fill_timing(&mut self, view: &DecisionView) {
+    /// Builds `timing`, the planner input that forecasts durations, from current readings. `placing`, which chooses
+    /// targets, assumes that all memory is sent and no guest writes to it.
+    fn build_timing_input(&mut self, view: &DecisionView) {
         self.timing = self.placing.clone();
         let (rates, rules) = (view.migration_rates(), view.ha_rules().ok());
         let limit = rules.and_then(|rules| rules.datacenter.bwlimit);
         let p = &mut self.timing.params;
-        p.stream = rates.stream.value.min(limit.unwrap_or(u64::MAX)) as f64 * MBIT;
+        p.stream = rates.stream.value.min(limit.unwrap_or(u64::MAX)) as f64 * MBIT_PER_BYTE;
         p.disk_slower = (rates.stream.value as f64 / rates.disk.value.max(1) as f64).max(1.0);
         let secs = |millis: u64| millis as f64 / 1000.0 + TURN_SECS;
         (p.setup, p.restart) = (secs(rates.setup_ms.value), secs(rates.restart_ms.value));
         (p.offline, p.cold) = (secs(rates.offline_ms.value), secs(rates.restart_ms.value));
         for (node, name) in self.timing.nodes.iter_mut().zip(&self.nodes) {
-            node.nic = rates.network_bandwidth(name, view.rules.packing.configured_bandwidth(name)) as f64 * MBIT;
+            node.nic =
+                rates.network_bandwidth(name, view.rules.packing.configured_bandwidth(name)) as f64 * MBIT_PER_BYTE;
         }
         for (guest, id) in self.timing.guests.iter_mut().zip(&self.guests) {
             let used = view.cluster().ok().and_then(|c| c.guests.get(id)).map_or(0, |row| row.memory_used);
             guest.used = used as f64 / MIB as f64;
-            guest.dirty = if guest.way == PlannerMoveMethod::Live { rates.dirty_rate(*id) as f64 * MBIT } else { 0.0 };
+            guest.dirty = if guest.way == PlannerMoveMethod::Live {
+                rates.dirty_bytes_per_sec(*id) as f64 * MBIT_PER_BYTE
+            } else {
+                0.0
+            };
         }
         for guest in &mut self.placing.guests {
             guest.used = guest.memory as f64;
@@ -296,18 +308,18 @@ impl LivePlanInput {
     fn set_planner_options(
         &mut self,
         request: &PlacementRequest,
-        moving: &BTreeMap<GuestId, NodeName>,
+        running_move_targets: &BTreeMap<GuestId, NodeName>,
         view: &DecisionView,
     ) {
         let pair = |(id, to): (&GuestId, &NodeName)| Some((self.guest_index(*id)?, self.node_index(to)?));
-        let waits = |id: &GuestId| !moving.contains_key(id);
+        let waits = |id: &GuestId| !running_move_targets.contains_key(id);
         let ha = request.going.iter().filter(|(id, going)| matches!(going, GuestDeparture::Ha(_)) && waits(id));
         let workers = view.ha_rules().ok().and_then(|rules| rules.datacenter.workers);
-        self.wishes = PlannerOptions {
+        self.options = PlannerOptions {
             effort: SearchEffort::Quick,
             canary: request.canary,
             done: request.done.iter().filter_map(|id| self.guest_index(*id)).collect(),
-            running: moving.iter().filter_map(pair).collect(),
+            running: running_move_targets.iter().filter_map(pair).collect(),
             keep: request.keep.iter().filter(|(id, _)| waits(id)).filter_map(pair).collect(),
             ha_moves: HaMoveModel {
                 guests: ha.filter_map(|(id, _)| self.guest_index(*id)).collect(),
@@ -327,11 +339,11 @@ impl LivePlanInput {
     }
 }
 
-fn planner_move_method(going: Option<&GuestDeparture>, row: &Guest, moving: bool) -> PlannerMoveMethod {
-    let live = if row.kind == GuestKind::Lxc { PlannerMoveMethod::Restart } else { PlannerMoveMethod::Live };
-    match going {
+fn planner_move_method(departure: Option<&GuestDeparture>, guest: &Guest, is_moving: bool) -> PlannerMoveMethod {
+    let live = if guest.kind == GuestKind::Lxc { PlannerMoveMethod::Restart } else { PlannerMoveMethod::Live };
+    match departure {
         // A move that is already running will arrive, whoever started it and by whatever method.
-        _ if moving => live,
+        _ if is_moving => live,
         Some(GuestDeparture::Ours(MoveMethod::Offline)) => PlannerMoveMethod::Offline,
         Some(GuestDeparture::Ours(MoveMethod::Restart | MoveMethod::RestartWithDisks)) => PlannerMoveMethod::Restart,
         Some(GuestDeparture::Ours(MoveMethod::Live | MoveMethod::LiveWithDisks | MoveMethod::ToReplica)) => {
@@ -345,12 +357,16 @@ fn planner_move_method(going: Option<&GuestDeparture>, row: &Guest, moving: bool
 /// The nodes that can accept guests, and the others with the reason.
 fn open_and_closed_nodes(request: &PlacementRequest, view: &DecisionView) -> Result<(NodeRooms, ClosedNodes), Wait> {
     if let Some(leaving) = &request.leaving {
-        return target_rooms(leaving, view);
+        return free_capacity_of_targets(leaving, view);
     }
     let homes: BTreeSet<&NodeName> = request.homes.values().collect();
     let (mut open, mut closed) = (NodeRooms::new(), ClosedNodes::new());
     for name in view.cluster()?.nodes.keys() {
-        match if homes.contains(name) { room_at_home(name, view)? } else { Err("nobody goes there".to_owned()) } {
+        match if homes.contains(name) {
+            free_capacity_for_return(name, view)?
+        } else {
+            Err("nobody goes there".to_owned())
+        } {
             Ok(room) => drop(open.insert(name.clone(), room)),
             Err(why) => drop(closed.insert(name.clone(), why)),
         }
@@ -358,7 +374,7 @@ fn open_and_closed_nodes(request: &PlacementRequest, view: &DecisionView) -> Res
     Ok((open, closed))
 }
 
-fn empty_instance(request: &PlacementRequest, view: &DecisionView) -> PlannerInstance {
+fn empty_planner_input(request: &PlacementRequest, view: &DecisionView) -> PlannerInstance {
     let packing = &view.rules.packing;
     PlannerInstance {
         id: "live".to_owned(),
@@ -373,7 +389,7 @@ fn empty_instance(request: &PlacementRequest, view: &DecisionView) -> PlannerIns
             slots_out: packing.slots_out.max(1) as usize,
             slots_in: packing.slots_in.max(1) as usize,
             max_parallel: None,
-            stream: STREAM_DEFAULT as f64 * MBIT,
+            stream: STREAM_DEFAULT as f64 * MBIT_PER_BYTE,
             setup: 0.0,
             restart: 0.0,
             cold: 0.0,

@@ -12,8 +12,8 @@ mod real_memory_use;
 use std::collections::{BTreeMap, BTreeSet};
 
 pub(crate) use capacity::{
-    ClosedNodes, NodeRoom, NodeRooms, ResourceNeed, moves_in_progress, need_at_home, need_on_target, room_at_home,
-    target_rooms,
+    ClosedNodes, NodeRoom, NodeRooms, ResourceNeed, free_capacity_for_return, free_capacity_of_targets,
+    moves_in_progress, resources_needed_at_home, resources_needed_on_target,
 };
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::plan::MoveMethod;
@@ -60,14 +60,15 @@ pub(crate) enum GuestDeparture {
     Stuck,
 }
 
-/// The cluster as two planner instances with the same nodes and guests, and the mapping from their indices to names.
+/// The cluster in the planner's input format, and the mapping from its indices to names. There are two versions with
+/// the same nodes and guests: one to choose targets, one to time the moves.
 #[derive(Clone, Debug)]
 pub(crate) struct LivePlanInput {
-    /// The instance without figures that vary between readings. It alone determines where guests go.
+    /// The planner input without figures that vary between readings. It alone determines where guests go.
     placing: PlannerInstance,
-    /// The instance with current readings, used to time the moves.
+    /// The planner input with current readings, used to time the moves.
     timing: PlannerInstance,
-    wishes: PlannerOptions,
+    options: PlannerOptions,
     nodes: Vec<NodeName>,
     guests: Vec<GuestId>,
     closed: ClosedNodes,
@@ -117,27 +118,27 @@ pub(crate) fn place_guests(request: &PlacementRequest, view: &DecisionView) -> R
         !matches!(left.why, UnplacedReason::Immovable | UnplacedReason::NodeClosed)
     };
     if !quick.left.iter().any(hard) || !request.keep.is_empty() {
-        return Ok(live.placement_from(&quick));
+        return Ok(live.placement_from_result(&quick));
     }
-    live.wishes.effort = SearchEffort::Full;
+    live.options.effort = SearchEffort::Full;
     let full = live.run_planner()?;
     // A partial drain is useless, so plan to move even the guests that break N+1, and let the verdict's N+1 check
     // refuse the plan.
     if full.left.iter().any(|left| left.why == UnplacedReason::NPlusOne) {
         live.prefer_n_plus_one();
         let whole = live.run_planner()?;
-        return Ok(live.placement_from(&whole));
+        return Ok(live.placement_from_result(&whole));
     }
-    Ok(live.placement_from(&full))
+    Ok(live.placement_from_result(&full))
 }
 
 impl LivePlanInput {
     fn run_planner(&self) -> Result<PlannerResult, Wait> {
-        plan_with_stable_targets(&self.placing, &self.timing, &self.wishes)
+        plan_with_stable_targets(&self.placing, &self.timing, &self.options)
             .map_err(|refused| Wait::NoPlan { why: refused.to_string() })
     }
 
-    fn placement_from(&self, planned: &PlannerResult) -> GuestPlacement {
+    fn placement_from_result(&self, planned: &PlannerResult) -> GuestPlacement {
         let name = |all: &[usize]| all.iter().map(|at| self.guests[*at]).collect::<Vec<_>>();
         let hops = planned.moves.iter().filter(|m| !m.running).map(|m| PlacedMove {
             guest: self.guests[m.guest],

@@ -16,7 +16,7 @@ impl LivePlanInput {
         &self,
         planned: &PlannerResult,
     ) -> BTreeMap<GuestId, Vec<(NodeName, MigrationObstacle)>> {
-        let free = self.free_memory_after_plan(planned);
+        let free = self.free_mib_after_plan(planned);
         let stuck = |at: GuestIndex| self.placing.guests[at].way == PlannerMoveMethod::No;
         let left = planned.left.iter().filter(|left| !stuck(left.guest));
         left.map(|left| {
@@ -45,22 +45,24 @@ impl LivePlanInput {
 
     fn describe_obstacle(
         &self,
-        at: GuestIndex,
+        guest_index: GuestIndex,
         node: NodeIndex,
-        why: UnplacedReason,
-        free: &[i64],
+        reason: UnplacedReason,
+        free_mib_by_node: &[i64],
     ) -> MigrationObstacle {
-        let (guest, name) = (&self.placing.guests[at], &self.nodes[node]);
+        let (guest, name) = (&self.placing.guests[guest_index], &self.nodes[node]);
         if let Some(closed) = self.closed.get(name) {
             return MigrationObstacle::new(closed, "");
         }
-        if let Some(refused) = self.refused.get(&self.guests[at]).and_then(|by| by.get(name)) {
+        if let Some(refused) = self.refused.get(&self.guests[guest_index]).and_then(|by| by.get(name)) {
             return refused.clone();
         }
-        let why = match why {
-            UnplacedReason::Memory => return self.memory_obstacle(at, name, guest.memory - free[node]),
+        let reason = match reason {
+            UnplacedReason::Memory => {
+                return self.memory_obstacle(guest_index, name, guest.memory - free_mib_by_node[node]);
+            }
             UnplacedReason::Cpu => "vCPUs".to_owned(),
-            UnplacedReason::Storage => self.describe_storage_obstacle(at, node),
+            UnplacedReason::Storage => self.describe_storage_obstacle(guest_index, node),
             UnplacedReason::Device => "it lacks a device".to_owned(),
             UnplacedReason::NotAllowed => "an HA rule does not allow it".to_owned(),
             UnplacedReason::Apart => "an HA rule keeps them apart".to_owned(),
@@ -69,21 +71,21 @@ impl LivePlanInput {
             UnplacedReason::NodeClosed => "it takes nobody".to_owned(),
             UnplacedReason::Immovable => "it cannot move".to_owned(),
         };
-        MigrationObstacle::new(why, "")
+        MigrationObstacle::new(reason, "")
     }
 
-    fn memory_obstacle(&self, at: GuestIndex, node: &NodeName, short_mib: i64) -> MigrationObstacle {
+    fn memory_obstacle(&self, guest_index: GuestIndex, node: &NodeName, short_mib: i64) -> MigrationObstacle {
         let Some(room) = self.rooms.get(node) else {
             return MigrationObstacle::new(format!("memory: {short_mib} MiB short"), "");
         };
-        let setting = room.memory.setting_that_may_help((self.timing.guests[at].used as u64) << 20);
+        let setting = room.memory.setting_that_may_help((self.timing.guests[guest_index].used as u64) << 20);
         let help = setting.map(|setting| format!("free memory elsewhere, or shut the guest down; {setting}"));
         MigrationObstacle::new(room.memory.describe_shortfall(short_mib.into()), help.unwrap_or_default())
     }
 
-    fn describe_storage_obstacle(&self, at: GuestIndex, node: NodeIndex) -> String {
+    fn describe_storage_obstacle(&self, guest_index: GuestIndex, node: NodeIndex) -> String {
         let has = |storage: usize| self.placing.nodes[node].storages.iter().any(|(st, _)| *st == storage);
-        let disks = &self.placing.guests[at].disks;
+        let disks = &self.placing.guests[guest_index].disks;
         let missing = disks.iter().find(|(storage, _)| !has(*storage));
         match (missing, disks.first()) {
             (Some((storage, _)), _) => {
@@ -97,7 +99,7 @@ impl LivePlanInput {
     }
 
     /// Each node's free memory in MiB after the plan is carried out.
-    fn free_memory_after_plan(&self, planned: &PlannerResult) -> Vec<i64> {
+    fn free_mib_after_plan(&self, planned: &PlannerResult) -> Vec<i64> {
         let inst = &self.placing;
         let mut at: Vec<NodeIndex> = inst.guests.iter().map(|guest| guest.node).collect();
         planned.moves.iter().for_each(|m| at[m.guest] = m.to);

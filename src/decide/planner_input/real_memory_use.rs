@@ -32,16 +32,16 @@ pub(super) fn max_arriving_memory(
     moving.saturating_add(of_ha.into_values().max().unwrap_or(0))
 }
 
-/// The guests that may make room and whose leaving frees as much as the planner assumes. On a node that is limited by
-/// real use, a guest frees only what it uses.
-pub(super) fn residents_worth_moving(
+/// The guests on other nodes that are worth moving to make room. On a node that is limited by real memory use, a guest
+/// frees only what it uses, so one that would free less than the planner assumes is left out.
+pub(super) fn guests_worth_displacing(
     request: &PlacementRequest,
-    open: &NodeRooms,
+    open_nodes: &NodeRooms,
     view: &DecisionView,
 ) -> Result<BTreeMap<GuestId, MoveMethod>, Wait> {
     let (guests, packing) = (&view.cluster()?.guests, &view.rules.packing);
     let mut slack: BTreeMap<&NodeName, i128> =
-        open.iter().map(|(node, room)| (node, room.memory.free_beyond_size_limit().max(0))).collect();
+        open_nodes.iter().map(|(node, room)| (node, room.memory.free_beyond_size_limit().max(0))).collect();
     let mut residents = request.residents.clone();
     residents.retain(|id, _| {
         let Some(guest) = guests.get(id) else { return false };
@@ -50,7 +50,7 @@ pub(super) fn residents_worth_moving(
             return true;
         };
         let idle = i128::from(arrival_memory_demand(guest, packing).by_size)
-            - i128::from(packing.memory_cost(guest.kind, guest.memory_used));
+            - i128::from(packing.memory_bytes_with_overhead(guest.kind, guest.memory_used));
         let frees_enough = idle <= *slack;
         *slack -= if frees_enough { idle } else { 0 };
         frees_enough

@@ -8,7 +8,7 @@ use crate::fixture::{NOW, change_snapshots, observed_cluster, running_vm_on, sec
 const GUEST: GuestId = GuestId(7);
 
 /// Guest 7 leaves `pve2`, with 60 GiB on `local-lvm`.
-fn drain_request(how: MoveMethod) -> (PlacementRequest, Observed) {
+fn drain_request(method: MoveMethod) -> (PlacementRequest, Observed) {
     let mut seen = observed_cluster();
     change_snapshots(&mut seen, |snapshot| {
         snapshot.guests.insert(GUEST, Guest { ha: true, ..running_vm_on("pve2") });
@@ -25,16 +25,16 @@ fn drain_request(how: MoveMethod) -> (PlacementRequest, Observed) {
     (
         PlacementRequest {
             leaving: Some("pve2".into()),
-            going: [(GUEST, GuestDeparture::Ours(how))].into(),
+            going: [(GUEST, GuestDeparture::Ours(method))].into(),
             ..PlacementRequest::default()
         },
         seen,
     )
 }
 
-fn run_placement(request: &PlacementRequest, seen: &Observed) -> GuestPlacement {
+fn run_placement(request: &PlacementRequest, observed: &Observed) -> GuestPlacement {
     let (state, rules) = (StoredState::default(), test_rules());
-    place_guests(request, &DecisionView::new(&state, seen, &rules)).expect("all is seen")
+    place_guests(request, &DecisionView::new(&state, observed, &rules)).expect("all is seen")
 }
 
 #[test]

@@ -10,30 +10,32 @@ use pitlane_model::verdict::{CheckName, VerdictCheck};
 use pitlane_model::wait::Wait;
 
 use super::context::{CheckContext, CheckResult};
-use crate::faults::episodes_in_window;
+use crate::faults::count_firings_in_window;
 
-pub(super) fn check_alarms(q: &CheckContext) -> VerdictCheck {
-    let not_applicable = |why: &str| q.not_applicable(CheckName::Alarms, why);
-    if q.view.rules.alarms == AlarmsSetup::Delivered {
+pub(super) fn check_alarms(context: &CheckContext) -> VerdictCheck {
+    let not_applicable = |why: &str| context.not_applicable_check(CheckName::Alarms, why);
+    if context.view.rules.alarms == AlarmsSetup::Delivered {
         return not_applicable("declared: no Alertmanager is asked");
     }
-    match q.case {
+    match context.case {
         None => not_applicable("no alarm asks for it"),
         Some(case) if matches!(case.origin, CaseOrigin::Person { .. }) => not_applicable("a person asks for it"),
         // The alarm was checked when the case first changed something.
         Some(case) if !case.owed.is_settled() => not_applicable("the node is leaving already"),
         Some(Case { phase: Phase::GivingBack { .. }, .. }) => not_applicable("the alarm's case is closing"),
-        Some(case) => q.finish_check(CheckName::Alarms, &q.view.seen.alarms, evaluate_alarms(q, case)),
+        Some(case) => {
+            context.finish_check(CheckName::Alarms, &context.view.seen.alarms, evaluate_alarms(context, case))
+        }
     }
 }
 
-fn evaluate_alarms(q: &CheckContext, case: &Case) -> Result<CheckResult, Wait> {
-    let view = q.view.listed_alarms()?;
+fn evaluate_alarms(context: &CheckContext, case: &Case) -> Result<CheckResult, Wait> {
+    let view = context.view.listed_alarms()?;
     let mut standing = 0;
     let mut missed = None;
     for key in &case.faults {
-        match q.view.find_fault(key)? {
-            Some(fault) if is_alert_listed(fault, view, q) => standing += 1,
+        match context.view.find_fault(key)? {
+            Some(fault) if is_alert_listed(fault, view, context) => standing += 1,
             _ => missed = missed.or(Some(key)),
         }
     }
@@ -45,15 +47,17 @@ fn evaluate_alarms(q: &CheckContext, case: &Case) -> Result<CheckResult, Wait> {
 }
 
 /// Whether Alertmanager lists the fault's alert, or, for a flapping fault, has listed it within the policy's window.
-fn is_alert_listed(fault: &Fault, view: &AlarmsView, q: &CheckContext) -> bool {
+fn is_alert_listed(fault: &Fault, view: &AlarmsView, context: &CheckContext) -> bool {
     let ours = |key| fault.episodes.iter().any(|episode| episode.key() == key);
     if view.listed.iter().any(|listed| ours(listed.episode.key())) {
         return true;
     }
-    let Some(policy) = q.view.rules.find_policy(&fault.policy) else { return false };
-    let flaps = episodes_in_window(fault, policy, q.view.now) >= policy.confirm.or_episodes;
+    let Some(policy) = context.view.rules.find_policy(&fault.policy) else { return false };
+    let flaps = count_firings_in_window(fault, policy, context.view.now) >= policy.confirm.or_episodes;
     let recent = |episode: &pitlane_model::alert::AlertEpisode| {
-        view.last_listed.get(&episode.key()).is_some_and(|last| age_at(q.view.now, *last) <= policy.confirm.within.0)
+        view.last_listed
+            .get(&episode.key())
+            .is_some_and(|last| age_at(context.view.now, *last) <= policy.confirm.within.0)
     };
     flaps && fault.episodes.iter().any(recent)
 }

@@ -18,8 +18,12 @@ use crate::{case_history, shared_budgets};
 
 const DAY: Duration = Duration::from_secs(24 * 3600);
 
-pub(super) fn check_budgets(q: &CheckContext) -> VerdictCheck {
-    q.finish_check(CheckName::Budgets, &q.view.seen.pve.first, evaluate_budgets(q.node, q.case, q.view))
+pub(super) fn check_budgets(context: &CheckContext) -> VerdictCheck {
+    context.finish_check(
+        CheckName::Budgets,
+        &context.view.seen.pve.first,
+        evaluate_budgets(context.node, context.case, context.view),
+    )
 }
 
 /// The budgets that keep this case from starting.
@@ -33,7 +37,7 @@ pub(crate) fn blocking_budgets(case: &Case, view: &DecisionView) -> Result<Vec<W
 fn evaluate_budgets(node: &NodeName, case: Option<&Case>, view: &DecisionView) -> Result<CheckResult, Wait> {
     let budgets = &view.rules.budgets;
     let out = other_nodes_out(node, view)?;
-    let today = drains_today(case, view);
+    let today = count_drains_in_last_day(case, view);
     let alarming = nodes_with_firing_faults(view)?;
     let mut result = CheckResult::new(format!(
         "{} out, {} in 24 hours, {} alarming",
@@ -55,7 +59,8 @@ fn evaluate_budgets(node: &NodeName, case: Option<&Case>, view: &DecisionView) -
     if today >= budgets.drains_per_day_max && case.is_none_or(Case::counts_against_daily_limit) {
         result.add_blocker(Wait::DailyDrainLimit { count: today, max: budgets.drains_per_day_max });
     }
-    if let (Some(count), Some(bound)) = (case_history::recent_alarm_drains(case, view), &budgets.attempts_per_node)
+    if let (Some(count), Some(bound)) =
+        (case_history::count_recent_alarm_drains(case, view), &budgets.attempts_per_node)
         && count >= bound.max
     {
         let (node, max, within) = (node.clone(), bound.max, bound.within);
@@ -67,7 +72,7 @@ fn evaluate_budgets(node: &NodeName, case: Option<&Case>, view: &DecisionView) -
     Ok(result)
 }
 
-fn drains_today(case: Option<&Case>, view: &DecisionView) -> u32 {
+fn count_drains_in_last_day(case: Option<&Case>, view: &DecisionView) -> u32 {
     let recent = |at: Time| age_at(view.now, at) < DAY;
     let closed = view.state.past.iter().filter_map(|past| past.drained_at).filter(|at| recent(*at)).count();
     let open = view
@@ -110,7 +115,7 @@ mod tests {
         };
         let today = |ago: &[u64]| {
             let state = StoredState { past: ago.iter().map(|ago| drained(*ago)).collect(), ..StoredState::default() };
-            drains_today(None, &DecisionView::new(&state, &seen, &rules))
+            count_drains_in_last_day(None, &DecisionView::new(&state, &seen, &rules))
         };
         assert_eq!((today(&[day + 1, day, day - 1, 0]), today(&[day])), (2, 0));
     }

@@ -6,12 +6,12 @@ use pitlane_model::wait::Wait;
 
 use super::context::{CheckContext, CheckResult};
 
-pub(super) fn check_capacity(q: &CheckContext) -> VerdictCheck {
-    q.finish_check(CheckName::Capacity, &q.view.seen.pve.first, evaluate_capacity(q))
+pub(super) fn check_capacity(context: &CheckContext) -> VerdictCheck {
+    context.finish_check(CheckName::Capacity, &context.view.seen.pve.first, evaluate_capacity(context))
 }
 
-fn evaluate_capacity(q: &CheckContext) -> Result<CheckResult, Wait> {
-    let planned = q.plan_result()?;
+fn evaluate_capacity(context: &CheckContext) -> Result<CheckResult, Wait> {
+    let planned = context.plan_result()?;
     let targets = planned.plan.target_nodes().len();
     let mut result = CheckResult::new(format!(
         "{} of ours to place, on {}",

@@ -18,15 +18,15 @@ const BLOCKING_FLAGS: [&str; 10] =
 /// These flags also block a drain when they are set only on this node's OSDs.
 const BLOCKING_OSD_FLAGS: [&str; 2] = ["nodown", "noup"];
 
-pub(super) fn check_ceph_flags(q: &CheckContext) -> VerdictCheck {
-    if !q.view.has_ceph() {
-        return q.not_applicable(CheckName::CephFlags, "declared: no Ceph on the members");
+pub(super) fn check_ceph_flags(context: &CheckContext) -> VerdictCheck {
+    if !context.view.has_ceph() {
+        return context.not_applicable_check(CheckName::CephFlags, "declared: no Ceph on the members");
     }
-    q.finish_check(CheckName::CephFlags, &q.view.seen.ceph, evaluate_ceph_flags(q))
+    context.finish_check(CheckName::CephFlags, &context.view.seen.ceph, evaluate_ceph_flags(context))
 }
 
-fn evaluate_ceph_flags(q: &CheckContext) -> Result<CheckResult, Wait> {
-    let ceph = q.view.ceph_status()?;
+fn evaluate_ceph_flags(context: &CheckContext) -> Result<CheckResult, Wait> {
+    let ceph = context.view.ceph_status()?;
     let (flags, hosts) = (format_count(ceph.flags.len(), "flag"), format_count(ceph.host_flags.len(), "host"));
     let mut result = CheckResult::new(format!("{flags} of the cluster, {hosts} flagged"));
     for flag in &ceph.flags {
@@ -38,7 +38,7 @@ fn evaluate_ceph_flags(q: &CheckContext) -> Result<CheckResult, Wait> {
     }
     // A noout on a rack, a device class or a single OSD belongs to no member's host, but a person set it, so warn.
     let members: BTreeSet<_> = ceph.node_buckets().map(|(_, host)| host).collect();
-    let own = q.view.crush_host_unless_split(q.node)?;
+    let own = context.view.crush_host_unless_split(context.node)?;
     for (place, flags) in ceph.host_flags.iter().filter(|(place, _)| !members.contains(place)) {
         if flags.contains("noout") {
             result.add_warning(Wait::ForeignNoout { host: place.clone() });
@@ -52,12 +52,13 @@ fn evaluate_ceph_flags(q: &CheckContext) -> Result<CheckResult, Wait> {
             }
         }
     }
-    for (node, host) in ceph.node_buckets().filter(|(node, _)| *node != q.node) {
-        match q.view.host_flag_owner(node, host)? {
+    for (node, host) in ceph.node_buckets().filter(|(node, _)| *node != context.node) {
+        match context.view.host_flag_owner(node, host)? {
             Some(HostFlagOwner::Forgotten) => {
                 result.add_warning(Wait::NooutForgotten { host: host.clone(), node: node.clone() });
             }
-            // That node counts as out even if it is running; this warning explains why.
+            // A node with an operator's noout counts as out of service even if it is running; this warning explains
+            // why.
             Some(HostFlagOwner::Operator) if ceph.has_noout(host) => {
                 result.add_warning(Wait::ForeignNoout { host: host.clone() });
             }
@@ -65,7 +66,7 @@ fn evaluate_ceph_flags(q: &CheckContext) -> Result<CheckResult, Wait> {
         }
     }
     if let Some(host) = own {
-        let ours = q.debts_for_node().any(|owed| owed.noout.is_some());
+        let ours = context.debts_for_node().any(|owed| owed.noout.is_some());
         if ceph.has_noout(host) && !ours {
             result.add_warning(Wait::ForeignNoout { host: host.clone() });
         }

@@ -11,18 +11,20 @@ use pitlane_model::verdict::{CheckName, VerdictCheck};
 use pitlane_model::wait::Wait;
 
 use super::context::{CheckContext, CheckResult};
-use crate::view::unknown_daemon_host;
+use crate::view::unknown_daemon_host_wait;
 
-pub(super) fn check_ceph_health(q: &CheckContext) -> VerdictCheck {
-    match q.view.rules.ceph {
-        CephSetup::None => q.not_applicable(CheckName::CephHealth, "declared: no Ceph"),
-        CephSetup::External => q.not_applicable(CheckName::CephHealth, "declared: Ceph on other machines"),
-        CephSetup::Hyperconverged => q.finish_check(CheckName::CephHealth, &q.view.seen.ceph, evaluate_ceph_health(q)),
+pub(super) fn check_ceph_health(context: &CheckContext) -> VerdictCheck {
+    match context.view.rules.ceph {
+        CephSetup::None => context.not_applicable_check(CheckName::CephHealth, "declared: no Ceph"),
+        CephSetup::External => context.not_applicable_check(CheckName::CephHealth, "declared: Ceph on other machines"),
+        CephSetup::Hyperconverged => {
+            context.finish_check(CheckName::CephHealth, &context.view.seen.ceph, evaluate_ceph_health(context))
+        }
     }
 }
 
-fn evaluate_ceph_health(q: &CheckContext) -> Result<CheckResult, Wait> {
-    let ceph = q.view.ceph_status()?;
+fn evaluate_ceph_health(context: &CheckContext) -> Result<CheckResult, Wait> {
+    let ceph = context.view.ceph_status()?;
     let mut result = CheckResult::new(format!(
         "{} of {} monitors, {} OSDs, {} health codes",
         ceph.quorum.len(),
@@ -30,20 +32,20 @@ fn evaluate_ceph_health(q: &CheckContext) -> Result<CheckResult, Wait> {
         ceph.osds.len(),
         ceph.checks.len()
     ));
-    evaluate_health_codes(q, ceph, &[], &mut result);
-    if let Err(unclean) = q.view.ensure_pgs_clean() {
+    evaluate_health_codes(context, ceph, &[], &mut result);
+    if let Err(unclean) = context.view.ensure_pgs_clean() {
         result.add_blocker(unclean);
     }
     // Include the node's own OSDs: if its host is already down, every other Ceph check would pass.
-    let (missing, dead) = (ceph.missing_osds(), ceph.dead_osds());
+    let (missing, dead) = (ceph.missing_osds(), ceph.harmless_down_osds());
     if !missing.is_empty() {
         result.add_blocker(Wait::OsdsDown { osds: missing });
     }
     if !dead.is_empty() {
         result.add_warning(Wait::OsdsDead { osds: dead });
     }
-    evaluate_managers(q, ceph, &mut result)?;
-    match q.view.monitors_left_without(q.node) {
+    evaluate_ceph_managers(context, ceph, &mut result)?;
+    match context.view.count_monitors_without_node(context.node) {
         Ok(left) if left * 2 > ceph.monitors.len() => {}
         Ok(left) => result.add_blocker(Wait::MonQuorumAtRisk { left, monitors: ceph.monitors.len() }),
         Err(unknown) => result.add_blocker(unknown),
@@ -51,15 +53,20 @@ fn evaluate_ceph_health(q: &CheckContext) -> Result<CheckResult, Wait> {
     Ok(result)
 }
 
-/// Adds a warning or a refusal for each of Ceph's health codes that matters. `expected` lists the codes that are the
+/// Adds a warning or a refusal for each of Ceph's health codes that matters. `expected_codes` are those that are the
 /// reason for the work.
-pub(super) fn evaluate_health_codes(q: &CheckContext, ceph: &CephView, expected: &[&str], result: &mut CheckResult) {
+pub(super) fn evaluate_health_codes(
+    context: &CheckContext,
+    ceph: &CephView,
+    expected_codes: &[&str],
+    result: &mut CheckResult,
+) {
     for (code, health) in &ceph.checks {
-        let reason = || Wait::CephHealth { code: code.clone(), summary: health.text_with_muted() };
-        match health_impact(code, health.muted, &q.view.rules.limits.ceph_benign) {
+        let reason = || Wait::CephHealth { code: code.clone(), summary: health.summary_with_muted_marker() };
+        match health_impact(code, health.muted, &context.view.rules.limits.ceph_benign) {
             HealthImpact::Nothing | HealthImpact::Elsewhere => {}
             HealthImpact::Warning => result.add_warning(reason()),
-            _ if expected.contains(&code.as_str()) => {
+            _ if expected_codes.contains(&code.as_str()) => {
                 // A disk that is being replaced for slowness makes requests hang, which only deserves a warning.
                 if FAILING_DISK_CODES.contains(&code.as_str()) {
                     result.add_warning(reason());
@@ -71,11 +78,11 @@ pub(super) fn evaluate_health_codes(q: &CheckContext, ceph: &CephView, expected:
 }
 
 /// A Ceph manager must keep running on another node; without one, Ceph cannot say what may stop.
-fn evaluate_managers(q: &CheckContext, ceph: &CephView, result: &mut CheckResult) -> Result<(), Wait> {
+fn evaluate_ceph_managers(context: &CheckContext, ceph: &CephView, result: &mut CheckResult) -> Result<(), Wait> {
     let mut unknown = BTreeSet::new();
     let mut stays = false;
     for manager in ceph.standby_mgrs.iter().chain(&ceph.active_mgr) {
-        match q.view.daemon_stops_with_node(&format!("mgr.{manager}"), q.node)? {
+        match context.view.daemon_stops_with_node(&format!("mgr.{manager}"), context.node)? {
             Some(leaves) => stays |= !leaves,
             None => drop(unknown.insert(manager)),
         }
@@ -83,7 +90,7 @@ fn evaluate_managers(q: &CheckContext, ceph: &CephView, result: &mut CheckResult
     if ceph.active_mgr.is_none() || !stays && unknown.is_empty() {
         result.add_blocker(Wait::NoStandbyMgr);
     } else if !stays {
-        result.add_blocker(unknown_daemon_host("manager", &unknown.into_iter().collect::<Vec<_>>()));
+        result.add_blocker(unknown_daemon_host_wait("manager", &unknown.into_iter().collect::<Vec<_>>()));
     }
     Ok(())
 }

@@ -13,16 +13,17 @@ use pitlane_model::wait::{ReadingSource, Wait};
 
 use super::context::{CheckContext, CheckResult};
 
-pub(super) fn check_ceph_versions(q: &CheckContext) -> VerdictCheck {
-    if !q.view.has_ceph() {
-        return q.not_applicable(CheckName::CephVersions, "declared: no Ceph on the members");
+pub(super) fn check_ceph_versions(context: &CheckContext) -> VerdictCheck {
+    if !context.view.has_ceph() {
+        return context.not_applicable_check(CheckName::CephVersions, "declared: no Ceph on the members");
     }
-    q.finish_check(CheckName::CephVersions, &q.view.seen.ceph, evaluate_ceph_versions(q))
+    context.finish_check(CheckName::CephVersions, &context.view.seen.ceph, evaluate_ceph_versions(context))
 }
 
-/// Compares only OSDs. Monitors and managers of another version raise their own health code after a week.
-fn evaluate_ceph_versions(q: &CheckContext) -> Result<CheckResult, Wait> {
-    let ceph = q.view.ceph_status()?;
+/// Compares the Ceph versions of the running OSDs. Monitors and managers of another version raise their own health code
+/// after a week.
+fn evaluate_ceph_versions(context: &CheckContext) -> Result<CheckResult, Wait> {
+    let ceph = context.view.ceph_status()?;
     // The version that a stopped OSD last ran is irrelevant.
     let running = || ceph.osds.iter().filter(|(_, osd)| osd.up);
     if let Some((id, _)) = running().find(|(_, osd)| osd.version.is_none()) {

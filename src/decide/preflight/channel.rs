@@ -10,21 +10,22 @@ use super::context::{CheckContext, CheckResult};
 use crate::view::DecisionView;
 
 /// `None` if no channel depends on this cluster.
-pub(super) fn check_channels(q: &CheckContext) -> Option<VerdictCheck> {
-    let homes = &q.view.rules.notify.homes;
-    (!homes.is_empty()).then(|| q.finish_check(CheckName::Channels, &q.view.seen.pve.first, evaluate_channels(q)))
+pub(super) fn check_channels(context: &CheckContext) -> Option<VerdictCheck> {
+    let homes = &context.view.rules.notify.homes;
+    (!homes.is_empty())
+        .then(|| context.finish_check(CheckName::Channels, &context.view.seen.pve.first, evaluate_channels(context)))
 }
 
-fn evaluate_channels(q: &CheckContext) -> Result<CheckResult, Wait> {
-    let rules = &q.view.rules.notify;
-    let lost = channels_on(q.node, q.view)?;
+fn evaluate_channels(context: &CheckContext) -> Result<CheckResult, Wait> {
+    let rules = &context.view.rules.notify;
+    let lost = channels_hosted_on_node(context.node, context.view)?;
     if lost.is_empty() {
         return Ok(CheckResult::new(format!("none of {} lives on it", format_count(rules.homes.len(), "channel"))));
     }
     let mut result = CheckResult::new(format!("{} on it", format_list(&lost)));
     let loses_all_pagers = !rules.page.is_empty() && rules.page.iter().all(|name| lost.contains(&name));
     for channel in lost {
-        let wait = Wait::ChannelOnNode { channel: channel.clone(), node: q.node.clone() };
+        let wait = Wait::ChannelOnNode { channel: channel.clone(), node: context.node.clone() };
         if loses_all_pagers && rules.page.contains(channel) {
             result.add_blocker(wait)
         } else {
@@ -38,7 +39,10 @@ fn evaluate_channels(q: &CheckContext) -> Result<CheckResult, Wait> {
 ///
 /// # Errors
 /// The cluster is not observed.
-pub(crate) fn channels_on<'a>(node: &NodeName, view: &DecisionView<'a>) -> Result<Vec<&'a ChannelName>, Wait> {
+pub(crate) fn channels_hosted_on_node<'a>(
+    node: &NodeName,
+    view: &DecisionView<'a>,
+) -> Result<Vec<&'a ChannelName>, Wait> {
     let cluster = view.cluster()?;
     let here = |home: &ChannelHost| match home {
         ChannelHost::Node(home) => home == node,

@@ -16,14 +16,15 @@ use crate::view::DecisionView;
 /// Everything that a check may read.
 pub(super) struct CheckContext<'a> {
     pub node: &'a NodeName,
-    /// The case that needs the verdict, if there is one. What it holds itself does not block it.
+    /// The case that needs the verdict, if there is one. Its own changes to the cluster, such as noout, do not count
+    /// against it.
     pub case: Option<&'a Case>,
     pub view: &'a DecisionView<'a>,
     /// The plan for the current observation, which several checks read.
     pub planned: Result<PlanWithProblems, Wait>,
 }
 
-/// What one check found, before it gets a name and an age.
+/// What one check found, before it is labelled with the check's name and the age of its data.
 pub(super) struct CheckResult {
     reading: String,
     pub reasons: Vec<Wait>,
@@ -31,7 +32,7 @@ pub(super) struct CheckResult {
 }
 
 impl CheckResult {
-    pub fn new(reading: impl Into<String>) -> Self {
+    pub(super) fn new(reading: impl Into<String>) -> Self {
         Self { reading: reading.into(), reasons: Vec::new(), warnings: Vec::new() }
     }
 
@@ -55,7 +56,8 @@ impl CheckContext<'_> {
         let age = source.observed_at().map(|at| Period(Duration::from_secs(age_at(self.view.now, at).as_secs())));
         match result {
             Err(wait) => {
-                // A split host is an observed fact, so it is a refusal and not "unknown".
+                // A node whose OSDs are split over several CRUSH hosts is an observed fact, so the answer is a refusal
+                // and not "unknown".
                 let seen = matches!(wait, Wait::HostSplit { .. });
                 let answer = if seen { CheckAnswer::Block } else { CheckAnswer::Unknown };
                 VerdictCheck { name, answer, reading: wait.to_string(), age, reasons: vec![wait] }
@@ -73,7 +75,7 @@ impl CheckContext<'_> {
     }
 
     /// A check that does not apply. `reading` says why.
-    pub(crate) fn not_applicable(&self, name: CheckName, reading: &str) -> VerdictCheck {
+    pub(crate) fn not_applicable_check(&self, name: CheckName, reading: &str) -> VerdictCheck {
         VerdictCheck {
             name,
             answer: CheckAnswer::NotApplicable,

@@ -11,38 +11,39 @@ use pitlane_model::wait::Wait;
 
 use super::context::{CheckContext, CheckResult};
 
-pub(super) fn check_foreign_moves(q: &CheckContext) -> VerdictCheck {
-    q.finish_check(CheckName::Movers, &q.view.seen.pve.ha_rules, evaluate_foreign_moves(q))
+pub(super) fn check_foreign_moves(context: &CheckContext) -> VerdictCheck {
+    context.finish_check(CheckName::Movers, &context.view.seen.pve.ha_rules, evaluate_foreign_moves(context))
 }
 
-fn evaluate_foreign_moves(q: &CheckContext) -> Result<CheckResult, Wait> {
-    let cluster = q.view.cluster()?;
-    let ha = q.view.ha_status()?;
-    let ours = |guest: &GuestId| q.view.state.cases.iter().any(|case| case.owed.guests.contains_key(guest));
+fn evaluate_foreign_moves(context: &CheckContext) -> Result<CheckResult, Wait> {
+    let cluster = context.view.cluster()?;
+    let ha = context.view.ha_status()?;
+    let ours = |guest: &GuestId| context.view.state.cases.iter().any(|case| case.owed.guests.contains_key(guest));
     let mut elsewhere = Vec::new();
     let mut here = Vec::new();
     for (id, guest) in &cluster.guests {
         let by_ha = ha.services.get(id).and_then(|service| service.target.as_ref());
-        if by_ha == Some(q.node) && &guest.node != q.node {
+        if by_ha == Some(context.node) && &guest.node != context.node {
             here.push(*id);
         }
         // Locks on the node itself are covered by the locks check.
         let moving = guest.lock.as_deref() == Some("migrate");
-        if moving && &guest.node != q.node && !ours(id) && by_ha.is_none() {
+        if moving && &guest.node != context.node && !ours(id) && by_ha.is_none() {
             elsewhere.push(*id);
         }
     }
     let mut result = CheckResult::new(format!("{} on the way elsewhere", format_count(elsewhere.len(), "guest")));
     // If the case has already changed something, guests that HA brings here are a result of its own return.
-    let ours_to_come = q.case.is_some_and(|case| !case.owed.is_settled());
+    let ours_to_come = context.case.is_some_and(|case| !case.owed.is_settled());
     for guest in here.into_iter().filter(|_| !ours_to_come) {
-        result.add_blocker(Wait::MovedHere { guest, node: q.node.clone() });
+        result.add_blocker(Wait::MovedHere { guest, node: context.node.clone() });
     }
-    if ha.is_in_use() && q.view.ha_rules()?.auto_rebalance {
+    if ha.is_in_use() && context.view.ha_rules()?.auto_rebalance {
         // Maintenance keeps HA's balancer off this node, but it keeps moving guests among the others.
         result.add_warning(Wait::AutoRebalance);
     }
-    // Only a warning, because a lock left by a failed move would block every drain forever.
+    // Guests locked for migration on other nodes only cause a warning, because a lock left by a failed move would block
+    // every drain forever.
     if !elsewhere.is_empty() {
         result.add_warning(Wait::ForeignMoves { guests: elsewhere });
     }

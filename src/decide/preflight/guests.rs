@@ -6,12 +6,12 @@ use pitlane_model::wait::Wait;
 
 use super::context::{CheckContext, CheckResult};
 
-pub(super) fn check_guests(q: &CheckContext) -> VerdictCheck {
-    q.finish_check(CheckName::Guests, &q.view.seen.pve.first, evaluate_guests(q))
+pub(super) fn check_guests(context: &CheckContext) -> VerdictCheck {
+    context.finish_check(CheckName::Guests, &context.view.seen.pve.first, evaluate_guests(context))
 }
 
-fn evaluate_guests(q: &CheckContext) -> Result<CheckResult, Wait> {
-    let planned = q.plan_result()?;
+fn evaluate_guests(context: &CheckContext) -> Result<CheckResult, Wait> {
+    let planned = context.plan_result()?;
     let plan = &planned.plan;
     let mut result = CheckResult::new(format!(
         "{} to move, {} that HA moves, {} to shut down, {} stay stopped",
@@ -28,7 +28,7 @@ fn evaluate_guests(q: &CheckContext) -> Result<CheckResult, Wait> {
     for warning in &planned.warnings {
         result.add_warning(warning.clone());
     }
-    for warning in crate::recovery::old_cloudinit_warnings(plan, q.view) {
+    for warning in crate::recovery::old_cloudinit_warnings(plan, context.view) {
         result.add_warning(warning);
     }
     Ok(result)

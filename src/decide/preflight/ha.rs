@@ -17,21 +17,22 @@ use crate::ha::is_failback_disabled;
 /// Proxmox itself considers a manager with an older timestamp dead.
 const DEAD_AFTER_SECS: u64 = 30;
 
-pub(super) fn check_ha(q: &CheckContext) -> VerdictCheck {
-    if q.view.ha_status().is_ok_and(|ha| !ha.is_in_use()) {
-        return q.not_applicable(CheckName::Ha, "HA manages no guest");
+pub(super) fn check_ha(context: &CheckContext) -> VerdictCheck {
+    if context.view.ha_status().is_ok_and(|ha| !ha.is_in_use()) {
+        return context.not_applicable_check(CheckName::Ha, "HA manages no guest");
     }
-    q.finish_check(CheckName::Ha, &q.view.seen.pve.ha, evaluate_ha(q))
+    context.finish_check(CheckName::Ha, &context.view.seen.pve.ha, evaluate_ha(context))
 }
 
-fn evaluate_ha(q: &CheckContext) -> Result<CheckResult, Wait> {
-    let ha = q.view.ha_status()?;
+fn evaluate_ha(context: &CheckContext) -> Result<CheckResult, Wait> {
+    let ha = context.view.ha_status()?;
     let mut result = CheckResult::new(format!("{} managed", format_count(ha.services.len(), "guest")));
     if !ha.armed {
         result.add_blocker(Wait::HaDisarmed);
     }
-    let dead =
-        |at: Option<pitlane_model::time::Time>| at.is_none_or(|at| age_at(q.view.now, at).as_secs() > DEAD_AFTER_SECS);
+    let dead = |at: Option<pitlane_model::time::Time>| {
+        at.is_none_or(|at| age_at(context.view.now, at).as_secs() > DEAD_AFTER_SECS)
+    };
     if dead(ha.crm_at) {
         result.add_blocker(Wait::HaDead { who: "HA's manager (CRM)".to_owned() });
     }
@@ -41,22 +42,22 @@ fn evaluate_ha(q: &CheckContext) -> Result<CheckResult, Wait> {
             result.add_blocker(Wait::HaDead { who: format!("HA's worker (LRM) of {node}") });
         }
     }
-    match q.view.rules.helper {
+    match context.view.rules.helper {
         HelperSetup::Absent => {
             result.add_blocker(Wait::NoHelper {
                 what: "keep HA from filling the node again (HA maintenance)".to_owned(),
             });
         }
         HelperSetup::Installed => {
-            let helper = q.view.require_fresh(ReadingSource::Helper, &q.view.seen.helper)?;
+            let helper = context.view.require_fresh(ReadingSource::Helper, &context.view.seen.helper)?;
             if !helper.quorate {
                 result.add_blocker(Wait::NoQuorum { member: helper.member.clone() });
             }
-            let (out, max) = (other_nodes_in_maintenance(q)?, helper.nodes_max.max(1));
+            let (out, max) = (other_nodes_in_maintenance(context)?, helper.nodes_max.max(1));
             if out.len() >= max as usize {
                 let out = out.into_iter().collect();
                 // If the budget would not allow more nodes either, report the budget instead of the helper's limit.
-                let budget_allows = q.view.rules.budgets.nodes_out_max > max;
+                let budget_allows = context.view.rules.budgets.nodes_out_max > max;
                 result.add_blocker(if budget_allows {
                     Wait::HelperLimit { out, max }
                 } else {
@@ -65,11 +66,11 @@ fn evaluate_ha(q: &CheckContext) -> Result<CheckResult, Wait> {
             }
         }
     }
-    let ours = q.debts_for_node().any(|owed| owed.maintenance.is_some());
-    if ha.is_maintenance_requested(q.node) && !ours {
-        result.add_warning(Wait::ForeignMaintenance { node: q.node.clone() });
+    let ours = context.debts_for_node().any(|owed| owed.maintenance.is_some());
+    if ha.is_maintenance_requested(context.node) && !ours {
+        result.add_warning(Wait::ForeignMaintenance { node: context.node.clone() });
     }
-    for (rule, text) in &q.view.ha_rules()?.broken {
+    for (rule, text) in &context.view.ha_rules()?.broken {
         result.add_warning(Wait::HaRuleBroken { rule: rule.clone(), text: text.clone() });
     }
     Ok(result)
@@ -77,42 +78,42 @@ fn evaluate_ha(q: &CheckContext) -> Result<CheckResult, Wait> {
 
 /// The other nodes that are in HA maintenance or about to be. The helper counts them all, including those that a person
 /// requested.
-fn other_nodes_in_maintenance(q: &CheckContext) -> Result<BTreeSet<NodeName>, Wait> {
-    let members = &q.view.cluster()?.nodes;
-    let requested = q.view.ha_status()?.nodes.iter();
+fn other_nodes_in_maintenance(context: &CheckContext) -> Result<BTreeSet<NodeName>, Wait> {
+    let members = &context.view.cluster()?.nodes;
+    let requested = context.view.ha_status()?.nodes.iter();
     let requested = requested.filter(|(name, node)| node.maintenance_requested && members.contains_key(*name));
-    let owed = q.view.state.cases.iter().filter(|case| case.owed.maintenance.is_some());
+    let owed = context.view.state.cases.iter().filter(|case| case.owed.maintenance.is_some());
     let all = requested.map(|(name, _)| name).chain(owed.map(|case| &case.node));
-    Ok(all.filter(|name| *name != q.node).cloned().collect())
+    Ok(all.filter(|name| *name != context.node).cloned().collect())
 }
 
 /// Checks before the drain that every HA guest on the node has a target, because HA would silently do nothing.
-pub(super) fn check_ha_candidates(q: &CheckContext) -> VerdictCheck {
+pub(super) fn check_ha_candidates(context: &CheckContext) -> VerdictCheck {
     let name = CheckName::HaCandidates;
-    match q.view.ha_status() {
-        Ok(ha) if !ha.services.values().any(|service| &service.node == q.node) => {
-            q.not_applicable(name, "no HA guest on the node")
+    match context.view.ha_status() {
+        Ok(ha) if !ha.services.values().any(|service| &service.node == context.node) => {
+            context.not_applicable_check(name, "no HA guest on the node")
         }
-        _ => q.finish_check(name, &q.view.seen.pve.ha_rules, evaluate_ha_candidates(q)),
+        _ => context.finish_check(name, &context.view.seen.pve.ha_rules, evaluate_ha_candidates(context)),
     }
 }
 
-fn evaluate_ha_candidates(q: &CheckContext) -> Result<CheckResult, Wait> {
-    let planned = q.plan_result()?;
+fn evaluate_ha_candidates(context: &CheckContext) -> Result<CheckResult, Wait> {
+    let planned = context.plan_result()?;
     let mut result = CheckResult::new(format!("{} with a place", format_count(planned.plan.ha.len(), "HA guest")));
     for stuck in &planned.stuck {
         if matches!(stuck, Wait::HaNoCandidate { .. }) {
             result.add_blocker(stuck.clone());
         }
     }
-    let (ha, rules) = (q.view.ha_status()?, q.view.ha_rules()?);
-    let here = || ha.services.iter().filter(|(_, service)| &service.node == q.node).map(|(id, _)| *id);
+    let (ha, rules) = (context.view.ha_status()?, context.view.ha_rules()?);
+    let here = || ha.services.iter().filter(|(_, service)| &service.node == context.node).map(|(id, _)| *id);
     for guest in here() {
         let state = &ha.services[&guest].state;
         let trouble = Wait::HaGuestInError { guest, state: state.clone() };
         match state.as_str() {
             // HA has given this guest up and will not start it, so it may stay on the node if it is stopped.
-            "error" if is_guest_stopped(q, guest) => result.add_warning(trouble),
+            "error" if is_guest_stopped(context, guest) => result.add_warning(trouble),
             "error" | "fence" | "recovery" => result.add_blocker(trouble),
             _ => {}
         }
@@ -121,21 +122,24 @@ fn evaluate_ha_candidates(q: &CheckContext) -> Result<CheckResult, Wait> {
     if !away.is_empty() {
         result.add_warning(Wait::HaFailbackOff { guests: away });
     }
-    let bound: Vec<GuestId> = here().filter(|id| has_unreplicated_disks(q, *id)).collect();
+    let bound: Vec<GuestId> = here().filter(|id| has_unreplicated_disks(context, *id)).collect();
     if !bound.is_empty() {
         result.add_warning(Wait::HaLocalDisks { guests: bound });
     }
     Ok(result)
 }
 
-fn is_guest_stopped(q: &CheckContext, guest: GuestId) -> bool {
-    q.view.cluster().is_ok_and(|cluster| cluster.guests.get(&guest).is_some_and(|g| g.power == PowerState::Stopped))
+fn is_guest_stopped(context: &CheckContext, guest: GuestId) -> bool {
+    context
+        .view
+        .cluster()
+        .is_ok_and(|cluster| cluster.guests.get(&guest).is_some_and(|g| g.power == PowerState::Stopped))
 }
 
 /// Whether the guest has local disks that exist nowhere else, not even as a replica.
-fn has_unreplicated_disks(q: &CheckContext, guest: GuestId) -> bool {
-    let copies = q.view.node_survey(q.node).ok().and_then(|survey| survey.replicas.last_value());
+fn has_unreplicated_disks(context: &CheckContext, guest: GuestId) -> bool {
+    let copies = context.view.node_survey(context.node).ok().and_then(|survey| survey.replicas.last_value());
     let copied = |job: &ReplicationJob| job.guest == guest && !job.disabled && job.synced.is_some();
-    q.view.guest_detail(guest).is_ok_and(|detail| !detail.local_disks.is_empty())
+    context.view.guest_detail(guest).is_ok_and(|detail| !detail.local_disks.is_empty())
         && !copies.is_some_and(|jobs| jobs.iter().any(copied))
 }

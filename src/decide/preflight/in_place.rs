@@ -16,7 +16,7 @@ use pitlane_model::wait::{ReadingSource, Wait};
 use super::budgets;
 use super::ceph_health::evaluate_health_codes;
 use super::context::{CheckContext, CheckResult};
-use super::ok_to_stop::is_suspiciously_empty;
+use super::ok_to_stop::is_pg_count_suspiciously_zero;
 use crate::cluster_needs::ceph::{count_pool_osds, max_copies_on_host, min_copies_for_data};
 use crate::in_place::find_disks_to_service;
 use crate::plan::empty_plan;
@@ -24,25 +24,28 @@ use crate::resolve::unknown_domain;
 use crate::view::{DecisionView, HostFlagOwner};
 
 /// Runs every check that applies, and returns the verdict with its plan, which only sets noout.
-pub(crate) fn judge_in_place(case: &Case, view: &DecisionView) -> (Verdict, Result<(Plan, InPlaceRepair), Wait>) {
+pub(crate) fn verdict_for_disk_service(
+    case: &Case,
+    view: &DecisionView,
+) -> (Verdict, Result<(Plan, InPlaceRepair), Wait>) {
     let unplanned = Wait::CannotSee { source: ReadingSource::Guest, why: UnseenReason::NotAsked };
-    let q = CheckContext { node: &case.node, case: Some(case), view, planned: Err(unplanned) };
+    let context = CheckContext { node: &case.node, case: Some(case), view, planned: Err(unplanned) };
     let disks = find_disks_to_service(case, view);
     let osds = disks.as_ref().map(|disks| &disks.osds).map_err(Wait::clone);
     let checks = vec![
-        q.finish_check(CheckName::Disks, &view.seen.ceph, evaluate_disks(&disks)),
-        q.finish_check(CheckName::Quorum, &view.seen.pve.first, evaluate_membership(&q)),
-        budgets::check_budgets(&q),
-        super::alarms::check_alarms(&q),
-        q.finish_check(CheckName::Locks, &view.seen.pve.first, evaluate_other_work(&q)),
-        q.finish_check(CheckName::CephHealth, &view.seen.ceph, evaluate_health_in_place(&q, &osds)),
-        super::ceph_flags::check_ceph_flags(&q),
+        context.finish_check(CheckName::Disks, &view.seen.ceph, evaluate_disks(&disks)),
+        context.finish_check(CheckName::Quorum, &view.seen.pve.first, evaluate_membership(&context)),
+        budgets::check_budgets(&context),
+        super::alarms::check_alarms(&context),
+        context.finish_check(CheckName::Locks, &view.seen.pve.first, evaluate_foreign_maintenance(&context)),
+        context.finish_check(CheckName::CephHealth, &view.seen.ceph, evaluate_health_in_place(&context, &osds)),
+        super::ceph_flags::check_ceph_flags(&context),
         match view.seen.may_stop.get(&case.node) {
-            Some(seen) => q.finish_check(CheckName::OkToStop, seen, evaluate_ok_to_stop(&q, &osds)),
-            None => q.finish_check(CheckName::OkToStop, &view.seen.ceph, evaluate_ok_to_stop(&q, &osds)),
+            Some(seen) => context.finish_check(CheckName::OkToStop, seen, evaluate_ok_to_stop(&context, &osds)),
+            None => context.finish_check(CheckName::OkToStop, &view.seen.ceph, evaluate_ok_to_stop(&context, &osds)),
         },
-        q.finish_check(CheckName::Redundancy, &view.seen.ceph, evaluate_remaining_copies(&q, &osds)),
-        super::window::check_window(&q, view.case_policy(case)),
+        context.finish_check(CheckName::Redundancy, &view.seen.ceph, evaluate_remaining_copies(&context, &osds)),
+        super::window::check_window(&context, view.case_policy(case)),
     ];
     let verdict = Verdict { node: case.node.clone(), at: view.now, checks, cards: Vec::new() };
     let plan = disks.and_then(|disks| Ok((in_place_plan(case, &disks, &verdict, view)?, disks)));
@@ -70,32 +73,32 @@ fn evaluate_disks(disks: &Result<InPlaceRepair, Wait>) -> Result<CheckResult, Wa
     }
 }
 
-fn evaluate_membership(q: &CheckContext) -> Result<CheckResult, Wait> {
-    let cluster = q.view.cluster()?;
-    let mut result = CheckResult::new(format!("{} has quorum; {} works on", cluster.member, q.node));
-    match cluster.nodes.get(q.node) {
-        None => result.add_blocker(Wait::NotAMember { node: q.node.clone() }),
-        Some(row) if !row.online => result.add_blocker(Wait::NodeOffline { node: q.node.clone() }),
+fn evaluate_membership(context: &CheckContext) -> Result<CheckResult, Wait> {
+    let cluster = context.view.cluster()?;
+    let mut result = CheckResult::new(format!("{} has quorum; {} works on", cluster.member, context.node));
+    match cluster.nodes.get(context.node) {
+        None => result.add_blocker(Wait::NotAMember { node: context.node.clone() }),
+        Some(row) if !row.online => result.add_blocker(Wait::NodeOffline { node: context.node.clone() }),
         Some(_) => {}
     }
     Ok(result)
 }
 
 /// HA maintenance or a noout that pitlane did not set means that a person is working on the machine.
-fn evaluate_other_work(q: &CheckContext) -> Result<CheckResult, Wait> {
+fn evaluate_foreign_maintenance(context: &CheckContext) -> Result<CheckResult, Wait> {
     let mut result = CheckResult::new("nobody else has marked the machine");
-    let ours = q.case.is_some_and(|case| case.owed.maintenance.is_some());
-    if q.view.ha_status()?.is_maintenance_requested(q.node) && !ours {
-        result.add_blocker(Wait::ForeignMaintenance { node: q.node.clone() });
+    let ours = context.case.is_some_and(|case| case.owed.maintenance.is_some());
+    if context.view.ha_status()?.is_maintenance_requested(context.node) && !ours {
+        result.add_blocker(Wait::ForeignMaintenance { node: context.node.clone() });
     }
-    if q.view.node_detail(q.node)?.maintained != ShutdownState::No {
-        result.add_blocker(Wait::ForeignMaintenance { node: q.node.clone() });
+    if context.view.node_detail(context.node)?.maintained != ShutdownState::No {
+        result.add_blocker(Wait::ForeignMaintenance { node: context.node.clone() });
     }
-    if let Some(host) = q.view.crush_host(q.node)? {
-        let ours = q.case.is_some_and(|case| case.owed.noout.is_some());
-        if q.view.ceph_status()?.has_noout(host) && !ours {
+    if let Some(host) = context.view.crush_host(context.node)? {
+        let ours = context.case.is_some_and(|case| case.owed.noout.is_some());
+        if context.view.ceph_status()?.has_noout(host) && !ours {
             let theirs = Wait::ForeignNoout { host: host.clone() };
-            match q.view.host_flag_owner(q.node, host)? {
+            match context.view.host_flag_owner(context.node, host)? {
                 Some(HostFlagOwner::Forgotten) => result.add_warning(theirs),
                 _ => result.add_blocker(theirs),
             }
@@ -106,9 +109,12 @@ fn evaluate_other_work(q: &CheckContext) -> Result<CheckResult, Wait> {
 
 /// All PGs must be clean and all other OSDs up. The disks' own OSDs may already be down, if Ceph has healed without
 /// them.
-fn evaluate_health_in_place(q: &CheckContext, ours: &Result<&BTreeSet<OsdId>, Wait>) -> Result<CheckResult, Wait> {
-    let ceph = q.view.ceph_status()?;
-    let ours = ours.clone()?;
+fn evaluate_health_in_place(
+    context: &CheckContext,
+    serviced_osds: &Result<&BTreeSet<OsdId>, Wait>,
+) -> Result<CheckResult, Wait> {
+    let ceph = context.view.ceph_status()?;
+    let serviced_osds = serviced_osds.clone()?;
     let mut result = CheckResult::new(format!(
         "{} of {} monitors, {} health codes",
         ceph.quorum.len(),
@@ -116,14 +122,14 @@ fn evaluate_health_in_place(q: &CheckContext, ours: &Result<&BTreeSet<OsdId>, Wa
         ceph.checks.len()
     ));
     // OSDs that have been out for long only cause a warning, because Ceph has healed without them.
-    let others: Vec<OsdId> = ceph.missing_osds().into_iter().filter(|id| !ours.contains(id)).collect();
-    let dead: Vec<OsdId> = ceph.dead_osds().into_iter().filter(|id| !ours.contains(id)).collect();
+    let others: Vec<OsdId> = ceph.missing_osds().into_iter().filter(|id| !serviced_osds.contains(id)).collect();
+    let dead: Vec<OsdId> = ceph.harmless_down_osds().into_iter().filter(|id| !serviced_osds.contains(id)).collect();
     let mut expected = FAILING_DISK_CODES.to_vec();
     if others.is_empty() {
         expected.push("OSD_DOWN");
     }
-    evaluate_health_codes(q, ceph, &expected, &mut result);
-    if let Err(unclean) = q.view.ensure_pgs_clean() {
+    evaluate_health_codes(context, ceph, &expected, &mut result);
+    if let Err(unclean) = context.view.ensure_pgs_clean() {
         result.add_blocker(unclean);
     }
     if !others.is_empty() {
@@ -135,25 +141,34 @@ fn evaluate_health_in_place(q: &CheckContext, ours: &Result<&BTreeSet<OsdId>, Wa
     Ok(result)
 }
 
-fn evaluate_ok_to_stop(q: &CheckContext, ours: &Result<&BTreeSet<OsdId>, Wait>) -> Result<CheckResult, Wait> {
-    let ours = ours.clone()?;
-    let answer = q.view.osds_ok_to_stop(q.node, ours)?;
-    let mut result = CheckResult::new(format!("{} together, {} placement groups", describe_osds(ours), answer.ok_pgs));
+fn evaluate_ok_to_stop(
+    context: &CheckContext,
+    serviced_osds: &Result<&BTreeSet<OsdId>, Wait>,
+) -> Result<CheckResult, Wait> {
+    let serviced_osds = serviced_osds.clone()?;
+    let answer = context.view.osds_ok_to_stop(context.node, serviced_osds)?;
+    let mut result =
+        CheckResult::new(format!("{} together, {} placement groups", describe_osds(serviced_osds), answer.ok_pgs));
     if !answer.ok {
-        result.add_blocker(Wait::DisksNeeded { osds: ours.iter().copied().collect(), bad_pgs: answer.bad_pgs });
+        result
+            .add_blocker(Wait::DisksNeeded { osds: serviced_osds.iter().copied().collect(), bad_pgs: answer.bad_pgs });
     }
-    let ceph = q.view.ceph_status()?;
-    let up: BTreeSet<OsdId> = ours.iter().filter(|id| ceph.osds.get(id).is_some_and(|osd| osd.up)).copied().collect();
-    if is_suspiciously_empty(&up, answer, ceph) {
-        let host = q.view.crush_host(q.node)?.cloned();
-        result.add_blocker(Wait::NoPgsCounted { host: host.ok_or(Wait::HostUnknown { node: q.node.clone() })? });
+    let ceph = context.view.ceph_status()?;
+    let up: BTreeSet<OsdId> =
+        serviced_osds.iter().filter(|id| ceph.osds.get(id).is_some_and(|osd| osd.up)).copied().collect();
+    if is_pg_count_suspiciously_zero(&up, answer, ceph) {
+        let host = context.view.crush_host(context.node)?.cloned();
+        result.add_blocker(Wait::NoPgsCounted { host: host.ok_or(Wait::HostUnknown { node: context.node.clone() })? });
     }
     Ok(result)
 }
 
-fn evaluate_remaining_copies(q: &CheckContext, ours: &Result<&BTreeSet<OsdId>, Wait>) -> Result<CheckResult, Wait> {
-    let ceph = q.view.ceph_status()?;
-    let up = ours.clone()?.iter().filter(|id| ceph.osds.get(id).is_some_and(|osd| osd.up));
+fn evaluate_remaining_copies(
+    context: &CheckContext,
+    serviced_osds: &Result<&BTreeSet<OsdId>, Wait>,
+) -> Result<CheckResult, Wait> {
+    let ceph = context.view.ceph_status()?;
+    let up = serviced_osds.clone()?.iter().filter(|id| ceph.osds.get(id).is_some_and(|osd| osd.up));
     let mut result = CheckResult::new(format_count(ceph.pools.len(), "pool"));
     for pool in &ceph.pools {
         let osds = count_pool_osds(ceph, pool, up.clone());

@@ -16,31 +16,31 @@ use crate::migratability::HIBERNATED;
 /// time.
 const TASK_JUST_ENDED: Duration = Duration::from_secs(60);
 
-pub(super) fn check_locks(q: &CheckContext) -> VerdictCheck {
-    match q.view.seen.pve.nodes.get(q.node) {
-        Some(seen) => q.finish_check(CheckName::Locks, seen, evaluate_locks(q)),
-        None => q.finish_check(CheckName::Locks, &q.view.seen.pve.first, evaluate_locks(q)),
+pub(super) fn check_locks(context: &CheckContext) -> VerdictCheck {
+    match context.view.seen.pve.nodes.get(context.node) {
+        Some(seen) => context.finish_check(CheckName::Locks, seen, evaluate_locks(context)),
+        None => context.finish_check(CheckName::Locks, &context.view.seen.pve.first, evaluate_locks(context)),
     }
 }
 
-fn evaluate_locks(q: &CheckContext) -> Result<CheckResult, Wait> {
-    let cluster = q.view.cluster()?;
-    let detail = q.view.node_detail(q.node)?;
+fn evaluate_locks(context: &CheckContext) -> Result<CheckResult, Wait> {
+    let cluster = context.view.cluster()?;
+    let detail = context.view.node_detail(context.node)?;
     let running = detail.tasks.iter().filter(|task| task.is_running());
     let mut result = CheckResult::new(format!("{} tasks running", running.clone().count()));
-    let ours = |guest: GuestId| q.case.is_some_and(|case| case.owed.guests.contains_key(&guest));
-    for (id, guest) in cluster.guests_on(q.node) {
+    let ours = |guest: GuestId| context.case.is_some_and(|case| case.owed.guests.contains_key(&guest));
+    for (id, guest) in cluster.guests_on(context.node) {
         match &guest.lock {
             Some(lock) if lock == "migrate" && ours(*id) => {}
             // A hibernated guest or a template stays on the node, so its lock does not matter.
             Some(lock) if lock == HIBERNATED || guest.template => {}
-            Some(lock) => result.add_blocker(lock_wait(q, *id, guest, lock, detail)),
+            Some(lock) => result.add_blocker(wait_for_locked_guest(context, *id, guest, lock, detail)),
             None => {}
         }
     }
     for task in running {
         match task.guest {
-            _ if task.kind == "vzdump" => result.add_blocker(Wait::BackupRunning { node: q.node.clone() }),
+            _ if task.kind == "vzdump" => result.add_blocker(Wait::BackupRunning { node: context.node.clone() }),
             Some(guest) if task.is_migration_of(guest) && !ours(guest) => {
                 result.add_blocker(Wait::ForeignMove { guest })
             }
@@ -52,13 +52,13 @@ fn evaluate_locks(q: &CheckContext) -> Result<CheckResult, Wait> {
 
 /// Tells a lock that a task holds from one that a dead task left behind. A backup task for many guests names none of
 /// them.
-fn lock_wait(q: &CheckContext, id: GuestId, guest: &Guest, lock: &str, detail: &NodeDetail) -> Wait {
+fn wait_for_locked_guest(context: &CheckContext, id: GuestId, guest: &Guest, lock: &str, detail: &NodeDetail) -> Wait {
     let (lock, kind, node) = (lock.to_owned(), guest.kind, guest.node.clone());
     let about = |of: Option<GuestId>| of.is_none() || of == Some(id);
     let works_on_guest = detail.tasks.iter().any(|task| task.is_running() && about(task.guest));
     let ended = detail.tasks.iter().filter(|task| task.guest == Some(id));
     let since = ended.filter_map(|task| task.ended.as_ref().map(|end| end.at)).max();
-    if works_on_guest || since.is_some_and(|since| is_within_last(q.view.now, since, TASK_JUST_ENDED)) {
+    if works_on_guest || since.is_some_and(|since| is_within_last(context.view.now, since, TASK_JUST_ENDED)) {
         return Wait::GuestLocked { guest: id, lock, kind: Some(kind), node: Some(node) };
     }
     Wait::LockLeftBehind { guest: id, lock, kind, node, since }

@@ -5,25 +5,25 @@ use pitlane_model::verdict::{CheckName, VerdictCheck};
 use pitlane_model::wait::Wait;
 
 use super::context::{CheckContext, CheckResult};
-use crate::view::unknown_daemon_host;
+use crate::view::unknown_daemon_host_wait;
 
-pub(super) fn check_metadata_servers(q: &CheckContext) -> VerdictCheck {
+pub(super) fn check_metadata_servers(context: &CheckContext) -> VerdictCheck {
     let name = CheckName::Mds;
-    if !q.view.has_ceph() {
-        return q.not_applicable(name, "declared: no Ceph on the members");
+    if !context.view.has_ceph() {
+        return context.not_applicable_check(name, "declared: no Ceph on the members");
     }
-    if q.view.ceph_status().is_ok_and(|ceph| ceph.mds.is_empty()) {
-        return q.not_applicable(name, "Ceph has no filesystem");
+    if context.view.ceph_status().is_ok_and(|ceph| ceph.mds.is_empty()) {
+        return context.not_applicable_check(name, "Ceph has no filesystem");
     }
-    q.finish_check(name, &q.view.seen.ceph, evaluate_metadata_servers(q))
+    context.finish_check(name, &context.view.seen.ceph, evaluate_metadata_servers(context))
 }
 
 /// A metadata server whose machine is unknown is assumed to be on this node.
-fn evaluate_metadata_servers(q: &CheckContext) -> Result<CheckResult, Wait> {
-    let ceph = q.view.ceph_status()?;
+fn evaluate_metadata_servers(context: &CheckContext) -> Result<CheckResult, Wait> {
+    let ceph = context.view.ceph_status()?;
     let (mut here, mut standing_by, mut unknown) = (Vec::new(), 0, Vec::new());
     for mds in &ceph.mds {
-        let leaves = q.view.daemon_stops_with_node(&format!("mds.{}", mds.name), q.node)?;
+        let leaves = context.view.daemon_stops_with_node(&format!("mds.{}", mds.name), context.node)?;
         if leaves.is_none() {
             unknown.push(&mds.name);
         }
@@ -41,7 +41,7 @@ fn evaluate_metadata_servers(q: &CheckContext) -> Result<CheckResult, Wait> {
     if here.len() > standing_by {
         result.add_blocker(match unknown.as_slice() {
             [] => Wait::NoStandbyMds { filesystems: here.into_iter().collect() },
-            some => unknown_daemon_host("metadata server", some),
+            some => unknown_daemon_host_wait("metadata server", some),
         });
     }
     Ok(result)

@@ -28,16 +28,16 @@ mod storage;
 mod window;
 
 pub(crate) use budgets::blocking_budgets;
-pub(crate) use channel::channels_on;
+pub(crate) use channel::channels_hosted_on_node;
 use context::CheckContext;
-pub(super) use in_place::judge_in_place;
+pub(super) use in_place::verdict_for_disk_service;
 use pitlane_model::case::Case;
 use pitlane_model::ids::NodeName;
 use pitlane_model::rules::Policy;
 use pitlane_model::verdict::Verdict;
 use pitlane_model::wait::Wait;
 pub use privileges::REQUIRED_PRIVILEGES;
-pub(super) use window::{WindowOpen, find_open_window, is_only_window_closed, next_window_wait};
+pub(super) use window::{WindowOpen, find_open_window, is_only_window_closed, next_opening_and_wait};
 
 use super::plan::{PlanWithProblems, plan_drain};
 use super::view::DecisionView;
@@ -69,8 +69,8 @@ pub(crate) fn verdict_and_plan(
         mds::check_metadata_servers(&question),
         processors::check_processors(&question),
         foreign_moves::check_foreign_moves(&question),
-        neighbours::check_neighbours(&question),
-        own_host::check_own_host(&question, policy),
+        neighbours::check_other_nodes_faults(&question),
+        own_host::check_pitlane_location(&question, policy),
     ];
     checks.extend(storage::check_served_storage(&question));
     checks.extend(channel::check_channels(&question));

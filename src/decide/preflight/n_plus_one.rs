@@ -8,22 +8,22 @@ use pitlane_model::wait::Wait;
 
 use super::context::{CheckContext, CheckResult};
 
-pub(super) fn check_n_plus_one(q: &CheckContext) -> VerdictCheck {
-    if q.view.rules.packing.n_plus_one == NPlusOne::Off {
-        return q.not_applicable(CheckName::NPlusOne, "switched off in the configuration");
+pub(super) fn check_n_plus_one(context: &CheckContext) -> VerdictCheck {
+    if context.view.rules.packing.n_plus_one == NPlusOne::Off {
+        return context.not_applicable_check(CheckName::NPlusOne, "switched off in the configuration");
     }
-    q.finish_check(CheckName::NPlusOne, &q.view.seen.pve.first, evaluate_n_plus_one(q))
+    context.finish_check(CheckName::NPlusOne, &context.view.seen.pve.first, evaluate_n_plus_one(context))
 }
 
 /// Reports the planner's N+1 result. Only HA guests count, because only HA restarts guests automatically.
-fn evaluate_n_plus_one(q: &CheckContext) -> Result<CheckResult, Wait> {
-    let planned = q.plan_result()?;
-    let (open, _) = crate::planner_input::target_rooms(q.node, q.view)?;
+fn evaluate_n_plus_one(context: &CheckContext) -> Result<CheckResult, Wait> {
+    let planned = context.plan_result()?;
+    let (open, _) = crate::planner_input::free_capacity_of_targets(context.node, context.view)?;
     let mut result =
         CheckResult::new(format!("the loss of each of {} looked at", format_count(open.len(), "other node")));
     for (lost, guests) in &planned.fragile {
         let no_spare = Wait::NoSpareCapacity { lost: lost.clone(), guests: guests.clone() };
-        match q.view.rules.packing.n_plus_one {
+        match context.view.rules.packing.n_plus_one {
             NPlusOne::Required => result.add_blocker(no_spare),
             _ => result.add_warning(no_spare),
         }

@@ -9,15 +9,15 @@ use pitlane_model::wait::Wait;
 
 use super::context::{CheckContext, CheckResult};
 
-pub(super) fn check_neighbours(q: &CheckContext) -> VerdictCheck {
-    q.finish_check(CheckName::Neighbours, &q.view.seen.pve.first, evaluate_neighbours(q))
+pub(super) fn check_other_nodes_faults(context: &CheckContext) -> VerdictCheck {
+    context.finish_check(CheckName::Neighbours, &context.view.seen.pve.first, evaluate_other_nodes_faults(context))
 }
 
-fn evaluate_neighbours(q: &CheckContext) -> Result<CheckResult, Wait> {
+fn evaluate_other_nodes_faults(context: &CheckContext) -> Result<CheckResult, Wait> {
     let drains = |fault: &&pitlane_model::fault::Fault| {
-        q.view.rules.find_policy(&fault.policy).is_some_and(|policy| policy.respond.action.needs_case())
+        context.view.rules.find_policy(&fault.policy).is_some_and(|policy| policy.respond.action.needs_case())
     };
-    let faults = q.view.all_faults()?.iter().filter(|fault| fault.is_firing() && &fault.key.node != q.node);
+    let faults = context.view.all_faults()?.iter().filter(|fault| fault.is_firing() && &fault.key.node != context.node);
     let faulty: BTreeSet<_> = faults.filter(drains).map(|fault| (&fault.key.node, &fault.key.class)).collect();
     let nodes: BTreeSet<_> = faulty.iter().map(|(node, _)| node).collect();
     let mut result = CheckResult::new(format!("{} beside it with a fault", format_count(nodes.len(), "node")));

@@ -10,27 +10,27 @@ use pitlane_model::wait::Wait;
 
 use super::context::{CheckContext, CheckResult};
 
-pub(super) fn check_ok_to_stop(q: &CheckContext) -> VerdictCheck {
+pub(super) fn check_ok_to_stop(context: &CheckContext) -> VerdictCheck {
     let name = CheckName::OkToStop;
-    if !q.view.has_ceph() {
-        return q.not_applicable(name, "declared: no Ceph on the members");
+    if !context.view.has_ceph() {
+        return context.not_applicable_check(name, "declared: no Ceph on the members");
     }
-    match q.view.crush_host(q.node) {
-        Ok(None) => q.not_applicable(name, "the node carries no OSD"),
-        Ok(Some(host)) => match q.view.seen.ok_to_stop.get(host) {
-            Some(seen) => q.finish_check(name, seen, evaluate_host_ok_to_stop(q)),
-            None => q.finish_check(name, &q.view.seen.ceph, evaluate_host_ok_to_stop(q)),
+    match context.view.crush_host(context.node) {
+        Ok(None) => context.not_applicable_check(name, "the node carries no OSD"),
+        Ok(Some(host)) => match context.view.seen.ok_to_stop.get(host) {
+            Some(seen) => context.finish_check(name, seen, evaluate_host_ok_to_stop(context)),
+            None => context.finish_check(name, &context.view.seen.ceph, evaluate_host_ok_to_stop(context)),
         },
-        Err(_) => q.finish_check(name, &q.view.seen.ceph, evaluate_host_ok_to_stop(q)),
+        Err(_) => context.finish_check(name, &context.view.seen.ceph, evaluate_host_ok_to_stop(context)),
     }
 }
 
-fn evaluate_host_ok_to_stop(q: &CheckContext) -> Result<CheckResult, Wait> {
-    let ceph = q.view.ceph_status()?;
-    let Some(host) = q.view.crush_host(q.node)? else {
-        return Err(Wait::HostUnknown { node: q.node.clone() });
+fn evaluate_host_ok_to_stop(context: &CheckContext) -> Result<CheckResult, Wait> {
+    let ceph = context.view.ceph_status()?;
+    let Some(host) = context.view.crush_host(context.node)? else {
+        return Err(Wait::HostUnknown { node: context.node.clone() });
     };
-    let stop = q.view.host_ok_to_stop(host)?;
+    let stop = context.view.host_ok_to_stop(host)?;
     let osds: BTreeSet<OsdId> = ceph.osds_on_host(host).map(|(id, _)| *id).collect();
     let mut result = CheckResult::new(format!(
         "{} OSDs together, {} placement groups stay available",
@@ -40,11 +40,11 @@ fn evaluate_host_ok_to_stop(q: &CheckContext) -> Result<CheckResult, Wait> {
     // The query may also include the OSDs that other cases have taken out.
     if !osds.is_subset(&stop.asked) {
         // The CRUSH tree changed between the two queries, so Ceph's answer is about other OSDs.
-        result.add_blocker(Wait::HostUnknown { node: q.node.clone() });
+        result.add_blocker(Wait::HostUnknown { node: context.node.clone() });
     }
     if !stop.ok {
         result.add_blocker(Wait::NotOkToStop { host: host.clone(), bad_pgs: stop.bad_pgs });
-    } else if is_suspiciously_empty(&osds, stop, ceph) {
+    } else if is_pg_count_suspiciously_zero(&osds, stop, ceph) {
         result.add_blocker(Wait::NoPgsCounted { host: host.clone() });
     }
     Ok(result)
@@ -52,8 +52,8 @@ fn evaluate_host_ok_to_stop(q: &CheckContext) -> Result<CheckResult, Wait> {
 
 /// Whether Ceph said yes without counting any placement group, although these OSDs should hold some. It does that for
 /// OSDs that are already down. New and emptied OSDs hold none, so that answer is fine for them.
-pub(super) fn is_suspiciously_empty(osds: &BTreeSet<OsdId>, answer: &OkToStop, ceph: &CephView) -> bool {
-    let clean = ceph.unclean_pgs().is_empty();
+pub(super) fn is_pg_count_suspiciously_zero(osds: &BTreeSet<OsdId>, answer: &OkToStop, ceph: &CephView) -> bool {
+    let clean = ceph.unclean_pg_counts_by_state().is_empty();
     let should_hold = |id: &OsdId| {
         let out = |osd: &Osd| !osd.r#in && clean || osd.up && answer.empty;
         !ceph.weightless.contains(id) && ceph.osds.get(id).is_some_and(|osd| !out(osd))

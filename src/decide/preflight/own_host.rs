@@ -13,33 +13,33 @@ use pitlane_model::verdict::{CheckName, VerdictCheck};
 use pitlane_model::wait::Wait;
 
 use super::context::{CheckContext, CheckResult};
-use crate::own_guest::{find_own_guest, may_move_itself};
+use crate::own_guest::{can_move_own_guest, find_own_guest};
 
-pub(super) fn check_own_host(q: &CheckContext, policy: &Policy) -> VerdictCheck {
-    q.finish_check(CheckName::Itself, &q.view.seen.pve.first, evaluate_own_host(q, policy))
+pub(super) fn check_pitlane_location(context: &CheckContext, policy: &Policy) -> VerdictCheck {
+    context.finish_check(CheckName::Itself, &context.view.seen.pve.first, evaluate_pitlane_location(context, policy))
 }
 
-fn evaluate_own_host(q: &CheckContext, policy: &Policy) -> Result<CheckResult, Wait> {
-    let cluster = q.view.cluster()?;
-    let mode = q.view.rules.effective_mode(policy);
-    let declared = &q.view.rules.own.declared;
-    if let Some((id, guest)) = find_own_guest(q.node, q.view)? {
+fn evaluate_pitlane_location(context: &CheckContext, policy: &Policy) -> Result<CheckResult, Wait> {
+    let cluster = context.view.cluster()?;
+    let mode = context.view.rules.effective_mode(policy);
+    let declared = &context.view.rules.own.declared;
+    if let Some((id, guest)) = find_own_guest(context.node, context.view)? {
         let mut result = CheckResult::new(format!("pitlane is guest {id}"));
-        let moves_itself = match q.case.map(Case::worker) {
-            Some(Worker::Helper(_)) => may_move_itself(id, guest, &q.plan_result()?.plan),
+        let moves_itself = match context.case.map(Case::worker) {
+            Some(Worker::Helper(_)) => can_move_own_guest(id, guest, &context.plan_result()?.plan),
             Some(Worker::Technician) | None => false,
         };
         if moves_itself {
             return Ok(result);
         }
-        let command = Some(own_migration_command(q, id, guest));
-        result.add_blocker(Wait::PitlaneOnNode { node: q.node.clone(), command });
+        let command = Some(own_migration_command(context, id, guest));
+        result.add_blocker(Wait::PitlaneOnNode { node: context.node.clone(), command });
         return Ok(result);
     }
     Ok(match declared {
-        DeclaredLocation::Node(node) if node == q.node => {
+        DeclaredLocation::Node(node) if node == context.node => {
             let mut result = CheckResult::new("declared: pitlane runs on this node");
-            result.add_blocker(Wait::PitlaneOnNode { node: q.node.clone(), command: None });
+            result.add_blocker(Wait::PitlaneOnNode { node: context.node.clone(), command: None });
             result
         }
         DeclaredLocation::Node(node) => CheckResult::new(format!("declared: pitlane runs on {node}")),
@@ -64,13 +64,13 @@ fn unknown_location_result(mode: AutomationMode, reading: String) -> CheckResult
 }
 
 /// The command that moves pitlane's own guest to its planned target, or to a placeholder node if it has none.
-fn own_migration_command(q: &CheckContext, id: GuestId, guest: &Guest) -> String {
-    let planned = q.planned.as_ref().ok();
+fn own_migration_command(context: &CheckContext, id: GuestId, guest: &Guest) -> String {
+    let planned = context.planned.as_ref().ok();
     let target = planned.and_then(|p| p.plan.moves.iter().find(|m| m.guest == id)).map(|m| m.to.to_string());
     let target = target.unwrap_or_else(|| "NODE".to_owned());
     match (guest.ha, guest.kind) {
         (true, GuestKind::Qemu) => format!("ha-manager migrate vm:{id} {target}"),
         (true, GuestKind::Lxc) => format!("ha-manager migrate ct:{id} {target}"),
-        (false, kind) => undo_commands::migrate_command(&guest.node, id, kind, &target),
+        (false, kind) => undo_commands::command_to_migrate_guest(&guest.node, id, kind, &target),
     }
 }

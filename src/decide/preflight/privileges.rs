@@ -13,14 +13,14 @@ use super::context::{CheckContext, CheckResult};
 pub const REQUIRED_PRIVILEGES: [(&str, &str); 4] =
     [("Sys.Audit", "/"), ("Sys.Audit", "/nodes"), ("VM.Audit", "/vms"), ("VM.Migrate", "/vms")];
 
-pub(super) fn check_privileges(q: &CheckContext) -> VerdictCheck {
-    q.finish_check(CheckName::Privileges, &q.view.seen.pve.privileges, evaluate_privileges(q))
+pub(super) fn check_privileges(context: &CheckContext) -> VerdictCheck {
+    context.finish_check(CheckName::Privileges, &context.view.seen.pve.privileges, evaluate_privileges(context))
 }
 
-fn evaluate_privileges(q: &CheckContext) -> Result<CheckResult, Wait> {
-    let privileges = q.view.require_fresh(ReadingSource::Privileges, &q.view.seen.pve.privileges)?;
+fn evaluate_privileges(context: &CheckContext) -> Result<CheckResult, Wait> {
+    let privileges = context.view.require_fresh(ReadingSource::Privileges, &context.view.seen.pve.privileges)?;
     let mut needed = REQUIRED_PRIVILEGES.to_vec();
-    if q.plan_result().is_ok_and(|p| !p.plan.stops.is_empty()) {
+    if context.plan_result().is_ok_and(|p| !p.plan.stops.is_empty()) {
         needed.push(("VM.PowerMgmt", "/vms"));
     }
     let mut result = CheckResult::new(format!("{} of the token's rights looked at", needed.len()));
@@ -40,16 +40,16 @@ fn evaluate_privileges(q: &CheckContext) -> Result<CheckResult, Wait> {
     }
     // Ignore errors here: other checks report an unobserved HA or guest list, and the missing privilege is the useful
     // reason.
-    if let Ok(Some(guests)) = hidden_guests(q) {
+    if let Ok(Some(guests)) = hidden_guests(context) {
         result.add_blocker(Wait::HiddenGuests { guests });
     }
     Ok(result)
 }
 
 /// The guests that HA manages but that the guest list omits. The two lists need different privileges.
-fn hidden_guests(q: &CheckContext) -> Result<Option<Vec<GuestId>>, Wait> {
-    let listed = &q.view.cluster()?.guests;
-    let managed = q.view.ha_status()?.services.keys();
+fn hidden_guests(context: &CheckContext) -> Result<Option<Vec<GuestId>>, Wait> {
+    let listed = &context.view.cluster()?.guests;
+    let managed = context.view.ha_status()?.services.keys();
     let hidden: Vec<GuestId> = managed.filter(|id| !listed.contains_key(id)).copied().collect();
     Ok((!hidden.is_empty()).then_some(hidden))
 }

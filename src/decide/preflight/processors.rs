@@ -13,21 +13,23 @@ use pitlane_model::wait::Wait;
 
 use super::context::{CheckContext, CheckResult};
 use crate::migratability::MigrationTargets;
-use crate::placement::host_processor::{self, missing_features, sees_host_processor};
+use crate::placement::host_processor::{self, missing_cpu_features, sees_host_processor};
 use crate::placement::proxmox_version;
 
-pub(super) fn check_processors(q: &CheckContext) -> VerdictCheck {
-    q.finish_check(CheckName::Processors, &q.view.seen.pve.first, evaluate_processors(q))
+pub(super) fn check_processors(context: &CheckContext) -> VerdictCheck {
+    context.finish_check(CheckName::Processors, &context.view.seen.pve.first, evaluate_processors(context))
 }
 
-fn evaluate_processors(q: &CheckContext) -> Result<CheckResult, Wait> {
-    let cluster = q.view.cluster()?;
-    let plan = &q.plan_result()?.plan;
-    let compared = q.view.node_survey(q.node)?.machines.values().filter(|seen| seen.last_value().is_some()).count();
+fn evaluate_processors(context: &CheckContext) -> Result<CheckResult, Wait> {
+    let cluster = context.view.cluster()?;
+    let plan = &context.plan_result()?.plan;
+    let compared =
+        context.view.node_survey(context.node)?.machines.values().filter(|seen| seen.last_value().is_some()).count();
     let mut result = CheckResult::new(format!("{} compared", format_count(compared, "processor")));
     for (guest, nodes) in &plan.ha {
         let Some(row) = cluster.guests.get(guest) else { continue };
-        let targets = MigrationTargets::for_drain(*guest, row, q.view.guest_detail(*guest)?, q.node, q.view)?;
+        let targets =
+            MigrationTargets::for_drain(*guest, row, context.view.guest_detail(*guest)?, context.node, context.view)?;
         for node in nodes.iter().filter_map(|node| targets.node_offer(node)) {
             if let Some(unmet) =
                 host_processor::check_host_processor(targets.guest_needs(), &node).filter(|unmet| unmet.is_certain)
@@ -40,10 +42,10 @@ fn evaluate_processors(q: &CheckContext) -> Result<CheckResult, Wait> {
     // Warn if the target has all features but another processor model than the guest was started with.
     let mut others: Vec<GuestId> = Vec::new();
     for step in &plan.moves {
-        let (Some(row), Ok(detail)) = (cluster.guests.get(&step.guest), q.view.guest_detail(step.guest)) else {
+        let (Some(row), Ok(detail)) = (cluster.guests.get(&step.guest), context.view.guest_detail(step.guest)) else {
             continue;
         };
-        let model = |node| node_processor(q, node).map(|machine| &machine.model);
+        let model = |node| node_processor(context, node).map(|machine| &machine.model);
         if sees_host_processor(&detail.requirements) && model(&row.node) != model(&step.to) {
             others.push(step.guest);
         }
@@ -52,26 +54,26 @@ fn evaluate_processors(q: &CheckContext) -> Result<CheckResult, Wait> {
         others.sort_unstable();
         result.add_warning(Wait::TargetCpuDiffers { guests: others });
     }
-    let stranded = guests_unable_to_return(q, plan);
+    let stranded = guests_unable_to_return(context, plan);
     if !stranded.is_empty() {
         result.add_warning(Wait::FailbackCpuMismatch { guests: stranded.into_iter().collect() });
     }
     // A rolling update upgrades the node before its guests return.
-    let upgraded_meanwhile = match q.case.map(Case::worker) {
+    let upgraded_meanwhile = match context.case.map(Case::worker) {
         Some(Worker::Helper(_)) => true,
         Some(Worker::Technician) | None => false,
     };
-    let on_newer = guests_going_to_newer_proxmox(q, plan);
+    let on_newer = guests_going_to_newer_proxmox(context, plan);
     if !upgraded_meanwhile && !on_newer.is_empty() {
-        result.add_warning(Wait::HomeIsOlder { node: q.node.clone(), guests: on_newer });
+        result.add_warning(Wait::HomeIsOlder { node: context.node.clone(), guests: on_newer });
     }
     Ok(result)
 }
 
 /// The running virtual machines that pitlane moves to a node with a newer Proxmox. It does not migrate them back.
-fn guests_going_to_newer_proxmox(q: &CheckContext, plan: &Plan) -> Vec<GuestId> {
+fn guests_going_to_newer_proxmox(context: &CheckContext, plan: &Plan) -> Vec<GuestId> {
     let is_newer = |node| {
-        let both = node_processor(q, node).zip(node_processor(q, q.node));
+        let both = node_processor(context, node).zip(node_processor(context, context.node));
         both.is_some_and(|(there, home)| proxmox_version::version_conflict(there, home).is_some())
     };
     let live = plan.moves.iter().filter(|step| step.kind == GuestKind::Qemu && step.how != MoveMethod::Offline);
@@ -83,18 +85,18 @@ fn guests_going_to_newer_proxmox(q: &CheckContext, plan: &Plan) -> Vec<GuestId> 
 /// Guests whose target may have more processor features than this node. Software started there may rely on them, so the
 /// guest cannot return live. pitlane then leaves its own guests there; for HA guests it keeps maintenance until a
 /// person decides.
-fn guests_unable_to_return(q: &CheckContext, plan: &Plan) -> BTreeSet<GuestId> {
+fn guests_unable_to_return(context: &CheckContext, plan: &Plan) -> BTreeSet<GuestId> {
     let ha = plan.ha.iter().flat_map(|(guest, nodes)| nodes.iter().map(|node| (*guest, node)));
     let ours = plan.moves.iter().filter(|step| step.from.is_none() && step.how != MoveMethod::Offline);
     let ours = ours.map(|step| (step.guest, &step.to));
     let more = |(guest, node): &(GuestId, &NodeName)| {
-        let (home, there) = (node_processor(q, q.node), node_processor(q, node));
-        q.view.guest_detail(*guest).is_ok_and(|detail| sees_host_processor(&detail.requirements))
-            && home.zip(there).is_some_and(|(home, there)| !missing_features(there, home).is_empty())
+        let (home, there) = (node_processor(context, context.node), node_processor(context, node));
+        context.view.guest_detail(*guest).is_ok_and(|detail| sees_host_processor(&detail.requirements))
+            && home.zip(there).is_some_and(|(home, there)| !missing_cpu_features(there, home).is_empty())
     };
     ha.chain(ours).filter(more).map(|(guest, _)| guest).collect()
 }
 
-fn node_processor<'a>(q: &CheckContext<'a>, node: &NodeName) -> Option<&'a NodeCapabilities> {
-    q.view.node_survey(q.node).ok()?.known_processor(node)
+fn node_processor<'a>(context: &CheckContext<'a>, node: &NodeName) -> Option<&'a NodeCapabilities> {
+    context.view.node_survey(context.node).ok()?.capabilities_with_cpu_flags(node)
 }

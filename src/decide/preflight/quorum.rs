@@ -6,28 +6,30 @@ use pitlane_model::wait::Wait;
 use super::context::{CheckContext, CheckResult};
 use crate::cluster_needs::quorum::votes_after_leaving;
 
-pub(super) fn check_quorum(q: &CheckContext) -> VerdictCheck {
-    q.finish_check(CheckName::Quorum, &q.view.seen.pve.first, evaluate_quorum(q))
+pub(super) fn check_quorum(context: &CheckContext) -> VerdictCheck {
+    context.finish_check(CheckName::Quorum, &context.view.seen.pve.first, evaluate_quorum(context))
 }
 
-fn evaluate_quorum(q: &CheckContext) -> Result<CheckResult, Wait> {
-    let cluster = q.view.cluster()?;
+fn evaluate_quorum(context: &CheckContext) -> Result<CheckResult, Wait> {
+    let cluster = context.view.cluster()?;
     // Of three nodes only one may be left to ask. The result is still certain, because an offline node is refused
     // whatever a second member says.
-    if cluster.nodes.get(q.node).is_some_and(|row| !row.online) && q.view.second_snapshot(q.node).is_err() {
+    if cluster.nodes.get(context.node).is_some_and(|row| !row.online)
+        && context.view.second_member_snapshot(context.node).is_err()
+    {
         let mut result = CheckResult::new(format!("asked {}", cluster.member));
-        result.add_blocker(Wait::NodeOffline { node: q.node.clone() });
+        result.add_blocker(Wait::NodeOffline { node: context.node.clone() });
         return Ok(result);
     }
-    let second = q.view.second_snapshot(q.node)?;
-    let votes = votes_after_leaving(q.node, q.view)?;
+    let second = context.view.second_member_snapshot(context.node)?;
+    let votes = votes_after_leaving(context.node, context.view)?;
     let (left, total) = (votes.left, votes.total);
 
     let who = second.map_or_else(|| cluster.member.to_string(), |s| format!("{} and {}", cluster.member, s.member));
     let mut result = CheckResult::new(format!("{left} of {total} votes stay, asked {who}"));
-    match cluster.nodes.get(q.node) {
-        None => result.add_blocker(Wait::NotAMember { node: q.node.clone() }),
-        Some(row) if !row.online => result.add_blocker(Wait::NodeOffline { node: q.node.clone() }),
+    match cluster.nodes.get(context.node) {
+        None => result.add_blocker(Wait::NotAMember { node: context.node.clone() }),
+        Some(row) if !row.online => result.add_blocker(Wait::NodeOffline { node: context.node.clone() }),
         Some(_) => {}
     }
     if let Some(obstacle) = votes.quorum_obstacle() {

@@ -14,18 +14,18 @@ use super::context::{CheckContext, CheckResult};
 use crate::recovery::verdict::verdict_cards;
 
 /// Returns the check, and the cards that it is based on.
-pub(super) fn check_recoverability(q: &CheckContext) -> (VerdictCheck, Vec<RecoverabilityCard>) {
-    let cards = verdict_cards(q.node, q.view);
-    let result = cards.as_ref().map_err(Wait::clone).map(|cards| evaluate_recoverability(q, cards));
-    let source = q.view.seen.surveys.get(q.node).map(|survey| &survey.stores);
+pub(super) fn check_recoverability(context: &CheckContext) -> (VerdictCheck, Vec<RecoverabilityCard>) {
+    let cards = verdict_cards(context.node, context.view);
+    let result = cards.as_ref().map_err(Wait::clone).map(|cards| evaluate_recoverability(context, cards));
+    let source = context.view.seen.surveys.get(context.node).map(|survey| &survey.stores);
     let check = match source {
-        Some(stores) => q.finish_check(CheckName::Recoverability, stores, result),
-        None => q.finish_check(CheckName::Recoverability, &q.view.seen.pve.first, result),
+        Some(stores) => context.finish_check(CheckName::Recoverability, stores, result),
+        None => context.finish_check(CheckName::Recoverability, &context.view.seen.pve.first, result),
     };
     (check, cards.unwrap_or_default())
 }
 
-fn evaluate_recoverability(q: &CheckContext, cards: &[RecoverabilityCard]) -> CheckResult {
+fn evaluate_recoverability(context: &CheckContext, cards: &[RecoverabilityCard]) -> CheckResult {
     let good = cards.iter().filter(|card| matches!(card.backup, LastBackup::Good { .. })).count();
     let replicated = cards.iter().filter(|card| !card.replicas.is_empty()).count();
     let mut result = CheckResult::new(format!(
@@ -63,7 +63,7 @@ fn evaluate_recoverability(q: &CheckContext, cards: &[RecoverabilityCard]) -> Ch
             ill.entry(problem).or_default().push(card.guest);
         }
     }
-    let required = q.view.rules.limits.recovery.required == BackupRequired::Yes;
+    let required = context.view.rules.limits.recovery.required == BackupRequired::Yes;
     let mut report = |wait: Wait| if required { result.add_blocker(wait) } else { result.add_warning(wait) };
     if let Some((why, unanswered)) = unseen {
         report(Wait::BackupsUnseen { why: why.clone(), unanswered });

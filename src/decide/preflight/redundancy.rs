@@ -9,20 +9,20 @@ use pitlane_model::wait::Wait;
 use super::context::{CheckContext, CheckResult};
 use crate::cluster_needs::ceph::{copies_after_leaving, min_copies_for_data};
 
-pub(super) fn check_redundancy(q: &CheckContext) -> VerdictCheck {
+pub(super) fn check_redundancy(context: &CheckContext) -> VerdictCheck {
     let name = CheckName::Redundancy;
-    if !q.view.has_ceph() {
-        return q.not_applicable(name, "declared: no Ceph on the members");
+    if !context.view.has_ceph() {
+        return context.not_applicable_check(name, "declared: no Ceph on the members");
     }
-    if q.view.crush_host(q.node).is_ok_and(|host| host.is_none()) {
-        return q.not_applicable(name, "the node carries no OSD");
+    if context.view.crush_host(context.node).is_ok_and(|host| host.is_none()) {
+        return context.not_applicable_check(name, "the node carries no OSD");
     }
-    q.finish_check(name, &q.view.seen.ceph, evaluate_redundancy(q))
+    context.finish_check(name, &context.view.seen.ceph, evaluate_redundancy(context))
 }
 
-fn evaluate_redundancy(q: &CheckContext) -> Result<CheckResult, Wait> {
-    let ceph = q.view.ceph_status()?;
-    let host = q.view.crush_host(q.node)?;
+fn evaluate_redundancy(context: &CheckContext) -> Result<CheckResult, Wait> {
+    let ceph = context.view.ceph_status()?;
+    let host = context.view.crush_host(context.node)?;
     let left = |pool: &CephPool| copies_after_leaving(ceph, pool, host);
     let mut result = CheckResult::new(format_list(
         ceph.pools.iter().map(|pool| format!("{} keeps {} of {} copies", pool.name, left(pool), pool.size)),

@@ -10,34 +10,34 @@ use pitlane_model::verdict::{CheckName, VerdictCheck};
 use pitlane_model::wait::Wait;
 
 use super::context::{CheckContext, CheckResult};
-use crate::cluster_needs::replicated_storage::may_be_on_members;
+use crate::cluster_needs::replicated_storage::may_store_data_on_members;
 use crate::cluster_needs::served_storage::{ServedStorage, storage_layout, storages_served_on};
 
-pub(super) fn check_served_storage(q: &CheckContext) -> Option<VerdictCheck> {
+pub(super) fn check_served_storage(context: &CheckContext) -> Option<VerdictCheck> {
     // If the cluster is not observed, every other check already reports that.
-    let result = evaluate_served_storage(q, q.view.cluster().ok()?).transpose()?;
-    Some(q.finish_check(CheckName::Storage, &q.view.seen.storage.layout, result))
+    let result = evaluate_served_storage(context, context.view.cluster().ok()?).transpose()?;
+    Some(context.finish_check(CheckName::Storage, &context.view.seen.storage.layout, result))
 }
 
-fn evaluate_served_storage(q: &CheckContext, cluster: &ClusterSnapshot) -> Result<Option<CheckResult>, Wait> {
-    let Some(layout) = storage_layout(q.node, q.view)? else { return Ok(None) };
-    let (served, rules) = (storages_served_on(q.node, q.view)?, &q.view.rules.recovery);
-    let (mut obstacles, mut warnings) = (Vec::new(), missing_servers(rules, cluster));
-    let stopping = if served.iter().any(|one| one.guest.is_some()) { stopping_guests(q)? } else { BTreeSet::new() };
+fn evaluate_served_storage(context: &CheckContext, cluster: &ClusterSnapshot) -> Result<Option<CheckResult>, Wait> {
+    let Some(layout) = storage_layout(context.node, context.view)? else { return Ok(None) };
+    let (served, rules) = (storages_served_on(context.node, context.view)?, &context.view.rules.recovery);
+    let (mut obstacles, mut warnings) = (Vec::new(), missing_storage_server_warnings(rules, cluster));
+    let stopping =
+        if served.iter().any(|one| one.guest.is_some()) { stopping_guests(context)? } else { BTreeSet::new() };
     for one in served.iter().filter(|one| one.is_interrupted(&stopping, cluster)) {
-        match one.obstacle_to_interruption(q.node, q.view)? {
+        match one.obstacle_to_interruption(context.node, context.view)? {
             Some(obstacle) => obstacles.push(obstacle),
             None => warnings.push(Wait::StorageGoesOffline { storage: one.name.to_owned(), guest: one.guest }),
         }
     }
-    let replicated = layout
-        .stores
-        .iter()
-        .filter(|(name, store)| may_be_on_members(name, store, rules) && served.iter().all(|one| one.name != *name));
+    let replicated = layout.stores.iter().filter(|(name, store)| {
+        may_store_data_on_members(name, store, rules) && served.iter().all(|one| one.name != *name)
+    });
     warnings.extend(
         replicated.map(|(name, store)| Wait::StorageCopiesUnknown { storage: name.clone(), kind: store.kind.clone() }),
     );
-    if q.view.seen.pve.privileges.last_value().is_some_and(|privileges| {
+    if context.view.seen.pve.privileges.last_value().is_some_and(|privileges| {
         !["Datastore.Audit", "Datastore.AllocateSpace"].iter().any(|one| privileges.has_privilege(one, "/storage"))
     }) {
         warnings.push(Wait::StorageServersHidden);
@@ -52,8 +52,8 @@ fn evaluate_served_storage(q: &CheckContext, cluster: &ClusterSnapshot) -> Resul
 }
 
 /// The guests that the plan shuts down, or that could leave the node only by being shut down.
-fn stopping_guests(q: &CheckContext) -> Result<BTreeSet<GuestId>, Wait> {
-    let planned = q.plan_result()?;
+fn stopping_guests(context: &CheckContext) -> Result<BTreeSet<GuestId>, Wait> {
+    let planned = context.plan_result()?;
     let unmovable = planned.stuck.iter().filter_map(|wait| match wait {
         Wait::Unmovable { guest, .. } => Some(*guest),
         _ => None,
@@ -61,7 +61,7 @@ fn stopping_guests(q: &CheckContext) -> Result<BTreeSet<GuestId>, Wait> {
     Ok(planned.plan.stops.keys().copied().chain(unmovable).collect())
 }
 
-fn missing_servers(rules: &RecoveryRules, cluster: &ClusterSnapshot) -> Vec<Wait> {
+fn missing_storage_server_warnings(rules: &RecoveryRules, cluster: &ClusterSnapshot) -> Vec<Wait> {
     let nodes = rules.served_by_node.iter().filter(|(_, node)| !cluster.nodes.contains_key(*node));
     let guests = rules.served_by.iter().filter(|(_, guest)| !cluster.guests.contains_key(guest));
     let nodes = nodes.map(|(storage, node)| (storage, format!("node {node}")));

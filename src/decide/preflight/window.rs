@@ -23,34 +23,35 @@ use crate::faults::fault_confirmation;
 use crate::time_box::is_clock_trusted;
 use crate::view::DecisionView;
 
-/// `own` is the policy of the case, or of the drain that is being asked about.
-pub(super) fn check_window(q: &CheckContext, own: Result<&Policy, Wait>) -> VerdictCheck {
-    let own = match own {
-        Ok(own) => own,
-        Err(gone) => return q.finish_check(CheckName::Window, &Seen::<()>::NotAsked, Err(gone)),
+/// Checks whether the calendar lets the work begin. `own_policy` is the policy of the case, or of the drain that is
+/// being asked about.
+pub(super) fn check_window(context: &CheckContext, own_policy: Result<&Policy, Wait>) -> VerdictCheck {
+    let own_policy = match own_policy {
+        Ok(own_policy) => own_policy,
+        Err(gone) => return context.finish_check(CheckName::Window, &Seen::<()>::NotAsked, Err(gone)),
     };
-    if q.case.is_some_and(|case| !matches!(case.phase, Phase::Confirming { .. } | Phase::Preparing { .. })) {
-        return q.not_applicable(CheckName::Window, "the work has begun");
+    if context.case.is_some_and(|case| !matches!(case.phase, Phase::Confirming { .. } | Phase::Preparing { .. })) {
+        return context.not_applicable_check(CheckName::Window, "the work has begun");
     }
-    let forecast = q.planned.as_ref().ok().and_then(|planned| planned.plan.forecast);
-    let needs = Duration::from_secs(forecast.map_or(0, |forecast| forecast.secs));
-    match find_open_window(q.case, own, needs, q.view) {
+    let forecast = context.planned.as_ref().ok().and_then(|planned| planned.plan.forecast);
+    let work_duration = Duration::from_secs(forecast.map_or(0, |forecast| forecast.secs));
+    match find_open_window(context.case, own_policy, work_duration, context.view) {
         Ok(WindowOpen { calendar: None, policy }) => {
             let reading = format!("the policy {policy} lets work begin at any hour");
-            q.not_applicable(CheckName::Window, &reading)
+            context.not_applicable_check(CheckName::Window, &reading)
         }
-        Ok(WindowOpen { calendar: Some(calendar), .. }) => q.finish_check(
+        Ok(WindowOpen { calendar: Some(calendar), .. }) => context.finish_check(
             CheckName::Window,
             &Seen::<()>::NotAsked,
-            Ok(CheckResult::new(describe_window(&calendar, q.view.now))),
+            Ok(CheckResult::new(describe_window(&calendar, context.view.now))),
         ),
         Err(WindowClosed { calendar: Some(calendar), wait }) => {
-            let mut result = CheckResult::new(describe_window(&calendar, q.view.now));
+            let mut result = CheckResult::new(describe_window(&calendar, context.view.now));
             result.add_blocker(wait);
-            q.finish_check(CheckName::Window, &Seen::<()>::NotAsked, Ok(result))
+            context.finish_check(CheckName::Window, &Seen::<()>::NotAsked, Ok(result))
         }
         Err(WindowClosed { calendar: None, wait }) => {
-            q.finish_check(CheckName::Window, &Seen::<()>::NotAsked, Err(wait))
+            context.finish_check(CheckName::Window, &Seen::<()>::NotAsked, Err(wait))
         }
     }
 }
@@ -93,19 +94,19 @@ pub(crate) struct WindowClosed {
     calendar: Option<Box<Calendar>>,
 }
 
-/// Checks whether work that takes `needs` may begin at this time. The most permissive policy among the node's faults
+/// Checks whether work of this duration may begin at this time. The most permissive policy among the node's faults
 /// applies, so a critical fan alarm is not delayed by the calendar of a fan warning.
 ///
 /// # Errors
 /// It may not begin; the error says when it may, if the calendars tell.
 pub(crate) fn find_open_window(
     case: Option<&Case>,
-    own: &Policy,
-    needs: Duration,
+    own_policy: &Policy,
+    work_duration: Duration,
     view: &DecisionView,
 ) -> Result<WindowOpen, WindowClosed> {
-    let mut applicable = vec![own];
-    applicable.extend(case.into_iter().flat_map(|case| other_applicable_policies(case, own, view)));
+    let mut applicable = vec![own_policy];
+    applicable.extend(case.into_iter().flat_map(|case| other_applicable_policies(case, own_policy, view)));
     if let Some(policy) = applicable.iter().find(|policy| policy.respond.when.is_none()) {
         return Ok(WindowOpen { policy: policy.name.clone(), calendar: None });
     }
@@ -116,7 +117,7 @@ pub(crate) fn find_open_window(
     let mut soonest: Option<(Time, WindowClosed)> = None;
     for policy in applicable {
         let Some(calendar) = &policy.respond.when else { continue };
-        match next_window_wait(calendar, needs, view.now) {
+        match next_opening_and_wait(calendar, work_duration, view.now) {
             None => return Ok(WindowOpen { policy: policy.name.clone(), calendar: Some(calendar.clone()) }),
             Some((opens, wait)) if soonest.as_ref().is_none_or(|(sooner, _)| opens < *sooner) => {
                 soonest = Some((opens, WindowClosed { wait, calendar: Some(Box::new(calendar.clone())) }));
@@ -128,9 +129,9 @@ pub(crate) fn find_open_window(
     Err(soonest.map_or(unsure, |(_, closed)| closed))
 }
 
-/// From when this calendar allows work that takes `needs`, and the wait until then. `None` if it may begin at once.
-pub(crate) fn next_window_wait(calendar: &Calendar, needs: Duration, now: Time) -> Option<(Time, Wait)> {
-    let fits = calendar.find_open_span(now, |span| span.duration() >= needs).map(|span| span.opens);
+/// From when this calendar allows work of this duration, and the wait until then. `None` if it may begin at once.
+pub(crate) fn next_opening_and_wait(calendar: &Calendar, work_duration: Duration, now: Time) -> Option<(Time, Wait)> {
+    let fits = calendar.find_open_span(now, |span| span.duration() >= work_duration).map(|span| span.opens);
     if fits == Some(now) {
         return None;
     }
@@ -139,25 +140,25 @@ pub(crate) fn next_window_wait(calendar: &Calendar, needs: Duration, now: Time) 
     let shut = CalendarClosure {
         calendar: calendar.name.clone(),
         opens: fits.map(|at| calendar.local_moment(at)),
-        needs: short.then(|| Period::secs(needs.as_secs())),
+        needs: short.then(|| Period::secs(work_duration.as_secs())),
         why: calendar.closure_reason(now).map(str::to_owned),
     };
     Some((fits.unwrap_or(Time::MAX), Wait::OutsideWindow { shut }))
 }
 
-/// The policies of the case's other faults that are confirmed on their own, ask for the same action, and have a mode
-/// that is at least as automatic.
-fn other_applicable_policies<'a>(case: &Case, own: &Policy, view: &DecisionView<'a>) -> Vec<&'a Policy> {
+/// The policies of the case's other faults whose calendars may also let the work begin. Each fault must be confirmed on
+/// its own. Its policy must ask for the same action and be at least as automatic.
+fn other_applicable_policies<'a>(case: &Case, own_policy: &Policy, view: &DecisionView<'a>) -> Vec<&'a Policy> {
     // A fault that cannot be determined in this turn does not allow an earlier start.
     let faults = case.faults.iter().filter_map(|key| view.find_fault(key).ok().flatten());
     let mut found: Vec<&'a Policy> = Vec::new();
     for fault in faults {
         for (policy, theirs) in split_by_policy(fault, view) {
-            let alike = policy.name != own.name
+            let alike = policy.name != own_policy.name
                 && policy.class == fault.key.class
-                && policy.respond.action == own.respond.action
-                && view.rules.effective_mode(policy) >= view.rules.effective_mode(own)
-                && crate::resolve::unknown_domain::is_confirmed_by_own_alerts(&theirs, view);
+                && policy.respond.action == own_policy.respond.action
+                && view.rules.effective_mode(policy) >= view.rules.effective_mode(own_policy)
+                && crate::resolve::unknown_domain::is_confirmed_without_unknown_domains(&theirs, view);
             if alike && theirs.is_firing() && fault_confirmation(&theirs, policy, view.now).is_some() {
                 found.push(policy);
             }
@@ -166,7 +167,7 @@ fn other_applicable_policies<'a>(case: &Case, own: &Policy, view: &DecisionView<
     found
 }
 
-/// Splits a fault's episodes by the policy that matches them, in the order of the policies.
+/// Splits a fault's alerts by the policy that matches them, in the order of the policies.
 fn split_by_policy<'a>(fault: &Fault, view: &DecisionView<'a>) -> impl Iterator<Item = (&'a Policy, Fault)> {
     let policies = &view.rules.policies;
     let mut taken: BTreeMap<usize, Vec<AlertEpisode>> = BTreeMap::new();

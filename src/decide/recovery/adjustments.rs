@@ -17,8 +17,13 @@ pub(crate) fn adjustment_commands(
     outage: &Outage,
     facts: &RecoveryFacts,
 ) -> Vec<String> {
-    let guest =
-        GuestAdjuster { line: restore, will: &restore.recovery_info, node, loss: facts.loss_in_outage(outage), facts };
+    let guest = GuestAdjuster {
+        restore,
+        recovery_info: &restore.recovery_info,
+        node,
+        loss: facts.loss_in_outage(outage),
+        facts,
+    };
     match restore.restore_plan.way {
         RestoreMethod::Restore { .. } => guest.commands_after_restore(outage),
         RestoreMethod::Move | RestoreMethod::Replica { .. } => guest.commands_after_move(),
@@ -27,8 +32,8 @@ pub(crate) fn adjustment_commands(
 }
 
 struct GuestAdjuster<'a> {
-    line: &'a GuestRestore,
-    will: &'a GuestRecoveryInfo,
+    restore: &'a GuestRestore,
+    recovery_info: &'a GuestRecoveryInfo,
     node: &'a NodeName,
     loss: LostResources,
     facts: &'a RecoveryFacts<'a>,
@@ -36,9 +41,10 @@ struct GuestAdjuster<'a> {
 
 impl GuestAdjuster<'_> {
     fn commands_after_move(&self) -> Vec<String> {
-        let (recovery_info, id, program) = (self.will, self.will.guest, self.will.kind.cli_command());
+        let (recovery_info, id, program) =
+            (self.recovery_info, self.recovery_info.guest, self.recovery_info.kind.cli_command());
         let (left_out, kept): (Vec<&GuestDisk>, Vec<_>) =
-            recovery_info.setup.disks.iter().partition(|disk| self.line.restore_plan.without.contains(&disk.key));
+            recovery_info.setup.disks.iter().partition(|disk| self.restore.restore_plan.without.contains(&disk.key));
         let removed = left_out.iter().filter(|disk| !disk.is_firmware_state());
         let mut all = with_protection_lifted(
             recovery_info,
@@ -47,36 +53,38 @@ impl GuestAdjuster<'_> {
         if let Some(storage) = kept.first().map(|disk| disk.storage_name()) {
             for disk in left_out.iter().filter(|disk| disk.is_firmware_state()) {
                 let new = volume_with_options(recovery_info, &disk.key, &format!("{storage}:1"));
-                all.push(self.replace_drive_command(&disk.key, &disk.volume, &new));
+                all.push(self.command_to_replace_drive(&disk.key, &disk.volume, &new));
             }
             // If the node has the drive's storage, starting the guest regenerates the cloud-init drive.
-            let unreachable = recovery_info.setup.cloudinit.iter().filter(|(_, volume)| !self.has_storage_of(volume));
-            all.extend(
-                unreachable.map(|(key, old)| {
-                    self.replace_drive_command(key, old, &shell_word(&format!("{storage}:cloudinit")))
-                }),
-            );
+            let unreachable =
+                recovery_info.setup.cloudinit.iter().filter(|(_, volume)| !self.new_node_has_storage_of(volume));
+            all.extend(unreachable.map(|(key, old)| {
+                self.command_to_replace_drive(key, old, &shell_word(&format!("{storage}:cloudinit")))
+            }));
         }
         let left_out = left_out.iter().map(|disk| &disk.volume);
-        all.extend(left_out.chain(self.unused_left_behind()).map(|volume| self.drop_unused_command(volume)));
+        all.extend(
+            left_out.chain(self.unreachable_unused_volumes()).map(|volume| self.command_to_forget_volume(volume)),
+        );
         let images = recovery_info.setup.discs.iter().filter(|(_, image)| !self.is_volume_reachable(image));
-        all.extend(images.map(|(drive, _)| eject_command(recovery_info, drive)));
+        all.extend(images.map(|(drive, _)| command_to_eject_cd(recovery_info, drive)));
         all
     }
 
     /// The restored configuration comes from the backup, which pitlane cannot read, so the commands read it themselves.
     fn commands_after_restore(&self, outage: &Outage) -> Vec<String> {
-        let recovery_info = self.will;
+        let recovery_info = self.recovery_info;
         let whole = recovery_info.setup.disks.iter().filter(|disk| {
-            !recovery_info.is_in_backup(disk, self.line.restore_plan.data) && self.is_volume_reachable(&disk.volume)
+            !recovery_info.is_disk_in_backup(disk, self.restore.restore_plan.data)
+                && self.is_volume_reachable(&disk.volume)
         });
-        let mut all = attach_commands(recovery_info, whole);
+        let mut all = commands_to_attach_disks(recovery_info, whole);
         if recovery_info.kind == GuestKind::Qemu {
             let kept = recovery_info.setup.discs.values().filter(|image| self.is_volume_reachable(image));
-            all.push(eject_images_command(&recovery_info.guest.to_string(), kept));
+            all.push(command_to_eject_images(&recovery_info.guest.to_string(), kept));
         }
         let (before, after) =
-            (commands::first_parked_path(self.line, outage), commands::config_path(recovery_info, self.node));
+            (commands::first_parked_config_path(self.restore, outage), commands::config_path(recovery_info, self.node));
         all.extend([
             r#"settings() { sed -E '/^\[/,$d; /^(vmgenid|parent|lock):/d' "$1" | sort; }"#.to_owned(),
             "echo 'Settings before the fault (<) and as restored (>):'".to_owned(),
@@ -86,44 +94,52 @@ impl GuestAdjuster<'_> {
     }
 
     /// The unused volumes that the new node lacks. Replication copies unused volumes too, so a replica has them.
-    fn unused_left_behind(&self) -> impl Iterator<Item = &String> {
-        let is_replica = matches!(self.line.restore_plan.way, RestoreMethod::Replica { .. });
-        self.will.setup.unused.iter().filter(move |volume| {
-            !self.is_volume_reachable(volume) && (!is_replica || self.facts.cluster.is_shared(storage_of(volume)))
+    fn unreachable_unused_volumes(&self) -> impl Iterator<Item = &String> {
+        let is_replica = matches!(self.restore.restore_plan.way, RestoreMethod::Replica { .. });
+        self.recovery_info.setup.unused.iter().filter(move |volume| {
+            !self.is_volume_reachable(volume)
+                && (!is_replica || self.facts.cluster.is_storage_shared(storage_of(volume)))
         })
     }
 
     /// Removes the entry of a volume that the node lacks, which would make migrations and replication fail. `--delete
     /// unused0` would also free the volume.
-    fn drop_unused_command(&self, volume: &str) -> String {
+    fn command_to_forget_volume(&self, volume: &str) -> String {
         let script = shell_word(&format!("\\|^unused[0-9]*: {volume}$|d"));
-        format!("sed -i {script} {}", commands::config_path(self.will, self.node))
+        format!("sed -i {script} {}", commands::config_path(self.recovery_info, self.node))
     }
 
-    /// Proxmox allows replacing a protected machine's drive. The test keeps a second run from replacing the new drive.
-    fn replace_drive_command(&self, key: &str, old: &str, new: &str) -> String {
-        let (id, entry) = (self.will.guest, shell_word(&format!("{key}: {old}")));
-        format!("if qm config {id} | grep -qF {entry}; then qm set {id} --{} {new}; fi", shell_word(key))
+    /// The command that replaces a drive, which Proxmox allows even on a protected machine. It first looks for the old
+    /// volume, so that a second run does not replace the new drive.
+    fn command_to_replace_drive(&self, drive_key: &str, old_volume: &str, new_volume: &str) -> String {
+        let (id, entry) = (self.recovery_info.guest, shell_word(&format!("{drive_key}: {old_volume}")));
+        format!("if qm config {id} | grep -qF {entry}; then qm set {id} --{} {new_volume}; fi", shell_word(drive_key))
     }
 
-    fn has_storage_of(&self, volume: &str) -> bool {
-        has_storage(self.node, storage_of(volume), &self.loss, self.facts)
+    fn new_node_has_storage_of(&self, volume: &str) -> bool {
+        node_can_use_storage(self.node, storage_of(volume), &self.loss, self.facts)
     }
 
     /// Whether the new node can reach the same volume as the old one.
     fn is_volume_reachable(&self, volume: &str) -> bool {
-        self.facts.cluster.is_shared(storage_of(volume)) && self.has_storage_of(volume)
+        self.facts.cluster.is_storage_shared(storage_of(volume)) && self.new_node_has_storage_of(volume)
     }
 }
 
-/// A storage that a guest serves counts although it is inactive, because the plan waits for that guest.
-pub(crate) fn has_storage(node: &NodeName, storage: &str, loss: &LostResources, facts: &RecoveryFacts) -> bool {
+/// Whether the node can use the storage after the loss. A storage that a guest serves counts although it is inactive,
+/// because the plan waits for that guest.
+pub(crate) fn node_can_use_storage(
+    node: &NodeName,
+    storage: &str,
+    loss: &LostResources,
+    facts: &RecoveryFacts,
+) -> bool {
     let row = facts.nodes.get(node).and_then(|node| node.storages.get(storage));
     row.is_some_and(|row| !row.inactive || facts.servers.contains_key(storage)) && !loss.storages.contains(storage)
 }
 
 /// The commands that attach these disks under their old keys, with their old options.
-pub(crate) fn attach_commands<'d>(
+pub(crate) fn commands_to_attach_disks<'d>(
     recovery_info: &GuestRecoveryInfo,
     disks: impl IntoIterator<Item = &'d GuestDisk>,
 ) -> Vec<String> {
@@ -142,22 +158,24 @@ pub(crate) fn attach_commands<'d>(
     if is_container { with_protection_lifted(recovery_info, commands.collect()) } else { commands.collect() }
 }
 
-pub(crate) fn eject_command(recovery_info: &GuestRecoveryInfo, drive: &str) -> String {
+pub(crate) fn command_to_eject_cd(recovery_info: &GuestRecoveryInfo, drive: &str) -> String {
     format!("qm set {} --{} none,media=cdrom", recovery_info.guest, shell_word(drive))
 }
 
 /// A command that empties a restored machine's CD drives, except the cloud-init drive and the `kept` images. A backup
 /// may name images that are on another node or were deleted since.
-pub(crate) fn eject_images_command<'i>(id: &str, kept: impl IntoIterator<Item = &'i String>) -> String {
+pub(crate) fn command_to_eject_images<'i>(guest_id: &str, kept: impl IntoIterator<Item = &'i String>) -> String {
     let kept: String = kept.into_iter().map(|image| format!(" -e {}", shell_word(image))).collect();
-    let others = format!("grep -vF -e ': none,' -e vm-{id}-cloudinit{kept}");
+    let others = format!("grep -vF -e ': none,' -e vm-{guest_id}-cloudinit{kept}");
     let keys = r"sed -nE 's/^((ide|sata|scsi)[0-9]+): .*media=cdrom.*/\1/p'";
-    format!("for key in $(qm config {id} | {others} | {keys}); do qm set {id} \"--$key\" none,media=cdrom; done")
+    format!(
+        "for key in $(qm config {guest_id} | {others} | {keys}); do qm set {guest_id} \"--$key\" none,media=cdrom; done"
+    )
 }
 
-/// Wraps the commands so that the guest's protection is lifted while they run and restored however they end. It asks
-/// Proxmox, because the saved configuration may be an hour old. The last command covers a block that was killed and is
-/// pasted again.
+/// Wraps the commands so that the guest's protection is lifted while they run and restored however they end. The script
+/// asks Proxmox whether the guest is protected, because the saved configuration may be an hour old. A final command
+/// restores the protection in case an earlier run was killed.
 fn with_protection_lifted(recovery_info: &GuestRecoveryInfo, commands: Vec<String>) -> Vec<String> {
     if commands.is_empty() {
         return commands;
@@ -168,7 +186,7 @@ fn with_protection_lifted(recovery_info: &GuestRecoveryInfo, commands: Vec<Strin
     [lift].into_iter().chain(commands).chain(recovery_info.setup.protected.then(|| format!("{set} 1"))).collect()
 }
 
-fn volume_with_options(recovery_info: &GuestRecoveryInfo, key: &str, volume: &str) -> String {
-    let options = recovery_info.setup.drive_options.get(key).map(|options| format!(",{options}"));
+fn volume_with_options(recovery_info: &GuestRecoveryInfo, drive_key: &str, volume: &str) -> String {
+    let options = recovery_info.setup.drive_options.get(drive_key).map(|options| format!(",{options}"));
     shell_word(&format!("{volume}{}", options.unwrap_or_default()))
 }

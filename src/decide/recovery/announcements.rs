@@ -24,14 +24,19 @@ use sha2::{Digest as _, Sha256};
 use super::facts::RecoveryFacts;
 use super::forecast::{self, RecoveryForecast};
 use super::{backup_reading, power_off_evidence};
-use crate::preflight::channels_on;
+use crate::preflight::channels_hosted_on_node;
 use crate::view::DecisionView;
 
 /// The margin added to an estimate or, while the end is unknown, the time until the next message. It doubles with each
 /// message, up to 16 hours.
 const MARGIN: Duration = Duration::from_secs(15 * 60);
 
-pub(crate) fn announce_outage(outage: &mut Outage, earlier: &[Outage], facts: &RecoveryFacts, out: &mut TurnDecision) {
+pub(crate) fn announce_outage(
+    outage: &mut Outage,
+    earlier_outages: &[Outage],
+    facts: &RecoveryFacts,
+    decision: &mut TurnDecision,
+) {
     let view = facts.view;
     if !outage.response.was_begun()
         || !view.rules.public
@@ -40,9 +45,9 @@ pub(crate) fn announce_outage(outage: &mut Outage, earlier: &[Outage], facts: &R
     {
         return;
     }
-    let back = announceable_forecast(outage, earlier, facts);
+    let recovery_times = announceable_forecast(outage, earlier_outages, facts);
     if !outage.guests_still_down().any(|restore| backup_reading::is_waiting_for_backups(restore, outage, facts)) {
-        post_status_update(outage, &back, view, out);
+        post_status_update(outage, &recovery_times, view, decision);
     }
     let Some(case) = outage.case.filter(|_| view.rules.customers.is_some()) else { return };
     let mut owners = BTreeMap::<_, Vec<_>>::new();
@@ -55,44 +60,60 @@ pub(crate) fn announce_outage(outage: &mut Outage, earlier: &[Outage], facts: &R
     let (correspondences, mut counts) =
         (Correspondence::group_by_customer(case, &view.state.letters, &[]), BTreeMap::new());
     for (customer, restores) in owners {
-        if let Some(letter) =
-            next_letter((customer, case), correspondences.get(customer), outage, &restores, &back, view)
-        {
+        if let Some(letter) = next_outage_letter(
+            (customer, case),
+            correspondences.get(customer),
+            outage,
+            &restores,
+            &recovery_times,
+            view,
+        ) {
             *counts.entry(letter.occasion).or_default() += 1;
-            out.records.push(letter.to_write());
+            decision.records.push(letter.to_write());
         }
     }
     let written = counts.into_iter().map(|(occasion, customers)| JournalEvent::LettersWritten { occasion, customers });
-    out.notes.extend(written.map(|what| JournalEntry { at: view.now, case: Some(case), what }));
+    decision.notes.extend(written.map(|what| JournalEntry { at: view.now, case: Some(case), what }));
 }
 
 /// Returns the forecast without the guests whose commands may not be run yet.
-pub(crate) fn announceable_forecast(outage: &Outage, earlier: &[Outage], facts: &RecoveryFacts) -> RecoveryForecast {
-    let (mut back, cleared) = (
-        forecast::forecast_recovery(outage, earlier, facts.view.now, facts),
-        power_off_evidence::may_run_commands(outage, facts.view),
+pub(crate) fn announceable_forecast(
+    outage: &Outage,
+    earlier_outages: &[Outage],
+    facts: &RecoveryFacts,
+) -> RecoveryForecast {
+    let (mut recovery_times, cleared) = (
+        forecast::forecast_recovery(outage, earlier_outages, facts.view.now, facts),
+        power_off_evidence::may_run_recovery_commands(outage, facts.view),
     );
     for restore in outage.lines.iter().filter(|restore| restore.progress == RestoreProgress::Waiting) {
         if !outage.affects_guest(&restore.recovery_info) || !(cleared || restore.restore_plan.way == RestoreMethod::Ha)
         {
-            back.remove(&restore.recovery_info.guest);
+            recovery_times.remove(&restore.recovery_info.guest);
         }
     }
-    back
+    recovery_times
 }
 
-fn latest_recovery_time<'a>(restores: impl Iterator<Item = &'a GuestRestore>, back: &RecoveryForecast) -> Option<Time> {
+fn latest_recovery_time<'a>(
+    restores: impl Iterator<Item = &'a GuestRestore>,
+    recovery_times: &RecoveryForecast,
+) -> Option<Time> {
     restores
         .filter(|restore| restore.progress.is_open())
-        .try_fold(Time::MIN, |last, restore| Some(last.max(*back.get(&restore.recovery_info.guest)?)))
+        .try_fold(Time::MIN, |last, restore| Some(last.max(*recovery_times.get(&restore.recovery_info.guest)?)))
 }
 
-/// Returns the end time to announce, or `None` if the last announcement in `said` still holds.
-fn next_announced_end(said: &[(EtaStatus, Time)], estimate: Option<Time>, now: Time) -> Option<(EtaStatus, Time)> {
-    let holds = said
+/// Returns the end time to announce, or `None` if the last of the `announcements` still holds.
+fn next_announced_end(
+    announcements: &[(EtaStatus, Time)],
+    estimate: Option<Time>,
+    now: Time,
+) -> Option<(EtaStatus, Time)> {
+    let holds = announcements
         .last()
         .is_some_and(|(eta, by)| now < *by && estimate.is_none_or(|at| *eta != EtaStatus::Unknown && at <= *by));
-    let alike = said.iter().filter(|(eta, _)| (*eta == EtaStatus::Unknown) == estimate.is_none()).count();
+    let alike = announcements.iter().filter(|(eta, _)| (*eta == EtaStatus::Unknown) == estimate.is_none()).count();
     let eta = match estimate {
         None => EtaStatus::Unknown,
         Some(_) if alike == 0 => EtaStatus::OnTime,
@@ -103,7 +124,12 @@ fn next_announced_end(said: &[(EtaStatus, Time)], estimate: Option<Time>, now: T
 
 /// Posts an update to the status page. The title, services and next update time that an operator entered are kept, and
 /// an incident that an operator resolved stays resolved.
-fn post_status_update(outage: &mut Outage, back: &RecoveryForecast, view: &DecisionView, out: &mut TurnDecision) {
+fn post_status_update(
+    outage: &mut Outage,
+    recovery_times: &RecoveryForecast,
+    view: &DecisionView,
+    decision: &mut TurnDecision,
+) {
     let key = outage.key();
     let id = |n: usize| hex::encode(&Sha256::digest(format!("{key}/{n}"))[..ID_BYTES]);
     let (incident, now, over) = (id(0), view.now, outage.over_at.is_some());
@@ -111,7 +137,7 @@ fn post_status_update(outage: &mut Outage, back: &RecoveryForecast, view: &Decis
     let announcement = if over {
         Some((EtaStatus::Unknown, now))
     } else {
-        next_announced_end(&outage.posted, latest_recovery_time(outage.guests_still_down(), back), now)
+        next_announced_end(&outage.posted, latest_recovery_time(outage.guests_still_down(), recovery_times), now)
     };
     let Some((eta, ends)) = announcement.filter(|_| last.is_none_or(|last| last.is_open() || last.by.is_none())) else {
         return;
@@ -140,15 +166,15 @@ fn post_status_update(outage: &mut Outage, back: &RecoveryForecast, view: &Decis
         incident,
     };
     outage.posted.push((eta, ends));
-    out.records.push(post.to_write());
+    decision.records.push(post.to_write());
 }
 
-fn next_letter(
+fn next_outage_letter(
     (customer, case): (&CustomerId, CaseId),
     correspondence: Option<&Correspondence>,
     outage: &Outage,
     restores: &[&GuestRestore],
-    back: &RecoveryForecast,
+    recovery_times: &RecoveryForecast,
     view: &DecisionView,
 ) -> Option<CustomerLetter> {
     let mut of_outage = correspondence
@@ -165,7 +191,7 @@ fn next_letter(
             None => {
                 let occasion = if said.is_empty() { LetterOccasion::Outage } else { LetterOccasion::OutageUpdate };
                 let announcement =
-                    next_announced_end(&said, latest_recovery_time(restores.iter().copied(), back), view.now);
+                    next_announced_end(&said, latest_recovery_time(restores.iter().copied(), recovery_times), view.now);
                 let unchanged =
                     said.last().copied().filter(|_| has_unannounced_disk_loss(restores, of_outage.next_back()));
                 (occasion, MaintenanceStage::Working, announcement.or(unchanged)?)
@@ -192,7 +218,7 @@ fn next_letter(
         guests: guest_effects(restores),
         silence: NoAnswerRule::GoOn,
         delivery: LetterDelivery {
-            channels_on_node: channels_on(&outage.node, view).into_iter().flatten().cloned().collect(),
+            channels_on_node: channels_hosted_on_node(&outage.node, view).into_iter().flatten().cloned().collect(),
             tries: last.iter().flat_map(|last| last.delivery.bounced_attempts()).cloned().collect(),
             ..LetterDelivery::default()
         },
@@ -200,9 +226,9 @@ fn next_letter(
 }
 
 /// Whether a guest will lose a disk that the last letter did not mention.
-fn has_unannounced_disk_loss(restores: &[&GuestRestore], last: Option<&&CustomerLetter>) -> bool {
+fn has_unannounced_disk_loss(restores: &[&GuestRestore], last_letter: Option<&&CustomerLetter>) -> bool {
     restores.iter().any(|restore| {
-        let told = last.and_then(|letter| letter.guests.get(&restore.recovery_info.guest));
+        let told = last_letter.and_then(|letter| letter.guests.get(&restore.recovery_info.guest));
         restore.recovery_losses().disks.iter().any(|disk| told.is_none_or(|told| !told.losses.disks.contains(disk)))
     })
 }

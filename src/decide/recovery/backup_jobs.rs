@@ -24,23 +24,23 @@ pub(crate) fn jobs_selecting_guest<'a>(
     facts.cluster.jobs.iter().flatten().filter(names).collect()
 }
 
-pub(crate) fn is_enabled_on(job: &BackupJob, node: &NodeName) -> bool {
+pub(crate) fn is_job_enabled_on(job: &BackupJob, node: &NodeName) -> bool {
     job.enabled && job.node.as_ref().is_none_or(|only| only == node)
 }
 
-/// `backed_up` means that a good backup is listed; a missing job is then no finding, because another program may make
-/// the backups.
+/// The finding if no suitable backup job covers the guest. With `has_good_backup`, a missing job is no finding, because
+/// another program may make the backups.
 pub(crate) fn backup_job_finding(
     recovery_info: &GuestRecoveryInfo,
     loss: &LostResources,
-    backed_up: bool,
+    has_good_backup: bool,
     facts: &RecoveryFacts,
 ) -> Option<RecoveryFinding> {
     facts.cluster.jobs.as_ref()?;
     let jobs = jobs_selecting_guest(recovery_info, facts);
-    let risk = |job: &BackupJob| facts.backup_stores().shared_fate_reason(job.storage.as_deref()?, loss);
+    let risk = |job: &BackupJob| facts.backup_stores().why_lost_with_guest(job.storage.as_deref()?, loss);
     let (safe, at_risk): (Vec<&BackupJob>, Vec<_>) = jobs.iter().partition(|job| risk(job).is_none());
-    let taking = |node: &NodeName| safe.iter().find(|job| is_enabled_on(job, node));
+    let taking = |node: &NodeName| safe.iter().find(|job| is_job_enabled_on(job, node));
     let finding = |kind, text, remedy: &str| {
         Some(RecoveryFinding { kind, text, remedy: format!("{remedy} in Datacenter, Backup") })
     };
@@ -48,7 +48,7 @@ pub(crate) fn backup_job_finding(
     match (
         taking(&recovery_info.node),
         safe.first(),
-        at_risk.iter().find(|job| is_enabled_on(job, &recovery_info.node)),
+        at_risk.iter().find(|job| is_job_enabled_on(job, &recovery_info.node)),
     ) {
         (Some(_), ..) if facts.nodes.keys().all(|node| taking(node).is_some()) => None,
         (Some(job), ..) => finding(
@@ -60,7 +60,7 @@ pub(crate) fn backup_job_finding(
             finding(red, format!("backup job {id} takes only guests on {only}"), all_nodes)
         }
         (None, Some(job), _) => finding(red, format!("backup job {} is switched off", job.id), "switch it on"),
-        _ if backed_up => None,
+        _ if has_good_backup => None,
         (None, None, Some(job)) => finding(
             red,
             format!("backup job {} writes to {}, and {}", job.id, job.storage.as_ref()?, risk(job)?),

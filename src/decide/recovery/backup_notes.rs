@@ -12,17 +12,20 @@ pub(crate) enum NotesSubject {
 
 const GUEST_NAME: &str = "{{guestname}}";
 
-/// `names` are the guest's current and former names. `templates` come from the jobs that write to the backup's storage.
-pub(crate) fn subject_of_notes(notes: &str, names: &[&str], templates: &BTreeSet<String>) -> NotesSubject {
+/// Which guest a backup's notes name. `guest_names` are the guest's current and former names. `templates` come from the
+/// jobs that write to the backup's storage.
+pub(crate) fn guest_named_in_notes(notes: &str, guest_names: &[&str], templates: &BTreeSet<String>) -> NotesSubject {
     let notes = notes.trim().to_lowercase();
-    let (naming, others): (Vec<_>, Vec<_>) =
-        templates.iter().map(|template| first_line(template)).partition(|template| template.contains(GUEST_NAME));
+    let (naming, others): (Vec<_>, Vec<_>) = templates
+        .iter()
+        .map(|template| first_template_line(template))
+        .partition(|template| template.contains(GUEST_NAME));
     let names_guest = |name: &&str| {
         let name = name.to_lowercase();
         contains_word(&notes, &name)
             || naming.iter().any(|template| matches_template(&template.replace(GUEST_NAME, &name), &notes))
     };
-    if names.iter().filter(|name| !name.is_empty()).any(names_guest) {
+    if guest_names.iter().filter(|name| !name.is_empty()).any(names_guest) {
         NotesSubject::ThisGuest
     } else if notes.is_empty() || others.iter().any(|template| matches_template(template, &notes)) {
         NotesSubject::Nobody
@@ -33,8 +36,8 @@ pub(crate) fn subject_of_notes(notes: &str, names: &[&str], templates: &BTreeSet
     }
 }
 
-/// Proxmox lists only the first line of the notes. In a template `\n` ends a line.
-fn first_line(template: &str) -> String {
+/// The first line of a notes template, in lower case. Proxmox lists only that line of a backup's notes.
+fn first_template_line(template: &str) -> String {
     template.split("\\n").next().unwrap_or_default().trim().to_lowercase()
 }
 
@@ -97,7 +100,7 @@ mod tests {
             (" ", None, Nobody),
         ] {
             let templates = template.into_iter().map(str::to_owned).collect();
-            assert_eq!(subject_of_notes(notes, &["shop", "old-shop"], &templates), named, "{notes}");
+            assert_eq!(guest_named_in_notes(notes, &["shop", "old-shop"], &templates), named, "{notes}");
         }
     }
 }

@@ -25,7 +25,7 @@ pub fn backups_requested_at(state: &StoredState) -> Option<Time> {
     state.outages.iter().filter_map(|outage| outage.backups_requested_at).max()
 }
 
-pub(crate) fn is_reading_due(state: &StoredState, read_at: Option<Time>, now: Time) -> bool {
+pub(crate) fn is_backup_reading_due(state: &StoredState, read_at: Option<Time>, now: Time) -> bool {
     let needs_backup = |restore: &GuestRestore| {
         restore.recovery_info.runs
             && is_not_started(restore)
@@ -33,11 +33,11 @@ pub(crate) fn is_reading_due(state: &StoredState, read_at: Option<Time>, now: Ti
     };
     let guests_wait =
         state.outages.iter().any(|outage| outage.is_cause_present() && outage.lines.iter().any(needs_backup));
-    backups_requested_at(state).is_some_and(|at| !is_answered(at, read_at, now))
+    backups_requested_at(state).is_some_and(|at| !is_read_since_request(at, read_at, now))
         || (guests_wait && !read_at.is_some_and(|at| is_within_last(now, at, REREAD_EVERY)))
 }
 
-fn is_answered(requested_at: Time, read_at: Option<Time>, now: Time) -> bool {
+fn is_read_since_request(requested_at: Time, read_at: Option<Time>, now: Time) -> bool {
     read_at.is_some_and(|at| (requested_at..=now).contains(&at))
 }
 
@@ -50,7 +50,7 @@ fn is_not_started(restore: &GuestRestore) -> bool {
 pub(crate) fn observe_backup_reading(outage: &mut Outage, facts: &RecoveryFacts) {
     let Some(requested_at) = outage.backups_requested_at else { return };
     let view = facts.view;
-    if !is_answered(requested_at, facts.cluster.read_at, view.now) {
+    if !is_read_since_request(requested_at, facts.cluster.read_at, view.now) {
         // Time in which pitlane was not running does not count towards the time-out.
         if !view.is_watched_since(requested_at) {
             outage.backups_requested_at = Some(view.now);
@@ -66,14 +66,15 @@ pub(crate) fn observe_backup_reading(outage: &mut Outage, facts: &RecoveryFacts)
     }
 }
 
-/// A backup is considered instead of a replica only if the replica is outdated or lacks a disk.
-fn depends_on_backups(restore: &GuestRestore, since: Time, facts: &RecoveryFacts) -> bool {
+/// Whether the guest's pending recovery depends on the backup lists. For a guest with a replica, it does only if the
+/// replica is outdated or lacks a disk.
+fn depends_on_backups(restore: &GuestRestore, outage_start: Time, facts: &RecoveryFacts) -> bool {
     let lag_max = facts.view.rules.limits.recovery.replication_max_lag.0;
     is_not_started(restore)
         && match (&restore.restore_plan.way, restore.restore_plan.data) {
             (RestoreMethod::Restore { .. } | RestoreMethod::None { .. }, _) => true,
             (RestoreMethod::Replica { .. }, DataState::AsOf(at)) => {
-                !restore.restore_plan.without.is_empty() || age_at(since, at) > lag_max
+                !restore.restore_plan.without.is_empty() || age_at(outage_start, at) > lag_max
             }
             _ => false,
         }
@@ -86,7 +87,11 @@ pub(crate) fn is_waiting_for_backups(restore: &GuestRestore, outage: &Outage, fa
 }
 
 /// The placeholder that the plan shows for a guest that waits for the backup lists.
-pub(crate) fn waiting_line(restore: &GuestRestore, outage: &Outage, facts: &RecoveryFacts) -> Option<GuestRestoreView> {
+pub(crate) fn waiting_for_backups_view(
+    restore: &GuestRestore,
+    outage: &Outage,
+    facts: &RecoveryFacts,
+) -> Option<GuestRestoreView> {
     let text = format!("The backups are being read again. That takes seconds, and at most {WAIT_MAX}.");
     is_waiting_for_backups(restore, outage, facts).then(|| GuestRestoreView {
         guest: restore.recovery_info.guest,
@@ -109,14 +114,14 @@ pub(crate) fn backup_list_notes(restore: &GuestRestore, outage: &Outage, facts: 
     }
     let (stores, loss) = (facts.backup_stores(), facts.loss_in_outage(outage));
     let (mut notes, mut is_listed) = (Vec::new(), false);
-    for (name, store) in stores.stores.iter().filter(|(name, _)| stores.shared_fate_reason(name, &loss).is_none()) {
+    for (name, store) in stores.stores.iter().filter(|(name, _)| stores.why_lost_with_guest(name, &loss).is_none()) {
         match &store.backups {
             Seen::Unknown { why } => {
                 let last = facts.cluster.listed_at.get(name).map(|at| format_timestamp(*at));
                 let last = last.map(|at| format!("; its list is of {at}")).unwrap_or_default();
                 notes.push(format!("storage {} did not answer the last time: {why}{last}", storage_of(name)));
             }
-            Seen::Known { .. } => is_listed |= stores.why_unlisted(name, restore.recovery_info.guest).is_none(),
+            Seen::Known { .. } => is_listed |= stores.why_backups_unlisted(name, restore.recovery_info.guest).is_none(),
             Seen::NotAsked => {}
         }
     }

@@ -66,17 +66,18 @@ impl BackupChoice<'_> {
 }
 
 impl BackupStores<'_> {
-    /// Prefers a verified backup that is recent enough and has all disks to a newer unverified one. `veto` gives the
-    /// caller's own reasons to reject a backup.
+    /// Chooses the backup to restore. A verified one that is recent enough and has all disks is preferred to a newer
+    /// unverified one. `veto_reason` gives the caller's own reasons to reject a backup.
     pub(crate) fn choose_backup<'c>(
         &self,
         owner: &BackupOwner,
         copies: &'c [BackupCopy],
         loss: &LostResources,
         now: Time,
-        veto: impl Fn(&BackupCopy) -> Option<String>,
+        veto_reason: impl Fn(&BackupCopy) -> Option<String>,
     ) -> BackupChoice<'c> {
-        let mut all: Vec<_> = copies.iter().map(|copy| (copy, self.find_flaw(owner, copy, loss, veto(copy)))).collect();
+        let mut all: Vec<_> =
+            copies.iter().map(|copy| (copy, self.find_flaw(owner, copy, loss, veto_reason(copy)))).collect();
         all.sort_by_key(|(copy, flaw)| (Reverse(copy.backup.at), flaw.is_some()));
         let proven = |copy: &BackupCopy| {
             let has_all_disks = owner.guest.history.added_disks.values().all(|lacked_at| copy.backup.at > *lacked_at);
@@ -109,11 +110,11 @@ impl BackupStores<'_> {
         now: Time,
     ) -> LastBackup {
         let unseen = |survives: bool| {
-            let names = self.stores.keys().filter(|name| self.shared_fate_reason(name, loss).is_none() == survives);
+            let names = self.stores.keys().filter(|name| self.why_lost_with_guest(name, loss).is_none() == survives);
             names.into_iter().find_map(|name| {
                 let backups = &self.stores.get(name)?.backups;
                 let unanswered = matches!(backups, Seen::Unknown { why } if !matches!(why, PortError::Refused(_)));
-                Some(LastBackup::Unseen { why: self.why_unlisted(name, guest)?, unanswered })
+                Some(LastBackup::Unseen { why: self.why_backups_unlisted(name, guest)?, unanswered })
             })
         };
         let best = choice.best.map(|copy| to_found_backup(copy, now));
@@ -146,7 +147,7 @@ impl BackupStores<'_> {
         owner: &BackupOwner,
         copy: &BackupCopy,
         loss: &LostResources,
-        veto: Option<String>,
+        veto_reason: Option<String>,
     ) -> Option<BackupFlaw> {
         let (store, backup) = (self.stores.get(&copy.store), &copy.backup);
         let key = store.and_then(|store| store.key.as_deref());
@@ -155,21 +156,21 @@ impl BackupStores<'_> {
             BackupOwnership::Doubtful(why) => Some(BackupFlaw::Doubtful(why)),
             BackupOwnership::Own => None,
         };
-        match self.shared_fate_reason(&copy.store, loss) {
+        match self.why_lost_with_guest(&copy.store, loss) {
             _ if backup.is_unfinished() => Some(BackupFlaw::Unfinished),
             Some(why) => Some(BackupFlaw::OutOfReach(why)),
             None if backup.verified == Some(false) => Some(BackupFlaw::Broken),
             None if !may_decrypt(key, backup.key.as_deref()) => Some(BackupFlaw::ForeignKey),
-            None => veto.map(BackupFlaw::OutOfReach).or(doubt),
+            None => veto_reason.map(BackupFlaw::OutOfReach).or(doubt),
         }
     }
 
     /// Why this storage may hold backups of the guest that are not listed.
-    pub(crate) fn why_unlisted(&self, name: &str, guest: GuestId) -> Option<String> {
-        match &self.stores.get(name)?.backups {
+    pub(crate) fn why_backups_unlisted(&self, storage_name: &str, guest: GuestId) -> Option<String> {
+        match &self.stores.get(storage_name)?.backups {
             Seen::NotAsked => None,
-            Seen::Unknown { why } => Some(format!("{name}: {why}")),
-            Seen::Known { .. } => self.missing_privilege(storage_of(name), guest),
+            Seen::Unknown { why } => Some(format!("{storage_name}: {why}")),
+            Seen::Known { .. } => self.missing_privilege(storage_of(storage_name), guest),
         }
     }
 
@@ -188,15 +189,15 @@ impl BackupStores<'_> {
     }
 
     /// Why this storage's content would be lost together with the guest.
-    pub(crate) fn shared_fate_reason(&self, name: &str, loss: &LostResources) -> Option<String> {
-        let (store, LostResources { node, served, storages }) = (self.stores.get(name)?, loss);
+    pub(crate) fn why_lost_with_guest(&self, storage_name: &str, loss: &LostResources) -> Option<String> {
+        let (store, LostResources { node, served, storages }) = (self.stores.get(storage_name)?, loss);
         if !store.shared {
             return store.is_available_on(node).then(|| format!("that lies on {node} itself"));
         }
-        if storages.contains(name) {
+        if storages.contains(storage_name) {
             return Some("the guest's disks lie there, too".to_owned());
         }
-        if served.contains(name) {
+        if served.contains(storage_name) {
             return Some(format!("its server is {node} itself"));
         }
         let base = store.base.as_ref()?;
@@ -205,12 +206,13 @@ impl BackupStores<'_> {
     }
 }
 
-/// Each argument is a fingerprint, possibly shortened, or `1` if Proxmox does not know it.
-fn may_decrypt(key: Option<&str>, encrypted_with: Option<&str>) -> bool {
-    match (key, encrypted_with) {
+/// Whether the storage's key may decrypt a backup. Each argument is a key fingerprint, possibly shortened, or `1` if
+/// Proxmox does not know it.
+fn may_decrypt(storage_key: Option<&str>, backup_key: Option<&str>) -> bool {
+    match (storage_key, backup_key) {
         (_, None) | (Some("1"), _) | (Some(_), Some("1")) => true,
         (None, Some(_)) => false,
-        (Some(key), Some(used)) => key.starts_with(used) || used.starts_with(key),
+        (Some(storage_key), Some(used)) => storage_key.starts_with(used) || used.starts_with(storage_key),
     }
 }
 

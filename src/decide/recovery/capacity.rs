@@ -35,7 +35,7 @@ impl<'a> RecoveryCapacity<'a> {
                 &case.node == node
                     && case.is_holding_node()
                     && case.in_place.is_none()
-                    && !case.owed.is_settled_except_order()
+                    && !case.owed.is_settled_except_work_order()
             }) || view.ha_status().is_ok_and(|ha| ha.is_maintenance_requested(node))
         };
         let open = facts.nodes.iter().filter(|(node, row)| row.online && !held(node));
@@ -48,7 +48,11 @@ impl<'a> RecoveryCapacity<'a> {
         let mut rooms = Self { facts, memory, reserved_bytes: BTreeMap::new(), device_users: BTreeMap::new(), ha };
         for recovery_info in facts.guests.values().filter(|recovery_info| recovery_info.runs) {
             if let Some(room) = rooms.memory.get_mut(&recovery_info.node) {
-                room.count_resident(memory::share_of_size_limit(recovery_info.kind, recovery_info.memory, packing));
+                room.deduct_resident_guest(memory::share_of_size_limit(
+                    recovery_info.kind,
+                    recovery_info.memory,
+                    packing,
+                ));
             }
             rooms.reserve_devices(recovery_info, &recovery_info.node);
         }
@@ -70,7 +74,7 @@ impl<'a> RecoveryCapacity<'a> {
 
     fn ranked_other_nodes(&self, node: &NodeName) -> impl Iterator<Item = (i128, &'a NodeName)> {
         let others = self.memory.iter().filter(move |(other, _)| **other != node);
-        others.map(|(other, room)| (-room.left_by_size(), *other))
+        others.map(|(other, room)| (-room.bytes_under_size_limit(), *other))
     }
 
     pub(crate) fn is_in_service(&self, node: &NodeName) -> bool {
@@ -81,7 +85,8 @@ impl<'a> RecoveryCapacity<'a> {
     /// recovered.
     pub(crate) fn can_reach_disks(&self, recovery_info: &GuestRecoveryInfo, node: &NodeName) -> bool {
         recovery_info.setup.disks.iter().all(|disk| {
-            self.free_space(node, disk.storage_name()).is_some() || self.facts.servers.contains_key(disk.storage_name())
+            self.free_storage_bytes(node, disk.storage_name()).is_some()
+                || self.facts.servers.contains_key(disk.storage_name())
         })
     }
 
@@ -96,24 +101,24 @@ impl<'a> RecoveryCapacity<'a> {
                     RestoreMethod::Move => {
                         self.can_reach_disks(&recovery_info.without_disks(&restore_plan.without), node)
                     }
-                    RestoreMethod::Restore { to, .. } => self.free_space(node, to).is_some(),
+                    RestoreMethod::Restore { to, .. } => self.free_storage_bytes(node, to).is_some(),
                     _ => true,
                 }
         })
     }
 
-    /// Returns the free bytes after reservations, or `None` if the node cannot use the storage.
-    pub(crate) fn free_space(&self, node: &NodeName, storage: &str) -> Option<u64> {
+    /// The storage's free bytes after reservations, or `None` if the node cannot use it.
+    pub(crate) fn free_storage_bytes(&self, node: &NodeName, storage: &str) -> Option<u64> {
         let row = self.facts.nodes.get(node)?.storages.get(storage).filter(|row| !row.inactive)?;
         Some(
             row.free
                 .unwrap_or(0)
-                .saturating_sub(self.reserved_bytes.get(&self.storage_key(node, storage)).copied().unwrap_or(0)),
+                .saturating_sub(self.reserved_bytes.get(&self.reservation_key(node, storage)).copied().unwrap_or(0)),
         )
     }
 
-    fn storage_key(&self, node: &NodeName, storage: &str) -> (String, Option<NodeName>) {
-        (storage.to_owned(), (!self.facts.cluster.is_shared(storage)).then(|| node.clone()))
+    fn reservation_key(&self, node: &NodeName, storage: &str) -> (String, Option<NodeName>) {
+        (storage.to_owned(), (!self.facts.cluster.is_storage_shared(storage)).then(|| node.clone()))
     }
 
     /// Returns what the guest needs in order to start from its existing disks.
@@ -136,7 +141,7 @@ impl<'a> RecoveryCapacity<'a> {
     {
         let mut needs = self.guest_needs(recovery_info, ArrivalMethod::StartByHand);
         let of_disks = recovery_info.setup.disk_storages();
-        needs.storages.retain(|storage| !of_disks.contains(*storage) && self.facts.cluster.is_shared(storage));
+        needs.storages.retain(|storage| !of_disks.contains(*storage) && self.facts.cluster.is_storage_shared(storage));
         needs
     }
 
@@ -147,7 +152,7 @@ impl<'a> RecoveryCapacity<'a> {
         needs: &GuestNeeds,
         node: &NodeName,
     ) -> Option<UnmetRequirement> {
-        placement::find_binding(needs)
+        placement::find_tie_to_node(needs)
             .or_else(|| self.unmet_requirement(needs, node))
             .or_else(|| self.memory_obstacle(recovery_info, node))
     }
@@ -169,12 +174,13 @@ impl<'a> RecoveryCapacity<'a> {
 
     /// Returns a requirement that `node` does not meet. Free memory is not considered.
     pub(crate) fn unmet_requirement(&self, needs: &GuestNeeds, node: &NodeName) -> Option<UnmetRequirement> {
-        placement::find_obstacle(needs, &self.node_offer(node)?).map(|unmet| unmet.with_node_name(node))
+        placement::find_unmet_requirement(needs, &self.node_offer(node)?).map(|unmet| unmet.with_node_name(node))
     }
 
     /// Returns the reasons why the guest might not start on `node`.
-    pub(crate) fn start_doubts(&self, needs: &GuestNeeds, node: &NodeName) -> Vec<UnmetRequirement> {
-        let mut all = self.node_offer(node).map_or_else(Vec::new, |offer| placement::find_doubts(needs, &offer));
+    pub(crate) fn possible_start_obstacles(&self, needs: &GuestNeeds, node: &NodeName) -> Vec<UnmetRequirement> {
+        let mut all =
+            self.node_offer(node).map_or_else(Vec::new, |offer| placement::find_uncertain_requirements(needs, &offer));
         let whole_devices = needs.requirements.mappings.values().filter(|mapping| !mapping.shareable);
         all.extend(whole_devices.filter_map(|mapping| {
             let user = self.device_users.get(&(node.clone(), mapping.name.clone()))?;
@@ -228,7 +234,7 @@ impl<'a> RecoveryCapacity<'a> {
         }
     }
 
-    /// Reserves on the plan's target, or on the node that HA is expected to choose.
+    /// Reserves what the guest needs on the plan's target, or on the node that HA is expected to choose.
     pub(crate) fn reserve_for_plan(&mut self, recovery_info: &GuestRecoveryInfo, plan: &RestorePlan) {
         let by_ha = || (plan.way == RestoreMethod::Ha).then(|| self.expected_ha_target(recovery_info)).flatten();
         if let Some(target) = plan.target.clone().or_else(by_ha) {
@@ -236,7 +242,7 @@ impl<'a> RecoveryCapacity<'a> {
         }
     }
 
-    /// Reserves on `target`, whichever node the plan names.
+    /// Reserves the guest's memory, devices and storage on `target`, even if the plan names another node.
     pub(crate) fn reserve_on_node(&mut self, recovery_info: &GuestRecoveryInfo, plan: &RestorePlan, target: &NodeName) {
         if recovery_info.runs && plan.obstacle.is_none() {
             let demand = self.memory_demand(recovery_info);
@@ -246,7 +252,7 @@ impl<'a> RecoveryCapacity<'a> {
             self.reserve_devices(recovery_info, target);
         }
         if let RestoreMethod::Restore { to, .. } = &plan.way {
-            let booked = self.reserved_bytes.entry(self.storage_key(target, to)).or_default();
+            let booked = self.reserved_bytes.entry(self.reservation_key(target, to)).or_default();
             *booked = booked.saturating_add(recovery_info.restore_bytes());
         }
     }

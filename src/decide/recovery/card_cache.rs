@@ -35,7 +35,7 @@ pub struct CardCache {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct CardWork {
     pub cards_made: usize,
-    /// Guests of cached nodes that needed the planner, because they do not fit every node or room is short.
+    /// How many guests of cached nodes had to be planned again, because they do not fit every node or room is short.
     pub guests_replanned: usize,
 }
 
@@ -49,11 +49,11 @@ pub(crate) struct CardSummary {
 }
 
 struct NodeCards {
-    /// A hash, because a copy of the guests' recovery info would keep the whole catalog in memory.
+    /// A hash of the guests' recovery info. Storing the info itself would keep the whole catalog in memory.
     guests_hash: u64,
     loss: LostResources,
     at: Time,
-    /// In the order of recovery.
+    /// The plans of the node's guests, in the order of recovery.
     plans: Vec<CachedPlan>,
     summaries: Vec<CardSummary>,
 }
@@ -91,7 +91,8 @@ impl CardCache {
             let made = NodeCards::new(node, guests_hash, &others.collect::<Vec<_>>(), &capacity, facts);
             work.cards_made += made.summaries.len();
             summaries.extend_from_slice(&made.summaries);
-            // A replay confirms the order of recovery only if that order follows from the cached plans.
+            // Cache the cards only if replaying their plans gives the same result; otherwise a later replay could not
+            // confirm the order of recovery.
             if made.are_plans_unchanged(&capacity, facts, &mut 0) {
                 self.nodes.insert(node.clone(), made);
             } else {
@@ -104,22 +105,23 @@ impl CardCache {
 }
 
 impl NodeCards {
-    /// `others` holds one node of each kind that can take this node's guests.
+    /// Makes the cards of the node's guests. `sample_targets` holds one node from each group of identical nodes that
+    /// can take them.
     fn new(
         node: &NodeName,
         guests_hash: u64,
-        others: &[&NodeName],
+        sample_targets: &[&NodeName],
         capacity: &RecoveryCapacity,
         facts: &RecoveryFacts,
     ) -> Self {
         let outage = plan::hypothetical_outage(node, capacity, facts);
         let (loss, at) = (facts.loss_in_outage(&outage), outage.since);
         let to_cached = |GuestRestore { recovery_info, restore_plan, .. }: &GuestRestore| {
-            let planner = RestorePlanner { will: recovery_info, loss: &loss, at, failed: &[], capacity, facts };
+            let planner = RestorePlanner { recovery_info, loss: &loss, at, failed: &[], capacity, facts };
             CachedPlan {
                 guest: recovery_info.guest,
                 plan: RestorePlan { notes: Vec::new(), ..restore_plan.clone() },
-                is_same_on_all_nodes: planner.is_same_on_all(restore_plan, others),
+                is_same_on_all_nodes: planner.is_plan_node_independent(restore_plan, sample_targets),
             }
         };
         let plans = outage.lines.iter().map(to_cached).collect();
@@ -127,24 +129,31 @@ impl NodeCards {
         Self { guests_hash, loss, at, plans, summaries }
     }
 
-    /// Replays both passes of [`plan::complete_restore_plans`]: each guest alone, which decides the order, and each
-    /// after the guests before it. Counts the guests that needed the planner in `replanned`.
-    fn are_plans_unchanged(&self, capacity: &RecoveryCapacity, facts: &RecoveryFacts, replanned: &mut usize) -> bool {
+    /// Whether the cached plans still hold with the current capacity. It replays both passes of
+    /// [`plan::complete_restore_plans`]: each guest alone, which decides the order, and each after the guests before
+    /// it. Guests that needed the planner are added to `replanned_count`.
+    fn are_plans_unchanged(
+        &self,
+        capacity: &RecoveryCapacity,
+        facts: &RecoveryFacts,
+        replanned_count: &mut usize,
+    ) -> bool {
         let mut remaining = capacity.clone();
         for CachedPlan { guest, plan: cached, is_same_on_all_nodes } in &self.plans {
             let Some(guest) = facts.guests.get(guest) else { return false };
-            let alone = RestorePlanner { will: guest, loss: &self.loss, at: self.at, failed: &[], capacity, facts };
+            let alone =
+                RestorePlanner { recovery_info: guest, loss: &self.loss, at: self.at, failed: &[], capacity, facts };
             let in_turn = RestorePlanner { capacity: &remaining, ..alone };
             if *is_same_on_all_nodes
-                && alone.first_choice_with_room(cached).is_some()
-                && let Some(target) = in_turn.first_choice_with_room(cached)
+                && alone.preferred_node_with_room(cached).is_some()
+                && let Some(target) = in_turn.preferred_node_with_room(cached)
             {
                 remaining.reserve_on_node(guest, cached, &target);
                 continue;
             }
-            *replanned += 1;
+            *replanned_count += 1;
             let current = in_turn.best_plan(guest.ha);
-            if !has_same_rank(&alone.best_plan(guest.ha), cached) || !has_same_findings(&current, cached) {
+            if !has_same_recovery_rank(&alone.best_plan(guest.ha), cached) || !has_same_findings(&current, cached) {
                 return false;
             }
             remaining.reserve_for_plan(guest, &current);
@@ -154,15 +163,15 @@ impl NodeCards {
 }
 
 /// Whether both plans give the guest the same place in the order of recovery.
-fn has_same_rank(one: &RestorePlan, other: &RestorePlan) -> bool {
+fn has_same_recovery_rank(one: &RestorePlan, other: &RestorePlan) -> bool {
     let rank = |plan: &RestorePlan| (plan.way == RestoreMethod::Ha, plan.takes, plan.target.is_some());
     rank(one) == rank(other)
 }
 
 /// Whether both plans lead to the same colour, red findings and recovery times. Any doubt makes a card yellow, whatever
 /// its text.
-fn has_same_findings(one: &RestorePlan, other: &RestorePlan) -> bool {
-    let RestorePlan { way, takes, basis, without, obstacle, remedy, doubts, target: _, data: _, notes: _ } = one;
+fn has_same_findings(plan: &RestorePlan, other: &RestorePlan) -> bool {
+    let RestorePlan { way, takes, basis, without, obstacle, remedy, doubts, target: _, data: _, notes: _ } = plan;
     (way, takes, basis, without) == (&other.way, &other.takes, &other.basis, &other.without)
         && (obstacle, remedy, doubts.is_empty()) == (&other.obstacle, &other.remedy, other.doubts.is_empty())
 }

@@ -13,9 +13,9 @@ use super::restore_planner::RestorePlanner;
 use super::{forecast, plan};
 
 /// The cards of one node or of all nodes, the worst first.
-pub(crate) fn guest_cards(only: Option<&NodeName>, facts: &RecoveryFacts) -> Vec<GuestCard> {
+pub(crate) fn guest_cards(only_node: Option<&NodeName>, facts: &RecoveryFacts) -> Vec<GuestCard> {
     let (rooms, mut cards) = (RecoveryCapacity::new(facts), Vec::new());
-    for node in facts.nodes.keys().filter(|node| only.is_none_or(|only| only == *node)) {
+    for node in facts.nodes.keys().filter(|node| only_node.is_none_or(|only_node| only_node == *node)) {
         cards.extend(cards_of_outage(plan::hypothetical_outage(node, &rooms, facts), &rooms, facts));
     }
     cards.sort_by_key(|card| {
@@ -38,21 +38,22 @@ pub(crate) fn cards_of_outage(outage: Outage, capacity: &RecoveryCapacity, facts
 fn build_card(
     GuestRestore { recovery_info, restore_plan, .. }: GuestRestore,
     recovery_time: Option<Period>,
-    at: Time,
+    failure_time: Time,
     capacity: &RecoveryCapacity,
     facts: &RecoveryFacts,
 ) -> GuestCard {
     let loss = facts.loss_of_node(&recovery_info.node, recovery_info.setup.disk_storages());
-    let finder = RestorePlanner { will: &recovery_info, loss: &loss, at, failed: &[], capacity, facts };
-    let choice = finder.choose_backup();
-    let backup = facts.backup_stores().last_backup(recovery_info.guest, &choice, &loss, at);
+    let planner =
+        RestorePlanner { recovery_info: &recovery_info, loss: &loss, at: failure_time, failed: &[], capacity, facts };
+    let choice = planner.choose_backup();
+    let backup = facts.backup_stores().last_backup(recovery_info.guest, &choice, &loss, failure_time);
     let findings =
-        CardInputs { finder: &finder, restore_plan: &restore_plan, recovery_time, choice: &choice, backup: &backup }
+        CardInputs { planner: &planner, restore_plan: &restore_plan, recovery_time, choice: &choice, backup: &backup }
             .findings();
     // A new guest's card does not turn red before its first backup is due.
     let new = recovery_info
         .created_at
-        .is_some_and(|created| age_at(at, created) < facts.view.rules.limits.recovery.backup_max_age.0);
+        .is_some_and(|created| age_at(failure_time, created) < facts.view.rules.limits.recovery.backup_max_age.0);
     let colour = match findings.first() {
         None => CardColour::Green,
         Some(worst)
@@ -71,7 +72,7 @@ fn build_card(
         node: recovery_info.node,
         owner: recovery_info.owner,
         colour,
-        lost: restore_plan.data.describe_loss(at, &restore_plan.without),
+        lost: restore_plan.data.describe_loss(failure_time, &restore_plan.without),
         way_back: restore_plan,
         back_in: recovery_time,
         backup,

@@ -56,69 +56,77 @@ impl CatalogReadPlan {
     pub fn new(catalog: &RecoveryCatalog, cluster: &ClusterSnapshot, state: &StoredState, now: Time) -> Self {
         // A guest that reappears or is read for the first time already has backups, and its card would be red until
         // they are listed.
-        let is_back = |(id, row): (&GuestId, &Guest)| {
+        let is_back = |(id, listed): (&GuestId, &Guest)| {
             let setup = &catalog.cluster;
             (setup.destroyed_guests.contains_key(id) || setup.unread_guests.contains(id))
-                && is_config_readable(row, cluster)
+                && is_config_readable(listed, cluster)
         };
-        let copies = Self::is_copy_poll_due(catalog.cluster.read_at, state, now) || cluster.guests.iter().any(is_back);
+        let copies =
+            Self::is_backup_poll_due(catalog.cluster.read_at, state, now) || cluster.guests.iter().any(is_back);
         // While operators wait for the backup lists, routine reads are postponed to the next poll.
         let routine = copies && backup_reading::backups_requested_at(state).is_none();
         let all_configs =
             routine && !catalog.cluster.setups_read_at.is_some_and(|at| is_within_last(now, at, CONFIG_POLL_INTERVAL));
         let mut nodes = BTreeMap::<_, Vec<_>>::new();
-        for (id, row) in cluster.guests.iter().filter(|(_, row)| is_config_readable(row, cluster)) {
+        for (id, listed) in cluster.guests.iter().filter(|(_, listed)| is_config_readable(listed, cluster)) {
             // A guest with a red card is read more often, so that the card turns green soon after the fix.
             let due = all_configs
                 || catalog.guests.get(id).is_none_or(|recovery_info| {
-                    differs_from_row(recovery_info, row)
-                        || has_started_since(row, guest_identity::setup_read_at(recovery_info, &catalog.cluster), now)
+                    differs_from_listed_guest(recovery_info, listed)
+                        || has_started_since(
+                            listed,
+                            guest_identity::last_config_read_time(recovery_info, &catalog.cluster),
+                            now,
+                        )
                         || (routine && recovery_info.red_since.is_some())
                 });
             if due || copies {
-                nodes.entry(row.node.clone()).or_default().extend(due.then_some(*id));
+                nodes.entry(listed.node.clone()).or_default().extend(due.then_some(*id));
             }
         }
         Self { copies, all_configs, nodes }
     }
 
-    pub fn is_copy_poll_due(read_at: Option<Time>, state: &StoredState, now: Time) -> bool {
+    pub fn is_backup_poll_due(read_at: Option<Time>, state: &StoredState, now: Time) -> bool {
         !read_at.is_some_and(|at| is_within_last(now, at, COPY_POLL_INTERVAL))
-            || backup_reading::is_reading_due(state, read_at, now)
+            || backup_reading::is_backup_reading_due(state, read_at, now)
     }
 }
 
-/// While a guest is being created, cloned or migrated, its configuration is incomplete.
-fn is_config_readable(row: &Guest, cluster: &ClusterSnapshot) -> bool {
-    cluster.is_online(&row.node)
-        && row.power != PowerState::Unknown
-        && !matches!(row.lock.as_deref(), Some("create" | "clone" | "migrate"))
+/// Whether the guest's configuration can be read now. While a guest is being created, cloned or migrated, it is
+/// incomplete.
+fn is_config_readable(listed: &Guest, cluster: &ClusterSnapshot) -> bool {
+    cluster.is_online(&listed.node)
+        && listed.power != PowerState::Unknown
+        && !matches!(listed.lock.as_deref(), Some("create" | "clone" | "migrate"))
 }
 
-/// A guest that has started since the last read may be another guest with the same ID, name and size.
-fn has_started_since(row: &Guest, read_at: Option<Time>, now: Time) -> bool {
-    row.power == PowerState::Running && read_at.is_some_and(|at| row.uptime < age_at(now, at).as_secs())
+/// Whether the guest has started since its configuration was read. It may then be another guest with the same ID, name
+/// and size.
+fn has_started_since(listed: &Guest, read_at: Option<Time>, now: Time) -> bool {
+    listed.power == PowerState::Running && read_at.is_some_and(|at| listed.uptime < age_at(now, at).as_secs())
 }
 
-fn differs_from_row(recovery_info: &GuestRecoveryInfo, row: &Guest) -> bool {
+fn differs_from_listed_guest(recovery_info: &GuestRecoveryInfo, listed: &Guest) -> bool {
     (&recovery_info.node, &recovery_info.name, recovery_info.kind, recovery_info.memory)
-        != (&row.node, &row.name, row.kind, row.memory)
+        != (&listed.node, &listed.name, listed.kind, listed.memory)
 }
 
 /// Returns the updated catalog, or `None` if the cluster's guest list cannot be trusted or the storages have never been
 /// read.
 pub(crate) fn updated_catalog(
-    old: &RecoveryCatalog,
+    old_catalog: &RecoveryCatalog,
     mut readings: CatalogReadings,
     view: &DecisionView,
 ) -> Option<RecoveryCatalog> {
-    let (cluster, mut new) = (view.ensure_guests_visible().and(view.cluster()).ok()?, old.clone());
+    let (cluster, mut new) = (view.ensure_guests_visible().and(view.cluster()).ok()?, old_catalog.clone());
     new.guests.retain(|id, _| cluster.guests.contains_key(id) || view.state.is_in_outage(*id));
     for (id, row) in cluster.guests.iter().filter(|(_, row)| is_config_readable(row, cluster)) {
-        new.guests
-            .extend(updated_guest_info(*id, row, old, &mut readings, view).map(|recovery_info| (*id, recovery_info)));
+        new.guests.extend(
+            updated_guest_info(*id, row, old_catalog, &mut readings, view).map(|recovery_info| (*id, recovery_info)),
+        );
     }
-    guest_identity::record_missing_guests(old, &mut new, cluster, view.now);
+    guest_identity::record_missing_guests(old_catalog, &mut new, cluster, view.now);
     if let Some((node, NodeSurvey { stores: Seen::Known { value: stores, .. }, machines, .. })) = readings.survey {
         let setup = &mut new.cluster;
         (setup.read_at, setup.nodes) = (Some(view.now), cluster.nodes.clone());
@@ -127,7 +135,7 @@ pub(crate) fn updated_catalog(
         setup.jobs = readings.jobs.or(setup.jobs.take());
         setup.ha_rules = readings.ha_rules.or(setup.ha_rules.take());
         for (node, machine) in machines.iter().filter_map(|(node, seen)| Some((node, seen.last_value()?))) {
-            setup.update_machine(node.clone(), machine);
+            setup.update_node_capabilities(node.clone(), machine);
         }
         setup.stores = key_stores_by_node(stores, &node, setup);
         setup.listed_at.retain(|name, _| setup.stores.contains_key(name));
@@ -143,15 +151,16 @@ pub(crate) fn updated_catalog(
 
 fn updated_guest_info(
     id: GuestId,
-    row: &Guest,
+    listed: &Guest,
     catalog: &RecoveryCatalog,
     readings: &mut CatalogReadings,
     view: &DecisionView,
 ) -> Option<GuestRecoveryInfo> {
     let (old, read) = (catalog.guests.get(&id), readings.configs.remove(&id));
     let is_read_alone = read.is_some() && !readings.all_configs;
-    let setup = read.or_else(|| old.filter(|old| !differs_from_row(old, row)).map(|old| old.setup.clone()))?;
-    let mut recovery_info = GuestRecoveryInfo { setup, ..GuestRecoveryInfo::from_listed_guest(id, row) };
+    let setup =
+        read.or_else(|| old.filter(|old| !differs_from_listed_guest(old, listed)).map(|old| old.setup.clone()))?;
+    let mut recovery_info = GuestRecoveryInfo { setup, ..GuestRecoveryInfo::from_listed_guest(id, listed) };
     let mut known = KnownGuest::from(&recovery_info);
     let is_same_guest = guest_identity::fill_guest_history(id, &mut known, catalog, view.now);
     (recovery_info.created_at, recovery_info.history) = (known.created_at, known.history);
@@ -160,20 +169,20 @@ fn updated_guest_info(
         guest_identity::record_added_disks(&mut recovery_info, &old, &catalog.cluster);
         // A guest that stopped because its storage is gone still counts as one that should run.
         let runs =
-            recovery_info.runs || (old.runs && old.has_disk_on(&inactive_storages(&row.node, view.cluster().ok()?)));
+            recovery_info.runs || (old.runs && old.has_disk_on(&inactive_storages(&listed.node, view.cluster().ok()?)));
         let stopped_at = if old.runs { Some(view.now) } else { old.stopped_at }.filter(|_| !runs);
         let GuestRecoveryInfo { owner, replicas, backups, paged, red_since, .. } = old;
         recovery_info =
             GuestRecoveryInfo { runs, stopped_at, owner, replicas, backups, paged, red_since, ..recovery_info };
     }
-    if let Some(jobs) = readings.replicas.get(&row.node) {
+    if let Some(jobs) = readings.replicas.get(&listed.node) {
         recovery_info.replicas = jobs.iter().filter(|job| job.guest == id).cloned().collect();
     }
     match (&view.rules.customers, &readings.customers) {
         (None, _) => recovery_info.owner = None,
         (Some(rules), Some(list)) => {
             recovery_info.owner = list
-                .find_owner(id, row, &recovery_info.setup.tags, recovery_info.setup.customer.as_deref(), rules)
+                .find_owner(id, listed, &recovery_info.setup.tags, recovery_info.setup.customer.as_deref(), rules)
                 .map(|owner| owner.id.clone());
         }
         (Some(_), None) => {}
@@ -181,13 +190,13 @@ fn updated_guest_info(
     Some(recovery_info)
 }
 
-/// Returns nothing for a node that does not report. If its status daemon hangs, all its rows are unknown, which says
-/// nothing about its storages.
+/// The storages that are inactive on the node. Empty for a node that does not report: if its status daemon hangs, the
+/// state of its storages is unknown.
 pub(crate) fn inactive_storages(node: &NodeName, cluster: &ClusterSnapshot) -> BTreeSet<String> {
-    let reporting = cluster.nodes.get(node).filter(|row| crate::placement::storages::is_reporting(row));
+    let reporting = cluster.nodes.get(node).filter(|listed| crate::placement::storages::is_node_reporting(listed));
     reporting
         .iter()
-        .flat_map(|row| &row.storages)
+        .flat_map(|listed| &listed.storages)
         .filter(|(_, storage)| storage.inactive)
         .map(|(name, _)| name.clone())
         .collect()
@@ -198,7 +207,7 @@ pub(crate) fn inactive_storages(node: &NodeName, cluster: &ClusterSnapshot) -> B
 fn key_stores_by_node(
     mut stores: BTreeMap<String, StorageDefinition>,
     node: &NodeName,
-    old: &ClusterSetup,
+    old_setup: &ClusterSetup,
 ) -> BTreeMap<String, StorageDefinition> {
     let own = stores
         .iter_mut()
@@ -210,8 +219,9 @@ fn key_stores_by_node(
         })
         .collect();
     stores.extend(own);
-    for (name, store) in &old.stores {
-        let offline = store.nodes.first().filter(|node| old.nodes.get(*node).is_some_and(|row| !row.online));
+    for (name, store) in &old_setup.stores {
+        let offline =
+            store.nodes.first().filter(|node| old_setup.nodes.get(*node).is_some_and(|listed| !listed.online));
         if let Some(node) = offline.filter(|_| stores.contains_key(storage_of(name))) {
             let backups = PortError::Unreachable(format!("{node} is offline")).into();
             stores.entry(name.clone()).or_insert(StorageDefinition { backups, ..store.clone() });

@@ -9,7 +9,7 @@ use pitlane_model::text::sanitize::shell_word;
 
 use super::adjustments;
 use super::facts::RecoveryFacts;
-use super::find_backup::find_backup_commands;
+use super::find_backup::commands_to_find_backup;
 
 const PARKED_TIME_FORMAT: &str = "%Y%m%d%H%M";
 
@@ -22,13 +22,13 @@ pub(crate) fn shell_block(node: &NodeName, commands: impl IntoIterator<Item = St
     block
 }
 
-/// The block that recovers one guest. `listed` means that its configuration file is still in the folder of
-/// `line.folder`; `locked`, that a dead task left its lock.
-pub(crate) fn recovery_block(
+/// The shell block that recovers one guest. `is_listed` means that its configuration file is still in the folder of
+/// `restore.folder`. `has_stale_lock` means that a dead task left its lock.
+pub(crate) fn recovery_shell_block(
     restore: &GuestRestore,
     target: &NodeName,
-    listed: bool,
-    locked: bool,
+    is_listed: bool,
+    has_stale_lock: bool,
     outage: &Outage,
     facts: &RecoveryFacts,
 ) -> Vec<String> {
@@ -36,42 +36,42 @@ pub(crate) fn recovery_block(
         (&restore.recovery_info, restore.recovery_info.guest, restore.recovery_info.kind.cli_command());
     let (old, lost) =
         (config_path(recovery_info, &restore.folder), facts.lost_disks(recovery_info, &facts.loss_in_outage(outage)));
-    let mut all = Vec::from_iter(outage.is_node_offline().then(|| assert_offline_command(&outage.node)));
+    let mut all = Vec::from_iter(outage.is_node_offline().then(|| command_to_assert_offline(&outage.node)));
     // A disk may have been moved to a safer storage since the configuration was saved.
     let checked =
         lost.iter().enumerate().filter(|(n, disk)| *n == 0 || restore.restore_plan.without.contains(&disk.key));
-    all.extend(checked.filter(|_| listed && restore.failed.is_empty()).map(|(_, disk)| {
+    all.extend(checked.filter(|_| is_listed && restore.failed.is_empty()).map(|(_, disk)| {
         format!("grep -m1 ^{}: {old} | grep -qF {}", shell_word(&disk.key), shell_word(&disk.volume))
     }));
     match &restore.restore_plan.way {
         RestoreMethod::Restore { from, volume, .. } => {
-            all.extend(find_backup_commands(recovery_info, from, volume.as_ref()))
+            all.extend(commands_to_find_backup(recovery_info, from, volume.as_ref()))
         }
         RestoreMethod::Replica { job } => {
             all.extend(assert_same_snapshot_commands(recovery_info, job, &restore.restore_plan.without, facts))
         }
         _ => {}
     }
-    if listed && !(outage.is_node_offline() && restore.folder == outage.node) {
-        all.extend(ensure_stopped_commands(recovery_info, &restore.folder, restore.folder == outage.node));
+    if is_listed && !(outage.is_node_offline() && restore.folder == outage.node) {
+        all.extend(commands_to_ensure_stopped(recovery_info, &restore.folder, restore.folder == outage.node));
     }
-    all.extend(disable_replication_commands(recovery_info));
+    all.extend(commands_to_disable_replication(recovery_info));
     if let RestoreMethod::Restore { to, .. } = &restore.restore_plan.way {
-        all.extend(park_commands(restore, &restore.folder, outage).into_iter().filter(|_| listed));
-        all.extend(free_cloudinit_commands(recovery_info, to));
-        all.push(restore_command(recovery_info.kind, &id.to_string(), to));
+        all.extend(commands_to_park_config(restore, &restore.folder, outage).into_iter().filter(|_| is_listed));
+        all.extend(commands_to_free_cloudinit(recovery_info, to));
+        all.push(command_to_restore_backup(recovery_info.kind, &id.to_string(), to));
         // Check again that the node is offline: the restore may have taken hours, and its own disks are newer.
-        all.extend(outage.is_node_offline().then(|| assert_offline_command(&outage.node)));
+        all.extend(outage.is_node_offline().then(|| command_to_assert_offline(&outage.node)));
     } else {
         all.extend((&restore.folder != target).then(|| format!("mv {old} {}", config_path(recovery_info, target))));
-        all.extend(locked.then(|| format!("{program} unlock {id}")));
+        all.extend(has_stale_lock.then(|| format!("{program} unlock {id}")));
     }
     all.extend(adjust_and_start_commands(restore, target, outage, facts));
     shell_block(target, all)
 }
 
 /// The rest of a block that stopped after the guest had reached `node`. `None` if only the start is left.
-pub(crate) fn remaining_block(
+pub(crate) fn remaining_shell_block(
     restore: &GuestRestore,
     node: &NodeName,
     outage: &Outage,
@@ -82,8 +82,8 @@ pub(crate) fn remaining_block(
     {
         return None;
     }
-    let checks = outage.is_node_offline().then(|| assert_offline_command(&outage.node)).into_iter();
-    let checks = checks.chain(ensure_stopped_commands(&restore.recovery_info, node, false));
+    let checks = outage.is_node_offline().then(|| command_to_assert_offline(&outage.node)).into_iter();
+    let checks = checks.chain(commands_to_ensure_stopped(&restore.recovery_info, node, false));
     Some(shell_block(node, checks.chain(adjust_and_start_commands(restore, node, outage, facts))))
 }
 
@@ -96,15 +96,14 @@ fn adjust_and_start_commands(
     let mut all = adjustments::adjustment_commands(restore, node, outage, facts);
     all.extend(
         (restore.recovery_info.runs && restore.restore_plan.obstacle.is_none())
-            .then(|| start_command(&restore.recovery_info)),
+            .then(|| command_to_start_guest(&restore.recovery_info)),
     );
     all
 }
 
-/// A restore creates the cloud-init drive under a fixed name, and fails if the storage already has one: the guest's own
-/// on a shared storage, or one from an earlier recovery. It is freed only if no guest has the ID, because it could be
-/// in use.
-fn free_cloudinit_commands(recovery_info: &GuestRecoveryInfo, storage: &str) -> Vec<String> {
+/// The commands that delete an old cloud-init drive before a restore. A restore creates that drive under a fixed name,
+/// and fails if the storage already has one. It is deleted only if no guest has the ID, because it could be in use.
+fn commands_to_free_cloudinit(recovery_info: &GuestRecoveryInfo, storage: &str) -> Vec<String> {
     if recovery_info.setup.cloudinit.is_none() {
         return Vec::new();
     }
@@ -127,58 +126,73 @@ fn relative_config_path(recovery_info: &GuestRecoveryInfo) -> String {
 
 /// The guest's path in the API, for `pvesh`.
 pub(crate) fn api_path(recovery_info: &GuestRecoveryInfo, node: &NodeName) -> String {
-    let half = if recovery_info.kind == GuestKind::Lxc { "lxc" } else { "qemu" };
-    shell_word(&format!("/nodes/{node}/{half}/{}", recovery_info.guest))
+    let guest_type = if recovery_info.kind == GuestKind::Lxc { "lxc" } else { "qemu" };
+    shell_word(&format!("/nodes/{node}/{guest_type}/{}", recovery_info.guest))
 }
 
-/// Each try gets its own name, so that no parked file replaces another.
-pub(crate) fn parked_path(recovery_info: &GuestRecoveryInfo, node: &NodeName, outage: &Outage, tries: usize) -> String {
-    format!("{}.parked-{}-{tries}", config_path(recovery_info, node), outage.since.strftime(PARKED_TIME_FORMAT))
+/// The path to which the guest's configuration file is renamed to free its ID. Each attempt gets its own name, so that
+/// no such file replaces another.
+pub(crate) fn parked_config_path(
+    recovery_info: &GuestRecoveryInfo,
+    node: &NodeName,
+    outage: &Outage,
+    failed_attempts: usize,
+) -> String {
+    format!(
+        "{}.parked-{}-{failed_attempts}",
+        config_path(recovery_info, node),
+        outage.since.strftime(PARKED_TIME_FORMAT)
+    )
 }
 
 /// The parked file with the configuration from before the failure. After failed tries there may be several parked
 /// files.
-pub(crate) fn first_parked_path(restore: &GuestRestore, outage: &Outage) -> String {
+pub(crate) fn first_parked_config_path(restore: &GuestRestore, outage: &Outage) -> String {
     if restore.failed.is_empty() {
-        return parked_path(&restore.recovery_info, &restore.folder, outage, 0);
+        return parked_config_path(&restore.recovery_info, &restore.folder, outage, 0);
     }
     let (file, at) = (relative_config_path(&restore.recovery_info), outage.since.strftime(PARKED_TIME_FORMAT));
     format!("\"$(ls -tr /etc/pve/nodes/*/{file}.parked-{at}-* | head -n 1)\"")
 }
 
 /// Renames the configuration file away from `ID.conf`, which frees the ID and keeps the node from starting the guest.
-pub(crate) fn park_commands(restore: &GuestRestore, node: &NodeName, outage: &Outage) -> [String; 2] {
-    move_file_commands(
+pub(crate) fn commands_to_park_config(restore: &GuestRestore, node: &NodeName, outage: &Outage) -> [String; 2] {
+    commands_to_move_file(
         &config_path(&restore.recovery_info, node),
-        &parked_path(&restore.recovery_info, node, outage, restore.failed.len()),
+        &parked_config_path(&restore.recovery_info, node, outage, restore.failed.len()),
     )
 }
 
-/// Tests for the target first, because `mv -n` reports success even when it moves nothing.
-pub(crate) fn move_file_commands(from: &str, to: &str) -> [String; 2] {
+/// The commands that move a file without overwriting another. They test for the target first, because `mv -n` reports
+/// success even when it moves nothing.
+pub(crate) fn commands_to_move_file(from: &str, to: &str) -> [String; 2] {
     [format!("test ! -e {to}"), format!("mv {from} {to}")]
 }
 
-pub fn start_command(recovery_info: &GuestRecoveryInfo) -> String {
+pub(super) fn command_to_start_guest(recovery_info: &GuestRecoveryInfo) -> String {
     format!("{} start {}", recovery_info.kind.cli_command(), recovery_info.guest)
 }
 
 /// Disables the guest's replication jobs. After the move they would reverse direction, and their first run would
 /// overwrite the old disks.
-pub(crate) fn disable_replication_commands(recovery_info: &GuestRecoveryInfo) -> impl Iterator<Item = String> {
+pub(crate) fn commands_to_disable_replication(recovery_info: &GuestRecoveryInfo) -> impl Iterator<Item = String> {
     recovery_info.replicas.iter().map(|job| format!("pvesr disable {}", shell_word(&job.job)))
 }
 
-pub(crate) fn assert_offline_command(node: &NodeName) -> String {
+pub(crate) fn command_to_assert_offline(node: &NodeName) -> String {
     format!("grep -q {} /etc/pve/.members", shell_word(&format!("\"{node}\": .*\"online\": 0")))
 }
 
-/// Checks the guest's status, because the stop's own result is unreliable: it fails for a stopped container, and
-/// succeeds for a machine that hangs on its disks.
-pub(crate) fn ensure_stopped_commands(recovery_info: &GuestRecoveryInfo, node: &NodeName, stop: bool) -> Vec<String> {
+/// The commands that make sure that the guest is stopped. They check its status, because the stop's own result is
+/// unreliable: it fails for a stopped container, and succeeds for a machine that hangs on its disks.
+pub(crate) fn commands_to_ensure_stopped(
+    recovery_info: &GuestRecoveryInfo,
+    node: &NodeName,
+    stop_first: bool,
+) -> Vec<String> {
     let status = format!("{}/status", api_path(recovery_info, node));
     let check = format!("pvesh get {status}/current --output-format json | grep -q '\"status\":\"stopped\"'");
-    stop.then(|| format!("pvesh create {status}/stop || true")).into_iter().chain([check]).collect()
+    stop_first.then(|| format!("pvesh create {status}/stop || true")).into_iter().chain([check]).collect()
 }
 
 /// Checks that all replicated disks have the same snapshot, whose name holds its time. Disks are sent one after
@@ -186,14 +200,14 @@ pub(crate) fn ensure_stopped_commands(recovery_info: &GuestRecoveryInfo, node: &
 fn assert_same_snapshot_commands(
     recovery_info: &GuestRecoveryInfo,
     job: &str,
-    without: &[String],
+    omitted_disks: &[String],
     facts: &RecoveryFacts,
 ) -> Vec<String> {
     let datasets = recovery_info
         .setup
         .disks
         .iter()
-        .filter(|disk| !without.contains(&disk.key) && !facts.cluster.is_shared(disk.storage_name()))
+        .filter(|disk| !omitted_disks.contains(&disk.key) && !facts.cluster.is_storage_shared(disk.storage_name()))
         .map(|disk| {
             let pool = facts.cluster.stores.get(disk.storage_name()).and_then(|store| store.pool.as_deref());
             shell_word(&format!(
@@ -213,16 +227,16 @@ fn assert_same_snapshot_commands(
     all
 }
 
-/// Restores into a free ID. The option that overwrites a guest would free its old disks and replicas before the first
-/// byte is copied.
-pub(crate) fn restore_command(kind: GuestKind, id: &str, to: &str) -> String {
+/// The command that restores the backup into a free ID. The option that overwrites a guest would free its old disks and
+/// replicas before the first byte is copied.
+pub(crate) fn command_to_restore_backup(kind: GuestKind, guest_id: &str, target_storage: &str) -> String {
     match kind {
-        GuestKind::Qemu => format!("qmrestore \"$backup\" {id} --storage {}", shell_word(to)),
-        GuestKind::Lxc => format!("pct restore {id} \"$backup\" --storage {}", shell_word(to)),
+        GuestKind::Qemu => format!("qmrestore \"$backup\" {guest_id} --storage {}", shell_word(target_storage)),
+        GuestKind::Lxc => format!("pct restore {guest_id} \"$backup\" --storage {}", shell_word(target_storage)),
     }
 }
 
-pub(crate) fn set_ha_state_command(recovery_info: &GuestRecoveryInfo, state: &str) -> String {
+pub(crate) fn command_to_set_ha_state(recovery_info: &GuestRecoveryInfo, state: &str) -> String {
     format!(
         "ha-manager set {}:{} --state {state}",
         if recovery_info.kind == GuestKind::Lxc { "ct" } else { "vm" },

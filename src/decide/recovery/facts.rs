@@ -48,14 +48,15 @@ impl<'a> RecoveryFacts<'a> {
         LostResources { node: node.clone(), served: served.map(|name| (*name).to_owned()).collect(), storages }
     }
 
-    /// A shared storage that other nodes still use is not lost; only this node's connection to it is.
+    /// The node and storages that this outage takes away. A shared storage that other nodes still use is not lost; only
+    /// this node's connection to it is.
     pub(crate) fn loss_in_outage(&self, outage: &Outage) -> LostResources {
         let used = |name: &String| {
             self.nodes.values().any(|row| row.online && row.storages.get(name).is_some_and(|one| !one.inactive))
         };
         let lost = outage.storages.iter().filter(|name| !used(name)).chain(&outage.declared);
-        let mut loss =
-            self.loss_of_node(&outage.node, lost.filter(|name| self.cluster.is_shared(name)).cloned().collect());
+        let mut loss = self
+            .loss_of_node(&outage.node, lost.filter(|name| self.cluster.is_storage_shared(name)).cloned().collect());
         if outage.is_node_offline() {
             add_served_storages(&mut loss, self);
         }
@@ -68,7 +69,7 @@ impl<'a> RecoveryFacts<'a> {
         recovery_info: &'w GuestRecoveryInfo,
         loss: &LostResources,
     ) -> Vec<&'w GuestDisk> {
-        let lost = |storage: &str| !self.cluster.is_shared(storage) || loss.storages.contains(storage);
+        let lost = |storage: &str| !self.cluster.is_storage_shared(storage) || loss.storages.contains(storage);
         recovery_info.setup.disks.iter().filter(|disk| lost(disk.storage_name())).collect()
     }
 }

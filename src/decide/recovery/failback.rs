@@ -25,7 +25,7 @@ fn has_left_data_behind(restore: &GuestRestore) -> bool {
 /// Whether migrating the guest back would overwrite or duplicate its old disks, or fail because of its old cloud-init
 /// drive.
 pub(crate) fn needs_manual_failback(restore: &GuestRestore, facts: Option<&RecoveryFacts>) -> bool {
-    let is_shared = |storage: &str| facts.is_none_or(|facts| facts.cluster.is_shared(storage));
+    let is_shared = |storage: &str| facts.is_none_or(|facts| facts.cluster.is_storage_shared(storage));
     has_left_data_behind(restore) || (!restore.recovery_info.ha && old_cloudinit_drive(restore, is_shared).is_some())
 }
 
@@ -34,10 +34,10 @@ fn has_left_home_node(restore: &GuestRestore) -> bool {
 }
 
 /// Whether a drain should wait because operators are moving guests back to the returned node. Each arrival would change
-/// the drain plan and require a new approval. A case does not wait if it has a date or a firing alarm, or already owes
-/// something.
-pub(crate) fn is_delaying_drain(outage: &Outage, turn: &CaseContext) -> bool {
-    let (view, case) = (turn.view, &turn.case);
+/// the drain plan and require a new approval. A case does not wait if it has a scheduled date, a firing alarm or a
+/// debt.
+pub(crate) fn is_delaying_drain(outage: &Outage, context: &CaseContext) -> bool {
+    let (view, case) = (context.view, &context.case);
     let is_home = |restore: &GuestRestore| {
         let row = view.cluster().ok().and_then(|cluster| cluster.guests.get(&restore.recovery_info.guest));
         row.is_some_and(|row| row.node == outage.node)
@@ -49,7 +49,7 @@ pub(crate) fn is_delaying_drain(outage: &Outage, turn: &CaseContext) -> bool {
         && !outage.response.is_closed()
         && !outage.is_cause_present()
         && case.schedule.date.is_none()
-        && case.owed.is_settled_except_order()
+        && case.owed.is_settled_except_work_order()
         && case.faults.iter().all(is_quiet)
         && (outage.guests_still_down().next().is_some() || outage.lines.iter().any(returned))
 }
@@ -69,7 +69,7 @@ pub(crate) fn failback_advice(
     let listed =
         outage.lines.iter().filter_map(|restore| Some((restore, cluster.guests.get(&restore.recovery_info.guest)?)));
     let (on_node, away): (Vec<_>, Vec<_>) = listed.partition(|(_, row)| row.node == outage.node);
-    let mut all = if outage.is_node_offline() { boot_advice(outage, &on_node) } else { Vec::new() };
+    let mut all = if outage.is_node_offline() { advice_before_node_boots(outage, &on_node) } else { Vec::new() };
     all.extend(replication_advice(outage, facts));
     all.extend(
         away.iter().chain(&on_node).flat_map(|(restore, row)| old_volumes::old_volume_advice(restore, row, facts)),
@@ -80,7 +80,7 @@ pub(crate) fn failback_advice(
         .filter(|(restore, row)| restore.was_ha && !row.ha && restore.recovered_at().is_some());
     let to_ha: Vec<_> = taken_from_ha
         .map(|(restore, _)| {
-            commands::set_ha_state_command(
+            commands::command_to_set_ha_state(
                 &restore.recovery_info,
                 if restore.recovery_info.runs { "started" } else { "stopped" },
             )
@@ -99,8 +99,8 @@ pub(crate) fn failback_advice(
     all
 }
 
-fn boot_advice(outage: &Outage, on_node: &[(&GuestRestore, &Guest)]) -> Vec<RecoveryInstruction> {
-    let (node, own) = (&outage.node, on_node.iter().filter(|(_, row)| !row.ha).map(|(restore, _)| *restore));
+fn advice_before_node_boots(outage: &Outage, guests_on_node: &[(&GuestRestore, &Guest)]) -> Vec<RecoveryInstruction> {
+    let (node, own) = (&outage.node, guests_on_node.iter().filter(|(_, row)| !row.ha).map(|(restore, _)| *restore));
     let (starts, stays): (Vec<_>, Vec<_>) = own.clone().partition(|restore| restore.recovery_info.setup.onboot);
     let ids = |restores: &[&GuestRestore]| format_list(restores.iter().map(|restore| restore.recovery_info.guest));
     let mut all = vec![RecoveryInstruction::new(
@@ -116,7 +116,10 @@ fn boot_advice(outage: &Outage, on_node: &[(&GuestRestore, &Guest)]) -> Vec<Reco
             "{} is marked as done, but its file is still on {node}. Park it, or it may run twice:",
             restore.recovery_info.id_and_name()
         );
-        all.push(RecoveryInstruction::new(text, [commands::park_commands(restore, node, outage).join(" && ")]));
+        all.push(RecoveryInstruction::new(
+            text,
+            [commands::commands_to_park_config(restore, node, outage).join(" && ")],
+        ));
     }
     all
 }
@@ -130,7 +133,7 @@ fn replication_advice(outage: &Outage, facts: &RecoveryFacts) -> Vec<RecoveryIns
             && (has_active_replication(restore, facts)
                 || (restore.restore_plan.way == RestoreMethod::Ha && &now.node == node))
         {
-            hold.extend(commands::disable_replication_commands(&restore.recovery_info));
+            hold.extend(commands::commands_to_disable_replication(&restore.recovery_info));
         }
         let held = now.replicas.iter().filter(|job| job.disabled && !restore.progress.is_open());
         release.extend(held.map(|job| format!("pvesr enable {}", shell_word(&job.job))));

@@ -7,13 +7,13 @@ use pitlane_model::time::{Time, format_timestamp};
 
 /// Returns commands that set `$backup`. They fail if the storage does not list the backup, or if its configuration
 /// belongs to another guest. `volume` is `None` if pitlane cannot list backups.
-pub(crate) fn find_backup_commands(
+pub(crate) fn commands_to_find_backup(
     recovery_info: &GuestRecoveryInfo,
-    from: &str,
+    backup_storage: &str,
     volume: Option<&String>,
 ) -> Vec<String> {
-    let list = format!("pvesm list {} --content backup --vmid {}", shell_word(from), recovery_info.guest);
-    let Some(volume) = volume else { return find_newest_commands(recovery_info, from, &list) };
+    let list = format!("pvesm list {} --content backup --vmid {}", shell_word(backup_storage), recovery_info.guest);
+    let Some(volume) = volume else { return commands_for_newest_backup(recovery_info, backup_storage, &list) };
     let mut commands = vec![
         format!("backup=$({list} | grep -oF {} | tail -n 1)", shell_word(volume)),
         "test -n \"$backup\"".to_owned(),
@@ -24,20 +24,26 @@ pub(crate) fn find_backup_commands(
     commands
 }
 
-/// Backup names sort by time. The fourth column of `pvesm list` is the size, which is 1 for an unfinished backup.
-fn find_newest_commands(recovery_info: &GuestRecoveryInfo, from: &str, list: &str) -> Vec<String> {
+/// The commands that set `$backup` to the guest's newest finished backup. Backup names sort by time. The fourth column
+/// of `pvesm list` is the size, which is 1 for an unfinished backup.
+fn commands_for_newest_backup(
+    recovery_info: &GuestRecoveryInfo,
+    backup_storage: &str,
+    list_command: &str,
+) -> Vec<String> {
     let (snapshot, archive) = match recovery_info.kind {
         GuestKind::Qemu => ("/vm/", "/vzdump-qemu-"),
         GuestKind::Lxc => ("/ct/", "/vzdump-lxc-"),
     };
-    let mut commands =
-        vec![format!("backups=$({list} | awk '$4 != 1 {{print $1}}' | grep -E '{snapshot}|{archive}' | sort -r)")];
+    let mut commands = vec![format!(
+        "backups=$({list_command} | awk '$4 != 1 {{print $1}}' | grep -E '{snapshot}|{archive}' | sort -r)"
+    )];
     // Proxmox Backup Server names snapshots in UTC; vzdump names archives in the node's local time.
     commands.extend(earliest_backup_time(recovery_info).map(|at| {
         format!(
             "backups=$(echo \"$backups\" | awk -v s={} -v a={}\"$(date -d @{} +%Y_%m_%d-%H_%M_%S)\" '$0 >= (/vzdump-/ ? a : s)')",
-            shell_word(&format!("{from}:backup{snapshot}{}/{}", recovery_info.guest, format_timestamp(at))),
-            shell_word(&format!("{from}:backup{archive}{}-", recovery_info.guest)),
+            shell_word(&format!("{backup_storage}:backup{snapshot}{}/{}", recovery_info.guest, format_timestamp(at))),
+            shell_word(&format!("{backup_storage}:backup{archive}{}-", recovery_info.guest)),
             at.as_second()
         )
     }));
@@ -55,17 +61,17 @@ fn find_newest_commands(recovery_info: &GuestRecoveryInfo, from: &str, list: &st
 }
 
 /// The earliest time at which a backup can belong to this guest. A guest that pitlane saw appear may have been restored
-/// from an older backup, so the time of its appearance counts only if it reuses another guest's ID or has no UUID or
-/// MAC address to check.
+/// from an older backup. So the time of its appearance counts in only two situations: it reuses another guest's ID, or
+/// it has no UUID or MAC address to check.
 fn earliest_backup_time(recovery_info: &GuestRecoveryInfo) -> Option<Time> {
     let identity = &recovery_info.setup.identity;
-    let is_new = recovery_info.history.predecessor.is_some() || identity.unique_values().is_empty();
+    let is_new = recovery_info.history.predecessor.is_some() || identity.uuid_or_macs().is_empty();
     identity.ctime.max(recovery_info.history.absent_at.filter(|_| is_new))
 }
 
 /// Returns a command that succeeds if the backup's configuration contains the guest's UUID or one of its MAC addresses.
 fn identity_check_command(recovery_info: &GuestRecoveryInfo, backup: &str) -> Option<String> {
-    let mut values = recovery_info.setup.identity.unique_values();
+    let mut values = recovery_info.setup.identity.uuid_or_macs();
     values.extend(&recovery_info.history.former_macs);
     let patterns: String = values.iter().flat_map(|value| [" -e ".to_owned(), shell_word(value)]).collect();
     (!values.is_empty()).then(|| format!("pvesm extractconfig \"{backup}\" | grep -iF{patterns}"))

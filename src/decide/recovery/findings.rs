@@ -12,8 +12,8 @@ use super::restore_planner::RestorePlanner;
 use super::{backup_jobs, verdict};
 
 pub(crate) struct CardInputs<'a> {
-    /// Assumes the loss of the node and of all storages that the guest uses.
-    pub finder: &'a RestorePlanner<'a>,
+    /// A planner that assumes the loss of the node and of all storages that the guest uses.
+    pub planner: &'a RestorePlanner<'a>,
     pub choice: &'a BackupChoice<'a>,
     pub backup: &'a LastBackup,
     /// The restore plan if only the node is lost.
@@ -28,7 +28,7 @@ fn some_finding(kind: FindingKind, text: String, remedy: &str) -> Option<Recover
 impl CardInputs<'_> {
     /// Returns all findings, the most harmful first.
     pub(crate) fn findings(&self) -> Vec<RecoveryFinding> {
-        let RestorePlanner { will: recovery_info, loss, facts, .. } = self.finder;
+        let RestorePlanner { recovery_info, loss, facts, .. } = self.planner;
         let job = backup_jobs::backup_job_finding(
             recovery_info,
             loss,
@@ -99,7 +99,7 @@ impl CardInputs<'_> {
                 some_finding(kind, format!("its only backup is on {}, and {why}", found.store), elsewhere)
             }
             LastBackup::Old { found } => {
-                let max = self.finder.facts.view.rules.limits.recovery.backup_max_age;
+                let max = self.planner.facts.view.rules.limits.recovery.backup_max_age;
                 some_finding(
                     kind,
                     format!("its newest good backup, on {}, is older than {max}", found.store),
@@ -157,7 +157,7 @@ impl CardInputs<'_> {
     }
 
     fn restore_test_finding(&self) -> Option<RecoveryFinding> {
-        let (guest, trials) = (self.finder.will.guest, &self.finder.facts.view.state.trials);
+        let (guest, trials) = (self.planner.recovery_info.guest, &self.planner.facts.view.state.trials);
         let last = trials
             .iter()
             .filter(|trial| trial.guest == guest)
@@ -171,7 +171,7 @@ impl CardInputs<'_> {
     }
 
     fn replication_finding(&self) -> Option<RecoveryFinding> {
-        let RestorePlanner { will: recovery_info, at, facts, .. } = self.finder;
+        let RestorePlanner { recovery_info, at, facts, .. } = self.planner;
         let limits = &facts.view.rules.limits.recovery;
         let remedy_text = format!("see pvesr status on {}", recovery_info.node);
         recovery_info.replicas.iter().find_map(|job| {
@@ -197,14 +197,13 @@ impl CardInputs<'_> {
     }
 
     fn unreplicated_disk_finding(&self) -> Option<RecoveryFinding> {
-        let RestorePlanner { will: recovery_info, facts, .. } = self.finder;
+        let RestorePlanner { recovery_info, facts, .. } = self.planner;
         recovery_info.replicas.first()?;
         // A disk that is also excluded from backups is disposable, such as swap or a cache.
-        let disk = recovery_info
-            .setup
-            .disks
-            .iter()
-            .find(|disk| !disk.replicated && disk.backed_up && !facts.cluster.is_shared(disk.storage_name()))?;
+        let disk =
+            recovery_info.setup.disks.iter().find(|disk| {
+                !disk.replicated && disk.backed_up && !facts.cluster.is_storage_shared(disk.storage_name())
+            })?;
         some_finding(
             FindingKind::DiskNotReplicated,
             format!("its replica lacks {}", disk.key),
@@ -213,7 +212,7 @@ impl CardInputs<'_> {
     }
 
     fn excluded_disk_finding(&self) -> Option<RecoveryFinding> {
-        let disk = self.finder.will.setup.disks.iter().find(|disk| !disk.backed_up)?;
+        let disk = self.planner.recovery_info.setup.disks.iter().find(|disk| !disk.backed_up)?;
         some_finding(
             FindingKind::DiskNotBackedUp,
             format!("its backups lack {}", disk.key),
@@ -222,9 +221,12 @@ impl CardInputs<'_> {
     }
 
     fn newer_disk_finding(&self) -> Option<RecoveryFinding> {
-        let (recovery_info, data) = (self.finder.will, DataState::AsOf(self.choice.best?.backup.at));
-        let disk =
-            recovery_info.setup.disks.iter().find(|disk| disk.backed_up && !recovery_info.is_in_backup(disk, data))?;
+        let (recovery_info, data) = (self.planner.recovery_info, DataState::AsOf(self.choice.best?.backup.at));
+        let disk = recovery_info
+            .setup
+            .disks
+            .iter()
+            .find(|disk| disk.backed_up && !recovery_info.is_disk_in_backup(disk, data))?;
         some_finding(
             FindingKind::DiskNotBackedUp,
             format!("its backup is older than its disk {}", disk.key),
@@ -233,7 +235,7 @@ impl CardInputs<'_> {
     }
 
     fn ha_local_disk_finding(&self) -> Option<RecoveryFinding> {
-        let text = (self.finder.will.ha && self.restore_plan.way != RestoreMethod::Ha)
+        let text = (self.planner.recovery_info.ha && self.restore_plan.way != RestoreMethod::Ha)
             .then_some("HA would move it to a node that lacks its local disks")?;
         some_finding(
             FindingKind::HaOnLocalDisk,
@@ -247,10 +249,10 @@ impl CardInputs<'_> {
             return some_finding(FindingKind::RateUnknown, basis.clone(), "measure it: pitlane recovery trial");
         }
         let promised = self
-            .finder
+            .planner
             .facts
             .rules
-            .promised_recovery_time(self.finder.will)
+            .promised_recovery_time(self.planner.recovery_info)
             .filter(|promised| self.recovery_time > Some(*promised))?;
         some_finding(
             FindingKind::TooSlow,

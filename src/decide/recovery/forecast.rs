@@ -22,16 +22,15 @@ pub(crate) type RecoveryForecast = BTreeMap<GuestId, Time>;
 /// When each backup server is free (`None`: unknown). The key `None` stands for the operator who runs the commands.
 type RestoreQueues<'a> = BTreeMap<Option<&'a String>, Option<Time>>;
 
-/// Forecasts the recovery, assuming that the operators continue at `now`. The restores of the `earlier` outages run
-/// first.
+/// Forecasts the recovery, assuming that the operators continue at `now`. The restores of `earlier_outages` run first.
 pub(crate) fn forecast_recovery(
     outage: &Outage,
-    earlier: &[Outage],
+    earlier_outages: &[Outage],
     now: Time,
     facts: &RecoveryFacts,
 ) -> RecoveryForecast {
     let mut queues = RestoreQueues::new();
-    for other in earlier.iter().filter(|other| other.response.was_begun() && other.is_cause_present()) {
+    for other in earlier_outages.iter().filter(|other| other.response.was_begun() && other.is_cause_present()) {
         schedule_restores(other, now, &mut queues, facts);
     }
     schedule_restores(outage, now, &mut queues, facts)
@@ -43,7 +42,7 @@ fn schedule_restores<'a>(
     queues: &mut RestoreQueues<'a>,
     facts: &RecoveryFacts<'a>,
 ) -> RecoveryForecast {
-    let mut back: RecoveryForecast = outage
+    let mut recovery_times: RecoveryForecast = outage
         .lines
         .iter()
         .filter_map(|restore| {
@@ -67,7 +66,7 @@ fn schedule_restores<'a>(
                 .iter()
                 .filter(|other| restore.progress.started_at().is_none() && must_wait_for(restore, other, facts));
             let ready = needed.try_fold(restore.progress.started_at().unwrap_or(now), |at, other| {
-                Some(at.max(*back.get(&other.recovery_info.guest)?))
+                Some(at.max(*recovery_times.get(&other.recovery_info.guest)?))
             });
             let free = queues.entry(backup_server(restore, facts)).or_insert(Some(Time::MIN));
             let ends = end(ready.zip(*free).map(|(ready, free)| ready.max(free)));
@@ -83,11 +82,11 @@ fn schedule_restores<'a>(
             !(outage.is_node_offline()
                 && has_no_forecast(&restore.recovery_info, &restore.restore_plan, &outage.node, facts))
         });
-        back.extend(
+        recovery_times.extend(
             ends.filter(|_| restore.restore_plan.obstacle.is_none()).map(|at| (restore.recovery_info.guest, at)),
         );
     }
-    back
+    recovery_times
 }
 
 fn backup_server<'a>(restore: &'a GuestRestore, facts: &RecoveryFacts<'a>) -> Option<&'a String> {

@@ -45,8 +45,8 @@ pub(crate) fn fill_guest_history(id: GuestId, current: &mut KnownGuest, catalog:
     false
 }
 
-/// An ID that stayed listed is assumed to be the same guest unless there is evidence against it. An ID that was free in
-/// between needs evidence for it.
+/// Whether both records describe one guest; `None` if that cannot be told. If the ID stayed listed, they do unless
+/// there is evidence against it. If the ID was free in between, evidence for it is needed.
 fn is_same_guest(earlier: &KnownGuest, current: &KnownGuest) -> Option<bool> {
     let same = earlier.identity.is_same_guest(&current.identity);
     // `pct set --net0` without `hwaddr` gives a container a new MAC address. Its earlier backups become doubtful.
@@ -67,24 +67,26 @@ fn is_same_guest(earlier: &KnownGuest, current: &KnownGuest) -> Option<bool> {
     same.or(earlier.identity.ctime.and(current.identity.ctime).map(|_| true))
 }
 
-/// Records the disks that were added to backups since `before` was read.
+/// Records the disks that were added to backups since `previous_info` was read.
 pub(crate) fn record_added_disks(
     recovery_info: &mut GuestRecoveryInfo,
-    before: &GuestRecoveryInfo,
+    previous_info: &GuestRecoveryInfo,
     cluster: &ClusterSetup,
 ) {
     let takes = |setup: &GuestSetup, key: &String| setup.disks.iter().any(|disk| disk.backed_up && &disk.key == key);
     // A disk that was only reattached under another key is already in the older backups.
-    let had = |volume: &String| before.setup.disks.iter().any(|disk| disk.backed_up && &disk.volume == volume);
+    let had = |volume: &String| previous_info.setup.disks.iter().any(|disk| disk.backed_up && &disk.volume == volume);
     let GuestRecoveryInfo { setup, history, .. } = recovery_info;
     history.added_disks.retain(|key, _| takes(setup, key));
-    let Some(read_at) = setup_read_at(before, cluster) else { return };
-    let added =
-        setup.disks.iter().filter(|disk| disk.backed_up && !takes(&before.setup, &disk.key) && !had(&disk.volume));
+    let Some(read_at) = last_config_read_time(previous_info, cluster) else { return };
+    let added = setup
+        .disks
+        .iter()
+        .filter(|disk| disk.backed_up && !takes(&previous_info.setup, &disk.key) && !had(&disk.volume));
     history.added_disks.extend(added.map(|disk| (disk.key.clone(), read_at)));
 }
 
-pub(crate) fn setup_read_at(recovery_info: &GuestRecoveryInfo, cluster: &ClusterSetup) -> Option<Time> {
+pub(crate) fn last_config_read_time(recovery_info: &GuestRecoveryInfo, cluster: &ClusterSetup) -> Option<Time> {
     recovery_info.history.setup_read_at.max(cluster.setups_read_at)
 }
 

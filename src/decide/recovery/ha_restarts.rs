@@ -63,40 +63,40 @@ impl<'a> HaRestarts<'a> {
     }
 }
 
-/// Returns what certainly or possibly keeps HA from starting the guest. If its disks are local, `replicas` holds the
+/// Returns what certainly or possibly keeps HA from starting the guest. If its disks are local, `replica_nodes` are the
 /// only nodes that have them.
-pub(crate) fn find_obstacles(
+pub(crate) fn find_ha_start_obstacles(
     recovery_info: &GuestRecoveryInfo,
-    replicas: Option<&BTreeSet<&NodeName>>,
-    rooms: &RecoveryCapacity,
+    replica_nodes: Option<&BTreeSet<&NodeName>>,
+    capacity: &RecoveryCapacity,
 ) -> Vec<UnmetRequirement> {
     let unmet = |reason, remedy: &str, is_certain| UnmetRequirement { reason, remedy: remedy.to_owned(), is_certain };
-    let candidates = match rooms.ha.allowed_nodes(recovery_info) {
+    let candidates = match capacity.ha.allowed_nodes(recovery_info) {
         Ok(candidates) => candidates,
         Err(why) => return vec![unmet(format!("HA has no place for it: {why}"), "change the HA rule", true)],
     };
-    let Some(expected) = rooms.expected_ha_target(recovery_info) else { return Vec::new() };
-    let needs = rooms.guest_needs(recovery_info, ArrivalMethod::StartByHa);
+    let Some(expected) = capacity.expected_ha_target(recovery_info) else { return Vec::new() };
+    let needs = capacity.guest_needs(recovery_info, ArrivalMethod::StartByHa);
     let unfit = |node: &NodeName| {
-        let lacks_disks = replicas.is_some_and(|nodes| !nodes.contains(node));
+        let lacks_disks = replica_nodes.is_some_and(|nodes| !nodes.contains(node));
         let remedy = "give it an HA rule with only its own node and those of its replicas";
         lacks_disks
             .then(|| unmet(format!("{node} has no replica of its disks"), remedy, true))
-            .or_else(|| rooms.unmet_requirement(&needs, node))
+            .or_else(|| capacity.unmet_requirement(&needs, node))
     };
     // After a failed start HA tries one more node, so an unsuitable node is fatal only if no suitable one is left.
     let fit = [&expected].into_iter().chain(candidates.iter().copied()).find(|node| unfit(node).is_none());
     let Some(fit) = fit else {
-        return Vec::from_iter(rooms.start_obstacle(recovery_info, &needs, &expected).or_else(|| unfit(&expected)));
+        return Vec::from_iter(capacity.start_obstacle(recovery_info, &needs, &expected).or_else(|| unfit(&expected)));
     };
-    let mut all = Vec::from_iter(rooms.start_obstacle(recovery_info, &needs, fit));
+    let mut all = Vec::from_iter(capacity.start_obstacle(recovery_info, &needs, fit));
     all.extend(candidates.iter().find_map(|node| Some((node, unfit(node)?))).map(|(node, why)| {
         let remedy = format!("{}; or keep it off {node} with an HA rule", why.remedy);
-        let remedy = if replicas.is_some_and(|nodes| !nodes.contains(node)) { &why.remedy } else { &remedy };
+        let remedy = if replica_nodes.is_some_and(|nodes| !nodes.contains(node)) { &why.remedy } else { &remedy };
         unmet(format!("HA may choose {node} first, but {}", why.reason), remedy, false)
     }));
-    all.extend(rooms.start_doubts(&needs, fit));
-    if rooms.ha.rules.is_none() {
+    all.extend(capacity.possible_start_obstacles(&needs, fit));
+    if capacity.ha.rules.is_none() {
         let remedy = "give the token Sys.Audit on /, or wait for the next reading";
         all.push(unmet("HA's rules could not be read".to_owned(), remedy, false));
     }

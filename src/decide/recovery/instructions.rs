@@ -12,7 +12,7 @@ use pitlane_model::time::{age_at, format_timestamp};
 use super::capacity::RecoveryCapacity;
 use super::facts::RecoveryFacts;
 use super::forecast::{self, HA_RESTART_TIMEOUT, RecoveryForecast};
-use super::progress::ha_state;
+use super::progress::guest_ha_state;
 use super::{
     announcements, backup_reading, commands, failback, lost_quorum, node_loss_texts, plan, power_off_evidence,
 };
@@ -25,17 +25,16 @@ const REMOVE_FROM_HA_TEXT: &str =
 pub(crate) fn build_recovery_plan(node: &NodeName, facts: &RecoveryFacts) -> Option<RecoveryPlan> {
     let (view, outages) = (facts.view, &facts.view.state.outages);
     let offline = facts.nodes.get(node).is_some_and(|row| !row.online);
-    let Some(at) = outages
-        .iter()
-        .rposition(|outage| &outage.node == node && !outage.response.is_closed() && !(offline && outage.is_past()))
-    else {
+    let Some(at) = outages.iter().rposition(|outage| {
+        &outage.node == node && !outage.response.is_closed() && !(offline && outage.only_failback_remains())
+    }) else {
         return facts.nodes.contains_key(node).then(|| hypothetical_plan(node, offline, facts));
     };
     let outage = &outages[at];
-    let reader = InstructionBuilder {
+    let builder = InstructionBuilder {
         outage,
         facts,
-        may_run_commands: power_off_evidence::may_run_commands(outage, view),
+        may_run_commands: power_off_evidence::may_run_recovery_commands(outage, view),
         forecast: announcements::announceable_forecast(outage, &outages[..at], facts),
     };
     let of_node = outages.iter().filter(|outage| &outage.node == node && !outage.response.is_closed());
@@ -48,13 +47,17 @@ pub(crate) fn build_recovery_plan(node: &NodeName, facts: &RecoveryFacts) -> Opt
         offline: outage.is_node_offline(),
         case: outage.case,
         begun: outage.response.was_begun(),
-        first: if open { reader.first_steps() } else { Vec::from_iter(lost_quorum::lost_quorum_advice(facts)) },
+        first: if open {
+            builder.initial_instructions()
+        } else {
+            Vec::from_iter(lost_quorum::lost_quorum_advice(facts))
+        },
         witnesses: if open && outage.is_node_offline() {
-            power_off_evidence::collect_evidence(outage, view)
+            power_off_evidence::collect_power_off_evidence(outage, view)
         } else {
             Vec::new()
         },
-        lines: outage.lines.iter().map(|restore| reader.guest_instructions(restore)).collect(),
+        lines: outage.lines.iter().map(|restore| builder.guest_instructions(restore)).collect(),
         home: of_node
             .filter_map(|outage| Some(failback::failback_advice(outage, view.cluster().ok()?, facts)))
             .flatten()
@@ -62,7 +65,7 @@ pub(crate) fn build_recovery_plan(node: &NodeName, facts: &RecoveryFacts) -> Opt
     })
 }
 
-fn hypothetical_plan(node: &NodeName, offline: bool, facts: &RecoveryFacts) -> RecoveryPlan {
+fn hypothetical_plan(node: &NodeName, is_offline: bool, facts: &RecoveryFacts) -> RecoveryPlan {
     let outage = plan::hypothetical_outage(node, &RecoveryCapacity::new(facts), facts);
     let reader =
         InstructionBuilder { outage: &outage, facts, may_run_commands: false, forecast: RecoveryForecast::new() };
@@ -73,18 +76,18 @@ fn hypothetical_plan(node: &NodeName, offline: bool, facts: &RecoveryFacts) -> R
     RecoveryPlan {
         node: node.clone(),
         at: outage.since,
-        headline: if offline {
+        headline: if is_offline {
             outage.describe_cause()
         } else {
             format!("If {node} dies: the plan for {}", format_count(outage.lines.len(), "guest"))
         },
         since: None,
-        offline,
+        offline: is_offline,
         case: None,
         begun: false,
         first: no_quorum_advice(facts)
             .into_iter()
-            .chain(lost_quorum::advance_quorum_advice(node, facts))
+            .chain(lost_quorum::hypothetical_quorum_advice(node, facts))
             .chain(node_loss_texts::node_loss_advice(&facts.loss_in_outage(&outage), facts))
             .chain([RecoveryInstruction::new(rule, [])])
             .collect(),
@@ -108,7 +111,7 @@ struct InstructionBuilder<'a> {
 }
 
 impl InstructionBuilder<'_> {
-    fn first_steps(&self) -> Vec<RecoveryInstruction> {
+    fn initial_instructions(&self) -> Vec<RecoveryInstruction> {
         let (outage, node) = (self.outage, &self.outage.node);
         if let Some(advice) = no_quorum_advice(self.facts) {
             return vec![advice];
@@ -154,7 +157,7 @@ impl InstructionBuilder<'_> {
     }
 
     fn guest_instructions(&self, restore: &GuestRestore) -> GuestRestoreView {
-        if let Some(waiting) = backup_reading::waiting_line(restore, self.outage, self.facts) {
+        if let Some(waiting) = backup_reading::waiting_for_backups_view(restore, self.outage, self.facts) {
             return waiting;
         }
         let (recovery_info, way) = (&restore.recovery_info, &restore.restore_plan);
@@ -211,14 +214,17 @@ impl InstructionBuilder<'_> {
         let cluster = self.facts.view.cluster().ok();
         let row = cluster.and_then(|cluster| cluster.guests.get(&id));
         let unlisted = cluster.is_some() && row.is_none();
-        // Once the guest's own disks are back, a copy that has not started yet is outdated.
+        // Once the guest's own disks are back, a recovery from a backup or replica is outdated unless it is already
+        // running.
         let goes_on = |row: &&Guest| {
-            self.outage.affects_guest(recovery_info) || restore.restore_plan.copy_id().is_none() || row.lock.is_some()
+            self.outage.affects_guest(recovery_info)
+                || restore.restore_plan.backup_or_replica_id().is_none()
+                || row.lock.is_some()
         };
         if let Some(row) = row.filter(|row| {
             restore.progress.running_since().is_some() || (restore.progress.started_at().is_some() && goes_on(row))
         }) {
-            let rest = commands::remaining_block(restore, &row.node, self.outage, self.facts);
+            let rest = commands::remaining_shell_block(restore, &row.node, self.outage, self.facts);
             return (GuestRestoreState::UnderWay, in_progress_advice(restore, row, rest));
         } else if row.map_or(recovery_info.ha, |row| row.ha) && !unlisted {
             return self.next_action_for_ha(restore);
@@ -243,11 +249,11 @@ impl InstructionBuilder<'_> {
             _ if unlisted => "Its file is parked already. ",
             _ => "",
         };
-        let block = commands::recovery_block(restore, target, !unlisted, lock.is_some(), self.outage, self.facts);
-        self.comment_out_unless_cleared(RecoveryInstruction::new(format!("{first}As root on {target}:"), block))
+        let block = commands::recovery_shell_block(restore, target, !unlisted, lock.is_some(), self.outage, self.facts);
+        self.comment_out_unsafe_commands(RecoveryInstruction::new(format!("{first}As root on {target}:"), block))
     }
 
-    fn comment_out_unless_cleared(&self, mut advice: RecoveryInstruction) -> (GuestRestoreState, RecoveryInstruction) {
+    fn comment_out_unsafe_commands(&self, mut advice: RecoveryInstruction) -> (GuestRestoreState, RecoveryInstruction) {
         if self.may_run_commands {
             return (GuestRestoreState::Ready, advice);
         }
@@ -259,21 +265,21 @@ impl InstructionBuilder<'_> {
     /// command does that.
     fn next_action_for_ha(&self, restore: &GuestRestore) -> (GuestRestoreState, RecoveryInstruction) {
         let (recovery_info, view) = (&restore.recovery_info, self.facts.view);
-        let state = ha_state(recovery_info.guest, self.facts);
+        let state = guest_ha_state(recovery_info.guest, self.facts);
         let given_up = state == Some("error")
             || (!recovery_info.ha && state == Some("stopped"))
             || (!self.outage.is_node_offline() && self.outage.affects_guest(recovery_info));
         if given_up {
             // From the state `error`, HA accepts only `disabled`, and needs one of its cycles to notice the change.
             let block = [
-                format!("{} && sleep 30 &&", commands::set_ha_state_command(recovery_info, "disabled")),
-                commands::set_ha_state_command(recovery_info, "ignored"),
+                format!("{} && sleep 30 &&", commands::command_to_set_ha_state(recovery_info, "disabled")),
+                commands::command_to_set_ha_state(recovery_info, "ignored"),
             ];
             let advice = RecoveryInstruction::new(REMOVE_FROM_HA_TEXT, block);
             return if state == Some("error") {
                 (GuestRestoreState::Ready, advice)
             } else {
-                self.comment_out_unless_cleared(advice)
+                self.comment_out_unsafe_commands(advice)
             };
         }
         let late = self.outage.response.is_reported()
@@ -286,9 +292,9 @@ impl InstructionBuilder<'_> {
         // HA leaves guests in `freeze` if their node never returns from a reboot, and in `recovery` if a strict rule
         // allows no node.
         if late && matches!(state, Some("freeze" | "recovery")) {
-            return self.comment_out_unless_cleared(RecoveryInstruction::new(
+            return self.comment_out_unsafe_commands(RecoveryInstruction::new(
                 REMOVE_FROM_HA_TEXT,
-                [commands::set_ha_state_command(recovery_info, "ignored")],
+                [commands::command_to_set_ha_state(recovery_info, "ignored")],
             ));
         }
         let text = match restore.restore_plan.way {
@@ -307,36 +313,41 @@ impl InstructionBuilder<'_> {
     fn next_action_at_home(
         &self,
         restore: &GuestRestore,
-        row: Option<&Guest>,
+        listed_guest: Option<&Guest>,
     ) -> (GuestRestoreState, RecoveryInstruction) {
         let (recovery_info, node) = (&restore.recovery_info, &self.outage.node);
-        let (own, parked) =
-            (commands::config_path(recovery_info, node), commands::parked_path(recovery_info, node, self.outage, 0));
-        let back = match row {
+        let (own, parked) = (
+            commands::config_path(recovery_info, node),
+            commands::parked_config_path(recovery_info, node, self.outage, 0),
+        );
+        let back = match listed_guest {
             _ if self.facts.view.cluster().is_err() => {
                 return (GuestRestoreState::Waits, RecoveryInstruction::new("The cluster cannot be seen.", []));
             }
-            Some(row)
-                if &row.node == node && (recovery_info.setup.onboot || !recovery_info.runs) && row.lock.is_none() =>
+            Some(listed_guest)
+                if &listed_guest.node == node
+                    && (recovery_info.setup.onboot || !recovery_info.runs)
+                    && listed_guest.lock.is_none() =>
             {
                 return (
                     GuestRestoreState::Waits,
                     RecoveryInstruction::new(
                         format!(
                             "It stays on {node}. If it should run and does not: {}",
-                            commands::start_command(recovery_info)
+                            commands::command_to_start_guest(recovery_info)
                         ),
                         [],
                     ),
                 );
             }
-            Some(row) if &row.node == node => Vec::from_iter(
-                row.lock
+            Some(listed_guest) if &listed_guest.node == node => Vec::from_iter(
+                listed_guest
+                    .lock
                     .as_ref()
                     .map(|_| format!("{} unlock {}", recovery_info.kind.cli_command(), recovery_info.guest)),
             ),
             None if restore.failed.is_empty() && &restore.folder == node => {
-                commands::move_file_commands(&parked, &own).into()
+                commands::commands_to_move_file(&parked, &own).into()
             }
             _ => {
                 let mut text = format!(
@@ -353,7 +364,7 @@ impl InstructionBuilder<'_> {
         };
         let block = commands::shell_block(
             node,
-            back.into_iter().chain(recovery_info.runs.then(|| commands::start_command(recovery_info))),
+            back.into_iter().chain(recovery_info.runs.then(|| commands::command_to_start_guest(recovery_info))),
         );
         (
             GuestRestoreState::Ready,
@@ -362,21 +373,26 @@ impl InstructionBuilder<'_> {
     }
 }
 
-/// Advice for a guest whose recovery has begun. `rest` holds the commands that follow the move or restore, if there are
-/// any besides the start.
-fn in_progress_advice(restore: &GuestRestore, row: &Guest, rest: Option<Vec<String>>) -> RecoveryInstruction {
-    let (id, node, restored) = (restore.recovery_info.guest, &row.node, restore.is_from_backup());
+/// Advice for a guest whose recovery has begun. `remaining_commands` follow the move or restore; they are `None` if
+/// only the start is left.
+fn in_progress_advice(
+    restore: &GuestRestore,
+    listed_guest: &Guest,
+    remaining_commands: Option<Vec<String>>,
+) -> RecoveryInstruction {
+    let (id, node, restored) = (restore.recovery_info.guest, &listed_guest.node, restore.is_from_backup());
     if restore.progress.running_since().is_some() {
         return RecoveryInstruction::new(format!("It is on {node}; pitlane looks once more."), []);
-    } else if restored && row.lock.is_some() {
-        let unlock = format!("{} unlock {id}", row.kind.cli_command());
+    } else if restored && listed_guest.lock.is_some() {
+        let unlock = format!("{} unlock {id}", listed_guest.kind.cli_command());
         return RecoveryInstruction::new(
             format!("It is being restored on {node}. If no task runs there: {unlock}"),
             [],
         );
     }
-    let (start, done) = (commands::start_command(&restore.recovery_info), format!("pitlane recovery done {id}"));
-    let finish = match (&rest, restore.recovery_info.runs) {
+    let (start, done) =
+        (commands::command_to_start_guest(&restore.recovery_info), format!("pitlane recovery done {id}"));
+    let finish = match (&remaining_commands, restore.recovery_info.runs) {
         (None, true) => format!("{start} there"),
         (None, false) => done,
         (Some(_), true) if restore.restore_plan.obstacle.is_none() => "paste the rest of its block there".to_owned(),
@@ -390,5 +406,5 @@ fn in_progress_advice(restore: &GuestRestore, row: &Guest, rest: Option<Vec<Stri
     } else {
         format!("It is on {node} and does not run: {finish}.")
     };
-    RecoveryInstruction::new(text, rest.unwrap_or_default())
+    RecoveryInstruction::new(text, remaining_commands.unwrap_or_default())
 }

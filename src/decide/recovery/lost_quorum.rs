@@ -29,29 +29,32 @@ fn snapshot_without_quorum<'a>(view: &DecisionView<'a>) -> Option<&'a ClusterSna
 
 /// Opens an outage for a missing member, so that an operator's power-off confirmation can be stored in it. Otherwise
 /// outages are detected only with quorum.
-pub(crate) fn open_outage(node: &NodeName, all: &mut Vec<Outage>, facts: &RecoveryFacts) {
+pub(crate) fn open_outage_without_quorum(node: &NodeName, all_outages: &mut Vec<Outage>, facts: &RecoveryFacts) {
     let is_missing = |cluster: &&ClusterSnapshot| cluster.nodes.get(node).is_some_and(|row| !row.online);
     let Some(cluster) = snapshot_without_quorum(facts.view).filter(is_missing) else { return };
-    let at = all.iter().position(|outage| &outage.node == node && !outage.is_past()).unwrap_or(all.len());
-    if at == all.len() {
-        all.push(Outage::new(node.clone(), facts.view.seen.blind_since.unwrap_or(facts.view.now)));
+    let at = all_outages
+        .iter()
+        .position(|outage| &outage.node == node && !outage.only_failback_remains())
+        .unwrap_or(all_outages.len());
+    if at == all_outages.len() {
+        all_outages.push(Outage::new(node.clone(), facts.view.seen.blind_since.unwrap_or(facts.view.now)));
     }
-    let outage = &mut all[at];
+    let outage = &mut all_outages[at];
     outage.seen_at = facts.view.now;
     progress::update_outage_cause(outage, cluster, facts);
     plan::complete_restore_plans(outage, &mut RecoveryCapacity::new(facts), facts, true);
 }
 
 /// Drops an operator's power-off confirmation if the member shows up or was not observed for too long.
-pub(crate) fn expire_off_confirmations(all: &mut [Outage], view: &DecisionView) {
+pub(crate) fn expire_off_confirmations(all_outages: &mut [Outage], view: &DecisionView) {
     let Some(cluster) = snapshot_without_quorum(view) else { return };
-    for outage in all.iter_mut().filter(|outage| outage.availability.seen_off_by().is_some()) {
+    for outage in all_outages.iter_mut().filter(|outage| outage.availability.seen_off_by().is_some()) {
         let unseen = age_at(view.now, outage.seen_at);
         if cluster.is_online(&outage.node)
             || unseen > MAX_OBSERVATION_GAP
             || power_off_evidence::verified_power_state(&outage.node, view) == Ok(OnOff::On)
         {
-            outage.availability.drop_off_confirmation();
+            outage.availability.clear_power_off_confirmation();
         } else if unseen > MAX_OBSERVATION_GAP / 5 {
             outage.seen_at = view.now;
         }
@@ -64,7 +67,8 @@ pub(crate) fn lost_quorum_advice(facts: &RecoveryFacts) -> Option<RecoveryInstru
     let (present, missing): (Vec<_>, Vec<_>) = cluster.nodes.keys().partition(|node| cluster.is_online(node));
     missing.first()?;
     let is_seen_off = |node: &NodeName| {
-        let mut outages = view.state.outages.iter().filter(|outage| &outage.node == node && !outage.is_past());
+        let mut outages =
+            view.state.outages.iter().filter(|outage| &outage.node == node && !outage.only_failback_remains());
         outages.any(|outage| {
             outage.availability.seen_off_by().is_some() && age_at(view.now, outage.seen_at) <= MAX_OBSERVATION_GAP
         })
@@ -76,7 +80,7 @@ pub(crate) fn lost_quorum_advice(facts: &RecoveryFacts) -> Option<RecoveryInstru
             "{member} has no quorum, and a person has seen {} off. {SPLIT_BRAIN_WARNING} As root on {member}:",
             format_list(&missing)
         );
-        RecoveryInstruction::new(text, expected_votes_commands(member, &present, &missing, facts))
+        RecoveryInstruction::new(text, commands_to_lower_votes(member, &present, &missing, facts))
     } else {
         let text = format!(
             "{member} has no quorum, so no guest can start, and nodes with guests of HA reset themselves. Bring members back if you \
@@ -92,7 +96,7 @@ pub(crate) fn lost_quorum_advice(facts: &RecoveryFacts) -> Option<RecoveryInstru
 }
 
 /// Returns the advice for a plan printed in advance, if the failure of this node would cost quorum.
-pub(crate) fn advance_quorum_advice(node: &NodeName, facts: &RecoveryFacts) -> Option<RecoveryInstruction> {
+pub(crate) fn hypothetical_quorum_advice(node: &NodeName, facts: &RecoveryFacts) -> Option<RecoveryInstruction> {
     let votes = facts.losses.quorum.get(node).filter(|_| snapshot_without_quorum(facts.view).is_none())?;
     let stays = |other: &&NodeName| *other != node && facts.nodes.get(*other).is_some_and(|row| row.online);
     let (present, missing): (Vec<_>, Vec<_>) = facts.nodes.keys().partition(stays);
@@ -104,18 +108,18 @@ pub(crate) fn advance_quorum_advice(node: &NodeName, facts: &RecoveryFacts) -> O
         votes.total,
         format_list(&missing)
     );
-    let block = expected_votes_commands(member, &present, &missing, facts);
+    let block = commands_to_lower_votes(member, &present, &missing, facts);
     Some(RecoveryInstruction::new(text, block.into_iter().map(|line| format!("# {line}"))))
 }
 
-fn expected_votes_commands(
-    on: &NodeName,
-    present: &[&NodeName],
-    missing: &[&NodeName],
+fn commands_to_lower_votes(
+    executing_node: &NodeName,
+    present_nodes: &[&NodeName],
+    missing_nodes: &[&NodeName],
     facts: &RecoveryFacts,
 ) -> Vec<String> {
     let votes_of = |node: &&NodeName| facts.losses.votes.and_then(|votes| votes.nodes.get(*node)).copied().unwrap_or(1);
-    let expected = present.iter().map(votes_of).sum::<u32>().max(1);
-    let checks = missing.iter().map(|node| commands::assert_offline_command(node));
-    commands::shell_block(on, checks.chain([format!("pvecm expected {expected}")]))
+    let expected = present_nodes.iter().map(votes_of).sum::<u32>().max(1);
+    let checks = missing_nodes.iter().map(|node| commands::command_to_assert_offline(node));
+    commands::shell_block(executing_node, checks.chain([format!("pvecm expected {expected}")]))
 }

@@ -69,25 +69,25 @@ pub fn plan_outage_reads(state: &StoredState, read_plan: &mut ReadPlan) {
 
 /// Returns the changed recovery info and the notices about new red cards, which are committed together.
 pub fn decide_catalog_update(
-    old: &RecoveryCatalog,
+    old_catalog: &RecoveryCatalog,
     readings: CatalogReadings,
     state: &StoredState,
-    seen: &Observed,
+    observed: &Observed,
     rules: &Rules,
     cards: &mut CardCache,
 ) -> TurnDecision {
-    let (view, mut out) = (DecisionView::new(state, seen, rules), TurnDecision::default());
+    let (view, mut out) = (DecisionView::new(state, observed, rules), TurnDecision::default());
     if readings.survey.is_some() || readings.layout.is_some() {
         // All cards depend on the storages, jobs and machines that were just read.
         *cards = CardCache::default();
     }
-    let Some(mut new) = catalog::updated_catalog(old, readings, &view) else { return out };
+    let Some(mut new) = catalog::updated_catalog(old_catalog, readings, &view) else { return out };
     red_cards::alert_on_red_cards(&mut new, cards, &view, &mut out);
     restore_test::remind_of_restore_test(&mut new, &view, &mut out);
-    out.records.extend((new.cluster != old.cluster).then(|| new.cluster.to_write()));
+    out.records.extend((new.cluster != old_catalog.cluster).then(|| new.cluster.to_write()));
     let changed =
-        new.guests.values().filter(|recovery_info| old.guests.get(&recovery_info.guest) != Some(recovery_info));
-    let gone = old.guests.values().filter(|recovery_info| !new.guests.contains_key(&recovery_info.guest));
+        new.guests.values().filter(|recovery_info| old_catalog.guests.get(&recovery_info.guest) != Some(recovery_info));
+    let gone = old_catalog.guests.values().filter(|recovery_info| !new.guests.contains_key(&recovery_info.guest));
     out.records.extend(
         changed
             .map(|recovery_info| recovery_info.to_write())
@@ -96,16 +96,17 @@ pub fn decide_catalog_update(
     out
 }
 
-/// Works even if the cluster is not observed. An unknown node gets no plan.
+/// Collects the outages, cards, recovery plan and restore tests for display. It works even if the cluster is not
+/// observed. An unknown node gets no plan.
 pub fn build_recovery_view(
     query: &RecoveryQuery,
     catalog: &RecoveryCatalog,
     state: &StoredState,
-    seen: &Observed,
+    observed: &Observed,
     rules: &Rules,
 ) -> RecoveryView {
-    let view = DecisionView::new(state, seen, rules);
-    let last_known = seen.pve.first.last_value().is_none().then(|| with_dead_nodes_offline(catalog, state));
+    let view = DecisionView::new(state, observed, rules);
+    let last_known = observed.pve.first.last_value().is_none().then(|| with_dead_nodes_offline(catalog, state));
     let facts = RecoveryFacts::new(last_known.as_ref().unwrap_or(catalog), &view);
     let mut trials = state.trials.clone();
     trials.sort_by_key(|trial| Reverse(trial.at));

@@ -52,8 +52,8 @@ impl<'a> NodeLosses<'a> {
         Self {
             servers: finder.find_all_servers(),
             votes,
-            quorum: votes.map(|votes| quorum_losses(votes, nodes, view)).unwrap_or_default(),
-            ceph: ceph.map(|ceph| stopped_storages(ceph, &finder)).unwrap_or_default(),
+            quorum: votes.map(|votes| nodes_critical_for_quorum(votes, nodes, view)).unwrap_or_default(),
+            ceph: ceph.map(|ceph| ceph_stoppages_by_storage(ceph, &finder)).unwrap_or_default(),
         }
     }
 
@@ -94,7 +94,7 @@ pub(crate) fn save_cluster_layout(
     }
 }
 
-fn quorum_losses<'a>(
+fn nodes_critical_for_quorum<'a>(
     votes: &CorosyncVotes,
     nodes: &'a BTreeMap<NodeName, NodeStatus>,
     view: &DecisionView,
@@ -106,7 +106,7 @@ fn quorum_losses<'a>(
     counts.filter(|(_, count)| !count.has_majority()).collect()
 }
 
-fn stopped_storages<'a>(
+fn ceph_stoppages_by_storage<'a>(
     ceph: &CephView,
     finder: &ServerFinder<'a>,
 ) -> BTreeMap<&'a str, BTreeMap<&'a NodeName, CephStoppage>> {
@@ -154,7 +154,7 @@ pub(crate) fn is_server_data_lost(server: &GuestRecoveryInfo, loss: &LostResourc
     // A passed-through disk controller keeps its data on the node, even if it is a mapped device.
     let is_tied = |key: &String| key.starts_with("hostpci") || !server.setup.requirements.mappings.contains_key(key);
     let all_replicated =
-        lost.iter().all(|disk| has_replica && disk.replicated && !facts.cluster.is_shared(disk.storage_name()));
+        lost.iter().all(|disk| has_replica && disk.replicated && !facts.cluster.is_storage_shared(disk.storage_name()));
     is_hit && (server.setup.devices.iter().any(is_tied) || !all_replicated)
 }
 
@@ -169,7 +169,7 @@ fn disk_servers_on_same_node<'f>(
 
 /// Adjusts the plan's data age: shared disks are only as recent as the replica from which their server starts.
 pub(crate) fn with_server_replica_age(
-    way: RestorePlan,
+    plan: RestorePlan,
     recovery_info: &GuestRecoveryInfo,
     loss: &LostResources,
     facts: &RecoveryFacts,
@@ -177,11 +177,11 @@ pub(crate) fn with_server_replica_age(
     let from_replica =
         disk_servers_on_same_node(recovery_info, facts).filter(|server| !facts.lost_disks(server, loss).is_empty());
     let synced = from_replica.filter_map(|server| server.replicas.iter().filter_map(|job| job.synced).max()).min();
-    match (synced, &way.way, way.data) {
+    match (synced, &plan.way, plan.data) {
         (Some(at), RestoreMethod::Move | RestoreMethod::Ha, DataState::Whole) => {
-            RestorePlan { data: DataState::AsOf(at), ..way }
+            RestorePlan { data: DataState::AsOf(at), ..plan }
         }
-        _ => way,
+        _ => plan,
     }
 }
 
@@ -189,20 +189,20 @@ pub(crate) fn with_server_replica_age(
 /// an operator has started the server of its disks.
 pub(crate) fn has_no_forecast(
     recovery_info: &GuestRecoveryInfo,
-    way: &RestorePlan,
-    dead: &NodeName,
+    plan: &RestorePlan,
+    dead_node: &NodeName,
     facts: &RecoveryFacts,
 ) -> bool {
-    let writes_to_stopped = matches!(&way.way, RestoreMethod::Restore { to, .. }
-        if facts.losses.ceph.get(to.as_str()).is_some_and(|stops| stops.contains_key(dead)));
+    let writes_to_stopped = matches!(&plan.way, RestoreMethod::Restore { to, .. }
+        if facts.losses.ceph.get(to.as_str()).is_some_and(|stops| stops.contains_key(dead_node)));
     let server_is_down = |server: &GuestRecoveryInfo| {
         let row = facts.view.seen.pve.first.last_value().and_then(|cluster| cluster.guests.get(&server.guest));
-        !server.ha && row.is_none_or(|row| &row.node == dead)
+        !server.ha && row.is_none_or(|row| &row.node == dead_node)
     };
-    facts.losses.quorum.contains_key(dead)
-        || facts.losses.find_stopped_ceph_storage(recovery_info, dead).is_some()
+    facts.losses.quorum.contains_key(dead_node)
+        || facts.losses.find_stopped_ceph_storage(recovery_info, dead_node).is_some()
         || writes_to_stopped
-        || (way.way == RestoreMethod::Ha && disk_servers_on_same_node(recovery_info, facts).any(server_is_down))
+        || (plan.way == RestoreMethod::Ha && disk_servers_on_same_node(recovery_info, facts).any(server_is_down))
 }
 
 /// Returns the shared storages that stop with the node, because the node or one of its guests serves them.

@@ -11,7 +11,7 @@ use super::backups::LostResources;
 use super::facts::RecoveryFacts;
 use super::node_loss::storages_served_on;
 use crate::cluster_needs::ceph::CephStoppage;
-use crate::cluster_needs::replicated_storage::may_be_on_members;
+use crate::cluster_needs::replicated_storage::may_store_data_on_members;
 use crate::cluster_needs::storage_servers::StorageServer;
 
 const ADD_VOTE_REMEDY: &str =
@@ -49,7 +49,8 @@ fn quorum_finding(recovery_info: &GuestRecoveryInfo, facts: &RecoveryFacts) -> O
     )
 }
 
-/// A stopped Ceph storage stops the guest wherever it runs, so the failure of any node counts.
+/// The finding if one node's failure would stop a Ceph storage of the guest. That stops the guest wherever it runs, so
+/// the failure of any node counts.
 fn ceph_finding(recovery_info: &GuestRecoveryInfo, facts: &RecoveryFacts) -> Option<RecoveryFinding> {
     let on_any_node = || {
         let mut storages = recovery_info.setup.disks.iter().map(|disk| disk.storage_name());
@@ -74,8 +75,8 @@ fn ceph_finding(recovery_info: &GuestRecoveryInfo, facts: &RecoveryFacts) -> Opt
     )
 }
 
-fn describe_ceph_stop(stop: &CephStoppage) -> String {
-    match stop {
+fn describe_ceph_stop(stoppage: &CephStoppage) -> String {
+    match stoppage {
         CephStoppage::Monitors { left, monitors } => {
             format!("{left} of {monitors} monitors stay, so its guests on all nodes wait until a monitor is back")
         }
@@ -107,7 +108,7 @@ fn unknown_copies_finding(recovery_info: &GuestRecoveryInfo, facts: &RecoveryFac
     let mut stores =
         recovery_info.setup.disks.iter().filter_map(|disk| facts.cluster.stores.get_key_value(disk.storage_name()));
     let (name, store) = stores.find(|(name, store)| {
-        may_be_on_members(name, store, facts.rules) && !facts.losses.servers.contains_key(name.as_str())
+        may_store_data_on_members(name, store, facts.rules) && !facts.losses.servers.contains_key(name.as_str())
     })?;
     some_finding(
         FindingKind::CopiesUnknown,

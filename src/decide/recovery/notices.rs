@@ -25,22 +25,22 @@ const OVER_SUBJECT: &str = "over";
 fn add_recovery_notice(
     text: NoticeText,
     node: Option<&NodeName>,
-    again: bool,
+    may_repeat: bool,
     view: &DecisionView,
-    out: &mut TurnDecision,
+    decision: &mut TurnDecision,
 ) {
     let (id, recipients) = (NoticeId(text.subject.clone()), NoticeRecipients::default());
     let over = text.subject.rsplit('/').next() == Some(OVER_SUBJECT);
     add_notice(
         NoticeDraft { id, text, node: node.cloned(), case: None, recipients, mode: view.rules.mode, over },
-        again,
+        may_repeat,
         view,
-        out,
+        decision,
     );
 }
 
-/// `new_cards` holds the cards with only their new findings.
-pub(crate) fn notify_red_cards(new_cards: &[CardSummary], view: &DecisionView, out: &mut TurnDecision) {
+/// Sends one notice about the cards that turned red. `new_cards` holds them with only their new findings.
+pub(crate) fn notify_red_cards(new_cards: &[CardSummary], view: &DecisionView, decision: &mut TurnDecision) {
     let grouped = group_findings(new_cards.iter().map(|card| (card.guest, card.colour, card.red_findings.as_slice())));
     let mut todo = "pitlane recovery shows all cards.".to_owned();
     for (_, finding, guests) in grouped.iter().take(FINDINGS_MAX).cloned() {
@@ -50,7 +50,7 @@ pub(crate) fn notify_red_cards(new_cards: &[CardSummary], view: &DecisionView, o
             one_line(&finding.text),
             capitalize_first(&finding.remedy)
         );
-        add_journal_entry(view, out, JournalEvent::RedCard { guests, finding: one_line(&finding.text) });
+        add_journal_entry(view, decision, JournalEvent::RedCard { guests, finding: one_line(&finding.text) });
     }
     if let Some(worst) = grouped.first() {
         let title = format!("{}; the worst: {}", format_count(new_cards.len(), "new red card"), worst.1.text);
@@ -60,29 +60,34 @@ pub(crate) fn notify_red_cards(new_cards: &[CardSummary], view: &DecisionView, o
             None,
             true,
             view,
-            out,
+            decision,
         );
     }
 }
 
-pub(crate) fn notify_restore_test_due(trial: &RestoreTestPlan, view: &DecisionView, out: &mut TurnDecision) {
-    let title = format!("time to try a restore: {} ({})", trial.guest, trial.name);
+pub(crate) fn notify_restore_test_due(test_plan: &RestoreTestPlan, view: &DecisionView, decision: &mut TurnDecision) {
+    let title = format!("time to try a restore: {} ({})", test_plan.guest, test_plan.name);
     let does = "counts with the rate that you measure. recovery.trial_every sets how often it reminds you.";
     add_recovery_notice(
-        notice_text(Tell, &format!("trial/{}", view.now), title, does, trial.to_string()),
+        notice_text(Tell, &format!("trial/{}", view.now), title, does, test_plan.to_string()),
         None,
         false,
         view,
-        out,
+        decision,
     );
 }
 
-pub(crate) fn add_outage_notice(outage: &Outage, what: &JournalEvent, view: &DecisionView, out: &mut TurnDecision) {
+pub(crate) fn add_outage_notice(
+    outage: &Outage,
+    event: &JournalEvent,
+    view: &DecisionView,
+    decision: &mut TurnDecision,
+) {
     let node = &outage.node;
     let plan = format!("pitlane recovery {node}");
     let at_work = outage.guests_still_down().next().is_some()
         && (outage.response.was_begun() || outage.lines.iter().any(|restore| restore.progress.started_at().is_some()));
-    let (urgency, subject, does, todo) = match what {
+    let (urgency, subject, does, todo) = match event {
         JournalEvent::OutageCauseGone { .. } if outage.response.is_closed() => return,
         JournalEvent::OutageSeen { .. } => {
             (Page, "seen", describe_down_guests(outage), format!("follow the plan: {plan}"))
@@ -104,13 +109,13 @@ pub(crate) fn add_outage_notice(outage: &Outage, what: &JournalEvent, view: &Dec
         ),
         _ => return,
     };
-    let title = what.to_string().trim_end_matches('.').to_owned();
+    let title = event.to_string().trim_end_matches('.').to_owned();
     add_recovery_notice(
         notice_text(urgency, &format!("outage/{}/{subject}", outage.key()), title, &does, todo),
         Some(node),
         true,
         view,
-        out,
+        decision,
     );
 }
 
@@ -133,12 +138,13 @@ fn describe_down_guests(outage: &Outage) -> String {
     format!("starts nothing. Left to HA: {}. Waiting for you: {}.{customers}", guests(true), guests(false))
 }
 
-/// Sent once per outage, because the recovery plan lists all such replication jobs.
+/// Warns that replication will overwrite a guest's old disks. It is sent once per outage, because the recovery plan
+/// lists all such replication jobs.
 pub(crate) fn notify_replication_reversal(
     outage: &Outage,
     restore: &GuestRestore,
     view: &DecisionView,
-    out: &mut TurnDecision,
+    decision: &mut TurnDecision,
 ) {
     let node = &outage.node;
     let title = format!("{node}: replication will overwrite the old disks of {}", restore.recovery_info.id_and_name());
@@ -148,34 +154,34 @@ pub(crate) fn notify_replication_reversal(
         Some(node),
         false,
         view,
-        out,
+        decision,
     );
 }
 
-/// Adds reminders about the vendor's case. They page a person only while guests are down.
-pub(crate) fn add_vendor_notices(entry: &VendorEntry, turn: &CaseContext, out: &mut TurnDecision) {
-    if crate::clock::is_time_unknown(turn.view) {
+/// Adds reminders about the hardware vendor's support ticket. They page a person only while guests are down.
+pub(crate) fn add_vendor_notices(entry: &VendorEntry, context: &CaseContext, decision: &mut TurnDecision) {
+    if crate::clock::is_time_unknown(context.view) {
         return;
     }
-    let urgency = if turn.down_guests.as_ref().is_some_and(|down| !down.is_empty()) { Page } else { Tell };
+    let urgency = if context.down_guests.as_ref().is_some_and(|down| !down.is_empty()) { Page } else { Tell };
     let (number, next) = (entry.number.as_deref().unwrap_or_default(), entry.next.as_deref().unwrap_or("the vendor"));
     for (subject, at, title) in [
         ("late", entry.promised_by, format!("the vendor is late with case {number}")),
         ("ask", entry.next_at, format!("time to ask {next} about case {number}")),
     ] {
-        let Some(at) = at.filter(|at| *at <= turn.view.now && !entry.delivered && turn.case.is_open()) else {
+        let Some(at) = at.filter(|at| *at <= context.view.now && !entry.delivered && context.case.is_open()) else {
             continue;
         };
-        let todo = format!("ask {next}, and note the answer with pitlane vendor {}", turn.case.id);
+        let todo = format!("ask {next}, and note the answer with pitlane vendor {}", context.case.id);
         let subject = format!("vendor/{subject}/{}", format_timestamp(at));
         let text = notice_text(
             urgency,
             &subject,
-            format!("{}: {title}", turn.case.node),
+            format!("{}: {title}", context.case.node),
             &format!("waits. {}.", capitalize_first(&entry.to_string())),
             todo,
         );
-        add_notice(draft_case_notice(turn, text), false, turn.view, out);
+        add_notice(draft_case_notice(context, text), false, context.view, decision);
     }
 }
 
@@ -190,23 +196,23 @@ mod tests {
     fn the_end_of_an_outage_ends_the_incident_of_its_page() {
         let (state, seen, mut rules) = (StoredState::default(), observed_cluster(), test_rules());
         (rules.notify.page, rules.notify.incidents) = (vec!["pager".into()], ["pager".into()].into());
-        let (view, mut out) = (DecisionView::new(&state, &seen, &rules), TurnDecision::default());
+        let (view, mut decision) = (DecisionView::new(&state, &seen, &rules), TurnDecision::default());
         let [first, second] = ["pve1", "pve2"].map(|node| Outage::new(node.into(), secs_after_noon(0)));
         for outage in [&first, &second] {
             add_outage_notice(
                 outage,
                 &JournalEvent::OutageSeen { node: outage.node.clone(), headline: outage.headline() },
                 &view,
-                &mut out,
+                &mut decision,
             );
         }
         add_outage_notice(
             &second,
             &JournalEvent::OutageOver { node: second.node.clone(), guests: Vec::new() },
             &view,
-            &mut out,
+            &mut decision,
         );
-        let [_, page, over] = &out.notices[..] else { panic!("{:?}", out.notices) };
+        let [_, page, over] = &decision.notices[..] else { panic!("{:?}", decision.notices) };
         assert_eq!((&over.to, &over.ends), (&page.to, &vec![page.id.clone(), over.id.clone()]));
     }
 }

@@ -41,17 +41,17 @@ pub(crate) struct OutageTracker<'a> {
     pub(super) view: &'a DecisionView<'a>,
     /// `None` if the recovery catalog was not read in this turn.
     pub(super) facts: Option<RecoveryFacts<'a>>,
-    /// Oldest first.
-    pub(super) all: Vec<Outage>,
+    /// The outages, oldest first.
+    pub(super) outages: Vec<Outage>,
 }
 
 pub fn needs_recovery_catalog(state: &StoredState, cluster: Option<&ClusterSnapshot>) -> bool {
     !state.outages.is_empty()
         || state.requests.iter().any(|request| matches!(request.ask, RequestKind::Recovery(_)))
-        || cluster.is_some_and(|cluster| suspect_nodes(cluster).next().is_some())
+        || cluster.is_some_and(|cluster| nodes_with_possible_outage(cluster).next().is_some())
 }
 
-fn suspect_nodes(cluster: &ClusterSnapshot) -> impl Iterator<Item = &NodeName> {
+fn nodes_with_possible_outage(cluster: &ClusterSnapshot) -> impl Iterator<Item = &NodeName> {
     let failing =
         cluster.nodes.keys().filter(|node| !cluster.is_online(node) || !inactive_storages(node, cluster).is_empty());
     failing.filter(|node| cluster.guests_on(node).next().is_some())
@@ -59,112 +59,119 @@ fn suspect_nodes(cluster: &ClusterSnapshot) -> impl Iterator<Item = &NodeName> {
 
 impl<'a> OutageTracker<'a> {
     /// Updates the stored outages with this turn's observation of nodes, storages and guests.
-    pub(crate) fn from_observation(view: &'a DecisionView<'a>, out: &mut TurnDecision) -> Self {
+    pub(crate) fn from_observation(view: &'a DecisionView<'a>, decision: &mut TurnDecision) -> Self {
         let facts = view.seen.recovery_catalog.last_value().map(|catalog| RecoveryFacts::new(catalog, view));
-        let mut all = if view.rules.recovery.enabled { view.state.outages.clone() } else { Vec::new() };
+        let mut outages = if view.rules.recovery.enabled { view.state.outages.clone() } else { Vec::new() };
         if let (Some(facts), Ok(cluster)) = (&facts, view.ensure_guests_visible().and(view.cluster())) {
-            for node in suspect_nodes(cluster) {
-                if !all.iter().any(|outage| &outage.node == node && !outage.is_past()) {
+            for node in nodes_with_possible_outage(cluster) {
+                if !outages.iter().any(|outage| &outage.node == node && !outage.only_failback_remains()) {
                     let unnoticed = if cluster.is_online(node) { STORAGE_STATUS_TTL } else { Duration::ZERO };
-                    all.push(Outage::new(node.clone(), view.now.checked_sub(unnoticed).unwrap_or(view.now)));
+                    outages.push(Outage::new(node.clone(), view.now.checked_sub(unnoticed).unwrap_or(view.now)));
                 }
             }
-            for outage in all.iter_mut().filter(|outage| !outage.is_past()) {
-                progress::update_outage(outage, cluster, facts, out);
+            for outage in outages.iter_mut().filter(|outage| !outage.only_failback_remains()) {
+                progress::update_outage(outage, cluster, facts, decision);
             }
-            all.iter_mut().for_each(|outage| backup_reading::observe_backup_reading(outage, facts));
-            all.retain(|outage| {
+            outages.iter_mut().for_each(|outage| backup_reading::observe_backup_reading(outage, facts));
+            outages.retain(|outage| {
                 outage.response.is_reported()
                     || (outage.is_cause_present() && outage.guests_still_down().next().is_some())
             });
         }
-        super::lost_quorum::expire_off_confirmations(&mut all, view);
-        Self { view, facts, all }
+        super::lost_quorum::expire_off_confirmations(&mut outages, view);
+        Self { view, facts, outages }
     }
 
     /// Completes the plans, writes journal entries and links each case to its outage. Call it after the requests are
     /// applied.
-    pub(crate) fn advance_outages(&mut self, turns: &mut [CaseContext], out: &mut TurnDecision) {
-        for outage in self.all.iter_mut().filter(|outage| !outage.is_past()) {
-            let turn = turns.iter_mut().find(|turn| {
-                turn.case.node == outage.node && (turn.case.is_holding_node() || outage.case == Some(turn.case.id))
+    pub(crate) fn advance_outages(&mut self, contexts: &mut [CaseContext], decision: &mut TurnDecision) {
+        for outage in self.outages.iter_mut().filter(|outage| !outage.only_failback_remains()) {
+            let context = contexts.iter_mut().find(|context| {
+                context.case.node == outage.node
+                    && (context.case.is_holding_node() || outage.case == Some(context.case.id))
             });
-            outage.case = turn.as_ref().map(|turn| turn.case.id);
-            if let Some(turn) = turn {
-                turn.down_guests = outage
+            outage.case = context.as_ref().map(|context| context.case.id);
+            if let Some(context) = context {
+                context.down_guests = outage
                     .is_cause_present()
                     .then(|| outage.guests_still_down().map(|restore| restore.recovery_info.guest).collect());
                 for restore in
                     outage.lines.iter().filter(|restore| failback::needs_manual_failback(restore, self.facts.as_ref()))
                 {
-                    turn.case.owed.guests.remove(&restore.recovery_info.guest);
+                    context.case.owed.guests.remove(&restore.recovery_info.guest);
                 }
             }
         }
-        for turn in turns {
-            if self.all.iter().any(|outage| failback::is_delaying_drain(outage, turn))
-                && let Phase::Preparing { shown, .. } = &mut turn.case.phase
+        for context in contexts {
+            if self.outages.iter().any(|outage| failback::is_delaying_drain(outage, context))
+                && let Phase::Preparing { shown, .. } = &mut context.case.phase
             {
                 *shown = None;
-                turn.held_back = Some(Wait::RecoveryOpen { node: turn.case.node.clone() });
+                context.held_back = Some(Wait::RecoveryOpen { node: context.case.node.clone() });
             }
         }
         let (Some(facts), Ok(cluster)) = (&self.facts, self.view.cluster()) else { return };
-        let mut rooms = RecoveryCapacity::new(facts);
+        let mut capacity = RecoveryCapacity::new(facts);
         for restore in
-            self.all.iter_mut().filter(|outage| outage.is_cause_present()).flat_map(|outage| &mut outage.lines)
+            self.outages.iter_mut().filter(|outage| outage.is_cause_present()).flat_map(|outage| &mut outage.lines)
         {
-            if restore.progress.may_be_replanned() && !rooms.is_target_still_usable(restore) {
+            if restore.progress.may_be_replanned() && !capacity.is_target_still_usable(restore) {
                 restore.reset_restore_plan();
             }
-            rooms.reserve_for_guest(restore);
+            capacity.reserve_for_guest(restore);
         }
-        for outage in &mut self.all {
+        for outage in &mut self.outages {
             if outage.is_cause_present() {
-                update_outage_plan(outage, &mut rooms, facts);
+                update_outage_plan(outage, &mut capacity, facts);
             }
-            journal_outage_changes(outage, facts, out);
+            journal_outage_changes(outage, facts, decision);
             for restore in outage.lines.iter().filter(|restore| {
                 outage.is_shown() && outage.is_cause_present() && failback::has_active_replication(restore, facts)
             }) {
-                notices::notify_replication_reversal(outage, restore, self.view, out);
+                notices::notify_replication_reversal(outage, restore, self.view, decision);
             }
         }
-        self.all.retain(|outage| !is_outage_finished(outage, cluster, facts));
+        self.outages.retain(|outage| !is_outage_finished(outage, cluster, facts));
     }
 
     /// Writes the customer announcements and the outage records. Call it after the cases are decided. Returns `true` if
     /// the next turn should come soon.
-    pub(crate) fn finish_turn(mut self, out: &mut TurnDecision) -> bool {
+    pub(crate) fn finish_turn(mut self, decision: &mut TurnDecision) -> bool {
         if let Some(facts) = &self.facts {
-            for n in 0..self.all.len() {
-                let (earlier, rest) = self.all.split_at_mut(n);
-                announcements::announce_outage(&mut rest[0], earlier, facts, out);
+            for n in 0..self.outages.len() {
+                let (earlier, rest) = self.outages.split_at_mut(n);
+                announcements::announce_outage(&mut rest[0], earlier, facts, decision);
             }
         }
         let counts = &self.view.state.card_counts;
-        out.records
+        decision
+            .records
             .extend((!self.view.rules.recovery.enabled && counts.read_at.is_some()).then(|| counts.to_removal()));
         let before = &self.view.state.outages;
-        let gone = before.iter().filter(|old| self.all.iter().all(|outage| outage.key() != old.key()));
-        out.records.extend(gone.map(Outage::to_removal));
-        out.records.extend(self.all.iter().filter(|outage| !before.contains(outage)).map(Outage::to_write));
-        self.all
+        let gone = before.iter().filter(|old| self.outages.iter().all(|outage| outage.key() != old.key()));
+        decision.records.extend(gone.map(Outage::to_removal));
+        decision.records.extend(self.outages.iter().filter(|outage| !before.contains(outage)).map(Outage::to_write));
+        self.outages
             .iter()
             .any(|outage| outage.over_at.is_none() && age_at(self.view.now, outage.since) < MAX_FAST_POLLING_TIME)
     }
 }
 
-pub(super) fn record_outage_event(outage: &Outage, what: JournalEvent, view: &DecisionView, out: &mut TurnDecision) {
-    notices::add_outage_notice(outage, &what, view, out);
-    out.notes.push(JournalEntry { at: view.now, case: outage.case, what });
+pub(super) fn record_outage_event(
+    outage: &Outage,
+    event: JournalEvent,
+    view: &DecisionView,
+    decision: &mut TurnDecision,
+) {
+    notices::add_outage_notice(outage, &event, view, decision);
+    decision.notes.push(JournalEntry { at: view.now, case: outage.case, what: event });
 }
 
 /// Plans the guests that have no restore plan. Their order changes only when guests join the outage.
-fn update_outage_plan(outage: &mut Outage, rooms: &mut RecoveryCapacity, facts: &RecoveryFacts) {
+fn update_outage_plan(outage: &mut Outage, capacity: &mut RecoveryCapacity, facts: &RecoveryFacts) {
     let stored = facts.view.state.outages.iter().find(|old| old.key() == outage.key());
     let grown = stored.is_none_or(|old| old.lines.len() != outage.lines.len());
-    plan::complete_restore_plans(outage, rooms, facts, grown);
+    plan::complete_restore_plans(outage, capacity, facts, grown);
     if outage.guests_still_down().any(|restore| restore.forecast.is_none()) {
         let back = announcements::announceable_forecast(outage, &[], facts);
         for restore in outage.lines.iter_mut().filter(|restore| restore.progress.is_open()) {
@@ -175,26 +182,26 @@ fn update_outage_plan(outage: &mut Outage, rooms: &mut RecoveryCapacity, facts: 
     }
 }
 
-fn journal_outage_changes(outage: &mut Outage, facts: &RecoveryFacts, out: &mut TurnDecision) {
+fn journal_outage_changes(outage: &mut Outage, facts: &RecoveryFacts, decision: &mut TurnDecision) {
     let (view, node) = (facts.view, outage.node.clone());
     let due = outage.unpaged_since.take_if(|since| age_at(view.now, *since) >= ANNOUNCE_AFTER).is_some();
     if due && outage.is_cause_present() && outage.guests_still_down().next().is_some() {
         outage.response.mark_reported();
-        record_outage_event(outage, JournalEvent::OutageSeen { node, headline: outage.headline() }, view, out);
+        record_outage_event(outage, JournalEvent::OutageSeen { node, headline: outage.headline() }, view, decision);
     }
     if outage.response.is_reported() {
-        track_power_off_proof(outage, view, out);
-        track_outage_end(outage, facts, out);
+        track_power_off_proof(outage, view, decision);
+        track_outage_end(outage, facts, decision);
     }
 }
 
 /// Writes a journal entry when the node is proved to be off, and when that proof is lost.
-fn track_power_off_proof(outage: &mut Outage, view: &DecisionView, out: &mut TurnDecision) {
+fn track_power_off_proof(outage: &mut Outage, view: &DecisionView, decision: &mut TurnDecision) {
     let node = outage.node.clone();
     if outage.availability.seen_off_by().is_some()
         && power_off_evidence::verified_power_state(&node, view) == Ok(OnOff::On)
     {
-        outage.availability.drop_off_confirmation();
+        outage.availability.clear_power_off_confirmation();
     }
     let proof = power_off_evidence::power_off_proof(outage, view);
     let NodeAvailability::Offline { proof_journaled, .. } = &mut outage.availability else { return };
@@ -205,18 +212,18 @@ fn track_power_off_proof(outage: &mut Outage, view: &DecisionView, out: &mut Tur
             Some(witness) => JournalEvent::GuestsProvedOff { node, witness },
             None => JournalEvent::OffProofLost { node },
         };
-        record_outage_event(outage, what, view, out);
+        record_outage_event(outage, what, view, decision);
     }
 }
 
 /// Writes a journal entry when the cause is gone, and another when no guest is down. Either can come first.
-fn track_outage_end(outage: &mut Outage, facts: &RecoveryFacts, out: &mut TurnDecision) {
+fn track_outage_end(outage: &mut Outage, facts: &RecoveryFacts, decision: &mut TurnDecision) {
     let (view, node) = (facts.view, outage.node.clone());
     if outage.is_cause_present() {
         outage.returned_at = None;
     } else if outage.returned_at.is_none() {
         outage.returned_at = Some(view.now);
-        record_outage_event(outage, JournalEvent::OutageCauseGone { node: node.clone() }, view, out);
+        record_outage_event(outage, JournalEvent::OutageCauseGone { node: node.clone() }, view, decision);
     }
     if !outage.response.was_begun() && outage.returned_at.is_some_and(|at| age_at(view.now, at) >= GUEST_START_GRACE) {
         for restore in
@@ -233,7 +240,7 @@ fn track_outage_end(outage: &mut Outage, facts: &RecoveryFacts, out: &mut TurnDe
         let guests = ran
             .map(|restore| restore.to_outcome(outage.since, facts.rules.promised_recovery_time(&restore.recovery_info)))
             .collect();
-        record_outage_event(outage, JournalEvent::OutageOver { node, guests }, view, out);
+        record_outage_event(outage, JournalEvent::OutageOver { node, guests }, view, decision);
     }
 }
 

@@ -9,7 +9,7 @@ use pitlane_model::recovery::{GuestRecoveryInfo, KnownGuest};
 use pitlane_model::text::words::format_size;
 use pitlane_model::time::format_timestamp;
 
-use super::backup_notes::{NotesSubject, subject_of_notes};
+use super::backup_notes::{NotesSubject, guest_named_in_notes};
 
 /// Allowance for the configuration, EFI variables and TPM state in a VM's backup.
 const OVERHEAD_BYTES: u64 = 1 << 30;
@@ -33,7 +33,7 @@ pub(crate) struct BackupOwner {
 }
 
 impl BackupOwner {
-    /// With `has_devices` the size counts as unknown: a device may be a physical disk of the node, which backups
+    /// With `has_devices` the backup size counts as unknown: a device may be a physical disk of the node, which backups
     /// include and whose size is not known.
     pub(crate) fn new(guest: KnownGuest, bytes: u64, has_devices: bool) -> Self {
         Self { guest, bytes: Some(bytes).filter(|bytes| *bytes > 0 && !has_devices) }
@@ -52,7 +52,8 @@ impl BackupOwner {
             return BackupOwnership::Foreign(format!("it is older than the guest, made {}", format_timestamp(ctime)));
         }
         let (notes, none) = (backup.notes.as_deref().unwrap_or_default(), BTreeSet::new());
-        let named = subject_of_notes(notes, &self.known_names(), store.map_or(&none, |store| &store.notes_templates));
+        let named =
+            guest_named_in_notes(notes, &self.known_names(), store.map_or(&none, |store| &store.notes_templates));
         let mut doubts = Vec::new();
         match self.classify_by_first_sighting(backup, named) {
             BackupOwnership::Own => {}
@@ -76,16 +77,17 @@ impl BackupOwner {
     }
 
     /// Classifies a backup by its time. The guest appeared between the last poll without it and the first poll with it.
-    fn classify_by_first_sighting(&self, backup: &GuestBackup, named: NotesSubject) -> BackupOwnership {
+    fn classify_by_first_sighting(&self, backup: &GuestBackup, notes_subject: NotesSubject) -> BackupOwnership {
         let KnownGuest { name, identity, created_at, history, .. } = &self.guest;
         let Some(seen_at) = created_at.filter(|at| backup.at < *at) else { return BackupOwnership::Own };
         let absent_at = history.absent_at.unwrap_or(seen_at);
         let why = format!("it is older than the guest, first seen {}", format_timestamp(seen_at));
-        let has_own_name = named == NotesSubject::ThisGuest && history.predecessor.as_ref() != Some(name);
+        let has_own_name = notes_subject == NotesSubject::ThisGuest && history.predecessor.as_ref() != Some(name);
         if identity.ctime.is_some_and(|ctime| ctime >= absent_at) || (backup.at > absent_at && has_own_name) {
             BackupOwnership::Own
         } else if backup.at > absent_at || (has_own_name && history.predecessor.is_none()) {
-            // In the second case, the guest may be one that pitlane had never seen, restored from this backup.
+            // If the backup has the guest's name and the ID had no earlier guest, the guest may have been restored from
+            // this backup.
             BackupOwnership::Doubtful(why)
         } else {
             BackupOwnership::Foreign(why)

@@ -14,7 +14,7 @@ use super::node_loss::with_server_replica_age;
 use super::restore_planner::RestorePlanner;
 
 /// Returns a planned outage, as if the node had died when the recovery catalog was last read.
-pub(crate) fn hypothetical_outage(node: &NodeName, rooms: &RecoveryCapacity, facts: &RecoveryFacts) -> Outage {
+pub(crate) fn hypothetical_outage(node: &NodeName, capacity: &RecoveryCapacity, facts: &RecoveryFacts) -> Outage {
     let at = facts.cluster.read_at.unwrap_or(facts.view.now);
     let on_node = facts.guests.values().filter(|recovery_info| &recovery_info.node == node && !recovery_info.template);
     let mut outage = Outage {
@@ -22,7 +22,7 @@ pub(crate) fn hypothetical_outage(node: &NodeName, rooms: &RecoveryCapacity, fac
         lines: on_node.cloned().map(GuestRestore::new).collect(),
         ..Outage::new(node.clone(), at)
     };
-    complete_restore_plans(&mut outage, &mut rooms.clone(), facts, true);
+    complete_restore_plans(&mut outage, &mut capacity.clone(), facts, true);
     outage
 }
 
@@ -30,18 +30,18 @@ pub(crate) fn hypothetical_outage(node: &NodeName, rooms: &RecoveryCapacity, fac
 /// their commands. `card_cache` replays the two passes of this function, so a change here must be made there too.
 pub(crate) fn complete_restore_plans(
     outage: &mut Outage,
-    rooms: &mut RecoveryCapacity,
+    capacity: &mut RecoveryCapacity,
     facts: &RecoveryFacts,
     reorder: bool,
 ) {
     let (loss, at, offline) = (facts.loss_in_outage(outage), outage.since, outage.is_node_offline());
-    let wanting = |restore: &GuestRestore| restore.progress.is_open() && !restore.has_restore_method();
+    let needs_plan = |restore: &GuestRestore| restore.progress.is_open() && !restore.has_restore_method();
     if reorder {
         // Capacity goes to the guests in order, but the order depends on the restore times. So each guest is first
         // planned as if it were alone.
         let alone = |restore: &GuestRestore| {
-            if wanting(restore) {
-                find_restore_plan(restore, &loss, at, offline, rooms, facts)
+            if needs_plan(restore) {
+                find_restore_plan(restore, &loss, at, offline, capacity, facts)
             } else {
                 restore.restore_plan.clone()
             }
@@ -49,23 +49,30 @@ pub(crate) fn complete_restore_plans(
         let ways: Vec<_> = outage.lines.iter().map(alone).collect();
         outage.lines = sort_for_recovery(std::mem::take(&mut outage.lines).into_iter().zip(ways).collect(), facts);
     }
-    for restore in outage.lines.iter_mut().filter(|restore| wanting(restore)) {
-        restore.restore_plan = find_restore_plan(restore, &loss, at, offline, rooms, facts);
-        rooms.reserve_for_guest(restore);
+    for restore in outage.lines.iter_mut().filter(|restore| needs_plan(restore)) {
+        restore.restore_plan = find_restore_plan(restore, &loss, at, offline, capacity, facts);
+        capacity.reserve_for_guest(restore);
     }
 }
 
 fn find_restore_plan(
     restore: &GuestRestore,
     loss: &LostResources,
-    at: Time,
-    offline: bool,
+    failure_time: Time,
+    is_node_offline: bool,
     capacity: &RecoveryCapacity,
     facts: &RecoveryFacts,
 ) -> RestorePlan {
-    let finder = RestorePlanner { will: &restore.recovery_info, loss, at, failed: &restore.failed, capacity, facts };
+    let planner = RestorePlanner {
+        recovery_info: &restore.recovery_info,
+        loss,
+        at: failure_time,
+        failed: &restore.failed,
+        capacity,
+        facts,
+    };
     let way = with_server_replica_age(
-        finder.best_plan(restore.recovery_info.ha && offline),
+        planner.best_plan(restore.recovery_info.ha && is_node_offline),
         &restore.recovery_info,
         loss,
         facts,
@@ -73,14 +80,14 @@ fn find_restore_plan(
     if restore.failed.is_empty() || !matches!(way.way, RestoreMethod::None { .. }) {
         return way;
     }
-    let mut again = RestorePlanner { failed: &[], ..finder }.best_plan(false);
+    let mut again = RestorePlanner { failed: &[], ..planner }.best_plan(false);
     again.notes.insert(0, "every copy has failed, so this is the best one again".to_owned());
     again
 }
 
-/// Sorts HA guests first, then the guests that the recovery itself needs, then customers: by shortest promised recovery
-/// time, then by shortest total duration. A customer's guests go by start order, then by duration. Guests that were off
-/// come last.
+/// Sorts the guests into the order of recovery. HA guests come first, then the guests that the recovery itself needs,
+/// then the customers' guests. Customers are ordered by promised recovery time, then by total duration. One customer's
+/// guests go by start order, then by duration. Guests that were off come last.
 fn sort_for_recovery(mut restores: Vec<(GuestRestore, RestorePlan)>, facts: &RecoveryFacts) -> Vec<GuestRestore> {
     let takes = |way: &RestorePlan| way.takes.map_or(Duration::MAX, |takes| takes.0);
     let mut totals = BTreeMap::new();

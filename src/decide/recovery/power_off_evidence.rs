@@ -19,7 +19,7 @@ const POWER_STATE_MAX_AGE: Duration = Duration::from_secs(90);
 /// `Ok` if the source proves that the node is off. Both variants hold the explanation for the operator.
 type EvidenceResult = Result<String, String>;
 
-pub(crate) fn collect_evidence(outage: &Outage, view: &DecisionView) -> Vec<NodeOffEvidence> {
+pub(crate) fn collect_power_off_evidence(outage: &Outage, view: &DecisionView) -> Vec<NodeOffEvidence> {
     let bmc = verified_power_state(&outage.node, view).and_then(|power| match power {
         OnOff::Off => Ok("the power is off, and the serial number fits".to_owned()),
         OnOff::On => Err("the power is on".to_owned()),
@@ -41,12 +41,12 @@ pub(crate) fn collect_evidence(outage: &Outage, view: &DecisionView) -> Vec<Node
 /// Returns the name of the first source that proves that the node is off.
 pub(crate) fn power_off_proof(outage: &Outage, view: &DecisionView) -> Option<String> {
     view.cluster().ok().filter(|cluster| outage.is_node_offline() && !cluster.is_online(&outage.node))?;
-    collect_evidence(outage, view).into_iter().find(|witness| witness.proves).map(|witness| witness.witness)
+    collect_power_off_evidence(outage, view).into_iter().find(|witness| witness.proves).map(|witness| witness.witness)
 }
 
 /// Whether the recovery commands may be run. If the node is still up, an operator must have begun the recovery, and the
 /// commands stop each guest themselves.
-pub(crate) fn may_run_commands(outage: &Outage, view: &DecisionView) -> bool {
+pub(crate) fn may_run_recovery_commands(outage: &Outage, view: &DecisionView) -> bool {
     match outage.is_node_offline() {
         true => power_off_proof(outage, view).is_some(),
         false => outage.is_cause_present() && outage.response.was_begun() && view.cluster().is_ok(),

@@ -32,7 +32,7 @@ pub(crate) fn update_outage(
     outage: &mut Outage,
     cluster: &ClusterSnapshot,
     facts: &RecoveryFacts,
-    out: &mut TurnDecision,
+    decision: &mut TurnDecision,
 ) {
     let now = facts.view.now;
     let unseen = age_at(now, outage.seen_at);
@@ -50,7 +50,11 @@ pub(crate) fn update_outage(
         let (guest, name) = (restore.recovery_info.guest, restore.recovery_info.name.clone());
         let down = Period::rounded_up_to_minutes(age_at(restore.recovered_at().unwrap_or(now), outage.since));
         let what = JournalEvent::GuestRecovered { guest, name, node: row.node.clone(), down };
-        out.notes.extend(outage.response.is_reported().then_some(JournalEntry { at: now, case: outage.case, what }));
+        decision.notes.extend(outage.response.is_reported().then_some(JournalEntry {
+            at: now,
+            case: outage.case,
+            what,
+        }));
         update_restore_estimates(outage, n, facts);
     }
 }
@@ -124,40 +128,41 @@ pub(crate) fn reset_unstarted_plans(outage: &mut Outage) {
 
 /// Combines the saved recovery info with the resource list. The list is newer, but a node that is shutting down lists
 /// its guests as stopped.
-fn guest_info_at_fault(id: GuestId, row: &Guest, facts: &RecoveryFacts) -> GuestRecoveryInfo {
+fn guest_info_at_fault(id: GuestId, listed_guest: &Guest, facts: &RecoveryFacts) -> GuestRecoveryInfo {
     // Nothing is known about the guests of a spare node that has always been off.
-    let is_spare = facts.view.rules.budgets.spare_nodes.contains(&row.node);
+    let is_spare = facts.view.rules.budgets.spare_nodes.contains(&listed_guest.node);
     let listed = || GuestRecoveryInfo {
-        runs: !is_spare && row.power != PowerState::Stopped,
-        ..GuestRecoveryInfo::from_listed_guest(id, row)
+        runs: !is_spare && listed_guest.power != PowerState::Stopped,
+        ..GuestRecoveryInfo::from_listed_guest(id, listed_guest)
     };
     let recovery_info = facts.guests.get(&id).cloned().unwrap_or_else(listed);
-    let meant_off = facts.view.state.cases.iter().filter(|case| case.node == row.node).any(|case| {
+    let meant_off = facts.view.state.cases.iter().filter(|case| case.node == listed_guest.node).any(|case| {
         let shut_down =
             |at: &GuestLocation| matches!(at, GuestLocation::ShutDown | GuestLocation::Leaving { to: None, .. });
         matches!(case.phase, Phase::HandedOver { handover: Handover::Drained { .. }, .. })
             || case.owed.guests.get(&id).is_some_and(|debt| shut_down(&debt.at))
     });
     GuestRecoveryInfo {
-        node: row.node.clone(),
-        ha: row.ha,
-        runs: row.power == PowerState::Running || (recovery_info.runs && !meant_off),
+        node: listed_guest.node.clone(),
+        ha: listed_guest.ha,
+        runs: listed_guest.power == PowerState::Running || (recovery_info.runs && !meant_off),
         ..recovery_info
     }
 }
 
-/// Updates one guest's progress. Returns its row only in the turn in which it is confirmed as recovered.
+/// Updates one guest's progress. Returns the guest as Proxmox lists it, but only in the turn in which it is confirmed
+/// as recovered.
 fn track_guest_recovery<'c>(
     restore: &mut GuestRestore,
-    hit: bool,
+    is_affected: bool,
     cluster: &'c ClusterSnapshot,
     facts: &RecoveryFacts,
 ) -> Option<&'c Guest> {
     let (id, now) = (restore.recovery_info.guest, facts.view.now);
     let row = cluster.guests.get(&id);
     if let RestoreProgress::Ended { result, started_at, .. } = &mut restore.progress {
-        let runs_at_home =
-            !hit && row.is_some_and(|row| row.node == restore.recovery_info.node && row.power == PowerState::Running);
+        let runs_at_home = !is_affected
+            && row.is_some_and(|row| row.node == restore.recovery_info.node && row.power == PowerState::Running);
         if runs_at_home && started_at.is_none() && *result != RestoreResult::Elsewhere {
             *result = RestoreResult::AtHome;
         }
@@ -178,14 +183,16 @@ fn track_guest_recovery<'c>(
     let at_home = row.is_some_and(|row| row.node == restore.recovery_info.node);
     let works = |row: &&Guest| match restore.recovery_info.runs {
         true => {
-            row.power == PowerState::Running && !(at_home && hit) && (!row.ha || ha_state(id, facts) == Some("started"))
+            row.power == PowerState::Running
+                && !(at_home && is_affected)
+                && (!row.ha || guest_ha_state(id, facts) == Some("started"))
         }
         // A failed restore also leaves a stopped guest, so an operator has to mark a restore as done.
         false => !at_home && !restore.is_from_backup(),
     };
     let row = row.filter(|row| cluster.is_online(&row.node) && !restoring).filter(works);
     let running_since = row.map(|_| restore.progress.running_since().unwrap_or(now));
-    restore.progress = RestoreProgress::open(started_at, running_since);
+    restore.progress = RestoreProgress::unfinished_from_times(started_at, running_since);
     let since = running_since.filter(|since| age_at(now, *since) >= MIN_RUNNING_TIME)?;
     restore.progress.end_with(if at_home { RestoreResult::AtHome } else { RestoreResult::Elsewhere }, since);
     restore.restore_plan.target = row.map(|row| row.node.clone());
@@ -193,8 +200,10 @@ fn track_guest_recovery<'c>(
 }
 
 /// Discards the plan of a recovery that has not begun if HA gives up on the guest or its backups change.
-fn reset_plan_if_stale(restore: &mut GuestRestore, managed: bool, facts: &RecoveryFacts) {
-    if restore.recovery_info.ha && (!managed || ha_state(restore.recovery_info.guest, facts) == Some("error")) {
+fn reset_plan_if_stale(restore: &mut GuestRestore, is_ha_managed: bool, facts: &RecoveryFacts) {
+    if restore.recovery_info.ha
+        && (!is_ha_managed || guest_ha_state(restore.recovery_info.guest, facts) == Some("error"))
+    {
         restore.recovery_info.ha = false;
         restore.reset_restore_plan();
     }
@@ -208,18 +217,18 @@ fn reset_plan_if_stale(restore: &mut GuestRestore, managed: bool, facts: &Recove
     }
 }
 
-pub(crate) fn ha_state<'a>(guest: GuestId, facts: &RecoveryFacts<'a>) -> Option<&'a str> {
+pub(crate) fn guest_ha_state<'a>(guest: GuestId, facts: &RecoveryFacts<'a>) -> Option<&'a str> {
     facts.view.ha_status().ok()?.services.get(&guest).map(|service| service.state.as_str())
 }
 
 /// Re-estimates the open restores from the measured rate of finished ones between the same storages. Time in which
 /// several restores ran counts once.
-pub(crate) fn update_restore_estimates(outage: &mut Outage, ended: usize, facts: &RecoveryFacts) {
+pub(crate) fn update_restore_estimates(outage: &mut Outage, ended_index: usize, facts: &RecoveryFacts) {
     let pair = |restore: &GuestRestore| match &restore.restore_plan.way {
         RestoreMethod::Restore { from, to, .. } => Some((from.clone(), to.clone())),
         _ => None,
     };
-    let Some(storages) = pair(&outage.lines[ended]) else { return };
+    let Some(storages) = pair(&outage.lines[ended_index]) else { return };
     let (over, open): (Vec<_>, Vec<_>) = outage
         .lines
         .iter_mut()
@@ -235,9 +244,9 @@ pub(crate) fn update_restore_estimates(outage: &mut Outage, ended: usize, facts:
     let (mut until, mut took, mut bytes) = (Time::MIN, Duration::ZERO, 0_u64);
     let mut spans: Vec<_> = spans.collect();
     spans.sort();
-    for (began, ended, size) in spans {
-        took += age_at(ended, began.max(until));
-        (until, bytes) = (until.max(ended), bytes.saturating_add(size));
+    for (began, ended_index, size) in spans {
+        took += age_at(ended_index, began.max(until));
+        (until, bytes) = (until.max(ended_index), bytes.saturating_add(size));
     }
     if took >= MIN_MEASURED_RESTORE && bytes > 0 {
         for restore in open {

@@ -13,24 +13,36 @@ use crate::view::DecisionView;
 /// replaced server's rate ages out.
 const RESTORE_TESTS_AVERAGED: usize = 5;
 
-/// A measured rate takes precedence over a configured one.
-pub(crate) fn estimate_restore_time(bytes: u64, from: &str, to: &str, view: &DecisionView) -> RestoreTime {
-    let (from, unknown) = (storage_of(from), |basis| RestoreTime { at_least: None, basis });
-    match (measured_rate(from, to, view), configured_rate(from, to, view)) {
+/// Estimates how long a restore of `bytes` between two storages takes. A measured rate takes precedence over a
+/// configured one.
+pub(crate) fn estimate_restore_time(
+    bytes: u64,
+    source_storage: &str,
+    target_storage: &str,
+    view: &DecisionView,
+) -> RestoreTime {
+    let (source_storage, unknown) = (storage_of(source_storage), |basis| RestoreTime { at_least: None, basis });
+    match (
+        measured_bytes_per_sec(source_storage, target_storage, view),
+        configured_bytes_per_sec(source_storage, target_storage, view),
+    ) {
         _ if bytes == 0 => unknown("the size of its disks is not known".to_owned()),
         (Some(rate), _) => restore_time_at_rate(bytes, rate, "as measured"),
         (None, Some(rate)) => restore_time_at_rate(bytes, rate, "as declared"),
-        (None, None) => unknown(format!("no rate from {from} to {to} is measured or declared")),
+        (None, None) => unknown(format!("no rate from {source_storage} to {target_storage} is measured or declared")),
     }
 }
 
-pub(crate) fn restore_time_at_rate(bytes: u64, rate: u64, origin: &str) -> RestoreTime {
-    let at_least = Some(Period::secs((bytes / rate.max(1)).max(1)));
-    RestoreTime { at_least, basis: format!("{} of disks at {}/s {origin}", format_size(bytes), format_size(rate)) }
+pub(crate) fn restore_time_at_rate(bytes: u64, bytes_per_sec: u64, rate_origin: &str) -> RestoreTime {
+    let at_least = Some(Period::secs((bytes / bytes_per_sec.max(1)).max(1)));
+    RestoreTime {
+        at_least,
+        basis: format!("{} of disks at {}/s {rate_origin}", format_size(bytes), format_size(bytes_per_sec)),
+    }
 }
 
-fn measured_rate(from: &str, to: &str, view: &DecisionView) -> Option<u64> {
-    let of_pair = view.state.trials.iter().filter(|trial| trial.from == from && trial.to == to);
+fn measured_bytes_per_sec(source_storage: &str, target_storage: &str, view: &DecisionView) -> Option<u64> {
+    let of_pair = view.state.trials.iter().filter(|trial| trial.from == source_storage && trial.to == target_storage);
     let mut worked: Vec<_> =
         of_pair.filter_map(|trial| Some((Reverse(trial.at), trial.bytes, trial.took?.0.as_secs()))).collect();
     worked.sort();
@@ -39,13 +51,13 @@ fn measured_rate(from: &str, to: &str, view: &DecisionView) -> Option<u64> {
     bytes.checked_div(worked.iter().map(|(.., secs)| secs).sum()).filter(|rate| *rate > 0)
 }
 
-fn configured_rate(from: &str, to: &str, view: &DecisionView) -> Option<u64> {
+fn configured_bytes_per_sec(source_storage: &str, target_storage: &str, view: &DecisionView) -> Option<u64> {
     let fitting = view
         .rules
         .recovery
         .rates
         .iter()
-        .filter(|rate| rate.from == from && rate.to.as_ref().is_none_or(|name| name == to));
+        .filter(|rate| rate.from == source_storage && rate.to.as_ref().is_none_or(|name| name == target_storage));
     let closest = fitting.max_by_key(|rate| rate.to.is_some());
     closest.map(|one| one.rate).or(view.rules.limits.recovery.restore_rate).filter(|rate| *rate > 0)
 }

@@ -15,8 +15,8 @@ use super::facts::RecoveryFacts;
 use super::notices;
 use crate::view::DecisionView;
 
-/// How long a finding must stay fixed before it can alert again. It is longer than any daily or weekly schedule that
-/// makes a copy late regularly.
+/// How long a finding must stay fixed before it can alert again. It is longer than a week, so that a backup or replica
+/// that is late on a daily or weekly schedule alerts only once.
 const REALERT_AFTER: Duration = Duration::from_secs(8 * 24 * 3600);
 /// The grace period after a case closes. A replication job that failed while its target was down retries within half an
 /// hour.
@@ -26,12 +26,12 @@ pub(crate) fn alert_on_red_cards(
     catalog: &mut RecoveryCatalog,
     cards: &mut CardCache,
     view: &DecisionView,
-    out: &mut TurnDecision,
+    decision: &mut TurnDecision,
 ) {
     let all = cards.update_summaries(&RecoveryFacts::new(catalog, view));
     let mut counts = CardCounts { read_at: catalog.cluster.read_at, cards: BTreeMap::new() };
     all.iter().for_each(|card| *counts.cards.entry(card.colour).or_default() += 1);
-    out.records.extend((counts != view.state.card_counts).then(|| counts.to_write()));
+    decision.records.extend((counts != view.state.card_counts).then(|| counts.to_write()));
 
     // When alerting becomes possible, findings that were only written to the journal are sent too.
     let pages = view.rules.mode != AutomationMode::Observe && !view.rules.notify.page.is_empty();
@@ -62,7 +62,7 @@ pub(crate) fn alert_on_red_cards(
         retain_new_findings(&mut card, recovery_info, view.now);
         turned_red.extend((!card.red_findings.is_empty()).then_some(card));
     }
-    notices::notify_red_cards(&turned_red, view, out);
+    notices::notify_red_cards(&turned_red, view, decision);
 }
 
 /// Whether a node is out of service or recently was. Operators learn of that by other means.

@@ -34,37 +34,39 @@ struct RecoveryRequestHandler<'r> {
 
 pub(crate) fn apply_recovery_request<'a>(
     kind: &RecoveryRequest,
-    by: &Person,
+    operator: &Person,
     outages: &mut OutageTracker<'a>,
-    turns: &mut Vec<CaseContext<'a>>,
-    next_case: &mut u64,
-    out: &mut TurnDecision,
+    contexts: &mut Vec<CaseContext<'a>>,
+    next_case_id: &mut u64,
+    decision: &mut TurnDecision,
 ) -> RecoveryReply {
-    let OutageTracker { view, facts, all } = outages;
+    let OutageTracker { view, facts, outages: all } = outages;
     let facts =
         facts.as_ref().ok_or("the wills cannot be read, or recovery.enabled is false; pitlane recovery says which")?;
-    let mut request = RecoveryRequestHandler { by, outages: all, facts, out };
+    let mut request = RecoveryRequestHandler { by: operator, outages: all, facts, out: decision };
     match kind {
         RecoveryRequest::Begin { node, storages } => {
             let outage = request.declare_outage(node, storages)?;
-            let turn = strand_case(&request.outages[outage], by, turns, next_case, view)?;
+            let context = open_or_strand_case(&request.outages[outage], operator, contexts, next_case_id, view)?;
             let outage = &mut request.outages[outage];
-            outage.case = Some(turn.case.id);
-            outage.response = OutageResponse::Begun { by: by.clone() };
+            outage.case = Some(context.case.id);
+            outage.response = OutageResponse::Begun { by: operator.clone() };
             outage.unpaged_since = None;
             outage.backups_requested_at = Some(view.now);
-            turn.record_event(JournalEvent::RecoveryBegun {
+            context.record_event(JournalEvent::RecoveryBegun {
                 node: node.clone(),
-                by: by.clone(),
+                by: operator.clone(),
                 cause: outage.describe_cause(),
                 guests: outage.lines.iter().filter(|restore| restore.recovery_info.runs).count(),
             });
             Ok(outage.case)
         }
         RecoveryRequest::Off { node, serial } => request.confirm_power_off(node, &sanitize_name(serial)),
-        RecoveryRequest::Done { guest } => request.mark_guest(*guest, Some(RestoreResult::Marked), ""),
-        RecoveryRequest::Skip { guest, reason } => request.mark_guest(*guest, Some(RestoreResult::Skipped), reason),
-        RecoveryRequest::Failed { guest, reason } => request.mark_guest(*guest, None, reason),
+        RecoveryRequest::Done { guest } => request.record_guest_result(*guest, Some(RestoreResult::Marked), ""),
+        RecoveryRequest::Skip { guest, reason } => {
+            request.record_guest_result(*guest, Some(RestoreResult::Skipped), reason)
+        }
+        RecoveryRequest::Failed { guest, reason } => request.record_guest_result(*guest, None, reason),
         RecoveryRequest::Close { node } => request.close_outage(node),
         RecoveryRequest::Tried { guest, from, to, took } => request.record_restore_test(*guest, from, to, *took),
     }
@@ -72,38 +74,38 @@ pub(crate) fn apply_recovery_request<'a>(
 
 /// Returns the node's case, opening one if necessary. A drain in progress becomes `Stranded`, because these guests
 /// cannot be migrated.
-fn strand_case<'t, 'a>(
+fn open_or_strand_case<'t, 'a>(
     outage: &Outage,
-    by: &Person,
-    turns: &'t mut Vec<CaseContext<'a>>,
-    next_case: &mut u64,
+    operator: &Person,
+    contexts: &'t mut Vec<CaseContext<'a>>,
+    next_case_id: &mut u64,
     view: &'a DecisionView<'a>,
 ) -> Result<&'t mut CaseContext<'a>, String> {
     let stranded = Phase::Stranded { since: view.now, cancelled: None };
-    let at = turns.iter().position(|turn| turn.case.node == outage.node).unwrap_or(turns.len());
-    if at == turns.len() {
+    let at = contexts.iter().position(|context| context.case.node == outage.node).unwrap_or(contexts.len());
+    if at == contexts.len() {
         let policy = view
             .rules
             .find_policy(&MANUAL_POLICY.into())
             .ok_or("there is no policy manual; put policies/manual.yaml back")?;
-        let origin = CaseOrigin::Person { by: by.clone(), reason: outage.describe_cause(), yes: false };
-        turns.push(CaseContext::new(
+        let origin = CaseOrigin::Person { by: operator.clone(), reason: outage.describe_cause(), yes: false };
+        contexts.push(CaseContext::new(
             view,
-            new_case(CaseId(*next_case), &outage.node, policy.name.clone(), origin, stranded, view),
+            new_case(CaseId(*next_case_id), &outage.node, policy.name.clone(), origin, stranded, view),
         ));
-        *next_case += 1;
+        *next_case_id += 1;
     } else if matches!(
-        turns[at].case.phase,
+        contexts[at].case.phase,
         Phase::Confirming { .. } | Phase::Preparing { .. } | Phase::Draining { .. }
     ) {
-        (turns[at].case.phase, turns[at].case.in_place) = (stranded, None);
+        (contexts[at].case.phase, contexts[at].case.in_place) = (stranded, None);
     }
-    Ok(&mut turns[at])
+    Ok(&mut contexts[at])
 }
 
 impl RecoveryRequestHandler<'_> {
     fn current_outage_index(&self, node: &NodeName) -> Option<usize> {
-        self.outages.iter().position(|outage| &outage.node == node && !outage.is_past())
+        self.outages.iter().position(|outage| &outage.node == node && !outage.only_failback_remains())
     }
 
     /// Opens or updates the node's outage, declares `storages` lost, and returns the outage's index.
@@ -168,7 +170,7 @@ impl RecoveryRequestHandler<'_> {
         } else if power_off_evidence::verified_power_state(node, view) == Ok(OnOff::On) {
             return Err(format!("the BMC of {node} says that its power is on; switch it off first"));
         }
-        lost_quorum::open_outage(node, self.outages, self.facts);
+        lost_quorum::open_outage_without_quorum(node, self.outages, self.facts);
         let at = self.current_outage_index(node).filter(|at| self.outages[*at].is_node_offline());
         let outage = &mut self.outages[at.ok_or_else(|| {
             format!("no cluster with quorum lists {node} as offline with guests; pitlane recovery {node} tells more")
@@ -183,9 +185,9 @@ impl RecoveryRequestHandler<'_> {
         Ok(outage.case)
     }
 
-    /// Marks a guest as done or skipped or, if `end` is `None`, marks its copy as failed. A failure also reopens a
-    /// finished recovery, because a guest may boot with broken disks.
-    fn mark_guest(&mut self, guest: GuestId, end: Option<RestoreResult>, reason: &str) -> RecoveryReply {
+    /// Marks a guest as done or skipped. If `result` is `None`, marks its backup or replica as failed. A failure also
+    /// reopens a finished recovery, because a guest may boot with broken disks.
+    fn record_guest_result(&mut self, guest: GuestId, result: Option<RestoreResult>, reason: &str) -> RecoveryReply {
         let view = self.facts.view;
         let mut open = self.outages.iter_mut().rev().filter(|outage| !outage.response.is_closed());
         let found = open.find_map(|outage| {
@@ -194,12 +196,12 @@ impl RecoveryRequestHandler<'_> {
         let (at, outage) =
             found.ok_or_else(|| format!("guest {guest} is in no plan; pitlane recovery lists the outages"))?;
         let restore = &mut outage.lines[at];
-        let mark = match end {
+        let mark = match result {
             Some(RestoreResult::Marked) if restore.recovered_at().is_some() => return Ok(outage.case),
-            Some(end) => {
+            Some(result) => {
                 let ended_at = restore.progress.running_since().unwrap_or(view.now);
-                restore.progress.end_with(end, ended_at);
-                if end == RestoreResult::Marked { "done" } else { "skipped" }
+                restore.progress.end_with(result, ended_at);
+                if result == RestoreResult::Marked { "done" } else { "skipped" }
             }
             None => {
                 let row = view.cluster().map_err(|wait| wait.to_string())?.guests.get(&guest);
@@ -213,7 +215,7 @@ impl RecoveryRequestHandler<'_> {
                         row.node
                     ));
                 }
-                let copy = restore.restore_plan.copy_id().ok_or_else(|| {
+                let copy = restore.restore_plan.backup_or_replica_id().ok_or_else(|| {
                     format!("the way of {guest} uses no copy; if its disks are lost: pitlane recovery begin {} --storage NAME", outage.node)
                 })?;
                 restore.failed.push(copy.clone());
@@ -230,7 +232,7 @@ impl RecoveryRequestHandler<'_> {
             mark: mark.to_owned(),
             reason: reason.to_owned(),
         };
-        if end.is_none() {
+        if result.is_none() {
             outage.backups_requested_at = Some(view.now);
         }
         progress::update_restore_estimates(outage, at, self.facts);
@@ -246,7 +248,7 @@ impl RecoveryRequestHandler<'_> {
         let outage = outage.ok_or_else(|| format!("{node} has no outage; pitlane recovery lists them"))?;
         let before = outage.clone();
         outage.declared.clear();
-        if !outage.is_past() {
+        if !outage.only_failback_remains() {
             progress::update_outage_cause(outage, cluster, self.facts);
         }
         let whole = !outage.is_cause_present();
@@ -278,19 +280,33 @@ impl RecoveryRequestHandler<'_> {
         Ok(outage.case)
     }
 
-    fn record_restore_test(&mut self, guest: GuestId, from: &str, to: &str, took: Option<Period>) -> RecoveryReply {
+    fn record_restore_test(
+        &mut self,
+        guest: GuestId,
+        source_storage: &str,
+        target_storage: &str,
+        duration: Option<Period>,
+    ) -> RecoveryReply {
         let recovery_info = self
             .facts
             .guests
             .get(&guest)
             .ok_or_else(|| format!("guest {guest} has no card; name the guest whose backup you restored"))?;
-        let (from, to, at) = (from.to_owned(), to.to_owned(), self.facts.view.now);
-        self.check_storages_exist(&[from.clone(), to.clone()])?;
-        if took.is_some_and(|took| took < Period::secs(1) || took > Period::hours(30 * 24)) {
+        let (source_storage, target_storage, at) =
+            (source_storage.to_owned(), target_storage.to_owned(), self.facts.view.now);
+        self.check_storages_exist(&[source_storage.clone(), target_storage.clone()])?;
+        if duration.is_some_and(|duration| duration < Period::secs(1) || duration > Period::hours(30 * 24)) {
             return Err("write how long the restore took, between 1s and 30d, such as 12m30s".to_owned());
         }
-        let trial =
-            RestoreTest { guest, from, to, bytes: recovery_info.setup.backup_bytes(), took, at, by: self.by.clone() };
+        let trial = RestoreTest {
+            guest,
+            from: source_storage,
+            to: target_storage,
+            bytes: recovery_info.setup.backup_bytes(),
+            took: duration,
+            at,
+            by: self.by.clone(),
+        };
         self.out.records.push(trial.to_write());
         self.out.notes.push(JournalEntry { at, case: None, what: JournalEvent::RestoreTried { trial } });
         Ok(None)

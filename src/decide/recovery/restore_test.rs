@@ -12,13 +12,14 @@ use pitlane_model::time::age_at;
 
 use super::capacity::RecoveryCapacity;
 use super::facts::RecoveryFacts;
-use super::find_backup::find_backup_commands;
+use super::find_backup::commands_to_find_backup;
 use super::notices;
 use super::restore_planner::RestorePlanner;
 use super::{adjustments, commands};
 use crate::view::DecisionView;
 
-/// Added to the guest's ID to get the copy's ID. The IDs that Proxmox assigns automatically are below a million.
+/// Added to the guest's ID to get the ID of its restored test copy. The IDs that Proxmox assigns automatically are
+/// below a million.
 const COPY_ID_OFFSET: u32 = 9_000_000;
 /// A command that prints the configuration keys through which a copy could affect production: network cards, devices,
 /// scripts and host paths.
@@ -44,7 +45,7 @@ pub(crate) fn next_restore_test(guest: Option<GuestId>, facts: &RecoveryFacts) -
             .max();
         (
             tried,
-            recovery_info.setup.disks.iter().all(|disk| facts.cluster.is_shared(disk.storage_name())),
+            recovery_info.setup.disks.iter().all(|disk| facts.cluster.is_storage_shared(disk.storage_name())),
             recovery_info.setup.backup_bytes(),
         )
     });
@@ -58,24 +59,24 @@ fn plan_restore_test(
     facts: &RecoveryFacts,
 ) -> Option<RestoreTestPlan> {
     let loss = facts.loss_of_node(&recovery_info.node, Default::default());
-    let way = RestorePlanner { will: recovery_info, loss: &loss, at: facts.view.now, failed: &[], capacity, facts }
-        .plan_restore();
+    let way =
+        RestorePlanner { recovery_info, loss: &loss, at: facts.view.now, failed: &[], capacity, facts }.plan_restore();
     let (RestoreMethod::Restore { from, volume, to }, Some(node), None) = (way.way, way.target, way.obstacle) else {
         return None;
     };
     let (guest, program) = (recovery_info.guest, recovery_info.kind.cli_command());
     let copy =
         (COPY_ID_OFFSET + guest.0 % COPY_ID_OFFSET..).find(|id| !facts.guests.contains_key(&GuestId(*id)))?.to_string();
-    let mut block = find_backup_commands(recovery_info, &from, volume.as_ref());
+    let mut block = commands_to_find_backup(recovery_info, &from, volume.as_ref());
     block.extend([
-        format!("time {} --unique 1", commands::restore_command(recovery_info.kind, &copy, &to)),
+        format!("time {} --unique 1", commands::command_to_restore_backup(recovery_info.kind, &copy, &to)),
         format!("{program} set {copy} --onboot 0 --protection 0"),
         format!("config=$({program} config {copy})"),
         format!("for key in $(echo \"$config\" | {LIST_UNSAFE_KEYS}); do {program} set {copy} --delete \"$key\"; done"),
         // `pct` cannot remove raw `lxc.*` mounts, network cards and hooks, so a copy that has any is not started.
         r#"test -z "$(echo "$config" | grep -E '^lxc\.(mount|net|hook)')""#.to_owned(),
     ]);
-    block.extend((recovery_info.kind == GuestKind::Qemu).then(|| adjustments::eject_images_command(&copy, [])));
+    block.extend((recovery_info.kind == GuestKind::Qemu).then(|| adjustments::command_to_eject_images(&copy, [])));
     block.push(format!("{program} start {copy}"));
     let tried =
         format!("pitlane recovery tried {guest} --from {} --to {} --took TIME", shell_word(&from), shell_word(&to));
@@ -98,7 +99,7 @@ fn plan_restore_test(
     Some(RestoreTestPlan { guest, name: recovery_info.name.clone(), from, to, steps })
 }
 
-pub(crate) fn remind_of_restore_test(catalog: &mut RecoveryCatalog, view: &DecisionView, out: &mut TurnDecision) {
+pub(crate) fn remind_of_restore_test(catalog: &mut RecoveryCatalog, view: &DecisionView, decision: &mut TurnDecision) {
     let (every, reminded) = (view.rules.recovery.trial_every.0, *catalog.cluster.reminded_at.get_or_insert(view.now));
     let last = view.state.trials.iter().fold(reminded, |last, trial| last.max(trial.at));
     if every.is_zero()
@@ -109,6 +110,6 @@ pub(crate) fn remind_of_restore_test(catalog: &mut RecoveryCatalog, view: &Decis
     }
     catalog.cluster.reminded_at = Some(view.now);
     if let Some(trial) = next_restore_test(None, &RecoveryFacts::new(catalog, view)) {
-        notices::notify_restore_test_due(&trial, view, out);
+        notices::notify_restore_test_due(&trial, view, decision);
     }
 }

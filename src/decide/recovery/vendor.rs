@@ -1,4 +1,4 @@
-//! Tracks the hardware vendor's support case that belongs to a case: its number and its promised times.
+//! Tracks the hardware vendor's support ticket for a case: its number and its promised times.
 
 use pitlane_model::ids::Person;
 use pitlane_model::journal::JournalEvent;
@@ -9,25 +9,25 @@ use pitlane_model::state::TurnDecision;
 use crate::turn::CaseContext;
 
 /// Returns the vendor entry of the case, including any update made in this turn.
-pub(crate) fn current_vendor_entry<'t>(turn: &'t CaseContext) -> Option<&'t VendorEntry> {
-    let noted = turn.journal.iter().rev().find_map(|note| match &note.what {
+pub(crate) fn current_vendor_entry<'t>(context: &'t CaseContext) -> Option<&'t VendorEntry> {
+    let noted = context.journal.iter().rev().find_map(|note| match &note.what {
         JournalEvent::VendorNoted { entry, .. } => Some(entry),
         _ => None,
     });
-    noted.or_else(|| turn.view.state.vendor_entry(turn.case.id))
+    noted.or_else(|| context.view.state.vendor_entry(context.case.id))
 }
 
 pub(crate) fn update_vendor_entry(
-    turn: &mut CaseContext,
-    by: Person,
+    context: &mut CaseContext,
+    operator: Person,
     update: &VendorEntry,
-    out: &mut TurnDecision,
+    decision: &mut TurnDecision,
 ) -> Result<(), String> {
-    let entry = current_vendor_entry(turn).cloned().unwrap_or_default().with_update(update, turn.view.now);
+    let entry = current_vendor_entry(context).cloned().unwrap_or_default().with_update(update, context.view.now);
     let before_opening = |at: Option<_>| at.is_some() && at < entry.opened_at;
     let mistakes = [
         (entry.number.is_none(), "the vendor's case number is missing"),
-        (entry.opened_at > Some(turn.view.now), "the vendor's case cannot be opened in the future"),
+        (entry.opened_at > Some(context.view.now), "the vendor's case cannot be opened in the future"),
         (
             before_opening(entry.promised_by) || before_opening(entry.next_at),
             "a time lies before the opening of the vendor's case",
@@ -37,7 +37,7 @@ pub(crate) fn update_vendor_entry(
     if !mistakes.is_empty() {
         return Err(format!("{}; see pitlane vendor --help", mistakes.join("; ")));
     }
-    out.records.push(VendorCase { case: turn.case.id, entry: entry.clone() }.to_write());
-    turn.record_event(JournalEvent::VendorNoted { by, entry });
+    decision.records.push(VendorCase { case: context.case.id, entry: entry.clone() }.to_write());
+    context.record_event(JournalEvent::VendorNoted { by: operator, entry });
     Ok(())
 }

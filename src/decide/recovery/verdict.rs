@@ -68,8 +68,8 @@ pub(crate) fn verdict_cards(node: &NodeName, view: &DecisionView) -> Result<Vec<
     Ok(cards)
 }
 
-fn value_or_reason<T>(seen: &Seen<T>) -> Result<&T, String> {
-    match seen {
+fn value_or_reason<T>(reading: &Seen<T>) -> Result<&T, String> {
+    match reading {
         Seen::Known { value, .. } => Ok(value),
         Seen::Unknown { why } => Err(why.to_string()),
         Seen::NotAsked => Err("it was not read yet".to_owned()),
@@ -85,12 +85,12 @@ fn listed_backups(guest: GuestId, stores: &BTreeMap<String, StorageDefinition>) 
     copies
 }
 
-/// The guest may have been replaced since its recovery info was read, so its current identity is compared with the
-/// stored one.
-fn backup_owner(id: GuestId, row: &Guest, detail: &GuestDetail, view: &DecisionView) -> BackupOwner {
+/// The facts about the guest against which its backups are checked. The guest may have been replaced since its recovery
+/// info was read, so its current identity is compared with the stored one.
+fn backup_owner(id: GuestId, listed_guest: &Guest, detail: &GuestDetail, view: &DecisionView) -> BackupOwner {
     let mut guest = KnownGuest {
-        name: sanitize_name(&row.name),
-        kind: row.kind,
+        name: sanitize_name(&listed_guest.name),
+        kind: listed_guest.kind,
         identity: detail.identity.clone(),
         created_at: None,
         history: GuestHistory::default(),
@@ -126,7 +126,8 @@ impl SlowBackupLists {
         })
     }
 
-    /// Returns `None` for a guest that was not in the recovery catalog when the lists were read.
+    /// The storages, and the guest's backups on the slow ones. `None` for a guest that was not in the recovery catalog
+    /// when the lists were read.
     fn backups_of_guest(
         &self,
         id: GuestId,

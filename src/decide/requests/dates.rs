@@ -21,8 +21,8 @@ const MAX_WORK_DURATION: Period = Period::hours(30 * 24);
 /// # Errors
 /// The work has begun, or cannot take place at that time or with that duration.
 pub(super) fn validate_work_date(
-    begins: Time,
-    lasts: Option<Period>,
+    start_time: Time,
+    duration: Option<Period>,
     case: Option<&Case>,
     view: &DecisionView,
 ) -> Result<WorkDate, String> {
@@ -35,21 +35,24 @@ pub(super) fn validate_work_date(
         .find_policy(&name)
         .ok_or_else(|| format!("there is no policy {name}; put policies/{name}.yaml back"))?;
     let before = case.and_then(|case| case.schedule.date).map(|date| Period(age_at(date.ends, date.begins)));
-    let (lasts, soak) = (lasts.or(before).unwrap_or(policy.respond.time_box), policy.prove.soak);
-    let at = format_timestamp(begins);
+    let (duration, soak) = (duration.or(before).unwrap_or(policy.respond.time_box), policy.prove.soak);
+    let at = format_timestamp(start_time);
     let mut wrong = Vec::new();
-    if begins <= view.now {
+    if start_time <= view.now {
         wrong.push(format!("{at} has passed; name a later time"));
     }
-    if age_at(begins, view.now) > MAX_LEAD_TIME.0 {
+    if age_at(start_time, view.now) > MAX_LEAD_TIME.0 {
         wrong.push(format!("{at} is more than {} away; name an earlier time", format_in_days(MAX_LEAD_TIME)));
     }
-    if lasts <= soak || lasts > MAX_WORK_DURATION {
+    if duration <= soak || duration > MAX_WORK_DURATION {
         let most = format_in_days(MAX_WORK_DURATION);
-        wrong.push(format!("it cannot last {lasts}; give it more than the soak of {soak}, and at most {most}"));
+        wrong.push(format!("it cannot last {duration}; give it more than the soak of {soak}, and at most {most}"));
     }
-    if let Some(calendar) = policy.respond.when.as_ref().filter(|when| when.next_opening(begins) != Some(begins)) {
-        let opens = calendar.next_opening(begins).map(|opens| format!(", such as {}", calendar.local_moment(opens)));
+    if let Some(calendar) =
+        policy.respond.when.as_ref().filter(|when| when.next_opening(start_time) != Some(start_time))
+    {
+        let opens =
+            calendar.next_opening(start_time).map(|opens| format!(", such as {}", calendar.local_moment(opens)));
         wrong.push(format!(
             "{} is closed at {at}; name a time when it is open{}",
             calendar.name,
@@ -57,7 +60,7 @@ pub(super) fn validate_work_date(
         ));
     }
     if wrong.is_empty() {
-        Ok(WorkDate { begins, ends: time_after(begins, lasts.0) })
+        Ok(WorkDate { begins: start_time, ends: time_after(start_time, duration.0) })
     } else {
         Err(wrong.join(". Also: "))
     }
@@ -77,20 +80,21 @@ pub(super) fn ensure_not_scheduled(case: Option<&Case>) -> Result<(), String> {
     ))
 }
 
-pub(super) fn set_work_date(turn: &mut CaseContext, by: Person, date: WorkDate, reason: &str) {
+pub(super) fn set_work_date(context: &mut CaseContext, operator: Person, date: WorkDate, reason: &str) {
     let confirmed = |key: &&_| {
-        turn.view.find_fault(key).ok().flatten().and_then(|fault| confirming_policy(fault, turn.view)).is_some()
+        context.view.find_fault(key).ok().flatten().and_then(|fault| confirming_policy(fault, context.view)).is_some()
     };
-    let known_faults = turn.case.faults.iter().filter(confirmed).cloned().collect();
-    let schedule = &mut turn.case.schedule;
-    // An approval sends the letters, and the earlier approval was given without a preview of them.
-    if let (None, Phase::Preparing { approval, .. }) = (schedule.date, &mut turn.case.phase) {
+    let known_faults = context.case.faults.iter().filter(confirmed).cloned().collect();
+    let schedule = &mut context.case.schedule;
+    // Setting the first date drops an earlier approval: approving sends the letters, and the operator had not seen
+    // them.
+    if let (None, Phase::Preparing { approval, .. }) = (schedule.date, &mut context.case.phase) {
         *approval = None;
     }
     if schedule.date.replace(date) != Some(date) {
         (schedule.known_faults, schedule.waived_at, schedule.emergency) = (known_faults, None, false);
-        turn.record_event(JournalEvent::Scheduled {
-            by,
+        context.record_event(JournalEvent::Scheduled {
+            by: operator,
             begins: date.begins,
             ends: date.ends,
             reason: reason.to_owned(),
@@ -103,30 +107,30 @@ pub(super) fn set_work_date(turn: &mut CaseContext, by: Person, date: WorkDate, 
 /// # Errors
 /// The case is not waiting for a date or an answer, or `reason` is empty.
 pub(super) fn proceed_without_waiting(
-    turn: &mut CaseContext,
-    by: Person,
+    context: &mut CaseContext,
+    operator: Person,
     reason: &str,
-    emergency: bool,
+    is_emergency: bool,
 ) -> Result<(), String> {
-    let id = turn.case.id;
-    if !matches!(turn.case.phase, Phase::Preparing { .. }) {
+    let id = context.case.id;
+    if !matches!(context.case.phase, Phase::Preparing { .. }) {
         return Err(format!("case {id} waits for no date and no customer; pitlane show {id} tells how far it is"));
     }
     if reason.trim().is_empty() {
         return Err(format!("customers may ask why; pitlane proceed {id} --reason TEXT"));
     }
-    let (schedule, reason) = (&mut turn.case.schedule, reason.to_owned());
-    if emergency {
+    let (schedule, reason) = (&mut context.case.schedule, reason.to_owned());
+    if is_emergency {
         (schedule.emergency, schedule.date) = (true, schedule.date.filter(|_| schedule.has_begun()));
-        turn.record_event(JournalEvent::Emergency { by, reason });
+        context.record_event(JournalEvent::Emergency { by: operator, reason });
         // A faulty node needs a technician, so it is taken out of its round.
-        turn.case.work.take_if(|_| !turn.case.faults.is_empty());
+        context.case.work.take_if(|_| !context.case.faults.is_empty());
     } else if schedule.approved.is_some() {
-        schedule.waived_at = Some(turn.view.now);
-        if let Some(Wait::OwnerUnknown { guests }) = &turn.case.wait {
+        schedule.waived_at = Some(context.view.now);
+        if let Some(Wait::OwnerUnknown { guests }) = &context.case.wait {
             schedule.waived_guests.extend(guests);
         }
-        turn.record_event(JournalEvent::AnswersWaived { by, reason });
+        context.record_event(JournalEvent::AnswersWaived { by: operator, reason });
     } else {
         return Err(format!("case {id} waits for no answer to a letter; if the work cannot wait, add --emergency"));
     }

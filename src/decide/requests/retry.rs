@@ -10,40 +10,45 @@ use pitlane_model::step_key::StepKey;
 
 use crate::turn::CaseContext;
 
-/// If `guest` is given, only that guest is retried.
-pub(super) fn retry_failed_guests(turn: &mut CaseContext, by: Person, guest: Option<GuestId>) -> Result<(), String> {
-    let id = turn.case.id;
+/// Resets the failure counts of the case's guests, so that their moves and starts are tried again. If `guest` is given,
+/// only that guest is retried.
+pub(super) fn retry_failed_guests(
+    context: &mut CaseContext,
+    operator: Person,
+    guest: Option<GuestId>,
+) -> Result<(), String> {
+    let id = context.case.id;
     if let Some(guest) = guest
-        && !turn.case.owed.guests.contains_key(&guest)
+        && !context.case.owed.guests.contains_key(&guest)
     {
         return Err(format!("case {id} moves no guest {guest}; pitlane show {id} names those that it does"));
     }
     let chosen = |other: &GuestId| guest.is_none_or(|guest| guest == *other);
-    let guests: BTreeSet<GuestId> = failed_guests(turn).into_iter().filter(chosen).collect();
+    let guests: BTreeSet<GuestId> = failed_guests(context).into_iter().filter(chosen).collect();
     if guests.is_empty() {
         let whose = guest.map_or_else(|| "no move or start".to_owned(), |guest| format!("nothing of guest {guest}"));
         return Err(format!("{whose} has failed in case {id}; pitlane show {id} tells what it waits for"));
     }
     for guest in &guests {
-        reset_failures(turn, *guest);
+        reset_failures(context, *guest);
     }
-    turn.record_event(JournalEvent::Retried { by, guests: guests.into_iter().collect() });
+    context.record_event(JournalEvent::Retried { by: operator, guests: guests.into_iter().collect() });
     Ok(())
 }
 
 /// Returns the guests whose last move or start failed, or whose return was given up.
-fn failed_guests(turn: &CaseContext) -> BTreeSet<GuestId> {
-    let owed = &turn.case.owed;
-    let phase = turn.case.phase.since();
+fn failed_guests(context: &CaseContext) -> BTreeSet<GuestId> {
+    let owed = &context.case.owed;
+    let phase = context.case.phase.since();
     let tried = owed.tries.iter().filter(|(_, tries)| tries.phase == phase).map(|(id, _)| *id);
     let left = owed.guests.iter().filter(|(_, debt)| matches!(debt.at, GuestLocation::Stays { node: Some(_), .. }));
     let refused = owed.guests.keys().filter(|id| {
-        guest_attempts(turn, **id).iter().any(|(_, attempt)| matches!(attempt.outcome, StepOutcome::Failed { .. }))
+        guest_attempts(context, **id).iter().any(|(_, attempt)| matches!(attempt.outcome, StepOutcome::Failed { .. }))
     });
-    let max = turn.view.rules.limits.migration_tries_max;
+    let max = context.view.rules.limits.migration_tries_max;
     let ignoring_shutdown = owed.guests.iter().filter(|(id, debt)| {
         matches!(debt.at, GuestLocation::Leaving { to: None, .. })
-            && turn.attempt_count(&StepKey::Shutdown(**id)) >= max
+            && context.attempt_count(&StepKey::Shutdown(**id)) >= max
     });
     tried
         .chain(ignoring_shutdown.map(|(id, _)| *id))
@@ -54,20 +59,20 @@ fn failed_guests(turn: &CaseContext) -> BTreeSet<GuestId> {
 }
 
 /// The last attempt of each step that moves, starts or shuts down the guest.
-fn guest_attempts<'a>(turn: &CaseContext<'a>, guest: GuestId) -> Vec<(&'a StepId, &'a StepAttempt)> {
-    let case = turn.case.id;
-    attempts_of_case(&turn.view.state.ledger, case)
+fn guest_attempts<'a>(context: &CaseContext<'a>, guest: GuestId) -> Vec<(&'a StepId, &'a StepAttempt)> {
+    let case = context.case.id;
+    attempts_of_case(&context.view.state.ledger, case)
         .filter(|(id, _)| id.key_in_case(case).is_some_and(|key| key.affected_guest() == Some(guest)))
         .collect()
 }
 
-fn reset_failures(turn: &mut CaseContext, guest: GuestId) {
-    for (id, attempt) in guest_attempts(turn, guest) {
-        turn.case.owed.disregarded_attempts.insert(id.clone(), attempt.tries);
+fn reset_failures(context: &mut CaseContext, guest: GuestId) {
+    for (id, attempt) in guest_attempts(context, guest) {
+        context.case.owed.disregarded_attempts.insert(id.clone(), attempt.tries);
     }
-    turn.case.owed.tries.remove(&guest);
+    context.case.owed.tries.remove(&guest);
     // A guest whose return was given up is migrated back after all.
-    if let Some(debt) = turn.case.owed.guests.get_mut(&guest)
+    if let Some(debt) = context.case.owed.guests.get_mut(&guest)
         && let GuestLocation::Stays { node: Some(node), .. } = &debt.at
     {
         debt.at = GuestLocation::Away { node: node.clone() };

@@ -11,9 +11,9 @@ use crate::fixture::{
     test_rules,
 };
 
-fn may_heal(seen: &Observed, phase: &Phase) -> bool {
+fn may_let_ceph_heal(observed: &Observed, phase: &Phase) -> bool {
     let (state, rules) = (Default::default(), test_rules());
-    is_node_out_of_service(phase, &DecisionView::new(&state, seen, &rules), &case_in_phase(phase.clone()))
+    is_node_out_of_service(phase, &DecisionView::new(&state, observed, &rules), &case_in_phase(phase.clone()))
 }
 
 #[test]
@@ -24,7 +24,7 @@ fn healing_is_allowed_only_while_the_node_is_out_of_service() {
     let back =
         Phase::GivingBack { since: secs_after_noon(0), why, clean_since: None, handover: None, course: Vec::new() };
     for phase in [Phase::new_preparing(secs_after_noon(0)), Phase::Confirming { since: secs_after_noon(0) }, back] {
-        assert!(may_heal(&gone, &phase) && !may_heal(&there, &phase), "{}", phase.name());
+        assert!(may_let_ceph_heal(&gone, &phase) && !may_let_ceph_heal(&there, &phase), "{}", phase.name());
     }
     let with_a_technician = Phase::HandedOver {
         since: secs_after_noon(0),
@@ -32,8 +32,8 @@ fn healing_is_allowed_only_while_the_node_is_out_of_service() {
         claim: None,
         cancelled: None,
     };
-    assert!(may_heal(&there, &with_a_technician), "it may be switched off at any moment");
-    assert!(!may_heal(&gone, &draining_phase(0, empty_test_plan())), "first it is seen whether it died");
+    assert!(may_let_ceph_heal(&there, &with_a_technician), "it may be switched off at any moment");
+    assert!(!may_let_ceph_heal(&gone, &draining_phase(0, empty_test_plan())), "first it is seen whether it died");
 }
 
 /// Of three unconfirmed alarms, one opened the case, one arrived in the same poll, and one joined later.
@@ -62,10 +62,10 @@ fn an_abort_covers_the_faults_that_opened_the_case_but_not_later_ones() {
     let mut case = case_in_phase(Phase::new_preparing(opened_at));
     case.opened_at = opened_at;
     case.faults = ["PS1", "PS2", "PS3"].map(key).into();
-    let mut turn = CaseContext::new(&view, case);
+    let mut context = CaseContext::new(&view, case);
     let cancel = CaseCancellation { by: "alice".into(), at: secs_after_noon(NOW), reason: "no".into() };
-    abort_case(&mut turn, cancel).expect("it can be called off");
-    assert_eq!(turn.case.faults, ["PS1", "PS2"].map(key).into());
+    abort_case(&mut context, cancel).expect("it can be called off");
+    assert_eq!(context.case.faults, ["PS1", "PS2"].map(key).into());
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Detects alerts that use one host name in two domains, if the configuration names no domain as ours. One of the
+//! Detects alerts that use one host name in two domains, if no domain is configured for this cluster. One of the
 //! machines belongs to another site, so neither alert is acted on until a domain is configured. A single domain is no
 //! reason for doubt.
 
@@ -33,7 +33,7 @@ impl<'a> AmbiguousHostNames<'a> {
     }
 
     /// Returns why this alert may be about another site's machine.
-    pub(crate) fn other_site_misfit(&self, labels: &Labels) -> Option<UnmappedReason> {
+    pub(crate) fn other_site_reason(&self, labels: &Labels) -> Option<UnmappedReason> {
         if self.names.is_empty() {
             return None;
         }
@@ -75,7 +75,7 @@ mod tests {
             ["pve1.paris.example.org", "pve1.berlin.example.org", "pve2.dc2.example.org", "pve1"].map(episode_for_node);
         let doubted = |mapping: &NodeMapping| {
             let namesakes = AmbiguousHostNames::from_episodes(&all, mapping);
-            all.iter().map(|one| namesakes.other_site_misfit(&one.labels).is_some()).collect::<Vec<_>>()
+            all.iter().map(|one| namesakes.other_site_reason(&one.labels).is_some()).collect::<Vec<_>>()
         };
         let mut mapping = NodeMapping::default();
         assert_eq!(doubted(&mapping), [true, true, false, false]);

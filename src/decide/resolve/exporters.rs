@@ -47,7 +47,8 @@ fn has_node_id(labels: &Labels) -> bool {
     labels.get("id").is_some_and(|id| id.starts_with("node/"))
 }
 
-/// Ceph's rules named `CephNode…` read node_exporter, whose `instance` is the machine itself.
+/// Whether the alert comes from the Ceph manager's exporter. Ceph's rules named `CephNode…` do not: they read
+/// node_exporter, whose `instance` is the machine itself.
 fn is_from_ceph_manager(labels: &Labels) -> bool {
     let rule = labels.get("alertname").unwrap_or_default();
     let is_cephs_rule = labels.get("type") == Some("ceph_default") && !rule.starts_with("CephNode");

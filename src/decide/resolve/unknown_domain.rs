@@ -1,6 +1,6 @@
-//! Handles alerts that name a member in a domain that is not known as ours. `pve2.other-site.example` resolves to our
-//! pve2 if no domain is configured, or if another label names pve2. It may still be another site's machine, so an
-//! operator must approve.
+//! Handles alerts that name a member in a domain that is not configured for this cluster. `pve2.other-site.example`
+//! resolves to the member pve2 if no domain is configured, or if another label names pve2. It may still be another
+//! site's machine, so an operator must approve.
 
 use std::time::Duration;
 
@@ -22,14 +22,14 @@ use crate::view::DecisionView;
 const ALERTS_ON_RECORD: Duration = Duration::from_secs(24 * 3600);
 
 /// Whether an operator must approve this case's plan, regardless of the mode.
-pub fn needs_approval(case: &Case, view: &DecisionView) -> bool {
+pub(crate) fn needs_approval(case: &Case, view: &DecisionView) -> bool {
     // Once the case's alerts are deleted, their domain cannot be checked.
     let forgotten = age_at(view.now, case.opened_at) > ALERTS_ON_RECORD && faults_of_case(case, view).next().is_none();
     forgotten || unknown_domain_warning(case, view).is_some()
 }
 
-/// Returns a plan warning if the case rests on an alert from an unknown domain, and no alert of our own would drain the
-/// node by itself.
+/// A plan warning if the case rests on an alert from an unknown domain. There is none if the other alerts alone would
+/// drain the node.
 pub(crate) fn unknown_domain_warning(case: &Case, view: &DecisionView) -> Option<Wait> {
     if !matches!(case.origin, CaseOrigin::Alarm { .. }) {
         return None;
@@ -40,13 +40,13 @@ pub(crate) fn unknown_domain_warning(case: &Case, view: &DecisionView) -> Option
         let acts = view.rules.find_policy(&fault.policy).is_some_and(|policy| {
             policy.respond.action.needs_case() && view.rules.effective_mode(policy) == AutomationMode::Act
         });
-        (acts || fault.policy == case.policy) && is_confirmed_by_own_alerts(fault, view)
+        (acts || fault.policy == case.policy) && is_confirmed_without_unknown_domains(fault, view)
     };
     (!faults_of_case(case, view).any(acts_alone)).then(|| Wait::UnknownDomain { domain: sanitize_name(&domain) })
 }
 
 /// Whether the fault is confirmed even without the alerts from unknown domains.
-pub(crate) fn is_confirmed_by_own_alerts(fault: &Fault, view: &DecisionView) -> bool {
+pub(crate) fn is_confirmed_without_unknown_domains(fault: &Fault, view: &DecisionView) -> bool {
     let own = fault.episodes.iter().filter(|episode| find_unknown_domain(&episode.labels, view).is_none());
     let own = Fault { episodes: own.cloned().collect(), ..fault.clone() };
     own.episodes.len() == fault.episodes.len()
@@ -60,7 +60,7 @@ fn faults_of_case<'a>(case: &'a Case, view: &'a DecisionView) -> impl Iterator<I
     view.derived.faults.iter().filter(|fault| case.faults.contains(&fault.key))
 }
 
-/// Returns the first domain that follows a member's name in the labels and is not configured as ours.
+/// Returns the first domain that follows a member's name in the labels and is not configured for this cluster.
 fn find_unknown_domain(labels: &Labels, view: &DecisionView) -> Option<String> {
     let (mapping, members) = (&view.rules.mapping, view.seen.pve.first.last_value()?);
     let names = mapping.node_labels.iter().map(String::as_str).chain(["instance"]);

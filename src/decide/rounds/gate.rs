@@ -12,7 +12,7 @@ use pitlane_model::wait::{ReadingSource, Wait};
 
 use super::round_turn::RoundContext;
 use super::{software_checks, versions};
-use crate::preflight::next_window_wait;
+use crate::preflight::next_opening_and_wait;
 use crate::requests::MANUAL_POLICY;
 use crate::schedule::time_until_date;
 use crate::time_box::is_clock_trusted;
@@ -20,7 +20,7 @@ use crate::turn::CaseContext;
 use crate::view::DecisionView;
 
 pub(crate) fn ensure_not_halted(round: &Round) -> Result<(), Wait> {
-    match round.status.halt() {
+    match round.status.current_halt() {
         Some(halt) => Err(Wait::RoundHalted { round: round.name().to_owned(), why: halt.why.clone() }),
         None => Ok(()),
     }
@@ -68,7 +68,7 @@ pub(crate) fn ensure_may_begin_now(turn: &RoundContext, node: &NodeName, case: O
     else {
         return Ok(());
     };
-    match next_window_wait(calendar, time_needed_for_node(round, node), view.now) {
+    match next_opening_and_wait(calendar, time_needed_for_node(round, node), view.now) {
         Some((_, closed)) => Err(closed),
         // The members' clocks are read only once the case is open.
         None if case.is_some() && !is_clock_trusted(view) => Err(Wait::ClocksDisagree),
@@ -104,10 +104,10 @@ pub(crate) fn check_node_software<'a>(turn: &mut RoundContext<'a>, node: &NodeNa
         Ok(cluster) if !cluster.is_online(node) => node_unfit_wait(&turn.round, node, "it is offline".to_owned()),
         _ => unseen,
     })?;
-    let Some(approved) = turn.round.plan.approved().map(|approved| &approved.plan) else {
+    let Some(approved) = turn.round.plan.approved_plan().map(|approved| &approved.plan) else {
         return Ok(software);
     };
-    let mut refusals = software_checks::reasons_to_refuse(&turn.round.file, software);
+    let mut refusals = software_checks::reasons_to_refuse_work(&turn.round.file, software);
     refusals.extend(software_checks::describe_script_mismatch(&turn.round.file, approved, software));
     refusals.extend(versions::version_refusal(&turn.round, approved, node, software, view)?);
     let other =
@@ -130,13 +130,13 @@ pub(crate) fn check_node_software<'a>(turn: &mut RoundContext<'a>, node: &NodeNa
     turn.ensure_offer_approved(differences).map(|()| software)
 }
 
-fn node_unfit_wait(round: &Round, node: &NodeName, why: String) -> Wait {
-    Wait::NodeUnfit { round: round.name().to_owned(), node: node.clone(), why }
+fn node_unfit_wait(round: &Round, node: &NodeName, reason: String) -> Wait {
+    Wait::NodeUnfit { round: round.name().to_owned(), node: node.clone(), why: reason }
 }
 
 /// Returns the round's approval as the approval of a node's drain plan, unless that plan has a new kind of downtime.
 pub(crate) fn approval_from_round(case: &Case, plan: &Plan, view: &DecisionView) -> Option<PlanApproval> {
-    let approved = view.state.round.as_ref().filter(|_| case.belongs_to_round())?.plan.approved()?;
+    let approved = view.state.round.as_ref().filter(|_| case.belongs_to_round())?.plan.approved_plan()?;
     let covered = approved.plan.downtime.covers_downtime(&PlannedDowntime::from_plan(plan, view.cluster().ok()));
     covered.then(|| PlanApproval { hash: plan.approval_hash(), ..approved.approval.clone() })
 }

@@ -36,19 +36,19 @@ pub(super) use software_checks::outdated_osds_reason;
 
 use super::requests::{MANUAL_POLICY, new_case};
 use super::turn::CaseContext;
-use super::view::not_read_yet;
+use super::view::wait_for_unread_source;
 
 /// Opens the round's next case, or holds back the open one. Call it before the cases are decided.
-pub(super) fn advance_round<'a>(turn: &mut RoundContext<'a>, cases: &mut Vec<CaseContext<'a>>, next_case: &mut u64) {
+pub(super) fn advance_round<'a>(turn: &mut RoundContext<'a>, cases: &mut Vec<CaseContext<'a>>, next_case_id: &mut u64) {
     let own = cases.iter().position(|case| case.case.belongs_to_round());
     outcome::halt_on_cluster_changes(turn, cases);
     let result = match own {
         Some(own) => {
-            let result = own_case::control_own_case(turn, cases, own);
+            let result = own_case::control_round_case(turn, cases, own);
             cases[own].held_back = result.clone().err();
             result
         }
-        None => open_next_case(turn, cases, next_case),
+        None => open_next_case(turn, cases, next_case_id),
     };
     turn.set_wait(result.err());
 }
@@ -56,7 +56,7 @@ pub(super) fn advance_round<'a>(turn: &mut RoundContext<'a>, cases: &mut Vec<Cas
 fn open_next_case<'a>(
     turn: &mut RoundContext<'a>,
     cases: &mut Vec<CaseContext<'a>>,
-    next_case: &mut u64,
+    next_case_id: &mut u64,
 ) -> Result<(), Wait> {
     if turn.round.status.is_stopping() {
         turn.end_round(RoundEnding::Stopped);
@@ -82,7 +82,7 @@ fn open_next_case<'a>(
         };
         gate::ensure_no_other_case_first(turn, &node, cases)?;
         let software = gate::check_node_software(turn, &node)?;
-        if !software_checks::has_work(&turn.round.file, software, &done, turn.view) {
+        if !software_checks::has_work_on_node(&turn.round.file, software, &done, turn.view) {
             let earlier = done.job_done || done.rebooted_at.is_some();
             turn.mark_node_skipped(
                 &node,
@@ -97,8 +97,8 @@ fn open_next_case<'a>(
         }
         gate::ensure_may_begin_now(turn, &node, None)?;
         let work = new_node_work(&turn.round, software, done, turn.view.now);
-        cases.push(open_round_case(turn, &node, work, CaseId(*next_case)));
-        *next_case += 1;
+        cases.push(open_round_case(turn, &node, work, CaseId(*next_case_id)));
+        *next_case_id += 1;
         return Ok(());
     }
 }
@@ -111,15 +111,15 @@ fn open_round_case<'a>(turn: &mut RoundContext<'a>, node: &NodeName, work: NodeW
         CaseContext::new(view, new_case(id, node, MANUAL_POLICY.into(), origin, Phase::new_preparing(view.now), view));
     case.case.work = Some(Box::new(work));
     case.record_event(JournalEvent::PersonOpened { node: node.clone(), by, reason });
-    // The gate checks the case from the next turn on, when the node's details have been read.
-    case.held_back = Some(not_read_yet(ReadingSource::Node));
+    // The round checks whether the case may begin from the next turn on, when the node's details have been read.
+    case.held_back = Some(wait_for_unread_source(ReadingSource::Node));
     if let Some(entry) = round.node_mut(node) {
         entry.cases.push(id);
     }
     case
 }
 
-fn new_node_work(round: &Round, software: &NodeSoftware, done: WorkResult, since: Time) -> NodeWork {
+fn new_node_work(round: &Round, software: &NodeSoftware, earlier_result: WorkResult, since: Time) -> NodeWork {
     let file = &round.file;
     NodeWork {
         round: file.round.clone(),
@@ -136,6 +136,6 @@ fn new_node_work(round: &Round, software: &NodeSoftware, done: WorkResult, since
         newer: versions::nodes_with_new_hypervisor(round),
         silent_since: None,
         reported: false,
-        result: WorkResult { failure: None, lines: Vec::new(), ..done },
+        result: WorkResult { failure: None, lines: Vec::new(), ..earlier_result },
     }
 }

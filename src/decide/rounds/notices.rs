@@ -11,8 +11,8 @@ use pitlane_model::wait::Wait;
 use crate::notices::case_texts::{NoticeText, notice_text, short_hash};
 
 /// The notice for an entry of the round's own journal, if it has one.
-pub(crate) fn round_notice(what: &JournalEvent) -> Option<NoticeText> {
-    let (does, todo) = match what {
+pub(crate) fn round_notice(event: &JournalEvent) -> Option<NoticeText> {
+    let (does, todo) = match event {
         JournalEvent::RoundWaits { wait, .. } if wait.needs_operator_action() => {
             ("takes no further node out.", wait.remedy())
         }
@@ -37,34 +37,34 @@ pub(crate) fn round_notice(what: &JournalEvent) -> Option<NoticeText> {
         }
         _ => return None,
     };
-    let title = what.to_string().trim_end_matches('.').to_owned();
-    let subject = if let JournalEvent::RoundWaits { wait, .. } = what { wait.subject() } else { title.clone() };
-    let urgency = if matches!(what, JournalEvent::NodeDownAgain { .. }) { Page } else { Tell };
+    let title = event.to_string().trim_end_matches('.').to_owned();
+    let subject = if let JournalEvent::RoundWaits { wait, .. } = event { wait.subject() } else { title.clone() };
+    let urgency = if matches!(event, JournalEvent::NodeDownAgain { .. }) { Page } else { Tell };
     Some(notice_text(urgency, &short_hash(&subject), title, does, todo))
 }
 
-/// The notice for a case that belongs to a round. `usual` is the notice that any other case would send.
+/// The notice for a case that belongs to a round. `default_notice` is the one that any other case would send.
 pub(crate) fn round_case_notice(
-    what: &JournalEvent,
+    event: &JournalEvent,
     case: &Case,
     work: &NodeWork,
-    usual: Option<NoticeText>,
+    default_notice: Option<NoticeText>,
 ) -> Option<NoticeText> {
     let (id, node) = (case.id, &case.node);
-    let wait = match what {
+    let wait = match event {
         JournalEvent::DrainBegins { .. } | JournalEvent::Proved { .. } => return None,
         JournalEvent::TimeBoxOverrun { .. } | JournalEvent::LastSafeAbort { .. } => {
-            return usual.map(|text| NoticeText {
+            return default_notice.map(|text| NoticeText {
                 todo: format!("pitlane round show {} tells what it waits for", work.round),
                 ..text
             });
         }
         JournalEvent::Waits { wait } => wait,
-        _ => return usual,
+        _ => return default_notice,
     };
     let todo = match wait {
         Wait::Verdict { .. } => {
-            return usual.map(|text| NoticeText {
+            return default_notice.map(|text| NoticeText {
                 title: format!("round {} waits: {node} may not leave now", work.round),
                 ..text
             });
@@ -79,8 +79,8 @@ pub(crate) fn round_case_notice(
         | Wait::NotBackAfterReboot { .. }
         | Wait::RebootIgnored { .. }
         | Wait::BridgesMissing { .. }
-        | Wait::HaFailbackToOlder { .. } => wait.remedy_for(id),
-        _ => return usual,
+        | Wait::HaFailbackToOlder { .. } => wait.remedy_for_case(id),
+        _ => return default_notice,
     };
     let output: String = work.result.lines.iter().map(|line| format!("\n> {}", one_line(line))).collect();
     let does = format!(

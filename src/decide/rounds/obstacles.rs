@@ -14,8 +14,8 @@ use crate::requests::{MANUAL_POLICY, new_case};
 use crate::turn::CaseContext;
 use crate::view::DecisionView;
 
-/// Runs the same customer check that the node's case will face. If the customers cannot be listed, they count as
-/// affected.
+/// Whether customers must be told before this plan starts. It runs the same check that the node's case will face. If
+/// the customers cannot be listed, they count as affected.
 pub(crate) fn needs_announcement(plan: &Plan, view: &DecisionView) -> bool {
     let origin = CaseOrigin::Person { by: "".into(), reason: String::new(), yes: false };
     // No real case has the number 0, so no existing letter is mistaken for one of this case.

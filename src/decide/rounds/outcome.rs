@@ -85,7 +85,7 @@ pub(crate) fn update_round_from_case(turn: &mut RoundContext, case: &mut CaseCon
     if case.case.is_holding_node() {
         entry.left_at.get_or_insert(turn.view.now);
     }
-    let mut halts = case.journal.iter().filter_map(|note| halt_reason(&note.what, skipped));
+    let mut halts = case.journal.iter().filter_map(|note| halt_kind_and_reason(&note.what, skipped));
     if let Some((_, why)) = halts.find(|(kind, _)| turn.round.file.stop_on.contains(kind)) {
         turn.halt_round(why, Some(node.clone()));
     }
@@ -114,11 +114,11 @@ fn record_closed_case(turn: &mut RoundContext, case: &CaseContext, work: &NodeWo
     }
 }
 
-/// Returns the halt that a journal event calls for, if any. `skipped` means that an operator gave the node up and
-/// expects that some guests do not return.
-fn halt_reason(what: &JournalEvent, skipped: bool) -> Option<(StopOn, String)> {
-    let sentence = || what.to_string().trim_end_matches('.').to_owned();
-    Some(match what {
+/// The halt that a journal event calls for, if any: its kind and its reason. `is_node_skipped` means that an operator
+/// gave the node up and expects that some guests do not return.
+fn halt_kind_and_reason(event: &JournalEvent, is_node_skipped: bool) -> Option<(StopOn, String)> {
+    let sentence = || event.to_string().trim_end_matches('.').to_owned();
+    Some(match event {
         JournalEvent::Waits {
             wait:
                 wait @ (Wait::WorkFailed { .. }
@@ -135,7 +135,7 @@ fn halt_reason(what: &JournalEvent, skipped: bool) -> Option<(StopOn, String)> {
         | JournalEvent::ProofBroken { .. }
         | JournalEvent::ReturnStopped { .. }
         | JournalEvent::NodeDied { .. } => (StopOn::Failure, sentence()),
-        JournalEvent::StaysAway { .. } if !skipped => (StopOn::Failure, sentence()),
+        JournalEvent::StaysAway { .. } if !is_node_skipped => (StopOn::Failure, sentence()),
         JournalEvent::GuestUnhealthy { .. } | JournalEvent::BroughtBack { .. } => (StopOn::StoppedGuest, sentence()),
         _ => return None,
     })

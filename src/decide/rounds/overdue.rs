@@ -10,7 +10,7 @@ use pitlane_model::wait::Wait;
 
 use crate::turn::CaseContext;
 
-/// sshd may start later than corosync.
+/// A node with less uptime than this counts as still booting, because sshd may start later than corosync.
 const JUST_BOOTED_SECS: u64 = 300;
 
 /// The node's software state. `None` if the node does not answer, which is not yet a failure, because the work may
@@ -19,10 +19,10 @@ const JUST_BOOTED_SECS: u64 = 300;
 /// # Errors
 /// The node is overdue, or the cluster is not observed.
 pub(super) fn await_node_answer<'a>(
-    turn: &CaseContext<'a>,
+    context: &CaseContext<'a>,
     work: &mut NodeWork,
 ) -> Result<Option<&'a NodeSoftware>, Wait> {
-    let (view, node) = (turn.view, &turn.case.node);
+    let (view, node) = (context.view, &context.case.node);
     let member = view.cluster()?.nodes.get(node).filter(|row| row.online);
     let over_ssh = match view.node_software(node) {
         Ok(software) if member.is_some() => {
@@ -34,18 +34,18 @@ pub(super) fn await_node_answer<'a>(
     };
     let settled = member.is_some_and(|row| row.capacity.is_some_and(|capacity| capacity.uptime > JUST_BOOTED_SECS));
     let nothing_runs = matches!(work.stage, WorkStage::NotBegun | WorkStage::Installed);
-    if settled && turn.case.pending_cancellation().is_some() && (nothing_runs || work.is_stuck()) {
+    if settled && context.case.pending_cancellation().is_some() && (nothing_runs || work.is_stuck()) {
         work.stage = WorkStage::Over;
         return Ok(None);
     }
     let since = *work.silent_since.get_or_insert(view.now);
     if age_at(view.now, since) < work.back_within.0 || (member.is_some() && !settled && work.reported) {
-        return turn.case.wait.clone().filter(|_| work.is_stuck()).map_or(Ok(None), Err);
+        return context.case.wait.clone().filter(|_| work.is_stuck()).map_or(Ok(None), Err);
     }
     let seen = match member {
         Some(_) => "it is online, but pitlane-work does not answer",
         None if over_ssh => "it answers over SSH, but is not in the cluster",
-        None => describe_power_state(turn),
+        None => describe_power_state(context),
     };
     let (node, old_kernel) = (node.clone(), work.old_kernel.clone());
     let kernel = match &work.stage {
@@ -59,28 +59,30 @@ pub(super) fn await_node_answer<'a>(
 ///
 /// # Errors
 /// The time is up and the node has not rebooted.
-pub(super) fn check_reboot_starts(turn: &CaseContext, work: &mut NodeWork) -> Result<(), Wait> {
+pub(super) fn check_reboot_starts(context: &CaseContext, work: &mut NodeWork) -> Result<(), Wait> {
     let since = work.since;
-    if age_at(turn.view.now, since) < work.back_within.0 {
+    if age_at(context.view.now, since) < work.back_within.0 {
         return Ok(());
     }
-    if turn.case.pending_cancellation().is_some() && work.reported {
+    if context.case.pending_cancellation().is_some() && work.reported {
         work.stage = WorkStage::Over;
         return Ok(());
     }
     Err(record_work_failure(
         work,
-        Wait::RebootIgnored { round: work.round.clone(), node: turn.case.node.clone(), since },
+        Wait::RebootIgnored { round: work.round.clone(), node: context.case.node.clone(), since },
     ))
 }
 
-/// A job may take twice the time allowed for a reboot, and so may the wait before it.
-pub(super) fn is_work_overdue(turn: &CaseContext, work: &NodeWork) -> bool {
-    age_at(turn.view.now, work.since.max(turn.case.phase.since())) >= work.back_within.0.saturating_mul(2)
+/// Whether the current stage of the work has taken too long. A job may take twice the time allowed for a reboot, and so
+/// may the wait before it.
+pub(super) fn is_work_overdue(context: &CaseContext, work: &NodeWork) -> bool {
+    age_at(context.view.now, work.since.max(context.case.phase.since())) >= work.back_within.0.saturating_mul(2)
 }
 
-/// Turns a wait that calls nobody by itself into a hang report once it has lasted too long.
-pub(super) fn escalate_if_overdue(wait: Wait, turn: &CaseContext, work: &NodeWork) -> Wait {
+/// Replaces the wait with a report of hanging work once it has lasted too long. Waits that already notify an operator
+/// are kept.
+pub(super) fn escalate_if_overdue(wait: Wait, context: &CaseContext, work: &NodeWork) -> Wait {
     let has_called = matches!(
         wait,
         Wait::GuestsStartedOnNode { .. }
@@ -89,9 +91,9 @@ pub(super) fn escalate_if_overdue(wait: Wait, turn: &CaseContext, work: &NodeWor
             | Wait::RoundHalted { .. }
             | Wait::NodeUnfit { .. }
     );
-    match has_called || work.is_stuck() || wait.needs_detailed_read() || !is_work_overdue(turn, work) {
+    match has_called || work.is_stuck() || wait.needs_detailed_read() || !is_work_overdue(context, work) {
         true => wait,
-        false => Wait::WorkHangs { node: turn.case.node.clone(), at: wait.to_string() },
+        false => Wait::WorkHangs { node: context.case.node.clone(), at: wait.to_string() },
     }
 }
 
@@ -100,8 +102,8 @@ pub(super) fn record_work_failure(work: &mut NodeWork, wait: Wait) -> Wait {
     wait
 }
 
-fn describe_power_state(turn: &CaseContext) -> &'static str {
-    match turn.view.seen.bmc.get(&turn.case.node) {
+fn describe_power_state(context: &CaseContext) -> &'static str {
+    match context.view.seen.bmc.get(&context.case.node) {
         Some(Seen::Known { value, .. }) => match value.power {
             Some(OnOff::On) => "its BMC says that it is on",
             Some(OnOff::Off) => "its BMC says that it is off",

@@ -13,17 +13,23 @@ use crate::requests::abort_case;
 use crate::schedule::confirming_policy;
 use crate::turn::CaseContext;
 
+/// Decides whether the round's open case, `cases[own_index]`, goes on, waits or is withdrawn.
+///
 /// # Errors
 /// The reason why the case may not begin its drain or its next job.
-pub(crate) fn control_own_case(turn: &mut RoundContext, cases: &mut [CaseContext], own: usize) -> Result<(), Wait> {
-    let case = &cases[own].case;
+pub(crate) fn control_round_case(
+    turn: &mut RoundContext,
+    cases: &mut [CaseContext],
+    own_index: usize,
+) -> Result<(), Wait> {
+    let case = &cases[own_index].case;
     if !matches!(case.phase, Phase::Preparing { .. }) || !case.owed.is_settled() {
-        return control_begun_case(turn, &mut cases[own]);
+        return control_begun_case(turn, &mut cases[own_index]);
     }
     let faulty = !case.faults.is_empty() && case.schedule.date.is_none();
     if faulty || turn.round.status.is_stopping() {
         withdraw_case(
-            &mut cases[own],
+            &mut cases[own_index],
             if faulty { "the node has an alarm, which goes first" } else { "its round was stopped" },
         );
         return Ok(());
@@ -51,7 +57,7 @@ fn control_begun_case(turn: &mut RoundContext, case: &mut CaseContext) -> Result
     if !goes_on || !(not_begun || installed) {
         return Ok(());
     }
-    let jobs_held = turn.round.status.halt().is_some_and(|halt| halt.holds_jobs);
+    let jobs_held = turn.round.status.current_halt().is_some_and(|halt| halt.holds_jobs);
     if let Some(stop) = turn.round.status.stop_request().cloned().filter(|_| not_begun || jobs_held) {
         // The abort is refused only if the node has died, and then its case has already alerted an operator.
         drop(abort_case(case, stop));

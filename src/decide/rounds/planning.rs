@@ -18,7 +18,7 @@ use pitlane_model::wait::Wait;
 use super::round_turn::RoundContext;
 use super::{obstacles, software_checks, versions};
 use crate::cluster_needs::spare_nodes::is_off_on_purpose;
-use crate::own_guest::{find_own_guest, may_move_itself};
+use crate::own_guest::{can_move_own_guest, find_own_guest};
 use crate::placement::proxmox_version::is_older_release;
 use crate::preflight::verdict_and_plan;
 use crate::requests::MANUAL_POLICY;
@@ -33,15 +33,15 @@ pub(crate) const NODES_PER_READ: usize = 4;
 /// Everything that is wrong with the file for this cluster.
 pub fn draft_round(
     file: &RoundFile,
-    by: Person,
+    operator: Person,
     state: &StoredState,
-    seen: &Observed,
+    observed: &Observed,
     rules: &Rules,
 ) -> Result<Round, String> {
-    let view = DecisionView::new(state, seen, rules);
+    let view = DecisionView::new(state, observed, rules);
     let cluster = view.cluster().map_err(|wait| format!("{wait}; try again when the cluster can be seen"))?;
     let mut wrong: Vec<String> =
-        file.validation_errors().into_iter().map(|(key, text)| format!("{key}: {text}")).collect();
+        file.invalid_keys_with_remedies().into_iter().map(|(key, text)| format!("{key}: {text}")).collect();
     if !rules.rounds.allowed {
         wrong.push("rounds need a key of their own, hand.work_key (docs/ROUNDS-ACCESS.md)".to_owned());
     }
@@ -82,7 +82,7 @@ pub fn draft_round(
     };
     Ok(Round {
         file: file.clone(),
-        by,
+        by: operator,
         started_at: view.now,
         yes: false,
         nodes: nodes.into_iter().map(entry).collect(),
@@ -98,10 +98,10 @@ pub fn draft_round(
 pub fn continue_planning(
     round: Round,
     state: &StoredState,
-    seen: &Observed,
+    observed: &Observed,
     rules: &Rules,
 ) -> (Round, Result<(), Wait>) {
-    let view = DecisionView::new(state, seen, rules);
+    let view = DecisionView::new(state, observed, rules);
     let mut turn = RoundContext::new(&view, round);
     let result = plan_round(&mut turn);
     (turn.round, result)
@@ -111,7 +111,7 @@ pub fn continue_planning(
 ///
 /// # Errors
 /// Some of the required facts have not been observed yet.
-pub fn plan_round(turn: &mut RoundContext) -> Result<(), Wait> {
+pub(super) fn plan_round(turn: &mut RoundContext) -> Result<(), Wait> {
     let (view, round) = (turn.view, &mut turn.round);
     for entry in round.nodes.iter_mut().filter(|entry| entry.state == RoundNodeState::Waiting && entry.plan.is_none()) {
         entry.plan = Some(plan_node_drain(&entry.node, view)?);
@@ -130,10 +130,10 @@ pub fn plan_round(turn: &mut RoundContext) -> Result<(), Wait> {
         result.hypervisor = software.hypervisor_versions().unwrap_or_default();
         (own.reboot, own.idle) = (
             software_checks::reboot_reason(&file, software, view),
-            !software_checks::has_work(&file, software, result, view),
+            !software_checks::has_work_on_node(&file, software, result, view),
         );
-        refusals.add_messages(node, software_checks::reasons_to_refuse(&file, software));
-        refusals.add_messages(node, differences_from_first(&file, &plan, software, &all[0]));
+        refusals.add_messages(node, software_checks::reasons_to_refuse_work(&file, software));
+        refusals.add_messages(node, differences_from_first_node(&file, &plan, software, &all[0]));
         warnings.add_messages(node, software_checks::software_warnings(&file, software, own.reboot.is_some()));
         if own.reboot.is_some() && !own.start_at_boot.is_empty() {
             warnings.add_messages(
@@ -172,7 +172,7 @@ fn plan_node_drain(node: &NodeName, view: &DecisionView) -> Result<RoundNodePlan
     let (verdict, planned) = verdict_and_plan(node, None, policy, view);
     let (plan, cluster, own) = (planned?.plan, view.cluster()?, find_own_guest(node, view)?);
     let counts = |reason: &Wait| match reason {
-        Wait::PitlaneOnNode { .. } => !own.is_some_and(|(id, guest)| may_move_itself(id, guest, &plan)),
+        Wait::PitlaneOnNode { .. } => !own.is_some_and(|(id, guest)| can_move_own_guest(id, guest, &plan)),
         Wait::DailyDrainLimit { .. } | Wait::OutsideWindow { .. } | Wait::HaDisarmed => false,
         _ => true,
     };
@@ -201,15 +201,16 @@ fn plan_node_drain(node: &NodeName, view: &DecisionView) -> Result<RoundNodePlan
     })
 }
 
-/// `all` is in the order of the work. The first node's packages and script become the plan for all nodes.
+/// Plans the work that all nodes share. `software_by_node` is in the order of the work; the first node's packages and
+/// script become the plan for all.
 fn plan_shared_work(
     file: &RoundFile,
-    all: &[(NodeName, &NodeSoftware)],
+    software_by_node: &[(NodeName, &NodeSoftware)],
     view: &DecisionView,
 ) -> Result<RoundPlan, Wait> {
     let mut plan =
         RoundPlan { versions: versions::running_versions(view)?.into_keys().collect(), ..RoundPlan::default() };
-    for (_, software) in all.iter().rev() {
+    for (_, software) in software_by_node.iter().rev() {
         plan.versions.extend(versions::product_versions(|package| software.packages.get(package)));
         plan.script = file.script.as_ref().and_then(|name| software.scripts.get(name).cloned()).or(plan.script);
         if let Some(upgrade) = software_checks::pending_upgrade(file, software) {
@@ -219,13 +220,13 @@ fn plan_shared_work(
     }
     plan.refusals.extend(versions::three_ceph_versions_refusal(
         file,
-        all.iter().map(|(node, software)| (node, *software)),
+        software_by_node.iter().map(|(node, software)| (node, *software)),
         view,
     )?);
     if view.ha_status()?.is_in_use() && !view.ha_status()?.armed {
         plan.refusals.push(format!("{}; {}", Wait::HaDisarmed, Wait::HaDisarmed.remedy()));
     }
-    let mut now = all.iter().filter_map(|(_, software)| software.packages.get(PROXMOX_PACKAGE));
+    let mut now = software_by_node.iter().filter_map(|(_, software)| software.packages.get(PROXMOX_PACKAGE));
     if let Some(new) = plan.packages.get(PROXMOX_PACKAGE).filter(|new| now.any(|old| is_older_release(old, new))) {
         plan.warnings.push(format!("running VMs cannot go back from Proxmox {new}, so the first node can be drained only when a second one is done"));
     }
@@ -233,7 +234,7 @@ fn plan_shared_work(
 }
 
 /// Describes how a node's software differs from that of the first node.
-fn differences_from_first(
+fn differences_from_first_node(
     file: &RoundFile,
     plan: &RoundPlan,
     software: &NodeSoftware,
@@ -272,9 +273,9 @@ impl NodesByMessage {
         }
     }
 
-    fn into_lines(self, all: usize) -> impl Iterator<Item = String> {
+    fn into_lines(self, node_count: usize) -> impl Iterator<Item = String> {
         self.0.into_iter().map(move |(text, nodes)| match nodes.len() {
-            n if n == all && n > 1 => format!("each node: {text}"),
+            n if n == node_count && n > 1 => format!("each node: {text}"),
             _ => format!("{}: {text}", format_list(nodes)),
         })
     }

@@ -10,7 +10,8 @@ use pitlane_model::wait::Wait;
 
 use super::planning::NODES_PER_READ;
 
-/// Longer than it takes to read the software of a hundred nodes.
+/// How old a node's software reading may be while the round is planned. It is longer than it takes to read a hundred
+/// nodes.
 const MAX_AGE_PLANNING: Period = Period::mins(10);
 const MAX_AGE_WAITING: Period = Period::mins(2);
 const MAX_AGE_CASE_OPEN: Period = Period::mins(1);
@@ -21,7 +22,7 @@ pub(crate) fn plan_round_reads(state: &StoredState, read_plan: &mut ReadPlan) {
     if round.latest_plan().is_none() {
         read_plan.software.extend(round.remaining_nodes().map(|entry| (entry.node.clone(), MAX_AGE_PLANNING)));
         // On a slow cluster, an observation of several nodes is already stale when it ends.
-        let at_once = if round.wait.as_ref().is_some_and(Wait::is_stale) { 1 } else { NODES_PER_READ };
+        let at_once = if round.wait.as_ref().is_some_and(Wait::is_about_stale_reading) { 1 } else { NODES_PER_READ };
         let unplanned = round.remaining_nodes().filter(|entry| entry.plan.is_none()).take(at_once);
         read_plan.nodes.extend(unplanned.map(|entry| entry.node.clone()));
         // Any one survey includes the versions of all members.

@@ -15,50 +15,53 @@ use crate::second_person::is_same_person;
 use crate::turn::CaseContext;
 use crate::view::DecisionView;
 
-/// `current` is the round in progress, if any.
+/// Applies an operator's request to start, approve or steer a round.
 ///
 /// # Errors
 /// Why the request is refused, and what to do instead.
 pub(crate) fn apply_round_request<'a>(
     kind: &RoundRequest,
-    by: &Person,
-    current: &mut Option<RoundContext<'a>>,
+    operator: &Person,
+    current_round: &mut Option<RoundContext<'a>>,
     cases: &mut [CaseContext],
     view: &'a DecisionView<'a>,
 ) -> Result<(), String> {
-    let cancel = |reason: &str| CaseCancellation { by: by.clone(), at: view.now, reason: reason.to_owned() };
+    let cancel = |reason: &str| CaseCancellation { by: operator.clone(), at: view.now, reason: reason.to_owned() };
     match kind {
-        RoundRequest::Start { file, yes } => *current = Some(start_round(file, *yes, by, current.as_ref(), view)?),
-        RoundRequest::Approve { round, hash } => approve_round(find_running_round(round, current)?, by, hash)?,
-        RoundRequest::Pause { round, reason } => {
-            find_running_round(round, current)?.halt_round(format!("paused by {by}{}", reason_suffix(reason)), None)
+        RoundRequest::Start { file, yes } => {
+            *current_round = Some(start_round(file, *yes, operator, current_round.as_ref(), view)?)
         }
+        RoundRequest::Approve { round, hash } => {
+            approve_round(find_running_round(round, current_round)?, operator, hash)?
+        }
+        RoundRequest::Pause { round, reason } => find_running_round(round, current_round)?
+            .halt_round(format!("paused by {operator}{}", reason_suffix(reason)), None),
         RoundRequest::Resume { round, reason } => {
-            let turn = find_running_round(round, current)?;
+            let turn = find_running_round(round, current_round)?;
             if !turn.round.status.is_halted() {
                 return Err(format!("round {round} is not halted; pitlane round show tells what it waits for"));
             }
             turn.round.status.lift_halt();
             turn.record_event(JournalEvent::RoundResumed {
                 round: turn.round_name(),
-                by: by.clone(),
+                by: operator.clone(),
                 reason: reason.clone(),
             });
         }
         RoundRequest::Stop { round, reason } => {
-            let turn = find_running_round(round, current)?;
+            let turn = find_running_round(round, current_round)?;
             turn.round.status.request_stop(cancel(reason));
             turn.record_event(JournalEvent::RoundStops {
                 round: turn.round_name(),
-                by: by.clone(),
+                by: operator.clone(),
                 reason: reason.clone(),
             });
         }
         RoundRequest::Skip { round, node, reason } => {
-            skip_node(find_running_round(round, current)?, node, cancel(reason), find_round_case(node, cases))?
+            skip_node(find_running_round(round, current_round)?, node, cancel(reason), find_round_case(node, cases))?
         }
         RoundRequest::Again { round, node } => {
-            retry_node(find_running_round(round, current)?, node, by, find_round_case(node, cases))?
+            retry_node(find_running_round(round, current_round)?, node, operator, find_round_case(node, cases))?
         }
     }
     Ok(())
@@ -66,12 +69,12 @@ pub(crate) fn apply_round_request<'a>(
 
 fn start_round<'a>(
     file: &RoundFile,
-    yes: bool,
-    by: &Person,
-    current: Option<&RoundContext>,
+    is_preapproved: bool,
+    operator: &Person,
+    current_round: Option<&RoundContext>,
     view: &'a DecisionView<'a>,
 ) -> Result<RoundContext<'a>, String> {
-    if let Some(name) = current.map(RoundContext::round_name) {
+    if let Some(name) = current_round.map(RoundContext::round_name) {
         return Err(format!("round {name} is not over; wait for it, or pitlane round stop {name} --reason WHY"));
     }
     if view
@@ -81,34 +84,42 @@ fn start_round<'a>(
     {
         return Err(format!("{}; pitlane round plan shows what would be done", Wait::ObserveOnly));
     }
-    let round = draft_round(file, by.clone(), view.state, view.seen, view.rules)?;
+    let round = draft_round(file, operator.clone(), view.state, view.seen, view.rules)?;
     let started = JournalEvent::RoundStarted {
         round: file.round.clone(),
-        by: by.clone(),
+        by: operator.clone(),
         work: file.describe_work(),
         nodes: round.nodes.len(),
     };
-    let mut turn = RoundContext::new(view, Round { yes, ..round });
+    let mut turn = RoundContext::new(view, Round { yes: is_preapproved, ..round });
     turn.record_event(started);
     Ok(turn)
 }
 
-fn approve_round(turn: &mut RoundContext, by: &Person, hash: &PlanHash) -> Result<(), String> {
+fn approve_round(turn: &mut RoundContext, operator: &Person, hash: &PlanHash) -> Result<(), String> {
     let (round, name) = (&turn.round, turn.round_name());
-    let offer =
-        round.plan.offer().ok_or_else(|| format!("round {name} has no plan to approve; see pitlane round show"))?;
+    let offer = round
+        .plan
+        .pending_offer()
+        .ok_or_else(|| format!("round {name} has no plan to approve; see pitlane round show"))?;
     offer.plan.approval_hash(&round.file).check_prefix(&hash.0).map_err(|why| format!("round {name}: {why}"))?;
-    if offer.first_approver.as_ref().is_some_and(|first| is_same_person(first, by) || is_same_person(&round.by, by)) {
-        return Err(format!("round {name}: a second person has to approve, and {by} started it or approved first"));
+    if offer
+        .first_approver
+        .as_ref()
+        .is_some_and(|first| is_same_person(first, operator) || is_same_person(&round.by, operator))
+    {
+        return Err(format!(
+            "round {name}: a second person has to approve, and {operator} started it or approved first"
+        ));
     }
-    turn.record_approval(by.clone());
+    turn.record_approval(operator.clone());
     Ok(())
 }
 
 fn skip_node(
     turn: &mut RoundContext,
     node: &NodeName,
-    cancel: CaseCancellation,
+    cancellation: CaseCancellation,
     case: Option<&mut CaseContext>,
 ) -> Result<(), String> {
     let ends_by_itself =
@@ -119,9 +130,9 @@ fn skip_node(
             turn.round_name()
         ));
     }
-    let why = format!("{} says so{}", cancel.by, reason_suffix(&cancel.reason));
+    let why = format!("{} says so{}", cancellation.by, reason_suffix(&cancellation.reason));
     if let Some(case) = case {
-        abort_case(case, cancel)?;
+        abort_case(case, cancellation)?;
     }
     turn.mark_node_skipped(node, why);
     clear_halt_for_node(turn, node);
@@ -131,7 +142,7 @@ fn skip_node(
 fn retry_node(
     turn: &mut RoundContext,
     node: &NodeName,
-    by: &Person,
+    operator: &Person,
     case: Option<&mut CaseContext>,
 ) -> Result<(), String> {
     node_state(turn, node)?;
@@ -154,13 +165,13 @@ fn retry_node(
             (entry.result.job_done, entry.result.rebooted_at) = (false, None);
         }
     }
-    turn.record_event(JournalEvent::NodeRetried { round: turn.round_name(), node: node.clone(), by: by.clone() });
+    turn.record_event(JournalEvent::NodeRetried { round: turn.round_name(), node: node.clone(), by: operator.clone() });
     clear_halt_for_node(turn, node);
     Ok(())
 }
 
 fn clear_halt_for_node(turn: &mut RoundContext, node: &NodeName) {
-    if turn.round.status.halt().is_some_and(|halt| halt.node.as_ref() == Some(node)) {
+    if turn.round.status.current_halt().is_some_and(|halt| halt.node.as_ref() == Some(node)) {
         turn.round.status.lift_halt();
     }
 }
@@ -179,9 +190,9 @@ fn node_state(turn: &RoundContext, node: &NodeName) -> Result<RoundNodeState, St
 
 fn find_running_round<'t, 'a>(
     name: &str,
-    current: &'t mut Option<RoundContext<'a>>,
+    current_round: &'t mut Option<RoundContext<'a>>,
 ) -> Result<&'t mut RoundContext<'a>, String> {
-    let turn = current.as_mut().ok_or("no round runs; pitlane round start FILE begins one")?;
+    let turn = current_round.as_mut().ok_or("no round runs; pitlane round start FILE begins one")?;
     if turn.round.has_name_or_key(name) {
         Ok(turn)
     } else {
@@ -190,5 +201,5 @@ fn find_running_round<'t, 'a>(
 }
 
 fn find_round_case<'t, 'a>(node: &NodeName, cases: &'t mut [CaseContext<'a>]) -> Option<&'t mut CaseContext<'a>> {
-    cases.iter_mut().find(|turn| &turn.case.node == node && turn.case.belongs_to_round())
+    cases.iter_mut().find(|context| &context.case.node == node && context.case.belongs_to_round())
 }

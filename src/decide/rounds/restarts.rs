@@ -16,16 +16,17 @@ pub(super) fn member_uptimes(cluster: &ClusterSnapshot) -> BTreeMap<NodeName, u6
     known.filter(|(_, secs)| *secs > 0).collect()
 }
 
-/// A node has restarted if its uptime is shorter than the time since it was done. That time comes from the other
-/// members' uptimes, which clock changes do not affect; `by_clock` is the fallback if they have all restarted too.
+/// Whether the node has restarted, which it has if its uptime is shorter than the time since it was done. That time
+/// comes from the other members' uptimes, which clock changes do not affect. `elapsed_by_clock` is the fallback if they
+/// have all restarted too.
 pub(super) fn has_restarted(
     node: &NodeName,
-    when_done: &BTreeMap<NodeName, u64>,
-    now: &BTreeMap<NodeName, u64>,
-    by_clock: Duration,
+    uptimes_when_done: &BTreeMap<NodeName, u64>,
+    current_uptimes: &BTreeMap<NodeName, u64>,
+    elapsed_by_clock: Duration,
 ) -> bool {
-    let others = when_done.iter().filter(|(other, _)| *other != node);
-    let grown = others.filter_map(|(other, then)| now.get(other)?.checked_sub(*then));
-    let passed = grown.max().filter(|secs| *secs > 0).map_or(by_clock, Duration::from_secs);
-    now.get(node).is_some_and(|secs| Duration::from_secs(*secs).saturating_add(UPTIME_LAG) < passed)
+    let others = uptimes_when_done.iter().filter(|(other, _)| *other != node);
+    let grown = others.filter_map(|(other, then)| current_uptimes.get(other)?.checked_sub(*then));
+    let passed = grown.max().filter(|secs| *secs > 0).map_or(elapsed_by_clock, Duration::from_secs);
+    current_uptimes.get(node).is_some_and(|secs| Duration::from_secs(*secs).saturating_add(UPTIME_LAG) < passed)
 }

@@ -15,14 +15,14 @@ use crate::requests::MANUAL_POLICY;
 use crate::schedule::confirming_policy;
 use crate::view::DecisionView;
 
-pub struct RoundContext<'a> {
+pub(crate) struct RoundContext<'a> {
     pub view: &'a DecisionView<'a>,
     pub round: Round,
     events: Vec<JournalEvent>,
 }
 
 impl<'a> RoundContext<'a> {
-    pub fn new(view: &'a DecisionView<'a>, round: Round) -> Self {
+    pub(crate) fn new(view: &'a DecisionView<'a>, round: Round) -> Self {
         Self { view, round, events: Vec::new() }
     }
 
@@ -30,8 +30,8 @@ impl<'a> RoundContext<'a> {
         self.round.name().to_owned()
     }
 
-    pub fn record_event(&mut self, what: JournalEvent) {
-        self.events.push(what);
+    pub(crate) fn record_event(&mut self, event: JournalEvent) {
+        self.events.push(event);
     }
 
     /// Stores what the round waits for, and writes a journal entry if the reason is new.
@@ -47,46 +47,54 @@ impl<'a> RoundContext<'a> {
         }
     }
 
-    /// `node` is the node whose failure causes the halt, if any.
-    pub(crate) fn halt_round(&mut self, why: String, node: Option<NodeName>) {
-        self.record_event(JournalEvent::RoundHalted { round: self.round_name(), why: why.clone() });
-        self.round.status.halt_for(why, node);
+    /// Halts the round and journals the reason. `node` is the node whose failure causes the halt, if any.
+    pub(crate) fn halt_round(&mut self, reason: String, node: Option<NodeName>) {
+        self.record_event(JournalEvent::RoundHalted { round: self.round_name(), why: reason.clone() });
+        self.round.status.halt_with_reason(reason, node);
         self.set_wait(None);
     }
 
-    pub(crate) fn mark_node_skipped(&mut self, node: &NodeName, why: String) {
-        self.record_event(JournalEvent::NodeSkipped { round: self.round_name(), node: node.clone(), why: why.clone() });
+    pub(crate) fn mark_node_skipped(&mut self, node: &NodeName, reason: String) {
+        self.record_event(JournalEvent::NodeSkipped {
+            round: self.round_name(),
+            node: node.clone(),
+            why: reason.clone(),
+        });
         if let Some(entry) = self.round.node_mut(node) {
-            entry.state = RoundNodeState::Skipped { why };
+            entry.state = RoundNodeState::Skipped { why: reason };
         }
     }
 
-    pub(crate) fn end_round(&mut self, how: RoundEnding) {
+    pub(crate) fn end_round(&mut self, ending: RoundEnding) {
         let round = &mut self.round;
-        round.end_with(RoundEnd { at: self.view.now, how });
+        round.end_with(RoundEnd { at: self.view.now, how: ending });
         let (name, done, nodes) = (round.name().to_owned(), round.completion_times().len(), round.nodes.len());
         let refusals = round.latest_plan().map(|plan| plan.refusals.join(". Also: "));
-        self.record_event(match how {
+        self.record_event(match ending {
             RoundEnding::Refused => JournalEvent::RoundRefused { round: name, why: refusals.unwrap_or_default() },
             _ => JournalEvent::RoundOver { round: name, done, nodes },
         });
     }
 
     /// Records one person's approval of the offered plan.
-    pub(crate) fn record_approval(&mut self, by: Person) {
-        let Some(offer) = self.round.plan.offer() else { return };
+    pub(crate) fn record_approval(&mut self, approver: Person) {
+        let Some(offer) = self.round.plan.pending_offer() else { return };
         let first_approver = offer.first_approver.clone();
         let (hash, at) = (offer.plan.approval_hash(&self.round.file), self.view.now);
-        self.record_event(JournalEvent::RoundApproved { round: self.round_name(), by: by.clone(), hash: hash.clone() });
+        self.record_event(JournalEvent::RoundApproved {
+            round: self.round_name(),
+            by: approver.clone(),
+            hash: hash.clone(),
+        });
         let wants_two =
             self.view.rules.find_policy(&MANUAL_POLICY.into()).is_some_and(|policy| policy.respond.second_person);
         let approval = match first_approver {
             None if wants_two => {
-                self.round.plan.record_first_approver(by);
+                self.round.plan.record_first_approver(approver);
                 return;
             }
-            None => PlanApproval { by, at, hash, second: None },
-            Some(first) => PlanApproval { by: first, at, hash, second: Some(by) },
+            None => PlanApproval { by: approver, at, hash, second: None },
+            Some(first) => PlanApproval { by: first, at, hash, second: Some(approver) },
         };
         if !self.round.plan.was_approved() {
             self.round.known_faults = self.confirmed_firing_faults().map(|fault| fault.key.clone()).collect();
@@ -94,10 +102,13 @@ impl<'a> RoundContext<'a> {
         self.round.plan.approve_offer(approval);
     }
 
+    /// Checks that no offered plan is waiting for approval. `differences` describes how the offer differs from the
+    /// approved plan.
+    ///
     /// # Errors
-    /// A plan is offered and not approved yet. `differences` describes how it differs from the approved plan.
+    /// A plan is offered and not approved yet.
     pub(crate) fn ensure_offer_approved(&self, differences: String) -> Result<(), Wait> {
-        let Some(offer) = self.round.plan.offer() else { return Ok(()) };
+        let Some(offer) = self.round.plan.pending_offer() else { return Ok(()) };
         let (hash, second) = (offer.plan.approval_hash(&self.round.file), offer.first_approver.is_some());
         Err(Wait::RoundApproval { round: self.round_name(), hash, news: differences, second })
     }
@@ -108,21 +119,21 @@ impl<'a> RoundContext<'a> {
     }
 
     /// Writes the events recorded so far to the journal, and sends their notices.
-    pub(crate) fn flush_events(&mut self, out: &mut TurnDecision) {
+    pub(crate) fn flush_events(&mut self, decision: &mut TurnDecision) {
         let Self { view, round, events } = self;
         for what in events.drain(..) {
-            notices::add_round_notice(round, &what, view, out);
+            notices::add_round_notice(round, &what, view, decision);
             round.journal.push(TimelineEntry { at: view.now, text: what.to_string() });
-            out.notes.push(JournalEntry { at: view.now, case: None, what });
+            decision.notes.push(JournalEntry { at: view.now, case: None, what });
         }
         round.journal.drain(..round.journal.len().saturating_sub(LINES_MAX));
     }
 
     /// Adds the round's changes to the decision. Returns `true` if the next turn should come soon.
-    pub(crate) fn finish_turn(mut self, out: &mut TurnDecision) -> bool {
-        self.flush_events(out);
+    pub(crate) fn finish_turn(mut self, decision: &mut TurnDecision) -> bool {
+        self.flush_events(decision);
         if self.view.state.round.as_ref() != Some(&self.round) {
-            out.records.push(self.round.to_write());
+            decision.records.push(self.round.to_write());
         }
         !self.round.status.has_ended() && self.round.wait.is_none()
     }

@@ -44,15 +44,21 @@ pub(crate) fn outdated_osds_reason(software: &NodeSoftware, view: &DecisionView)
     running.any(|version| upstream_version(version) != installed).then(|| format!("Ceph {installed}"))
 }
 
-/// `done` is what an earlier case of this round already did on the node.
-pub fn has_work(file: &RoundFile, software: &NodeSoftware, done: &WorkResult, view: &DecisionView) -> bool {
-    (file.work == RoundWork::Script && !done.job_done)
+/// Whether the round has anything left to do on the node. `earlier_result` is what an earlier case of this round
+/// already did there.
+pub(super) fn has_work_on_node(
+    file: &RoundFile,
+    software: &NodeSoftware,
+    earlier_result: &WorkResult,
+    view: &DecisionView,
+) -> bool {
+    (file.work == RoundWork::Script && !earlier_result.job_done)
         || pending_upgrade(file, software).is_some_and(|upgrade| !upgrade.is_empty())
-        || (reboot_reason(file, software, view).is_some() && done.rebooted_at.is_none())
+        || (reboot_reason(file, software, view).is_some() && earlier_result.rebooted_at.is_none())
 }
 
 /// Returns the reasons why the work must not begin on the node.
-pub(crate) fn reasons_to_refuse(file: &RoundFile, software: &NodeSoftware) -> Vec<String> {
+pub(crate) fn reasons_to_refuse_work(file: &RoundFile, software: &NodeSoftware) -> Vec<String> {
     if software.upgrade.is_none() {
         return vec!["other work runs on it".to_owned()];
     }
@@ -85,7 +91,7 @@ pub(crate) fn reasons_to_refuse(file: &RoundFile, software: &NodeSoftware) -> Ve
     all
 }
 
-pub(crate) fn software_warnings(file: &RoundFile, software: &NodeSoftware, reboots: bool) -> Vec<String> {
+pub(crate) fn software_warnings(file: &RoundFile, software: &NodeSoftware, will_reboot: bool) -> Vec<String> {
     let mut all = Vec::new();
     if let Some(kernel) = &software.pinned_kernel {
         all.push(format!("kernel {kernel} is pinned, so no other one boots"));
@@ -93,7 +99,7 @@ pub(crate) fn software_warnings(file: &RoundFile, software: &NodeSoftware, reboo
     if file.work == RoundWork::Upgrade && !software.held.is_empty() {
         all.push(format!("held packages stay behind: {}", abbreviated_list(software.held.iter().cloned())));
     }
-    if reboots {
+    if will_reboot {
         let rules = [
             (software.next_kernel.is_none(), "it is unknown which kernel boots next".to_owned()),
             (
@@ -140,8 +146,8 @@ pub(crate) fn find_package_mismatch(
     Some((fitting, differences))
 }
 
-fn abbreviated_list(all: impl Iterator<Item = String>) -> String {
-    let all: Vec<String> = all.collect();
-    let more = (all.len() > MAX_PACKAGES_NAMED).then(|| format!("{} more", all.len() - MAX_PACKAGES_NAMED));
-    format_list(all.into_iter().take(MAX_PACKAGES_NAMED).chain(more))
+fn abbreviated_list(items: impl Iterator<Item = String>) -> String {
+    let items: Vec<String> = items.collect();
+    let more = (items.len() > MAX_PACKAGES_NAMED).then(|| format!("{} more", items.len() - MAX_PACKAGES_NAMED));
+    format_list(items.into_iter().take(MAX_PACKAGES_NAMED).chain(more))
 }

@@ -85,7 +85,7 @@ pub(crate) fn three_ceph_versions_refusal<'a>(
 
 /// Returns the nodes whose QEMU is at least the planned version. The set is empty if the plan does not change QEMU.
 pub(crate) fn nodes_with_new_hypervisor(round: &Round) -> BTreeSet<NodeName> {
-    let Some(planned) = round.plan.approved().map(|approved| &approved.plan.packages) else {
+    let Some(planned) = round.plan.approved_plan().map(|approved| &approved.plan.packages) else {
         return BTreeSet::new();
     };
     let numbers =

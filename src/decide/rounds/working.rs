@@ -26,49 +26,53 @@ use crate::turn::CaseContext;
 const JOB_SETTLE_TIME: Duration = Duration::from_secs(30);
 /// How long a call whose answer was lost may still reach the node.
 const CALL_DELAY_MAX: Duration = Duration::from_secs(120);
-/// These tries to start a job take about ten minutes.
+/// The most tries to start a job; together they take about ten minutes.
 const TRIES_MAX: u32 = 8;
 /// Network links and bonds need a few seconds to come up after a boot.
 const BRIDGES_WITHIN: Duration = Duration::from_secs(120);
 
-pub(crate) fn run_helper_work(turn: &mut CaseContext, mut work: NodeWork) -> Result<Phase, Wait> {
-    let flags_held = match turn.case.heal {
-        true => release_noout(turn),
-        false => presence::check_still_member(turn).and_then(|()| hold_flags(turn)),
+pub(crate) fn run_helper_work(context: &mut CaseContext, mut work: NodeWork) -> Result<Phase, Wait> {
+    let flags_held = match context.case.heal {
+        true => release_noout(context),
+        false => presence::check_still_member(context).and_then(|()| hold_flags(context)),
     };
     let was_stuck = work.is_stuck();
-    let progress = advance_work_stage(turn, &mut work, flags_held);
+    let progress = advance_work_stage(context, &mut work, flags_held);
     // Drop an earlier cancellation: whoever requested it did not know of this new failure.
-    if let (false, true, Phase::HandedOver { cancelled, .. }) = (was_stuck, work.is_stuck(), &mut turn.case.phase) {
+    if let (false, true, Phase::HandedOver { cancelled, .. }) = (was_stuck, work.is_stuck(), &mut context.case.phase) {
         *cancelled = None;
     }
     match work.is_stuck() {
-        true => drop(release_silence(turn)),
-        false => hold_silence(turn),
+        true => drop(release_silence(context)),
+        false => hold_silence(context),
     }
-    let (node, note) = (turn.case.node.clone(), work.result.describe_result());
+    let (node, note) = (context.case.node.clone(), work.result.describe_result());
     let busy = Wait::HelperWorking { node: node.clone(), doing: work.describe_activity() };
-    turn.case.work = Some(Box::new(work.clone()));
+    context.case.work = Some(Box::new(work.clone()));
     if work.stage != WorkStage::Over {
         // The node's own failure is reported first, once. After that, a second failure takes priority.
-        let second = second_failure::find_second_failure(&turn.case, turn.view)
+        let second = second_failure::find_second_failure(&context.case, context.view)
             .ok()
             .flatten()
             .filter(|_| was_stuck || progress.is_ok());
-        return Err(overdue::escalate_if_overdue(second.or(progress.err()).unwrap_or(busy), turn, &work));
+        return Err(overdue::escalate_if_overdue(second.or(progress.err()).unwrap_or(busy), context, &work));
     }
-    let Phase::HandedOver { handover, cancelled, .. } = turn.case.phase.clone() else { return Err(busy) };
-    let claim = DoneClaim { by: "pitlane".into(), at: turn.view.now, note, source: ClaimSource::Here };
-    turn.record_event(JournalEvent::NodeBack { node });
-    Ok(Phase::Proving { since: turn.view.now, handover, claim, good_since: None, cancelled })
+    let Phase::HandedOver { handover, cancelled, .. } = context.case.phase.clone() else { return Err(busy) };
+    let claim = DoneClaim { by: "pitlane".into(), at: context.view.now, note, source: ClaimSource::Here };
+    context.record_event(JournalEvent::NodeBack { node });
+    Ok(Phase::Proving { since: context.view.now, handover, claim, good_since: None, cancelled })
 }
 
 /// Advances the work by at most one stage, so that each stage is decided on an observation that began after the
 /// previous one.
-fn advance_work_stage(turn: &mut CaseContext, work: &mut NodeWork, flags_held: Result<(), Wait>) -> Result<(), Wait> {
-    let Some(software) = overdue::await_node_answer(turn, work)? else { return Ok(()) };
-    let called_off = turn.case.pending_cancellation().is_some();
-    let mut node = NodeWorker { turn, work, software, flags_held };
+fn advance_work_stage(
+    context: &mut CaseContext,
+    work: &mut NodeWork,
+    flags_result: Result<(), Wait>,
+) -> Result<(), Wait> {
+    let Some(software) = overdue::await_node_answer(context, work)? else { return Ok(()) };
+    let called_off = context.case.pending_cancellation().is_some();
+    let mut node = NodeWorker { turn: context, work, software, flags_held: flags_result };
     match node.work.stage.clone() {
         WorkStage::Running { job, installs } => node.watch_job(&job, installs),
         WorkStage::Rebooting { boot_id, kernel } if software.boot_id != boot_id => node.record_reboot(kernel),
@@ -127,13 +131,13 @@ impl NodeWorker<'_, '_> {
         self.start_job(&HelperJob::Reboot, stage, due.unwrap_or_default())
     }
 
-    fn start_job(&mut self, job: &HelperJob, stage: WorkStage, why: String) -> Result<(), Wait> {
+    fn start_job(&mut self, job: &HelperJob, stage: WorkStage, reason: String) -> Result<(), Wait> {
         self.request_job(job)?;
         self.enter_stage(stage)?;
         self.turn.record_event(JournalEvent::JobAsked {
             node: self.turn.case.node.clone(),
             doing: self.work.describe_activity(),
-            why,
+            why: reason,
         });
         Ok(())
     }
@@ -141,18 +145,18 @@ impl NodeWorker<'_, '_> {
     /// Requests a job. An installation restarts corosync, so it has the same preconditions as switching the node off.
     fn request_job(&mut self, job: &HelperJob) -> Result<(), Wait> {
         let (id, key) = (self.job_id(job), self.job_step_key(job));
-        let turn = &mut *self.turn;
-        turn.ensure_not_observe_only()?;
+        let context = &mut *self.turn;
+        context.ensure_not_observe_only()?;
         self.flags_held.clone()?;
         let guests = self.software.guests.clone().filter(|guests| !guests.is_empty());
-        unexpected_guests_wait(turn)?
+        unexpected_guests_wait(context)?
             .or(guests.map(|guests| Wait::GuestsStartedOnNode { guests }))
             .map_or(Ok(()), Err)?;
-        check_safe_to_power_off(&turn.case, turn.view)?;
-        ensure_no_service_restart(turn.view)?;
-        turn.plan_step(
+        check_safe_to_power_off(&context.case, context.view)?;
+        ensure_no_service_restart(context.view)?;
+        context.plan_step(
             &key,
-            StepAction::BeginJob { node: turn.case.node.clone(), id, job: job.clone() },
+            StepAction::BeginJob { node: context.case.node.clone(), id, job: job.clone() },
             JOB_SETTLE_TIME,
         );
         Ok(())
@@ -217,13 +221,14 @@ impl NodeWorker<'_, '_> {
         )
     }
 
-    /// A node that booted an unexpected kernel is still usable: it gets its guests back, and the round halts.
-    fn record_reboot(&mut self, expected: Option<String>) -> Result<(), Wait> {
+    /// Journals that the node has rebooted. A node that booted an unexpected kernel is still usable: it gets its guests
+    /// back, and the round halts.
+    fn record_reboot(&mut self, expected_kernel: Option<String>) -> Result<(), Wait> {
         let took = age_at(self.turn.view.now, self.work.since);
         let (node, runs, took) = (self.turn.case.node.clone(), self.software.kernel.clone(), whole_seconds(took));
         self.turn.record_event(JournalEvent::Rebooted { node: node.clone(), kernel: runs.clone(), took });
-        if let Some(expected) = expected.filter(|expected| *expected != runs) {
-            self.turn.record_event(JournalEvent::OtherKernel { node, runs, expected });
+        if let Some(expected_kernel) = expected_kernel.filter(|expected_kernel| *expected_kernel != runs) {
+            self.turn.record_event(JournalEvent::OtherKernel { node, runs, expected: expected_kernel });
         }
         (self.work.result.back_after, self.work.result.rebooted_at) = (Some(took), Some(self.work.since));
         self.enter_stage(WorkStage::Back)
@@ -247,21 +252,22 @@ impl NodeWorker<'_, '_> {
         Ok(())
     }
 
-    fn fail_job(&mut self, job: &HelperJob, why: String) -> Result<(), Wait> {
-        self.work.result.failure = Some(why.clone());
-        self.work.stage = WorkStage::Failed { why: why.clone(), at_reboot: *job == HelperJob::Reboot };
-        Err(self.work_failed_wait(why))
+    fn fail_job(&mut self, job: &HelperJob, reason: String) -> Result<(), Wait> {
+        self.work.result.failure = Some(reason.clone());
+        self.work.stage = WorkStage::Failed { why: reason.clone(), at_reboot: *job == HelperJob::Reboot };
+        Err(self.work_failed_wait(reason))
     }
 
-    fn work_failed_wait(&self, why: String) -> Wait {
-        Wait::WorkFailed { round: self.work.round.clone(), node: self.turn.case.node.clone(), why }
+    fn work_failed_wait(&self, reason: String) -> Wait {
+        Wait::WorkFailed { round: self.work.round.clone(), node: self.turn.case.node.clone(), why: reason }
     }
 
     fn job_step_key(&self, job: &HelperJob) -> StepKey {
         StepKey::Job { kind: job.kind(), attempt: self.work.attempt }
     }
 
-    /// The id includes the case's opening time, because a new store numbers its cases from 1 again.
+    /// The id under which the node runs this job. It includes the case's opening time, because a new store numbers its
+    /// cases from 1 again.
     fn job_id(&self, job: &HelperJob) -> String {
         format!("case-{}-{}-{}", self.turn.case.id, self.turn.case.opened_at.as_second(), self.job_step_key(job))
     }

@@ -14,7 +14,7 @@ use pitlane_model::text::words::format_list;
 use pitlane_model::time::age_at;
 use pitlane_model::wait::{ReadingSource, Wait};
 
-use super::{DecisionView, not_read_yet};
+use super::{DecisionView, wait_for_unread_source};
 
 /// Operators who set noout by hand switch the machine off soon after. If nothing has happened after this long, the flag
 /// counts as forgotten.
@@ -23,8 +23,8 @@ const NOOUT_FORGOTTEN_AFTER: Duration = Duration::from_secs(3600);
 /// Who is responsible for the flags on a CRUSH host.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum HostFlagOwner {
-    /// One of our cases holds the node.
-    Ours,
+    /// A case of pitlane holds the node.
+    Pitlane,
     /// An operator is working on the node, or is about to.
     Operator,
     /// noout is set on a node that runs with all its OSDs, and nobody seems to be working on it.
@@ -37,7 +37,7 @@ impl<'a> DecisionView<'a> {
     }
 
     /// Returns Ceph's status, but only if its monitors have quorum; without it, everything may be out of date.
-    pub fn ceph_status(&self) -> Result<&'a CephView, Wait> {
+    pub(crate) fn ceph_status(&self) -> Result<&'a CephView, Wait> {
         let ceph = self.require_fresh(ReadingSource::Ceph, &self.seen.ceph)?;
         if ceph.has_quorum() {
             Ok(ceph)
@@ -76,7 +76,7 @@ impl<'a> DecisionView<'a> {
     pub(crate) fn host_ok_to_stop(&self, host: &HostName) -> Result<&'a OkToStop, Wait> {
         match self.seen.ok_to_stop.get(host) {
             Some(seen) => self.require_fresh(ReadingSource::OkToStop, seen),
-            None => Err(not_read_yet(ReadingSource::OkToStop)),
+            None => Err(wait_for_unread_source(ReadingSource::OkToStop)),
         }
     }
 
@@ -86,9 +86,13 @@ impl<'a> DecisionView<'a> {
             Some(seen) => {
                 let answer = self.require_fresh(ReadingSource::OkToStop, seen)?;
                 // If Ceph was asked before the last disk was found, the next observation asks about all of them.
-                if osds.is_subset(&answer.asked) { Ok(answer) } else { Err(not_read_yet(ReadingSource::OkToStop)) }
+                if osds.is_subset(&answer.asked) {
+                    Ok(answer)
+                } else {
+                    Err(wait_for_unread_source(ReadingSource::OkToStop))
+                }
             }
-            None => Err(not_read_yet(ReadingSource::OkToStop)),
+            None => Err(wait_for_unread_source(ReadingSource::OkToStop)),
         }
     }
 
@@ -97,7 +101,7 @@ impl<'a> DecisionView<'a> {
     ///
     /// # Errors
     /// Ceph cannot be observed.
-    pub fn missing_osds(&self, case: &Case) -> Result<Vec<OsdId>, Wait> {
+    pub(crate) fn missing_osds(&self, case: &Case) -> Result<Vec<OsdId>, Wait> {
         let Some(host) = self.crush_host(&case.node)? else { return Ok(Vec::new()) };
         let missing = self.ceph_status()?.osds_on_host(host).filter(|(id, osd)| {
             let works = osd.up && osd.r#in;
@@ -111,7 +115,7 @@ impl<'a> DecisionView<'a> {
     /// # Errors
     /// Some are not clean, or Ceph cannot be observed.
     pub(crate) fn ensure_pgs_clean(&self) -> Result<(), Wait> {
-        let unclean = self.ceph_status()?.unclean_pgs();
+        let unclean = self.ceph_status()?.unclean_pg_counts_by_state();
         if unclean.is_empty() {
             return Ok(());
         }
@@ -130,7 +134,7 @@ impl<'a> DecisionView<'a> {
         let missing: BTreeSet<&HostName> =
             ceph.osds.values().filter(|osd| !(osd.up && osd.r#in)).map(|osd| &osd.host).collect();
         let of_others = !missing.is_empty() && !missing.contains(own);
-        if of_others && ceph.unclean_pgs().keys().all(|state| is_stuck_undersized(state)) {
+        if of_others && ceph.unclean_pg_counts_by_state().keys().all(|state| is_stuck_undersized(state)) {
             Ok(())
         } else {
             self.ensure_pgs_clean()
@@ -151,7 +155,7 @@ impl<'a> DecisionView<'a> {
                 || case.owed.noout.as_ref().is_some_and(|(noout_host, _)| noout_host == host)
         };
         if self.state.cases.iter().any(holds) {
-            return Ok(Some(HostFlagOwner::Ours));
+            return Ok(Some(HostFlagOwner::Pitlane));
         }
         let whole = ceph.osds_on_host(host).all(|(_, osd)| osd.up || !osd.r#in);
         let fresh = ceph.noout_since.get(host).is_some_and(|since| age_at(self.now, *since) < NOOUT_FORGOTTEN_AFTER);
@@ -164,7 +168,7 @@ impl<'a> DecisionView<'a> {
     ///
     /// # Errors
     /// Ceph cannot be observed, or the majority depends on monitors whose machine is unknown.
-    pub(crate) fn monitors_left_without(&self, node: &NodeName) -> Result<usize, Wait> {
+    pub(crate) fn count_monitors_without_node(&self, node: &NodeName) -> Result<usize, Wait> {
         let ceph = self.ceph_status()?;
         let (mut stay, mut unknown) = (0, Vec::new());
         for monitor in &ceph.quorum {
@@ -176,7 +180,7 @@ impl<'a> DecisionView<'a> {
         }
         let majority = |monitors: usize| monitors * 2 > ceph.monitors.len();
         if !majority(stay) && majority(stay + unknown.len()) {
-            return Err(unknown_daemon_host("monitor", &unknown));
+            return Err(unknown_daemon_host_wait("monitor", &unknown));
         }
         Ok(stay)
     }
@@ -203,7 +207,7 @@ impl<'a> DecisionView<'a> {
 }
 
 /// Returns the wait for daemons whose machine is unknown.
-pub(crate) fn unknown_daemon_host<T: std::fmt::Display>(kind: &str, names: &[T]) -> Wait {
+pub(crate) fn unknown_daemon_host_wait<T: std::fmt::Display>(kind: &str, names: &[T]) -> Wait {
     let why = format!("it does not say on which machine {kind} {} runs", format_list(names));
     Wait::CannotSee { source: ReadingSource::Ceph, why: UnseenReason::Unknown(PortError::BadResponse(why)) }
 }
@@ -245,7 +249,7 @@ mod tests {
             change_snapshots(&mut seen, |snapshot| {
                 snapshot.nodes.get_mut(&NodeName::from("pve2")).expect("a member").address = Some("192.0.2.12".into());
             });
-            DecisionView::new(&state, &seen, &rules).monitors_left_without(&"pve2".into())
+            DecisionView::new(&state, &seen, &rules).count_monitors_without_node(&"pve2".into())
         };
         assert_eq!(monitors(&[("a", "pve1"), ("b", "192.0.2.12"), ("c", "storage7")]), Ok(2));
         assert_eq!(monitors(&[("a", "pve2"), ("b", "192.0.2.12")]), Ok(0), "whatever c is, it is no majority");
@@ -256,14 +260,14 @@ mod tests {
 
     /// Returns the owner of noout on pve3, given the flag's age in seconds, whether the OSD is up, and whether a case
     /// holds the node.
-    fn flag_owner_on_pve3(since: Option<u64>, up: bool, has_case: bool) -> Option<HostFlagOwner> {
+    fn flag_owner_on_pve3(flag_age_secs: Option<u64>, is_osd_up: bool, has_case: bool) -> Option<HostFlagOwner> {
         let host = HostName::from("pve3");
-        let osd = Osd { host: host.clone(), up, r#in: true, version: None, class: None };
+        let osd = Osd { host: host.clone(), up: is_osd_up, r#in: true, version: None, class: None };
         let seen = observed_with_ceph(CephView {
             osds: [(OsdId(4), osd)].into(),
             hosts: [("pve3".into(), host.clone())].into(),
             host_flags: [(host.clone(), ["noout".to_owned()].into())].into(),
-            noout_since: since.map(|ago| (host.clone(), secs_after_noon(NOW - ago))).into_iter().collect(),
+            noout_since: flag_age_secs.map(|ago| (host.clone(), secs_after_noon(NOW - ago))).into_iter().collect(),
             ..CephView::default()
         });
         let mut state = StoredState::default();
@@ -292,6 +296,6 @@ mod tests {
             Some(HostFlagOwner::Operator),
             "its OSD is down: somebody is at work"
         );
-        assert_eq!(flag_owner_on_pve3(None, true, true), Some(HostFlagOwner::Ours));
+        assert_eq!(flag_owner_on_pve3(None, true, true), Some(HostFlagOwner::Pitlane));
     }
 }

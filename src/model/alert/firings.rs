@@ -16,7 +16,7 @@ use crate::time::Time;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MergedEpisodes {
     pub change: EpisodeChange,
-    /// Every episode that is new or was modified.
+    /// Every alert firing that is new or was modified.
     pub changed: Vec<AlertEpisode>,
 }
 
@@ -28,8 +28,8 @@ pub enum EpisodeChange {
     Known,
 }
 
-/// Merges a webhook delivery. `known` must hold all episodes of the same label set that still fire, that ended after
-/// `episode` began, or that did not begin before it.
+/// Merges a webhook delivery into the stored firings of the same label set. `known` must hold every firing that is
+/// still active, that ended after `episode` began, or that began with it or later.
 ///
 /// The result does not depend on the order of deliveries: a reported end wins over an inferred one, and the earliest of
 /// several inferred ends wins.
@@ -37,27 +37,28 @@ pub fn merge_delivered(known: &[&AlertEpisode], episode: &AlertEpisode) -> Merge
     let start = episode.starts_at;
     let same = known.iter().find(|one| one.starts_at == start);
     let end = episode.ends_at.map(|end| if is_inferred_end(end) { end - INFERRED_END_OFFSET } else { end });
-    let mut now = same.map_or_else(|| episode.clone(), |same| AlertEpisode::clone(same));
-    now.received_at = now.received_at.min(episode.received_at);
-    now.ends_at = match (same.and_then(|same| same.ends_at), end) {
+    let mut merged = same.map_or_else(|| episode.clone(), |same| AlertEpisode::clone(same));
+    merged.received_at = merged.received_at.min(episode.received_at);
+    merged.ends_at = match (same.and_then(|same| same.ends_at), end) {
         (Some(known), Some(end)) if !is_inferred_end(known) => Some(known.max(end)),
         (_, Some(end)) => Some(end),
         (known @ Some(_), None) => known,
         (None, None) if same.is_some() => None,
         (None, None) => infer_end(known, start),
     };
-    let over = |one: &AlertEpisode| match end {
+    let superseded_at = |one: &AlertEpisode| match end {
         _ if same.is_none() && one.starts_at < start => Some(start),
-        // Both are the same firing, which two servers saw begin at different times.
+        // Two Prometheus servers saw the same firing begin at different times, so the later record ends at its own
+        // start.
         Some(end) if start < one.starts_at && one.starts_at < end => Some(one.starts_at),
         _ => None,
     };
     let change = match same {
         None => EpisodeChange::New,
-        Some(before) if before.is_firing() && !now.is_firing() => EpisodeChange::Resolved,
+        Some(before) if before.is_firing() && !merged.is_firing() => EpisodeChange::Resolved,
         Some(_) => EpisodeChange::Known,
     };
-    MergedEpisodes { change, changed: changed_episodes(known, now, over) }
+    MergedEpisodes { change, changed: changed_episodes(known, merged, superseded_at) }
 }
 
 /// Like [`merge_delivered`], for an alert that Alertmanager's API lists. It counts as firing even if a later episode
@@ -81,21 +82,21 @@ pub fn merge_listed(known: &[&AlertEpisode], listed: &ListedAlert) -> MergedEpis
     MergedEpisodes { change, changed: changed_episodes(known, now, over) }
 }
 
-fn with_inferred_end(old: &AlertEpisode, next: Time) -> AlertEpisode {
-    AlertEpisode { ends_at: Some(next + INFERRED_END_OFFSET), ..old.clone() }
+fn with_inferred_end(episode: &AlertEpisode, next_start: Time) -> AlertEpisode {
+    AlertEpisode { ends_at: Some(next_start + INFERRED_END_OFFSET), ..episode.clone() }
 }
 
 /// Finds episodes that still fire although their label set has started again, each with that later start. Older
 /// versions stored such episodes. This is only for sites without an Alertmanager to poll, whose list is more reliable.
 /// `all` must be sorted by start.
-pub fn find_superseded_firing(all: &[AlertEpisode]) -> Vec<(EpisodeKey, Time)> {
-    let mut next: HashMap<&Fingerprint, Time> = HashMap::with_capacity(all.len());
-    let mut left = Vec::new();
-    for episode in all.iter().rev() {
+pub fn find_superseded_firing(episodes: &[AlertEpisode]) -> Vec<(EpisodeKey, Time)> {
+    let mut next: HashMap<&Fingerprint, Time> = HashMap::with_capacity(episodes.len());
+    let mut superseded = Vec::new();
+    for episode in episodes.iter().rev() {
         let later = next.insert(&episode.fingerprint, episode.starts_at);
-        left.extend(later.filter(|_| episode.is_firing()).map(|later| (episode.key(), later)));
+        superseded.extend(later.filter(|_| episode.is_firing()).map(|later| (episode.key(), later)));
     }
-    left
+    superseded
 }
 
 /// Marks an end time as inferred from another episode. Reported ends are whole milliseconds; inferred ones have this
@@ -106,7 +107,7 @@ fn is_inferred_end(end: Time) -> bool {
     end.subsec_nanosecond().rem_euclid(1_000_000) == 1
 }
 
-/// The latest possible end of an episode that began at `start` and has no reported end.
+/// The latest possible end of an alert firing that began at `start` and has no reported end.
 fn infer_end(known: &[&AlertEpisode], start: Time) -> Option<Time> {
     let part_of = |one: &&&AlertEpisode| {
         one.starts_at < start && one.ends_at.is_some_and(|end| end > start && !is_inferred_end(end))
@@ -118,18 +119,18 @@ fn infer_end(known: &[&AlertEpisode], start: Time) -> Option<Time> {
 
 fn changed_episodes(
     known: &[&AlertEpisode],
-    now: AlertEpisode,
-    over: impl Fn(&AlertEpisode) -> Option<Time>,
+    merged: AlertEpisode,
+    superseded_at: impl Fn(&AlertEpisode) -> Option<Time>,
 ) -> Vec<AlertEpisode> {
     let earlier = |one: &AlertEpisode, at: Time| {
         one.ends_at.is_none_or(|end| is_inferred_end(end) && end > at + INFERRED_END_OFFSET)
     };
-    let others = known.iter().filter(|one| one.starts_at != now.starts_at);
+    let others = known.iter().filter(|one| one.starts_at != merged.starts_at);
     let mut all: Vec<AlertEpisode> = others
-        .filter_map(|one| over(one).filter(|at| earlier(one, *at)).map(|at| with_inferred_end(one, at)))
+        .filter_map(|one| superseded_at(one).filter(|at| earlier(one, *at)).map(|at| with_inferred_end(one, at)))
         .collect();
-    if known.iter().all(|one| **one != now) {
-        all.push(now);
+    if known.iter().all(|one| **one != merged) {
+        all.push(merged);
     }
     all
 }
@@ -143,21 +144,21 @@ mod tests {
         Time::from_second(1_800_000_000 + second).expect("in range")
     }
 
-    fn test_episode(start: i64, end: Option<i64>) -> AlertEpisode {
+    fn test_episode(start_second: i64, end_second: Option<i64>) -> AlertEpisode {
         let labels = Labels::new();
         AlertEpisode {
             fingerprint: "a".into(),
             labels,
-            starts_at: at_second(start),
-            received_at: at_second(start),
-            ends_at: end.map(at_second),
+            starts_at: at_second(start_second),
+            received_at: at_second(start_second),
+            ends_at: end_second.map(at_second),
         }
     }
 
     /// Delivers the episodes in order, and returns the resulting start and end of each.
-    fn deliver_all(all: &[AlertEpisode]) -> Vec<(i64, Option<i64>)> {
+    fn deliver_all(episodes: &[AlertEpisode]) -> Vec<(i64, Option<i64>)> {
         let mut known: Vec<AlertEpisode> = Vec::new();
-        for one in all {
+        for one in episodes {
             let near =
                 |k: &&AlertEpisode| k.starts_at >= one.starts_at || k.ends_at.is_none_or(|end| end >= one.starts_at);
             let merged = merge_delivered(&known.iter().filter(near).collect::<Vec<_>>(), one);

@@ -77,12 +77,12 @@ impl Default for Labels {
 /// Appends the length and then the text. The length takes six bits per byte, lowest first, and bit 0x40 marks a
 /// continuation. These bytes are ASCII, so the result remains valid UTF-8.
 fn pack_text(packed: &mut String, text: &str) {
-    let mut left = text.len();
-    while left > 0x3f {
-        packed.push(char::from(0x40 | (left & 0x3f) as u8));
-        left >>= 6;
+    let mut remaining_length = text.len();
+    while remaining_length > 0x3f {
+        packed.push(char::from(0x40 | (remaining_length & 0x3f) as u8));
+        remaining_length >>= 6;
     }
-    packed.push(char::from(left as u8));
+    packed.push(char::from(remaining_length as u8));
     packed.push_str(text);
 }
 

@@ -6,7 +6,6 @@ use std::str::FromStr;
 use regex::Regex;
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
-/// An alert's labels. An empty label is an absent one, as in Alertmanager.
 pub use super::labels::Labels;
 
 /// One condition on one label. Regular expressions match the whole value, as in Alertmanager.

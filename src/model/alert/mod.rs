@@ -26,15 +26,15 @@ pub struct AlertEpisode {
     pub fingerprint: Fingerprint,
     pub labels: Labels,
     pub starts_at: Time,
-    /// When pitlane first stored the episode, by its own clock, which may differ from Alertmanager's.
+    /// When pitlane first stored the alert, by its own clock, which may differ from Alertmanager's.
     pub received_at: Time,
     /// When the alert resolved; `None` while it fires. A webhook never resets this to `None`; only a poll of
     /// Alertmanager's API can.
     pub ends_at: Option<Time>,
 }
 
-/// Identifies an episode. Start times are truncated to milliseconds: Alertmanager's webhook reports them more precisely
-/// than its API, and one episode must not have two keys.
+/// Identifies one firing of an alert. Start times are truncated to milliseconds: Alertmanager's webhook reports them
+/// more precisely than its API, and one firing must not have two keys.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct EpisodeKey {
     pub fingerprint: Fingerprint,
@@ -83,7 +83,7 @@ impl<'de> Deserialize<'de> for AlertEpisodes {
 /// An alert that Alertmanager's API lists as firing. The polled state takes precedence over webhook deliveries.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ListedAlert {
-    /// The listed episode, which is always firing.
+    /// The listed alert, which is always firing.
     pub episode: AlertEpisode,
     /// When Alertmanager last received the alert as firing.
     pub updated_at: Time,
@@ -102,19 +102,19 @@ impl AlertEpisode {
 
     /// Merges another delivery of the same episode. The order of deliveries does not matter: the earliest receipt wins,
     /// and so does the later of two end times (an HA pair may disagree by milliseconds).
-    pub fn merge_delivery(&mut self, again: &Self) {
-        self.received_at = self.received_at.min(again.received_at);
-        self.ends_at = self.ends_at.max(again.ends_at);
+    pub fn merge_delivery(&mut self, delivery: &Self) {
+        self.received_at = self.received_at.min(delivery.received_at);
+        self.ends_at = self.ends_at.max(delivery.ends_at);
     }
 
-    /// Whether the episode has ended, but an Alertmanager received it as firing after that end. This happens when one
-    /// peer loses contact with Prometheus and resolves an alert that the other still lists. A listing older than the
-    /// end is ignored.
+    /// Whether this firing has ended, but an Alertmanager received the alert as firing after that end. This happens
+    /// when one peer loses contact with Prometheus and resolves an alert that the other still lists. A listing older
+    /// than the end is ignored.
     pub fn is_reopened_by(&self, listed: &ListedAlert) -> bool {
         self.ends_at.is_some_and(|end| listed.updated_at > end)
     }
 
-    /// Merges a polled listing of the same episode, which may reopen it.
+    /// Merges what a poll of Alertmanager says about the same alert. This may mark a resolved alert as firing again.
     pub(crate) fn merge_listing(&mut self, listed: &ListedAlert) {
         self.received_at = self.received_at.min(listed.episode.received_at);
         if self.is_reopened_by(listed) {
@@ -137,19 +137,19 @@ mod tests {
         Time::from_second(1_800_000_000 + second).expect("in range")
     }
 
-    fn ended_episode(end: i64) -> AlertEpisode {
+    fn ended_episode(end_second: i64) -> AlertEpisode {
         AlertEpisode {
             fingerprint: "a".into(),
             labels: Labels::new(),
             starts_at: at_second(0),
             received_at: at_second(1),
-            ends_at: Some(at_second(end)),
+            ends_at: Some(at_second(end_second)),
         }
     }
 
-    fn listed_alert(updated: i64) -> ListedAlert {
-        let episode = AlertEpisode { ends_at: None, received_at: at_second(updated + 1), ..ended_episode(0) };
-        ListedAlert { episode, updated_at: at_second(updated), suppressed: false }
+    fn listed_alert(updated_second: i64) -> ListedAlert {
+        let episode = AlertEpisode { ends_at: None, received_at: at_second(updated_second + 1), ..ended_episode(0) };
+        ListedAlert { episode, updated_at: at_second(updated_second), suppressed: false }
     }
 
     /// The two Alertmanagers of an HA pair may disagree by seconds and deliver in any order.

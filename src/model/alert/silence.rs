@@ -15,8 +15,8 @@ use crate::time::{Period, Time};
 
 /// The creator's name that Alertmanager shows for pitlane's silences.
 pub const CREATED_BY: &str = "pitlane";
-/// A shorter silence could expire before a failed renewal is retried. One longer than `LEASE_MAX` would outlast its
-/// purpose.
+/// The shortest duration of a silence. A shorter one could expire before a failed renewal is retried. One longer than
+/// `LEASE_MAX` would outlast its purpose.
 pub const LEASE_MIN: Period = Period::mins(10);
 pub const LEASE_MAX: Period = Period::hours(4);
 /// The number of alert names is limited because Alertmanager compares each of them with every alert.

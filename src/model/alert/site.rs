@@ -17,14 +17,15 @@ pub struct AlertSite {
     pub clusters: BTreeSet<String>,
     /// The DNS domains of this site's members.
     pub domains: BTreeSet<String>,
-    /// The configuration sets the label's values explicitly, so no hint about them is needed.
+    /// Whether the configuration sets the values of the `cluster` label explicitly. If so, operators need no hint about
+    /// them.
     #[serde(rename = "said", default)]
     pub configured: bool,
 }
 
 impl AlertSite {
     /// The value of the `cluster` label, if it names a different cluster.
-    pub fn other_cluster<'a>(&self, labels: &'a Labels) -> Option<&'a str> {
+    pub fn foreign_cluster_name<'a>(&self, labels: &'a Labels) -> Option<&'a str> {
         let named = labels.get(CLUSTER_LABEL).filter(|named| !named.trim().is_empty())?;
         let own = self.clusters.iter().any(|name| name.eq_ignore_ascii_case(named.trim()));
         (!self.clusters.is_empty() && !own).then_some(named)
@@ -32,24 +33,25 @@ impl AlertSite {
 
     /// Whether a host name such as `pve1.paris.example.org` belongs to another site. Always false if this site has no
     /// known domain.
-    pub fn is_foreign_host(&self, machine: &str) -> bool {
-        let Some(domain) = domain_of_host(machine).filter(|_| !self.domains.is_empty()) else { return false };
+    pub fn is_foreign_host(&self, host: &str) -> bool {
+        let Some(domain) = domain_of_host(host).filter(|_| !self.domains.is_empty()) else { return false };
         !self.domains.iter().any(|own| is_related_domain(&domain, own))
     }
 }
 
 /// `pve1.Paris.example.org` → `paris.example.org`; `None` for a name alone and for an address.
-pub fn domain_of_host(machine: &str) -> Option<String> {
-    let machine = machine.trim_end_matches('.');
-    let domain = machine.split_once('.').map(|(_, domain)| domain.to_ascii_lowercase())?;
-    (machine.parse::<IpAddr>().is_err() && !domain.is_empty()).then_some(domain)
+pub fn domain_of_host(host: &str) -> Option<String> {
+    let host = host.trim_end_matches('.');
+    let domain = host.split_once('.').map(|(_, domain)| domain.to_ascii_lowercase())?;
+    (host.parse::<IpAddr>().is_err() && !domain.is_empty()).then_some(domain)
 }
 
 /// Whether one domain equals or contains the other, like `example.org` and `mgmt.example.org`.
-pub fn is_related_domain(one: &str, other: &str) -> bool {
-    let within =
-        |one: &str, other: &str| one.strip_suffix(other).is_some_and(|rest| rest.is_empty() || rest.ends_with('.'));
-    within(one, other) || within(other, one)
+pub fn is_related_domain(domain: &str, other_domain: &str) -> bool {
+    let within = |domain: &str, other_domain: &str| {
+        domain.strip_suffix(other_domain).is_some_and(|rest| rest.is_empty() || rest.ends_with('.'))
+    };
+    within(domain, other_domain) || within(other_domain, domain)
 }
 
 #[cfg(test)]
@@ -63,8 +65,9 @@ mod tests {
 
     #[test]
     fn only_a_different_cluster_label_marks_an_alert_as_foreign() {
-        let named =
-            |site: &AlertSite, value: &str| site.other_cluster(&Labels::from([(CLUSTER_LABEL, value)])).is_some();
+        let named = |site: &AlertSite, value: &str| {
+            site.foreign_cluster_name(&Labels::from([(CLUSTER_LABEL, value)])).is_some()
+        };
         let berlin = test_site(&["berlin", "prod-1"], &[]);
         for (value, other) in [("paris", true), ("berlin", false), ("Berlin", false), ("prod-1", false), ("", false)] {
             assert_eq!(named(&berlin, value), other, "{value}");

@@ -95,7 +95,7 @@ impl AccessRight {
 /// An API token, identified by its SHA-256 hash.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct KnownToken {
-    /// Recorded in the journal as the author of a request.
+    /// The token's name, which the journal records as the author of a request.
     pub name: String,
     pub role: Role,
     pub sha256: [u8; 32],
@@ -107,7 +107,7 @@ pub struct KnownToken {
 /// value; it is never derived from the contents of a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct KnownClient {
-    /// Recorded in the journal as the author of a request.
+    /// The client's name, which the journal records as the author of a request.
     pub name: String,
     pub role: Role,
 }

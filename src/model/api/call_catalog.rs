@@ -89,15 +89,15 @@ impl fmt::Display for CallEffect {
 }
 
 impl ExternalCall {
-    /// `needs` is the required privilege, or `anybody`.
+    /// Creates a catalog entry without parameters. Its privilege is `anybody` if the call needs none.
     pub fn new(
         system: ExternalSystem,
         method: impl fmt::Display,
         path: impl Into<String>,
         effect: CallEffect,
-        needs: impl Into<String>,
+        privilege: impl Into<String>,
     ) -> Self {
-        let (method, path, needs) = (method.to_string(), path.into(), needs.into());
-        Self { system, method, path, parameters: Vec::new(), effect, needs }
+        let (method, path, privilege) = (method.to_string(), path.into(), privilege.into());
+        Self { system, method, path, parameters: Vec::new(), effect, needs: privilege }
     }
 }

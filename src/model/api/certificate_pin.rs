@@ -7,7 +7,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::time::{Time, time_after};
 
-/// Proxmox renews a certificate from ACME 30 days before it expires; this leaves two weeks to act.
+/// How long before a certificate expires the warning begins. Proxmox renews an ACME certificate 30 days before it
+/// expires; this leaves two weeks to act.
 const WARN_BEFORE: Duration = Duration::from_secs(45 * 24 * 3600);
 
 /// The result of comparing a server's certificate with its pin.
@@ -29,8 +30,8 @@ impl PinState {
         }
     }
 
-    /// Whether access is or will soon be lost without anybody's action. Self-signed certificates are exempt: no
-    /// authority renews them, and a pin ignores their dates.
+    /// Whether pitlane has lost access to the server, or soon will unless somebody acts. Self-signed certificates are
+    /// exempt from the expiry check: no authority renews them, and a pin ignores their dates.
     pub fn is_access_ending(&self, now: Time) -> bool {
         self.needs_attention(now) && !matches!(self, Self::Matches { self_signed: true, .. })
     }

@@ -79,13 +79,13 @@ impl MachineDetails {
         Some(serial.split_at(at))
     }
 
-    /// Whether `typed` matches the end of the serial number; `None` if no usable serial number is configured.
-    pub fn matches_serial(&self, typed: &str) -> Option<bool> {
+    /// Whether the typed text matches the end of the serial number; `None` if no usable serial number is configured.
+    pub fn matches_serial(&self, typed_serial: &str) -> Option<bool> {
         let plain = |text: &str| -> String {
             text.chars().filter(char::is_ascii_alphanumeric).map(|c| c.to_ascii_uppercase()).collect()
         };
         let (_, end) = self.split_serial()?;
-        Some(plain(typed).ends_with(&plain(end)))
+        Some(plain(typed_serial).ends_with(&plain(end)))
     }
 }
 

@@ -62,7 +62,7 @@ pub struct TokenRights {
 }
 
 impl TokenRights {
-    /// `needed` lists the privilege and path pairs that the verdict's checks require.
+    /// Compares a token's privileges with `needed`, the pairs of privilege and path that the verdict's checks require.
     pub fn from_privileges(privileges: &TokenPrivileges, needed: &[(&str, &str)]) -> Self {
         let lacks = needed.iter().filter(|(privilege, path)| !privileges.has_privilege(privilege, path));
         let describe_if_granted = |(privilege, how): &(&str, &str)| {
@@ -158,9 +158,11 @@ impl CephRights {
 mod tests {
     use super::*;
 
-    fn token_privileges(all: &[(&str, &[&str])]) -> TokenPrivileges {
+    fn token_privileges(privileges_by_path: &[(&str, &[&str])]) -> TokenPrivileges {
         let owned = |list: &[&str]| list.iter().map(|p| (*p).to_owned()).collect();
-        TokenPrivileges { granted: all.iter().map(|(path, list)| ((*path).to_owned(), owned(list))).collect() }
+        TokenPrivileges {
+            granted: privileges_by_path.iter().map(|(path, list)| ((*path).to_owned(), owned(list))).collect(),
+        }
     }
 
     const NEEDED: [(&str, &str); 3] = [("Sys.Audit", "/"), ("VM.Audit", "/vms"), ("VM.Migrate", "/vms")];

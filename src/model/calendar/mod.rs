@@ -238,14 +238,14 @@ impl Calendar {
         self.find_open_span(at, |_| true).map(|span| span.opens)
     }
 
-    /// The first open span at or after `at` that satisfies `wanted`. Of a span that has begun, only the remainder
+    /// The first open span at or after `at` that satisfies `predicate`. Of a span that has begun, only the remainder
     /// counts.
-    pub fn find_open_span(&self, at: Time, wanted: impl Fn(&OpenSpan) -> bool) -> Option<OpenSpan> {
+    pub fn find_open_span(&self, at: Time, predicate: impl Fn(&OpenSpan) -> bool) -> Option<OpenSpan> {
         let near = self.open_spans(at, NEAR_DAYS);
         // A span that reaches the end of the short horizon has an unknown length, so it is skipped here.
-        let found = near.into_iter().filter(|span| span.closes.is_some()).find(&wanted);
+        let found = near.into_iter().filter(|span| span.closes.is_some()).find(&predicate);
         found.or_else(|| {
-            self.open_spans(at, FAR_DAYS).into_iter().map(|span| self.extend_cut_off_span(span)).find(wanted)
+            self.open_spans(at, FAR_DAYS).into_iter().map(|span| self.extend_cut_off_span(span)).find(predicate)
         })
     }
 

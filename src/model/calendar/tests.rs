@@ -200,25 +200,26 @@ const ZONES: [(&str, &str); 8] = [
 ];
 
 /// A reference implementation that decides from the local date and minute alone, without arithmetic on instants.
-fn is_open_by_reference(calendar: &Calendar, wall: civil::DateTime) -> bool {
+fn is_open_by_reference(calendar: &Calendar, local_time: civil::DateTime) -> bool {
     let shut = |day: civil::Date| calendar.closed.iter().any(|c| c.day.0 <= day && day <= c.until.0);
-    let minute = wall.hour() as u32 * 60 + wall.minute() as u32;
+    let minute = local_time.hour() as u32 * 60 + local_time.minute() as u32;
     let inside = |h: OpeningHours, day: civil::Date| {
         let (from, to) = (h.from.minute_of_day(), h.to.minute_of_day());
         if to > from {
-            wall.date() == day && from <= minute && minute < to
+            local_time.date() == day && from <= minute && minute < to
         } else {
-            wall.date() == day && minute >= from || day.tomorrow().is_ok_and(|next| wall.date() == next) && minute < to
+            local_time.date() == day && minute >= from
+                || day.tomorrow().is_ok_and(|next| local_time.date() == next) && minute < to
         }
     };
     if calendar.also_open.iter().any(|extra| inside(extra.hours, extra.day.0)) {
         return true;
     }
-    if shut(wall.date()) {
+    if shut(local_time.date()) {
         return false;
     }
-    let mut days = vec![wall.date()];
-    days.extend(wall.date().yesterday().ok());
+    let mut days = vec![local_time.date()];
+    days.extend(local_time.date().yesterday().ok());
     days.iter().any(|day| {
         let begins = |w: &WeeklyWindow| w.days.contains(&WEEK[day.weekday().to_monday_zero_offset() as usize]);
         !shut(*day) && calendar.open.iter().any(|w| begins(w) && inside(w.hours, *day))

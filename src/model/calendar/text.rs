@@ -103,13 +103,13 @@ impl NamedTimeZone {
     }
 
     /// The instants at which this local time occurs: normally one, two in a repeated hour, none in a skipped hour.
-    pub fn instants_of(&self, wall: civil::DateTime) -> Vec<Time> {
-        let offsets = match self.0.to_ambiguous_timestamp(wall).offset() {
+    pub fn instants_of(&self, local_time: civil::DateTime) -> Vec<Time> {
+        let offsets = match self.0.to_ambiguous_timestamp(local_time).offset() {
             AmbiguousOffset::Unambiguous { offset } => vec![offset],
             AmbiguousOffset::Fold { before, after } => vec![before, after],
             AmbiguousOffset::Gap { .. } => Vec::new(),
         };
-        offsets.into_iter().filter_map(|offset| offset.to_timestamp(wall).ok()).collect()
+        offsets.into_iter().filter_map(|offset| offset.to_timestamp(local_time).ok()).collect()
     }
 
     /// The names in the bundled database, for "did you mean" suggestions.

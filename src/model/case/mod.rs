@@ -39,7 +39,7 @@ pub struct Case {
     pub owed: Owed,
     /// What currently blocks the case.
     pub wait: Option<Wait>,
-    /// The journal already records that the time box was exceeded.
+    /// Whether the journal already records that the maintenance exceeded its time limit.
     pub overran: bool,
     /// The journal already records that it is too late to cancel the work in time.
     #[serde(default)]
@@ -88,7 +88,7 @@ pub enum CaseOrigin {
     Alarm {
         fault: FaultKey,
     },
-    /// Requested by a person. `yes` means that they approve any plan in advance.
+    /// A person requested the case. `yes` means that they approve any plan in advance.
     Person {
         by: Person,
         reason: String,
@@ -219,10 +219,10 @@ pub struct DoneClaim {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum ClaimSource {
-    /// Directly to pitlane.
+    /// The technician reported directly to pitlane.
     #[default]
     Here,
-    /// In the ticket system. A later change to the ticket can then withdraw the claim.
+    /// The technician reported in the ticket system. A later change to the ticket can then withdraw the report.
     InTheTicket,
 }
 
@@ -273,8 +273,8 @@ impl Case {
         }
     }
 
-    /// For finding a round's case among others. Where the two kinds of case behave differently, match on
-    /// [`Case::worker`].
+    /// Whether the case is part of a round. Use this to search for such cases; where behaviour differs between a
+    /// round's and a technician's case, match on [`Case::worker`].
     pub fn belongs_to_round(&self) -> bool {
         matches!(self.worker(), Worker::Helper(_))
     }
@@ -323,8 +323,8 @@ impl Case {
         asks && self.approvable_plan().is_some()
     }
 
-    /// The cancellation, if the case was cancelled while somebody may be working on the machine and has not reached
-    /// `GivingBack`.
+    /// The case's cancellation, if it has not taken effect yet because somebody may be working on the machine. `None`
+    /// once the case reaches `GivingBack`.
     pub fn pending_cancellation(&self) -> Option<&CaseCancellation> {
         match &self.phase {
             Phase::HandedOver { cancelled, .. } | Phase::Proving { cancelled, .. } => cancelled.as_ref(),
@@ -333,12 +333,12 @@ impl Case {
         }
     }
 
-    /// The node is, or may soon be, out of service because of this case.
+    /// Whether the node is, or may soon be, out of service because of this case.
     pub fn is_holding_node(&self) -> bool {
         match self.phase {
             Phase::Confirming { .. } | Phase::Preparing { .. } | Phase::Closed { .. } => false,
             // An unreachable ticket system keeps the case open, but the node is already available for guests.
-            Phase::GivingBack { .. } => !self.owed.is_settled_except_order(),
+            Phase::GivingBack { .. } => !self.owed.is_settled_except_work_order(),
             _ => true,
         }
     }

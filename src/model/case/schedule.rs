@@ -27,8 +27,8 @@ pub struct WorkSchedule {
     pub waived_guests: BTreeSet<GuestId>,
     /// The work does not wait for any customer. The journal records the reason.
     pub emergency: bool,
-    /// When the guests began to migrate. From then on, neither the date nor answers stop the work, unless a new plan
-    /// exceeds `harm_begun`.
+    /// When the guests began to migrate. From then on, neither the date nor customers' answers stop the work, unless a
+    /// new plan does more harm than `harm_begun`.
     pub begun_at: Option<Time>,
     /// The harm to each guest according to the plan with which the work began.
     pub harm_begun: BTreeMap<GuestId, GuestHarm>,
@@ -40,8 +40,8 @@ pub struct WorkDate {
     pub ends: Time,
 }
 
-/// The approval of scheduled work. A plan's targets change many times within a week, so it covers every plan that does
-/// no more harm and has no new warning.
+/// The approval of scheduled work. A plan's targets change many times within a week. The approval therefore covers
+/// every plan that does no more harm and has no new warning.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ApprovedEffect {
     pub approval: PlanApproval,

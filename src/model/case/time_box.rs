@@ -1,5 +1,5 @@
-//! A case's time box: until when it can be cancelled with everything restored in time. It is recomputed in each turn
-//! for display and notices, and never says that anything is safe.
+//! A case's time box: the time limit of its maintenance, and until when it can be cancelled with everything restored in
+//! time. It is recomputed in each turn for display and notices, and never says that anything is safe.
 
 use std::fmt;
 
@@ -17,9 +17,10 @@ pub struct TimeBox {
     pub ends: Time,
     /// The estimated time from a cancellation until everything is restored.
     pub way_back: Period,
-    /// The latest cancellation after which everything is still restored within the time box.
+    /// The latest time at which the case can be cancelled with everything still restored within the time limit.
     pub abort_by: Time,
-    /// While a technician has the node: the latest "done" after which the soak still ends within the time box.
+    /// The latest time at which the technician can report "done" so that the soak still ends within the time limit. Set
+    /// only while a technician has the node.
     pub done_by: Option<Time>,
     /// When everything is expected to be restored; `None` if that depends on people.
     pub home: Option<Time>,
@@ -40,8 +41,8 @@ impl TimeBox {
 }
 
 impl fmt::Display for TimeBox {
-    /// For example: `4h until 2026-01-01T16:00:00Z; the way back takes about 5m: latest safe abort
-    /// 2026-01-01T15:55:00Z`.
+    /// Formats the time limit, for example: `4h until 2026-01-01T16:00:00Z; the way back takes about 5m: latest safe
+    /// abort 2026-01-01T15:55:00Z`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { within, ends, way_back, abort_by, .. } = self;
         let (ends, abort_by) = (format_timestamp(*ends), format_timestamp(*abort_by));

@@ -69,23 +69,23 @@ pub fn find_health_code(name: &str) -> Option<&'static CephHealthCode> {
 }
 
 /// The impact of a code that Ceph reports. `benign` holds the codes that the configuration declares harmless.
-pub fn health_impact(name: &str, muted: bool, benign: &BTreeSet<String>) -> HealthImpact {
-    if benign.contains(name) {
+pub fn health_impact(code_name: &str, muted: bool, benign: &BTreeSet<String>) -> HealthImpact {
+    if benign.contains(code_name) {
         return HealthImpact::Nothing;
     }
-    let impact = match find_health_code(name) {
+    let impact = match find_health_code(code_name) {
         Some(code) => code.impact,
         // OSD_HOST_DOWN, OSD_RACK_DOWN and so on: one for each type of CRUSH bucket.
-        None if name.starts_with("OSD_") && name.ends_with("_DOWN") => HealthImpact::Danger,
+        None if code_name.starts_with("OSD_") && code_name.ends_with("_DOWN") => HealthImpact::Danger,
         None => HealthImpact::No,
     };
     if muted && impact == HealthImpact::No { HealthImpact::Warning } else { impact }
 }
 
 /// What an operator can do about a health code.
-pub(crate) fn health_code_advice(name: &str) -> String {
-    let accept = format!("add {name} to limits.ceph_benign");
-    match find_health_code(name) {
+pub(crate) fn health_code_advice(code_name: &str) -> String {
+    let accept = format!("add {code_name} to limits.ceph_benign");
+    match find_health_code(code_name) {
         Some(CephHealthCode { impact: HealthImpact::No, remedy, .. }) => {
             format!("{remedy}; if it does not matter to you, {accept}")
         }
@@ -98,14 +98,14 @@ pub(crate) fn health_code_advice(name: &str) -> String {
 mod tests {
     use super::*;
 
-    fn impact_of(name: &str, muted: bool) -> HealthImpact {
-        health_impact(name, muted, &["OSD_NEARFULL".to_owned(), "OSD_FULL".to_owned()].into())
+    fn impact_of_code(code_name: &str, muted: bool) -> HealthImpact {
+        health_impact(code_name, muted, &["OSD_NEARFULL".to_owned(), "OSD_FULL".to_owned()].into())
     }
 
     #[test]
     fn an_unknown_code_blocks_until_it_is_muted() {
         assert_eq!(
-            (impact_of("NEW_CODE", false), impact_of("NEW_CODE", true)),
+            (impact_of_code("NEW_CODE", false), impact_of_code("NEW_CODE", true)),
             (HealthImpact::No, HealthImpact::Warning)
         );
         assert!(health_code_advice("NEW_CODE").contains("add NEW_CODE to limits.ceph_benign"));
@@ -114,7 +114,7 @@ mod tests {
     #[test]
     fn a_dangerous_code_blocks_even_when_muted() {
         for name in ["OSD_DOWN", "OSD_RACK_DOWN", "PG_DAMAGED", "MON_DOWN", "OBJECT_UNFOUND"] {
-            assert_eq!(impact_of(name, true), HealthImpact::Danger, "{name}");
+            assert_eq!(impact_of_code(name, true), HealthImpact::Danger, "{name}");
             assert!(!health_code_advice(name).contains("ceph_benign") || find_health_code(name).is_none(), "{name}");
         }
     }
@@ -122,7 +122,7 @@ mod tests {
     #[test]
     fn a_code_configured_as_benign_is_always_ignored() {
         assert_eq!(
-            (impact_of("OSD_FULL", false), impact_of("OSD_NEARFULL", true)),
+            (impact_of_code("OSD_FULL", false), impact_of_code("OSD_NEARFULL", true)),
             (HealthImpact::Nothing, HealthImpact::Nothing)
         );
     }

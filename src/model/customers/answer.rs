@@ -19,14 +19,14 @@ const ANSWERS_MAX: usize = 20;
 pub struct AnswerHistory {
     pub customer: CustomerId,
     pub case: CaseId,
-    /// Oldest first.
+    /// The customer's answers, oldest first.
     pub all: Vec<CustomerAnswer>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CustomerAnswer {
     pub at: Time,
-    /// The question that was answered; see [`CustomerLetter::question`].
+    /// The number of the letter that first announced the date being answered; see [`CustomerLetter::question`].
     pub question: usize,
     /// The start of the work that the answer refers to.
     pub begins: Time,

@@ -54,9 +54,9 @@ impl<'a> BusinessHours<'a> {
         BUSINESS_HOURS.contains(&local.hour()) && self.is_working_day(local.date())
     }
 
-    /// Returns `at` if it lies before the last business hour of a working day, otherwise the start of the preceding
-    /// last business hour. An early reminder is better than a late one.
-    pub fn latest_before(&self, at: Time) -> Option<Time> {
+    /// The latest time, no later than `at`, at which a reminder should be sent: on a working day, between the start of
+    /// business and the start of the last business hour. An early reminder is better than a late one.
+    pub fn latest_reminder_time(&self, at: Time) -> Option<Time> {
         let days = self.zone.to_datetime(at).date().series((-1).day()).take(31);
         let hour = |day: Date, hour| self.zone.to_timestamp(day.at(hour, 0, 0, 0)).ok();
         days.filter(|day| self.is_working_day(*day))
@@ -149,7 +149,7 @@ mod tests {
             let zone = TimeZone::UTC;
             let daytime =
                 BusinessHours { zone: &zone, holidays: holidays_of_country(country, &CustomerRules::default()) };
-            let moved = daytime.latest_before(at.parse().expect(at)).expect(at);
+            let moved = daytime.latest_reminder_time(at.parse().expect(at)).expect(at);
             assert_eq!(moved.to_string(), expected, "{country} {at}");
             assert!(daytime.contains(moved));
         }

@@ -16,7 +16,7 @@ use crate::time::Time;
 
 #[derive(Clone, Debug)]
 pub struct Correspondence<'a> {
-    /// Oldest first.
+    /// The letters, oldest first.
     pub letters: Vec<&'a CustomerLetter>,
     pub newest: &'a CustomerLetter,
     pub answers: &'a [CustomerAnswer],

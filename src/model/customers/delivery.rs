@@ -59,7 +59,7 @@ pub enum DeliveryStep<'a> {
 }
 
 impl LetterDelivery {
-    pub fn next_step<'a>(&self, routes: &'a [CustomerRoute], give_way_after: Duration, now: Time) -> DeliveryStep<'a> {
+    pub fn next_step<'a>(&self, routes: &'a [CustomerRoute], fallback_delay: Duration, now: Time) -> DeliveryStep<'a> {
         if self.accepted_at().is_some() {
             return DeliveryStep::Done;
         }
@@ -74,7 +74,7 @@ impl LetterDelivery {
             // An attempt dated in the future was made before the clock was set back.
             let due = now >= retry_at(last.last_at, last.count) || last.last_at > now;
             again = again.or(due.then_some(route));
-            if age_at(now, last.first_at) < give_way_after && !self.channels_on_node.contains(&route.channel) {
+            if age_at(now, last.first_at) < fallback_delay && !self.channels_on_node.contains(&route.channel) {
                 return again.map_or(DeliveryStep::Wait, DeliveryStep::Send);
             }
         }
@@ -94,9 +94,9 @@ impl LetterDelivery {
     }
 
     /// Records that mail to `address` bounced after the relay had accepted it. The letter then takes its next route.
-    pub fn record_late_bounce(&mut self, address: &str, why: &str) {
+    pub fn record_late_bounce(&mut self, address: &str, reason: &str) {
         for last in self.tries.iter_mut().filter(|last| last.route.address == address) {
-            (last.outcome, self.ended) = (RouteOutcome::Bounced(why.to_owned()), false);
+            (last.outcome, self.ended) = (RouteOutcome::Bounced(reason.to_owned()), false);
         }
     }
 

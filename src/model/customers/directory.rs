@@ -53,14 +53,14 @@ pub struct CustomerList {
 }
 
 impl CustomerList {
-    /// Finds a guest's owner from the first source that names one. Returns `None` if that source names two, or a
+    /// Finds a guest's owner from the first source that names one. Returns `None` if that source names two owners, or a
     /// customer who is not in the list: a guess could disclose one customer's guest to another.
     pub fn find_owner(
         &self,
         id: GuestId,
         guest: &Guest,
         tags: &BTreeSet<String>,
-        in_notes: Option<&str>,
+        owner_in_notes: Option<&str>,
         rules: &CustomerRules,
     ) -> Option<&Customer> {
         let prefix = rules.tag_prefix.to_lowercase();
@@ -68,7 +68,7 @@ impl CustomerList {
             match source {
                 OwnerSource::List => self.guests.get(&id).into_iter().flatten().map(CustomerId::as_str).collect(),
                 OwnerSource::Tag => tags.iter().filter_map(|tag| tag.strip_prefix(&prefix)).collect(),
-                OwnerSource::Notes => in_notes.into_iter().collect(),
+                OwnerSource::Notes => owner_in_notes.into_iter().collect(),
                 OwnerSource::Pool => {
                     guest.pool.as_deref().and_then(|pool| pool.rsplit('/').next()).into_iter().collect()
                 }

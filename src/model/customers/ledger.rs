@@ -33,7 +33,7 @@ pub struct CustomerLedgerRow {
     pub to_call: bool,
     /// The answer that currently applies.
     pub answer: Option<CustomerAnswer>,
-    /// Oldest first.
+    /// The letters to this customer, oldest first.
     pub letters: Vec<CustomerLetter>,
 }
 
@@ -78,13 +78,13 @@ impl CustomerLedger {
     pub fn from_correspondence<'a>(
         case: CaseId,
         correspondences: impl Iterator<Item = Correspondence<'a>>,
-        opened: &[LinkOpened],
+        opened_links: &[LinkOpened],
         outlook: &CustomerOutlook,
-        list: Result<&CustomerList, String>,
+        customer_list: Result<&CustomerList, String>,
     ) -> Self {
         let line = |letter: &CustomerLetter, status| {
             let (id, letters) = (letter.customer.clone(), vec![letter.clone()]);
-            let known = list.as_ref().ok().and_then(|list| list.customers.get(&id));
+            let known = customer_list.as_ref().ok().and_then(|customer_list| customer_list.customers.get(&id));
             let name = known.map_or_else(|| id.to_string(), |customer| customer.name.clone());
             let phone = known.and_then(|customer| customer.phone.clone());
             CustomerLedgerRow { id, name, phone, standing: status, to_call: false, answer: None, letters }
@@ -93,7 +93,7 @@ impl CustomerLedger {
         for correspondence in correspondences {
             let newest = correspondence.newest;
             let fetched =
-                opened.iter().any(|link| link.customer == newest.customer && link.question == newest.question);
+                opened_links.iter().any(|link| link.customer == newest.customer && link.question == newest.question);
             let status = match correspondence.contact_status() {
                 ContactStatus::Accepted if fetched => ContactStatus::Opened,
                 ContactStatus::Accepted | ContactStatus::Answered
@@ -115,7 +115,13 @@ impl CustomerLedger {
             }
         }
         customers.sort_by_key(|line| line.standing);
-        Self { case, customers, undisturbed: outlook.undisturbed, unowned: outlook.unowned.clone(), unseen: list.err() }
+        Self {
+            case,
+            customers,
+            undisturbed: outlook.undisturbed,
+            unowned: outlook.unowned.clone(),
+            unseen: customer_list.err(),
+        }
     }
 
     /// Sentences that count the customers by status and name what is unknown.

@@ -22,7 +22,8 @@ pub struct CustomerLetter {
     pub number: usize,
     /// The number of the letter that first announced this date and effect. An answer applies to one such question.
     pub question: usize,
-    /// When letter 0 was written. It is part of message IDs, because case numbers restart if the store is lost.
+    /// When the first letter to this customer about this case was written. It is part of message IDs, because case
+    /// numbers restart if the store is lost.
     pub first_at: Time,
     pub occasion: LetterOccasion,
     /// The state of the maintenance, with the time of this letter and the harm to this customer.
@@ -83,9 +84,9 @@ pub fn worst_harm(guests: &GuestEffects) -> GuestHarm {
     guests.values().map(|guest| guest.harm).max().unwrap_or_default()
 }
 
-/// Whether any guest suffers more harm in `these` than in `those`.
-pub fn has_worse_harm(these: &GuestEffects, those: &GuestEffects) -> bool {
-    these.iter().any(|(id, guest)| guest.harm > those.get(id).map_or(GuestHarm::Nothing, |other| other.harm))
+/// Whether any guest suffers more harm in `effects` than in `baseline`.
+pub fn has_worse_harm(effects: &GuestEffects, baseline: &GuestEffects) -> bool {
+    effects.iter().any(|(id, guest)| guest.harm > baseline.get(id).map_or(GuestHarm::Nothing, |other| other.harm))
 }
 
 impl CustomerLetter {

@@ -70,7 +70,8 @@ impl Letterhead {
         })
     }
 
-    /// Uses the customer's language and time zone, or the provider's if `customer` is `None`.
+    /// Prepares the wording of a letter in the customer's language and time zone, or in the provider's if `customer` is
+    /// `None`.
     pub fn wording_for<'a>(&'a self, letter: &'a CustomerLetter, customer: Option<&'a Customer>) -> LetterWording<'a> {
         let provider = &self.provider;
         let (language, zone) = customer.map_or((&provider.language, &provider.zone), |own| (&own.language, &own.zone));
@@ -91,9 +92,9 @@ impl Letterhead {
         }
     }
 
-    fn message_id(&self, letter: &CustomerLetter, number: usize) -> String {
+    fn message_id(&self, letter: &CustomerLetter, letter_number: usize) -> String {
         let CustomerLetter { customer, case, first_at, .. } = letter;
-        short_hash(&format!("{}\n{customer}\n{case}\n{first_at}\n{number}", self.provider.site_id()))
+        short_hash(&format!("{}\n{customer}\n{case}\n{first_at}\n{letter_number}", self.provider.site_id()))
     }
 }
 
@@ -163,7 +164,7 @@ impl LetterWording<'_> {
     }
 
     /// The sentence that says what happens if the customer does not answer.
-    pub fn describe_no_answer(&self) -> &str {
+    pub fn describe_no_answer_rule(&self) -> &str {
         self.language.raw_text(match self.letter.silence {
             NoAnswerRule::GoOn => "letter.silence.go_on",
             NoAnswerRule::Ask => "letter.silence.ask",
@@ -187,16 +188,16 @@ impl LetterWording<'_> {
         }
     }
 
-    fn render_body(&self, name: &str, link: &str) -> String {
+    fn render_body(&self, customer_name: &str, link: &str) -> String {
         let say = |key, values: &[(&str, &str)]| self.language.render_text(key, values);
         let paragraphs = [
-            say("letter.greeting", &[("name", &sanitize_name(name))]),
+            say("letter.greeting", &[("name", &sanitize_name(customer_name))]),
             self.introduction(),
             say("letter.when", &[("when", &self.describe_period())]),
             self.render_server_list(),
             match self.letter.update.stage {
                 MaintenanceStage::Announced => {
-                    format!("{}\n{link}\n{}", say("letter.answer", &[]), self.describe_no_answer())
+                    format!("{}\n{link}\n{}", say("letter.answer", &[]), self.describe_no_answer_rule())
                 }
                 _ => format!("{}\n{link}", say("letter.follow", &[])),
             },

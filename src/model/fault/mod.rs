@@ -40,7 +40,7 @@ impl fmt::Display for FaultKey {
 pub struct Fault {
     pub key: FaultKey,
     pub policy: PolicyName,
-    /// Oldest first.
+    /// The firings of the alerts that report this fault, oldest first.
     pub episodes: Vec<AlertEpisode>,
 }
 
@@ -49,19 +49,19 @@ impl Fault {
         self.episodes.iter().any(AlertEpisode::is_firing)
     }
 
-    /// The earliest start among the episodes that are still firing.
+    /// The earliest start among the fault's alerts that are still firing.
     pub fn firing_since(&self, now: Time) -> Option<Time> {
         self.episodes.iter().filter(|e| e.is_firing()).map(|e| e.effective_start(now)).min()
     }
 
-    /// When the last episode ended; `None` while one fires.
+    /// When the fault's last alert ended; `None` while one still fires.
     pub fn quiet_since(&self) -> Option<Time> {
         if self.is_firing() { None } else { self.episodes.iter().filter_map(|e| e.ends_at).max() }
     }
 
     /// How many times the part failed since `since`. This is a lower bound, because Alertmanager hides alerts that come
     /// and go between two flushes. The count is per fingerprint, so two alerts about one failure count once.
-    pub fn count_episodes_since(&self, since: Time) -> usize {
+    pub fn count_failures_since(&self, since: Time) -> usize {
         let mut starts: BTreeMap<&Fingerprint, Vec<Time>> = BTreeMap::new();
         for episode in self.episodes.iter().filter(|e| e.starts_at >= since) {
             starts.entry(&episode.fingerprint).or_default().push(episode.starts_at);
@@ -89,11 +89,11 @@ pub struct UnmappedAlert {
 }
 
 impl UnmappedAlert {
-    pub fn from_episode(episode: &AlertEpisode, why: UnmappedReason) -> Self {
+    pub fn from_episode(episode: &AlertEpisode, reason: UnmappedReason) -> Self {
         let label = |name| episode.labels.get(name).map(sanitize_name).filter(|text| !text.is_empty());
         let name = label("alertname").unwrap_or_else(|| format!("without a name ({})", episode.fingerprint));
         let name = label("instance").map_or_else(|| name.clone(), |from| format!("{name} of {from}"));
-        Self { fingerprint: episode.fingerprint.clone(), name, why: why.sanitized() }
+        Self { fingerprint: episode.fingerprint.clone(), name, why: reason.sanitized() }
     }
 }
 
@@ -116,7 +116,7 @@ pub enum UnmappedReason {
     /// A label that should name a member names another machine, and no label of higher priority names a member.
     #[serde(rename = "stranger")]
     NotAMember { label: String, value: String },
-    /// A label names another cluster, or a machine in a domain that is not known as ours.
+    /// A label names another cluster, or a machine outside this site's known DNS domains.
     #[serde(rename = "elsewhere")]
     OtherSite { label: String, value: String },
     /// A label's value matches more than one member.
@@ -198,13 +198,13 @@ mod tests {
         Time::from_second(1_800_000_000 + second).expect("in range")
     }
 
-    fn test_episode(print: &str, start: i64, end: Option<i64>) -> AlertEpisode {
+    fn test_episode(fingerprint: &str, start_second: i64, end_second: Option<i64>) -> AlertEpisode {
         AlertEpisode {
-            fingerprint: print.into(),
+            fingerprint: fingerprint.into(),
             labels: Labels::new(),
-            starts_at: at_second(start),
-            received_at: at_second(start + 1),
-            ends_at: end.map(at_second),
+            starts_at: at_second(start_second),
+            received_at: at_second(start_second + 1),
+            ends_at: end_second.map(at_second),
         }
     }
 
@@ -231,7 +231,7 @@ mod tests {
             test_episode("hwmon", 1, Some(4)),
             test_episode("ipmi", 8, None),
         ]);
-        assert_eq!(fault.count_episodes_since(at_second(-1)), 2);
+        assert_eq!(fault.count_failures_since(at_second(-1)), 2);
         assert_eq!(fault.firing_since(at_second(100)), Some(at_second(8)));
         assert_eq!(fault.quiet_since(), None);
     }
@@ -239,7 +239,7 @@ mod tests {
     #[test]
     fn a_repeated_delivery_is_no_new_episode() {
         let fault = fan_fault(vec![test_episode("ipmi", 0, Some(4)), test_episode("ipmi", 0, Some(4))]);
-        assert_eq!(fault.count_episodes_since(at_second(-1)), 1);
+        assert_eq!(fault.count_failures_since(at_second(-1)), 1);
         assert_eq!(fault.quiet_since(), Some(at_second(4)));
     }
 }

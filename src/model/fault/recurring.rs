@@ -34,12 +34,12 @@ impl RecurringFault {
 }
 
 /// Fills the placeholders in a work order text of a policy. `class` is used for a part without a name.
-pub fn fill_work_order_text(text: &str, case: &Case, class: &str, recurring: &[RecurringFault]) -> String {
+pub fn fill_work_order_text(template: &str, case: &Case, class: &str, recurring: &[RecurringFault]) -> String {
     let parts: Vec<&str> = case.faults.iter().map(|fault| fault.component.as_str()).filter(|c| !c.is_empty()).collect();
     let component = if parts.is_empty() { class.to_owned() } else { parts.join(", ") };
     let times = recurring.iter().map(|one| one.times).max().unwrap_or(1).to_string();
-    let text = text.replace("{{ node }}", case.node.as_str()).replace("{{ component }}", &component);
-    text.replace("{{ returns }}", &times)
+    let template = template.replace("{{ node }}", case.node.as_str()).replace("{{ component }}", &component);
+    template.replace("{{ returns }}", &times)
 }
 
 /// Spells an ordinal number: `third`, `12th`.

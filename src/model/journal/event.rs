@@ -21,7 +21,7 @@ use crate::wait::Wait;
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(tag = "noted")]
 pub enum JournalEvent {
-    // Opening a case
+    // Events about opening a case.
     #[serde(rename = "alarm-opened")]
     AlarmOpened { node: NodeName, fault: FaultKey },
     #[serde(rename = "person-opened")]
@@ -41,8 +41,9 @@ pub enum JournalEvent {
     #[serde(rename = "came-again")]
     FaultRecurred { fault: FaultKey, times: u32, within: Period, cases: Vec<CaseId>, enough: bool },
 
-    // Plans, approvals and disk service in place
-    /// `stops` is `None` in entries that were written without this count.
+    // Events about plans, approvals and replacing disks while the node stays in service.
+    /// A plan was made. `stops`, the number of guests to shut down, is `None` in entries that were written without this
+    /// count.
     #[serde(rename = "planned")]
     Planned { moves: usize, ha: usize, stays: usize, stops: Option<usize>, hash: PlanHash },
     #[serde(rename = "would-drain")]
@@ -79,7 +80,7 @@ pub enum JournalEvent {
     #[serde(rename = "osd-replaced")]
     OsdReplaced { gone: Vec<OsdId>, new: Vec<OsdId> },
 
-    // Planned work and customers
+    // Events about scheduled work and customers.
     #[serde(rename = "scheduled")]
     Scheduled { by: Person, begins: Time, ends: Time, reason: String },
     #[serde(rename = "approval-carried")]
@@ -95,7 +96,7 @@ pub enum JournalEvent {
     #[serde(rename = "customers-unknown")]
     CustomersUnknown { why: String },
 
-    // Draining
+    // Events while a node is being drained.
     #[serde(rename = "parts-listed")]
     PartsListed { sources: Vec<(PartSource, usize)>, blind: Vec<(PartSource, String)> },
     /// Another policy also confirms an alarm of the case, and that policy's calendar is open.
@@ -113,7 +114,8 @@ pub enum JournalEvent {
     GuestLeaves { guest: GuestId, name: String, to: NodeName, how: MoveMethod },
     #[serde(rename = "makes-room")]
     MakesRoom { guest: GuestId, name: String, from: NodeName, to: NodeName },
-    /// `why` is `None` if the change follows from a change to another guest's target.
+    /// A guest's migration target changed. `why` is `None` if the change follows from a change to another guest's
+    /// target.
     #[serde(rename = "replanned")]
     Replanned { guest: GuestId, name: String, from: NodeName, to: NodeName, why: Option<String> },
     #[serde(rename = "ha-moves")]
@@ -170,7 +172,7 @@ pub enum JournalEvent {
     #[serde(rename = "took")]
     DrainTimed { node: NodeName, took: DrainTimes },
 
-    // Repair and proof
+    // Events during the repair and the health checks after it.
     #[serde(rename = "handed-over")]
     HandedOver { node: NodeName },
     #[serde(rename = "work-order-asked")]
@@ -213,7 +215,8 @@ pub enum JournalEvent {
     CalledOffProving { by: Person, reason: String },
     #[serde(rename = "overrun")]
     TimeBoxOverrun { time_box: Period },
-    /// A later abort cannot finish within the time box. `choose` means that the policy requires a person to decide.
+    /// The last moment has come at which an abort can restore everything within the maintenance's time limit. `choose`
+    /// means that the policy requires a person to decide.
     #[serde(rename = "last-safe-abort")]
     LastSafeAbort { within: Period, ends: Time, way_back: Period, choose: bool },
     #[serde(rename = "node-back")]
@@ -233,7 +236,7 @@ pub enum JournalEvent {
     #[serde(rename = "proved")]
     Proved { soak: Period },
 
-    // Giving back and closing
+    // Events while changes are undone and the case is closed.
     #[serde(rename = "return-begins")]
     ReturnBegins { why: CaseEnding },
     #[serde(rename = "return-stopped")]
@@ -268,7 +271,8 @@ pub enum JournalEvent {
     StartedAgain { guest: GuestId, name: String },
     #[serde(rename = "stays-away")]
     StaysAway { guest: GuestId, name: String, why: String },
-    /// No page is sent: the reason is already in the journal, or another case handles the guest.
+    /// A guest is left on its current node. Nobody is paged: the reason is already in the journal, or another case
+    /// handles the guest.
     #[serde(rename = "left-there")]
     LeftThere { guest: GuestId, name: String, why: String },
     /// The guest was stopped away from its home node, where pitlane never stops guests.
@@ -286,7 +290,7 @@ pub enum JournalEvent {
     #[serde(rename = "closed")]
     Closed { ending: CaseEnding, took: Period, stay: usize },
 
-    // Notices, requests and pitlane itself
+    // Events about notices, operators' requests and pitlane itself.
     #[serde(rename = "paged")]
     Paged { fault: FaultKey, nobody: bool },
     #[serde(rename = "recorded")]
@@ -312,16 +316,16 @@ pub enum JournalEvent {
     Paused { by: Person, reason: String },
     #[serde(rename = "resumed")]
     Resumed { by: Person },
-    /// `secs` is negative if the clock jumped back.
+    /// pitlane's clock jumped by `secs`, which is negative if it jumped back.
     #[serde(rename = "clock-jumped")]
     ClockJumped { secs: i64 },
-    /// `secs` is how far the clock is ahead; it is negative if the clock is behind.
+    /// The machine's clock is `secs` ahead of the members' time; negative if it is behind.
     #[serde(rename = "machine-clock-wrong")]
     MachineClockWrong { secs: i64 },
     #[serde(rename = "machine-clock-right")]
     MachineClockRight,
 
-    // Rounds
+    // Events of rolling updates (rounds).
     #[serde(rename = "round-started")]
     RoundStarted { round: String, by: Person, work: String, nodes: usize },
     #[serde(rename = "round-refused")]
@@ -361,7 +365,7 @@ pub enum JournalEvent {
     #[serde(rename = "other-kernel")]
     OtherKernel { node: NodeName, runs: String, expected: String },
 
-    // Red cards, outages and vendors
+    // Events about red cards, outages and vendors.
     #[serde(rename = "red-card")]
     RedCard { guests: Vec<GuestId>, finding: String },
     #[serde(rename = "restore-tried")]

@@ -16,7 +16,7 @@ use crate::time::{Period, format_in_days, format_timestamp};
 impl fmt::Display for JournalEvent {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            // Opening a case
+            // Sentences about opening a case.
             Self::AlarmOpened { node, fault } => write!(f, "An alarm opens a case for {node}: {fault}."),
             Self::PersonOpened { node, by, reason } => {
                 write!(f, "{by} opens a case for {node}{}.", reason_suffix(reason))
@@ -36,7 +36,7 @@ impl fmt::Display for JournalEvent {
                 if *enough { "; the work order asks for replacement" } else { "" }
             ),
 
-            // Plans, approvals and disk service in place
+            // Sentences about plans, approvals and replacing disks while the node stays in service.
             Self::Planned { moves, ha, stays, stops, hash } => write!(
                 f,
                 "Plan {}: {} to move, {} that HA moves, {}{} left aboard stopped.",
@@ -95,7 +95,7 @@ impl fmt::Display for JournalEvent {
                 write!(f, "{} came in place of {}.", format_osd_ids(new), format_osd_ids(gone))
             }
 
-            // Planned work and customers
+            // Sentences about scheduled work and customers.
             Self::Scheduled { by, begins, ends, reason } => write!(
                 f,
                 "{by} plans the work from {} to {}{}.",
@@ -134,7 +134,7 @@ impl fmt::Display for JournalEvent {
             ),
             Self::CustomersUnknown { why } => write!(f, "The work begins, and no new letter can be written: {why}."),
 
-            // Draining
+            // Sentences about draining a node.
             Self::PartsListed { sources, blind } => write!(
                 f,
                 "On record before the work: {}{}.",
@@ -214,7 +214,7 @@ impl fmt::Display for JournalEvent {
             Self::NodeEmpty { node } => write!(f, "{node} is empty, seen twice."),
             Self::DrainTimed { node, took } => write!(f, "The drain of {node} {took}."),
 
-            // Repair and proof
+            // Sentences about the repair and the health checks after it.
             Self::HandedOver { node } => write!(f, "{node} is the technician's now."),
             Self::WorkOrderAsked { title } => write!(f, "A work order is written: {title}."),
             Self::WorkOrderWritten { ticket } => write!(f, "Work order {ticket} is open."),
@@ -292,7 +292,7 @@ impl fmt::Display for JournalEvent {
             Self::ProofBroken { why, .. } => write!(f, "Not proved: {why}."),
             Self::Proved { soak } => write!(f, "Proved: all checks stayed good for {soak}."),
 
-            // Giving back and closing
+            // Sentences about undoing changes and closing the case.
             Self::ReturnBegins { why } => write!(f, "Everything goes back: {why}."),
             Self::ReturnStopped { fault } => write!(f, "The return stops: {fault} fails again."),
             Self::HealingAllowed { by, host } => {
@@ -336,7 +336,7 @@ impl fmt::Display for JournalEvent {
                 write!(f, "Closed after {took}: {ending}. {}", describe_remaining_debt(*stay))
             }
 
-            // Notices, requests and pitlane itself
+            // Sentences about notices, operators' requests and pitlane itself.
             Self::Paged { fault, nobody } => write!(f, "{}: {fault}.", describe_paging(*nobody)),
             Self::FaultRecorded { fault } => write!(f, "Recorded: {fault}. Nothing is done about it."),
             Self::CorrelatedAlarms { class, nodes, nobody } => write!(
@@ -380,7 +380,7 @@ impl fmt::Display for JournalEvent {
             ),
             Self::MachineClockRight => f.write_str("This machine's clock agrees with the members' again."),
 
-            // Rounds
+            // Sentences about rolling updates (rounds).
             Self::RoundStarted { round, by, work, nodes } => {
                 write!(f, "{by} starts round {round}: {work} on {}.", format_count(*nodes, "node"))
             }
@@ -417,7 +417,7 @@ impl fmt::Display for JournalEvent {
                 write!(f, "{node} runs kernel {runs}, and should have started {expected}.")
             }
 
-            // Red cards, outages and vendors
+            // Sentences about red cards, outages and vendors.
             Self::RedCard { guests, finding } => write!(f, "Red card for {}: {finding}.", format_guest_ids(guests)),
             Self::RestoreTried { trial } => write!(f, "{trial}."),
             Self::OutageSeen { headline, .. } => write!(f, "{headline}."),

@@ -23,10 +23,13 @@ pub(super) fn describe_occasion(occasion: LetterOccasion) -> &'static str {
 }
 
 /// Names the sources that could not be read, and then those that were read only in part.
-pub(super) fn describe_unread_sources(unread: &[(PartSource, String)], read: &[(PartSource, usize)]) -> String {
-    let is_partly_read = |source: &PartSource| read.iter().any(|(seen, _)| seen == source);
+pub(super) fn describe_unread_sources(
+    unread_with_reasons: &[(PartSource, String)],
+    part_counts: &[(PartSource, usize)],
+) -> String {
+    let is_partly_read = |source: &PartSource| part_counts.iter().any(|(seen, _)| seen == source);
     let clause = |amount: &str, partly: bool| {
-        let sources = unread.iter().filter(|(source, _)| is_partly_read(source) == partly);
+        let sources = unread_with_reasons.iter().filter(|(source, _)| is_partly_read(source) == partly);
         let sources: Vec<String> = sources.map(|(source, why)| format!("{source} ({why})")).collect();
         if sources.is_empty() { String::new() } else { format!("; {amount} from {}", format_list(sources)) }
     };
@@ -37,7 +40,8 @@ pub(super) fn describe_paging(has_no_channel: bool) -> &'static str {
     if has_no_channel { "Nobody is called, for notify.page is empty" } else { "A person is called" }
 }
 
-/// For example `2h ahead`. From an hour on, it is rounded to minutes, because the seconds are measurement noise.
+/// Describes a clock's offset, such as `2h ahead`. From an hour on, it is rounded to minutes, because the seconds are
+/// measurement noise.
 pub fn describe_clock_error(secs: i64) -> String {
     let size = secs.unsigned_abs();
     let size = if size < 3570 { size } else { size.saturating_add(30) / 60 * 60 };
@@ -51,7 +55,11 @@ pub(super) fn describe_remaining_debt(guests_away: usize) -> String {
     }
 }
 
-/// `old` is empty if the old part's serial number was not known.
-pub(super) fn describe_replacement(old: &str, new: &str) -> String {
-    if old.is_empty() { format!("is a new one: {new}") } else { format!("was replaced: {new} instead of {old}") }
+/// Says that a part was replaced. `old_serial` is empty if the old part's serial number was not known.
+pub(super) fn describe_replacement(old_serial: &str, new_serial: &str) -> String {
+    if old_serial.is_empty() {
+        format!("is a new one: {new_serial}")
+    } else {
+        format!("was replaced: {new_serial} instead of {old_serial}")
+    }
 }

@@ -41,7 +41,7 @@ macro_rules! impl_from_and_to_json {
 
 impl_from_and_to_json!(Value, usize);
 
-// Stored in tables of their own.
+// Types that the store keeps in database tables of their own.
 impl_from_and_to_json!(
     Case,
     Labels,
@@ -55,7 +55,7 @@ impl_from_and_to_json!(
     WorkOrder,
 );
 
-// Stored as records.
+// Types that the store keeps as generic records, by kind and key.
 impl_from_and_to_json!(
     AnswerHistory,
     AnswerLink,
@@ -74,7 +74,7 @@ impl_from_and_to_json!(
     VendorCase,
 );
 
-// The state file of a status page's copy.
+// The type of the state file that belongs to the static copy of the status page.
 impl_from_and_to_json!(StatusPageData);
 
 // Bodies of API requests.
@@ -102,9 +102,9 @@ impl_from_and_to_json!(
     VerdictWithPlan,
 );
 
-// Lists. Writing one needs only the writer of its items.
+// Lists in API responses. Reading needs an implementation for the `Vec`; writing needs one only for the item type.
 impl_from_json!(Vec<CaseListEntry>, Vec<ClusterSummary>, Vec<OwedView>, Vec<RoundView>, Vec<StatusPost>);
 impl_to_json!(CaseListEntry, ClusterSummary, JournalLine, NodeSummary, OwedView, PartHistory);
 
-// Only printed.
+// Types that are only printed as JSON and never read back.
 impl_to_json!(CustomerLedgerRow, ExternalCall, JournalEvent, Policy, RestoreTestPlan, TurnDecision, Verdict);

@@ -2,43 +2,43 @@
 
 /// Indents compact JSON exactly as `serde_json::to_string_pretty` does.
 pub fn indent_json(compact: &str) -> String {
-    let mut indented = String::with_capacity(compact.len() * 2);
+    let mut output = String::with_capacity(compact.len() * 2);
     let mut depth = 0_usize;
     let mut rest = compact.chars().peekable();
     while let Some(c) = rest.next() {
         if matches!(c, '}' | ']') {
             depth = depth.saturating_sub(1);
-            start_line(&mut indented, depth);
+            start_line(&mut output, depth);
         }
-        indented.push(c);
+        output.push(c);
         match c {
-            '"' => copy_rest_of_string(&mut rest, &mut indented),
-            ':' => indented.push(' '),
-            ',' => start_line(&mut indented, depth),
+            '"' => copy_rest_of_string(&mut rest, &mut output),
+            ':' => output.push(' '),
+            ',' => start_line(&mut output, depth),
             '{' | '[' => match rest.next_if(|next| matches!(next, '}' | ']')) {
-                Some(end_of_empty) => indented.push(end_of_empty),
+                Some(end_of_empty) => output.push(end_of_empty),
                 None => {
                     depth += 1;
-                    start_line(&mut indented, depth);
+                    start_line(&mut output, depth);
                 }
             },
             _ => {}
         }
     }
-    indented
+    output
 }
 
-fn start_line(indented: &mut String, depth: usize) {
-    indented.push('\n');
-    indented.extend(std::iter::repeat_n("  ", depth));
+fn start_line(output: &mut String, depth: usize) {
+    output.push('\n');
+    output.extend(std::iter::repeat_n("  ", depth));
 }
 
-/// Copies up to and including the closing quote.
-fn copy_rest_of_string(rest: &mut impl Iterator<Item = char>, indented: &mut String) {
-    while let Some(c) = rest.next() {
-        indented.push(c);
+/// Copies the rest of a JSON string literal, up to and including its closing quote.
+fn copy_rest_of_string(chars: &mut impl Iterator<Item = char>, output: &mut String) {
+    while let Some(c) = chars.next() {
+        output.push(c);
         match c {
-            '\\' => indented.extend(rest.next()),
+            '\\' => output.extend(chars.next()),
             '"' => return,
             _ => {}
         }

@@ -13,6 +13,8 @@ use serde_json::Value;
 
 /// A type that is read from JSON. Implement it with [`impl_from_json`](crate::impl_from_json).
 pub trait FromJson: Sized {
+    /// Parses a JSON document.
+    ///
     /// # Errors
     /// The text is not JSON, or does not match the type. The error has the line and column.
     fn from_json(json: &[u8]) -> Result<Self, JsonError>;

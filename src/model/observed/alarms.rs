@@ -13,8 +13,8 @@ use super::pairs;
 use crate::alert::{EpisodeKey, ListedAlert};
 use crate::time::{Time, age_at};
 
-/// How many consecutive complete polls must miss an episode before it counts as ended. A restart can explain one or
-/// two.
+/// How many consecutive complete polls must miss an alert before it counts as ended. A restart of Alertmanager can
+/// explain one or two.
 const MISSING_POLLS: u32 = 3;
 /// Polls closer together than this count as one, because Prometheus needs some seconds to resend its alerts to a
 /// restarted Alertmanager.
@@ -27,17 +27,17 @@ pub struct AlarmsView {
     pub whole: bool,
     /// Messages about instances that did not answer and alerts that could not be parsed.
     pub silent: Vec<String>,
-    /// The listed alerts, at most one per episode.
+    /// The listed alerts, with at most one entry for each fingerprint and start time.
     pub listed: Vec<ListedAlert>,
-    /// When each episode was last listed, kept for as long as a policy may need it.
+    /// When each alert was last listed, kept for as long as a policy may need it.
     #[serde(with = "pairs")]
     pub last_listed: BTreeMap<EpisodeKey, Time>,
-    /// Episodes that are stored as firing but were not listed anywhere.
+    /// Alerts that are stored as firing but that no Alertmanager listed.
     #[serde(with = "pairs")]
     pub missing: BTreeMap<EpisodeKey, MissedPolls>,
 }
 
-/// The number of consecutive complete polls that missed an episode, and the time of the last one.
+/// The number of consecutive complete polls that missed an alert, and the time of the last one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MissedPolls {
     pub polls: u32,
@@ -45,18 +45,18 @@ pub struct MissedPolls {
 }
 
 impl AlarmsView {
-    /// Combines this poll, made at `at`, with the history in the previous one. `firing` holds the episodes stored as
-    /// firing, and `memory` is how long a listing is kept.
+    /// Combines this poll, made at `at`, with the history in the previous one. `firing` holds the alerts stored as
+    /// firing, and `retention` is how long a listing is remembered.
     #[must_use]
     pub fn with_history(
         mut self,
-        before: Option<&Self>,
+        previous: Option<&Self>,
         firing: &BTreeSet<EpisodeKey>,
         at: Time,
-        memory: Duration,
+        retention: Duration,
     ) -> Self {
-        if let Some(before) = before {
-            let recent = before.last_listed.iter().filter(|(_, last)| age_at(at, **last) <= memory);
+        if let Some(previous) = previous {
+            let recent = previous.last_listed.iter().filter(|(_, last)| age_at(at, **last) <= retention);
             self.last_listed = recent.map(|(key, last)| (key.clone(), *last)).collect();
         }
         self.last_listed.extend(self.listed.iter().map(|listed| (listed.episode.key(), at)));
@@ -64,7 +64,7 @@ impl AlarmsView {
         if self.whole {
             let listed: BTreeSet<EpisodeKey> = self.listed.iter().map(|l| l.episode.key()).collect();
             let missing = firing.difference(&listed).map(|key| {
-                let count = match before.and_then(|before| before.missing.get(key)) {
+                let count = match previous.and_then(|previous| previous.missing.get(key)) {
                     None => MissedPolls { polls: 1, last: at },
                     Some(same) if age_at(at, same.last) < COUNTED_APART => *same,
                     Some(more) => MissedPolls { polls: more.polls.saturating_add(1), last: at },
@@ -76,7 +76,7 @@ impl AlarmsView {
         self
     }
 
-    /// The episodes that were missed often enough to count as ended, even if no end is ever reported.
+    /// The alerts that enough polls have missed to count as ended, even if no end is ever reported.
     pub fn vanished_episodes(&self) -> Vec<EpisodeKey> {
         let gone = self.missing.iter().filter(|(_, missing)| missing.polls >= MISSING_POLLS);
         gone.map(|(key, _)| key.clone()).collect()
@@ -109,7 +109,7 @@ mod tests {
 
     /// Runs polls given as (second, complete, lists the fan alert), and returns whether the alert counts as ended after
     /// each. It is stored as firing throughout.
-    fn run_polls(poll_results: &[(u64, bool, bool)]) -> Vec<bool> {
+    fn alert_ended_after_each_poll(poll_results: &[(u64, bool, bool)]) -> Vec<bool> {
         let firing = [fan_alert().episode.key()].into();
         let mut before = None;
         poll_results
@@ -127,28 +127,34 @@ mod tests {
 
     #[test]
     fn three_complete_polls_without_an_alert_end_it() {
-        assert_eq!(run_polls(&[(0, true, false), (30, true, false), (60, true, false)]), [false, false, true]);
+        assert_eq!(
+            alert_ended_after_each_poll(&[(0, true, false), (30, true, false), (60, true, false)]),
+            [false, false, true]
+        );
     }
 
     #[test]
     fn polls_in_quick_succession_count_once() {
         let hurried = [(0, true, false), (5, true, false), (19, true, false), (20, true, false)];
-        assert_eq!(run_polls(&hurried), [false; 4]);
+        assert_eq!(alert_ended_after_each_poll(&hurried), [false; 4]);
     }
 
     #[test]
     fn a_poll_that_lists_it_begins_the_count_anew() {
         let poll_results =
             [(0, true, false), (30, true, false), (60, true, true), (90, true, false), (120, true, false)];
-        assert_eq!(run_polls(&poll_results), [false; 5]);
+        assert_eq!(alert_ended_after_each_poll(&poll_results), [false; 5]);
     }
 
     #[test]
     fn a_member_that_does_not_answer_begins_the_count_anew() {
         let poll_results =
             [(0, true, false), (30, true, false), (60, false, false), (90, true, false), (120, true, false)];
-        assert_eq!(run_polls(&poll_results), [false; 5]);
-        assert_eq!(run_polls(&[(0, false, false), (60, false, false), (120, false, false)]), [false; 3]);
+        assert_eq!(alert_ended_after_each_poll(&poll_results), [false; 5]);
+        assert_eq!(
+            alert_ended_after_each_poll(&[(0, false, false), (60, false, false), (120, false, false)]),
+            [false; 3]
+        );
     }
 
     #[test]

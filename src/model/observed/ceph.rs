@@ -37,8 +37,8 @@ pub struct CephView {
     /// OSDs with a CRUSH weight of zero, which hold no data: new ones and those that an operator emptied.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub weightless: BTreeSet<OsdId>,
-    /// The host name or address, if Ceph reports one, of each daemon that is not named after a machine with OSDs
-    /// (`mon.a`).
+    /// The host name or address of each daemon whose name does not reveal its machine, such as `mon.a`. Present only if
+    /// Ceph reports one.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub machines: BTreeMap<String, String>,
     /// When noout was first seen on a host. Ceph does not record this, so a flag that was set before the first
@@ -75,13 +75,13 @@ impl CephView {
 
     /// OSDs that are down although Ceph still relies on them, so copies are or will soon be missing.
     pub fn missing_osds(&self) -> Vec<OsdId> {
-        let clean = self.unclean_pgs().is_empty();
+        let clean = self.unclean_pg_counts_by_state().is_empty();
         let missing = |osd: &Osd| !osd.up && (osd.r#in || !clean);
         self.osds.iter().filter(|(_, osd)| missing(osd)).map(|(id, _)| *id).collect()
     }
 
     /// OSDs that are down and out while every placement group is clean. They are no danger.
-    pub fn dead_osds(&self) -> Vec<OsdId> {
+    pub fn harmless_down_osds(&self) -> Vec<OsdId> {
         let missing = self.missing_osds();
         self.osds.iter().filter(|(id, osd)| !osd.up && !missing.contains(id)).map(|(id, _)| *id).collect()
     }
@@ -96,7 +96,7 @@ impl CephView {
     /// The PG states that are not active and clean. Scrubbing and snapshot trimming count as clean; `laggy` and `stale`
     /// do not. `active+clean+remapped` is also clean: it has all its copies, and small clusters may stay in it
     /// permanently.
-    pub fn unclean_pgs(&self) -> BTreeMap<&str, u64> {
+    pub fn unclean_pg_counts_by_state(&self) -> BTreeMap<&str, u64> {
         const CLEAN_STATES: [&str; 7] =
             ["active", "clean", "remapped", "scrubbing", "deep", "snaptrim", "snaptrim_wait"];
         let fine = |state: &str| {
@@ -117,7 +117,7 @@ pub struct CephHealthCheck {
 
 impl CephHealthCheck {
     /// The summary, marked if the check is muted, so that it is not confusing next to `HEALTH_OK`.
-    pub fn text_with_muted(&self) -> String {
+    pub fn summary_with_muted_marker(&self) -> String {
         if self.muted { format!("{} (muted)", self.summary) } else { self.summary.clone() }
     }
 }

@@ -73,7 +73,7 @@ pub enum LrmMode {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HaService {
     pub node: NodeName,
-    /// `started`, `stopped`, `migrate`, `relocate`, `freeze`, `error`, `fence`, `recovery`, …
+    /// The guest's HA state: `started`, `stopped`, `migrate`, `relocate`, `freeze`, `error`, `fence`, `recovery`, …
     pub state: String,
     pub target: Option<NodeName>,
     /// A command is queued for this guest.
@@ -135,7 +135,7 @@ pub struct HaResource {
 pub struct NodeAffinity {
     pub rule: String,
     pub guests: BTreeSet<GuestId>,
-    /// Node → priority.
+    /// The priority of each node in the rule.
     pub nodes: BTreeMap<NodeName, i64>,
     pub strict: bool,
 }

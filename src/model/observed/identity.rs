@@ -23,7 +23,7 @@ impl GuestIdentity {
         *self == Self::default()
     }
 
-    /// Returns `None` if the two identities have nothing to compare.
+    /// Whether both identities belong to the same guest; `None` if they have nothing to compare.
     pub fn is_same_guest(&self, other: &Self) -> Option<bool> {
         if self.ctime.zip(other.ctime).is_some_and(|(own, other)| own != other) {
             return Some(false);
@@ -35,8 +35,9 @@ impl GuestIdentity {
         }
     }
 
-    /// Values of which at least one appears in the configuration of each backup of this guest.
-    pub fn unique_values(&self) -> Vec<&String> {
+    /// The guest's UUID or, without one, its MAC addresses. At least one of them appears in the configuration of each
+    /// backup of this guest.
+    pub fn uuid_or_macs(&self) -> Vec<&String> {
         self.uuid.as_ref().map_or_else(|| self.macs.iter().collect(), |uuid| vec![uuid])
     }
 }

@@ -74,7 +74,7 @@ pub enum PartKind {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct HardwarePart {
     pub model: String,
-    /// `None` if the source reports none, as for many fans and most simulators.
+    /// The part's serial number. `None` if the source reports none, as for many fans and most simulators.
     pub serial: Option<String>,
     /// Whether the source reports the part as healthy; `None` if it reports no health.
     pub good: Option<bool>,

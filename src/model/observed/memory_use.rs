@@ -12,7 +12,7 @@ use super::{ClusterSnapshot, NodeCapacity};
 use crate::ids::NodeName;
 use crate::time::{Time, is_within_last};
 
-/// Nodes report every 10 s; one report may be late.
+/// How old a node's memory report may be. Nodes report every 10 s, and one report may be late.
 const REPORT_LAG: Duration = Duration::from_secs(30);
 /// [`MemoryUse::steady`] changes in steps of the node's memory divided by this number.
 const STEPS: u64 = 128;
@@ -34,7 +34,7 @@ impl MemoryUse {
     /// Updates the memory use of every node that reports it, based on the previous observation.
     pub fn update_nodes(
         cluster: &ClusterSnapshot,
-        before: &BTreeMap<NodeName, Self>,
+        previous: &BTreeMap<NodeName, Self>,
         now: Time,
     ) -> BTreeMap<NodeName, Self> {
         let mut guest_sums: BTreeMap<&NodeName, i64> = BTreeMap::new();
@@ -43,7 +43,7 @@ impl MemoryUse {
             *sum = sum.saturating_add_unsigned(guest.memory_used);
         }
         let follow = |name: &NodeName, capacity: NodeCapacity| {
-            Self::from_reading(before.get(name), capacity, guest_sums.get(name).copied().unwrap_or(0), now)
+            Self::from_reading(previous.get(name), capacity, guest_sums.get(name).copied().unwrap_or(0), now)
         };
         let nodes = cluster.nodes.iter();
         nodes.filter_map(|(name, row)| Some((name.clone(), follow(name, row.capacity?)))).collect()
@@ -54,24 +54,25 @@ impl MemoryUse {
         Self::from_reading(None, capacity, 0, Time::MIN)
     }
 
-    fn from_reading(before: Option<&Self>, capacity: NodeCapacity, guests: i64, now: Time) -> Self {
+    fn from_reading(previous: Option<&Self>, capacity: NodeCapacity, guest_bytes: i64, now: Time) -> Self {
         let reported = i64::try_from(capacity.memory_used).unwrap_or(i64::MAX);
-        let earlier = before.map_or(&[][..], |before| &before.recent_guest_sums);
-        // The node's figure may be as old as any of these sums, so it may still include a guest that has since left.
-        let largest = earlier.iter().map(|(_, sum)| *sum).fold(guests, i64::max);
-        let (least, most) = (reported - largest, reported - guests);
-        let host = before.map_or(most, |before| before.host.clamp(least, most));
-        let bytes = u64::try_from(host + guests).unwrap_or(0);
+        let earlier = previous.map_or(&[][..], |previous| &previous.recent_guest_sums);
+        // The node's reported memory use may be as old as any of the recent guest totals, so it may still include a
+        // guest that has since left.
+        let largest = earlier.iter().map(|(_, sum)| *sum).fold(guest_bytes, i64::max);
+        let (least, most) = (reported - largest, reported - guest_bytes);
+        let host = previous.map_or(most, |previous| previous.host.clamp(least, most));
+        let bytes = u64::try_from(host + guest_bytes).unwrap_or(0);
 
         let step = (capacity.memory / STEPS).max(1);
         let still_fits = |steady: &u64| (bytes..=bytes.saturating_add(2 * step)).contains(steady);
-        let steady = before.map(|before| before.steady).filter(still_fits);
+        let steady = previous.map(|previous| previous.steady).filter(still_fits);
         let recent = earlier.iter().copied().filter(|(at, _)| is_within_last(now, *at, REPORT_LAG));
         Self {
             bytes,
             steady: steady.unwrap_or_else(|| bytes.div_ceil(step).saturating_mul(step)),
             host,
-            recent_guest_sums: recent.chain([(now, guests)]).collect(),
+            recent_guest_sums: recent.chain([(now, guest_bytes)]).collect(),
         }
     }
 }

@@ -31,7 +31,7 @@ pub use layout::{AddressSet, CephStorage, ClusterLayout, GuestStorages, StorageR
 pub use memory_use::MemoryUse;
 pub use pve::{
     ClusterSnapshot, Guest, GuestDetail, GuestKind, GuestLiveState, NodeCapacity, NodeDetail, NodeStatus, PowerState,
-    PveTask, PveView, ShutdownState, StorageStatus, TaskEnd, TaskLog, TokenPrivileges, is_dated_since,
+    PveTask, PveView, ShutdownState, StorageStatus, TaskEnd, TaskLog, TokenPrivileges, is_task_dated_since,
 };
 pub use requirements::{FileRole, GuestRequirements, ResourceMapping};
 use serde::{Deserialize, Serialize};
@@ -107,7 +107,7 @@ pub struct Observed {
     /// The guests' recovery info, read while a node or a storage is down.
     #[serde(skip)]
     pub recovery_catalog: Seen<Arc<RecoveryCatalog>>,
-    /// The posts of the status page, read while it reports an outage.
+    /// The messages published on the status page, read while it reports an outage.
     #[serde(skip)]
     pub posts: Vec<StatusPost>,
     /// The kill switch file exists.
@@ -138,7 +138,7 @@ pub struct Observed {
 }
 
 impl Observed {
-    /// Why the observation of the cluster is unusable: no member answers, or only one without quorum.
+    /// Why the observation of the cluster is unusable: no member answers, or the one that answers has no quorum.
     pub fn cluster_read_error(&self) -> Option<PortError> {
         match &self.pve.first {
             Seen::Unknown { why } => Some(why.clone()),
@@ -301,16 +301,19 @@ pub mod pairs {
 
     use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-    pub fn serialize<K: Serialize, V: Serialize, S: Serializer>(map: &BTreeMap<K, V>, s: S) -> Result<S::Ok, S::Error> {
-        s.collect_seq(map)
+    pub fn serialize<K: Serialize, V: Serialize, S: Serializer>(
+        map: &BTreeMap<K, V>,
+        serializer: S,
+    ) -> Result<S::Ok, S::Error> {
+        serializer.collect_seq(map)
     }
 
-    pub fn deserialize<'de, K, V, D>(d: D) -> Result<BTreeMap<K, V>, D::Error>
+    pub fn deserialize<'de, K, V, D>(deserializer: D) -> Result<BTreeMap<K, V>, D::Error>
     where
         K: Deserialize<'de> + Ord,
         V: Deserialize<'de>,
         D: Deserializer<'de>,
     {
-        Ok(Vec::deserialize(d)?.into_iter().collect())
+        Ok(Vec::deserialize(deserializer)?.into_iter().collect())
     }
 }

@@ -28,7 +28,7 @@ pub struct PveView {
     pub privileges: Seen<TokenPrivileges>,
     /// Details of the nodes in the read plan.
     pub nodes: BTreeMap<NodeName, Seen<NodeDetail>>,
-    /// Details of the guests that are on those nodes or still have to be returned.
+    /// Details of the guests that are on a node in the read plan or still have to be returned.
     pub guests: BTreeMap<GuestId, Seen<GuestDetail>>,
 }
 
@@ -79,7 +79,8 @@ pub struct NodeStatus {
     pub online: bool,
     /// The corosync address; `None` if the node was offline when the queried member started.
     pub address: Option<String>,
-    /// `None` if the token lacks the privilege, or the node has not reported for a long time.
+    /// The node's processors and memory. `None` if the token lacks the privilege, or the node has not reported for a
+    /// long time.
     pub capacity: Option<NodeCapacity>,
     /// Storages as this node sees them, by name.
     #[serde(default)]
@@ -195,11 +196,11 @@ pub struct PveTask {
     pub upid: Upid,
     /// The node on which the task runs.
     pub node: NodeName,
-    /// `qmigrate`, `vzmigrate`, `hamigrate`, `vzdump`, …
+    /// The task's type: `qmigrate`, `vzmigrate`, `hamigrate`, `vzdump`, …
     pub kind: String,
     pub guest: Option<GuestId>,
     pub started: Time,
-    /// `None` while the task is running.
+    /// When and how the task ended; `None` while it is running.
     pub ended: Option<TaskEnd>,
 }
 
@@ -218,8 +219,8 @@ impl PveTask {
 /// Whether a task's timestamp is at or after `since`, with a tolerance of two seconds. Proxmox dates tasks in whole
 /// seconds of the node's clock, whose offset is known only to a second, so a task that fails at once may seem to end
 /// before it was requested.
-pub fn is_dated_since(task: Time, since: Time) -> bool {
-    time_after(task, Duration::from_secs(2)) > since
+pub fn is_task_dated_since(task_time: Time, since: Time) -> bool {
+    time_after(task_time, Duration::from_secs(2)) > since
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -43,7 +43,7 @@ pub enum FileRole {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ResourceMapping {
     pub name: String,
-    /// Several guests can use it at once: a directory, or a mediated device.
+    /// Several guests can use the mapped resource at once, as with a directory or a mediated device.
     pub shareable: bool,
     /// Nodes without an entry in the mapping; `None` if Proxmox did not report them.
     pub missing_on: Option<BTreeSet<NodeName>>,

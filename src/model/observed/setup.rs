@@ -85,11 +85,11 @@ impl GuestSetup {
 
     /// The configured IP addresses of the network cards: `192.0.2.7/24`, `dhcp`.
     pub fn ip_addresses(&self) -> impl Iterator<Item = &str> {
-        self.network_values("ip").chain(self.network_values("ip6"))
+        self.network_option_values("ip").chain(self.network_option_values("ip6"))
     }
 
-    /// The values of one option (`bridge`, `ip`) of all its network cards.
-    pub fn network_values<'a>(&'a self, option: &'a str) -> impl Iterator<Item = &'a str> {
+    /// The values of one option (`bridge`, `ip`) across all of the guest's network cards.
+    pub fn network_option_values<'a>(&'a self, option: &'a str) -> impl Iterator<Item = &'a str> {
         let parts = self.network.values().flat_map(|card| card.split(','));
         parts.filter_map(move |part| part.strip_prefix(option)?.strip_prefix('='))
     }
@@ -108,6 +108,6 @@ impl GuestDisk {
 
 /// Extracts the storage's name: `tank` from the volume `tank:vm-101-disk-0`, or `local` from the node-local
 /// `local@pve2`.
-pub fn storage_of(name: &str) -> &str {
-    name.split([':', '@']).next().unwrap_or(name)
+pub fn storage_of(volume: &str) -> &str {
+    volume.split([':', '@']).next().unwrap_or(volume)
 }

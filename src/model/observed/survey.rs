@@ -27,7 +27,7 @@ pub struct NodeSurvey {
 
 impl NodeSurvey {
     /// The node's capabilities, or `None` if its CPU flags are unknown.
-    pub fn known_processor(&self, node: &NodeName) -> Option<&NodeCapabilities> {
+    pub fn capabilities_with_cpu_flags(&self, node: &NodeName) -> Option<&NodeCapabilities> {
         self.machines.get(node)?.last_value().filter(|machine| !machine.flags.is_empty())
     }
 }
@@ -64,7 +64,7 @@ pub struct StorageDefinition {
     pub shared: bool,
     /// The nodes to which the storage is restricted; empty means all.
     pub nodes: BTreeSet<NodeName>,
-    /// The machine that serves it, as configured.
+    /// The machine that serves the storage, as configured.
     pub server: Option<String>,
     /// The underlying device or export, if known. Two storages with the same base are lost together.
     pub base: Option<String>,
@@ -79,7 +79,7 @@ pub struct StorageDefinition {
     pub content: BTreeSet<String>,
     /// For ZFS: the dataset that contains the volumes.
     pub pool: Option<String>,
-    /// The fingerprint of the storage's backup encryption key, or `1`.
+    /// The fingerprint of the storage's backup encryption key, or `1` if Proxmox gives no fingerprint.
     pub key: Option<String>,
     /// For LVM on iSCSI: the underlying storage.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -111,7 +111,7 @@ pub struct GuestBackup {
     /// The volume ID, such as `pbs:backup/vm/101/2026-01-01T01:00:00Z`.
     #[serde(default)]
     pub volume: String,
-    /// The fingerprint of the key that encrypts it, or `1`.
+    /// The fingerprint of the key that encrypts the backup, or `1` if Proxmox gives no fingerprint.
     pub key: Option<String>,
     /// The first line of the backup's notes, which by default is the guest's name.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -119,7 +119,8 @@ pub struct GuestBackup {
 }
 
 impl GuestBackup {
-    /// A backup server lists a running or aborted snapshot without a size, which Proxmox reports as 1 byte.
+    /// Whether the backup is still running or was aborted. A backup server lists such a snapshot without a size, which
+    /// Proxmox reports as 1 byte.
     pub fn is_unfinished(&self) -> bool {
         self.bytes == 1
     }
@@ -161,10 +162,10 @@ pub struct NodeCapabilities {
 
 impl NodeCapabilities {
     /// Records the result of a storage status query. After an error, the previous list of inactive storages is kept.
-    pub fn update_storages(&mut self, down: Result<BTreeSet<String>, PortError>) {
-        self.storages_hang = matches!(down, Err(PortError::TooSlow(_)));
-        if let Ok(down) = down {
-            self.storages_down = down;
+    pub fn update_storages(&mut self, inactive_storages: Result<BTreeSet<String>, PortError>) {
+        self.storages_hang = matches!(inactive_storages, Err(PortError::TooSlow(_)));
+        if let Ok(inactive_storages) = inactive_storages {
+            self.storages_down = inactive_storages;
         }
     }
 }

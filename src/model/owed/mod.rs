@@ -41,7 +41,8 @@ pub struct Owed {
     /// For each step that an operator asked to retry, the number of earlier attempts that are disregarded.
     #[serde(rename = "forgiven", default, skip_serializing_if = "BTreeMap::is_empty")]
     pub disregarded_attempts: BTreeMap<StepId, u32>,
-    /// Since when other nodes that host or should host owed guests have not answered during `GivingBack`.
+    /// For each unreachable node, since when it has not answered during `GivingBack`. This covers other nodes on which
+    /// a moved guest is or belongs.
     #[serde(rename = "silent", default, skip_serializing_if = "BTreeMap::is_empty")]
     pub unreachable_nodes: BTreeMap<NodeName, Time>,
 }
@@ -123,7 +124,7 @@ pub enum GuestLocation {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WorkOrderDebt {
     pub since: Time,
-    /// Starts at 1 and increases each time the work order is reopened.
+    /// The number of the attempt at the work. It starts at 1 and increases each time the work order is reopened.
     pub round: u32,
     pub ticket: Option<TicketRef>,
     /// Why the work order was last reopened.
@@ -141,9 +142,9 @@ pub struct WorkOrderDebt {
 
 impl WorkOrderDebt {
     /// Records that the work order is reopened because the work was not completed.
-    pub fn record_reopening(&mut self, why: &str) {
+    pub fn record_reopening(&mut self, reason: &str) {
         self.round += 1;
-        why.clone_into(&mut self.why);
+        reason.clone_into(&mut self.why);
     }
 }
 
@@ -155,11 +156,11 @@ impl GuestDebt {
 
 impl Owed {
     pub fn is_settled(&self) -> bool {
-        self.work_order.is_none() && self.is_settled_except_order()
+        self.work_order.is_none() && self.is_settled_except_work_order()
     }
 
     /// Whether nothing is owed, apart from the work order.
-    pub fn is_settled_except_order(&self) -> bool {
+    pub fn is_settled_except_work_order(&self) -> bool {
         self.maintenance.is_none()
             && self.noout.is_none()
             && self.locate.is_empty()

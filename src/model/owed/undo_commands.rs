@@ -29,7 +29,8 @@ pub fn commands_to_undo(node: &NodeName, owed: &Owed) -> Vec<String> {
         let home = shell_word(debt.first_home.as_ref().unwrap_or(&debt.home).as_str());
         let bring = format!("ha-manager crm-command migrate {}:{guest} {home}", ha_service_type(debt.kind));
         let name = sanitize_name(&debt.name);
-        // These are only comments: until HA uses the node again, it silently drops every command that names it.
+        // HA's migrate commands are printed only as shell comments: until HA uses the node again, it silently drops
+        // every command that names it.
         lines.push(match (debt.no_failback, &debt.first_home) {
             (true, _) => format!("# HA leaves guest {guest} ({name}) where it is: failback is off; else: {bring}"),
             (false, Some(_)) => {
@@ -40,7 +41,7 @@ pub fn commands_to_undo(node: &NodeName, owed: &Owed) -> Vec<String> {
             ),
         });
     }
-    lines.extend(others.into_iter().map(|(guest, debt)| return_guest_command(guest, debt)));
+    lines.extend(others.into_iter().map(|(guest, debt)| command_to_return_guest(guest, debt)));
     for target in owed.locate.keys() {
         lines.push(format!("# put out the locate LED of {name} ({target}) at its BMC"));
     }
@@ -77,8 +78,8 @@ fn known_location(debt: &GuestDebt) -> KnownLocation<'_> {
     }
 }
 
-/// The command that returns or restarts a guest that HA does not manage or that pitlane shut down.
-pub fn return_guest_command(guest: GuestId, debt: &GuestDebt) -> String {
+/// The command that returns or restarts a guest. It is for guests outside HA, and for guests that pitlane shut down.
+pub fn command_to_return_guest(guest: GuestId, debt: &GuestDebt) -> String {
     let (name, home) = (sanitize_name(&debt.name), shell_word(debt.home.as_str()));
     match known_location(debt) {
         KnownLocation::Home if debt.was == PowerState::Running => {
@@ -86,18 +87,20 @@ pub fn return_guest_command(guest: GuestId, debt: &GuestDebt) -> String {
             format!("pvesh create {start}    # {name}; \"already running\" is good, too")
         }
         KnownLocation::Home => format!("# guest {guest} ({name}) is where it belongs"),
-        KnownLocation::At(at) => format!("{}    # {name}", migrate_command(at, guest, debt.kind, debt.home.as_str())),
+        KnownLocation::At(at) => {
+            format!("{}    # {name}", command_to_migrate_guest(at, guest, debt.kind, debt.home.as_str()))
+        }
         KnownLocation::Unknown => format!(
             "# guest {guest} ({name}) belongs on {home}; see where it is: pvesh get /cluster/resources --type vm; then from there, in \
              the place of NODE: {}",
-            migrate_command(&NodeName::from("NODE"), guest, debt.kind, debt.home.as_str())
+            command_to_migrate_guest(&NodeName::from("NODE"), guest, debt.kind, debt.home.as_str())
         ),
     }
 }
 
 /// The command that migrates a guest that HA does not manage. It works for running and stopped guests, with or without
 /// local disks.
-pub fn migrate_command(from: &NodeName, guest: GuestId, kind: GuestKind, to: &str) -> String {
+pub fn command_to_migrate_guest(from: &NodeName, guest: GuestId, kind: GuestKind, to: &str) -> String {
     let how = match kind {
         GuestKind::Qemu => "--online 1 --with-local-disks 1",
         GuestKind::Lxc => "--restart 1",
@@ -133,17 +136,22 @@ mod tests {
         Debt { since: at, reason: "case 1".into(), alarm_at: at, seen: true, unsure: false }
     }
 
-    fn guest_debt(kind: GuestKind, was: PowerState, ha: bool, at: GuestLocation) -> GuestDebt {
+    fn guest_debt(
+        kind: GuestKind,
+        power_before: PowerState,
+        is_ha_managed: bool,
+        location: GuestLocation,
+    ) -> GuestDebt {
         GuestDebt {
             name: "web".into(),
             kind,
             home: "pve2".into(),
-            was,
-            ha,
+            was: power_before,
+            ha: is_ha_managed,
             native: false,
             no_failback: false,
             first_home: None,
-            at,
+            at: location,
             missing: None,
         }
     }

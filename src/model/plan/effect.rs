@@ -41,7 +41,8 @@ pub struct NodeMemoryChange {
 }
 
 impl PlanEffect {
-    /// `cluster` is the latest snapshot. Without it, some guest names and all memory figures are missing.
+    /// Summarizes what a plan does. `cluster` is the latest snapshot; without it, some guest names and all memory
+    /// figures are missing.
     pub fn from_plan(plan: &Plan, cluster: Option<&ClusterSnapshot>) -> Self {
         let known = |id: &GuestId| cluster.and_then(|cluster| cluster.guests.get(id));
         let name = |id: &GuestId| known(id).map_or_else(|| id.to_string(), |guest| guest.name.clone());
@@ -91,10 +92,10 @@ impl PlanEffect {
 impl GuestFate {
     pub const ALL: [Self; 4] = [Self::KeepsRunning, Self::Restarts, Self::OffDuringTheWork, Self::WasOff];
 
-    fn from_method(how: MoveMethod) -> Self {
-        match how {
+    fn from_method(method: MoveMethod) -> Self {
+        match method {
             MoveMethod::Offline => Self::WasOff,
-            how if how.is_restart() => Self::Restarts,
+            method if method.is_restart() => Self::Restarts,
             _ => Self::KeepsRunning,
         }
     }

@@ -73,22 +73,22 @@ impl Plan {
 
     /// When a guest is expected to be migrated, by pitlane or by HA.
     pub fn expected_timing(&self, guest: GuestId) -> Option<MoveTiming> {
-        let ours = self.moves.iter().find(|m| m.guest == guest);
-        ours.and_then(|m| m.expected).or_else(|| self.ha_expected.get(&guest).copied())
+        let own_move = self.moves.iter().find(|m| m.guest == guest);
+        own_move.and_then(|m| m.expected).or_else(|| self.ha_expected.get(&guest).copied())
     }
 
     /// Describes how a guest migrates, noting if it is the canary or makes room.
-    pub fn describe_move(&self, step: &PlannedMigration) -> String {
-        match &step.from {
-            Some(from) => format!("{}, leaves {from} to make room", step.how),
-            None if self.canary == Some(step.guest) => format!("{}, first and alone", step.how),
-            None => step.how.to_string(),
+    pub fn describe_move(&self, migration: &PlannedMigration) -> String {
+        match &migration.from {
+            Some(from) => format!("{}, leaves {from} to make room", migration.how),
+            None if self.canary == Some(migration.guest) => format!("{}, first and alone", migration.how),
+            None => migration.how.to_string(),
         }
     }
 
     /// Whether the plan allows pitlane to migrate `guest` to `to` by this method.
-    pub fn allows_move(&self, guest: GuestId, to: &NodeName, how: MoveMethod) -> bool {
-        self.moves.iter().any(|m| m.guest == guest && m.how == how) && self.target_nodes().contains(to)
+    pub fn allows_move(&self, guest: GuestId, to: &NodeName, method: MoveMethod) -> bool {
+        self.moves.iter().any(|m| m.guest == guest && m.how == method) && self.target_nodes().contains(to)
     }
 }
 

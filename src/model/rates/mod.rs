@@ -93,23 +93,25 @@ pub struct MigrationRates {
     pub window_days: u32,
 }
 
-/// What one SSH stream, encrypted on one core of a typical server, carries: 500 MiB/s. A plan uses the network's rate
-/// if that is lower.
+/// The default rate of one migration: 500 MiB/s, which is what one SSH stream carries when encrypted on one core of a
+/// typical server. A plan uses the network's rate if that is lower.
 pub const STREAM_DEFAULT: u64 = 500 << 20;
 /// The payload rate of Gigabit Ethernet, 112 MiB/s, assumed for an unknown network. It is the slowest network on which
 /// Proxmox is run, so the first forecast errs on the long side.
 pub const WIRE_DEFAULT: u64 = 112 << 20;
 /// The sequential write rate of an ordinary disk, 200 MiB/s, which is less than a 10 Gbit/s network carries.
 const DISK_DEFAULT: u64 = 200 << 20;
-/// An idle Linux guest dirties a few MiB per second, which changes a forecast by only a few per cent.
+/// The default rate at which a guest dirties its memory. An idle Linux guest dirties a few MiB per second, which
+/// changes a forecast by only a few per cent.
 const DIRTY_DEFAULT: u64 = 4 << 20;
 /// Proxmox's initial downtime limit (`migrate_downtime`).
 const DOWNTIME_MS_DEFAULT: u64 = 100;
-/// Measured on a real Proxmox 9.2.11: 4 s before the first byte and 3 s after the last.
+/// The default overhead of a live migration. On a real Proxmox 9.2.11 it was 4 s before the first byte and 3 s after
+/// the last.
 const SETUP_MS_DEFAULT: u64 = 7_000;
 /// The time for a container to shut down cleanly and boot again.
 const RESTART_MS_DEFAULT: u64 = 30_000;
-/// Measured on a real Proxmox 9.2.11.
+/// The default overhead of an offline migration, as measured on a real Proxmox 9.2.11.
 const OFFLINE_MS_DEFAULT: u64 = 3_000;
 /// The seconds of a drain in which nothing moves yet: a few turns, and HA's reaction time.
 const DRAIN_OVERHEAD_SECS: u64 = 35;
@@ -140,35 +142,35 @@ impl Default for MigrationRates {
 
 impl MigrationRates {
     /// Derives the figures from the measurements, weighted by their age at `now`.
-    pub fn from_measurements(all: &[MeasuredMigration], now: Time) -> Self {
-        summary::compute_rates(all, now)
+    pub fn from_measurements(measurements: &[MeasuredMigration], now: Time) -> Self {
+        summary::compute_rates(measurements, now)
     }
 
     /// The observed limit of this node's outgoing migrations in bytes per second, if one was reached.
-    pub(crate) fn observed_network_limit(&self, from: &NodeName) -> Option<RateEstimate> {
-        self.wires.get(from).copied()
+    pub(crate) fn observed_network_limit(&self, source: &NodeName) -> Option<RateEstimate> {
+        self.wires.get(source).copied()
     }
 
-    /// A node's network bandwidth in bytes per second, in each direction. In order of preference: its measured limit,
-    /// the configured value, another node's limit (a cluster has one network), or the highest rate seen plus one more
-    /// stream. Without that extra stream, plans would never try for more.
-    pub fn network_bandwidth(&self, node: &NodeName, configured: Option<u64>) -> u64 {
+    /// A node's network bandwidth in bytes per second, in each direction. The first available of these is used: its
+    /// measured limit, the configured value, another node's limit (a cluster has one network). Failing those, it is the
+    /// highest rate seen plus the rate of one more migration, so that plans try for more.
+    pub fn network_bandwidth(&self, node: &NodeName, configured_bytes_per_sec: Option<u64>) -> u64 {
         let measured = self.observed_network_limit(node).map(|wire| wire.value);
         let others = || self.wires.values().map(|wire| wire.value).max();
         let seen = self.carried.map_or(0, |carried| carried.value.saturating_add(self.stream.value));
-        measured.or(configured).or_else(others).unwrap_or(seen.max(WIRE_DEFAULT))
+        measured.or(configured_bytes_per_sec).or_else(others).unwrap_or(seen.max(WIRE_DEFAULT))
     }
 
     /// Bytes per second at which this guest dirties its memory.
-    pub fn dirty_rate(&self, guest: GuestId) -> u64 {
+    pub fn dirty_bytes_per_sec(&self, guest: GuestId) -> u64 {
         self.dirties.get(&guest).copied().unwrap_or(self.dirty.value)
     }
 
-    /// The forecast in seconds for moves that the planner predicts to take `predicted` seconds. It is padded until
-    /// enough was measured: on a real Proxmox 9.2.11, a first drain took 81 s instead of the predicted 23 s, because
-    /// the loop must observe each end and HA moves its guests at its own pace.
-    pub fn padded_forecast_secs(&self, predicted: f64) -> u64 {
-        let secs = predicted.ceil() as u64;
+    /// The forecast in seconds for moves that the planner predicts to take `predicted_secs`. It is padded until enough
+    /// was measured. On a real Proxmox 9.2.11, a first drain took 81 s instead of 23 s, because the loop must observe
+    /// each end and HA moves its guests at its own pace.
+    pub fn padded_forecast_secs(&self, predicted_secs: f64) -> u64 {
+        let secs = predicted_secs.ceil() as u64;
         match usize::try_from(self.migrations) {
             Ok(few) if few < summary::TRUSTED_MIN => secs.saturating_mul(2).saturating_add(DRAIN_OVERHEAD_SECS),
             _ => secs,
@@ -206,7 +208,7 @@ pub enum ForecastBasis {
 }
 
 impl fmt::Display for DrainForecast {
-    /// For example: `about 14 min; from 37 migrations of the last 30 days, 1.1 GiB/s a stream`.
+    /// Formats the forecast, for example: `about 14 min; from 37 migrations of the last 30 days, 1.1 GiB/s a stream`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "about {}; ", RoundedSeconds(self.secs))?;
         let stream = BytesPerSecond(self.stream);
@@ -237,7 +239,7 @@ pub struct DrainTimes {
 }
 
 impl fmt::Display for DrainTimes {
-    /// For example: `took 16 min in all; the moves took 15 min, planned 14 min`.
+    /// Formats the durations, for example: `took 16 min in all; the moves took 15 min, planned 14 min`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if let Some(total) = self.total_secs {
             write!(f, "took {} in all; the moves ", RoundedSeconds(total))?;

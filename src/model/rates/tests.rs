@@ -11,21 +11,21 @@ fn at_second(secs: u64) -> Time {
     time_after("2026-03-01T10:00:00Z".parse().expect("a time"), Duration::from_secs(secs))
 }
 
-/// A live migration from pve1 that starts at second `from` and sends `mib` MiB/s for a minute.
-fn live_migration(n: u32, from: u64, mib: u64) -> MeasuredMigration {
+/// A live migration from pve1 that lasts a minute.
+fn live_migration(guest_id: u32, start_second: u64, mib_per_sec: u64) -> MeasuredMigration {
     MeasuredMigration {
-        task: Upid(format!("UPID:pve1:{n}")),
-        guest: GuestId(n),
+        task: Upid(format!("UPID:pve1:{guest_id}")),
+        guest: GuestId(guest_id),
         kind: GuestKind::Qemu,
         from: "pve1".into(),
         to: "pve2".into(),
-        started: at_second(from),
-        ended: at_second(from + 60),
+        started: at_second(start_second),
+        ended: at_second(start_second + 60),
         ran: true,
-        memory: Some(MeasuredTransfer { bytes: mib * 60 * MIB, millis: 55_000, rate: Some(mib * MIB) }),
+        memory: Some(MeasuredTransfer { bytes: mib_per_sec * 60 * MIB, millis: 55_000, rate: Some(mib_per_sec * MIB) }),
         disks: None,
-        dirty: Some(u64::from(n) * MIB),
-        downtime_ms: Some(u64::from(n)),
+        dirty: Some(u64::from(guest_id) * MIB),
+        downtime_ms: Some(u64::from(guest_id)),
         fixed_ms: Some(5_000),
     }
 }
@@ -49,7 +49,7 @@ fn an_outlier_does_not_change_the_figures() {
     assert_eq!(found.stream.value / MIB, 104);
     assert_eq!(found.setup_ms, RateEstimate { value: 5_000, rests_on: 10 });
     assert_eq!(found.downtime_ms.value, 8, "nine of ten are shorter or as short");
-    assert_eq!((found.dirty.value / MIB, found.dirty_rate(GuestId(7)) / MIB), (4, 7));
+    assert_eq!((found.dirty.value / MIB, found.dirty_bytes_per_sec(GuestId(7)) / MIB), (4, 7));
     assert!(found.wires.is_empty(), "nobody has seen the wire's limit");
 }
 
@@ -131,7 +131,7 @@ fn drain_times_show_planned_and_actual_duration() {
 fn a_guest_without_a_figure_of_its_own_has_the_clusters() {
     let mut rates = MigrationRates::default();
     rates.dirties.insert(GuestId(100), 9);
-    assert_eq!((rates.dirty_rate(GuestId(100)), rates.dirty_rate(GuestId(101))), (9, DIRTY_DEFAULT));
+    assert_eq!((rates.dirty_bytes_per_sec(GuestId(100)), rates.dirty_bytes_per_sec(GuestId(101))), (9, DIRTY_DEFAULT));
     let json = serde_json::to_string(&rates).expect("figures serialise");
     assert_eq!(serde_json::from_str::<MigrationRates>(&json).expect("and come back"), rates);
 }

@@ -1,5 +1,5 @@
-//! A guest's recoverability card: which copies would survive if its node or storage were lost now, how old they are,
-//! and how long a restore would take. Anything not observed is shown as unknown.
+//! A guest's recoverability card: which backups and replicas would survive if its node or storage were lost now, how
+//! old they are, and how long a restore would take. Anything not observed is shown as unknown.
 
 use std::fmt;
 

@@ -47,9 +47,9 @@ impl GuestRestore {
 }
 
 impl GuestRecoveryInfo {
-    /// Whether the backup with state `data` contains `disk`: the disk is included in backups, and already was at that
-    /// time.
-    pub fn is_in_backup(&self, disk: &GuestDisk, data: DataState) -> bool {
+    /// Whether `disk` is in the backup that `data` describes. The disk must be included in backups now, and must
+    /// already have been when that backup was made.
+    pub fn is_disk_in_backup(&self, disk: &GuestDisk, data: DataState) -> bool {
         let lacked_at = self.history.added_disks.get(&disk.key);
         disk.backed_up && !matches!(data, DataState::AsOf(at) if lacked_at.is_some_and(|lacked| at <= *lacked))
     }
@@ -61,7 +61,7 @@ impl fmt::Display for LostDisk {
     }
 }
 
-/// The output is appended to a text such as "lost: up to 9h".
+/// Formats the losses as a suffix for a text such as "lost: up to 9h".
 impl fmt::Display for RecoveryLosses {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if !self.disks.is_empty() {

@@ -39,7 +39,7 @@ pub struct Outage {
     pub backups_requested_at: Option<Time>,
     /// The end estimates published on the status page, oldest first.
     pub posted: Vec<(EtaStatus, Time)>,
-    /// Since when none of the guests that were running is still down.
+    /// Since when all guests that were running before the outage have been recovered or skipped.
     pub over_at: Option<Time>,
     /// Since when the node and its storage have been working again.
     pub returned_at: Option<Time>,
@@ -123,7 +123,7 @@ impl Outage {
     }
 
     /// Whether only the failback remains. A further failure of the node is then a new outage.
-    pub fn is_past(&self) -> bool {
+    pub fn only_failback_remains(&self) -> bool {
         self.over_at.is_some() && self.returned_at.is_some()
     }
 
@@ -222,17 +222,18 @@ impl GuestRestore {
         }
     }
 
-    pub fn to_outcome(&self, since: Time, promised: Option<Period>) -> GuestOutcome {
-        // `losses` also lists these disks, but "only memory" would be untrue next to them.
+    pub fn to_outcome(&self, outage_start: Time, promised_recovery_time: Option<Period>) -> GuestOutcome {
+        // Name the lost disks in the text too, although `losses` lists them. Otherwise the text would wrongly say that
+        // "only memory" was lost.
         let named = if self.recovered_data() == DataState::Whole { self.lost_disk_keys() } else { Vec::new() };
         GuestOutcome {
             guest: self.recovery_info.guest,
             name: self.recovery_info.name.clone(),
             way: self.describe_method_used(),
-            down: self.recovered_at().map(|at| Period::rounded_up_to_minutes(age_at(at, since))),
+            down: self.recovered_at().map(|at| Period::rounded_up_to_minutes(age_at(at, outage_start))),
             forecast: self.forecast,
-            promised,
-            lost: self.recovered_data().describe_loss(since, &named),
+            promised: promised_recovery_time,
+            lost: self.recovered_data().describe_loss(outage_start, &named),
             losses: self.recovery_losses(),
             red_since: self.recovery_info.red_since,
         }

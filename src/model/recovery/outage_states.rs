@@ -39,13 +39,13 @@ impl NodeAvailability {
     }
 
     /// Records an operator's confirmation that the machine is off. It has no effect on an online node.
-    pub fn confirm_off(&mut self, by: Person) {
+    pub fn confirm_off(&mut self, operator: Person) {
         if let Self::Offline { seen_off_by, .. } = self {
-            *seen_off_by = Some(by);
+            *seen_off_by = Some(operator);
         }
     }
 
-    pub fn drop_off_confirmation(&mut self) {
+    pub fn clear_power_off_confirmation(&mut self) {
         if let Self::Offline { seen_off_by, .. } = self {
             *seen_off_by = None;
         }
@@ -74,7 +74,7 @@ pub enum OutageResponse {
 }
 
 impl OutageResponse {
-    /// Whether the operators know of the outage. That is so in every state but the first.
+    /// Whether the operators know of the outage. That is so in every state except `Unreported`.
     pub fn is_reported(&self) -> bool {
         *self != Self::Unreported
     }

@@ -150,9 +150,9 @@ impl GuestRecoveryInfo {
     }
 
     /// Returns a copy without the disks that have these keys.
-    pub fn without_disks(&self, keys: &[String]) -> Self {
+    pub fn without_disks(&self, disk_keys: &[String]) -> Self {
         let mut recovery_info = self.clone();
-        recovery_info.setup.disks.retain(|disk| !keys.contains(&disk.key));
+        recovery_info.setup.disks.retain(|disk| !disk_keys.contains(&disk.key));
         recovery_info
     }
 
@@ -161,15 +161,17 @@ impl GuestRecoveryInfo {
     }
 }
 
-/// Records of store format 7 have only the bridges of each node.
-fn machines_or_bridges<'de, D: Deserializer<'de>>(from: D) -> Result<BTreeMap<NodeName, NodeCapabilities>, D::Error> {
+/// Reads each node's capabilities. Also accepts store format 7, which has only the bridges of each node.
+fn machines_or_bridges<'de, D: Deserializer<'de>>(
+    deserializer: D,
+) -> Result<BTreeMap<NodeName, NodeCapabilities>, D::Error> {
     #[derive(Deserialize)]
     #[serde(untagged)]
     enum StoredMachine {
         Bridges(BTreeSet<String>),
         Machine(NodeCapabilities),
     }
-    let stored = BTreeMap::<NodeName, StoredMachine>::deserialize(from)?.into_iter();
+    let stored = BTreeMap::<NodeName, StoredMachine>::deserialize(deserializer)?.into_iter();
     let convert = |stored| match stored {
         StoredMachine::Bridges(bridges) => NodeCapabilities { bridges, ..NodeCapabilities::default() },
         StoredMachine::Machine(machine) => machine,
@@ -180,21 +182,22 @@ fn machines_or_bridges<'de, D: Deserializer<'de>>(from: D) -> Result<BTreeMap<No
 impl ClusterSetup {
     /// Stores a node's capabilities. A list that could not be read keeps its previous value. The state of storages is
     /// dropped, because it would be stale when it is used.
-    pub fn update_machine(&mut self, node: NodeName, seen: &NodeCapabilities) {
+    pub fn update_node_capabilities(&mut self, node: NodeName, observed: &NodeCapabilities) {
         let known = self.machines.entry(node).or_default();
-        let newest =
-            |seen: &BTreeSet<String>, known: &BTreeSet<String>| if seen.is_empty() { known } else { seen }.clone();
+        let newest = |observed: &BTreeSet<String>, known: &BTreeSet<String>| {
+            if observed.is_empty() { known } else { observed }.clone()
+        };
         *known = NodeCapabilities {
-            bridges: newest(&seen.bridges, &known.bridges),
-            revisions: newest(&seen.revisions, &known.revisions),
+            bridges: newest(&observed.bridges, &known.bridges),
+            revisions: newest(&observed.revisions, &known.revisions),
             storages_down: BTreeSet::new(),
             storages_hang: false,
-            ..seen.clone()
+            ..observed.clone()
         };
     }
 
-    /// A storage that the token cannot see counts as local.
-    pub fn is_shared(&self, storage: &str) -> bool {
+    /// Whether all nodes share the storage. A storage that the token cannot see counts as local.
+    pub fn is_storage_shared(&self, storage: &str) -> bool {
         self.stores.get(storage).is_some_and(|store| store.shared)
     }
 }

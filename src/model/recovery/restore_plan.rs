@@ -25,7 +25,7 @@ pub struct RestorePlan {
     pub without: Vec<String>,
     /// Why the guest cannot start on its target. An operator has to fix that, so the commands do not start the guest.
     pub obstacle: Option<String>,
-    /// Remarks on copies that were skipped and on disks that are not recovered.
+    /// Remarks on backups and replicas that were skipped, and on disks that are not recovered.
     pub notes: Vec<String>,
     /// How to remove the obstacle, if the usual advice does not apply.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -72,11 +72,11 @@ pub enum DataState {
 }
 
 impl RestorePlan {
-    pub fn new(way: RestoreMethod, takes: Option<Period>, data: DataState) -> Self {
+    pub fn new(method: RestoreMethod, duration: Option<Period>, data: DataState) -> Self {
         Self {
-            way,
+            way: method,
             target: None,
-            takes,
+            takes: duration,
             basis: None,
             data,
             without: Vec::new(),
@@ -87,13 +87,13 @@ impl RestorePlan {
         }
     }
 
-    pub fn unrecoverable(why: String) -> Self {
-        Self::new(RestoreMethod::None { why }, None, DataState::Unknown)
+    pub fn unrecoverable(reason: String) -> Self {
+        Self::new(RestoreMethod::None { why: reason }, None, DataState::Unknown)
     }
 
     /// Identifies the backup or replica that the plan uses, if any. A move that drops disks can fail in the same way,
     /// and is identified by its first dropped disk.
-    pub fn copy_id(&self) -> Option<&String> {
+    pub fn backup_or_replica_id(&self) -> Option<&String> {
         match &self.way {
             RestoreMethod::Replica { job, .. } => Some(job),
             RestoreMethod::Restore { from, volume, .. } => volume.as_ref().or(Some(from)),
@@ -104,16 +104,20 @@ impl RestorePlan {
 }
 
 impl DataState {
-    /// Describes the data lost by a failure at `at`, rounded up to minutes. This is an upper bound, because a newer
-    /// copy may have been made since the last reading. `without` lists the disks that are not recovered.
-    pub fn describe_loss(self, at: Time, without: &[String]) -> String {
+    /// Describes the data lost by a failure, rounded up to minutes. This is an upper bound, because a newer backup or
+    /// replica may have been made since the last reading.
+    pub fn describe_loss(self, failed_at: Time, lost_disk_keys: &[String]) -> String {
         let of_the_rest = match self {
-            Self::Whole if without.is_empty() => "only memory".to_owned(),
+            Self::Whole if lost_disk_keys.is_empty() => "only memory".to_owned(),
             Self::Whole => "memory".to_owned(),
-            Self::AsOf(copied) => format!("up to {}", Period::rounded_up_to_minutes(age_at(at, copied))),
+            Self::AsOf(copied) => format!("up to {}", Period::rounded_up_to_minutes(age_at(failed_at, copied))),
             Self::Unknown => "unknown".to_owned(),
         };
-        if without.is_empty() { of_the_rest } else { format!("{of_the_rest}, and all of {}", format_list(without)) }
+        if lost_disk_keys.is_empty() {
+            of_the_rest
+        } else {
+            format!("{of_the_rest}, and all of {}", format_list(lost_disk_keys))
+        }
     }
 }
 

@@ -12,13 +12,15 @@ pub enum RestoreProgress {
     Started { at: Time },
     /// The guest is listed as running, but not yet for long enough. `started_at` is `None` if it runs where it was.
     Running { started_at: Option<Time>, since: Time },
-    /// The earlier times are kept, because they measure the restore and a skipped guest can be reopened.
+    /// The restore has ended. Its earlier times are kept, because they measure its duration and a skipped restore can
+    /// be reopened.
     Ended { result: RestoreResult, at: Time, started_at: Option<Time>, running_since: Option<Time> },
 }
 
 impl RestoreProgress {
-    /// The state of an unfinished restore whose file has moved and whose guest has been running since these times.
-    pub fn open(started_at: Option<Time>, running_since: Option<Time>) -> Self {
+    /// The state of an unfinished restore, given when the guest's configuration file moved and since when the guest has
+    /// been running.
+    pub fn unfinished_from_times(started_at: Option<Time>, running_since: Option<Time>) -> Self {
         match (started_at, running_since) {
             (None, None) => Self::Waiting,
             (Some(at), None) => Self::Started { at },
@@ -81,7 +83,7 @@ impl RestoreProgress {
     /// Returns a skipped restore to the state in which it was skipped.
     pub fn reopen_if_skipped(&mut self) {
         if let Self::Ended { result: RestoreResult::Skipped, started_at, running_since, .. } = *self {
-            *self = Self::open(started_at, running_since);
+            *self = Self::unfinished_from_times(started_at, running_since);
         }
     }
 }

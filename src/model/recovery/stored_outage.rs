@@ -13,7 +13,8 @@ use crate::ids::{CaseId, NodeName, Person};
 use crate::status_page::maintenance::EtaStatus;
 use crate::time::{Period, Time};
 
-/// `seen_off_by` and `proved` are set only with `offline_since`; `begun_by` and `closed` only with `announced`.
+/// An outage as it is stored. `seen_off_by` and `proved` are set only if `offline_since` is. `begun_by` and `closed`
+/// are set only if `announced` is.
 #[derive(Serialize, Deserialize)]
 pub(super) struct StoredOutage {
     node: NodeName,
@@ -116,7 +117,7 @@ impl From<Outage> for StoredOutage {
 
 impl From<StoredGuestRestore> for GuestRestore {
     fn from(stored: StoredGuestRestore) -> Self {
-        let mut progress = RestoreProgress::open(stored.started_at, stored.running_since);
+        let mut progress = RestoreProgress::unfinished_from_times(stored.started_at, stored.running_since);
         if let Some((result, at)) = stored.end {
             progress.end_with(result, at);
         }

@@ -30,15 +30,16 @@ impl fmt::Display for RecoveryPlan {
     }
 }
 
-fn write_section(f: &mut fmt::Formatter<'_>, heading: &str, all: &[RecoveryInstruction]) -> fmt::Result {
-    if !all.is_empty() {
+fn write_section(f: &mut fmt::Formatter<'_>, heading: &str, instructions: &[RecoveryInstruction]) -> fmt::Result {
+    if !instructions.is_empty() {
         writeln!(f, "\n{heading}")?;
     }
-    all.iter().try_for_each(|advice| write!(f, "{advice}"))
+    instructions.iter().try_for_each(|advice| write!(f, "{advice}"))
 }
 
 impl GuestRestoreView {
-    /// For example: `Takes 12m. Back by 2026-08-14T10:00:00Z. Lost: up to 9h.`
+    /// Describes the restore's duration, end and data loss. For example: `Takes 12m. Back by 2026-08-14T10:00:00Z.
+    /// Lost: up to 9h.`
     pub fn describe_times(&self) -> String {
         let open = self.state.is_open();
         let takes = self.takes.filter(|_| open).map(|takes| format!("Takes {takes}. "));

@@ -39,7 +39,7 @@ enum Interruption {
 pub(super) fn collect_guest_impacts(entries: &[JournalEntry], end: Time) -> Vec<GuestImpact> {
     let mut all: BTreeMap<GuestId, (GuestImpact, Option<(Interruption, Time)>)> = BTreeMap::new();
     for JournalEntry { at, what, .. } in entries {
-        let Some((guest, name, next)) = impact_change_of(what) else { continue };
+        let Some((guest, name, next)) = guest_impact_change_of_event(what) else { continue };
         let new = || {
             let zero = Period::secs(0);
             (GuestImpact { guest, name: String::new(), locked: zero, restarting: zero, off: zero }, None)
@@ -82,13 +82,13 @@ enum ImpactChange {
     Over,
 }
 
-fn impact_change_of(what: &JournalEvent) -> Option<(GuestId, Option<&String>, ImpactChange)> {
+fn guest_impact_change_of_event(event: &JournalEvent) -> Option<(GuestId, Option<&String>, ImpactChange)> {
     let moving = |how: &MoveMethod| match how {
         MoveMethod::Offline => ImpactChange::Moved,
         how if how.is_restart() => ImpactChange::Begins(Interruption::Restarting),
         _ => ImpactChange::Begins(Interruption::Locked),
     };
-    Some(match what {
+    Some(match event {
         JournalEvent::GuestLeaves { guest, name, how, .. } | JournalEvent::GoesHome { guest, name, how } => {
             (*guest, Some(name), moving(how))
         }
@@ -131,7 +131,7 @@ impl GuestImpact {
 }
 
 impl fmt::Display for GuestImpact {
-    /// For example: `101 (web): off 2h, locked while it moved 3m5s`.
+    /// Formats the impact, for example: `101 (web): off 2h, locked while it moved 3m5s`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} ({}): ", self.guest, self.name)?;
         let all = [("off", self.off), ("restarting", self.restarting), ("locked while it moved", self.locked)];

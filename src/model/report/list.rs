@@ -28,7 +28,7 @@ pub struct CaseSummary {
     #[serde(default)]
     pub why: String,
     pub opened_at: Option<Time>,
-    /// `None` while the case is open.
+    /// When the case was closed; `None` while it is open.
     pub closed_at: Option<Time>,
     pub ending: String,
     /// The time from the first debt taken to the last one released; zero if there was none.
@@ -45,7 +45,7 @@ pub struct CaseSummary {
 }
 
 impl CaseSummary {
-    /// The explanation that is shown wherever both durations appear.
+    /// Explains the difference between the columns "took" and "held for". It is shown wherever both appear.
     pub const DURATIONS_LEGEND: &str = "“Took” is the whole case, with confirming the alarm and waiting for approval. \
         “Held for” is the part of it in which pitlane held something: HA maintenance, noout or a work order.";
 
@@ -54,7 +54,7 @@ impl CaseSummary {
         super::period_between(self.opened_at.unwrap_or(now), self.closed_at.unwrap_or(now))
     }
 
-    /// Anything that is still held is measured until `now`.
+    /// Reduces a report to one table row. A setting that the case still holds is measured until `now`.
     pub fn from_report(report: &CaseReport, now: Time) -> Self {
         let first = report.held.iter().map(|held| held.since).min();
         let last = report.held.iter().map(|held| held.until.unwrap_or(now)).max();

@@ -36,7 +36,7 @@ pub struct CaseReport {
     #[serde(default)]
     pub why: String,
     pub opened_at: Option<Time>,
-    /// `None` while the case is open.
+    /// When the case was closed; `None` while it is open.
     pub closed_at: Option<Time>,
     /// A description of the ending; empty while the case is open.
     pub ending: String,
@@ -98,7 +98,7 @@ pub struct WaitSummary {
 pub struct HeldItem {
     pub what: String,
     pub since: Time,
-    /// `None` if the journal records no release.
+    /// When the item was released; `None` if the journal records no release.
     pub until: Option<Time>,
 }
 
@@ -143,7 +143,7 @@ impl CaseReport {
         Self {
             case,
             node,
-            why: people::describe_reason(entries),
+            why: people::describe_case_reason(entries),
             opened_at: entries.first().map(|entry| entry.at),
             closed_at: closed.as_ref().map(|(at, _)| *at),
             ending: closed.map(|(_, ending)| ending).unwrap_or_default(),
@@ -169,9 +169,9 @@ impl From<&JournalEntry> for TimelineEntry {
     }
 }
 
-fn is_off_plan_event(what: &JournalEvent) -> bool {
+fn is_off_plan_event(event: &JournalEvent) -> bool {
     matches!(
-        what,
+        event,
         JournalEvent::LastSafeAbort { .. }
             | JournalEvent::TimeBoxOverrun { .. }
             | JournalEvent::ProofBroken { .. }
@@ -188,9 +188,9 @@ fn period_between(from: Time, to: Time) -> Period {
 }
 
 /// Compares a promised duration with the actual one.
-fn evaluate_promise(what: &str, promised: Period, took: Period) -> PromisedDuration {
-    let in_time = took.0 <= promised.0 + promise_tolerance(promised);
-    PromisedDuration { what: what.to_owned(), promised, by: None, took: Some(took), kept: Some(in_time) }
+fn evaluate_promise(activity: &str, promised: Period, actual: Period) -> PromisedDuration {
+    let in_time = actual.0 <= promised.0 + promise_tolerance(promised);
+    PromisedDuration { what: activity.to_owned(), promised, by: None, took: Some(actual), kept: Some(in_time) }
 }
 
 /// The tolerance for a promise: 5 % of it, between 15 s and one minute. An end is only observed by the next turn.
@@ -198,7 +198,7 @@ fn promise_tolerance(promised: Period) -> Duration {
     (promised.0 / 20).clamp(Duration::from_secs(15), Duration::from_secs(60))
 }
 
-fn collect_promises(entries: &[JournalEntry], end: Time, closed: bool) -> Vec<PromisedDuration> {
+fn collect_promises(entries: &[JournalEntry], end: Time, is_case_closed: bool) -> Vec<PromisedDuration> {
     let mut all = Vec::new();
     let mut soaking: Option<(Time, Period)> = None;
     for entry in entries {
@@ -212,7 +212,7 @@ fn collect_promises(entries: &[JournalEntry], end: Time, closed: bool) -> Vec<Pr
             JournalEvent::ProofBegins { soak } => soaking = Some((soaking.map_or(entry.at, |(first, _)| first), *soak)),
             JournalEvent::Proved { .. } => {
                 if let Some((since, promised)) = soaking.take() {
-                    // This is longer than promised if the soak was interrupted and restarted.
+                    // The actual soak time is longer than promised if the soak was interrupted and restarted.
                     let took = period_between(since, entry.at);
                     all.push(evaluate_promise("watching the repair", promised, took));
                 }
@@ -243,7 +243,7 @@ fn collect_promises(entries: &[JournalEntry], end: Time, closed: bool) -> Vec<Pr
             end <= time_after(by, promise_tolerance(promised))
         });
         // While the case is open, the promise can be broken but not yet kept.
-        let (took, in_time) = if closed || !in_time { (Some(took), Some(in_time)) } else { (None, None) };
+        let (took, in_time) = if is_case_closed || !in_time { (Some(took), Some(in_time)) } else { (None, None) };
         all.push(PromisedDuration { what, promised, by, took, kept: in_time });
     }
     all
@@ -286,10 +286,10 @@ fn summarize_waits(entries: &[JournalEntry], end: Time) -> Vec<WaitSummary> {
     all
 }
 
-/// Returns `false` for events that can occur while a wait continues.
-fn is_end_of_wait(what: &JournalEvent) -> bool {
+/// Whether this event ends the case's current wait. Some events, such as notes, can occur while a wait continues.
+fn is_end_of_wait(event: &JournalEvent) -> bool {
     !matches!(
-        what,
+        event,
         JournalEvent::Remark { .. }
             | JournalEvent::HelpRequested { .. }
             | JournalEvent::VendorNoted { .. }
@@ -307,7 +307,7 @@ fn is_end_of_wait(what: &JournalEvent) -> bool {
 }
 
 fn count_guests(entries: &[JournalEntry]) -> GuestCounts {
-    let mut seen = GuestCounts::default();
+    let mut counts = GuestCounts::default();
     let mut moved = std::collections::BTreeSet::new();
     let mut restarted = std::collections::BTreeSet::new();
     for JournalEntry { what, .. } in entries {
@@ -318,23 +318,23 @@ fn count_guests(entries: &[JournalEntry]) -> GuestCounts {
             JournalEvent::GuestArrived { guest, .. } | JournalEvent::MovedByOthers { guest, .. } => {
                 moved.insert(*guest);
             }
-            JournalEvent::ShutsDown { .. } => seen.shut_down += 1,
-            JournalEvent::GuestHome { .. } | JournalEvent::StaysDown { .. } => seen.home += 1,
-            JournalEvent::StaysAway { .. } | JournalEvent::LeftThere { .. } => seen.stay += 1,
-            JournalEvent::MoveFailed { .. } => seen.moves_failed += 1,
-            JournalEvent::NodeDied { aboard: on_node, .. } => seen.aboard_when_it_died += on_node,
+            JournalEvent::ShutsDown { .. } => counts.shut_down += 1,
+            JournalEvent::GuestHome { .. } | JournalEvent::StaysDown { .. } => counts.home += 1,
+            JournalEvent::StaysAway { .. } | JournalEvent::LeftThere { .. } => counts.stay += 1,
+            JournalEvent::MoveFailed { .. } => counts.moves_failed += 1,
+            JournalEvent::NodeDied { aboard: on_node, .. } => counts.aboard_when_it_died += on_node,
             JournalEvent::RecoveryBegun { guests, .. } => {
-                seen.aboard_when_it_died = seen.aboard_when_it_died.max(*guests)
+                counts.aboard_when_it_died = counts.aboard_when_it_died.max(*guests)
             }
             _ => {}
         }
     }
-    GuestCounts { moved: moved.len(), restarted: restarted.len(), ..seen }
+    GuestCounts { moved: moved.len(), restarted: restarted.len(), ..counts }
 }
 
 /// The phase that starts with this event, if any. The start of every phase is recorded in the journal.
-pub fn phase_started_by(what: &JournalEvent) -> Option<PhaseName> {
-    Some(match what {
+pub fn phase_started_by(event: &JournalEvent) -> Option<PhaseName> {
+    Some(match event {
         JournalEvent::AlarmOpened { .. } => PhaseName::Confirming,
         JournalEvent::ConfirmedSteady { .. }
         | JournalEvent::ConfirmedFlapping { .. }

@@ -9,7 +9,7 @@ use crate::text::sanitize::one_line;
 use crate::text::words;
 
 /// The failed parts (`fan FAN3 and fan FAN4`), or the reason that the operator gave.
-pub(super) fn describe_reason(entries: &[JournalEntry]) -> String {
+pub(super) fn describe_case_reason(entries: &[JournalEntry]) -> String {
     let mut faults = BTreeSet::new();
     for entry in entries {
         match &entry.what {

@@ -35,7 +35,8 @@ pub(super) fn recovery_promises(entries: &[JournalEntry], end: Time) -> Vec<Prom
     of_guests.chain(vendor_promise(entries, end)).collect()
 }
 
-/// The vendor's first promise counts: naming a later time breaks it.
+/// Compares the vendor's delivery with the first time that it promised. Promising a later time does not extend the
+/// deadline.
 fn vendor_promise(notes: &[JournalEntry], end: Time) -> Option<PromisedDuration> {
     let entries = notes.iter().filter_map(|note| match &note.what {
         JournalEvent::VendorNoted { entry, .. } => Some((note.at, entry)),

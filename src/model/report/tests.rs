@@ -10,15 +10,15 @@ fn at_second(secs: u64) -> Time {
     time_after("2026-03-01T10:00:00Z".parse().expect("a time"), Duration::from_secs(secs))
 }
 
-fn journal_entry(secs: u64, what: JournalEvent) -> JournalEntry {
-    JournalEntry { at: at_second(secs), case: Some(CaseId(1)), what }
+fn journal_entry(secs: u64, event: JournalEvent) -> JournalEntry {
+    JournalEntry { at: at_second(secs), case: Some(CaseId(1)), what: event }
 }
 
 fn test_person() -> Person {
     Person::from("alice")
 }
 
-fn verdict_wait(reasons: Vec<Wait>) -> JournalEvent {
+fn verdict_wait_event(reasons: Vec<Wait>) -> JournalEvent {
     JournalEvent::Waits { wait: Wait::Verdict { reasons } }
 }
 
@@ -26,9 +26,9 @@ fn simple_case_journal() -> Vec<JournalEntry> {
     let votes = Wait::QuorumAtRisk { votes_left: 1, votes_total: 3 };
     vec![
         journal_entry(0, JournalEvent::PersonOpened { node: "pve2".into(), by: test_person(), reason: "fan".into() }),
-        journal_entry(10, verdict_wait(vec![votes.clone(), Wait::HaDisarmed])),
+        journal_entry(10, verdict_wait_event(vec![votes.clone(), Wait::HaDisarmed])),
         journal_entry(20, JournalEvent::Remark { by: test_person(), text: "on it".into() }),
-        journal_entry(70, verdict_wait(vec![votes])),
+        journal_entry(70, verdict_wait_event(vec![votes])),
         journal_entry(100, JournalEvent::DrainBegins { node: "pve2".into() }),
         journal_entry(110, JournalEvent::NooutAsked { host: "pve2".into() }),
         journal_entry(
@@ -150,7 +150,7 @@ fn unpaid_debts_stand_out_in_the_report() {
     assert!(text.contains("It is open still."), "{text}");
 }
 
-/// The deadline named in the notice applies, even if the time box started earlier.
+/// The deadline named in the notice applies, even if the maintenance's time limit would give a later one.
 #[test]
 fn a_promised_time_is_compared_with_the_end() {
     let mut entries = simple_case_journal();

@@ -34,7 +34,8 @@ impl fmt::Display for CaseReport {
 }
 
 impl fmt::Display for PromisedDuration {
-    /// For example: `the time box: promised 4h (people were told 2026-01-01T16:00:00Z), took 5h: NOT kept`.
+    /// Formats the promise and its result, for example: `the time box: promised 4h (people were told
+    /// 2026-01-01T16:00:00Z), took 5h: NOT kept`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}: promised {}", self.what, self.promised)?;
         if let Some(by) = self.by {

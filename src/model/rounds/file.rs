@@ -109,9 +109,9 @@ pub enum StopOn {
 
 impl RoundFile {
     /// Creates a round file with default values for everything else.
-    pub fn new(round: &str, work: RoundWork) -> Self {
+    pub fn new(name: &str, work: RoundWork) -> Self {
         Self {
-            round: round.to_owned(),
+            round: name.to_owned(),
             work,
             script: None,
             nodes: NodeSelection::default(),
@@ -152,7 +152,7 @@ impl RoundFile {
     }
 
     /// The keys whose values are invalid or inconsistent, each with a remedy.
-    pub fn validation_errors(&self) -> Vec<(&'static str, &'static str)> {
+    pub fn invalid_keys_with_remedies(&self) -> Vec<(&'static str, &'static str)> {
         const NAME: &str = "write a name of up to 40 letters, digits, dots and dashes";
         let scripted = self.work == RoundWork::Script;
         let rules = [
@@ -181,8 +181,10 @@ impl RoundFile {
     }
 }
 
+/// Checks the name or ID of a round.
+///
 /// # Errors
-/// Fails if `text` cannot be the name or ID of a round.
+/// Fails if `text` can be neither.
 pub fn check_round_name(text: &str) -> Result<(), String> {
     if is_valid_name(text, 2 * NAME_MAX) {
         Ok(())
@@ -192,8 +194,8 @@ pub fn check_round_name(text: &str) -> Result<(), String> {
 }
 
 /// Whether `text` is safe to use in a URL and on the helper's command line.
-fn is_valid_name(text: &str, max: usize) -> bool {
-    text.len() <= max
+fn is_valid_name(text: &str, max_len: usize) -> bool {
+    text.len() <= max_len
         && text.starts_with(|c: char| c.is_ascii_alphanumeric())
         && text.chars().all(|c| c.is_ascii_alphanumeric() || c == '.' || c == '-')
 }
@@ -214,7 +216,7 @@ fn default_soak() -> Period {
     Period::mins(10)
 }
 
-/// Users of other tools found limits of 5 and 10 minutes too short.
+/// How long a node may take to reboot by default. Users of other tools found limits of 5 and 10 minutes too short.
 fn default_back_within() -> Period {
     Period::mins(30)
 }

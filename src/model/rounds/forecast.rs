@@ -8,7 +8,7 @@ use crate::case::{Case, Phase};
 use crate::time::{Time, age_at, time_after};
 use crate::wait::Wait;
 
-/// Assumed durations, used until a node of this round has been measured.
+/// The assumed duration of the helper's job on a node, used until a node of this round has been measured.
 const ASSUMED_JOB_TIME: Duration = Duration::from_secs(300);
 const ASSUMED_REBOOT_TIME: Duration = Duration::from_secs(300);
 /// The time to set and release HA maintenance and noout.
@@ -26,10 +26,11 @@ impl Round {
             .nodes
             .iter()
             .filter(|done| done.result.failure.is_none() && done.result.back_after.is_some() == reboots);
-        let measured =
-            alike.filter_map(|done| Some(age_at(done.done_at()?, done.left_at?).saturating_sub(round_trip_time(done))));
+        let measured = alike.filter_map(|done| {
+            Some(age_at(done.done_at()?, done.left_at?).saturating_sub(guests_round_trip_time(done)))
+        });
         // Ignore outliers, such as a node that waited hours for an operator.
-        measured.filter(|took| *took < 3 * guess).max().unwrap_or(guess) + round_trip_time(node)
+        measured.filter(|took| *took < 3 * guess).max().unwrap_or(guess) + guests_round_trip_time(node)
     }
 
     /// When the soak of the first nodes ends; `None` if they are not done yet.
@@ -69,24 +70,24 @@ impl Round {
     fn expected_start(
         &self,
         node: &RoundNode,
-        own: Option<&Case>,
-        others: &[&Case],
+        node_case: Option<&Case>,
+        other_cases: &[&Case],
         calendar: Option<&Calendar>,
         earliest: Time,
     ) -> Option<Time> {
-        let date = own.and_then(|case| case.schedule.date);
-        let has_own_time = date.is_some() || own.is_some_and(|case| case.schedule.emergency);
+        let date = node_case.and_then(|case| case.schedule.date);
+        let has_own_time = date.is_some() || node_case.is_some_and(|case| case.schedule.emergency);
         if !has_own_time && node.plan.as_ref().is_some_and(|plan| plan.needs_announcement) {
             return None;
         }
         let (needs, calendar) = (self.expected_node_duration(node), calendar.filter(|_| !has_own_time));
-        let mut begins = match (date, own.and_then(|case| case.wait.as_ref())) {
+        let mut begins = match (date, node_case.and_then(|case| case.wait.as_ref())) {
             (Some(date), _) if date.begins > earliest => date.begins,
             (_, Some(wait)) => expected_clear_time(wait, earliest)?,
             _ => earliest,
         };
         let mut dates = Vec::new();
-        for other in others {
+        for other in other_cases {
             let same_node = other.node == node.node;
             match other.wait {
                 Some(Wait::DateMissed { .. }) if same_node => return None,
@@ -129,10 +130,10 @@ fn earliest_finish(node: &RoundNode, case: Option<&Case>, now: Time) -> Time {
         Some(Phase::GivingBack { .. }) | None => return now,
         Some(_) => time_after(now, soak),
     };
-    time_after(soaked, round_trip_time(node) / 2)
+    time_after(soaked, guests_round_trip_time(node) / 2)
 }
 
 /// The time to migrate the node's guests away and back.
-fn round_trip_time(node: &RoundNode) -> Duration {
+fn guests_round_trip_time(node: &RoundNode) -> Duration {
     2 * Duration::from_secs(node.plan.as_ref().map_or(0, |plan| plan.move_secs))
 }

@@ -58,7 +58,7 @@ pub struct Round {
 pub struct RoundNode {
     pub node: NodeName,
     pub state: RoundNodeState,
-    /// `None` until the node's guests have been read.
+    /// What the round will do on this node; `None` until the node's guests have been read.
     pub plan: Option<RoundNodePlan>,
     /// The node's cases in this round, oldest first.
     pub cases: Vec<CaseId>,
@@ -131,8 +131,10 @@ pub struct RoundRules {
 }
 
 impl RoundRules {
+    /// The calendar that the round file names, if it names one.
+    ///
     /// # Errors
-    /// Fails if the file names a calendar that does not exist.
+    /// Fails if that calendar does not exist.
     pub fn calendar_for(&self, file: &RoundFile) -> Result<Option<&Calendar>, String> {
         let named = |name: &CalendarName| {
             let found = self.calendars.iter().find(|calendar| calendar.name == *name);
@@ -154,7 +156,7 @@ impl Round {
 
     /// The plan that awaits approval, or else the approved one.
     pub fn latest_plan(&self) -> Option<&RoundPlan> {
-        self.plan.offer().map(|offer| &offer.plan).or(self.plan.approved().map(|approved| &approved.plan))
+        self.plan.pending_offer().map(|offer| &offer.plan).or(self.plan.approved_plan().map(|approved| &approved.plan))
     }
 
     /// Ends the round. That lifts its halt and drops a changed plan that awaits approval.
@@ -169,9 +171,9 @@ impl Round {
     }
 
     /// The open case of the node that is being worked on or is next.
-    pub fn current_case<'c>(&self, open: &'c [Case]) -> Option<&'c Case> {
+    pub fn current_case<'c>(&self, open_cases: &'c [Case]) -> Option<&'c Case> {
         let is_listed = |case: &Case| self.nodes.iter().any(|entry| entry.cases.contains(&case.id));
-        open.iter().find(|case| !self.status.has_ended() && case.belongs_to_round() && is_listed(case))
+        open_cases.iter().find(|case| !self.status.has_ended() && case.belongs_to_round() && is_listed(case))
     }
 
     pub fn node_mut(&mut self, name: &NodeName) -> Option<&mut RoundNode> {

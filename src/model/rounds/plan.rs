@@ -105,10 +105,10 @@ impl PlannedDowntime {
     }
 
     /// Whether approving this downtime also approves `other`. An approval of container restarts extends to new
-    /// containers; anything worse is approved per guest.
+    /// containers; any worse downtime must be approved for each guest.
     pub fn covers_downtime(&self, other: &Self) -> bool {
         other.0.iter().all(|(guest, kind)| match kind {
-            DowntimeKind::Restart => !self.guests_with(DowntimeKind::Restart).is_empty(),
+            DowntimeKind::Restart => !self.guests_with_downtime(DowntimeKind::Restart).is_empty(),
             _ => self.0.get(guest) == Some(kind),
         })
     }
@@ -120,13 +120,15 @@ impl PlannedDowntime {
             (DowntimeKind::Copy, "down twice while disks are copied"),
             (DowntimeKind::Off, "off during the work"),
         ];
-        let kinds =
-            kinds.into_iter().map(|(kind, words)| (self.guests_with(kind), words)).filter(|(ids, _)| !ids.is_empty());
+        let kinds = kinds
+            .into_iter()
+            .map(|(kind, words)| (self.guests_with_downtime(kind), words))
+            .filter(|(ids, _)| !ids.is_empty());
         let all: Vec<String> = kinds.map(|(ids, words)| format!("{words}: {}", format_guest_ids(&ids))).collect();
         if all.is_empty() { "no guest stops".to_owned() } else { all.join("; ") }
     }
 
-    fn guests_with(&self, kind: DowntimeKind) -> Vec<GuestId> {
+    fn guests_with_downtime(&self, kind: DowntimeKind) -> Vec<GuestId> {
         self.0.iter().filter(|(_, own)| **own == kind).map(|(id, _)| *id).collect()
     }
 }

@@ -43,14 +43,14 @@ pub struct ApprovedRoundPlan {
 }
 
 impl RoundPlanState {
-    pub fn offer(&self) -> Option<&PlanOffer> {
+    pub fn pending_offer(&self) -> Option<&PlanOffer> {
         match self {
             Self::Offered(offer) | Self::ChangeOffered { offer, .. } => Some(offer),
             Self::Planning | Self::Approved(_) | Self::ChangeAbandoned { .. } => None,
         }
     }
 
-    pub fn approved(&self) -> Option<&ApprovedRoundPlan> {
+    pub fn approved_plan(&self) -> Option<&ApprovedRoundPlan> {
         match self {
             Self::Planning | Self::Offered(_) => None,
             Self::Approved(approved)
@@ -61,31 +61,31 @@ impl RoundPlanState {
 
     /// Whether any plan was approved, even if a changed one awaits approval.
     pub fn was_approved(&self) -> bool {
-        self.approved().is_some()
+        self.approved_plan().is_some()
     }
 
     /// Offers a plan for approval. A first approval is kept only if the same plan is on offer already.
     pub fn make_offer(&mut self, plan: RoundPlan) {
-        if self.offer().is_some_and(|offer| offer.plan == plan) {
+        if self.pending_offer().is_some_and(|offer| offer.plan == plan) {
             return;
         }
         let offer = PlanOffer { plan, first_approver: None };
-        *self = match self.approved().cloned() {
+        *self = match self.approved_plan().cloned() {
             Some(approved) => Self::ChangeOffered { approved, offer },
             None => Self::Offered(offer),
         };
     }
 
     /// Records the first of two approvals of the offered plan.
-    pub fn record_first_approver(&mut self, by: Person) {
+    pub fn record_first_approver(&mut self, approver: Person) {
         if let Self::Offered(offer) | Self::ChangeOffered { offer, .. } = self {
-            offer.first_approver = Some(by);
+            offer.first_approver = Some(approver);
         }
     }
 
     /// Puts the offered plan in force with this approval.
     pub fn approve_offer(&mut self, approval: PlanApproval) {
-        if let Some(offer) = self.offer() {
+        if let Some(offer) = self.pending_offer() {
             *self = Self::Approved(ApprovedRoundPlan { plan: offer.plan.clone(), approval });
         }
     }

@@ -26,8 +26,8 @@ pub struct RoundReport {
 }
 
 impl RoundReport {
-    /// `cases` holds the reports of the round's cases.
-    pub fn from_round(round: &Round, view: RoundView, cases: &[CaseReport]) -> Self {
+    /// Builds a round's report from the reports of its cases.
+    pub fn from_round(round: &Round, view: RoundView, case_reports: &[CaseReport]) -> Self {
         let (mut out, mut packages) = (BTreeMap::new(), BTreeMap::<String, Vec<NodeName>>::new());
         for node in &round.nodes {
             let took = node.done_at().zip(node.left_at).map(|(done, left)| Period::secs(age_at(done, left).as_secs()));
@@ -37,10 +37,10 @@ impl RoundReport {
             }
         }
         let mut refused = round.latest_plan().map(|plan| plan.refusals.clone()).unwrap_or_default();
-        for case in cases {
+        for case in case_reports {
             refused.extend(case.waits.iter().map(|wait| format!("{}, for {}: {}", case.node, wait.took, wait.what)));
         }
-        Self { round: view, out, packages, guests: sum_guest_impacts(cases), refused }
+        Self { round: view, out, packages, guests: sum_guest_impacts(case_reports), refused }
     }
 }
 

@@ -124,7 +124,7 @@ pub fn ceph_restart_reason(installs: &PackageVersions) -> Option<String> {
     installs.get(CEPH_PACKAGE).map(|version| format!("Ceph {}", upstream_version(version)))
 }
 
-/// `2:19.2.3-pve1` → `19.2.3`
+/// Strips the epoch and the distribution's suffix from a package version: `2:19.2.3-pve1` becomes `19.2.3`.
 pub fn upstream_version(version: &str) -> &str {
     let version = version.split_once(':').map_or(version, |(_, rest)| rest);
     version.split(['-', '+', '~']).next().unwrap_or(version)

@@ -17,7 +17,7 @@ pub enum RoundStatus {
         request: CaseCancellation,
         halt: Option<RoundHalt>,
     },
-    /// `stop_request` is set if the round was stopped.
+    /// The round is over. `stop_request` is set if an operator stopped it.
     Ended {
         end: RoundEnd,
         stop_request: Option<CaseCancellation>,
@@ -49,7 +49,7 @@ pub enum RoundEnding {
 }
 
 impl RoundStatus {
-    pub fn halt(&self) -> Option<&RoundHalt> {
+    pub fn current_halt(&self) -> Option<&RoundHalt> {
         match self {
             Self::Running | Self::Ended { .. } => None,
             Self::Halted(halt) => Some(halt),
@@ -65,7 +65,7 @@ impl RoundStatus {
         }
     }
 
-    pub fn end(&self) -> Option<&RoundEnd> {
+    pub fn round_end(&self) -> Option<&RoundEnd> {
         match self {
             Self::Ended { end, .. } => Some(end),
             Self::Running | Self::Halted(_) | Self::Stopping { .. } => None,
@@ -73,7 +73,7 @@ impl RoundStatus {
     }
 
     pub fn is_halted(&self) -> bool {
-        self.halt().is_some()
+        self.current_halt().is_some()
     }
 
     pub fn is_stopping(&self) -> bool {
@@ -81,15 +81,15 @@ impl RoundStatus {
     }
 
     pub fn has_ended(&self) -> bool {
-        self.end().is_some()
+        self.round_end().is_some()
     }
 
     /// Halts the round. An earlier halt that is not tied to a node stays until the round is resumed.
-    pub fn halt_for(&mut self, why: String, node: Option<NodeName>) {
-        if self.halt().is_some_and(|earlier| earlier.node.is_none()) {
+    pub fn halt_with_reason(&mut self, reason: String, failed_node: Option<NodeName>) {
+        if self.current_halt().is_some_and(|earlier| earlier.node.is_none()) {
             return;
         }
-        let new = RoundHalt { why, node, holds_jobs: false };
+        let new = RoundHalt { why: reason, node: failed_node, holds_jobs: false };
         match self {
             Self::Running | Self::Halted(_) => *self = Self::Halted(new),
             Self::Stopping { halt, .. } => *halt = Some(new),
@@ -115,7 +115,7 @@ impl RoundStatus {
     /// Records a request to stop, in place of an earlier one.
     pub fn request_stop(&mut self, request: CaseCancellation) {
         if !self.has_ended() {
-            *self = Self::Stopping { request, halt: self.halt().cloned() };
+            *self = Self::Stopping { request, halt: self.current_halt().cloned() };
         }
     }
 }

@@ -16,7 +16,7 @@ use crate::report::TimelineEntry;
 use crate::time::Time;
 use crate::wait::Wait;
 
-/// `halt` is never set with `end`, and `first_approver` never without a plan.
+/// A round as it is stored. `halt` and `end` are never both set. `first_approver` is set only if there is a plan.
 #[derive(Serialize, Deserialize)]
 pub(super) struct StoredRound {
     file: RoundFile,
@@ -91,9 +91,9 @@ impl From<Round> for StoredRound {
             offer,
             first_approver,
             approved,
-            halt: round.status.halt().cloned(),
+            halt: round.status.current_halt().cloned(),
             stop: round.status.stop_request().cloned(),
-            end: round.status.end().cloned(),
+            end: round.status.round_end().cloned(),
             wait: round.wait,
             known_faults: round.known_faults,
             story: round.journal,

@@ -83,11 +83,11 @@ impl fmt::Display for NodeProgressState {
 }
 
 impl RoundView {
-    /// `cases` holds the open cases.
-    pub fn from_round(round: &Round, cases: &[Case], rules: &RoundRules, now: Time) -> Self {
+    /// Builds the operators' view of a round.
+    pub fn from_round(round: &Round, open_cases: &[Case], rules: &RoundRules, now: Time) -> Self {
         let runs = !round.status.has_ended();
-        let case = round.current_case(cases);
-        let RoundBlocker { what, remedy, needs_a_person } = RoundBlocker::for_round(round, case, cases);
+        let case = round.current_case(open_cases);
+        let RoundBlocker { what, remedy, needs_a_person } = RoundBlocker::for_round(round, case, open_cases);
         // Scheduled work ends by itself, and a first plan is forecast as if it were approved now.
         let has_an_end = match round.wait {
             Some(Wait::PlannedWorkFirst { .. }) => true,
@@ -96,7 +96,7 @@ impl RoundView {
         };
         let known = round.latest_plan().is_some() && !round.status.is_stopping() && has_an_end;
         let calendar = rules.calendar_for(&round.file).ok().filter(|_| runs && known);
-        let over_by = calendar.and_then(|calendar| round.expected_end(calendar, cases, now));
+        let over_by = calendar.and_then(|calendar| round.expected_end(calendar, open_cases, now));
         let progress = |node: &RoundNode| node_progress(node, case.filter(|case| case.node == node.node), runs);
         Self {
             id: round.key(),
@@ -104,13 +104,13 @@ impl RoundView {
             started_at: round.started_at,
             line: summary_line(round, needs_a_person, over_by),
             over_by,
-            end: round.status.end().cloned(),
+            end: round.status.round_end().cloned(),
             halted: round.status.is_halted(),
             needs_a_person,
             waits_for: what,
             remedy,
             plan: round.latest_plan().cloned(),
-            to_approve: round.plan.offer().filter(|_| runs).map(|offer| offer.plan.approval_hash(&round.file)),
+            to_approve: round.plan.pending_offer().filter(|_| runs).map(|offer| offer.plan.approval_hash(&round.file)),
             nodes: round.nodes.iter().map(progress).collect(),
             story: round.journal.clone(),
         }
@@ -121,10 +121,10 @@ impl RoundView {
     }
 }
 
-fn summary_line(round: &Round, needs_a_person: bool, over_by: Option<Time>) -> String {
+fn summary_line(round: &Round, needs_a_person: bool, expected_end: Option<Time>) -> String {
     let (done, all) = (round.completion_times().len(), round.nodes.len());
     let skipped = all - done - round.remaining_nodes().count();
-    let state = match (round.status.end().map(|end| end.how), &round.wait) {
+    let state = match (round.status.round_end().map(|end| end.how), &round.wait) {
         (Some(RoundEnding::Refused), _) => return format!("{}: refused, nothing was touched", round.name()),
         (Some(RoundEnding::Finished), _) => Some("finished".to_owned()),
         (Some(RoundEnding::Stopped), _) => Some("stopped".to_owned()),
@@ -147,12 +147,12 @@ fn summary_line(round: &Round, needs_a_person: bool, over_by: Option<Time>) -> S
         Some(format!("{}: {done} of {all} done", round.name())),
         (skipped > 0).then(|| format!("{skipped} skipped")),
         state,
-        over_by.map(|at| format!("over by about {}", format_timestamp(at))),
+        expected_end.map(|at| format!("over by about {}", format_timestamp(at))),
     ];
     parts.into_iter().flatten().collect::<Vec<_>>().join(", ")
 }
 
-fn node_progress(node: &RoundNode, case: Option<&Case>, round_runs: bool) -> NodeProgress {
+fn node_progress(node: &RoundNode, case: Option<&Case>, is_round_running: bool) -> NodeProgress {
     let result = case.and_then(|case| case.work.as_ref()).map_or(&node.result, |work| &work.result);
     let wait = case.and_then(|case| case.wait.as_ref()).map(Wait::to_string).unwrap_or_default();
     let (state, text) = match (case.map(|case| &case.phase), &node.state) {
@@ -169,7 +169,7 @@ fn node_progress(node: &RoundNode, case: Option<&Case>, round_runs: bool) -> Nod
         (None, RoundNodeState::Waiting) => {
             let text = result.failure.clone().or_else(|| node.plan.as_ref().map(RoundNodePlan::describe_work));
             (
-                if round_runs { NodeProgressState::Waiting } else { NodeProgressState::NotReached },
+                if is_round_running { NodeProgressState::Waiting } else { NodeProgressState::NotReached },
                 text.unwrap_or_default(),
             )
         }
@@ -177,7 +177,7 @@ fn node_progress(node: &RoundNode, case: Option<&Case>, round_runs: bool) -> Nod
     NodeProgress { node: node.node.clone(), state, text, case: node.cases.last().copied(), lines: result.lines.clone() }
 }
 
-/// Includes the plan while it awaits approval or if it was refused.
+/// Formats the round for the terminal. The plan is included while it awaits approval or if it was refused.
 impl fmt::Display for RoundView {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(f, "{}", self.line)?;

@@ -16,14 +16,15 @@ pub(super) struct RoundBlocker {
 }
 
 impl RoundBlocker {
-    /// `own` is the round's current case, which is also in `cases`.
-    pub(crate) fn for_round(round: &Round, own: Option<&Case>, cases: &[Case]) -> Self {
-        if let Some(case) = own.filter(|case| is_case_stuck(case)) {
-            let (what, remedy) = case.wait.as_ref().map(|wait| (wait.to_string(), wait.remedy_for(case.id))).unzip();
+    /// What blocks the round. `current_case` is the round's case, and is also in `cases`.
+    pub(crate) fn for_round(round: &Round, current_case: Option<&Case>, cases: &[Case]) -> Self {
+        if let Some(case) = current_case.filter(|case| is_case_stuck(case)) {
+            let (what, remedy) =
+                case.wait.as_ref().map(|wait| (wait.to_string(), wait.remedy_for_case(case.id))).unzip();
             return Self { what, remedy, needs_a_person: true };
         }
         let Some(wait) = &round.wait else {
-            return own.and_then(|case| Self::for_lost_nodes(case, cases)).unwrap_or_default();
+            return current_case.and_then(|case| Self::for_lost_nodes(case, cases)).unwrap_or_default();
         };
         if let Wait::OtherCaseFirst { case, .. } = wait
             && let Some(first) = cases.iter().find(|first| first.id == *case)
@@ -44,9 +45,11 @@ impl RoundBlocker {
                 let remedy = format!("{}; or pitlane abort {id} --reason WHY", wait.remedy());
                 Some(Self { what, remedy: Some(remedy), needs_a_person: true })
             }
-            _ if case.needs_a_person() => Some(Self { what, remedy: Some(wait.remedy_for(id)), needs_a_person: true }),
+            _ if case.needs_a_person() => {
+                Some(Self { what, remedy: Some(wait.remedy_for_case(id)), needs_a_person: true })
+            }
             Wait::Technician | Wait::DisksWithTechnician { .. } => {
-                Some(Self { what, remedy: Some(wait.remedy_for(id)), needs_a_person: false })
+                Some(Self { what, remedy: Some(wait.remedy_for_case(id)), needs_a_person: false })
             }
             _ => Self::for_nodes_that_are_out(case, cases),
         }
@@ -62,7 +65,7 @@ impl RoundBlocker {
         })
     }
 
-    /// The blocker if `case` waits for nodes that are out and that no case will bring back.
+    /// The blocker if `case` waits for nodes that are out of service without a case that would bring them back.
     fn for_lost_nodes(case: &Case, cases: &[Case]) -> Option<Self> {
         let is_held = |node: &NodeName| cases.iter().any(|other| &other.node == node && other.is_holding_node());
         let lost: Vec<&NodeName> = awaited_nodes(case).into_iter().filter(|node| !is_held(node)).collect();

@@ -19,7 +19,8 @@ pub struct NodeWork {
     pub reboot: RebootMode,
     pub soak: Period,
     pub back_within: Period,
-    /// Part of each job's ID. Only an operator increases it, so no job runs twice automatically.
+    /// The number of the attempt, which is part of each job's ID. Only an operator increases it, so no job runs twice
+    /// automatically.
     pub attempt: u32,
     pub stage: WorkStage,
     /// When the stage began.
@@ -102,7 +103,7 @@ pub struct WorkResult {
 
 impl NodeWork {
     /// Whether `to` has an older QEMU than `from`, so that a live migration would be a downgrade.
-    pub fn is_downgrade(&self, to: &NodeName, from: &NodeName) -> bool {
+    pub fn is_qemu_downgrade(&self, to: &NodeName, from: &NodeName) -> bool {
         self.newer.contains(from) && !self.newer.contains(to)
     }
 
@@ -141,7 +142,7 @@ impl HelperJob {
 impl HelperJobKind {
     pub(crate) const ALL: [Self; 3] = [Self::Upgrade, Self::Script, Self::Reboot];
 
-    /// The name is part of stored step keys and of metric labels.
+    /// The job's name, which is part of stored step keys and of metric labels.
     pub(crate) fn name(self) -> &'static str {
         match self {
             Self::Upgrade => "upgrade",
@@ -152,7 +153,7 @@ impl HelperJobKind {
 }
 
 impl WorkResult {
-    /// For example: `12 packages, kernel 7.0.14-2-pve, back after 4m12s`.
+    /// Summarizes the work done, for example: `12 packages, kernel 7.0.14-2-pve, back after 4m12s`.
     pub fn describe_result(&self) -> String {
         let parts = [
             (!self.installed.is_empty()).then(|| format_count(self.installed.len(), "package")),

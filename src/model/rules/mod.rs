@@ -68,10 +68,10 @@ impl Rules {
         self.policies.iter().find(|p| &p.name == name)
     }
 
-    /// The policy for a fault of `class` in a case whose policy is `case`: that policy if its class matches, otherwise
-    /// the first one of that class, otherwise the case's policy.
-    pub fn policy_for_fault(&self, case: &PolicyName, class: &str) -> Option<&Policy> {
-        let own = self.find_policy(case);
+    /// The policy for a fault of `class` within a case. The case's own policy applies if its class matches. Otherwise
+    /// the first policy of that class does, and if there is none, the case's policy after all.
+    pub fn policy_for_fault(&self, case_policy: &PolicyName, class: &str) -> Option<&Policy> {
+        let own = self.find_policy(case_policy);
         own.filter(|policy| policy.class == class)
             .or_else(|| self.policies.iter().find(|policy| policy.class == class))
             .or(own)
@@ -187,7 +187,8 @@ pub struct AttemptLimit {
 }
 
 impl AttemptLimit {
-    /// If three drains in a month did not fix a machine, a fourth will not either.
+    /// By default a node is drained at most three times in 30 days. If that did not fix the machine, a fourth drain
+    /// will not either.
     pub(crate) fn default_limit() -> Option<Self> {
         Some(Self { max: 3, within: Period::hours(30 * 24) })
     }
@@ -309,7 +310,7 @@ pub enum BackupRequired {
 
 impl Default for RecoveryLimits {
     fn default() -> Self {
-        // One nightly backup, plus half a day in case it fails.
+        // Allow for one nightly backup, plus half a day in case it fails.
         let backup_max_age = Period::hours(36);
         // Proxmox replicates every 15 minutes by default and retries a failed job after half an hour.
         let replication_max_lag = Period::hours(1);
@@ -393,9 +394,9 @@ pub(crate) struct Mbps(pub u32);
 
 impl PackingRules {
     /// The bytes of its node's memory that a running guest needs, including overhead.
-    pub fn memory_cost(&self, kind: GuestKind, memory: u64) -> u64 {
-        let overhead = self.guest_overhead + memory / 100 * u64::from(self.guest_overhead_percent);
-        if kind == GuestKind::Qemu { memory.saturating_add(overhead) } else { memory }
+    pub fn memory_bytes_with_overhead(&self, kind: GuestKind, guest_memory_bytes: u64) -> u64 {
+        let overhead = self.guest_overhead + guest_memory_bytes / 100 * u64::from(self.guest_overhead_percent);
+        if kind == GuestKind::Qemu { guest_memory_bytes.saturating_add(overhead) } else { guest_memory_bytes }
     }
 
     /// The configured network bandwidth of a node in bytes per second.

@@ -80,7 +80,7 @@ pub struct RecurrenceRule {
 }
 
 impl Default for RecurrenceRule {
-    /// A part that fails again after two repairs within a quarter has a real defect.
+    /// By default, a part is replaced at its third failure within 90 days: after two repairs, it has a real defect.
     fn default() -> Self {
         Self { returns: 3, within: Period::hours(90 * 24) }
     }
@@ -349,9 +349,9 @@ enum OneOrManyQueries {
     Several(Vec<String>),
 }
 
-/// Also accepts a single expression, as found in bug reports of older versions.
-fn one_or_many<'de, D: serde::Deserializer<'de>>(d: D) -> Result<Vec<String>, D::Error> {
-    Ok(match OneOrManyQueries::deserialize(d)? {
+/// Reads a list of Prometheus expressions. Also accepts a single expression, as found in bug reports of older versions.
+fn one_or_many<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<Vec<String>, D::Error> {
+    Ok(match OneOrManyQueries::deserialize(deserializer)? {
         OneOrManyQueries::One(one) => vec![one],
         OneOrManyQueries::Several(many) => many,
     })

@@ -63,6 +63,8 @@ pub struct DatabaseAddress {
 }
 
 impl DatabaseAddress {
+    /// Parses a PostgreSQL URL and separates out its TLS parameters.
+    ///
     /// # Errors
     /// Lists every parameter that cannot be honoured, with what to write instead.
     pub fn parse(url: &str) -> Result<Self, String> {
@@ -93,7 +95,7 @@ impl DatabaseAddress {
                 "sslrootcert" => address.root = file().map(RootCert::File),
                 "sslcert" => cert = file(),
                 "sslkey" => key = file(),
-                // These values match what pitlane does anyway.
+                // The next three parameters are accepted and ignored if their values match what pitlane does anyway.
                 "gssencmode" if value != "require" => {}
                 "sslnegotiation" if value == "postgres" => {}
                 "channel_binding" if value != "require" => {}
@@ -126,7 +128,7 @@ impl DatabaseAddress {
     }
 }
 
-/// Returns the text unchanged if the decoded bytes are not UTF-8.
+/// Decodes `%XX` escapes. Returns the text unchanged if the decoded bytes are not UTF-8.
 fn percent_decode(text: &str) -> String {
     let mut bytes = Vec::with_capacity(text.len());
     let mut rest = text.as_bytes();

@@ -39,9 +39,10 @@ impl TicketStatusNames {
         }
     }
 
-    /// Returns `None` for a status name that is not configured. Such a status is unknown, never "open".
-    pub fn parse_status(&self, word: &str) -> Option<WorkOrderStatus> {
-        let has = |words: &[String]| words.iter().any(|w| w.eq_ignore_ascii_case(word));
+    /// Maps a ticket system's status name to a work order status. Returns `None` for a name that is not configured;
+    /// such a status is unknown, never "open".
+    pub fn parse_status(&self, status_name: &str) -> Option<WorkOrderStatus> {
+        let has = |words: &[String]| words.iter().any(|w| w.eq_ignore_ascii_case(status_name));
         [
             (&self.open, WorkOrderStatus::Open),
             (&self.in_progress, WorkOrderStatus::InProgress),
@@ -54,7 +55,7 @@ impl TicketStatusNames {
     }
 
     /// Finds a status name that is listed twice, which would make its meaning depend on the order of the lists.
-    pub fn find_duplicate(&self) -> Option<&str> {
+    pub fn find_duplicate_status_name(&self) -> Option<&str> {
         let all: Vec<&String> =
             [&self.open, &self.in_progress, &self.done, &self.cancelled].into_iter().flatten().collect();
         all.iter()
@@ -90,9 +91,9 @@ mod tests {
     #[test]
     fn a_status_name_listed_twice_is_found() {
         let mut words = TicketStatusNames::request_tracker_defaults();
-        assert_eq!(words.find_duplicate(), None);
+        assert_eq!(words.find_duplicate_status_name(), None);
         words.cancelled.push("NEW".into());
-        assert_eq!(words.find_duplicate(), Some("NEW"));
+        assert_eq!(words.find_duplicate_status_name(), Some("NEW"));
     }
 
     #[test]

@@ -16,7 +16,7 @@ const NEXT_WITHIN: Duration = Duration::from_secs(15 * 60);
 /// A time of day further ahead than this is rejected, because it has more likely just passed.
 const CLOCK_AHEAD_MAX: Duration = Duration::from_secs(20 * 3600);
 
-/// A post as a person submits it. Omitted fields keep their values from the incident's last post.
+/// A status page message as a person submits it. Omitted fields keep their values from the incident's last message.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct PostDraft {
@@ -38,13 +38,15 @@ pub struct PostDraft {
 }
 
 impl PostDraft {
+    /// Validates the draft and turns it into a message for the status page.
+    ///
     /// # Errors
     /// Returns all mistakes, each with the field's name and a remedy.
-    pub fn to_post(&self, site: &StatusPageData, id: String, now: Time) -> Result<StatusPost, Vec<String>> {
+    pub fn to_post(&self, status_page: &StatusPageData, id: String, now: Time) -> Result<StatusPost, Vec<String>> {
         let mut mistakes = Vec::new();
-        let before = self.find_previous_post(site).map_err(|why| mistakes.push(why)).unwrap_or_default();
+        let before = self.find_previous_post(status_page).map_err(|why| mistakes.push(why)).unwrap_or_default();
         let corrected = before.filter(|_| self.corrects.is_some());
-        let zone = site.settings.provider.zone.time_zone();
+        let zone = status_page.settings.provider.zone.time_zone();
         let mut time = |field: &str, text: &str| {
             parse_future_time(text, now, zone).map_err(|why| mistakes.push(format!("{field}: {why}"))).ok()
         };
@@ -59,10 +61,10 @@ impl PostDraft {
         };
         let services = match before {
             Some(post) if self.services.is_empty() => post.services.clone(),
-            _ => self.resolve_services(&site.settings.services, &mut mistakes),
+            _ => self.resolve_services(&status_page.settings.services, &mut mistakes),
         };
         let after_the_last = before.map_or(now, |post| time_after(post.order, Duration::from_millis(1)).max(now));
-        let lead = corrected.map_or_else(|| site.shift_lead(now), |post| post.lead.as_deref());
+        let lead = corrected.map_or_else(|| status_page.shift_lead(now), |post| post.lead.as_deref());
         let mut post = StatusPost {
             incident: before.map_or(&id, |post| &post.incident).clone(),
             id,
@@ -95,14 +97,14 @@ impl PostDraft {
     }
 
     /// The post that this draft follows or corrects, or `None` if it opens a new incident.
-    fn find_previous_post<'a>(&self, site: &'a StatusPageData) -> Result<Option<&'a StatusPost>, String> {
+    fn find_previous_post<'a>(&self, status_page: &'a StatusPageData) -> Result<Option<&'a StatusPost>, String> {
         let unknown = |field: &str, id: &str| format!("{field}: there is no {id:?}; `pitlane news` shows the ids");
-        let incidents = site.incidents();
+        let incidents = status_page.incidents();
         if let Some(id) = &self.corrects {
             let post = incidents.iter().flat_map(|incident| &incident.posts).find(|post| post.id == *id);
             return post.map(|post| Some(*post)).ok_or_else(|| unknown("corrects", id));
         }
-        let open: Vec<_> = site.open_incidents().collect();
+        let open: Vec<_> = status_page.open_incidents().collect();
         match (self.incident.as_deref(), open.as_slice()) {
             (Some("new"), _) => Ok(None),
             (Some(id), _) => {
@@ -113,7 +115,7 @@ impl PostDraft {
             (None, []) => Err("incident: none is open; name one by its id, or write new".to_owned()),
             (None, [only]) => Ok(Some(only.latest)),
             (None, several) => {
-                let wording = site.settings.default_wording();
+                let wording = status_page.settings.default_wording();
                 let named = several.iter().map(|one| format!("{} ({})", one.id(), wording.post_title(one.latest)));
                 Err(format!("incident: {} are open; name one, or write new", format_list(named)))
             }
@@ -121,12 +123,13 @@ impl PostDraft {
     }
 
     /// The draft's services in the page's spelling and order. Unknown names are added to `mistakes`.
-    fn resolve_services(&self, known: &[String], mistakes: &mut Vec<String>) -> Vec<String> {
+    fn resolve_services(&self, known_services: &[String], mistakes: &mut Vec<String>) -> Vec<String> {
         let among = |all: &[String], name: &str| all.iter().any(|one| one.to_lowercase() == name.to_lowercase());
-        let unknown = self.services.iter().filter(|name| !among(known, name));
-        mistakes
-            .extend(unknown.map(|name| format!("services: there is no {name:?}; the page has {}", format_list(known))));
-        known.iter().filter(|name| among(&self.services, name)).cloned().collect()
+        let unknown = self.services.iter().filter(|name| !among(known_services, name));
+        mistakes.extend(
+            unknown.map(|name| format!("services: there is no {name:?}; the page has {}", format_list(known_services))),
+        );
+        known_services.iter().filter(|name| among(&self.services, name)).cloned().collect()
     }
 }
 
@@ -138,14 +141,16 @@ pub struct ShiftDraft {
 }
 
 impl ShiftDraft {
+    /// Validates the draft and turns it into an operator shift.
+    ///
     /// # Errors
     /// Returns all mistakes in the draft.
-    pub fn to_shift(&self, id: String, by: Person, at: Time) -> Result<OperatorShift, Vec<String>> {
+    pub fn to_shift(&self, id: String, author: Person, at: Time) -> Result<OperatorShift, Vec<String>> {
         let (lead, note) = (one_line(&self.lead), clean_paragraphs(&self.note));
         let empty = lead.is_empty().then(|| "lead: it is empty; write the name that customers see".to_owned());
         let mistakes = [empty, length_error("lead", &lead, NAME_MAX), length_error("note", &note, TEXT_MAX)];
         let mistakes: Vec<String> = mistakes.into_iter().flatten().collect();
-        if mistakes.is_empty() { Ok(OperatorShift { id, at, lead, note, by }) } else { Err(mistakes) }
+        if mistakes.is_empty() { Ok(OperatorShift { id, at, lead, note, by: author }) } else { Err(mistakes) }
     }
 }
 

@@ -13,7 +13,7 @@ use std::time::Duration;
 
 pub use draft::{PostDraft, ShiftDraft};
 pub use incident::StatusIncident;
-pub use names::find_names_in;
+pub use names::find_names_in_text;
 pub use post::{ID_BYTES, Impact, Level, NAME_MAX, OperatorShift, Progress, Sentence, StatusPost, TEXT_MAX};
 pub use reminder::{SentReminder, StaticCopyStatus, decide_reminders};
 use serde::{Deserialize, Serialize};
@@ -26,17 +26,18 @@ use maintenance::{GuestHarm, PublicMaintenance};
 
 /// How long a resolved incident stays on the page. Maintenances stay for the same time.
 const SHOWN_FOR: Duration = Duration::from_secs(400 * 24 * 3600);
-/// After this long without a post, the shift lead is not shown.
+/// The page stops naming the operator in charge (the shift lead) after this long without a new status message.
 const SHIFT_MAX: Duration = Duration::from_secs(24 * 3600);
-/// The grace period before a maintenance counts as late: pitlane updates it in the first turn after its promised end.
+/// The grace period before a maintenance counts as late. pitlane updates the page only in the first turn after the
+/// promised end.
 const TURN_MAX: Duration = Duration::from_secs(120);
 
 /// The files of the status page, as a map from path to contents.
 pub type StatusPageFiles = BTreeMap<String, String>;
 /// The file that holds the [`StatusPageData`].
 pub const STATE_FILE: &str = "state.json";
-/// The directory in which each post also has its own file, so that two people who push at once cannot overwrite each
-/// other's posts.
+/// The directory in which each status message (post) also has its own file, so that two people who publish at once
+/// cannot overwrite each other's messages.
 pub const POSTS_DIR: &str = "posts";
 
 /// The state from which every page can be rendered again. All of it is public.
@@ -44,9 +45,9 @@ pub const POSTS_DIR: &str = "posts";
 pub struct StatusPageData {
     pub settings: StatusPageSettings,
     pub maintenances: Vec<PublicMaintenance>,
-    /// Oldest first.
+    /// The messages that people wrote about incidents, oldest first.
     pub posts: Vec<StatusPost>,
-    /// The start of the latest shift, and the name of its lead.
+    /// The start of the latest operator shift, and the name of the operator in charge.
     pub shift: Option<(Time, String)>,
 }
 
@@ -57,7 +58,7 @@ pub struct StatusPageSettings {
     pub other_languages: Vec<LanguageTexts>,
     /// The services shown on the page. Maintenances affect the first one.
     pub services: Vec<String>,
-    /// The URL of the static copy.
+    /// The URL of the status page's static copy.
     pub copy_url: Option<String>,
 }
 
@@ -67,9 +68,9 @@ pub struct StatusPageView {
     /// The current time by the service's clock.
     pub now: Time,
     pub site: StatusPageData,
-    /// Newest first.
+    /// The operators' shifts, newest first.
     pub shifts: Vec<OperatorShift>,
-    /// The state of the static copy, or `None` if none is configured.
+    /// The state of the status page's static copy, or `None` if none is configured.
     pub copy: Option<StaticCopyStatus>,
 }
 
@@ -114,7 +115,8 @@ impl StatusPageData {
         site
     }
 
-    /// Adds the posts that are not yet present, and removes authors, corrected texts and former titles.
+    /// Adds the status messages that are not yet present. Also removes what must not be public: authors, texts that
+    /// were corrected, and former titles.
     pub fn merge_posts(&mut self, posts: Vec<StatusPost>) {
         let mut known: BTreeSet<String> = self.posts.iter().map(|post| post.id.clone()).collect();
         self.posts.extend(posts.into_iter().filter(|post| known.insert(post.id.clone())));
@@ -169,7 +171,7 @@ impl StatusPageData {
             .unwrap_or(Level::Works)
     }
 
-    /// The lead of the current shift.
+    /// The name of the operator in charge of the current shift.
     pub fn shift_lead(&self, now: Time) -> Option<&str> {
         let of_posts = self.posts.iter().filter_map(|post| Some((post.order, post.lead.as_deref()?)));
         let of_shift = self.shift.iter().map(|(at, lead)| (*at, lead.as_str()));
@@ -182,8 +184,8 @@ impl StatusPageData {
         self.open_incidents().filter_map(|incident| incident.promised_update(now)).min_by_key(|promise| promise.by)
     }
 
-    /// The update that the front page promises. Incidents take precedence: while pitlane is down, people can still
-    /// post, but maintenances are not updated.
+    /// The next update that the front page promises. Incidents take precedence: while pitlane is down, people can still
+    /// publish messages, but maintenances are not updated.
     pub fn next_promised_update(&self, now: Time) -> Option<PromisedUpdate> {
         self.next_promised_post(now).or_else(|| self.promised_updates(now).into_iter().min_by_key(|promise| promise.by))
     }
@@ -205,8 +207,8 @@ pub struct PromisedUpdate {
 }
 
 impl PromisedUpdate {
-    pub fn for_maintenance(work: &PublicMaintenance, now: Time) -> Option<Self> {
-        let by = work.latest.ends;
-        work.latest.stage.is_under_way().then(|| Self { by, late: now > time_after(by, TURN_MAX) })
+    pub fn for_maintenance(maintenance: &PublicMaintenance, now: Time) -> Option<Self> {
+        let by = maintenance.latest.ends;
+        maintenance.latest.stage.is_under_way().then(|| Self { by, late: now > time_after(by, TURN_MAX) })
     }
 }

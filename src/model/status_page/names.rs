@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 /// Returns those `names` that occur in `text` as whole words, ignoring case.
-pub fn find_names_in<'a>(text: &str, names: impl IntoIterator<Item = &'a str>) -> BTreeSet<&'a str> {
+pub fn find_names_in_text<'a>(text: &str, names: impl IntoIterator<Item = &'a str>) -> BTreeSet<&'a str> {
     let words = |text: &str| {
         let words: Vec<_> = text.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty()).collect();
         format!(" {} ", words.join(" ").to_lowercase())
@@ -17,7 +17,7 @@ mod tests {
     #[test]
     fn only_whole_words_count() {
         let names = ["pve1", "pve12", "db", "shop-4", "Müller & Co", "", "15"];
-        let found = super::find_names_in("PVE12.example.org, Shop-4 (MÜLLER & CO): feedback in 15 min", names);
+        let found = super::find_names_in_text("PVE12.example.org, Shop-4 (MÜLLER & CO): feedback in 15 min", names);
         assert_eq!(found, ["pve12", "shop-4", "Müller & Co"].into());
     }
 }

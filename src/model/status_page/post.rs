@@ -44,7 +44,7 @@ pub struct StatusPost {
     pub by: Option<Person>,
 }
 
-/// The beginning of a shift. Only the lead's name is published.
+/// The beginning of an operator shift. Only the name of the operator in charge (`lead`) is published.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OperatorShift {
     pub id: String,
@@ -142,7 +142,8 @@ impl StatusPost {
         self.services.is_empty() || self.services.iter().any(|name| name == service)
     }
 
-    /// Lists what is invalid in this post. Posts also arrive from static copies, and their IDs become file names.
+    /// Lists what is invalid in this status message. This matters because messages also arrive from the page's static
+    /// copy, and their IDs become file names.
     pub fn validation_errors(&self) -> Vec<String> {
         let is_id = |id: &String| id.len() == 2 * ID_BYTES && id.bytes().all(|byte| byte.is_ascii_hexdigit());
         let mut times = [self.at, self.order].into_iter().chain(self.ends).chain(self.next);
@@ -165,9 +166,9 @@ impl StatusPost {
     }
 }
 
-pub(crate) fn length_error(field: &str, text: &str, max: usize) -> Option<String> {
+pub(crate) fn length_error(field: &str, text: &str, max_chars: usize) -> Option<String> {
     let count = text.chars().count();
-    (count > max).then(|| format!("{field}: it has {count} characters; write {max} at most"))
+    (count > max_chars).then(|| format!("{field}: it has {count} characters; write {max_chars} at most"))
 }
 
 impl Record for StatusPost {

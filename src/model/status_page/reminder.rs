@@ -12,14 +12,14 @@ use crate::time::{Time, age_at};
 
 /// The first reminder is sent this long before the promised time, or in the last third of a shorter period.
 const REMIND_AHEAD: Duration = Duration::from_secs(300);
-/// A failure to push the copy is only logged until it has lasted this long.
+/// A failure to upload the status page's static copy is only logged until it has lasted this long.
 const COPY_GRACE_PERIOD: Duration = Duration::from_secs(300);
 const COPY_KEY: &str = "copy";
 
-/// The results of pushing the static copy since this process started.
+/// The results of uploading the status page's static copy since this process started.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StaticCopyStatus {
-    /// When the copy was last pushed or found to be up to date.
+    /// When the static copy was last uploaded or found to be up to date.
     pub good_at: Option<Time>,
     pub failing_since: Option<Time>,
     pub error: Option<String>,
@@ -52,17 +52,17 @@ struct ReminderCause {
     todo: String,
 }
 
-/// Creates one notice for each new cause. Channels that open an alert for a notice are also notified when its cause
-/// ends.
+/// Creates one notice for each new reason to remind the operator. When a reason ends, the channels that opened an alert
+/// for it are notified.
 pub fn decide_reminders(
-    site: &StatusPageData,
-    copy: Option<&StaticCopyStatus>,
-    sent: &[SentReminder],
+    status_page: &StatusPageData,
+    copy_status: Option<&StaticCopyStatus>,
+    sent_reminders: &[SentReminder],
     rules: &NotifyRules,
     now: Time,
 ) -> TurnDecision {
-    let mut causes = promised_update_causes(site, now);
-    causes.extend(copy.and_then(|copy| copy_failure_cause(copy, site, now)));
+    let mut causes = causes_for_promised_updates(status_page, now);
+    causes.extend(copy_status.and_then(|copy_status| cause_for_static_copy_failure(copy_status, status_page, now)));
     let notice = |id, urgency, title: &str, todo: &str| Notice {
         id,
         at: now,
@@ -75,7 +75,9 @@ pub fn decide_reminders(
         ends: Vec::new(),
     };
     let mut out = TurnDecision::default();
-    for over in sent.iter().filter(|sent| !causes.iter().any(|cause| cause.key == sent.cause)) {
+    for over in
+        sent_reminders.iter().filter(|sent_reminders| !causes.iter().any(|cause| cause.key == sent_reminders.cause))
+    {
         let to = rules.incidents.iter().filter(|name| rules.page.contains(name) || rules.tell.contains(name));
         let end = notice(
             NoticeId(format!("{}/over", over.notice)),
@@ -86,7 +88,10 @@ pub fn decide_reminders(
         out.notices.push(Notice { to: to.cloned().collect(), ends: vec![over.notice.clone()], ..end });
         out.records.push(over.to_removal());
     }
-    for cause in causes.into_iter().filter(|cause| cause.due && !sent.iter().any(|sent| sent.cause == cause.key)) {
+    for cause in causes
+        .into_iter()
+        .filter(|cause| cause.due && !sent_reminders.iter().any(|sent_reminders| sent_reminders.cause == cause.key))
+    {
         let id = NoticeId(format!("status-page/{}/{}", cause.key, cause.since.as_second()));
         out.notices.push(notice(id.clone(), cause.urgency, &cause.title, &cause.todo));
         out.records.push(SentReminder { cause: cause.key, notice: id, title: cause.title }.to_write());
@@ -94,11 +99,11 @@ pub fn decide_reminders(
     out
 }
 
-fn promised_update_causes(site: &StatusPageData, now: Time) -> Vec<ReminderCause> {
-    let wording = site.settings.default_wording();
-    let lead = site.shift_lead(now).map(|lead| format!(" The shift lead is {lead}.")).unwrap_or_default();
+fn causes_for_promised_updates(status_page: &StatusPageData, now: Time) -> Vec<ReminderCause> {
+    let wording = status_page.settings.default_wording();
+    let lead = status_page.shift_lead(now).map(|lead| format!(" The shift lead is {lead}.")).unwrap_or_default();
     let mut causes = Vec::new();
-    for incident in site.open_incidents() {
+    for incident in status_page.open_incidents() {
         let (post, Some(promise)) = (incident.latest, incident.promised_update(now)) else { continue };
         let near = !promise.late && age_at(promise.by, now) <= REMIND_AHEAD.min(age_at(promise.by, post.at) / 3);
         let (title, by) = (wording.post_title(post), wording.format_time(promise.by, now));
@@ -119,10 +124,15 @@ fn promised_update_causes(site: &StatusPageData, now: Time) -> Vec<ReminderCause
     causes
 }
 
-/// A failing copy pages the operator only while an incident is open.
-fn copy_failure_cause(copy: &StaticCopyStatus, site: &StatusPageData, now: Time) -> Option<ReminderCause> {
-    let (since, error) = (copy.failing_since?, copy.error.as_ref()?);
-    let urgency = if site.open_incidents().next().is_some() { NoticeUrgency::Page } else { NoticeUrgency::Tell };
+/// The reason for a reminder if the status page's static copy cannot be updated. It pages the operator only while an
+/// incident is open.
+fn cause_for_static_copy_failure(
+    copy_status: &StaticCopyStatus,
+    status_page: &StatusPageData,
+    now: Time,
+) -> Option<ReminderCause> {
+    let (since, error) = (copy_status.failing_since?, copy_status.error.as_ref()?);
+    let urgency = if status_page.open_incidents().next().is_some() { NoticeUrgency::Page } else { NoticeUrgency::Tell };
     Some(ReminderCause {
         key: format!("{COPY_KEY}/{}", urgency.name()),
         since,

@@ -73,11 +73,11 @@ impl<'a> StatusWording<'a> {
         let mut all = self.post_paragraphs(post);
         all.extend(post.ends.map(|ends| self.describe_end(Some(ends), post.at)));
         all.extend(post.next.map(|by| self.describe_promise(PromisedUpdate { by, late: false }, post.at)));
-        all.extend(post.lead.as_deref().map(|name| self.describe_lead(name)));
+        all.extend(post.lead.as_deref().map(|name| self.describe_shift_lead(name)));
         all.join("\n")
     }
 
-    pub fn describe_lead(&self, name: &str) -> String {
+    pub fn describe_shift_lead(&self, name: &str) -> String {
         self.language.render_text("status.lead", &[("name", name)])
     }
 
@@ -96,18 +96,20 @@ impl<'a> StatusWording<'a> {
         self.language.render_text(key, &[("time", &self.format_time(promise.by, now))])
     }
 
-    pub fn describe_end(&self, ends: Option<Time>, now: Time) -> String {
-        match ends {
-            Some(ends) => self.language.render_text("status.ends", &[("time", &self.format_time(ends, now))]),
+    pub fn describe_end(&self, expected_end: Option<Time>, now: Time) -> String {
+        match expected_end {
+            Some(expected_end) => {
+                self.language.render_text("status.ends", &[("time", &self.format_time(expected_end, now))])
+            }
             None => self.language.render_text("status.ends_unknown", &[]),
         }
     }
 
-    pub fn maintenance_title(&self, work: &PublicMaintenance) -> String {
-        self.status_text("work", if work.latest.emergency { "urgent" } else { "title" })
+    pub fn maintenance_title(&self, maintenance: &PublicMaintenance) -> String {
+        self.status_text("work", if maintenance.latest.emergency { "urgent" } else { "title" })
     }
 
-    pub fn step_label(&self, stage: MaintenanceStage) -> String {
+    pub fn stage_label(&self, stage: MaintenanceStage) -> String {
         self.status_text("step", stage_name(stage))
     }
 

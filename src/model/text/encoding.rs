@@ -25,6 +25,8 @@ pub fn strip_byte_order_mark(mut bytes: Vec<u8>) -> Vec<u8> {
     }
 }
 
+/// Decodes a text file that is UTF-8, or UTF-16 with a byte-order mark.
+///
 /// # Errors
 /// Fails for any other encoding: a legacy code page, or UTF-16 without a mark, which is recognized by its zero bytes.
 pub fn decode_text(bytes: Vec<u8>) -> Result<String, EncodingError> {
@@ -39,8 +41,8 @@ pub fn decode_text(bytes: Vec<u8>) -> Result<String, EncodingError> {
     Err(EncodingError { line: before.matches('\n').count() + 1, column: line.chars().count() + 1 })
 }
 
-fn utf16_to_utf8(units: &[u8], unit: fn([u8; 2]) -> u16) -> Vec<u8> {
-    let units = units.chunks_exact(2).map(|pair| unit([pair[0], pair[1]]));
+fn utf16_to_utf8(units: &[u8], decode_code_unit: fn([u8; 2]) -> u16) -> Vec<u8> {
+    let units = units.chunks_exact(2).map(|pair| decode_code_unit([pair[0], pair[1]]));
     let chars = char::decode_utf16(units).map(|c| c.unwrap_or(char::REPLACEMENT_CHARACTER));
     chars.collect::<String>().into_bytes()
 }

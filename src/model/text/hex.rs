@@ -1,6 +1,6 @@
 //! Bytes as hexadecimal text, for hashes, ids and tokens.
 
-/// Two lower-case digits for each byte.
+/// Encodes each byte as two lower-case hexadecimal digits.
 pub fn encode(bytes: impl AsRef<[u8]>) -> String {
     bytes.as_ref().iter().map(|byte| format!("{byte:02x}")).collect()
 }

@@ -92,8 +92,8 @@ impl CalendarEvent {
     }
 }
 
-fn format_utc(at: Time) -> String {
-    at.strftime("%Y%m%dT%H%M%SZ").to_string()
+fn format_utc(time: Time) -> String {
+    time.strftime("%Y%m%dT%H%M%SZ").to_string()
 }
 
 fn escape_value(text: &str) -> String {

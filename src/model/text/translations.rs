@@ -80,32 +80,32 @@ impl LanguageTexts {
         rendered + rest
     }
 
-    /// For example: `Tuesday 22 December 2026, 22:00 CET`.
-    pub fn format_date_time(&self, at: Time, zone: &TimeZone) -> String {
-        let date = self.format_date(zone.to_datetime(at).date());
-        self.render_text("time.moment", &[("date", &date), ("time", &format_time_of_day(at, zone))])
+    /// Formats a time like `Tuesday 22 December 2026, 22:00 CET`.
+    pub fn format_date_time(&self, time: Time, zone: &TimeZone) -> String {
+        let date = self.format_date(zone.to_datetime(time).date());
+        self.render_text("time.moment", &[("date", &date), ("time", &format_time_of_day(time, zone))])
     }
 
-    /// For example: `Tuesday 22 December 2026, 22:00 to 23:00 CET`.
-    pub fn format_time_range(&self, begins: Time, ends: Time, zone: &TimeZone) -> String {
-        let (from, to) = (zone.to_datetime(begins), zone.to_datetime(ends));
-        if from.date() != to.date() || zone.to_offset(begins) != zone.to_offset(ends) {
-            let (from, to) = (self.format_date_time(begins, zone), self.format_date_time(ends, zone));
+    /// Formats a range like `Tuesday 22 December 2026, 22:00 to 23:00 CET`.
+    pub fn format_time_range(&self, start: Time, end: Time, zone: &TimeZone) -> String {
+        let (from, to) = (zone.to_datetime(start), zone.to_datetime(end));
+        if from.date() != to.date() || zone.to_offset(start) != zone.to_offset(end) {
+            let (from, to) = (self.format_date_time(start, zone), self.format_date_time(end, zone));
             return self.render_text("time.over_days", &[("from", &from), ("to", &to)]);
         }
         let (date, from) = (self.format_date(from.date()), from.strftime("%H:%M").to_string());
         self.render_text(
             "time.within_a_day",
-            &[("date", &date), ("from", &from), ("to", &format_time_of_day(ends, zone))],
+            &[("date", &date), ("from", &from), ("to", &format_time_of_day(end, zone))],
         )
     }
 
-    /// For example: `Tuesday 22 December 2026`.
+    /// Formats a date like `Tuesday 22 December 2026`.
     pub fn format_date(&self, date: Date) -> String {
         self.render_date_text("time.date", date)
     }
 
-    /// For example: `December 2026`.
+    /// Formats the month of a date like `December 2026`.
     pub fn format_month(&self, date: Date) -> String {
         self.render_date_text("time.month", date)
     }
@@ -118,7 +118,7 @@ impl LanguageTexts {
         self.render_text(key, &[("weekday", weekday), ("day", &day), ("month", month), ("year", &year)])
     }
 
-    /// For example: `30 s`, `1 h 14 min`, `3 days 2 h`.
+    /// Formats a duration like `30 s`, `1 h 14 min` or `3 days 2 h`.
     pub fn format_duration(&self, span: Duration) -> String {
         let unit = |(key, n): (&str, u64)| self.render_text(key, &[("n", &n.to_string())]);
         if span.as_secs() < 60 {
@@ -134,10 +134,10 @@ impl LanguageTexts {
 }
 
 /// Formats a time as `22:00 CET`, or as `22:00 UTC+04` in a zone without an abbreviation.
-pub fn format_time_of_day(at: Time, zone: &TimeZone) -> String {
-    let info = zone.to_offset_info(at);
+pub fn format_time_of_day(time: Time, zone: &TimeZone) -> String {
+    let info = zone.to_offset_info(time);
     let utc = if info.abbreviation().starts_with(['+', '-']) { "UTC" } else { "" };
-    format!("{} {utc}{}", zone.to_datetime(at).strftime("%H:%M"), info.abbreviation())
+    format!("{} {utc}{}", zone.to_datetime(time).strftime("%H:%M"), info.abbreviation())
 }
 
 /// The names of the placeholders in a text.

@@ -16,11 +16,11 @@ pub fn format_list<T: fmt::Display>(items: impl IntoIterator<Item = T>) -> Strin
 }
 
 /// Formats a count with its noun: `3 guests`, `1 guest`, `no guests`.
-pub fn format_count(n: usize, one: &str) -> String {
+pub fn format_count(n: usize, singular_noun: &str) -> String {
     match n {
-        0 => format!("no {one}s"),
-        1 => format!("1 {one}"),
-        n => format!("{n} {one}s"),
+        0 => format!("no {singular_noun}s"),
+        1 => format!("1 {singular_noun}"),
+        n => format!("{n} {singular_noun}s"),
     }
 }
 
@@ -42,8 +42,8 @@ pub fn format_osds_with_verb<T: fmt::Display>(ids: &[T]) -> String {
     }
 }
 
-pub fn it_or_them<T>(all: &[T]) -> &'static str {
-    if all.len() == 1 { "it" } else { "them" }
+pub fn it_or_them<T>(items: &[T]) -> &'static str {
+    if items.len() == 1 { "it" } else { "them" }
 }
 
 /// Formats a reason as a suffix such as `: no room`, or returns an empty string if there is none.

@@ -4,7 +4,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-/// Why a guest has no usable backup. The variants' names are part of stored subjects.
+/// Why a guest has no usable backup. Do not rename the variants: their names are stored as part of a wait's subject.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum BackupProblem {
@@ -18,7 +18,8 @@ pub enum BackupProblem {
     Doubtful,
 }
 
-/// What is wrong with a guest's replication. The variants' names are part of stored subjects.
+/// What is wrong with a guest's replication. Do not rename the variants: their names are stored as part of a wait's
+/// subject.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum ReplicationProblem {
@@ -29,9 +30,10 @@ pub enum ReplicationProblem {
 }
 
 impl BackupProblem {
-    /// The remedy for backups that cannot be listed. `unanswered` means that a storage did not answer.
-    pub fn unlisted_backups_remedy(unanswered: bool) -> &'static str {
-        if unanswered {
+    /// The remedy for backups that cannot be listed, because a storage did not answer or because the token lacks
+    /// privileges.
+    pub fn unlisted_backups_remedy(is_storage_unresponsive: bool) -> &'static str {
+        if is_storage_unresponsive {
             "see why the storage is too slow or does not answer: pvesm list STORAGE on a member"
         } else {
             "look at the backups by hand; a role with VM.Backup on /vms and Datastore.AllocateSpace on the backup \

@@ -36,7 +36,7 @@ impl From<String> for GuestDownCause {
         if stored == NOT_STARTED {
             return Self::NotStarted;
         }
-        parse_locked(&stored).unwrap_or(Self::StartFailed(stored))
+        parse_locked_cause(&stored).unwrap_or(Self::StartFailed(stored))
     }
 }
 
@@ -46,8 +46,9 @@ impl From<GuestDownCause> for String {
     }
 }
 
-fn parse_locked(stored: &str) -> Option<GuestDownCause> {
-    let (lock, command) = stored.strip_prefix("it is locked (")?.strip_suffix(" ends")?.rsplit_once("), which ")?;
+fn parse_locked_cause(stored_sentence: &str) -> Option<GuestDownCause> {
+    let (lock, command) =
+        stored_sentence.strip_prefix("it is locked (")?.strip_suffix(" ends")?.rsplit_once("), which ")?;
     Some(GuestDownCause::Locked { lock: lock.to_owned(), unlock_command: command.to_owned() })
 }
 

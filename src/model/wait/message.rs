@@ -4,7 +4,7 @@ use std::fmt;
 
 use super::Wait;
 use super::message_parts::{
-    describe_affected_customers, describe_blockers, describe_customer_requests, describe_own_location,
+    describe_affected_customers, describe_blockers, describe_customer_requests, describe_pitlane_on_node,
     describe_storage_contents, format_votes_with_verb, summarize_reasons,
 };
 use crate::text::words::{
@@ -312,7 +312,7 @@ impl fmt::Display for Wait {
             Self::OwnLocationUnset => {
                 f.write_str("nobody has said where pitlane itself runs, so it may be on this node")
             }
-            Self::PitlaneOnNode { node, command } => f.write_str(&describe_own_location(node, command.is_some())),
+            Self::PitlaneOnNode { node, command } => f.write_str(&describe_pitlane_on_node(node, command.is_some())),
 
             // The plan and its migrations
             Self::NoSpareCapacity { lost, guests } => {

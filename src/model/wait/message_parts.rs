@@ -4,7 +4,7 @@ use super::Wait;
 use crate::ids::{GuestId, NodeName};
 use crate::text::words::{format_count, format_guest_ids, format_list};
 
-/// Further reasons are only counted, because most of them follow from the first.
+/// How many reasons a summary spells out. The rest are only counted, because most of them follow from the first.
 const REASONS_SHOWN: usize = 3;
 
 pub(super) fn summarize_reasons(reasons: &[Wait]) -> String {
@@ -15,17 +15,21 @@ pub(super) fn summarize_reasons(reasons: &[Wait]) -> String {
     }
 }
 
-pub(super) fn describe_affected_customers(customers: usize, unowned: &[GuestId]) -> String {
-    let unowned = (!unowned.is_empty()).then(|| format!("{} without a known owner", format_guest_ids(unowned)));
-    format_list((customers > 0).then(|| format_count(customers, "customer")).into_iter().chain(unowned))
+pub(super) fn describe_affected_customers(customer_count: usize, unowned_guests: &[GuestId]) -> String {
+    let unowned_guests =
+        (!unowned_guests.is_empty()).then(|| format!("{} without a known owner", format_guest_ids(unowned_guests)));
+    format_list(
+        (customer_count > 0).then(|| format_count(customer_count, "customer")).into_iter().chain(unowned_guests),
+    )
 }
 
-pub(super) fn describe_customer_requests(objections: usize, calls: usize) -> String {
-    let requests = [(objections, "another time"), (calls, "a call")].into_iter().filter(|(n, _)| *n > 0);
+pub(super) fn describe_customer_requests(objection_count: usize, call_request_count: usize) -> String {
+    let requests =
+        [(objection_count, "another time"), (call_request_count, "a call")].into_iter().filter(|(n, _)| *n > 0);
     format_list(requests.map(|(n, what)| format!("{} asked for {what}", format_count(n, "customer"))))
 }
 
-/// For example `pve1: vCPUs; pve3: memory: 12 MiB short`.
+/// Lists why each node cannot take a guest, like `pve1: vCPUs; pve3: memory: 12 MiB short`.
 pub(super) fn describe_blockers(blockers: &[(NodeName, String)]) -> String {
     blockers.iter().map(|(node, why)| format!("{node}: {why}")).collect::<Vec<_>>().join("; ")
 }
@@ -34,15 +38,17 @@ pub(super) fn format_votes_with_verb(votes: u32) -> String {
     if votes == 1 { "1 vote is".to_owned() } else { format!("{votes} votes are") }
 }
 
-pub(super) fn describe_own_location(node: &NodeName, is_guest: bool) -> String {
+pub(super) fn describe_pitlane_on_node(node: &NodeName, is_guest: bool) -> String {
     match is_guest {
         true => format!("pitlane itself is a guest on {node} and would be moved in the middle of its work"),
         false => format!("pitlane itself runs on {node} and would be switched off with it"),
     }
 }
 
-pub(super) fn describe_storage_contents(disks: &[GuestId], cd_images: &[GuestId]) -> String {
-    let parts = [("disks", disks), ("CD images", cd_images)].into_iter().filter(|(_, ids)| !ids.is_empty());
+pub(super) fn describe_storage_contents(guests_with_disks: &[GuestId], guests_with_cd_images: &[GuestId]) -> String {
+    let parts = [("disks", guests_with_disks), ("CD images", guests_with_cd_images)]
+        .into_iter()
+        .filter(|(_, ids)| !ids.is_empty());
     let parts: Vec<_> = parts.map(|(what, ids)| format!("{what} of running {}", format_guest_ids(ids))).collect();
     parts.join(", and ")
 }

@@ -32,10 +32,10 @@ use crate::ids::NodeName;
 use crate::seen::{PortError, UnseenReason};
 
 impl Wait {
-    /// Whether this wait is the end of the incident in `before`: nodes that were offline are back, and only their OSDs
-    /// have yet to come up.
-    pub fn is_same_incident_easing(&self, before: &Self) -> bool {
-        match (self, before) {
+    /// Whether this wait continues the incident of `previous_wait`: the nodes that were offline are back, and only
+    /// their OSDs are still down.
+    pub fn is_recovery_from(&self, previous_wait: &Self) -> bool {
+        match (self, previous_wait) {
             (
                 Self::SecondFailure { of: Some(FailedNodes { nodes, offline: false }), .. },
                 Self::SecondFailure { of: Some(FailedNodes { nodes: were_offline, offline: true }), .. },
@@ -46,7 +46,7 @@ impl Wait {
 
     /// Whether the wait is shown but not journaled, because another entry already reports it or because it ends within
     /// a minute.
-    pub fn is_quiet(&self) -> bool {
+    pub fn is_omitted_from_journal(&self) -> bool {
         use Wait::*;
         matches!(
             self,
@@ -77,14 +77,14 @@ impl Wait {
         )
     }
 
-    /// Whether somebody else causes this warning and it ends within minutes. It is part of the verdict but not of the
-    /// approved plan; otherwise no approval would last in a cluster whose guests are also migrated by others.
+    /// Whether this warning is caused by somebody else and ends within minutes. Such a warning is in the verdict but
+    /// not in the approved plan. Otherwise every migration by somebody else would invalidate the approval.
     pub fn is_transient_warning(&self) -> bool {
         matches!(self, Self::ForeignMoves { .. })
     }
 
     /// Whether a reading was too old when it was needed.
-    pub fn is_stale(&self) -> bool {
+    pub fn is_about_stale_reading(&self) -> bool {
         matches!(self, Self::CannotSee { why: UnseenReason::Stale { .. }, .. })
     }
 

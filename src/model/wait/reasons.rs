@@ -35,7 +35,8 @@ pub enum Wait {
     /// Alarms of one class fire on many nodes at once, which points to the room or a power feed.
     #[serde(rename = "correlated")]
     CorrelatedAlarms { class: String, nodes: BTreeSet<NodeName> },
-    /// `of` is `None` if the failure cannot be attributed to particular nodes.
+    /// Something else fails while the node is out. The field `of` names the failed nodes, or is `None` if they cannot
+    /// be identified.
     #[serde(rename = "second-failure")]
     SecondFailure { what: String, of: Option<FailedNodes> },
 
@@ -56,7 +57,7 @@ pub enum Wait {
     PolicyGone { policy: PolicyName },
     #[serde(rename = "approval")]
     Approval { hash: PlanHash },
-    /// `besides` lists the people who may not give the second approval.
+    /// The plan needs a second approval, from somebody who is not listed in `besides`.
     #[serde(rename = "second-person")]
     SecondPerson { hash: PlanHash, besides: BTreeSet<Person> },
     #[serde(rename = "outside-approval")]
@@ -69,10 +70,12 @@ pub enum Wait {
     SharedBudgetSpent { budget: BudgetName, out: Vec<(ClusterName, NodeName)>, max: u32 },
     #[serde(rename = "domain-out")]
     DomainOut { domain: String, out: NodeName },
-    /// Two drains could start in one turn, but neither was planned with the other node out.
+    /// Two drains could start in this turn, but neither plan assumes that the other node is out. So this one waits for
+    /// the drain of `first`.
     #[serde(rename = "one-by-one")]
     OtherDrainFirst { first: NodeName },
-    /// The case is not evaluated yet: no node may leave, and `before` cases have waited longer.
+    /// The case is not evaluated yet, because no node may leave now. The field `before` counts the cases that have
+    /// waited longer.
     #[serde(rename = "queued")]
     Queued { before: usize },
     #[serde(rename = "drains-today")]
@@ -80,7 +83,8 @@ pub enum Wait {
     /// Alarms have already drained this node as often as is allowed within `within`.
     #[serde(rename = "attempts-spent")]
     NodeDrainLimit { node: NodeName, count: u32, max: u32, within: Period },
-    /// The drain and the return take longer than the time box, and the policy says `back_out`.
+    /// The drain and the return would take longer than the policy's time limit (`time_box`), and the policy says
+    /// `back_out`.
     #[serde(rename = "time-box-too-short")]
     TimeBoxTooShort { needs: Period, within: Period },
     /// The calendar is closed, or does not stay open for as long as the drain takes.
@@ -165,7 +169,8 @@ pub enum Wait {
     WorkNotAnnounced { node: NodeName, customers: usize, unowned: Vec<GuestId> },
     #[serde(rename = "customers-object")]
     CustomersObject { node: NodeName, objections: usize, calls: usize },
-    /// `needed` counts the answers that no operator can waive. `due` means that the date has come.
+    /// Customers have not answered. `needed` counts the answers that no operator can waive. `due` means that the date
+    /// of the work has come.
     #[serde(rename = "customers-silent")]
     CustomersSilent { customers: usize, needed: usize, due: bool },
     #[serde(rename = "harm-not-announced")]
@@ -174,7 +179,7 @@ pub enum Wait {
     OwnerUnknown { guests: Vec<GuestId> },
 
     // Guests that cannot leave, or cannot run on their target
-    /// `help` replaces the standard remedy.
+    /// No node can take the guest. If `help` is set, it replaces the standard remedy.
     #[serde(rename = "no-target")]
     NoTarget {
         guest: GuestId,
@@ -187,10 +192,11 @@ pub enum Wait {
     TargetInDoubt { guest: GuestId, node: NodeName, why: String, help: String },
     #[serde(rename = "storage-not-back")]
     StorageNotBack { node: NodeName, storage: String },
-    /// `help` replaces the standard remedy. It may contain [`retry_command`](super::retry_command).
+    /// The guest cannot migrate. If `help` is set, it replaces the standard remedy; it may contain
+    /// [`retry_command`](super::retry_command).
     #[serde(rename = "unmovable")]
     Unmovable { guest: GuestId, why: String, help: Option<String> },
-    /// `kind` and `node` are needed only for the unlock command in the remedy.
+    /// Proxmox has locked the guest. `kind` and `node` are needed only for the unlock command in the remedy.
     #[serde(rename = "guest-locked")]
     GuestLocked { guest: GuestId, lock: String, kind: Option<GuestKind>, node: Option<NodeName> },
     /// No running task will unlock the guest. `since` is when the guest's last task ended.
@@ -215,14 +221,14 @@ pub enum Wait {
     ContainerRestarts { guest: GuestId },
     #[serde(rename = "shuts-down")]
     ShutsDown { guest: GuestId },
-    /// The script is on unshared storage, and the token may not see whether other nodes have it.
+    /// The guests' hook script is on unshared storage, and the token may not see whether other nodes have it.
     #[serde(rename = "hookscript-needed")]
     HookscriptNeeded { script: String, guests: Vec<GuestId> },
     #[serde(rename = "unlike-processor")]
     HaTargetCpuDiffers { guest: GuestId, node: NodeName, why: String },
     #[serde(rename = "other-processor")]
     TargetCpuDiffers { guests: Vec<GuestId> },
-    /// `node` is the guests' home node.
+    /// The guests will run on a newer Proxmox, and cannot live-migrate back to their home `node`.
     #[serde(rename = "home-is-older")]
     HomeIsOlder { node: NodeName, guests: Vec<GuestId> },
     /// The guests' target has CPU features that their home node lacks.
@@ -234,7 +240,7 @@ pub enum Wait {
     HaDisarmed,
     #[serde(rename = "ha-dead")]
     HaDead { who: String },
-    /// `help` replaces the standard remedy.
+    /// HA has no node for the guest. If `help` is set, it replaces the standard remedy.
     #[serde(rename = "ha-no-candidate")]
     HaNoCandidate {
         guest: GuestId,
@@ -242,7 +248,8 @@ pub enum Wait {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         help: Option<String>,
     },
-    /// HA chooses a target by its number of guests, and `node` lacks what the guest needs.
+    /// HA would put the guest on `node`, which has no room for it, because HA chooses the target by its number of
+    /// guests.
     #[serde(rename = "ha-overfills")]
     HaOverfills {
         guest: GuestId,
@@ -271,7 +278,7 @@ pub enum Wait {
     MaintenancePending,
     #[serde(rename = "maintenance-still-on")]
     MaintenanceStillOn,
-    /// `why` is the last error of HA's own migration.
+    /// HA does not move the guest. `why` is the last error of HA's own migration.
     #[serde(rename = "ha-stuck")]
     HaStuck { guest: GuestId, why: Option<String> },
     /// HA would live-migrate the guest to an incompatible CPU as soon as maintenance mode ends.
@@ -310,7 +317,7 @@ pub enum Wait {
     OtherNodeHasFault { node: NodeName, class: String },
     #[serde(rename = "self-unset")]
     OwnLocationUnset,
-    /// If pitlane runs in a guest, `command` migrates that guest away.
+    /// pitlane itself runs on the node. If it runs in a guest, `command` migrates that guest away.
     #[serde(rename = "self-on-node")]
     PitlaneOnNode { node: NodeName, command: Option<String> },
 
@@ -320,15 +327,16 @@ pub enum Wait {
     /// The planner's result failed validation. This is a bug in pitlane, and the plan is never executed.
     #[serde(rename = "no-plan")]
     NoPlan { why: String },
-    /// The policy asks for a canary migration, and no guest is suitable.
+    /// The policy asks for a canary (one trial migration before the others), and no guest is suitable.
     #[serde(rename = "no-canary")]
     NoCanary,
     #[serde(rename = "guests-aboard")]
     GuestsStillOnNode { guests: Vec<GuestId> },
-    /// The canary, or the guests that make room, must finish migrating before any other guest starts.
+    /// These guests must finish migrating before any other starts. They are the trial migration (canary), or they make
+    /// room for others.
     #[serde(rename = "first-moves")]
     FirstMoves { guests: Vec<GuestId> },
-    /// `next` is the time of the next automatic attempt.
+    /// The guest's migration has failed `tries` times. `next` is the time of the next automatic attempt.
     #[serde(rename = "move-fails")]
     MoveFails { guest: GuestId, tries: u32, error: String, next: Option<Time> },
     #[serde(rename = "second-look")]
@@ -342,7 +350,8 @@ pub enum Wait {
     StorageLost { node: NodeName },
     #[serde(rename = "recovery-open")]
     RecoveryOpen { node: NodeName },
-    /// The token may not list disk images, so it is unknown whether the volume was freed.
+    /// A recovery left the guest's cloud-init volume on `node`. The token may not list disk images, so it is unknown
+    /// whether the volume was freed.
     #[serde(rename = "old-cloudinit-drive")]
     OldCloudinitDrive { guest: GuestId, node: NodeName, volume: String },
     #[serde(rename = "guests-not-home")]
@@ -369,7 +378,8 @@ pub enum Wait {
     ReplicationUnhealthy { guests: Vec<GuestId>, ill: ReplicationProblem },
 
     // Rounds
-    /// `news` describes how the plan differs from the approved one; it is empty for the first plan.
+    /// The round's plan needs an approval. `news` describes how the plan differs from the approved one; it is empty for
+    /// the first plan.
     #[serde(rename = "round-approval")]
     RoundApproval { round: String, hash: PlanHash, news: String, second: bool },
     #[serde(rename = "round-halted")]
@@ -381,7 +391,7 @@ pub enum Wait {
     /// The round's next node has planned work, which may be months away.
     #[serde(rename = "planned-work-first")]
     PlannedWorkFirst { round: String, case: CaseId, node: NodeName, begins: Time },
-    /// Includes Proxmox's guided restart of Ceph.
+    /// A Proxmox task on `node` is restarting services. Proxmox's guided restart of Ceph is such a task.
     #[serde(rename = "services-restart")]
     ServicesRestart { node: NodeName },
     #[serde(rename = "node-unfit")]
@@ -392,7 +402,8 @@ pub enum Wait {
     WorkHangs { node: NodeName, at: String },
     #[serde(rename = "work-failed")]
     WorkFailed { round: String, node: NodeName, why: String },
-    /// `kernel` is the kernel that the node should boot. `seen` describes what its BMC or sshd shows.
+    /// The node has not returned from its reboot. `kernel` is the kernel that it should boot. `seen` describes what its
+    /// BMC or sshd shows.
     #[serde(rename = "node-stays-away")]
     NotBackAfterReboot { node: NodeName, since: Time, kernel: String, old_kernel: String, seen: String },
     #[serde(rename = "reboot-ignored")]
@@ -403,15 +414,17 @@ pub enum Wait {
     HaFailbackToOlder { guest: GuestId, node: NodeName },
 
     // Storage that the members serve
-    /// `disks` and `cd_images` list the running guests, on any node, that have one on the storage.
+    /// The node serves a storage that is in use. `disks` and `cd_images` list the running guests, on any node, that
+    /// have a disk or a CD image on it.
     #[serde(rename = "node-serves-storage")]
     NodeServesStorage { node: NodeName, storage: String, disks: Vec<GuestId>, cd_images: Vec<GuestId> },
     /// The guest that serves the storage would be shut down, or restarted in order to move.
     #[serde(rename = "guest-serves-storage")]
     GuestServesStorage { guest: GuestId, storage: String, disks: Vec<GuestId>, cd_images: Vec<GuestId> },
-    /// `guest` serves the storage; `None` if the node itself does.
+    /// A storage goes offline during the work. `guest` is the guest that serves it, or `None` if the node itself does.
     #[serde(rename = "storage-goes-offline")]
     StorageGoesOffline { storage: String, guest: Option<GuestId> },
+    /// The storage may keep its data on the members, and pitlane cannot see whether the other replicas are complete.
     /// `kind` is Proxmox's storage type.
     #[serde(rename = "storage-copies-unknown")]
     StorageCopiesUnknown { storage: String, kind: String },

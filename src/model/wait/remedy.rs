@@ -1,8 +1,8 @@
 //! The remedy of each reason: plain instructions for a person, with the command where there is one.
 
 use super::remedy_parts::{
-    CaseArgument, NOTHING_TO_DO, calendar_remedy, failed_step_remedy, guest_lock_remedy, own_location_remedy,
-    proof_remedy, served_storage_remedy, unmovable_guest_remedy,
+    CaseArgument, NOTHING_TO_DO, calendar_remedy, failed_step_remedy, guest_lock_remedy, pitlane_on_node_remedy,
+    served_storage_remedy, unmovable_guest_remedy, unproved_check_remedy,
 };
 use super::{BackupProblem, Wait};
 use crate::ceph_codes::health_code_advice;
@@ -16,7 +16,7 @@ impl Wait {
     }
 
     /// What a person can do about `case`. Commands contain its number, so they can be copied as they are.
-    pub fn remedy_for(&self, case: CaseId) -> String {
+    pub fn remedy_for_case(&self, case: CaseId) -> String {
         self.format_remedy(CaseArgument::Number(case))
     }
 
@@ -276,7 +276,7 @@ impl Wait {
             Self::OwnLocationUnset => {
                 "write self: {vmid: N}, {node: NAME} or {outside: true} into the configuration".to_owned()
             }
-            Self::PitlaneOnNode { command, .. } => own_location_remedy(command.as_deref()),
+            Self::PitlaneOnNode { command, .. } => pitlane_on_node_remedy(command.as_deref()),
 
             // The plan and its migrations
             Self::NoPlan { .. } => {
@@ -366,7 +366,7 @@ impl Wait {
                 "ask who cancelled it; open it again there, or pitlane abort {case} --reason WHY, or pitlane done \
                  {case}"
             ),
-            Self::Unproved { check, .. } => proof_remedy(*check, case),
+            Self::Unproved { check, .. } => unproved_check_remedy(*check, case),
             Self::StepFails { effect, .. } => failed_step_remedy(effect, case),
 
             Self::Unconfirmed { .. }

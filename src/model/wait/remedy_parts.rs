@@ -38,7 +38,8 @@ fn format_retry_command(case: CaseArgument, guest: GuestId) -> String {
     format!("pitlane retry {case} {guest}")
 }
 
-/// `help` is stored text. Only the whole retry command is replaced in it, so names that contain `CASE` stay intact.
+/// The stored `help` with the case number filled in, or else the standard remedy. Only the whole retry command is
+/// replaced, so a name that contains `CASE` stays intact.
 pub(super) fn unmovable_guest_remedy(guest: GuestId, help: Option<&str>, case: CaseArgument) -> String {
     match help {
         Some(help) => help.replace(&retry_command(guest), &format_retry_command(case, guest)),
@@ -55,7 +56,8 @@ pub(super) fn calendar_remedy(closure: &CalendarClosure) -> String {
     format!("give {} {which} (open, also_open), and pitlane reload", closure.calendar)
 }
 
-/// Only a migration can leave its lock behind; every other lock is released when its task ends.
+/// The remedy for a locked guest. It suggests unlocking only for a migration's lock, because every other lock is
+/// released when its task ends.
 pub(super) fn guest_lock_remedy(
     guest: GuestId,
     lock: &str,
@@ -73,22 +75,22 @@ pub(super) fn guest_lock_remedy(
     )
 }
 
-pub(super) fn own_location_remedy(command: Option<&str>) -> String {
-    match command {
-        Some(command) => format!("move it first: {command}; then ask again"),
+pub(super) fn pitlane_on_node_remedy(migrate_command: Option<&str>) -> String {
+    match migrate_command {
+        Some(migrate_command) => format!("move it first: {migrate_command}; then ask again"),
         None => "run pitlane on another node, or outside of the cluster".to_owned(),
     }
 }
 
-pub(super) fn served_storage_remedy(disks: &[GuestId], cd_images: &[GuestId]) -> &'static str {
-    match (disks.is_empty(), cd_images.is_empty()) {
+pub(super) fn served_storage_remedy(guests_with_disks: &[GuestId], guests_with_cd_images: &[GuestId]) -> &'static str {
+    match (guests_with_disks.is_empty(), guests_with_cd_images.is_empty()) {
         (true, _) => "eject the CD images",
         (false, true) => "move the disks to another storage, or shut those guests down",
         (false, false) => "move the disks to another storage and eject the CD images, or shut those guests down",
     }
 }
 
-pub(super) fn proof_remedy(check: ProofCheck, case: CaseArgument) -> String {
+pub(super) fn unproved_check_remedy(check: ProofCheck, case: CaseArgument) -> String {
     match check {
         ProofCheck::AlertsClear => "see that Alertmanager answers, and that no alarm of the node fires".to_owned(),
         ProofCheck::SensorsOk => format!(

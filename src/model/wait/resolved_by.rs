@@ -1,5 +1,5 @@
-//! Who or what has to act before a wait ends. The command line, the time box, notices, metrics and pages all use this
-//! classification.
+//! Who or what has to act before a wait ends. The command line, a case's time limit, notices, metrics and pages all use
+//! this classification.
 
 use super::Wait;
 use crate::rules::ProofCheck;
@@ -16,7 +16,8 @@ pub(crate) enum ResolvedBy {
     Time,
     /// A change from mode `observe` to another mode. Operators chose the mode, so they are not called for it.
     ModeChange,
-    /// The technician who has the node or its disks. The time box monitors this work, so operators are not called.
+    /// The technician who has the node or its disks. Operators are not called, because the case's time limit already
+    /// monitors this work.
     Technician,
     /// An operator has to act.
     Operator,
@@ -31,12 +32,10 @@ impl Wait {
         self.resolved_by() == ResolvedBy::Operator
     }
 
-    /// Whether the wait ends even if no person does anything.
-    pub fn is_self_resolving(&self) -> bool {
-        match self.resolved_by() {
-            ResolvedBy::Itself | ResolvedBy::Time | ResolvedBy::OtherCase => true,
-            ResolvedBy::ModeChange | ResolvedBy::Technician | ResolvedBy::Operator => false,
-        }
+    /// Whether pitlane cannot tell when the wait ends, be it for a person, a backup or another node. No end is forecast
+    /// during such a wait, and the command line prints its remedy.
+    pub fn is_open_ended(&self) -> bool {
+        self.has_advice() && !self.needs_detailed_read()
     }
 
     /// Whether the remedy gives advice, as opposed to saying that there is nothing to do.
@@ -52,7 +51,7 @@ impl Wait {
 
     pub(crate) fn resolved_by(&self) -> ResolvedBy {
         match self {
-            // The detailed read may change every reason, so nobody is called before it.
+            // The next turn's detailed read of the cluster may change every reason, so no operator is called before it.
             Self::Verdict { .. } | Self::NotInPlaceNow { .. } if self.needs_detailed_read() => ResolvedBy::Time,
             Self::Verdict { reasons } | Self::NotInPlaceNow { reasons } => {
                 reasons.iter().map(Self::resolved_by).max().unwrap_or(ResolvedBy::Itself)

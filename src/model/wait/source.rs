@@ -6,7 +6,8 @@ use serde::{Deserialize, Serialize};
 
 use super::remedy_parts::CaseArgument;
 
-/// A system or a kind of data that pitlane reads. The variants' names are part of stored subjects.
+/// A system or a kind of data that pitlane reads. Do not rename the variants: their names are stored as part of a
+/// wait's subject.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum ReadingSource {
@@ -37,7 +38,7 @@ pub enum ReadingSource {
 }
 
 impl ReadingSource {
-    /// The name in a stored subject. The root helper is named after its file, `pitlane-hand`.
+    /// The source's name in a wait's stored subject. The root helper is `Hand`, after its file `pitlane-hand`.
     pub(super) fn subject_name(self) -> String {
         if self == Self::Helper { "Hand".to_owned() } else { format!("{self:?}") }
     }

@@ -169,11 +169,11 @@ impl Wait {
         }
     }
 
-    /// A coarser subject: a wait is reported to people again only when this changes.
-    pub fn headline(&self) -> String {
+    /// A coarser form of [`Wait::subject`]. A wait is reported to people again only when this key changes.
+    pub fn notification_key(&self) -> String {
         match self {
             Self::Verdict { reasons } | Self::NotInPlaceNow { reasons } => {
-                reasons.first().map(Self::headline).unwrap_or_default()
+                reasons.first().map(Self::notification_key).unwrap_or_default()
             }
             Self::OsdsDown { .. } => self.name().to_owned(),
             Self::CustomersSilent { due, .. } => format!("{}/{due}", self.name()),
@@ -189,6 +189,6 @@ fn join_subjects(reasons: &[Wait]) -> String {
     subjects.join(",")
 }
 
-fn list_storage_users(disks: &[GuestId], cd_images: &[GuestId]) -> String {
-    format_list(disks.iter().chain(cd_images))
+fn list_storage_users(guests_with_disks: &[GuestId], guests_with_cd_images: &[GuestId]) -> String {
+    format_list(guests_with_disks.iter().chain(guests_with_cd_images))
 }

@@ -19,7 +19,7 @@ struct TableRow {
     resolved_by: &'static str,
 }
 
-fn table_rows() -> impl Iterator<Item = TableRow> {
+fn parse_wait_table() -> impl Iterator<Item = TableRow> {
     TABLE.lines().map(|line| {
         let columns: Vec<&str> = line.split(" | ").collect();
         let [stored, subject, remedy, resolved_by] = columns[..] else { panic!("four columns: {line}") };
@@ -43,20 +43,20 @@ impl serde::de::Error for ValidTags {
     }
 }
 
-fn all_stored_names() -> BTreeSet<&'static str> {
+fn all_stored_wait_names() -> BTreeSet<&'static str> {
     let unknown = MapDeserializer::<_, ValidTags>::new([("wait", "")].into_iter());
     Wait::deserialize(unknown).expect_err("no reason has an empty name").0.iter().copied().collect()
 }
 
 #[test]
 fn the_table_names_every_wait() {
-    let named: BTreeSet<&str> = table_rows().map(|row| row.wait.name()).collect();
-    assert_eq!(named, all_stored_names());
+    let named: BTreeSet<&str> = parse_wait_table().map(|row| row.wait.name()).collect();
+    assert_eq!(named, all_stored_wait_names());
 }
 
 #[test]
 fn every_wait_has_its_name_subject_and_remedy() {
-    for TableRow { wait, subject, remedy, .. } in table_rows() {
+    for TableRow { wait, subject, remedy, .. } in parse_wait_table() {
         assert_eq!(serde_json::to_value(&wait).expect("JSON")["wait"], wait.name());
         assert_eq!([wait.subject(), wait.remedy()], [subject, remedy], "{wait:?}");
     }
@@ -64,7 +64,7 @@ fn every_wait_has_its_name_subject_and_remedy() {
 
 #[test]
 fn every_wait_says_who_resolves_it() {
-    for TableRow { wait, resolved_by, .. } in table_rows() {
+    for TableRow { wait, resolved_by, .. } in parse_wait_table() {
         assert_eq!(format!("{:?}", wait.resolved_by()), resolved_by, "{wait:?}");
     }
 }
@@ -89,14 +89,14 @@ fn a_verdict_is_resolved_by_the_most_important_of_its_reasons() {
 fn the_wording_of_a_remedy_decides_nothing() {
     let help = Some("nothing but a shutdown helps".to_owned());
     let wait = Wait::Unmovable { guest: GuestId(101), why: "it has a device".to_owned(), help };
-    assert!(wait.needs_operator_action() && wait.has_advice() && !wait.is_self_resolving());
+    assert!(wait.needs_operator_action() && wait.has_advice() && wait.is_open_ended());
 }
 
 #[test]
 fn commands_about_a_case_name_it() {
-    assert_eq!(Wait::Technician.remedy_for(CaseId(7)), "pitlane done 7 when the work is done");
-    for TableRow { wait, remedy, .. } in table_rows() {
-        assert_eq!(wait.remedy_for(CaseId(7)), remedy.replace("CASE", "7"), "{wait:?}");
+    assert_eq!(Wait::Technician.remedy_for_case(CaseId(7)), "pitlane done 7 when the work is done");
+    for TableRow { wait, remedy, .. } in parse_wait_table() {
+        assert_eq!(wait.remedy_for_case(CaseId(7)), remedy.replace("CASE", "7"), "{wait:?}");
     }
 }
 
@@ -104,12 +104,12 @@ fn commands_about_a_case_name_it() {
 fn a_name_that_contains_the_placeholder_stays_intact() {
     let halted = Wait::RoundHalted { round: "SHOWCASE".to_owned(), why: "a node failed".to_owned() };
     assert_eq!(
-        halted.remedy_for(CaseId(7)),
+        halted.remedy_for_case(CaseId(7)),
         "pitlane round resume SHOWCASE, or pitlane round stop SHOWCASE --reason WHY"
     );
 
     let guest = GuestId(101);
     let help = Some(format!("stop it on SHOWCASE; {}", retry_command(guest)));
     let unmovable = Wait::Unmovable { guest, why: "it did not shut down".to_owned(), help };
-    assert_eq!(unmovable.remedy_for(CaseId(7)), "stop it on SHOWCASE; pitlane retry 7 101");
+    assert_eq!(unmovable.remedy_for_case(CaseId(7)), "stop it on SHOWCASE; pitlane retry 7 101");
 }

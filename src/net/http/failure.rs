@@ -34,7 +34,8 @@ pub enum HttpCallError {
     RetryAfter(Duration),
     #[error("no answer within {0:?}")]
     TooSlow(Duration),
-    /// This also happens with healthy servers, because some close idle connections silently.
+    /// The server closed the connection before it answered. This also happens with healthy servers, because some close
+    /// idle connections silently.
     #[error("it closed the connection before it had answered: {0}")]
     Closed(String),
     #[error("its answer has more than {0} bytes")]

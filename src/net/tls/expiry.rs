@@ -20,9 +20,9 @@ const HANDSHAKE_MAX: Duration = Duration::from_secs(5);
 const EXPLICIT_VERSION: u8 = 0xA0;
 const UTC_TIME: u8 = 0x17;
 
-/// Connects and reports whether the server's certificate still matches its pin, and when it expires. `at` overrides the
-/// DNS lookup. Returns `None` if nothing is pinned or the server does not answer.
-pub async fn fetch_pin_state(url: &str, at: Option<SocketAddr>, trust: &TlsTrust) -> Option<PinState> {
+/// Connects and reports whether the server's certificate still matches its pinned fingerprint, and when it expires.
+/// Returns `None` if nothing is pinned or the server does not answer.
+pub async fn fetch_pin_state(url: &str, dns_override: Option<SocketAddr>, trust: &TlsTrust) -> Option<PinState> {
     let url: http::Uri = url.parse().ok()?;
     if !matches!(trust, TlsTrust::Pinned(_)) || url.scheme_str() != Some("https") {
         return None;
@@ -31,8 +31,8 @@ pub async fn fetch_pin_state(url: &str, at: Option<SocketAddr>, trust: &TlsTrust
     let name = ServerName::try_from(host.to_owned()).ok()?;
     let connector = TlsConnector::from(Arc::new(trust.client_config(None).ok()?));
     let handshake = async {
-        let stream = match at {
-            Some(at) => TcpStream::connect(at).await?,
+        let stream = match dns_override {
+            Some(dns_override) => TcpStream::connect(dns_override).await?,
             None => TcpStream::connect((host, url.port_u16().unwrap_or(443))).await?,
         };
         let mut stream = connector.connect(name, stream).await?;

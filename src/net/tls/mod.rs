@@ -84,12 +84,12 @@ impl TlsTrust {
         }
     }
 
-    /// Builds the rustls configuration. `own` is presented to servers that ask for a client certificate.
+    /// Builds the rustls configuration. `client_certificate` is presented to servers that ask for one.
     ///
     /// # Errors
-    /// A file is unreadable or holds no certificate, there is nothing to trust, or the key in `own` does not match its
-    /// certificate.
-    pub fn client_config(&self, own: Option<&ClientCertificate>) -> Result<ClientConfig, TlsSetupError> {
+    /// A file is unreadable or holds no certificate, there is nothing to trust, or the client certificate does not
+    /// match its key.
+    pub fn client_config(&self, client_certificate: Option<&ClientCertificate>) -> Result<ClientConfig, TlsSetupError> {
         let provider = Arc::new(ring::default_provider());
         let builder = ClientConfig::builder_with_provider(Arc::clone(&provider))
             .with_safe_default_protocol_versions()
@@ -129,11 +129,12 @@ impl TlsTrust {
         };
         let verifier = Arc::new(CertificateVerifier { provider, rule });
         let builder = builder.dangerous().with_custom_certificate_verifier(verifier);
-        let Some(own) = own else { return Ok(builder.with_no_client_auth()) };
+        let Some(client_certificate) = client_certificate else { return Ok(builder.with_no_client_auth()) };
         let wrong = |why: String| TlsSetupError(format!("our own certificate cannot be used: {why}"));
-        let chain: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&own.chain).collect();
+        let chain: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&client_certificate.chain).collect();
         let chain = chain.map_err(|why| wrong(why.to_string()))?;
-        let key = PrivateKeyDer::from_pem_slice(&own.key).map_err(|why| wrong(format!("its key: {why}")))?;
+        let key =
+            PrivateKeyDer::from_pem_slice(&client_certificate.key).map_err(|why| wrong(format!("its key: {why}")))?;
         builder.with_client_auth_cert(chain, key).map_err(|why| wrong(why.to_string()))
     }
 }
@@ -165,9 +166,9 @@ fn read_pem_file(path: &Path) -> Result<Vec<u8>, TlsSetupError> {
 fn add_pem_roots(
     mut roots: RootCertStore,
     pem: &[u8],
-    what: &str,
+    source_name: &str,
 ) -> Result<(Arc<RootCertStore>, Vec<CertificateDer<'static>>), TlsSetupError> {
-    let wrong = |why: String| TlsSetupError(format!("{what} cannot be used: {why}"));
+    let wrong = |why: String| TlsSetupError(format!("{source_name} cannot be used: {why}"));
     let all: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(pem).collect();
     let all = all.map_err(|e| wrong(e.to_string()))?;
     if all.is_empty() {

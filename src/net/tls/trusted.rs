@@ -43,12 +43,12 @@ pub(super) struct TrustedCertificates {
 }
 
 impl TrustedCertificates {
-    /// `listed` are certificates that a server may present as its own.
-    pub fn new(
+    /// Creates the verifier. `server_certificates` are trusted when a server presents one of them as its own.
+    pub(super) fn new(
         provider: &Arc<CryptoProvider>,
         authorities: Arc<RootCertStore>,
-        listed: Vec<CertificateDer<'static>>,
-        names: HostNameCheck,
+        server_certificates: Vec<CertificateDer<'static>>,
+        host_name_check: HostNameCheck,
     ) -> Result<Self, TlsSetupError> {
         // Without any authorities, chain verification always fails, but plain HTTP still works.
         let authorities = match authorities.is_empty() {
@@ -58,7 +58,7 @@ impl TrustedCertificates {
                 Some(verifier.build().map_err(|e| TlsSetupError(format!("the authorities cannot be used: {e}")))?)
             }
         };
-        Ok(Self { authorities, listed, names })
+        Ok(Self { authorities, listed: server_certificates, names: host_name_check })
     }
 
     /// # Errors
@@ -79,7 +79,7 @@ impl TrustedCertificates {
             Err(rustls::Error::InvalidCertificate(why)) => why,
             other => return other.map(drop),
         };
-        let Err(why) = self.apply_exceptions(leaf, name, why) else { return Ok(()) };
+        let Err(why) = self.override_rejection_if_allowed(leaf, name, why) else { return Ok(()) };
         let why = match why {
             CertificateError::UnknownIssuer => "no authority that is trusted here signed its certificate".to_owned(),
             CertificateError::BadSignature => {
@@ -94,9 +94,9 @@ impl TrustedCertificates {
         Err(CertificateError::Other(OtherError(Arc::new(UntrustedCertificate { why, observed }))).into())
     }
 
-    /// Overrides rustls's rejection `why` if the certificate is listed or the host name need not match; otherwise
-    /// returns the remaining error.
-    fn apply_exceptions(
+    /// Overrides rustls's rejection `why` in two cases: the operator listed exactly this certificate, or the host name
+    /// need not match. Otherwise returns the remaining error.
+    fn override_rejection_if_allowed(
         &self,
         leaf: &CertificateDer<'_>,
         name: &ServerName<'_>,

@@ -10,7 +10,7 @@ use super::super::outcome::UnplacedReason;
 
 pub(crate) struct CheckCluster<'a> {
     inst: &'a PlannerInstance,
-    /// MiB in use on each node. `cpus` is in thousandths of a vCPU.
+    /// The MiB of memory in use on each node. `cpus` is the same for CPU, in thousandths of a vCPU.
     pub memory: Vec<i64>,
     cpus: Vec<i64>,
     /// Free MiB by node and storage. `devices` likewise counts free devices.
@@ -42,7 +42,7 @@ impl<'a> CheckCluster<'a> {
             world.devices.extend(node.devices.iter().map(|(d, count)| ((n, *d), *count)));
         }
         for (i, guest) in inst.guests.iter().enumerate() {
-            world.account_compute(i, guest.node, 1);
+            world.account_memory_and_cpu(i, guest.node, 1);
             for (device, count) in &guest.devices {
                 *world.devices.entry((guest.node, *device)).or_insert(0) -= count;
             }
@@ -57,7 +57,7 @@ impl<'a> CheckCluster<'a> {
         world
     }
 
-    fn account_compute(&mut self, guest: GuestIndex, node: NodeIndex, sign: i64) {
+    fn account_memory_and_cpu(&mut self, guest: GuestIndex, node: NodeIndex, sign: i64) {
         let g = &self.inst.guests[guest];
         if g.running {
             self.memory[node] += sign * g.memory;
@@ -66,7 +66,7 @@ impl<'a> CheckCluster<'a> {
     }
 
     fn account_resources(&mut self, guest: GuestIndex, node: NodeIndex, sign: i64) {
-        self.account_compute(guest, node, sign);
+        self.account_memory_and_cpu(guest, node, sign);
         let g = &self.inst.guests[guest];
         for (storage, mib) in &g.disks {
             if !self.inst.storages[*storage].shared {
@@ -78,9 +78,9 @@ impl<'a> CheckCluster<'a> {
         }
     }
 
-    pub(crate) fn begin_move(&mut self, guest: GuestIndex, to: NodeIndex) {
-        self.account_resources(guest, to, 1);
-        self.coming[guest] = Some(to);
+    pub(crate) fn begin_move(&mut self, guest: GuestIndex, target: NodeIndex) {
+        self.account_resources(guest, target, 1);
+        self.coming[guest] = Some(target);
     }
 
     pub(crate) fn end_move(&mut self, guest: GuestIndex) {
@@ -92,45 +92,45 @@ impl<'a> CheckCluster<'a> {
 
     pub(crate) fn stop_guest(&mut self, guest: GuestIndex) {
         if !self.stopped[guest] {
-            self.account_compute(guest, self.at[guest], -1);
+            self.account_memory_and_cpu(guest, self.at[guest], -1);
             self.stopped[guest] = true;
         }
     }
 
-    /// Why the guest may not start moving to `to` in the current state.
-    pub(crate) fn refusal_reason(&self, guest: GuestIndex, to: NodeIndex) -> Option<UnplacedReason> {
-        let (g, node) = (&self.inst.guests[guest], &self.inst.nodes[to]);
+    /// Why the guest may not start moving to `target` in the current state.
+    pub(crate) fn refusal_reason(&self, guest: GuestIndex, target: NodeIndex) -> Option<UnplacedReason> {
+        let (g, node) = (&self.inst.guests[guest], &self.inst.nodes[target]);
         if g.way == PlannerMoveMethod::No {
             return Some(UnplacedReason::Immovable);
         }
         if node.role != PlannerNodeRole::Open {
             return Some(UnplacedReason::NodeClosed);
         }
-        if g.allowed.as_ref().is_some_and(|allowed| !allowed.contains(&to)) {
+        if g.allowed.as_ref().is_some_and(|allowed| !allowed.contains(&target)) {
             return Some(UnplacedReason::NotAllowed);
         }
         for (storage, mib) in &g.disks {
-            let free = self.stores.get(&(to, *storage));
+            let free = self.stores.get(&(target, *storage));
             let shared = self.inst.storages[*storage].shared;
             if !node.storages.iter().any(|(has, _)| has == storage) || (!shared && free.is_none_or(|free| free < mib)) {
                 return Some(UnplacedReason::Storage);
             }
         }
-        if g.devices.iter().any(|(d, count)| self.devices.get(&(to, *d)).copied().unwrap_or(0) < *count) {
+        if g.devices.iter().any(|(d, count)| self.devices.get(&(target, *d)).copied().unwrap_or(0) < *count) {
             return Some(UnplacedReason::Device);
         }
         let rules = self.apart.get(&guest).into_iter().flatten();
         let others = rules.flat_map(|r| &self.inst.rules[*r].guests).filter(|other| **other != guest);
         for other in others {
-            if self.at[*other] == to || self.coming[*other] == Some(to) {
+            if self.at[*other] == target || self.coming[*other] == Some(target) {
                 return Some(UnplacedReason::Apart);
             }
         }
-        if g.running && self.memory[to] + g.memory > node.memory {
+        if g.running && self.memory[target] + g.memory > node.memory {
             return Some(UnplacedReason::Memory);
         }
         let cpus = node.cores * self.inst.params.cpu_overcommit * 1000.0;
-        if g.running && (self.cpus[to] + i64::from(g.cpus) * 1000) as f64 > cpus + 1e-6 {
+        if g.running && (self.cpus[target] + i64::from(g.cpus) * 1000) as f64 > cpus + 1e-6 {
             return Some(UnplacedReason::Cpu);
         }
         None

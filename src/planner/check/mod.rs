@@ -80,7 +80,8 @@ pub struct PlanCheckResult {
     pub throttled: f64,
 }
 
-/// Carries the plan out from the first start to the last end, respecting the plan's `guard_dirty`.
+/// Simulates the plan from its first move to its last, and returns the rules that it breaks. If the plan's
+/// `guard_dirty` is set, moves that would slow a guest down are held back.
 pub fn check_plan(inst: &PlannerInstance, plan: &PlannerResult, admission: MoveAdmission) -> PlanCheckResult {
     let mut run = PlanExecution::new(inst, plan, admission);
     run.run_to_completion();
@@ -158,7 +159,7 @@ impl<'a> PlanExecution<'a> {
                 .active
                 .iter()
                 .any(|a| self.plan.moves.iter().any(|m| m.guest == a.guest && m.to == a.to && Some(m.wave) < wave));
-            if Some(next.wave) != wave || earlier || !self.may_start(next) {
+            if Some(next.wave) != wave || earlier || !self.may_start_move(next) {
                 i += 1;
                 continue;
             }
@@ -177,58 +178,65 @@ impl<'a> PlanExecution<'a> {
         }
     }
 
-    fn may_start(&self, m: &PlannedMove) -> bool {
+    fn may_start_move(&self, planned_move: &PlannedMove) -> bool {
         let p = &self.inst.params;
-        let from = self.world.at[m.guest];
+        let from = self.world.at[planned_move.guest];
         let sending = self.active.iter().filter(|a| a.from == from).count();
-        let receiving = self.active.iter().filter(|a| a.to == m.to).count();
+        let receiving = self.active.iter().filter(|a| a.to == planned_move.to).count();
         sending < p.slots_out
             && receiving < p.slots_in
             && p.max_parallel.is_none_or(|most| self.active.len() < most)
-            && m.after.iter().all(|guest| self.pending[*guest] == 0)
-            && !(self.plan.guard_dirty && !self.active.is_empty() && self.would_throttle(m, from))
+            && planned_move.after.iter().all(|guest| self.pending[*guest] == 0)
+            && !(self.plan.guard_dirty && !self.active.is_empty() && self.would_throttle(planned_move, from))
     }
 
-    fn start_move(&mut self, m: &PlannedMove) {
-        let guest = &self.inst.guests[m.guest];
+    fn start_move(&mut self, planned_move: &PlannedMove) {
+        let guest = &self.inst.guests[planned_move.guest];
         let work = self.inst.move_cost(guest);
         self.active.push(ActiveMove {
-            guest: m.guest,
-            from: self.world.at[m.guest],
-            to: m.to,
+            guest: planned_move.guest,
+            from: self.world.at[planned_move.guest],
+            to: planned_move.to,
             dirty: work.dirty,
             left: work,
         });
-        self.world.begin_move(m.guest, m.to);
+        self.world.begin_move(planned_move.guest, planned_move.to);
     }
 
-    /// Whether starting `m` would slow a guest down. As in real execution, every running move counts, even one that is
-    /// not transferring yet.
-    fn would_throttle(&self, m: &PlannedMove, from: NodeIndex) -> bool {
-        let dirty = self.inst.move_cost(&self.inst.guests[m.guest]).dirty;
+    /// Whether starting the move would slow a guest down. As in real execution, every running move counts, even one
+    /// that is not transferring yet.
+    fn would_throttle(&self, planned_move: &PlannedMove, source: NodeIndex) -> bool {
+        let dirty = self.inst.move_cost(&self.inst.guests[planned_move.guest]).dirty;
         let short = |src: NodeIndex, dst: NodeIndex, dirty: f64| {
-            let out = self.active.iter().filter(|a| a.from == src).count() + usize::from(src == from);
-            let into = self.active.iter().filter(|a| a.to == dst).count() + usize::from(dst == m.to);
-            self.bandwidth_share(src, out, dst, into) * (1.0 - THROTTLED_GAIN) < dirty
+            let out = self.active.iter().filter(|a| a.from == src).count() + usize::from(src == source);
+            let into = self.active.iter().filter(|a| a.to == dst).count() + usize::from(dst == planned_move.to);
+            self.mbit_per_sec_per_move(src, out, dst, into) * (1.0 - THROTTLED_GAIN) < dirty
         };
-        short(from, m.to, dirty) || self.active.iter().any(|a| a.dirty > 0.0 && short(a.from, a.to, a.dirty))
+        short(source, planned_move.to, dirty)
+            || self.active.iter().any(|a| a.dirty > 0.0 && short(a.from, a.to, a.dirty))
     }
 
-    fn bandwidth_share(&self, src: NodeIndex, out: usize, dst: NodeIndex, into: usize) -> f64 {
+    fn mbit_per_sec_per_move(
+        &self,
+        src: NodeIndex,
+        outgoing_count: usize,
+        dst: NodeIndex,
+        incoming_count: usize,
+    ) -> f64 {
         let (src, dst) = (self.inst.nodes[src].nic, self.inst.nodes[dst].nic);
-        (src / out.max(1) as f64).min(dst / into.max(1) as f64).min(self.inst.params.stream)
+        (src / outgoing_count.max(1) as f64).min(dst / incoming_count.max(1) as f64).min(self.inst.params.stream)
     }
 
-    fn current_rate(&self, of: &ActiveMove) -> f64 {
+    fn current_mbit_per_sec(&self, active_move: &ActiveMove) -> f64 {
         let wired = || self.active.iter().filter(|a| a.left.fixed <= 0.0);
-        let out = wired().filter(|a| a.from == of.from).count();
-        let into = wired().filter(|a| a.to == of.to).count();
-        self.bandwidth_share(of.from, out, of.to, into)
+        let out = wired().filter(|a| a.from == active_move.from).count();
+        let into = wired().filter(|a| a.to == active_move.to).count();
+        self.mbit_per_sec_per_move(active_move.from, out, active_move.to, into)
     }
 
     /// Advances the time to the next event. Returns `true` if a move ended then.
     fn advance_to_next_event(&mut self) -> bool {
-        let rates: Vec<f64> = self.active.iter().map(|a| self.current_rate(a)).collect();
+        let rates: Vec<f64> = self.active.iter().map(|a| self.current_mbit_per_sec(a)).collect();
         let net = |a: &ActiveMove, rate: f64| (rate - a.dirty).max(THROTTLED_GAIN * rate);
         let mut dt = f64::INFINITY;
         for (a, rate) in self.active.iter().zip(&rates) {

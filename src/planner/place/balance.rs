@@ -1,10 +1,11 @@
-//! Balancing: units that move anyway change targets until the remaining nodes' memory use is as even as possible.
+//! Balances memory use: guests that move anyway change targets until the remaining nodes' memory use is as even as
+//! possible.
 
 use super::super::instance::NodeIndex;
 use super::super::load::NOWHERE;
 use super::board::{PlacementBoard, UnitIndex};
 
-/// The most passes over all pairs of units. The search ends earlier when nothing improves.
+/// The most passes over all pairs of placement units. The search ends earlier when nothing improves.
 const PASSES_MAX: usize = 12;
 /// The least change that counts as an improvement: the square of a negligible memory pressure.
 const IMPROVEMENT_MIN: f64 = 1e-10;
@@ -59,7 +60,8 @@ pub(crate) fn memory_imbalance(board: &PlacementBoard) -> f64 {
     (squares / level.count.max(1.0)).sqrt()
 }
 
-/// Balances memory use with single moves, swaps, and swaps of one unit for two. `veto` may reject each change.
+/// Balances memory use with single moves, swaps, and swaps of one placement unit for two. `veto` may reject each
+/// change.
 pub(crate) fn balance_memory(board: &mut PlacementBoard, veto: &mut dyn FnMut(&PlacementBoard) -> bool) {
     let mut units: Vec<UnitIndex> = (0..board.to_move)
         .filter(|u| board.units[*u].memory > 0 && board.at[*u] != NOWHERE && board.units[*u].targets.len() > 1)
@@ -113,24 +115,24 @@ impl BalanceSearch<'_, '_, '_> {
         true
     }
 
-    /// Swaps the nodes of `these` and `those`, if that fits and improves the balance.
-    fn try_swap(&mut self, these: &[UnitIndex], those: &[UnitIndex]) -> bool {
-        let (a, b) = (self.board.at[these[0]], self.board.at[those[0]]);
+    /// Swaps the nodes of the two sets of placement units, if that fits and improves the balance.
+    fn try_swap(&mut self, first_units: &[UnitIndex], second_units: &[UnitIndex]) -> bool {
+        let (a, b) = (self.board.at[first_units[0]], self.board.at[second_units[0]]);
         if a == b {
             return false;
         }
         let sum = |units: &[UnitIndex]| units.iter().map(|u| self.board.units[*u].memory).sum::<i64>() as f64;
-        let mib = sum(these) - sum(those);
+        let mib = sum(first_units) - sum(second_units);
         if mib == 0.0 || self.level.variance_change(a, b, mib) > -IMPROVEMENT_MIN {
             return false;
         }
         let mark = self.board.checkpoint();
-        let late = these.iter().chain(those).map(|u| self.board.arrival_lateness(*u, self.board.at[*u]));
+        let late = first_units.iter().chain(second_units).map(|u| self.board.arrival_lateness(*u, self.board.at[*u]));
         let late = late.fold(0.0, f64::max);
-        for unit in these.iter().chain(those) {
+        for unit in first_units.iter().chain(second_units) {
             self.board.unassign_unit(*unit);
         }
-        for (units, to) in [(these, b), (those, a)] {
+        for (units, to) in [(first_units, b), (second_units, a)] {
             for unit in units {
                 if !self.board.fits_on(*unit, to) || !self.is_acceptable_target(*unit, to, late) {
                     self.board.roll_back_to(mark);
@@ -147,9 +149,9 @@ impl BalanceSearch<'_, '_, '_> {
         true
     }
 
-    /// Swaps one unit for two of another node, which evens out the last few MiB when sizes are coarse.
+    /// Swaps one placement unit for two on another node, which evens out the last few MiB when sizes are coarse.
     fn try_one_for_two_swaps(&mut self, units: &[UnitIndex]) -> bool {
-        /// With more units than this, simple swaps already have enough choice.
+        /// With more placement units than this, one-for-one swaps already have enough choice.
         const UNITS_MAX: usize = 64;
         if units.len() > UNITS_MAX {
             return false;
@@ -171,10 +173,11 @@ impl BalanceSearch<'_, '_, '_> {
         better
     }
 
-    /// Whether the target is no worse in what matters more than balance: the arrival time and the unit's preference.
-    fn is_acceptable_target(&self, unit: UnitIndex, to: NodeIndex, late: f64) -> bool {
+    /// Whether the target is acceptable in the two respects that matter more than balance: the guests arrive no later
+    /// than allowed, and the target is among their preferred nodes, if they have any.
+    fn is_acceptable_target(&self, unit: UnitIndex, target: NodeIndex, lateness_max: f64) -> bool {
         let u = &self.board.units[unit];
-        let liked = u.prefer.is_empty() || u.prefer.binary_search(&to).is_ok();
-        liked && self.board.arrival_lateness(unit, to) <= late
+        let liked = u.prefer.is_empty() || u.prefer.binary_search(&target).is_ok();
+        liked && self.board.arrival_lateness(unit, target) <= lateness_max
     }
 }

@@ -68,12 +68,17 @@ pub(crate) struct PlacementBoard<'a> {
 pub(crate) struct BoardCheckpoint(usize);
 
 const NO_UNIT: u32 = u32::MAX;
-/// An arrival before this share of the lower bound does not count as late.
+/// An arrival does not count as late if it comes before this share of the plan's shortest possible duration.
 const EARLY_ARRIVAL_SHARE: f64 = 0.9;
 
 impl<'a> PlacementBoard<'a> {
     /// The cluster's current state, with the units that have to move unassigned.
-    pub(crate) fn new(inst: &'a PlannerInstance, ties: &'a AffinityIndex, bound: f64, wishes: &PlannerOptions) -> Self {
+    pub(crate) fn new(
+        inst: &'a PlannerInstance,
+        ties: &'a AffinityIndex,
+        lower_bound_secs: f64,
+        options: &PlannerOptions,
+    ) -> Self {
         let mut residents = vec![Vec::new(); inst.nodes.len()];
         for (at, guest) in inst.guests.iter().enumerate() {
             residents[guest.node].push(at);
@@ -87,11 +92,11 @@ impl<'a> PlacementBoard<'a> {
             to_move: 0,
             reserved: vec![0; inst.nodes.len()],
             inbound: vec![0.0; inst.nodes.len()],
-            bound,
+            bound: lower_bound_secs,
             fuel: i64::MAX,
             residents,
-            settled: wishes.done.iter().copied().collect(),
-            running: wishes.running.iter().copied().collect(),
+            settled: options.done.iter().copied().collect(),
+            running: options.running.iter().copied().collect(),
             unit_of: vec![NO_UNIT; inst.guests.len()],
             trail: Vec::new(),
         };
@@ -103,7 +108,7 @@ impl<'a> PlacementBoard<'a> {
             }
         }
         // Guests that must stay together with a moving guest follow it, because a running move is not reversed.
-        for guest in wishes.running.iter().flat_map(|(guest, _)| ties.together_group(inst, *guest)) {
+        for guest in options.running.iter().flat_map(|(guest, _)| ties.guests_kept_together_with(inst, *guest)) {
             let under_way = board.running.contains_key(&guest);
             if board.unit_of[guest] == NO_UNIT && !under_way && board.is_movable(guest) {
                 let unit = board.create_unit(guest);
@@ -111,7 +116,7 @@ impl<'a> PlacementBoard<'a> {
             }
         }
         board.to_move = board.units.len();
-        for (guest, to) in &wishes.running {
+        for (guest, to) in &options.running {
             let unit = board.create_unit(*guest);
             board.set_unit_node(unit, *to);
         }
@@ -119,8 +124,8 @@ impl<'a> PlacementBoard<'a> {
         board
     }
 
-    /// Whether the guest can move, with all guests that must stay with it. One that will be shut down holds no other
-    /// back.
+    /// Whether the guest can move, together with all guests that must stay with it. A partner that will be shut down
+    /// does not prevent the move.
     fn is_movable(&self, guest: GuestIndex) -> bool {
         let inst = self.inst;
         // Guests are shut down only on a node that is being emptied.
@@ -132,16 +137,16 @@ impl<'a> PlacementBoard<'a> {
         inst.guests[guest].way != PlannerMoveMethod::No
             && self
                 .ties
-                .together_group(inst, guest)
+                .guests_kept_together_with(inst, guest)
                 .iter()
                 .all(|other| (inst.guests[*other].way != PlannerMoveMethod::No || stops(*other)) && !settled(other))
     }
 
     fn create_unit(&mut self, guest: GuestIndex) -> UnitIndex {
         let inst = self.inst;
-        let mut guests = self.ties.together_group(inst, guest);
+        let mut guests = self.ties.guests_kept_together_with(inst, guest);
         guests.retain(|g| inst.guests[*g].way != PlannerMoveMethod::No);
-        // A moving guest is a unit of its own, and the rest of its group goes to the same node.
+        // A guest that is already moving forms its own placement unit, and the rest of its group goes to the same node.
         let pinned = self.running.contains_key(&guest);
         let with = guests.iter().find_map(|g| self.running.get(g)).copied();
         guests.retain(|g| if pinned { *g == guest } else { !self.running.contains_key(g) });
@@ -184,7 +189,8 @@ impl<'a> PlacementBoard<'a> {
         at
     }
 
-    /// Whether `node` accepts the unit under the current load. Uses one unit of fuel.
+    /// Whether `node` accepts this group of guests under the current load. Each call uses up one fit check of the
+    /// search's budget (`fuel`).
     pub(crate) fn fits_on(&mut self, unit: UnitIndex, node: NodeIndex) -> bool {
         self.fuel -= 1;
         let u = &self.units[unit];
@@ -215,7 +221,7 @@ impl<'a> PlacementBoard<'a> {
         put == guests.len()
     }
 
-    /// Assigns the unit to `node`, wherever it was, and logs that for undoing.
+    /// Assigns a group of guests to `node`, wherever it was, and records the change in the undo log.
     pub(crate) fn assign_unit(&mut self, unit: UnitIndex, node: NodeIndex) {
         self.trail.push((unit, self.at[unit]));
         self.set_unit_node(unit, node);
@@ -260,7 +266,7 @@ impl<'a> PlacementBoard<'a> {
         }
     }
 
-    /// The units that have to move and are unassigned.
+    /// Returns the groups of guests that have to move and have no target yet.
     pub(crate) fn unplaced_units(&self) -> Vec<UnitIndex> {
         (0..self.to_move).filter(|unit| self.at[*unit] == NOWHERE).collect()
     }
@@ -269,13 +275,14 @@ impl<'a> PlacementBoard<'a> {
         self.unplaced_units().iter().map(|unit| self.units[*unit].guests.len()).sum()
     }
 
-    /// The units that have to move and are assigned to `node`.
-    pub(crate) fn placed_on(&self, node: NodeIndex) -> Vec<UnitIndex> {
+    /// Returns the groups of guests that have to move and are assigned to `node`.
+    pub(crate) fn units_placed_on(&self, node: NodeIndex) -> Vec<UnitIndex> {
         (0..self.to_move).filter(|unit| self.at[*unit] == node).collect()
     }
 
-    /// The units on `node` that could move to make room. They are created on first use.
-    pub(crate) fn residents_on(&mut self, node: NodeIndex) -> Vec<UnitIndex> {
+    /// Returns the groups of guests on `node` that could move to make room. Their placement units are created on first
+    /// use.
+    pub(crate) fn movable_resident_units(&mut self, node: NodeIndex) -> Vec<UnitIndex> {
         let mut units: Vec<UnitIndex> = Vec::new();
         for i in 0..self.residents[node].len() {
             let guest = self.residents[node][i];
@@ -290,14 +297,14 @@ impl<'a> PlacementBoard<'a> {
                 units.push(unit);
             }
         }
-        // Include units that were moved here to make room on another node.
+        // Include guests that were moved here to make room on another node.
         let came = (self.to_move..self.units.len())
             .filter(|u| self.at[*u] == node && self.units[*u].home != node && !self.units[*u].pinned);
         units.extend(came.collect::<Vec<_>>());
         units
     }
 
-    /// The guest's unit, created on first use; `None` if the guest cannot move.
+    /// Returns the guest's placement unit, which is created on first use. Returns `None` if the guest cannot move.
     pub(crate) fn unit_of_guest(&mut self, guest: GuestIndex) -> Option<UnitIndex> {
         match self.unit_of[guest] {
             NO_UNIT if self.is_movable(guest) => Some(self.create_unit(guest)),
@@ -306,14 +313,14 @@ impl<'a> PlacementBoard<'a> {
         }
     }
 
-    /// The node's memory use with `more` MiB added, where 1 is full.
-    pub(crate) fn memory_pressure(&self, node: NodeIndex, more: i64) -> f64 {
+    /// Returns the node's memory use with `extra_mib` added, where 1 is full.
+    pub(crate) fn memory_pressure(&self, node: NodeIndex, extra_mib: i64) -> f64 {
         let all = self.inst.nodes[node].memory.max(1);
-        (all - self.load.memory[node] + more) as f64 / all as f64
+        (all - self.load.memory[node] + extra_mib) as f64 / all as f64
     }
 
-    /// When the unit and everything else planned for the node would have arrived, as a share of the lower bound; 0 if
-    /// that is early enough not to matter.
+    /// Returns when this group of guests and everything else planned for the node would have arrived, as a share of the
+    /// plan's shortest possible duration. Returns 0 if that is early enough not to matter.
     pub(crate) fn arrival_lateness(&self, unit: UnitIndex, node: NodeIndex) -> f64 {
         let u = &self.units[unit];
         if u.bits == 0.0 || self.bound <= 0.0 {
@@ -326,22 +333,22 @@ impl<'a> PlacementBoard<'a> {
         if late <= EARLY_ARRIVAL_SHARE { 0.0 } else { late }
     }
 
-    /// The shortest time that the unit's move can take, in seconds.
+    /// Returns the shortest time that moving this group of guests can take, in seconds.
     pub(crate) fn min_move_secs(&self, unit: UnitIndex) -> f64 {
         let u = &self.units[unit];
         u.bits / net_transfer_rate(self.inst.params.stream.min(self.inst.nodes[u.home].nic), u.dirty)
     }
 
-    /// Restores the assignments `at`, which were copied from this board, and clears the undo log.
-    pub(crate) fn restore_assignments(&mut self, at: &[NodeIndex]) {
+    /// Restores `assignments`, which were copied from this board, and clears the undo log.
+    pub(crate) fn restore_assignments(&mut self, assignments: &[NodeIndex]) {
         for unit in 0..self.units.len() {
-            let to = at.get(unit).copied().unwrap_or(self.units[unit].home);
+            let to = assignments.get(unit).copied().unwrap_or(self.units[unit].home);
             if self.at[unit] != to {
                 self.set_unit_node(unit, NOWHERE);
             }
         }
         for unit in 0..self.units.len() {
-            let to = at.get(unit).copied().unwrap_or(self.units[unit].home);
+            let to = assignments.get(unit).copied().unwrap_or(self.units[unit].home);
             if self.at[unit] != to {
                 self.set_unit_node(unit, to);
             }

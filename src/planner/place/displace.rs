@@ -1,4 +1,5 @@
-//! Finds room for one more unit by moving others elsewhere, in chains where each displaces the next.
+//! Finds room for one more placement unit (guests that move together) by moving others elsewhere, in chains where each
+//! displaces the next.
 //!
 //! Units that have to move anyway are displaced first. Guests of other nodes are moved only if that is allowed, because
 //! each such move disturbs an uninvolved customer.
@@ -10,16 +11,17 @@ use super::greedy::{FitStrategy, find_best_node};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum DisplaceScope {
-    /// Only units that move anyway may be displaced.
+    /// Only guests that move anyway may be displaced.
     MustMove,
     /// Guests of other nodes may be displaced too.
     All,
 }
 
-/// The most units per node that are tried as the one to displace.
+/// The most placement units per node that are tried as the one to displace.
 const TRIED_MAX: usize = 40;
 
-/// Places an unassigned unit by displacing a chain of at most `depth` others. On failure the board is unchanged.
+/// Places an unassigned group of guests by displacing a chain of at most `depth` others. On failure the board is
+/// unchanged.
 pub(crate) fn place_by_displacing(
     board: &mut PlacementBoard,
     unit: UnitIndex,
@@ -33,11 +35,11 @@ pub(crate) fn place_by_displacing(
     if depth == 0 || board.fuel <= 0 {
         return false;
     }
-    for node in targets_by_deficit(board, unit) {
+    for node in targets_by_memory_deficit(board, unit) {
         if board.fuel <= 0 {
             return false;
         }
-        let several_first = displaced_size_max(board, unit, node) < i64::MAX;
+        let several_first = max_displaced_mib(board, unit, node) < i64::MAX;
         if (several_first && try_displacing_several(board, unit, node, scope))
             || try_displacing_one(board, unit, node, scope, depth)
             || (!several_first && try_displacing_several(board, unit, node, scope))
@@ -48,8 +50,8 @@ pub(crate) fn place_by_displacing(
     false
 }
 
-/// The unit's possible targets, starting with the one that lacks the least memory.
-fn targets_by_deficit(board: &PlacementBoard, unit: UnitIndex) -> Vec<NodeIndex> {
+/// Returns the possible targets of a group of guests, starting with the one that lacks the least memory.
+fn targets_by_memory_deficit(board: &PlacementBoard, unit: UnitIndex) -> Vec<NodeIndex> {
     let u = &board.units[unit];
     let mut nodes: Vec<(i64, NodeIndex)> =
         u.targets.iter().map(|node| (u.memory - board.load.memory[*node] + board.reserved[*node], *node)).collect();
@@ -58,14 +60,15 @@ fn targets_by_deficit(board: &PlacementBoard, unit: UnitIndex) -> Vec<NodeIndex>
 }
 
 fn displaceable_units(board: &mut PlacementBoard, node: NodeIndex, scope: DisplaceScope) -> Vec<UnitIndex> {
-    let mut units = board.placed_on(node);
+    let mut units = board.units_placed_on(node);
     if scope == DisplaceScope::All {
-        units.extend(board.residents_on(node));
+        units.extend(board.movable_resident_units(node));
     }
     units
 }
 
-/// Displaces the smallest unit that frees enough room, and places that one in turn, by its own chain if necessary.
+/// Displaces the smallest group of guests that frees enough room on `node`. Then places the displaced group, by its own
+/// chain if necessary.
 fn try_displacing_one(
     board: &mut PlacementBoard,
     unit: UnitIndex,
@@ -89,7 +92,8 @@ fn try_displacing_one(
         board.unassign_unit(other);
         if board.fits_on(unit, node) {
             board.assign_unit(unit, node);
-            // A circular chain would only swap the two units forever; continuing with smaller units ends it.
+            // A circular chain would swap the same two placement units forever; continuing only with smaller ones ends
+            // it.
             let smaller = board.units[other].memory < board.units[unit].memory || depth > 1;
             let deeper = if smaller { depth - 1 } else { 0 };
             if place_by_displacing(board, other, scope, deeper) {
@@ -101,8 +105,8 @@ fn try_displacing_one(
     false
 }
 
-/// Displaces several units until this one fits: a few large ones, or, if time is short, smaller ones that can move in
-/// parallel.
+/// Displaces several groups of guests from `node` until `unit` fits. It takes a few large ones, or, if time is short,
+/// smaller ones that can move in parallel.
 fn try_displacing_several(board: &mut PlacementBoard, unit: UnitIndex, node: NodeIndex, scope: DisplaceScope) -> bool {
     let mark = board.checkpoint();
     let Some(apart) = conflicting_units(board, unit, node, scope) else { return false };
@@ -112,7 +116,7 @@ fn try_displacing_several(board: &mut PlacementBoard, unit: UnitIndex, node: Nod
             return false;
         }
     }
-    let piece = displaced_size_max(board, unit, node);
+    let piece = max_displaced_mib(board, unit, node);
     let mut others = displaceable_units(board, node, scope);
     others.sort_by_key(|u| (board.units[*u].memory, *u));
     while !board.fits_on(unit, node) {
@@ -120,8 +124,8 @@ fn try_displacing_several(board: &mut PlacementBoard, unit: UnitIndex, node: Nod
         if board.fuel <= 0 || missing <= 0 {
             break;
         }
-        // Pick the smallest unit that frees enough; otherwise the largest within the size limit; otherwise the
-        // smallest.
+        // Pick the smallest placement unit that frees enough memory. If there is none, pick the largest within the size
+        // limit, or else the smallest of all.
         let pick = |must_move: bool| {
             let size = |i: &usize| board.units[others[*i]].memory;
             let some = || (0..others.len()).filter(|i| board.units[others[*i]].must_move == must_move);
@@ -142,8 +146,8 @@ fn try_displacing_several(board: &mut PlacementBoard, unit: UnitIndex, node: Nod
     false
 }
 
-/// The units on the node that strict anti-affinity rules separate from this unit. `None` if one of them cannot be
-/// moved.
+/// Returns the groups of guests on the node that strict anti-affinity rules keep apart from `unit`. Returns `None` if
+/// one of them cannot be moved.
 fn conflicting_units(
     board: &mut PlacementBoard,
     unit: UnitIndex,
@@ -151,16 +155,17 @@ fn conflicting_units(
     scope: DisplaceScope,
 ) -> Option<Vec<UnitIndex>> {
     let guests = board.units[unit].guests.clone();
-    let others = guests.iter().flat_map(|g| board.ties.kept_apart_from(board.inst, *g));
+    let others = guests.iter().flat_map(|g| board.ties.guests_kept_apart_from(board.inst, *g));
     let there: Vec<_> = others.filter(|o| board.load.place[*o] == node).collect();
     let units = there.into_iter().map(|guest| board.unit_of_guest(guest));
     let units: Option<Vec<UnitIndex>> = units.collect();
     units.filter(|units| units.iter().all(|u| scope == DisplaceScope::All || board.units[*u].must_move))
 }
 
-/// The largest unit that should be displaced for this one, in MiB. If this unit alone takes most of the plan's time, it
-/// must not wait for an equally long move, so smaller units are displaced in parallel.
-fn displaced_size_max(board: &PlacementBoard, unit: UnitIndex, node: NodeIndex) -> i64 {
+/// Returns the size in MiB of the largest group of guests that should be displaced for `unit`. If moving `unit` alone
+/// takes most of the plan's time, it must not wait for an equally long move. Smaller groups are then displaced in
+/// parallel.
+fn max_displaced_mib(board: &PlacementBoard, unit: UnitIndex, node: NodeIndex) -> i64 {
     let spare = board.bound - board.min_move_secs(unit);
     if spare > 0.3 * board.bound {
         return i64::MAX;
@@ -170,10 +175,10 @@ fn displaced_size_max(board: &PlacementBoard, unit: UnitIndex, node: NodeIndex) 
     (missing / streams).max(1)
 }
 
-fn try_moving_elsewhere(board: &mut PlacementBoard, unit: UnitIndex, not: NodeIndex) -> bool {
+fn try_moving_elsewhere(board: &mut PlacementBoard, unit: UnitIndex, excluded_node: NodeIndex) -> bool {
     let mark = board.checkpoint();
     board.unassign_unit(unit);
-    match find_best_other_node(board, unit, not) {
+    match find_best_other_node(board, unit, excluded_node) {
         Some(to) => {
             board.assign_unit(unit, to);
             true
@@ -185,13 +190,13 @@ fn try_moving_elsewhere(board: &mut PlacementBoard, unit: UnitIndex, not: NodeIn
     }
 }
 
-fn find_best_other_node(board: &mut PlacementBoard, unit: UnitIndex, not: NodeIndex) -> Option<NodeIndex> {
-    let keep_before = board.reserved[not];
-    board.reserved[not] = i64::MAX / 4;
+fn find_best_other_node(board: &mut PlacementBoard, unit: UnitIndex, excluded_node: NodeIndex) -> Option<NodeIndex> {
+    let keep_before = board.reserved[excluded_node];
+    board.reserved[excluded_node] = i64::MAX / 4;
     let memory = board.units[unit].memory;
     let found = if memory > 0 { find_best_node(board, unit, FitStrategy::Tight) } else { None };
-    board.reserved[not] = keep_before;
-    found.filter(|node| *node != not)
+    board.reserved[excluded_node] = keep_before;
+    found.filter(|node| *node != excluded_node)
 }
 
 /// Undoes moves that were meant to make room and turned out to be unnecessary.
@@ -203,7 +208,7 @@ pub(crate) fn undo_needless_moves(board: &mut PlacementBoard) {
             continue;
         }
         board.unassign_unit(unit);
-        // A unit's own node is not among its possible targets, so ask the load directly.
+        // A placement unit's own node is not among its possible targets, so check that node's load directly.
         let guests = board.units[unit].guests.clone();
         let mut put = 0;
         for guest in &guests {

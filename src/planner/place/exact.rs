@@ -25,9 +25,9 @@ struct ExactSearch<'b, 'a> {
     cap: i64,
 }
 
-/// Places all units that have to move, or restores the board and returns `false`. Only memory makes packings tight, so
-/// units without memory are placed afterwards.
-pub(crate) fn pack_exactly(board: &mut PlacementBoard) -> bool {
+/// Places all guests that have to move, or restores the board and returns `false`. Only memory makes packings tight, so
+/// guests that need no memory are placed afterwards.
+pub(crate) fn try_exact_packing(board: &mut PlacementBoard) -> bool {
     let all: Vec<UnitIndex> = (0..board.to_move).collect();
     let mut units: Vec<UnitIndex> = all.iter().copied().filter(|u| board.units[*u].memory > 0).collect();
     let mut nodes: Vec<NodeIndex> = units.iter().flat_map(|u| board.units[*u].targets.clone()).collect();
@@ -48,7 +48,8 @@ pub(crate) fn pack_exactly(board: &mut PlacementBoard) -> bool {
     nodes.sort_by_key(|node| (free(board, node), *node));
     let wanted: i64 = units.iter().map(|u| board.units[*u].memory).sum();
     let waste = nodes.iter().map(|node| free(board, node)).sum::<i64>() - wanted;
-    // Give up at once if a unit fits nowhere even with all others unassigned; the search would only prove that slowly.
+    // Give up at once if a placement unit fits nowhere even with all others unassigned; the search would only prove
+    // that slowly.
     let hopeless =
         (0..all.len()).any(|u| !nodes.iter().any(|node| board.fits_on(u, *node)) && !needs_no_memory(board, u));
     if waste < 0 || hopeless {
@@ -71,21 +72,21 @@ pub(crate) fn pack_exactly(board: &mut PlacementBoard) -> bool {
     false
 }
 
-/// A unit without memory may go to nodes that the exact search does not consider.
+/// Whether the guests need no memory. Such guests may go to nodes that the exact search does not consider.
 fn needs_no_memory(board: &PlacementBoard, unit: UnitIndex) -> bool {
     board.units[unit].memory == 0
 }
 
-fn place_memoryless_units(board: &mut PlacementBoard, all: &[UnitIndex]) -> bool {
-    super::greedy::place_greedily(board, all, super::greedy::FitStrategy::Even);
+fn place_memoryless_units(board: &mut PlacementBoard, units: &[UnitIndex]) -> bool {
+    super::greedy::place_greedily(board, units, super::greedy::FitStrategy::Even);
     board.unplaced_units().is_empty()
 }
 
-/// Whether the two units fit in exactly the same places.
+/// Whether the two groups of guests fit in exactly the same places.
 fn are_interchangeable(board: &PlacementBoard, a: UnitIndex, b: UnitIndex) -> bool {
     let (a, b) = (&board.units[a], &board.units[b]);
     let plain = |guests: &[usize]| {
-        guests.len() == 1 && board.ties.kept_apart_from(board.inst, guests[0]).next().is_none() && {
+        guests.len() == 1 && board.ties.guests_kept_apart_from(board.inst, guests[0]).next().is_none() && {
             let guest = &board.inst.guests[guests[0]];
             guest.devices.is_empty() && guest.disks.iter().all(|(st, _)| board.inst.storages[*st].shared)
         }
@@ -94,22 +95,22 @@ fn are_interchangeable(board: &PlacementBoard, a: UnitIndex, b: UnitIndex) -> bo
 }
 
 impl ExactSearch<'_, '_> {
-    /// Searches with the allowed waste shared evenly at first, and then with more and more of it on one node. A badly
-    /// filled early node would spoil the rest of the search.
-    fn search_with_growing_waste(&mut self, waste: i64) -> bool {
+    /// Searches with the allowed unused memory shared evenly among the nodes at first, and then allows more and more of
+    /// it on one node. A badly filled early node would spoil the rest of the search.
+    fn search_with_growing_waste(&mut self, allowed_waste_mib: i64) -> bool {
         let fuel = self.board.fuel;
-        let evenly = waste / self.nodes.len().max(1) as i64;
+        let evenly = allowed_waste_mib / self.nodes.len().max(1) as i64;
         let mark = self.board.checkpoint();
-        let caps = [evenly, 2 * evenly + 1, 4 * evenly + 3, 8 * evenly + 7, waste];
+        let caps = [evenly, 2 * evenly + 1, 4 * evenly + 3, 8 * evenly + 7, allowed_waste_mib];
         self.board.fuel = 0;
         for cap in caps {
             self.cap = cap;
             // Try the nodes with the least room first, then those with the most; either kind may offer the fewest
             // choices.
             for _ in 0..2 {
-                // Fuel that one pass leaves unused is added to the next.
+                // Search budget that one pass leaves unused is added to the next.
                 self.board.fuel += fuel / 10;
-                if self.search_from_node(0, waste) {
+                if self.search_from_node(0, allowed_waste_mib) {
                     return true;
                 }
                 self.board.roll_back_to(mark);
@@ -119,25 +120,31 @@ impl ExactSearch<'_, '_> {
         false
     }
 
-    fn search_from_node(&mut self, at: usize, waste: i64) -> bool {
+    fn search_from_node(&mut self, node_position: usize, allowed_waste_mib: i64) -> bool {
         if self.units.iter().all(|u| self.board.at[*u] != NOWHERE) {
             return true;
         }
-        match self.nodes.get(at) {
-            Some(node) => self.fill_node(at, *node, 0, waste),
+        match self.nodes.get(node_position) {
+            Some(node) => self.fill_node(node_position, *node, 0, allowed_waste_mib),
             None => false,
         }
     }
 
-    /// Adds units from position `from` on to the node, and then continues with the next node.
-    fn fill_node(&mut self, at: usize, node: NodeIndex, from: usize, waste: i64) -> bool {
+    /// Adds placement units to the node, starting at `first_unit_position`, and then continues with the next node.
+    fn fill_node(
+        &mut self,
+        node_position: usize,
+        node: NodeIndex,
+        first_unit_position: usize,
+        allowed_waste_mib: i64,
+    ) -> bool {
         let room = self.board.load.memory[node] - self.board.reserved[node];
-        // Even all remaining units together would leave too much unused here.
-        if room - self.rest[from] > waste.min(self.cap) {
+        // Give up if even all remaining guests together would leave too much memory unused on this node.
+        if room - self.rest[first_unit_position] > allowed_waste_mib.min(self.cap) {
             return false;
         }
         let mut skip_twins = false;
-        for i in from..self.units.len() {
+        for i in first_unit_position..self.units.len() {
             let unit = self.units[i];
             let skip = std::mem::replace(&mut skip_twins, false);
             if self.board.at[unit] != NOWHERE {
@@ -154,7 +161,7 @@ impl ExactSearch<'_, '_> {
             if self.board.units[unit].memory <= room && self.board.fits_on(unit, node) {
                 let mark = self.board.checkpoint();
                 self.board.assign_unit(unit, node);
-                if self.fill_node(at, node, i + 1, waste) {
+                if self.fill_node(node_position, node, i + 1, allowed_waste_mib) {
                     return true;
                 }
                 self.board.roll_back_to(mark);
@@ -165,6 +172,8 @@ impl ExactSearch<'_, '_> {
             let unit = self.units[i];
             self.board.at[unit] == NOWHERE && self.board.fits_on(unit, node)
         });
-        !fuller && room.max(0) <= waste.min(self.cap) && self.search_from_node(at + 1, waste - room.max(0))
+        !fuller
+            && room.max(0) <= allowed_waste_mib.min(self.cap)
+            && self.search_from_node(node_position + 1, allowed_waste_mib - room.max(0))
     }
 }

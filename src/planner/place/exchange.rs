@@ -1,12 +1,12 @@
-//! Minimises the guests left behind: if not all fit, one large unit stays so that several small ones can go.
+//! Minimises the guests left behind: if not all fit, one large guest or group stays so that several small ones can go.
 
 use super::super::load::NOWHERE;
 use super::board::PlacementBoard;
 use super::displace::{DisplaceScope, place_by_displacing};
 use super::greedy::{FitStrategy, UnitOrder, place_greedily, sort_units};
 
-/// Unassigns a placed unit whenever that makes room for more guests than it contains. This terminates, because each
-/// exchange leaves fewer guests behind.
+/// Unassigns a placed group of guests whenever that makes room for more guests than it contains. This terminates,
+/// because each exchange leaves fewer guests behind.
 pub(crate) fn exchange_large_for_small(board: &mut PlacementBoard, scope: DisplaceScope) {
     while board.fuel > 0 && try_one_exchange(board, scope) {}
 }

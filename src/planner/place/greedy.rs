@@ -1,4 +1,4 @@
-//! Greedy placement: the most demanding units first, each on the emptiest node or in the tightest gap.
+//! Greedy placement: the most demanding guests first, each on the emptiest node or in the tightest gap.
 
 use super::super::instance::NodeIndex;
 use super::super::load::NOWHERE;
@@ -17,17 +17,17 @@ pub(crate) enum UnitOrder {
     Largest,
     /// Smallest first, which leaves the fewest guests behind if not all fit.
     Smallest,
-    /// The units with the fewest possible targets first, then the largest.
+    /// The guests with the fewest possible targets first, then the largest.
     FewestTargets,
 }
 
-/// The order in which units are placed.
-pub(crate) fn sort_units(board: &PlacementBoard, mut units: Vec<UnitIndex>, by: UnitOrder) -> Vec<UnitIndex> {
+/// Sorts groups of guests into the order in which they are placed.
+pub(crate) fn sort_units(board: &PlacementBoard, mut units: Vec<UnitIndex>, order: UnitOrder) -> Vec<UnitIndex> {
     let need = |u: &UnitIndex| {
         let service = &board.units[*u];
         (service.memory, service.cpus)
     };
-    match by {
+    match order {
         UnitOrder::Largest => units.sort_by_key(|u| (std::cmp::Reverse(need(u)), *u)),
         UnitOrder::Smallest => units.sort_by_key(|u| (need(u), *u)),
         UnitOrder::FewestTargets => units.sort_by_key(|u| {
@@ -38,9 +38,9 @@ pub(crate) fn sort_units(board: &PlacementBoard, mut units: Vec<UnitIndex>, by: 
     units
 }
 
-/// Places the unassigned units in this order. A unit that fits nowhere stays unassigned.
-pub(crate) fn place_greedily(board: &mut PlacementBoard, order: &[UnitIndex], fit: FitStrategy) {
-    for unit in order {
+/// Places the unassigned groups of guests in the given order. A group that fits nowhere stays unassigned.
+pub(crate) fn place_greedily(board: &mut PlacementBoard, ordered_units: &[UnitIndex], fit: FitStrategy) {
+    for unit in ordered_units {
         if board.at[*unit] == NOWHERE
             && let Some(node) = find_best_node(board, *unit, fit)
         {
@@ -49,7 +49,8 @@ pub(crate) fn place_greedily(board: &mut PlacementBoard, order: &[UnitIndex], fi
     }
 }
 
-/// The best node that accepts the unit: ranked by lateness of arrival, then by the unit's preference, then by `fit`.
+/// Returns the best node that accepts this group of guests. Nodes are ranked by lateness of arrival, then by the
+/// guests' preference, then by `fit`.
 pub(crate) fn find_best_node(board: &mut PlacementBoard, unit: UnitIndex, fit: FitStrategy) -> Option<NodeIndex> {
     let memory = board.units[unit].memory;
     let mut found: Option<((f64, bool, f64), NodeIndex)> = None;

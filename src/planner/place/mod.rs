@@ -1,5 +1,5 @@
-//! Chooses every guest's target. Hard rules always hold; the other goals are, in order: fewest guests left behind, N+1,
-//! an early end of the drain, balance, and few moves.
+//! Chooses every guest's target. Hard rules always hold. The other goals are, in order: fewest guests left behind,
+//! surviving the loss of one more node (N+1), an early end of the drain, balance, and few moves.
 //!
 //! Greedy placement comes first and is enough for most clusters. For the guests that it leaves behind, the search
 //! rearranges the guests that move anyway, then tries exact packing, and finally moves guests of other nodes. Every
@@ -18,7 +18,7 @@ use balance::balance_memory;
 pub(crate) use balance::memory_imbalance;
 pub(crate) use board::{PlacementBoard, UnitIndex};
 use displace::{DisplaceScope, place_by_displacing, undo_needless_moves};
-use exact::pack_exactly;
+use exact::try_exact_packing;
 use exchange::exchange_large_for_small;
 pub(crate) use greedy::{FitStrategy, find_best_node};
 use greedy::{UnitOrder, place_greedily, sort_units};
@@ -40,30 +40,30 @@ const FUEL_SPREAD: u64 = 1_000_000;
 const CHAIN_MAX: usize = 3;
 
 /// Places every guest that can be placed. The rest stay unassigned on the returned board.
-pub(crate) fn place_all<'a>(
+pub(crate) fn place_all_guests<'a>(
     inst: &'a PlannerInstance,
-    ties: &'a AffinityIndex,
-    bound: f64,
+    affinity: &'a AffinityIndex,
+    lower_bound_secs: f64,
     ha_guests: &HaGuests,
-    wishes: &PlannerOptions,
+    options: &PlannerOptions,
 ) -> PlacementBoard<'a> {
-    let fuel = |budget: u64| wishes.effort.scale_budget(budget) as i64;
-    let mut board = PlacementBoard::new(inst, ties, bound, wishes);
-    place_on_kept_targets(&mut board, &wishes.keep);
+    let fuel = |budget: u64| options.effort.scale_budget(budget) as i64;
+    let mut board = PlacementBoard::new(inst, affinity, lower_bound_secs, options);
+    place_on_kept_targets(&mut board, &options.keep);
     try_greedy_strategies(&mut board);
     if !board.unplaced_units().is_empty() {
-        place_by_chains(&mut board, DisplaceScope::MustMove, fuel(FUEL_CHAINS));
+        place_by_displacement_chains(&mut board, DisplaceScope::MustMove, fuel(FUEL_CHAINS));
     }
     if !board.unplaced_units().is_empty() {
         board.fuel = fuel(FUEL_EXACT);
-        pack_exactly(&mut board);
+        try_exact_packing(&mut board);
     }
     if !board.unplaced_units().is_empty() {
-        place_by_chains(&mut board, DisplaceScope::All, fuel(FUEL_ROOM));
+        place_by_displacement_chains(&mut board, DisplaceScope::All, fuel(FUEL_ROOM));
         undo_needless_moves(&mut board);
     }
     // Do not rebalance if targets are kept from an earlier plan: balance is no reason to change them.
-    if wishes.keep.is_empty() {
+    if options.keep.is_empty() {
         board.fuel = fuel(FUEL_SPREAD);
         balance_memory(&mut board, &mut |_| false);
     }
@@ -74,16 +74,17 @@ pub(crate) fn place_all<'a>(
             limit_moves_to_n_plus_one(&mut board, ha_guests);
         }
         board.fuel = fuel(FUEL_SPREAD);
-        spread_safely(&mut board, ha_guests);
+        rebalance_keeping_n_plus_one(&mut board, ha_guests);
     }
     board
 }
 
 /// Places guests on the targets of an earlier plan, where those still fit. Guests that make room go first, and the pass
 /// repeats while it makes progress.
-fn place_on_kept_targets(board: &mut PlacementBoard, keep: &[(GuestIndex, NodeIndex)]) {
+fn place_on_kept_targets(board: &mut PlacementBoard, kept_targets: &[(GuestIndex, NodeIndex)]) {
     let inst = board.inst;
-    let (leavers, others): (Vec<_>, Vec<_>) = keep.iter().copied().partition(|(guest, _)| inst.must_move(*guest));
+    let (leavers, others): (Vec<_>, Vec<_>) =
+        kept_targets.iter().copied().partition(|(guest, _)| inst.must_move(*guest));
     let mut waiting: Vec<(GuestIndex, NodeIndex)> = others.into_iter().chain(leavers).collect();
     loop {
         let before = waiting.len();
@@ -130,27 +131,27 @@ fn try_greedy_strategies(board: &mut PlacementBoard) {
     }
 }
 
-/// Tries displacement chains for each unplaced unit, largest first, and then exchanges one large unit for several small
-/// ones.
-fn place_by_chains(board: &mut PlacementBoard, scope: DisplaceScope, fuel: i64) {
-    board.fuel = fuel;
+/// Tries to place each unplaced group of guests, largest first, by displacing a chain of others. Then exchanges one
+/// large group for several small ones.
+fn place_by_displacement_chains(board: &mut PlacementBoard, scope: DisplaceScope, fit_check_budget: i64) {
+    board.fuel = fit_check_budget;
     for depth in 1..=CHAIN_MAX {
         let left = board.unplaced_units();
         for unit in sort_units(board, left, UnitOrder::Largest) {
-            // No single unit may use more than the whole search's budget.
-            board.fuel = board.fuel.min(fuel);
+            // No single placement unit may use more than the whole search's budget.
+            board.fuel = board.fuel.min(fit_check_budget);
             place_by_displacing(board, unit, scope, depth);
         }
         if board.unplaced_units().is_empty() || board.fuel <= 0 {
             break;
         }
     }
-    board.fuel = board.fuel.max(fuel / 4);
+    board.fuel = board.fuel.max(fit_check_budget / 4);
     exchange_large_for_small(board, scope);
 }
 
 /// Rebalances after room was reserved for N+1, without making N+1 worse.
-fn spread_safely(board: &mut PlacementBoard, ha_guests: &HaGuests) {
+fn rebalance_keeping_n_plus_one(board: &mut PlacementBoard, ha_guests: &HaGuests) {
     /// Limits the N+1 checks, each of which takes a millisecond on a large cluster.
     const CHECKS_MAX: usize = 300;
     let fails = |board: &PlacementBoard| ha_guests.fragile_nodes(&board.load, board.ties).len();
@@ -195,8 +196,13 @@ fn limit_moves_to_n_plus_one(board: &mut PlacementBoard, ha_guests: &HaGuests) {
     }
 }
 
-/// Places the unit on the emptiest node that does not make N+1 worse, or leaves it unassigned.
-fn place_keeping_n_plus_one(board: &mut PlacementBoard, ha_guests: &HaGuests, unit: UnitIndex, least: usize) {
+/// Places a group of guests on the emptiest node that does not make N+1 worse, or leaves it unassigned.
+fn place_keeping_n_plus_one(
+    board: &mut PlacementBoard,
+    ha_guests: &HaGuests,
+    unit: UnitIndex,
+    fragile_nodes_max: usize,
+) {
     /// The number of nodes to try. If the emptiest ones break N+1, the others almost certainly do too.
     const TRIED_MAX: usize = 12;
     let mut nodes = board.units[unit].targets.clone();
@@ -205,7 +211,7 @@ fn place_keeping_n_plus_one(board: &mut PlacementBoard, ha_guests: &HaGuests, un
     for node in nodes.into_iter().take(TRIED_MAX) {
         let mark = board.checkpoint();
         board.assign_unit(unit, node);
-        if ha_guests.fragile_nodes(&board.load, board.ties).len() <= least {
+        if ha_guests.fragile_nodes(&board.load, board.ties).len() <= fragile_nodes_max {
             return;
         }
         board.roll_back_to(mark);

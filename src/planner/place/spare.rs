@@ -25,7 +25,7 @@ pub(crate) fn improve_n_plus_one(
     }
     let mut best = (failing.len(), board.at.clone());
     let behind = board.unplaced_guest_count();
-    for size in gap_sizes(board, &failing) {
+    for size in gap_sizes_mib(board, &failing) {
         for gaps in 1..=GAPS_MAX.min(board.reserved.len()) {
             if board.fuel <= 0 {
                 break;
@@ -54,10 +54,10 @@ pub(crate) fn improve_n_plus_one(
 }
 
 /// The gap sizes worth reserving, in MiB: those of the largest HA guests on the nodes that fail N+1.
-fn gap_sizes(board: &PlacementBoard, failing: &[NodeIndex]) -> Vec<i64> {
+fn gap_sizes_mib(board: &PlacementBoard, fragile_nodes: &[NodeIndex]) -> Vec<i64> {
     let guests = board.inst.guests.iter().enumerate();
     let mut sizes: Vec<i64> = guests
-        .filter(|(at, g)| g.ha && g.running && failing.contains(&board.load.place[*at]))
+        .filter(|(at, g)| g.ha && g.running && fragile_nodes.contains(&board.load.place[*at]))
         .map(|(_, g)| g.memory)
         .collect();
     sizes.sort_unstable_by(|a, b| b.cmp(a));
@@ -66,8 +66,8 @@ fn gap_sizes(board: &PlacementBoard, failing: &[NodeIndex]) -> Vec<i64> {
     sizes
 }
 
-/// Places all units again, so that the `gaps` emptiest nodes keep `size` MiB free.
-fn place_with_reserved_gaps(board: &mut PlacementBoard, gaps: usize, size: i64) {
+/// Places all moving guests again, so that the `gap_count` emptiest nodes keep `gap_mib` free.
+fn place_with_reserved_gaps(board: &mut PlacementBoard, gap_count: usize, gap_mib: i64) {
     let all: Vec<UnitIndex> = (0..board.to_move).collect();
     for unit in &all {
         if board.at[*unit] != NOWHERE {
@@ -77,8 +77,8 @@ fn place_with_reserved_gaps(board: &mut PlacementBoard, gaps: usize, size: i64) 
     board.reserved.fill(0);
     let mut nodes: Vec<NodeIndex> = board.inst.remaining_nodes().collect();
     nodes.sort_by_key(|n| (std::cmp::Reverse(board.load.memory[*n]), *n));
-    for node in nodes.into_iter().take(gaps) {
-        board.reserved[node] = size.min(board.load.memory[node]).max(0);
+    for node in nodes.into_iter().take(gap_count) {
+        board.reserved[node] = gap_mib.min(board.load.memory[node]).max(0);
     }
     let largest = sort_units(board, all, UnitOrder::Largest);
     let mark = board.checkpoint();
@@ -89,28 +89,28 @@ fn place_with_reserved_gaps(board: &mut PlacementBoard, gaps: usize, size: i64) 
     }
 }
 
-/// Moves one unit at a time, as long as that reduces the number of nodes that fail N+1. Units that move anyway and
-/// emptier targets are tried first.
+/// Moves one group of guests at a time, as long as that reduces the number of nodes that fail N+1. Guests that move
+/// anyway and emptier targets are tried first.
 fn improve_by_single_moves(
     board: &mut PlacementBoard,
     ha_guests: &HaGuests,
-    failing: &mut Vec<NodeIndex>,
-    residents: bool,
+    fragile_nodes: &mut Vec<NodeIndex>,
+    include_residents: bool,
 ) {
     /// Limits the N+1 checks, each of which costs as much as planning a small cluster.
     const CHECKS_MAX: usize = 400;
     let mut checks = 0;
-    while !failing.is_empty() {
+    while !fragile_nodes.is_empty() {
         let mut units: Vec<UnitIndex> = (0..board.to_move).filter(|u| board.at[*u] != NOWHERE).collect();
-        if residents {
+        if include_residents {
             let nodes: Vec<NodeIndex> = board.inst.remaining_nodes().collect();
             for node in nodes {
-                units.extend(board.residents_on(node));
+                units.extend(board.movable_resident_units(node));
             }
         }
         units.retain(|u| board.units[*u].memory > 0);
         units.sort_by_key(|u| (!board.units[*u].must_move, std::cmp::Reverse(board.units[*u].memory), *u));
-        if !try_one_improving_move(board, ha_guests, failing, &units, &mut checks, CHECKS_MAX) {
+        if !try_one_improving_move(board, ha_guests, fragile_nodes, &units, &mut checks, CHECKS_MAX) {
             return;
         }
     }
@@ -119,17 +119,17 @@ fn improve_by_single_moves(
 fn try_one_improving_move(
     board: &mut PlacementBoard,
     ha_guests: &HaGuests,
-    failing: &mut Vec<NodeIndex>,
+    fragile_nodes: &mut Vec<NodeIndex>,
     units: &[UnitIndex],
-    checks: &mut usize,
-    most: usize,
+    checks_made: &mut usize,
+    checks_max: usize,
 ) -> bool {
     for unit in units {
         let mut nodes = board.units[*unit].targets.clone();
         nodes.sort_by(|a, b| board.memory_pressure(*a, 0).total_cmp(&board.memory_pressure(*b, 0)).then(a.cmp(b)));
         let from = board.at[*unit];
         for node in nodes.into_iter().filter(|n| *n != from) {
-            if *checks >= most || board.fuel <= 0 {
+            if *checks_made >= checks_max || board.fuel <= 0 {
                 return false;
             }
             if !board.fits_on(*unit, node) {
@@ -137,10 +137,10 @@ fn try_one_improving_move(
             }
             let mark = board.checkpoint();
             board.assign_unit(*unit, node);
-            *checks += 1;
+            *checks_made += 1;
             let now = ha_guests.fragile_nodes(&board.load, board.ties);
-            if now.len() < failing.len() {
-                *failing = now;
+            if now.len() < fragile_nodes.len() {
+                *fragile_nodes = now;
                 return true;
             }
             board.roll_back_to(mark);
@@ -163,7 +163,7 @@ mod tests {
         inst.guests[5].node = 2;
         let ties = AffinityIndex::from_instance(&inst);
         let board = PlacementBoard::new(&inst, &ties, 0.0, &quick_options());
-        assert_eq!(gap_sizes(&board, &[1]), [50_000, 20_000, 10_000]);
-        assert_eq!(gap_sizes(&board, &[1, 2]), [50_000, 40_000, 20_000]);
+        assert_eq!(gap_sizes_mib(&board, &[1]), [50_000, 20_000, 10_000]);
+        assert_eq!(gap_sizes_mib(&board, &[1, 2]), [50_000, 40_000, 20_000]);
     }
 }

@@ -34,7 +34,7 @@ fn a_displaced_unit_counts_as_a_resident_of_its_new_node() {
         let r = board.unit_of_guest(1).expect("it can move");
         board.assign_unit(r, 2);
         let s = board.unit_of_guest(2).expect("it can move");
-        let living = [1, 2, 3].map(|node| board.residents_on(node));
+        let living = [1, 2, 3].map(|node| board.movable_resident_units(node));
         assert_eq!(living, [vec![], vec![s, r], vec![]]);
     });
 }
@@ -70,7 +70,7 @@ fn a_packing_without_any_slack_is_found() {
     let inst = test_instance(3, all.collect());
     with_board(&inst, |board| {
         board.fuel = 100_000;
-        assert!(pack_exactly(board));
+        assert!(try_exact_packing(board));
         assert_eq!((board.unplaced_units(), &board.load.memory[1..]), (vec![], [0, 0].as_slice()));
     });
 }

@@ -1,5 +1,5 @@
-//! Turns an order of jobs into a timetable. The jobs of a lane start in their order, each as soon as few enough jobs of
-//! that lane are running.
+//! Turns an order of jobs (migrations) into a timetable. Jobs queue in one lane per bottleneck node. The jobs of a lane
+//! start in their order, each as soon as few enough jobs of that lane are running.
 //!
 //! The search only has to vary that order and one limit per job, which can express every timetable in which jobs start
 //! when others end.
@@ -79,13 +79,13 @@ impl<'a> ScheduleSimulator<'a> {
         }
     }
 
-    /// Simulates a candidate. Gives up, with an infinite makespan, once it is certain to take longer than `limit`
-    /// seconds.
+    /// Simulates a candidate schedule. Gives up, with an infinite duration, once it is certain to take longer than
+    /// `limit_secs`.
     pub(crate) fn simulate_candidate(
         &mut self,
         candidate: &ScheduleCandidate,
-        limit: f64,
-        mut record: Option<&mut Vec<JobStart>>,
+        limit_secs: f64,
+        mut start_log: Option<&mut Vec<JobStart>>,
     ) -> ScheduleScore {
         self.flow.reset();
         self.heads.fill(0);
@@ -99,17 +99,17 @@ impl<'a> ScheduleSimulator<'a> {
         }
         let mut score = ScheduleScore::default();
         for (job, _) in self.workload.jobs.iter().enumerate().filter(|(_, job)| job.running) {
-            self.start_job(job, None, &mut record);
+            self.start_job(job, None, &mut start_log);
         }
         let mut trigger = None;
         self.is_ha_pending = true;
-        self.start_ready_jobs(candidate, trigger, usize::MAX, &mut record);
+        self.start_ready_jobs(candidate, trigger, usize::MAX, &mut start_log);
         self.is_ha_pending = false;
         loop {
-            self.start_ready_jobs(candidate, trigger, LOOK_AHEAD, &mut record);
+            self.start_ready_jobs(candidate, trigger, LOOK_AHEAD, &mut start_log);
             if self.flow.running.is_empty() {
                 // The only job that can start may be further back in the queue, behind the jobs that wait for it.
-                self.start_ready_jobs(candidate, trigger, usize::MAX, &mut record);
+                self.start_ready_jobs(candidate, trigger, usize::MAX, &mut start_log);
             }
             if self.flow.running.is_empty() {
                 break;
@@ -125,13 +125,13 @@ impl<'a> ScheduleSimulator<'a> {
                 if self.workload.jobs[*job].must_move {
                     score.makespan = self.flow.now;
                 }
-                if let Some(start) = record.as_mut().and_then(|r| r.iter_mut().find(|s| s.job == *job)) {
+                if let Some(start) = start_log.as_mut().and_then(|r| r.iter_mut().find(|s| s.job == *job)) {
                     start.ends = self.flow.now;
                 }
             }
             trigger = ended.last().copied();
             self.ended = ended;
-            if self.flow.now > limit {
+            if self.flow.now > limit_secs {
                 self.steps += self.flow.steps;
                 return ScheduleScore { makespan: f64::INFINITY, ..score };
             }
@@ -146,12 +146,12 @@ impl<'a> ScheduleSimulator<'a> {
         &mut self,
         candidate: &ScheduleCandidate,
         trigger: Option<JobIndex>,
-        ahead: usize,
-        record: &mut Option<&mut Vec<JobStart>>,
+        look_ahead: usize,
+        start_log: &mut Option<&mut Vec<JobStart>>,
     ) {
         for lane in 0..self.queues.len() {
-            while let Some(job) = self.next_ready_job(candidate, lane, ahead) {
-                self.start_job(job, trigger, record);
+            while let Some(job) = self.next_ready_job(candidate, lane, look_ahead) {
+                self.start_job(job, trigger, start_log);
             }
         }
     }
@@ -165,14 +165,14 @@ impl<'a> ScheduleSimulator<'a> {
     }
 
     /// The job of this lane that can start at the current time, if any.
-    fn next_ready_job(&mut self, candidate: &ScheduleCandidate, lane: usize, ahead: usize) -> Option<JobIndex> {
+    fn next_ready_job(&mut self, candidate: &ScheduleCandidate, lane: usize, look_ahead: usize) -> Option<JobIndex> {
         let Self { workload, flow, queues, heads, state, is_ha_pending, .. } = self;
         let queue = &queues[lane];
         while queue.get(heads[lane]).is_some_and(|job| state[*job] != SimulatedJobState::Waiting) {
             heads[lane] += 1;
         }
         let waiting = queue[heads[lane]..].iter().copied().filter(|job| state[*job] == SimulatedJobState::Waiting);
-        for at in waiting.take(ahead) {
+        for at in waiting.take(look_ahead) {
             let job = &workload.jobs[at];
             let alone = workload.canary.is_some_and(|canary| at != canary && state[canary] != SimulatedJobState::Done);
             if alone || flow.running.len() >= workload.slots_all {

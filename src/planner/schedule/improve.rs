@@ -21,8 +21,8 @@ const STALE_EVENTS_MIN: u64 = 100_000;
 
 pub(crate) fn search_best_schedule(
     workload: &ScheduleWorkload,
-    bound: f64,
-    patience: SearchEffort,
+    lower_bound_secs: f64,
+    search_effort: SearchEffort,
 ) -> (ScheduleCandidate, ScheduleScore) {
     let mut simulator = ScheduleSimulator::new(workload);
     let (mut best, mut best_score) = best_initial_candidate(workload, &mut simulator);
@@ -34,8 +34,8 @@ pub(crate) fn search_best_schedule(
     let mut cost = best_score.weighted_cost();
     let mut spent = 0;
     for (effort, until) in SEARCH_STAGES {
-        let effort = patience.scale_budget(effort.min(EVENTS_PER_JOB_PAIR * (workload.jobs.len() as u64).pow(2)));
-        let goal = GOAL_FACTOR.max(until) * bound;
+        let effort = search_effort.scale_budget(effort.min(EVENTS_PER_JOB_PAIR * (workload.jobs.len() as u64).pow(2)));
+        let goal = GOAL_FACTOR.max(until) * lower_bound_secs;
         let begun = spent;
         let mut improved = spent;
         while spent < effort && spent - improved < STALE_EVENTS_MIN.max(effort.saturating_sub(begun) / 2) {
@@ -47,7 +47,7 @@ pub(crate) fn search_best_schedule(
             mutate_candidate(&mut candidate, workload, &mut rng);
             // Accept a slightly worse candidate, by a margin that shrinks to zero, to escape local optima.
             let left = 1.0 - (spent - begun) as f64 / effort.saturating_sub(begun).max(1) as f64;
-            let margin = 0.004 * bound * left * left;
+            let margin = 0.004 * lower_bound_secs * left * left;
             let limit = cost + margin;
             let score = simulator.simulate_candidate(&candidate, limit, None);
             spent += simulator.steps.max(1);
@@ -100,7 +100,8 @@ fn best_initial_candidate(
     })
 }
 
-/// Jobs that make room first, then those without data, then the longest, so that short jobs fill the end.
+/// Orders the migrations: first those that make room, then those without data, then the longest, so that short ones
+/// fill the end.
 fn longest_first_order(workload: &ScheduleWorkload) -> Vec<JobIndex> {
     let mut order: Vec<JobIndex> = (0..workload.jobs.len()).collect();
     order.sort_by(|a, b| {
@@ -111,7 +112,8 @@ fn longest_first_order(workload: &ScheduleWorkload) -> Vec<JobIndex> {
     order
 }
 
-/// Write-heavy guests first, while few jobs are running, because every parallel stream slows them down.
+/// Orders the migrations with write-heavy guests first, while few others are running, because every parallel stream
+/// slows them down.
 fn write_heavy_first_order(workload: &ScheduleWorkload) -> Vec<JobIndex> {
     let mut order = longest_first_order(workload);
     let busy = |job: &JobIndex| workload.jobs[*job].work.dirty > 0.1 * workload.jobs[*job].rate;
@@ -145,10 +147,10 @@ fn mutate_candidate(candidate: &mut ScheduleCandidate, workload: &ScheduleWorklo
 fn nudge_parallel_limit(
     candidate: &mut ScheduleCandidate,
     workload: &ScheduleWorkload,
-    at: usize,
+    order_position: usize,
     rng: &mut XorShiftRng,
 ) {
-    let job = candidate.order[at];
+    let job = candidate.order[order_position];
     let most = workload.lanes[workload.jobs[job].lane].slots as u16;
     let room = &mut candidate.parallel_max[job];
     *room = if rng.next_below(2) == 0 { *room + 1 } else { room.saturating_sub(1) }.clamp(1, most.max(1));
@@ -158,10 +160,10 @@ fn nudge_parallel_limit(
 struct XorShiftRng(u64);
 
 impl XorShiftRng {
-    fn next_below(&mut self, n: usize) -> usize {
+    fn next_below(&mut self, bound: usize) -> usize {
         self.0 ^= self.0 << 13;
         self.0 ^= self.0 >> 7;
         self.0 ^= self.0 << 17;
-        ((u128::from(self.0) * n as u128) >> 64) as usize
+        ((u128::from(self.0) * bound as u128) >> 64) as usize
     }
 }

@@ -12,7 +12,8 @@ pub(crate) struct MoveJob {
     pub guest: GuestIndex,
     pub from: NodeIndex,
     pub to: NodeIndex,
-    /// The lane in which the job queues: that of the node whose bandwidth and slots are the bottleneck.
+    /// The index of the queue that the job waits in. It is the queue of the node whose bandwidth and slots are the
+    /// bottleneck.
     pub lane: usize,
     pub work: MoveCost,
     /// Jobs that end before this one begins.
@@ -27,8 +28,8 @@ pub(crate) struct MoveJob {
     pub running: bool,
     /// Whether the guest is never throttled, however many slots are in use.
     pub never_throttled: bool,
-    /// Whether HA moves the guest: before pitlane's moves, in the order of the guests, and regardless of pitlane's
-    /// slots.
+    /// Whether HA moves the guest. HA's moves start before pitlane's, in the order of the guests, and regardless of
+    /// pitlane's slots.
     pub is_moved_by_ha: bool,
 }
 
@@ -62,13 +63,13 @@ pub(crate) struct JobLane {
 impl ScheduleWorkload {
     pub(crate) fn from_moves(
         inst: &PlannerInstance,
-        foreign: &HaMoveModel,
+        ha_model: &HaMoveModel,
         moves: &[OrderedMove],
         canary: Option<GuestIndex>,
     ) -> Self {
         let p = &inst.params;
-        let theirs = |guest: GuestIndex| foreign.guests.binary_search(&guest).is_ok();
-        let workers = if moves.iter().any(|m| theirs(m.guest)) { foreign.workers } else { 0 };
+        let is_ha_guest = |guest: GuestIndex| ha_model.guests.binary_search(&guest).is_ok();
+        let workers = if moves.iter().any(|m| is_ha_guest(m.guest)) { ha_model.workers } else { 0 };
         let streams = p.slots_out.max(workers) as f64;
         let nics: Vec<f64> = inst.nodes.iter().map(|node| node.nic).collect();
         let mut job_of = vec![usize::MAX; inst.guests.len()];
@@ -89,7 +90,7 @@ impl ScheduleWorkload {
             });
             let rate = p.stream.min(nics[guest.node]).min(nics[m.to]);
             let mut work = inst.move_cost(guest);
-            work.fixed += if theirs(m.guest) { foreign.pause } else { 0.0 };
+            work.fixed += if is_ha_guest(m.guest) { ha_model.pause } else { 0.0 };
             let worst = p.stream.min(nics[guest.node] / streams).min(nics[m.to] / p.slots_in as f64);
             jobs.push(MoveJob {
                 guest: m.guest,
@@ -103,7 +104,7 @@ impl ScheduleWorkload {
                 after: m.after.iter().map(|g| job_of[*g]).filter(|j| *j != usize::MAX).collect(),
                 must_move,
                 running: m.running,
-                is_moved_by_ha: theirs(m.guest),
+                is_moved_by_ha: is_ha_guest(m.guest),
             });
         }
         Self {

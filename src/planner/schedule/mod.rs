@@ -28,11 +28,11 @@ pub(crate) struct MoveTimetable {
 }
 
 impl MoveTimetable {
-    /// Appends `part`, which starts `delay` seconds after this timetable ends, or at once if this one is empty.
-    pub(crate) fn append_after_delay(&mut self, part: Self, delay: f64) {
+    /// Appends `part`, which starts `delay_secs` after this timetable ends, or at once if this one is empty.
+    pub(crate) fn append_after_delay(&mut self, part: Self, delay_secs: f64) {
         let last = |moves: &[PlannedMove]| moves.iter().map(|m| m.ends).fold(0.0, f64::max);
         let wave = self.moves.iter().map(|m| m.wave + 1).max().unwrap_or(0);
-        let begins = if self.moves.is_empty() { 0.0 } else { last(&self.moves) + delay };
+        let begins = if self.moves.is_empty() { 0.0 } else { last(&self.moves) + delay_secs };
         self.moves.extend(part.moves.into_iter().map(|m| PlannedMove {
             starts: begins + m.starts,
             ends: begins + m.ends,
@@ -46,16 +46,16 @@ impl MoveTimetable {
 
 pub(crate) fn schedule_moves(
     inst: &PlannerInstance,
-    foreign: &HaMoveModel,
+    ha_model: &HaMoveModel,
     moves: &[OrderedMove],
-    bound: f64,
+    lower_bound_secs: f64,
     canary: Option<GuestIndex>,
     effort: SearchEffort,
 ) -> MoveTimetable {
-    let workload = ScheduleWorkload::from_moves(inst, foreign, moves, canary);
-    let (genes, _) = search_best_schedule(&workload, bound, effort);
+    let workload = ScheduleWorkload::from_moves(inst, ha_model, moves, canary);
+    let (candidate, _) = search_best_schedule(&workload, lower_bound_secs, effort);
     let mut starts = Vec::with_capacity(moves.len());
-    let score = ScheduleSimulator::new(&workload).simulate_candidate(&genes, f64::INFINITY, Some(&mut starts));
+    let score = ScheduleSimulator::new(&workload).simulate_candidate(&candidate, f64::INFINITY, Some(&mut starts));
     let planned = starts.iter().map(|start| {
         let job = &workload.jobs[start.job];
         let first = canary == Some(job.guest);

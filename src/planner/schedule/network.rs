@@ -6,7 +6,7 @@
 use super::super::instance::{is_throttled, net_transfer_rate};
 use super::job::{JobIndex, ScheduleWorkload};
 
-/// A remainder below this many seconds, or below `MBIT_DONE`, counts as zero.
+/// A remaining time below this many seconds counts as zero. `MBIT_DONE` is the same for remaining data.
 const SECS_DONE: f64 = 1e-9;
 const MBIT_DONE: f64 = 1e-6;
 
@@ -70,8 +70,8 @@ impl<'a> NetworkSimulation<'a> {
         }
     }
 
-    pub(crate) fn start_job(&mut self, at: JobIndex) {
-        let job = &self.workload.jobs[at];
+    pub(crate) fn start_job(&mut self, job_index: JobIndex) {
+        let job = &self.workload.jobs[job_index];
         self.out[job.from] += 1;
         self.into[job.to] += 1;
         if job.work.needs_network() {
@@ -81,32 +81,33 @@ impl<'a> NetworkSimulation<'a> {
         let at_once = job.work.fixed <= SECS_DONE;
         let fixed = if at_once { 0.0 } else { job.work.fixed };
         if at_once {
-            self.adjust_transfer_counts(at, 1);
+            self.adjust_transfer_counts(job_index, 1);
         }
-        self.running.push(RunningTransfer { job: at, fixed, disk, memory });
+        self.running.push(RunningTransfer { job: job_index, fixed, disk, memory });
     }
 
-    fn adjust_transfer_counts(&mut self, at: JobIndex, sign: i16) {
-        let job = &self.workload.jobs[at];
+    fn adjust_transfer_counts(&mut self, job_index: JobIndex, sign: i16) {
+        let job = &self.workload.jobs[job_index];
         for count in [&mut self.wire_out[job.from], &mut self.wire_in[job.to]] {
             *count = count.wrapping_add_signed(sign);
         }
     }
 
-    fn current_rate(&self, at: JobIndex) -> f64 {
-        let job = &self.workload.jobs[at];
+    fn current_mbit_per_sec(&self, job_index: JobIndex) -> f64 {
+        let job = &self.workload.jobs[job_index];
         let out = self.workload.nics[job.from] / f64::from(self.wire_out[job.from].max(1));
         let into = self.workload.nics[job.to] / f64::from(self.wire_in[job.to].max(1));
         out.min(into).min(self.workload.stream)
     }
 
-    /// Advances to the next event, and puts the jobs that end then into `ended`. Does nothing if no job is running.
-    pub(crate) fn advance_to_next_event(&mut self, ended: &mut Vec<JobIndex>) {
-        ended.clear();
+    /// Advances to the next event, and puts the jobs that end then into `ended_jobs`. Does nothing if no job is
+    /// running.
+    pub(crate) fn advance_to_next_event(&mut self, ended_jobs: &mut Vec<JobIndex>) {
+        ended_jobs.clear();
         self.rates.clear();
         let mut dt = f64::INFINITY;
         for r in &self.running {
-            let rate = if r.fixed > 0.0 { 0.0 } else { self.current_rate(r.job) };
+            let rate = if r.fixed > 0.0 { 0.0 } else { self.current_mbit_per_sec(r.job) };
             let left = if r.fixed > 0.0 {
                 r.fixed
             } else if r.disk > 0.0 {
@@ -144,10 +145,10 @@ impl<'a> NetworkSimulation<'a> {
         for i in 0..self.landed.len() {
             self.adjust_transfer_counts(self.landed[i], 1);
         }
-        self.collect_ended_jobs(ended);
+        self.collect_ended_jobs(ended_jobs);
     }
 
-    fn collect_ended_jobs(&mut self, ended: &mut Vec<JobIndex>) {
+    fn collect_ended_jobs(&mut self, ended_jobs: &mut Vec<JobIndex>) {
         let mut i = 0;
         while i < self.running.len() {
             let r = self.running[i];
@@ -160,7 +161,7 @@ impl<'a> NetworkSimulation<'a> {
                 if job.work.needs_network() {
                     self.wired[job.lane] -= 1;
                 }
-                ended.push(r.job);
+                ended_jobs.push(r.job);
             } else {
                 i += 1;
             }
@@ -168,9 +169,9 @@ impl<'a> NetworkSimulation<'a> {
     }
 
     /// Whether starting this job would throttle a migration, including itself, that would not be throttled on its own.
-    pub(crate) fn would_throttle(&self, at: JobIndex) -> bool {
+    pub(crate) fn would_throttle(&self, job_index: JobIndex) -> bool {
         let jobs = &self.workload.jobs;
-        let new = &jobs[at];
+        let new = &jobs[job_index];
         if !new.work.needs_network() {
             return false;
         }
@@ -179,25 +180,25 @@ impl<'a> NetworkSimulation<'a> {
             if job.never_throttled || is_throttled(job.rate, job.work.dirty) {
                 return false;
             }
-            let out = self.count_transferring(|j| j.from == job.from) + u32::from(new.from == job.from);
-            let into = self.count_transferring(|j| j.to == job.to) + u32::from(new.to == job.to);
+            let out = self.count_transferring_jobs(|j| j.from == job.from) + u32::from(new.from == job.from);
+            let into = self.count_transferring_jobs(|j| j.to == job.to) + u32::from(new.to == job.to);
             let out = self.workload.nics[job.from] / f64::from(out.max(1));
             let into = self.workload.nics[job.to] / f64::from(into.max(1));
             is_throttled(out.min(into).min(self.workload.stream), job.work.dirty)
         };
-        busy(at) || self.running.iter().any(|r| busy(r.job))
+        busy(job_index) || self.running.iter().any(|r| busy(r.job))
     }
 
-    fn count_transferring(&self, which: impl Fn(&super::job::MoveJob) -> bool) -> u32 {
+    fn count_transferring_jobs(&self, matches_job: impl Fn(&super::job::MoveJob) -> bool) -> u32 {
         let jobs = self.running.iter().map(|r| &self.workload.jobs[r.job]);
-        jobs.filter(|job| job.work.needs_network() && which(job)).count() as u32
+        jobs.filter(|job| job.work.needs_network() && matches_job(job)).count() as u32
     }
 }
 
-/// Subtracts `by`, and treats a remainder of at most `done` as zero.
-fn subtract_with_tolerance(left: f64, by: f64, done: f64) -> f64 {
-    let left = left - by;
-    if left <= done { 0.0 } else { left }
+/// Subtracts `amount` from `value`, and treats a remainder of at most `tolerance` as zero.
+fn subtract_with_tolerance(value: f64, amount: f64, tolerance: f64) -> f64 {
+    let value = value - amount;
+    if value <= tolerance { 0.0 } else { value }
 }
 
 #[cfg(test)]
@@ -207,17 +208,17 @@ mod tests {
     use super::super::OrderedMove;
     use super::*;
 
-    /// Three guests that move to one node over 10 000 Mbit/s, each rewriting memory at `dirty` Mbit/s.
-    fn workload_of_three(dirty: f64) -> ScheduleWorkload {
+    /// Three guests that move to one node over 10 000 Mbit/s, each rewriting memory at `dirty_rate` Mbit/s.
+    fn workload_of_three_moves(dirty_rate: f64) -> ScheduleWorkload {
         let mut inst = test_instance(2, ["x", "y", "z"].map(|id| live_guest(id, 0, 1000)).to_vec());
-        inst.guests.iter_mut().for_each(|guest| guest.dirty = dirty);
+        inst.guests.iter_mut().for_each(|guest| guest.dirty = dirty_rate);
         let go = |guest| OrderedMove { guest, to: 1, after: Vec::new(), running: false };
         ScheduleWorkload::from_moves(&inst, &HaMoveModel::default(), &[0, 1, 2].map(go), None)
     }
 
     /// How many jobs start before one more would throttle a guest.
-    fn max_parallel_jobs(dirty: f64) -> usize {
-        let workload = workload_of_three(dirty);
+    fn max_parallel_jobs(dirty_rate: f64) -> usize {
+        let workload = workload_of_three_moves(dirty_rate);
         let mut flow = NetworkSimulation::new(&workload);
         while flow.running.len() < 3 && !flow.would_throttle(flow.running.len()) {
             flow.start_job(flow.running.len());

@@ -13,7 +13,7 @@ fn quick_plan(inst: &PlannerInstance) -> PlannerResult {
     plan_moves(inst, &quick_options()).expect("the check agrees")
 }
 
-fn target_of(plan: &PlannerResult, guest: usize) -> Option<usize> {
+fn target_node_of(plan: &PlannerResult, guest: usize) -> Option<usize> {
     plan.moves.iter().find(|m| m.guest == guest).map(|m| m.to)
 }
 
@@ -31,7 +31,7 @@ fn one_guest_takes_what_the_model_says() {
 fn two_guests_go_to_different_nodes_and_share_the_bandwidth() {
     let inst = test_instance(3, vec![live_guest("x", 0, 10_000), live_guest("y", 0, 10_000)]);
     let plan = quick_plan(&inst);
-    assert_ne!(target_of(&plan, 0), target_of(&plan, 1), "evenly");
+    assert_ne!(target_node_of(&plan, 0), target_node_of(&plan, 1), "evenly");
     assert!((plan.forecast.makespan - (3.0 + 10_000.0 * MBIT_PER_MIB / 5000.0)).abs() < 0.02);
 }
 
@@ -40,9 +40,9 @@ fn a_local_disk_goes_where_there_is_room_for_it() {
     let mut inst = test_instance(3, vec![live_guest("x", 0, 10_000), live_guest("w", 2, 50_000)]);
     inst.guests[0].disks = vec![(1, 4000)];
     inst.nodes[1].storages[1].1 = Some(4000);
-    assert_eq!(target_of(&quick_plan(&inst), 0), Some(1), "it just fits on the emptier node");
+    assert_eq!(target_node_of(&quick_plan(&inst), 0), Some(1), "it just fits on the emptier node");
     inst.nodes[1].storages[1].1 = Some(3999);
-    assert_eq!(target_of(&quick_plan(&inst), 0), Some(2));
+    assert_eq!(target_node_of(&quick_plan(&inst), 0), Some(2));
 }
 
 /// The planner sorts nodes by name, but its result must use their original indices.
@@ -134,7 +134,7 @@ fn those_that_belong_together_go_together_or_stay() {
     let mut inst = test_instance(3, vec![live_guest("x", 0, 1000), live_guest("y", 0, 2000)]);
     inst.rules.push(strict_rule(PlannerAffinityKind::Together, &[0, 1]));
     let plan = quick_plan(&inst);
-    assert_eq!(target_of(&plan, 0), target_of(&plan, 1));
+    assert_eq!(target_node_of(&plan, 0), target_node_of(&plan, 1));
     inst.guests[1].way = PlannerMoveMethod::No;
     let plan = quick_plan(&inst);
     assert_eq!(plan.left.len(), 2, "one cannot, so neither does");
@@ -150,7 +150,7 @@ fn a_resident_is_not_parted_from_one_that_cannot_move() {
     let mut inst = test_instance(3, all.map(|(id, node, memory)| live_guest(id, node, memory)).to_vec());
     (inst.guests[2].way, inst.guests[2].may_stop) = (PlannerMoveMethod::No, true);
     inst.guests[3].way = PlannerMoveMethod::No;
-    assert_eq!(target_of(&quick_plan(&inst), 1), Some(2), "it makes room where nothing holds it");
+    assert_eq!(target_node_of(&quick_plan(&inst), 1), Some(2), "it makes room where nothing holds it");
     inst.rules = vec![strict_rule(PlannerAffinityKind::Together, &[1, 2])];
     let plan = quick_plan(&inst);
     assert!(plan.moves.is_empty(), "{:?}", plan.moves);
@@ -163,13 +163,13 @@ fn a_guest_follows_its_moving_partner() {
     let mut inst = test_instance(3, vec![live_guest("x", 1, 10_000), live_guest("y", 1, 10_000)]);
     (inst.kind, inst.nodes[0].role, inst.guests[0].home) = (PlanKind::Return, PlannerNodeRole::Open, Some(0));
     inst.rules = vec![strict_rule(PlannerAffinityKind::Together, &[0, 1])];
-    let wishes = PlannerOptions { running: vec![(0, 0)], ..quick_options() };
-    let after = plan_moves(&inst, &wishes).expect("the check agrees");
-    assert_eq!((target_of(&after, 0), target_of(&after, 1)), (Some(0), Some(0)));
+    let options = PlannerOptions { running: vec![(0, 0)], ..quick_options() };
+    let after = plan_moves(&inst, &options).expect("the check agrees");
+    assert_eq!((target_node_of(&after, 0), target_node_of(&after, 1)), (Some(0), Some(0)));
     // A guest that cannot follow stays, because its moving partner has already left it.
     inst.guests[1].allowed = Some(vec![1, 2]);
-    let parted = plan_moves(&inst, &wishes).expect("the check agrees");
-    assert_eq!(target_of(&parted, 1), None);
+    let parted = plan_moves(&inst, &options).expect("the check agrees");
+    assert_eq!(target_node_of(&parted, 1), None);
 }
 
 #[test]
@@ -199,7 +199,7 @@ fn closed_nodes_and_lists_of_allowed_nodes_are_respected() {
     inst.nodes[1].role = PlannerNodeRole::Closed;
     inst.guests[0].allowed = Some(vec![0, 3]);
     let plan = quick_plan(&inst);
-    assert_eq!((target_of(&plan, 0), target_of(&plan, 1)), (Some(3), Some(2)));
+    assert_eq!((target_node_of(&plan, 0), target_node_of(&plan, 1)), (Some(3), Some(2)));
 }
 
 #[test]
@@ -209,7 +209,7 @@ fn a_newcomer_makes_room_for_a_returning_guest() {
     inst.nodes[0].role = PlannerNodeRole::Open;
     inst.guests[0].home = Some(0);
     let plan = quick_plan(&inst);
-    assert_eq!(target_of(&plan, 0), Some(0));
+    assert_eq!(target_node_of(&plan, 0), Some(0));
     assert_eq!(plan.forecast.made_room, 1);
 }
 
@@ -218,13 +218,13 @@ fn the_canary_is_the_smallest_non_ha_guest_and_moves_alone() {
     let mut inst = test_instance(3, vec![live_guest("x", 0, 9000), live_guest("y", 0, 5000), live_guest("z", 0, 1000)]);
     inst.guests[1].ha = false;
     inst.guests[0].ha = false;
-    let wishes = PlannerOptions { canary: true, ..quick_options() };
-    let planned = plan_moves(&inst, &wishes).expect("a plan");
+    let options = PlannerOptions { canary: true, ..quick_options() };
+    let planned = plan_moves(&inst, &options).expect("a plan");
     assert_eq!(planned.canary, Some(1));
     let ends = planned.moves[0].ends;
     assert!(planned.moves[0].guest == 1 && planned.moves[1..].iter().all(|m| m.starts >= ends && m.wave == 1));
     inst.guests.iter_mut().for_each(|g| g.ha = true);
-    assert_eq!(plan_moves(&inst, &wishes).expect("a plan").canary, None, "it says that there is none");
+    assert_eq!(plan_moves(&inst, &options).expect("a plan").canary, None, "it says that there is none");
 }
 
 #[test]
@@ -232,8 +232,8 @@ fn a_running_move_is_waited_for_and_counts_on_both_nodes() {
     let mut inst =
         test_instance(3, vec![live_guest("x", 0, 60_000), live_guest("y", 0, 60_000), live_guest("z", 1, 30_000)]);
     inst.params.slots_out = 1;
-    let wishes = PlannerOptions { running: vec![(0, 2)], ..quick_options() };
-    let plan = plan_moves(&inst, &wishes).expect("a plan");
+    let options = PlannerOptions { running: vec![(0, 2)], ..quick_options() };
+    let plan = plan_moves(&inst, &options).expect("a plan");
     assert!(plan.moves[0].running && plan.moves[0].guest == 0 && plan.moves[0].to == 2);
     let y = plan.moves.iter().find(|m| m.guest == 1).expect("y moves");
     assert_eq!(y.to, 1);
@@ -245,7 +245,7 @@ fn an_earlier_plan_is_kept_although_another_would_be_more_even() {
     let inst = test_instance(3, vec![live_guest("x", 0, 10_000), live_guest("y", 0, 10_000)]);
     let keep = vec![(0, 1), (1, 1)];
     let plan = plan_moves(&inst, &PlannerOptions { keep, ..quick_options() }).expect("a plan");
-    assert_eq!((target_of(&plan, 0), target_of(&plan, 1)), (Some(1), Some(1)));
+    assert_eq!((target_node_of(&plan, 0), target_node_of(&plan, 1)), (Some(1), Some(1)));
 }
 
 #[test]

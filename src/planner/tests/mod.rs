@@ -42,8 +42,8 @@ pub(crate) fn strict_rule(kind: PlannerAffinityKind, guests: &[usize]) -> Planne
     PlannerAffinityRule { id: "r".into(), kind, guests: guests.to_vec(), strict: true }
 }
 
-/// Nodes of 100 000 MiB and 10 Gbit/s; the first one leaves.
-pub(crate) fn test_instance(nodes: usize, guests: Vec<PlannerGuest>) -> PlannerInstance {
+/// Returns a cluster whose nodes have 100 000 MiB and 10 Gbit/s. The first node is to be drained.
+pub(crate) fn test_instance(node_count: usize, guests: Vec<PlannerGuest>) -> PlannerInstance {
     let node = |at: usize| PlannerNode {
         id: format!("n{at:02}"),
         cores: 32.0,
@@ -74,7 +74,7 @@ pub(crate) fn test_instance(nodes: usize, guests: Vec<PlannerGuest>) -> PlannerI
             PlannerStorage { name: "local".into(), shared: false },
         ],
         devices: Vec::new(),
-        nodes: (0..nodes).map(node).collect(),
+        nodes: (0..node_count).map(node).collect(),
         guests,
         rules: Vec::new(),
     }

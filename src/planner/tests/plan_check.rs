@@ -10,16 +10,16 @@ fn plan_all_at_once(inst: &PlannerInstance) -> PlannerResult {
     PlannerResult { moves: (0..inst.guests.len()).map(go).collect(), ..PlannerResult::default() }
 }
 
-/// Two guests that each rewrite their memory at `dirty` Mbit/s.
-fn two_writing_guests(dirty: f64) -> PlannerInstance {
+/// Returns a cluster with two guests that each rewrite their memory at `dirty_rate` Mbit/s.
+fn instance_with_two_writing_guests(dirty_rate: f64) -> PlannerInstance {
     let mut inst = test_instance(2, vec![live_guest("x", 0, 10_000), live_guest("y", 0, 10_000)]);
-    inst.guests.iter_mut().for_each(|guest| guest.dirty = dirty);
+    inst.guests.iter_mut().for_each(|guest| guest.dirty = dirty_rate);
     inst
 }
 
 #[test]
 fn every_second_for_which_a_guest_is_slowed_down_is_counted_for_each_guest() {
-    let inst = two_writing_guests(4500.0);
+    let inst = instance_with_two_writing_guests(4500.0);
     let done = check_plan(&inst, &plan_all_at_once(&inst), MoveAdmission::Guarded);
     assert_eq!(done.violations, []);
     // Each guest gets 5000 Mbit/s, and progresses at a fifth of that while it is throttled.
@@ -31,7 +31,7 @@ fn every_second_for_which_a_guest_is_slowed_down_is_counted_for_each_guest() {
 /// 4500 Mbit/s is above the throttling threshold for two parallel moves (4000), and below their rate (5000).
 #[test]
 fn a_start_that_would_throttle_a_guest_waits_if_the_plan_says_so() {
-    let inst = two_writing_guests(4500.0);
+    let inst = instance_with_two_writing_guests(4500.0);
     let plan = PlannerResult { guard_dirty: true, ..plan_all_at_once(&inst) };
     let done = check_plan(&inst, &plan, MoveAdmission::Guarded);
     let alone = 3.0 + 10_000.0 * MBIT_PER_MIB / 3500.0;

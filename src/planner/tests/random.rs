@@ -20,16 +20,16 @@ fn arbitrary_instance() -> impl Strategy<Value = PlannerInstance> {
 }
 
 fn build_instance(
-    nodes: usize,
-    seeds: &[GuestSeed],
-    rules: &[(bool, u8, u8, u8)],
-    n1: u8,
-    back: bool,
+    node_count: usize,
+    guest_seeds: &[GuestSeed],
+    rule_seeds: &[(bool, u8, u8, u8)],
+    n_plus_one_choice: u8,
+    is_return: bool,
 ) -> PlannerInstance {
-    let mut used = vec![0_i64; nodes];
+    let mut used = vec![0_i64; node_count];
     let mut all = Vec::new();
-    for (i, (at, size, kind, flags)) in seeds.iter().enumerate() {
-        let node = at % nodes;
+    for (i, (at, size, kind, flags)) in guest_seeds.iter().enumerate() {
+        let node = at % node_count;
         let mut one = live_guest(&format!("g{i:03}"), node, size * 1024);
         // Do not overfill a node at the start, because no plan could fix that.
         if used[node] + one.memory > 97_000 {
@@ -43,18 +43,18 @@ fn build_instance(
             0 => (one.way, one.running, one.dirty) = (PlannerMoveMethod::Offline, false, 0.0),
             1 => (one.way, one.dirty) = (PlannerMoveMethod::Restart, 0.0),
             2 => one.disks = vec![(1, 4000)],
-            3 => one.allowed = Some((0..nodes).filter(|n| n % 2 == usize::from(flags & 2) / 2).collect()),
+            3 => one.allowed = Some((0..node_count).filter(|n| n % 2 == usize::from(flags & 2) / 2).collect()),
             4 if flags & 4 == 0 => (one.way, one.may_stop) = (PlannerMoveMethod::No, flags & 8 == 0),
             _ => {}
         }
         one.restarts.clone_from(&one.allowed);
         all.push(one);
     }
-    let mut inst = test_instance(nodes, all);
+    let mut inst = test_instance(node_count, all);
     inst.params.n_plus_one =
-        [PlannerNPlusOne::Off, PlannerNPlusOne::Preferred, PlannerNPlusOne::Required][usize::from(n1)];
+        [PlannerNPlusOne::Off, PlannerNPlusOne::Preferred, PlannerNPlusOne::Required][usize::from(n_plus_one_choice)];
     let n = inst.guests.len();
-    for (together, a, b, c) in rules {
+    for (together, a, b, c) in rule_seeds {
         let mut guests: Vec<usize> = [a, b, c].iter().map(|x| usize::from(**x) % n).collect();
         guests.sort_unstable();
         guests.dedup();
@@ -67,7 +67,7 @@ fn build_instance(
             inst.rules.push(strict_rule(PlannerAffinityKind::Apart, &guests));
         }
     }
-    if back {
+    if is_return {
         inst.kind = PlanKind::Return;
         inst.nodes[0].role = super::PlannerNodeRole::Open;
         let away =
@@ -77,8 +77,8 @@ fn build_instance(
     inst
 }
 
-fn plan_or_panic(inst: &PlannerInstance, wishes: &PlannerOptions) -> PlannerResult {
-    plan_moves(inst, wishes)
+fn plan_or_panic(inst: &PlannerInstance, options: &PlannerOptions) -> PlannerResult {
+    plan_moves(inst, options)
         .unwrap_or_else(|refused| panic!("{refused}\n{:?}\n{:?}", inst.rules, describe_guests(inst)))
 }
 
@@ -159,8 +159,9 @@ proptest! {
         for (guest, to) in &wishes.running {
             prop_assert!(again.moves.iter().any(|m| m.running && m.guest == *guest && m.to == *to));
         }
-        // If N+1 is required, which guests stay depends on the starting point. And a guest that made room may have
-        // joined its keep-together group, which binds it from then on.
+        // Two exceptions may leave more guests behind than the first plan did. If N+1 is required, which guests stay
+        // depends on the starting point. Also, a guest that made room may have joined its keep-together group, which
+        // binds it from then on.
         let strict = inst.params.n_plus_one == PlannerNPlusOne::Required;
         let whole = |of: &PlannerInstance, rule: &PlannerAffinityRule| rule.guests.windows(2).all(|w| of.guests[w[0]].node == of.guests[w[1]].node);
         let bound_anew = inst.rules.iter().any(|rule| whole(&later, rule) && !whole(&inst, rule));

@@ -35,7 +35,8 @@ fn a_resident_makes_room_for_the_one_that_makes_room() {
     assert_eq!((unplaced_guests(&plan), plan.forecast.made_room), (vec![], 2));
 }
 
-/// The loss of `r`'s or `s`'s node could not be absorbed. After `p` has moved to another node, any loss can.
+/// If the node of guest `r` or `s` failed, its guest could not restart elsewhere. After guest `p` has moved to another
+/// node, the loss of any node is survivable.
 #[test]
 fn a_resident_moves_where_a_loss_could_not_be_absorbed_otherwise() {
     let residents = [("p", 1, 40_000), ("q", 1, 40_000), ("r", 2, 55_000), ("s", 3, 50_000)];

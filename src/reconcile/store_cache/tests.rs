@@ -31,13 +31,13 @@ impl StorePort for CountingStore {
         self.loads.fetch_add(1, SeqCst);
         Ok(StoredState { next_case: self.written.load(SeqCst), ..StoredState::default() })
     }
-    async fn write_counter(&self) -> Result<Option<u64>, PortError> {
+    async fn read_change_counter(&self) -> Result<Option<u64>, PortError> {
         Ok(self.counts.then(|| self.written.load(SeqCst)))
     }
     async fn load_episodes(&self, _: Time) -> Result<AlertEpisodes, PortError> {
         unsupported_in_test()
     }
-    async fn commit(&self, _: &TurnDecision, _: Time) -> Result<(), CommitError> {
+    async fn commit_decision(&self, _: &TurnDecision, _: Time) -> Result<(), CommitError> {
         unsupported_in_test().map_err(CommitError::Store)
     }
     async fn record_step_outcome(&self, _: &StepId, _: Time, _: &StepOutcome) -> Result<(), PortError> {

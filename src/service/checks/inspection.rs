@@ -57,23 +57,23 @@ pub(crate) async fn check_certificate_pins(
     states
 }
 
-/// If the configured receiver gets no alerts at all, returns the names of firing alerts that concern a member and have
-/// a policy. Such alerts mean that the receiver is the wrong one or has no route.
+/// Detects a wrong or unrouted Alertmanager receiver. If the configured receiver gets no alerts at all, returns the
+/// names of the firing alerts that concern a member.
 pub(crate) async fn find_unrouted_alerts(config: &ClusterConfig, clock: Arc<dyn Clock>) -> BTreeSet<String> {
     let mut unfiltered = config.clone();
     if unfiltered.file.alertmanager.as_mut().and_then(|settings| settings.receiver.take()).is_none() {
         return BTreeSet::new();
     }
     // Query all alerts before the routed ones, so that an alert that starts in between is not mistaken for unrouted.
-    let all = fetch_firing_labels(&unfiltered, clock.clone()).await.unwrap_or_default();
-    if fetch_firing_labels(config, clock).await.is_none_or(|routed| !routed.is_empty()) {
+    let all = fetch_firing_alert_labels(&unfiltered, clock.clone()).await.unwrap_or_default();
+    if fetch_firing_alert_labels(config, clock).await.is_none_or(|routed| !routed.is_empty()) {
         return BTreeSet::new();
     }
     let ours = all.iter().filter(|labels| is_about_configured_member(labels, config));
     ours.map(|labels| sanitize_name(labels.get("alertname").unwrap_or("without a name"))).collect()
 }
 
-async fn fetch_firing_labels(config: &ClusterConfig, clock: Arc<dyn Clock>) -> Option<Vec<Labels>> {
+async fn fetch_firing_alert_labels(config: &ClusterConfig, clock: Arc<dyn Clock>) -> Option<Vec<Labels>> {
     let alertmanagers = wiring::build_alarm_port(config, clock).ok()??;
     let seen = alertmanagers.poll_alerts().await;
     Some(seen.last_value()?.listed.iter().map(|listed| listed.episode.labels.clone()).collect())
@@ -91,7 +91,7 @@ fn is_about_configured_member(labels: &Labels, config: &ClusterConfig) -> bool {
     // In a fleet `site.clusters` is empty, so compare the label `cluster` with the cluster's own name.
     let other_cluster = match mapping.site.clusters.is_empty() {
         true => labels.get("cluster").zip(config.cluster.as_deref()).is_some_and(|(named, own)| named != own),
-        false => mapping.site.other_cluster(labels).is_some(),
+        false => mapping.site.foreign_cluster_name(labels).is_some(),
     };
     !other_cluster && mapping.node_labels.iter().filter_map(|label| labels.get(label)).any(is_member)
 }

@@ -24,7 +24,7 @@ use super::{notify, tickets, wiring};
 pub(crate) async fn test_connections(config: &ClusterConfig, clock: Arc<dyn Clock>) -> ConnectionTestResults {
     let (channels, systems, alertmanager) = tokio::join!(
         notify::send_test_notices(config),
-        check_systems(config, clock.clone()),
+        check_outside_systems(config, clock.clone()),
         reachability::check_alertmanager(config, clock.clone()),
     );
     ConnectionTestResults { systems, channels, alertmanager }
@@ -32,7 +32,7 @@ pub(crate) async fn test_connections(config: &ClusterConfig, clock: Arc<dyn Cloc
 
 pub(crate) async fn diagnose_systems(config: &ClusterConfig, clock: Arc<dyn Clock>) -> Diagnosis {
     let (systems, reachability, privileges, pins, unrouted_alerts) = tokio::join!(
-        check_systems(config, clock.clone()),
+        check_outside_systems(config, clock.clone()),
         reachability::check_reachability(config, clock.clone()),
         inspection::fetch_privileges(config, clock.clone()),
         check_certificate_pins(config, clock.clone()),
@@ -41,7 +41,7 @@ pub(crate) async fn diagnose_systems(config: &ClusterConfig, clock: Arc<dyn Cloc
     Diagnosis { systems, reachability, privileges, pins, unrouted_alerts }
 }
 
-async fn check_systems(config: &ClusterConfig, clock: Arc<dyn Clock>) -> SystemChecks {
+async fn check_outside_systems(config: &ClusterConfig, clock: Arc<dyn Clock>) -> SystemChecks {
     let (token_rights, ceph_rights, helpers, sensors, tickets) = tokio::join!(
         check_token_rights(config, clock.clone()),
         check_ceph_rights(config, clock.clone()),
@@ -76,8 +76,8 @@ async fn check_ceph_rights(config: &ClusterConfig, clock: Arc<dyn Clock>) -> Opt
     Some(ceph.probe_capabilities().await.map(|found| CephRights { key, ..found }))
 }
 
-/// Asks the helper on every member. The loop uses the first one that responds, so a missing one would otherwise go
-/// unnoticed until it is needed.
+/// Asks every member for the version of its helper. The loop uses the first helper that responds, so a missing one
+/// would otherwise go unnoticed until it is needed.
 async fn fetch_helper_versions(
     config: &ClusterConfig,
     clock: Arc<dyn Clock>,

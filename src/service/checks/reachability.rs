@@ -42,7 +42,7 @@ pub(crate) async fn check_alertmanager(config: &ClusterConfig, clock: Arc<dyn Cl
     Some(match alertmanagers.poll_alerts().await {
         // One Alertmanager of a pair is enough for a poll, but alerts are resolved only when all of them respond.
         Seen::Known { value, .. } if !value.whole => Err(PortError::Unreachable(value.silent.join("; "))),
-        seen => seen_to_result(seen),
+        seen => observation_to_result(seen),
     })
 }
 
@@ -52,14 +52,16 @@ async fn check_bmcs(config: &ClusterConfig, clock: Arc<dyn Clock>) -> Result<Rea
         return Ok(ReachabilityResults::new());
     }
     let names: Vec<_> = nodes.keys().cloned().collect();
-    // Use a temporary directory, because the one in the state directory belongs to the running service.
+    // Use a temporary directory for the BMC adapter, because its usual one in the state directory belongs to the
+    // running service.
     let private = std::env::temp_dir().join(format!("pitlane-{}", random_hex::<8>()));
     std::fs::DirBuilder::new().mode(0o700).create(&private).map_err(|why| failure_error("bmc", why))?;
     let answers = match BmcAdapter::new(nodes, private.clone(), clock) {
         Ok(bmcs) => {
             let bmcs = &bmcs;
-            let ask =
-                |node| async move { (format!("bmc.nodes.{node}"), seen_to_result(bmcs.read_status_now(&node).await)) };
+            let ask = |node| async move {
+                (format!("bmc.nodes.{node}"), observation_to_result(bmcs.read_status_now(&node).await))
+            };
             Ok(join_all(names.into_iter().map(ask)).await.into_iter().collect())
         }
         Err(why) => Err(failure_error("bmc", why)),
@@ -68,8 +70,8 @@ async fn check_bmcs(config: &ClusterConfig, clock: Arc<dyn Clock>) -> Result<Rea
     answers
 }
 
-fn seen_to_result<T>(seen: Seen<T>) -> Result<(), PortError> {
-    match seen {
+fn observation_to_result<T>(observation: Seen<T>) -> Result<(), PortError> {
+    match observation {
         Seen::Unknown { why } => Err(why),
         Seen::Known { .. } | Seen::NotAsked => Ok(()),
     }

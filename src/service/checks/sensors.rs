@@ -10,7 +10,8 @@ use pitlane_model::rules::Policy;
 use pitlane_model::seen::PortError;
 use pitlane_ports::{Clock, PvePort};
 
-/// Returns `None` if Prometheus or the cluster is not configured.
+/// Checks that Prometheus has a sample of each node for each active policy. Returns `None` if Prometheus or the cluster
+/// is not configured.
 pub(crate) async fn check_sensor_coverage(
     config: &ClusterConfig,
     clock: Arc<dyn Clock>,

@@ -11,7 +11,7 @@ use pitlane_model::text::words::format_list;
 /// What identifies a cluster in its configuration, without contacting any member.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct ClusterIdentity {
-    /// `None` if the cluster has no name, in which case no ticket carries one.
+    /// The cluster's name, which its tickets carry. `None` if it has no name.
     name: Option<String>,
     /// The members that have a configured endpoint or a pinned certificate.
     members: BTreeSet<NodeName>,
@@ -46,14 +46,14 @@ impl ClusterIdentity {
 }
 
 /// The error message for switching to a different cluster, or `None` if no case is open.
-pub(crate) fn refusal_if_cases_open(what: &str, open: &[Case]) -> Option<String> {
-    let first = open.first()?;
-    let more = match open.len() {
+pub(crate) fn refusal_if_cases_open(difference: &str, open_cases: &[Case]) -> Option<String> {
+    let first = open_cases.first()?;
+    let more = match open_cases.len() {
         1 => String::new(),
         n => format!(" and {} more", n - 1),
     };
     Some(format!(
-        "{what}. Case {} of {}{more} is open: its ticket and what it owes belong to the old one. Close it first (pitlane \
+        "{difference}. Case {} of {}{more} is open: its ticket and what it owes belong to the old one. Close it first (pitlane \
          owed shows what is held), or put the old configuration back",
         first.id, first.node
     ))

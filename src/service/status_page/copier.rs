@@ -1,7 +1,7 @@
 //! Keeps the status page's static copy at another site up to date: pull, merge, write, push.
 //!
-//! Every push is preceded by a pull. People may have posted into the copy while pitlane was down, and a push alone
-//! would replace their posts with "Everything works".
+//! Every push is preceded by a pull. People may have added status updates to the static copy while pitlane was down,
+//! and a push alone would replace them with "Everything works".
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -32,13 +32,13 @@ pub struct StatusPageCopier {
 }
 
 impl StatusPageCopier {
-    /// `state` is the cluster's state directory.
-    pub fn new(publisher: Arc<StatusPagePublisher>, state: &Path) -> Self {
-        let state = std::path::absolute(state).unwrap_or_else(|_| state.to_owned());
-        Self { publisher, dir: state.join("public"), pushed: None, skipped: Vec::new() }
+    /// Creates the copier, which works in a subdirectory of the cluster's state directory.
+    pub fn new(publisher: Arc<StatusPagePublisher>, state_dir: &Path) -> Self {
+        let state_dir = std::path::absolute(state_dir).unwrap_or_else(|_| state_dir.to_owned());
+        Self { publisher, dir: state_dir.join("public"), pushed: None, skipped: Vec::new() }
     }
 
-    /// Syncs the copy periodically and whenever the page changes. Never returns.
+    /// Syncs the status page's static copy periodically and whenever the page changes. Never returns.
     pub(crate) async fn run_sync_loop(
         mut self,
         mut settings: watch::Receiver<Option<CopySettings>>,
@@ -66,7 +66,7 @@ impl StatusPageCopier {
         }
     }
 
-    /// Syncs the copy once and records its status. Returns whether it is up to date.
+    /// Syncs the status page's static copy once and records the result. Returns whether that copy is now up to date.
     pub async fn sync_once(&mut self, settings: &CopySettings) -> bool {
         let page = self.publisher.page.clone();
         let before = page.copy.borrow().clone().unwrap_or_default();
@@ -89,10 +89,11 @@ impl StatusPageCopier {
         status_page::run_shell_command(&settings.pull, &pulled, &self.dir, limit)
             .await
             .map_err(|why| format!("public.copy.pull: {why}"))?;
-        // Also read the local directory: somebody on this machine may have posted into it.
+        // Also read the local site directory: somebody on this machine may have added a status update to it.
         let dirs = [pulled, site.clone()];
-        let [theirs, ours] =
-            spawn_blocking(|| dirs.map(|dir| status_page::read_copy(&dir))).await.map_err(|why| why.to_string())?;
+        let [theirs, ours] = spawn_blocking(|| dirs.map(|dir| status_page::read_status_page_copy(&dir)))
+            .await
+            .map_err(|why| why.to_string())?;
         for why in theirs.skipped.iter().filter(|why| !self.skipped.contains(why)) {
             tracing::warn!("a post in the copy of the status page is left out: {why}");
         }
@@ -100,7 +101,7 @@ impl StatusPageCopier {
         let added = self
             .publisher
             .records
-            .merge_posts([theirs.posts, ours.posts].concat())
+            .import_new_status_posts([theirs.posts, ours.posts].concat())
             .await
             .map_err(|why| why.to_string())?;
         if added > 0 {

@@ -3,7 +3,7 @@
 use std::fs::File;
 use std::path::{Path, PathBuf};
 
-use pitlane_adapters::status_page::{self, CopyContents};
+use pitlane_adapters::status_page::{self, StatusPageCopyContents};
 use pitlane_cli::{CliError, StatusPageCopy};
 use pitlane_config::texts;
 use pitlane_model::status_page::StatusPageData;
@@ -26,12 +26,13 @@ impl LocalStatusPageCopy {
 
 impl StatusPageCopy for LocalStatusPageCopy {
     fn read_site(&self) -> Result<(StatusPageData, Vec<String>), CliError> {
-        let CopyContents { site, posts, skipped } = status_page::read_copy(&self.dir);
+        let StatusPageCopyContents { site, posts, skipped } = status_page::read_status_page_copy(&self.dir);
         let mut site = site.map_err(|why| {
             usage_error(format!("{why}; fetch the copy of the status page into this directory first"))
         })?;
         site.merge_posts(posts);
-        // Fill in missing texts from the built-in ones: an older pitlane may have written the copy.
+        // Fill in missing texts from the built-in ones, because an older pitlane may have written these status page
+        // files.
         let shipped = texts::shipped_texts();
         for language in [&mut site.settings.language].into_iter().chain(&mut site.settings.other_languages) {
             let own = std::mem::replace(

@@ -111,7 +111,7 @@ pub(crate) async fn start_public_listeners(
 fn spawn_publisher(
     cluster_service: &ClusterService,
     config: &ClusterConfig,
-    copy: watch::Receiver<Option<CopySettings>>,
+    copy_settings: watch::Receiver<Option<CopySettings>>,
     stop: &CancellationToken,
 ) -> prometheus::Result<()> {
     let (context, leadership) = (&cluster_service.context, cluster_service.leadership.clone());
@@ -121,11 +121,12 @@ fn spawn_publisher(
     )?;
     context.metrics.registry().register(Box::new(last_success.clone()))?;
     let (page, records) = (context.status_page.clone(), context.stored.records.clone());
-    page.copy.send_replace(copy.borrow().as_ref().map(|_| StaticCopyStatus::default()));
+    page.copy.send_replace(copy_settings.borrow().as_ref().map(|_| StaticCopyStatus::default()));
     let publisher =
         Arc::new(StatusPagePublisher::new(page, records, context.clock.clone(), move || leadership.leader_handles()));
     let copier = StatusPageCopier::new(publisher.clone(), &config.state);
-    let both = async move { tokio::join!(publisher.run_publish_loop(), copier.run_sync_loop(copy, last_success)) };
+    let both =
+        async move { tokio::join!(publisher.run_publish_loop(), copier.run_sync_loop(copy_settings, last_success)) };
     tokio::spawn(stop.clone().run_until_cancelled_owned(both).instrument(context.tracing_span()));
     Ok(())
 }

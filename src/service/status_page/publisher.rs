@@ -12,7 +12,8 @@ use pitlane_ports::{Clock, RecordPort, StorePort};
 use pitlane_web::status_page::{StatusPageSnapshot, StatusPageState};
 use tokio::sync::{Mutex, Notify};
 
-/// How often the store is read for changes by turns and other instances. Posts made on this instance appear at once.
+/// How often the store is read for status page changes by turns and other instances. Status updates entered on this
+/// instance appear at once.
 const REFRESH_EVERY: Duration = Duration::from_secs(5);
 
 /// The handles that an instance has only while it leads the cluster and may send notices.
@@ -38,9 +39,9 @@ impl StatusPagePublisher {
         page: Arc<StatusPageState>,
         records: Arc<dyn RecordPort>,
         clock: Arc<dyn Clock>,
-        leader: impl Fn() -> Option<LeaderHandles> + Send + Sync + 'static,
+        get_leader_handles: impl Fn() -> Option<LeaderHandles> + Send + Sync + 'static,
     ) -> Self {
-        Self { page, records, clock, leader: Box::new(leader), refreshing: Mutex::new(()) }
+        Self { page, records, clock, leader: Box::new(get_leader_handles), refreshing: Mutex::new(()) }
     }
 
     /// Refreshes the page periodically and whenever it changes. Never returns.
@@ -61,25 +62,25 @@ impl StatusPagePublisher {
     pub async fn refresh_and_remind(&self) -> Result<(), PortError> {
         let copy = self.page.copy.borrow().clone();
         let (Some(edition), Some(leader)) = (self.refresh_page().await?, (self.leader)()) else { return Ok(()) };
-        // Send no reminders before the first pull, since the copy may hold the update that seems overdue, or while the
-        // clock is unchecked.
+        // Send no reminders while the clock is unchecked. Also wait for the first pull of the status page's static
+        // copy, which may hold the update that seems overdue.
         if copy == Some(StaticCopyStatus::default()) || self.clock.needs_check() {
             return Ok(());
         }
         let sent: Vec<SentReminder> = self.records.read_records(RecordFilter::All).await?;
         let decision = decide_reminders(&edition.site, copy.as_ref(), &sent, &leader.notify, self.clock.now());
         if !decision.notices.is_empty() {
-            let committed = leader.store.commit(&decision, self.clock.now()).await;
+            let committed = leader.store.commit_decision(&decision, self.clock.now()).await;
             committed.map_err(|why| PortError::Refused(format!("storing a reminder: {why}")))?;
             leader.delivery.notify_one();
         }
         Ok(())
     }
 
-    /// Renders the page again if it has changed. Returns `None` if no status page is configured.
+    /// Renders the status page again if it has changed. Returns `None` if no status page is configured.
     ///
     /// # Errors
-    /// The store cannot be read. The page then keeps its posts, and still shows when a promised update is overdue.
+    /// The store cannot be read. The page then keeps its content, and still shows when a promised update is overdue.
     pub async fn refresh_page(&self) -> Result<Option<Arc<StatusPageSnapshot>>, PortError> {
         let _alone = self.refreshing.lock().await;
         let Some(settings) = self.page.settings.borrow().clone() else { return Ok(None) };

@@ -21,20 +21,20 @@ const LOG_FILTER_VAR: &str = "PITLANE_LOG";
 
 /// Starts logging to stderr. The filter comes from `PITLANE_LOG` (`debug`, `pitlane=trace`, `warn,pitlane=debug`, …),
 /// or is `level` if that is not set. A second call has no effect.
-pub(crate) fn init_logging(lines: LogLineFormat, level: LevelFilter) {
+pub(crate) fn init_logging(format: LogLineFormat, level: LevelFilter) {
     let wanted = std::env::var(LOG_FILTER_VAR).map(|wanted| wanted.parse::<Targets>());
     let filter = match &wanted {
         Ok(Ok(filter)) => filter.clone(),
         _ => Targets::new().with_default(level),
     };
-    let lines: Box<dyn Layer<_> + Send + Sync> = match lines {
+    let format: Box<dyn Layer<_> + Send + Sync> = match format {
         LogLineFormat::Text => {
             fmt::layer().with_writer(|| SingleLineWriter(stderr())).with_ansi(stderr().is_terminal()).boxed()
         }
         LogLineFormat::Json => fmt::layer().with_writer(|| SingleLineWriter(stderr())).json().boxed(),
     };
     // Ignore the error: it only means that a logger is already set, as in tests.
-    let _ = Registry::default().with(lines.with_filter(filter)).try_init();
+    let _ = Registry::default().with(format.with_filter(filter)).try_init();
     if let Ok(Err(error)) = wanted {
         tracing::error!("{LOG_FILTER_VAR} is not understood: {error}; write for example debug, or pitlane=trace");
     }

@@ -37,9 +37,9 @@ fn snapshot_with_case(wait: Wait) -> TurnSnapshot {
     snapshot
 }
 
-fn helper_reading(at: Time) -> Seen<HelperView> {
+fn helper_reading(observed_at: Time) -> Seen<HelperView> {
     let (member, version) = ("pve1".into(), "1".into());
-    Seen::known(HelperView { member, version, quorate: true, nodes_max: 1, votes_expected: None }, at)
+    Seen::known(HelperView { member, version, quorate: true, nodes_max: 1, votes_expected: None }, observed_at)
 }
 
 #[test]

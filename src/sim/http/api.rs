@@ -44,22 +44,22 @@ pub(super) struct SharedSimCluster {
 }
 
 impl SharedSimCluster {
-    pub fn new(world: Arc<Mutex<SimCluster>>, speed: f64) -> Self {
+    pub(super) fn new(world: Arc<Mutex<SimCluster>>, speed: f64) -> Self {
         Self { world, speed, panic_message: Mutex::new(None), revoked_tokens: Mutex::default() }
     }
 
-    fn is_revoked(&self, token: &str) -> bool {
-        self.revoked_tokens.lock_ignoring_poison().contains(token)
+    fn is_token_revoked(&self, token_id: &str) -> bool {
+        self.revoked_tokens.lock_ignoring_poison().contains(token_id)
     }
 
-    /// Calls `see` with read access to the simulated cluster.
-    pub(crate) fn read_cluster<T>(&self, see: impl FnOnce(&SimCluster) -> T) -> Result<T, SimStopped> {
-        self.world.lock().map(|world| see(&world)).map_err(|_| self.stopped_error())
+    /// Calls `reader` with read access to the simulated cluster.
+    pub(crate) fn read_cluster<T>(&self, reader: impl FnOnce(&SimCluster) -> T) -> Result<T, SimStopped> {
+        self.world.lock().map(|world| reader(&world)).map_err(|_| self.stopped_error())
     }
 
     /// Calls `change` with write access to the simulated cluster. If it panics on an unsafe action, the lock stays
     /// poisoned and every later call returns the panic message.
-    pub fn change_cluster<T>(&self, change: impl FnOnce(&mut SimCluster) -> T) -> Result<T, SimStopped> {
+    pub(super) fn change_cluster<T>(&self, change: impl FnOnce(&mut SimCluster) -> T) -> Result<T, SimStopped> {
         let change_world = AssertUnwindSafe(|| self.world.lock().ok().map(|mut world| change(&mut world)));
         match catch_unwind(change_world) {
             Ok(done) => done.ok_or_else(|| self.stopped_error()),
@@ -98,13 +98,13 @@ pub(super) struct SimApi {
 
 impl SimApi {
     /// Converts a simulated duration to real time. Returns zero if the speed is 0.
-    pub(crate) fn real_duration(&self, delay: Duration) -> Duration {
-        if self.shared.speed > 0.0 { delay.div_f64(self.shared.speed) } else { Duration::ZERO }
+    pub(crate) fn real_duration(&self, simulated_duration: Duration) -> Duration {
+        if self.shared.speed > 0.0 { simulated_duration.div_f64(self.shared.speed) } else { Duration::ZERO }
     }
 
-    /// Returns whether the member has power. After a panic of the simulation this is true, so that clients can receive
-    /// the panic message.
-    pub fn is_powered(&self, member: &NodeName) -> bool {
+    /// Returns whether the member has power. Returns true after the simulation has panicked, so that clients can
+    /// receive the panic message.
+    pub(super) fn is_powered(&self, member: &NodeName) -> bool {
         self.shared.read_cluster(|world| world.nodes.get(member).is_some_and(|node| node.is_powered())).unwrap_or(true)
     }
 
@@ -118,9 +118,9 @@ impl SimApi {
     }
 
     /// Returns the response of `member` to the request.
-    pub fn handle_request(&self, member: &NodeName, request: &SimApiRequest) -> SimResponse {
+    pub(super) fn handle_request(&self, member: &NodeName, request: &SimApiRequest) -> SimResponse {
         let token = match tokens::authenticate_token(&self.tokens, request.authorization.as_deref()) {
-            Ok(token) if !self.shared.is_revoked(&token.id) => token,
+            Ok(token) if !self.shared.is_token_revoked(&token.id) => token,
             // A revoked token gets the same response as an unknown one.
             Ok(_) => return SimResponse::without_body(401, "Authentication failed!", UNAUTHORISED_DELAY),
             Err(reason) => return SimResponse::without_body(401, reason, UNAUTHORISED_DELAY),
@@ -190,21 +190,21 @@ pub(super) fn refusal_response(refusal: SimRefusal) -> SimResponse {
 /// reachable from that member.
 fn executing_node(
     world: &SimCluster,
-    via: &NodeName,
+    called_member: &NodeName,
     route: &SimRoute,
     params: &CallParams,
 ) -> Result<NodeName, SimRefusal> {
-    world.reach_member(via)?;
+    world.reach_member(called_member)?;
     if !route.runs_on_named_node() {
-        return Ok(via.clone());
+        return Ok(called_member.clone());
     }
     let node = NodeName::from(params.get_text("node").unwrap_or_default());
-    if &node == via {
+    if &node == called_member {
         return Ok(node);
     }
-    match world.proxy_to_node(via, &node) {
+    match world.proxy_to_node(called_member, &node) {
         // A running machine whose daemon is down refuses the connection at once, whereas a dead machine causes a delay.
-        Err(_) if is_machine_reachable(world, via, &node) => {
+        Err(_) if is_machine_reachable(world, called_member, &node) => {
             Err(SimRefusal { status: 595, text: CONNECTION_REFUSED.to_owned(), parameter: None })
         }
         Err(refusal) => Err(refusal),
@@ -212,14 +212,17 @@ fn executing_node(
     }
 }
 
-fn is_machine_reachable(world: &SimCluster, via: &NodeName, node: &NodeName) -> bool {
-    world.nodes.get(node).is_some_and(|found| found.is_powered()) && world.is_linked(via, node)
+fn is_machine_reachable(world: &SimCluster, called_member: &NodeName, node: &NodeName) -> bool {
+    world.nodes.get(node).is_some_and(|found| found.is_powered()) && world.can_exchange_data(called_member, node)
 }
 
 /// Merges the path parameters with those of the query and body. A conflicting value for a path parameter is an error.
-fn merge_params(given: &CallParams, named: Vec<(&'static str, String)>) -> Result<CallParams, SimResponse> {
-    let mut all = given.0.clone();
-    for (name, value) in named {
+fn merge_params(
+    request_params: &CallParams,
+    path_params: Vec<(&'static str, String)>,
+) -> Result<CallParams, SimResponse> {
+    let mut all = request_params.0.clone();
+    for (name, value) in path_params {
         let value = Value::from(value);
         if all.insert(name.to_owned(), value.clone()).is_some_and(|other| other != value) {
             let text = "duplicate parameter (already defined in URI) with conflicting values!";

@@ -26,7 +26,7 @@ pub(super) struct SimApiCall<'a> {
 
 impl SimApiCall<'_> {
     /// Returns the guest id in the path. Call this only after the parameters were validated.
-    pub fn guest_id(&self) -> GuestId {
+    pub(super) fn guest_id(&self) -> GuestId {
         GuestId(self.params.get_number("vmid").and_then(|id| u32::try_from(id).ok()).unwrap_or_default())
     }
 
@@ -45,7 +45,7 @@ impl SimApiCall<'_> {
     }
 }
 
-/// Returns the root of the API tree, which only people read.
+/// Returns the response for the root of the API tree. Only people read it.
 pub(super) fn api_index() -> SimResponse {
     let parts = ["version", "cluster", "nodes", "storage", "access", "pools"];
     SimResponse::from_data(Value::from_iter(parts.map(|part| json!({ "subdir": part }))))

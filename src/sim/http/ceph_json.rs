@@ -212,14 +212,14 @@ pub(super) fn render_osd_df(ceph: &SimCeph) -> Value {
 }
 
 /// Renders `mon metadata`, `mgr metadata` or `mds metadata`, which list each daemon with its host name.
-pub(super) fn render_daemon_metadata(view: &CephView, kind: &str) -> Value {
-    let names: Vec<&String> = match kind {
+pub(super) fn render_daemon_metadata(view: &CephView, daemon_type: &str) -> Value {
+    let names: Vec<&String> = match daemon_type {
         "mon" => view.monitors.iter().collect(),
         "mgr" => view.standby_mgrs.iter().chain(&view.active_mgr).collect(),
         _ => view.mds.iter().map(|mds| &mds.name).collect(),
     };
     let row = |name: &String| {
-        let machine = view.machines.get(&format!("{kind}.{name}")).unwrap_or(name);
+        let machine = view.machines.get(&format!("{daemon_type}.{name}")).unwrap_or(name);
         json!({ "name": name, "hostname": machine, "ceph_version_short": "18.2.7" })
     };
     names.into_iter().map(row).collect()
@@ -230,9 +230,9 @@ fn osd_map_flags(view: &CephView) -> Vec<&str> {
 }
 
 /// Returns the id of a pool's CRUSH rule. Pools of the same kind and failure domain share one rule.
-fn crush_rule_id(view: &CephView, pool: usize) -> usize {
+fn crush_rule_id(view: &CephView, pool_index: usize) -> usize {
     let like = |at: usize| (&view.pools[at].failure_domain, matches!(view.pools[at].kind, PoolKind::Replicated));
-    (0..=pool).find(|at| like(*at) == like(pool)).unwrap_or(pool)
+    (0..=pool_index).find(|at| like(*at) == like(pool_index)).unwrap_or(pool_index)
 }
 
 pub(super) fn render_crush_rules(view: &CephView) -> Value {

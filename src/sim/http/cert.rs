@@ -25,7 +25,7 @@ pub(super) struct MemberCertificate {
 }
 
 impl SimCertAuthority {
-    pub fn new() -> Result<Self, SimApiError> {
+    pub(super) fn new() -> Result<Self, SimApiError> {
         let mut params = CertificateParams::default();
         params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
         params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
@@ -37,7 +37,7 @@ impl SimCertAuthority {
     }
 
     /// Issues a certificate for the member's name and address, and for loopback, where all members listen.
-    pub fn issue_leaf(&self, member: &str, address: &str) -> Result<MemberCertificate, SimApiError> {
+    pub(super) fn issue_leaf(&self, member: &str, address: &str) -> Result<MemberCertificate, SimApiError> {
         let names = [member, address, "localhost", "127.0.0.1", "::1"].map(str::to_owned).to_vec();
         let mut params = CertificateParams::new(names)?;
         params.distinguished_name.push(DnType::CommonName, member);

@@ -40,10 +40,10 @@ pub(super) async fn accept_connections(
     api: Arc<SimApi>,
     member: NodeName,
     listener: TcpListener,
-    leaf: MemberCertificate,
+    certificate: MemberCertificate,
     stop: CancellationToken,
 ) {
-    let tls = TlsAcceptor::from(leaf.tls);
+    let tls = TlsAcceptor::from(certificate.tls);
     let slots = Arc::new(Semaphore::new(CONNECTIONS_MAX));
     loop {
         let accepted = tokio::select! {
@@ -109,10 +109,10 @@ async fn serve_connection(api: &SimApi, member: &NodeName, stream: TcpStream, tl
 }
 
 /// Returns when no request has been in flight for [`IDLE_TIMEOUT`].
-async fn wait_until_idle(mut busy: watch::Receiver<usize>) {
+async fn wait_until_idle(mut requests_in_flight: watch::Receiver<usize>) {
     loop {
-        let idle = *busy.borrow_and_update() == 0;
-        let changed = busy.changed();
+        let idle = *requests_in_flight.borrow_and_update() == 0;
+        let changed = requests_in_flight.changed();
         let closed = if idle {
             match tokio::time::timeout(IDLE_TIMEOUT, changed).await {
                 Err(_) => return,
@@ -132,7 +132,7 @@ async fn respond_if_powered(
     api: &SimApi,
     member: &NodeName,
     request: Request<Incoming>,
-    last: LastOnConnection,
+    last_on_connection: LastOnConnection,
 ) -> Result<Response<Full<Bytes>>, PoweredOff> {
     let request = super::request::parse_request(request).await;
     if !api.is_powered(member) {
@@ -143,7 +143,11 @@ async fn respond_if_powered(
         Err(refusal) => refusal,
     };
     tokio::time::sleep(api.real_duration(answer.delay)).await;
-    if api.is_powered(member) { Ok(answer.into_http_response(api.error_text_placement, last)) } else { Err(PoweredOff) }
+    if api.is_powered(member) {
+        Ok(answer.into_http_response(api.error_text_placement, last_on_connection))
+    } else {
+        Err(PoweredOff)
+    }
 }
 
 /// The member lost power while it handled a request.

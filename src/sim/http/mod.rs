@@ -156,7 +156,7 @@ async fn listen_on_loopback() -> Result<(TcpListener, SocketAddr), SimApiError> 
     Ok((listener, bound))
 }
 
-/// Advances simulated time in step with real time. Time that a test skipped adds to it.
+/// Advances simulated time in step with real time, in addition to any time that a test skips.
 async fn run_sim_clock(shared: Arc<SharedSimCluster>, tick: watch::Sender<u64>, stop: CancellationToken) {
     let mut every = tokio::time::interval(STEP_INTERVAL);
     every.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Skip);
@@ -186,12 +186,12 @@ impl SimApiServer {
     }
 
     /// Deletes the API token, or recreates it with the same secret.
-    pub fn set_token_revoked(&self, token: &str, revoked: bool) {
+    pub fn set_token_revoked(&self, token_id: &str, revoked: bool) {
         let mut all = self.shared.revoked_tokens.lock_ignoring_poison();
         if revoked {
-            all.insert(token.to_owned());
+            all.insert(token_id.to_owned());
         } else {
-            all.remove(token);
+            all.remove(token_id);
         }
     }
 
@@ -203,8 +203,8 @@ impl SimApiServer {
         self.shared.change_cluster(|world| world.advance_secs(secs)).map_err(|stopped| stopped.to_string())
     }
 
-    /// Writes the files that the fake commands need to act as `member` into `root`, which stands for that member's `/`.
-    /// This includes fresh state files below `etc/pve`.
+    /// Writes the files that the fake commands need to act as `member`, including fresh state files below `etc/pve`.
+    /// The directory `root` stands for that member's `/`.
     ///
     /// # Errors
     /// The files could not be written.

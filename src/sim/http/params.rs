@@ -53,22 +53,22 @@ pub(super) struct ParamSpec {
     pub optional: bool,
 }
 
-pub(super) const fn required(name: &'static str, kind: ParamType) -> ParamSpec {
+pub(super) const fn required_param(name: &'static str, kind: ParamType) -> ParamSpec {
     ParamSpec { name, kind, optional: false }
 }
 
-pub(super) const fn optional(name: &'static str, kind: ParamType) -> ParamSpec {
+pub(super) const fn optional_param(name: &'static str, kind: ParamType) -> ParamSpec {
     ParamSpec { name, kind, optional: true }
 }
 
 /// Returns an error text for each invalid or missing parameter. The map is empty if all are valid.
 pub(super) fn validate_params<'a>(
     params: &CallParams,
-    allowed: impl Iterator<Item = &'a ParamSpec> + Clone,
+    specs: impl Iterator<Item = &'a ParamSpec> + Clone,
 ) -> BTreeMap<String, String> {
     let mut errors = BTreeMap::new();
     for (name, value) in &params.0 {
-        let wrong = match allowed.clone().find(|param| param.name == name) {
+        let wrong = match specs.clone().find(|param| param.name == name) {
             None => {
                 Some("property is not defined in schema and the schema does not allow additional properties".to_owned())
             }
@@ -76,7 +76,7 @@ pub(super) fn validate_params<'a>(
         };
         errors.extend(wrong.map(|text| (name.clone(), text)));
     }
-    for param in allowed.filter(|param| !param.optional && !params.0.contains_key(param.name)) {
+    for param in specs.filter(|param| !param.optional && !params.0.contains_key(param.name)) {
         errors.insert(param.name.to_owned(), "property is missing and it is not optional".to_owned());
     }
     errors
@@ -138,9 +138,9 @@ mod tests {
     #[test]
     fn unknown_and_invalid_params_are_refused_with_proxmox_messages() {
         let allowed = [
-            required("target", ParamType::Node),
-            optional("online", ParamType::Bool),
-            optional("action", ParamType::OneOf(&["stop"])),
+            required_param("target", ParamType::Node),
+            optional_param("online", ParamType::Bool),
+            optional_param("action", ParamType::OneOf(&["stop"])),
         ];
         assert!(
             validate_params(&params_from_json(json!({"target": "pve1", "online": true})), allowed.iter()).is_empty()

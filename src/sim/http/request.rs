@@ -60,31 +60,31 @@ pub(super) async fn parse_request(request: Request<Incoming>) -> Result<SimApiRe
     Ok(SimApiRequest { method: head.method, path, params: CallParams(params), authorization })
 }
 
-fn parse_body(kind: &str, bytes: &Bytes, into: &mut BTreeMap<String, Value>) -> Result<(), SimResponse> {
+fn parse_body(content_type: &str, bytes: &Bytes, params: &mut BTreeMap<String, Value>) -> Result<(), SimResponse> {
     if bytes.is_empty() {
         return Ok(());
     }
-    match kind {
+    match content_type {
         "application/x-www-form-urlencoded" => {
             let text = std::str::from_utf8(bytes).map_err(|_| SimResponse::from_error(400, "invalid form"))?;
-            parse_form_pairs(text, into);
+            parse_form_pairs(text, params);
             Ok(())
         }
         "application/json" => {
             let read: serde_json::Map<String, Value> =
                 serde_json::from_slice(bytes).map_err(|_| SimResponse::from_error(400, "malformed JSON string"))?;
-            into.extend(read);
+            params.extend(read);
             Ok(())
         }
         other => Err(SimResponse::plain_text_error(506, &format!("upload 'Content-Type '{other}' not implemented"))),
     }
 }
 
-/// Decodes `a=1&b=2` and adds the pairs to `into`. If a name is repeated, the last value wins.
-fn parse_form_pairs(text: &str, into: &mut BTreeMap<String, Value>) {
+/// Decodes `a=1&b=2` and adds the pairs to `params`. If a name is repeated, the last value wins.
+fn parse_form_pairs(text: &str, params: &mut BTreeMap<String, Value>) {
     for pair in text.split('&').filter(|pair| !pair.is_empty()) {
         let (name, value) = pair.split_once('=').unwrap_or((pair, ""));
-        into.insert(percent_decode(&name.replace('+', " ")), Value::from(percent_decode(&value.replace('+', " "))));
+        params.insert(percent_decode(&name.replace('+', " ")), Value::from(percent_decode(&value.replace('+', " "))));
     }
 }
 

@@ -14,10 +14,10 @@ use serde_json::{Value, json};
 #[derive(Clone, Debug)]
 pub(super) struct SimResponse {
     pub status: u16,
-    /// The HTTP reason phrase. Proxmox puts the first line of an error here, and before version 5.2.0 of its HTTP
-    /// server only here.
+    /// The HTTP reason phrase. Proxmox puts the first line of an error here. Before version 5.2.0 of its HTTP server,
+    /// the error appears nowhere else.
     pub reason: String,
-    /// `None` is an empty body. A JSON string is sent as plain text.
+    /// The response body, or `None` if it is empty. A JSON string is sent as plain text.
     pub body: Option<Value>,
     /// How long a real cluster takes to respond, in simulated time.
     pub delay: Duration,
@@ -78,14 +78,15 @@ impl SimResponse {
         Self { delay, ..self }
     }
 
-    /// Builds the HTTP response. `message` says whether the error text is repeated in the body, as newer servers do.
+    /// Builds the HTTP response. `error_placement` says whether the error text is repeated in the body, as newer
+    /// servers do.
     pub(crate) fn into_http_response(
         self,
-        message: ErrorTextPlacement,
-        last: LastOnConnection,
+        error_placement: ErrorTextPlacement,
+        last_on_connection: LastOnConnection,
     ) -> Response<Full<Bytes>> {
         let mut body = self.body;
-        if let (ErrorTextPlacement::InReasonOnly, Some(Value::Object(map))) = (message, &mut body) {
+        if let (ErrorTextPlacement::InReasonOnly, Some(Value::Object(map))) = (error_placement, &mut body) {
             map.shift_remove("message");
         }
         let mut response = match &body {
@@ -104,7 +105,7 @@ impl SimResponse {
         if body.is_some_and(|body| !body.is_string()) {
             headers.insert(CONTENT_TYPE, HeaderValue::from_static("application/json;charset=UTF-8"));
         }
-        let closes = self.status >= 400 || last == LastOnConnection::Yes;
+        let closes = self.status >= 400 || last_on_connection == LastOnConnection::Yes;
         headers.insert(CONNECTION, HeaderValue::from_static(if closes { "close" } else { "Keep-Alive" }));
         response
     }
@@ -113,10 +114,10 @@ impl SimResponse {
 /// Where a response carries the text of an error.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum ErrorTextPlacement {
-    /// In the reason phrase and the body, as in 9.x and current 8.4.
+    /// The error text is in both the reason phrase and the body, as in Proxmox 9.x and current 8.4.
     #[default]
     InBody,
-    /// In the reason phrase only, as in older 8.x.
+    /// The error text is only in the reason phrase, as in older Proxmox 8.x.
     InReasonOnly,
 }
 

@@ -2,7 +2,7 @@
 //! is in [`super::routes`].
 
 use super::call::{CallResult, SimApiCall};
-use super::params::{ParamSpec, ParamType, required};
+use super::params::{ParamSpec, ParamType, required_param};
 
 /// One route of the simulated API, with its handler.
 pub(super) struct SimRoute {
@@ -45,7 +45,7 @@ impl SimRoute {
         Some(named)
     }
 
-    /// Returns the path parameters, which are always required, followed by the listed ones.
+    /// Returns the path parameters, which are always required, followed by those in `params`.
     pub(crate) fn all_params(&self) -> Vec<ParamSpec> {
         let listed = |name: &str| self.params.iter().any(|param| param.name == name);
         let in_path = self.path.split('/').filter_map(placeholder_name).filter(|name| !listed(name)).map(|name| {
@@ -54,7 +54,7 @@ impl SimRoute {
                 "vmid" => ParamType::Vmid,
                 _ => ParamType::Text,
             };
-            required(name, kind)
+            required_param(name, kind)
         });
         in_path.chain(self.params.iter().copied()).collect()
     }
@@ -65,6 +65,6 @@ impl SimRoute {
     }
 }
 
-fn placeholder_name(part: &'static str) -> Option<&'static str> {
-    part.strip_prefix('{')?.strip_suffix('}')
+fn placeholder_name(segment: &'static str) -> Option<&'static str> {
+    segment.strip_prefix('{')?.strip_suffix('}')
 }

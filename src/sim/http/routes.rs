@@ -9,7 +9,7 @@ use RoutePrivileges::{AnyToken, On};
 use pitlane_model::observed::GuestKind;
 
 use super::call::api_index;
-use super::params::{ParamSpec, ParamType, optional, required};
+use super::params::{ParamSpec, ParamType, optional_param, required_param};
 use super::route::{RouteHandler, RoutePrivileges, SimRoute};
 
 const SYS_AUDIT: RoutePrivileges = On("/", &["Sys.Audit"]);
@@ -66,10 +66,10 @@ const STORAGE_TYPES: ParamType = OneOf(&[
     "zfspool",
 ]);
 const MIGRATION_TYPES: ParamType = OneOf(&["secure", "insecure"]);
-const SNAPSHOT: &[ParamSpec] = &[optional("current", Bool), optional("snapshot", Text)];
-const TARGET: &[ParamSpec] = &[optional("target", Node)];
+const SNAPSHOT: &[ParamSpec] = &[optional_param("current", Bool), optional_param("snapshot", Text)];
+const TARGET: &[ParamSpec] = &[optional_param("target", Node)];
 
-const fn get_route(
+const fn route_for_get(
     path: &'static str,
     params: &'static [ParamSpec],
     privileges: RoutePrivileges,
@@ -78,7 +78,7 @@ const fn get_route(
     SimRoute { method: "GET", path, params, privileges, handler }
 }
 
-const fn post_route(
+const fn route_for_post(
     path: &'static str,
     params: &'static [ParamSpec],
     privileges: RoutePrivileges,
@@ -88,114 +88,128 @@ const fn post_route(
 }
 
 pub(super) static ROUTES: &[SimRoute] = &[
-    get_route("/", &[], AnyToken, |_| Ok(api_index())),
-    get_route("/version", &[], AnyToken, |call| call.get_version()),
-    get_route("/access/permissions", &[optional("path", Text), optional("userid", Text)], AnyToken, |call| {
-        call.get_permissions()
-    }),
-    get_route("/cluster/status", &[], SYS_AUDIT, |call| call.get_cluster_status()),
-    get_route("/cluster/resources", &[optional("type", OneOf(&["vm", "storage", "node", "sdn"]))], AnyToken, |call| {
-        call.get_cluster_resources()
-    }),
-    get_route("/cluster/ha/status/current", &[], SYS_AUDIT, |call| call.get_ha_status()),
-    get_route("/cluster/ha/status/manager_status", &[], SYS_AUDIT, |call| call.get_ha_manager_status()),
-    get_route("/cluster/ha/resources", &[optional("type", OneOf(&["ct", "vm"]))], SYS_AUDIT, |call| {
+    route_for_get("/", &[], AnyToken, |_| Ok(api_index())),
+    route_for_get("/version", &[], AnyToken, |call| call.get_version()),
+    route_for_get(
+        "/access/permissions",
+        &[optional_param("path", Text), optional_param("userid", Text)],
+        AnyToken,
+        |call| call.get_permissions(),
+    ),
+    route_for_get("/cluster/status", &[], SYS_AUDIT, |call| call.get_cluster_status()),
+    route_for_get(
+        "/cluster/resources",
+        &[optional_param("type", OneOf(&["vm", "storage", "node", "sdn"]))],
+        AnyToken,
+        |call| call.get_cluster_resources(),
+    ),
+    route_for_get("/cluster/ha/status/current", &[], SYS_AUDIT, |call| call.get_ha_status()),
+    route_for_get("/cluster/ha/status/manager_status", &[], SYS_AUDIT, |call| call.get_ha_manager_status()),
+    route_for_get("/cluster/ha/resources", &[optional_param("type", OneOf(&["ct", "vm"]))], SYS_AUDIT, |call| {
         call.get_ha_resources()
     }),
-    get_route("/cluster/ha/resources/{sid}", &[], SYS_AUDIT, |call| call.get_ha_resource()),
-    get_route(
+    route_for_get("/cluster/ha/resources/{sid}", &[], SYS_AUDIT, |call| call.get_ha_resource()),
+    route_for_get(
         "/cluster/ha/rules",
-        &[optional("resource", Text), optional("type", OneOf(&["node-affinity", "resource-affinity"]))],
+        &[optional_param("resource", Text), optional_param("type", OneOf(&["node-affinity", "resource-affinity"]))],
         SYS_AUDIT,
         |call| call.get_ha_rules(),
     ),
-    get_route("/cluster/ha/groups", &[], SYS_AUDIT, |call| call.get_ha_groups()),
-    get_route("/cluster/backup", &[], SYS_AUDIT, |call| call.get_backup_jobs()),
-    get_route("/cluster/ceph/status", &[], STORAGE_AUDIT, |call| call.get_ceph_status()),
-    get_route("/cluster/ceph/flags", &[], SYS_AUDIT, |call| call.get_ceph_flags()),
-    get_route("/cluster/ceph/flags/{flag}", &[required("flag", CEPH_FLAGS)], SYS_AUDIT, |call| call.get_ceph_flag()),
+    route_for_get("/cluster/ha/groups", &[], SYS_AUDIT, |call| call.get_ha_groups()),
+    route_for_get("/cluster/backup", &[], SYS_AUDIT, |call| call.get_backup_jobs()),
+    route_for_get("/cluster/ceph/status", &[], STORAGE_AUDIT, |call| call.get_ceph_status()),
+    route_for_get("/cluster/ceph/flags", &[], SYS_AUDIT, |call| call.get_ceph_flags()),
+    route_for_get("/cluster/ceph/flags/{flag}", &[required_param("flag", CEPH_FLAGS)], SYS_AUDIT, |call| {
+        call.get_ceph_flag()
+    }),
     SimRoute {
         method: "PUT",
         path: "/cluster/ceph/flags/{flag}",
-        params: &[required("flag", CEPH_FLAGS), required("value", Bool)],
+        params: &[required_param("flag", CEPH_FLAGS), required_param("value", Bool)],
         privileges: On("/", &["Sys.Modify"]),
         handler: |call| call.set_ceph_flag(),
     },
-    get_route("/cluster/config/nodes", &[], SYS_AUDIT, |call| call.get_config_nodes()),
-    get_route("/cluster/config/qdevice", &[], SYS_AUDIT, |call| call.get_qdevice()),
-    get_route("/cluster/options", &[], AnyToken, |call| call.get_cluster_options()),
-    get_route("/cluster/tasks", &[], AnyToken, |call| call.get_cluster_tasks()),
-    get_route("/storage", &[optional("type", STORAGE_TYPES)], AnyToken, |call| call.get_storage_config()),
-    get_route("/nodes", &[], AnyToken, |call| call.get_nodes()),
-    get_route("/nodes/{node}/status", &[], NODE_AUDIT, |call| call.get_node_status()),
-    post_route(
+    route_for_get("/cluster/config/nodes", &[], SYS_AUDIT, |call| call.get_config_nodes()),
+    route_for_get("/cluster/config/qdevice", &[], SYS_AUDIT, |call| call.get_qdevice()),
+    route_for_get("/cluster/options", &[], AnyToken, |call| call.get_cluster_options()),
+    route_for_get("/cluster/tasks", &[], AnyToken, |call| call.get_cluster_tasks()),
+    route_for_get("/storage", &[optional_param("type", STORAGE_TYPES)], AnyToken, |call| call.get_storage_config()),
+    route_for_get("/nodes", &[], AnyToken, |call| call.get_nodes()),
+    route_for_get("/nodes/{node}/status", &[], NODE_AUDIT, |call| call.get_node_status()),
+    route_for_post(
         "/nodes/{node}/status",
-        &[required("command", OneOf(&["reboot", "shutdown"]))],
+        &[required_param("command", OneOf(&["reboot", "shutdown"]))],
         On("/nodes/{node}", &["Sys.PowerMgmt"]),
         |call| call.shut_down_node(),
     ),
-    get_route("/nodes/{node}/version", &[], AnyToken, |call| call.get_version()),
-    get_route("/nodes/{node}/time", &[], NODE_AUDIT, |call| call.get_node_time()),
-    get_route("/nodes/{node}/services", &[], NODE_AUDIT, |call| call.get_node_services()),
-    get_route(
+    route_for_get("/nodes/{node}/version", &[], AnyToken, |call| call.get_version()),
+    route_for_get("/nodes/{node}/time", &[], NODE_AUDIT, |call| call.get_node_time()),
+    route_for_get("/nodes/{node}/services", &[], NODE_AUDIT, |call| call.get_node_services()),
+    route_for_get(
         "/nodes/{node}/disks/list",
         &[
-            optional("include-partitions", Bool),
-            optional("skipsmart", Bool),
-            optional("type", OneOf(&["journal_disks", "unused"])),
+            optional_param("include-partitions", Bool),
+            optional_param("skipsmart", Bool),
+            optional_param("type", OneOf(&["journal_disks", "unused"])),
         ],
         NODE_AUDIT,
         |call| call.get_node_disks(),
     ),
-    get_route("/nodes/{node}/network", &[optional("type", OneOf(INTERFACE_TYPES))], AnyToken, |call| {
+    route_for_get("/nodes/{node}/network", &[optional_param("type", OneOf(INTERFACE_TYPES))], AnyToken, |call| {
         call.get_node_network()
     }),
-    get_route(
+    route_for_get(
         "/nodes/{node}/capabilities/qemu/machines",
-        &[optional("arch", OneOf(&["x86_64", "aarch64"]))],
+        &[optional_param("arch", OneOf(&["x86_64", "aarch64"]))],
         AnyToken,
         |call| call.get_machine_versions(),
     ),
-    get_route(
+    route_for_get(
         "/nodes/{node}/storage",
         &[
-            optional("content", Text),
-            optional("enabled", Bool),
-            optional("format", Bool),
-            optional("storage", Text),
-            optional("target", Node),
+            optional_param("content", Text),
+            optional_param("enabled", Bool),
+            optional_param("format", Bool),
+            optional_param("storage", Text),
+            optional_param("target", Node),
         ],
         AnyToken,
         |call| call.get_node_storages(),
     ),
-    get_route(
+    route_for_get(
         "/nodes/{node}/storage/{storage}/content",
-        &[optional("content", Text), optional("vmid", Vmid)],
+        &[optional_param("content", Text), optional_param("vmid", Vmid)],
         On("/storage/{storage}", &["Datastore.Audit", "Datastore.AllocateSpace"]),
         |call| call.get_storage_content(),
     ),
-    get_route("/nodes/{node}/replication", &[optional("guest", Vmid)], AnyToken, |call| call.get_replication_jobs()),
-    get_route(
+    route_for_get("/nodes/{node}/replication", &[optional_param("guest", Vmid)], AnyToken, |call| {
+        call.get_replication_jobs()
+    }),
+    route_for_get(
         "/nodes/{node}/tasks",
         &[
-            optional("errors", Bool),
-            optional("limit", NON_NEGATIVE),
-            optional("since", Int(None)),
-            optional("source", OneOf(&["archive", "active", "all"])),
-            optional("start", NON_NEGATIVE),
-            optional("statusfilter", Text),
-            optional("typefilter", Text),
-            optional("until", Int(None)),
-            optional("userfilter", Text),
-            optional("vmid", Vmid),
+            optional_param("errors", Bool),
+            optional_param("limit", NON_NEGATIVE),
+            optional_param("since", Int(None)),
+            optional_param("source", OneOf(&["archive", "active", "all"])),
+            optional_param("start", NON_NEGATIVE),
+            optional_param("statusfilter", Text),
+            optional_param("typefilter", Text),
+            optional_param("until", Int(None)),
+            optional_param("userfilter", Text),
+            optional_param("vmid", Vmid),
         ],
         AnyToken,
         |call| call.get_node_tasks(),
     ),
-    get_route("/nodes/{node}/tasks/{upid}/status", &[], AnyToken, |call| call.get_task_status()),
-    get_route(
+    route_for_get("/nodes/{node}/tasks/{upid}/status", &[], AnyToken, |call| call.get_task_status()),
+    route_for_get(
         "/nodes/{node}/tasks/{upid}/log",
-        &[optional("download", Bool), optional("limit", NON_NEGATIVE), optional("start", NON_NEGATIVE)],
+        &[
+            optional_param("download", Bool),
+            optional_param("limit", NON_NEGATIVE),
+            optional_param("start", NON_NEGATIVE),
+        ],
         AnyToken,
         |call| call.get_task_log(),
     ),
@@ -206,103 +220,105 @@ pub(super) static ROUTES: &[SimRoute] = &[
         privileges: AnyToken,
         handler: |call| call.cancel_task(),
     },
-    get_route("/nodes/{node}/ceph/status", &[], STORAGE_AUDIT, |call| call.get_ceph_status()),
-    get_route("/nodes/{node}/ceph/osd", &[], STORAGE_AUDIT, |call| call.get_osd_tree()),
-    get_route(
+    route_for_get("/nodes/{node}/ceph/status", &[], STORAGE_AUDIT, |call| call.get_ceph_status()),
+    route_for_get("/nodes/{node}/ceph/osd", &[], STORAGE_AUDIT, |call| call.get_osd_tree()),
+    route_for_get(
         "/nodes/{node}/ceph/cmd-safety",
         &[
-            required("action", OneOf(&["stop", "destroy"])),
-            required("id", Text),
-            required("service", OneOf(&["osd", "mon", "mds"])),
+            required_param("action", OneOf(&["stop", "destroy"])),
+            required_param("id", Text),
+            required_param("service", OneOf(&["osd", "mon", "mds"])),
         ],
         SYS_AUDIT,
         |call| call.get_cmd_safety(),
     ),
-    get_route("/nodes/{node}/qemu", &[optional("full", Bool)], AnyToken, |call| call.get_guest_list(Qemu)),
-    get_route("/nodes/{node}/lxc", &[], AnyToken, |call| call.get_guest_list(Lxc)),
-    get_route("/nodes/{node}/qemu/{vmid}/config", SNAPSHOT, VM_AUDIT, |call| call.get_guest_config(Qemu)),
-    get_route("/nodes/{node}/lxc/{vmid}/config", SNAPSHOT, VM_AUDIT, |call| call.get_guest_config(Lxc)),
-    get_route("/nodes/{node}/qemu/{vmid}/status/current", &[], VM_AUDIT, |call| call.get_guest_status(Qemu)),
-    get_route("/nodes/{node}/lxc/{vmid}/status/current", &[], VM_AUDIT, |call| call.get_guest_status(Lxc)),
-    get_route("/nodes/{node}/qemu/{vmid}/migrate", TARGET, VM_MIGRATE, |call| call.get_migration_preconditions(Qemu)),
-    get_route("/nodes/{node}/lxc/{vmid}/migrate", TARGET, VM_MIGRATE, |call| call.get_migration_preconditions(Lxc)),
-    post_route(
+    route_for_get("/nodes/{node}/qemu", &[optional_param("full", Bool)], AnyToken, |call| call.get_guest_list(Qemu)),
+    route_for_get("/nodes/{node}/lxc", &[], AnyToken, |call| call.get_guest_list(Lxc)),
+    route_for_get("/nodes/{node}/qemu/{vmid}/config", SNAPSHOT, VM_AUDIT, |call| call.get_guest_config(Qemu)),
+    route_for_get("/nodes/{node}/lxc/{vmid}/config", SNAPSHOT, VM_AUDIT, |call| call.get_guest_config(Lxc)),
+    route_for_get("/nodes/{node}/qemu/{vmid}/status/current", &[], VM_AUDIT, |call| call.get_guest_status(Qemu)),
+    route_for_get("/nodes/{node}/lxc/{vmid}/status/current", &[], VM_AUDIT, |call| call.get_guest_status(Lxc)),
+    route_for_get("/nodes/{node}/qemu/{vmid}/migrate", TARGET, VM_MIGRATE, |call| {
+        call.get_migration_preconditions(Qemu)
+    }),
+    route_for_get("/nodes/{node}/lxc/{vmid}/migrate", TARGET, VM_MIGRATE, |call| call.get_migration_preconditions(Lxc)),
+    route_for_post(
         "/nodes/{node}/qemu/{vmid}/migrate",
         &[
-            required("target", Node),
-            optional("bwlimit", NON_NEGATIVE),
-            optional("force", Bool),
-            optional("migration_network", Text),
-            optional("migration_type", MIGRATION_TYPES),
-            optional("online", Bool),
-            optional("targetstorage", Text),
-            optional("with-conntrack-state", Bool),
-            optional("with-local-disks", Bool),
+            required_param("target", Node),
+            optional_param("bwlimit", NON_NEGATIVE),
+            optional_param("force", Bool),
+            optional_param("migration_network", Text),
+            optional_param("migration_type", MIGRATION_TYPES),
+            optional_param("online", Bool),
+            optional_param("targetstorage", Text),
+            optional_param("with-conntrack-state", Bool),
+            optional_param("with-local-disks", Bool),
         ],
         VM_MIGRATE,
         |call| call.migrate_guest(Qemu),
     ),
-    post_route(
+    route_for_post(
         "/nodes/{node}/lxc/{vmid}/migrate",
         &[
-            required("target", Node),
-            optional("bwlimit", Number),
-            optional("online", Bool),
-            optional("restart", Bool),
-            optional("target-storage", Text),
-            optional("timeout", Int(None)),
+            required_param("target", Node),
+            optional_param("bwlimit", Number),
+            optional_param("online", Bool),
+            optional_param("restart", Bool),
+            optional_param("target-storage", Text),
+            optional_param("timeout", Int(None)),
         ],
         VM_MIGRATE,
         |call| call.migrate_guest(Lxc),
     ),
-    post_route(
+    route_for_post(
         "/nodes/{node}/qemu/{vmid}/status/start",
         &[
-            optional("force-cpu", Text),
-            optional("machine", Text),
-            optional("migratedfrom", Node),
-            optional("migration_network", Text),
-            optional("migration_type", MIGRATION_TYPES),
-            optional("nets-host-mtu", Text),
-            optional("skiplock", Bool),
-            optional("stateuri", Text),
-            optional("targetstorage", Text),
-            optional("timeout", NON_NEGATIVE),
-            optional("with-conntrack-state", Bool),
+            optional_param("force-cpu", Text),
+            optional_param("machine", Text),
+            optional_param("migratedfrom", Node),
+            optional_param("migration_network", Text),
+            optional_param("migration_type", MIGRATION_TYPES),
+            optional_param("nets-host-mtu", Text),
+            optional_param("skiplock", Bool),
+            optional_param("stateuri", Text),
+            optional_param("targetstorage", Text),
+            optional_param("timeout", NON_NEGATIVE),
+            optional_param("with-conntrack-state", Bool),
         ],
         VM_POWER,
         |call| call.start_guest(Qemu),
     ),
-    post_route(
+    route_for_post(
         "/nodes/{node}/lxc/{vmid}/status/start",
-        &[optional("debug", Bool), optional("skiplock", Bool)],
+        &[optional_param("debug", Bool), optional_param("skiplock", Bool)],
         VM_POWER,
         |call| call.start_guest(Lxc),
     ),
-    post_route(
+    route_for_post(
         "/nodes/{node}/qemu/{vmid}/status/shutdown",
         &[
-            optional("forceStop", Bool),
-            optional("keepActive", Bool),
-            optional("skiplock", Bool),
-            optional("timeout", NON_NEGATIVE),
+            optional_param("forceStop", Bool),
+            optional_param("keepActive", Bool),
+            optional_param("skiplock", Bool),
+            optional_param("timeout", NON_NEGATIVE),
         ],
         VM_POWER,
         |call| call.shut_down_guest(Qemu),
     ),
-    post_route(
+    route_for_post(
         "/nodes/{node}/lxc/{vmid}/status/shutdown",
-        &[optional("forceStop", Bool), optional("timeout", NON_NEGATIVE)],
+        &[optional_param("forceStop", Bool), optional_param("timeout", NON_NEGATIVE)],
         VM_POWER,
         |call| call.shut_down_guest(Lxc),
     ),
-    post_route(
+    route_for_post(
         "/nodes/{node}/qemu/{vmid}/status/resume",
-        &[optional("nocheck", Bool), optional("skiplock", Bool)],
+        &[optional_param("nocheck", Bool), optional_param("skiplock", Bool)],
         VM_POWER,
         |call| call.resume_guest(Qemu),
     ),
-    post_route("/nodes/{node}/lxc/{vmid}/status/resume", &[], VM_POWER, |call| call.resume_guest(Lxc)),
+    route_for_post("/nodes/{node}/lxc/{vmid}/status/resume", &[], VM_POWER, |call| call.resume_guest(Lxc)),
 ];
 
 /// Returns the route that matches the method and path, with the values of its path parameters.

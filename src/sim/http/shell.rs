@@ -56,7 +56,7 @@ pub(super) fn run_command(world: &mut SimCluster, member: &NodeName, tool: &str,
     match tool {
         "ha-manager" => run_ha_manager(world, member, args),
         "pvecm" => run_pvecm(world, member, args),
-        "ceph" => run_ceph(world, member, &strip_options(args)),
+        "ceph" => run_ceph(world, member, &strip_ceph_client_options(args)),
         "pitlane-work" => run_pitlane_work(world, member, args),
         other => ShellOutput::from_failure(127, format!("{other}: command not found")),
     }
@@ -122,7 +122,7 @@ fn run_pvecm(world: &SimCluster, member: &NodeName, args: &[&str]) -> ShellOutpu
 }
 
 /// Returns the arguments without client options such as `--conf FILE` and `--format json`.
-fn strip_options<'a>(args: &[&'a str]) -> Vec<&'a str> {
+fn strip_ceph_client_options<'a>(args: &[&'a str]) -> Vec<&'a str> {
     let mut arguments = Vec::new();
     let mut args = args.iter();
     while let Some(arg) = args.next() {
@@ -147,7 +147,7 @@ fn run_ceph(world: &mut SimCluster, member: &NodeName, args: &[&str]) -> ShellOu
     }
     let cut = world.nodes.get(member).is_some_and(|node| node.cut == Some(PartitionKind::Network));
     match args {
-        _ if cut => unreachable_monitors(),
+        _ if cut => monitor_timeout_output(),
         ["osd", "set-group", "noout", host] => output_of_change(set_noout(world, host, OnOff::On)),
         ["osd", "unset-group", "noout", host] => output_of_change(set_noout(world, host, OnOff::Off)),
         ["mgr", "fail", name] => output_of_change(world.fail_mgr(SimActor::Pitlane, name)),
@@ -156,38 +156,39 @@ fn run_ceph(world: &mut SimCluster, member: &NodeName, args: &[&str]) -> ShellOu
             Some(ceph) if ceph.has_quorum() => {
                 ShellOutput::from_stdout(format!("\n{}\n", ceph_json::render_osd_df(ceph)))
             }
-            _ => unreachable_monitors(),
+            _ => monitor_timeout_output(),
         },
         _ => match world.read_ceph() {
             Ok(view) => run_ceph_query(&view, args),
-            Err(_) => unreachable_monitors(),
+            Err(_) => monitor_timeout_output(),
         },
     }
 }
 
-fn set_noout(world: &mut SimCluster, host: &str, to: OnOff) -> Result<(), PortError> {
-    world.set_noout(SimActor::Pitlane, &HostName::from(host), to)
+fn set_noout(world: &mut SimCluster, host: &str, state: OnOff) -> Result<(), PortError> {
+    world.set_noout(SimActor::Pitlane, &HostName::from(host), state)
 }
 
 /// Returns the error that the `ceph` client prints when `--connect-timeout` expires.
-fn unreachable_monitors() -> ShellOutput {
+fn monitor_timeout_output() -> ShellOutput {
     ShellOutput::from_failure(1, "[errno 110] RADOS timed out (error connecting to the cluster)")
 }
 
-fn output_of_change(done: Result<(), PortError>) -> ShellOutput {
-    match done {
+fn output_of_change(result: Result<(), PortError>) -> ShellOutput {
+    match result {
         Ok(()) => ShellOutput::from_stdout(""),
-        Err(PortError::TooSlow(_)) => unreachable_monitors(),
-        Err(trouble) => ShellOutput::from_failure(22, trouble.to_string()),
+        Err(PortError::TooSlow(_)) => monitor_timeout_output(),
+        Err(error) => ShellOutput::from_failure(22, error.to_string()),
     }
 }
 
 fn run_ceph_query(view: &CephView, args: &[&str]) -> ShellOutput {
-    // A monitor without quorum answers only these first two queries, from its last state. All others time out.
+    // A monitor without quorum answers only `status` and `quorum_status`, from its last state. All other queries time
+    // out.
     let json = match args {
         ["status"] => ceph_json::render_status(view),
         ["quorum_status"] => ceph_json::render_quorum_status(view),
-        _ if !view.has_quorum() => return unreachable_monitors(),
+        _ if !view.has_quorum() => return monitor_timeout_output(),
         ["osd", "tree"] => ceph_json::render_osd_tree(view),
         ["osd", "dump"] => ceph_json::render_osd_dump(view),
         ["osd", "metadata"] => ceph_json::render_osd_metadata(view),
@@ -201,9 +202,9 @@ fn run_ceph_query(view: &CephView, args: &[&str]) -> ShellOutput {
     ShellOutput::from_stdout(format!("\n{json}\n"))
 }
 
-fn run_ok_to_stop(world: &SimCluster, ids: &[&str]) -> ShellOutput {
+fn run_ok_to_stop(world: &SimCluster, osd_ids: &[&str]) -> ShellOutput {
     let read: Option<BTreeSet<OsdId>> =
-        ids.iter().map(|id| id.trim_start_matches("osd.").parse().ok().map(OsdId)).collect();
+        osd_ids.iter().map(|id| id.trim_start_matches("osd.").parse().ok().map(OsdId)).collect();
     let Some(osds) = read.filter(|osds| !osds.is_empty()) else {
         return ShellOutput::from_failure(22, "Error EINVAL: invalid OSD id");
     };
@@ -259,8 +260,8 @@ mod tests {
     #[test]
     fn client_options_are_stripped_from_the_arguments() {
         let args = ["--conf", "/c", "--connect-timeout=5", "--format", "json", "osd", "ok-to-stop", "1", "2"];
-        assert_eq!(strip_options(&args), ["osd", "ok-to-stop", "1", "2"]);
-        assert_eq!(strip_options(&["osd", "tree", "--format", "json"]), ["osd", "tree"]);
+        assert_eq!(strip_ceph_client_options(&args), ["osd", "ok-to-stop", "1", "2"]);
+        assert_eq!(strip_ceph_client_options(&["osd", "tree", "--format", "json"]), ["osd", "tree"]);
     }
 
     #[test]

@@ -13,8 +13,8 @@ pub struct SimApiToken {
     /// The token's id, as `user@realm!tokenid`.
     pub id: String,
     pub secret: String,
-    /// If `None`, the privileges of pitlane's token are read from the simulation at each call, so that a test can
-    /// remove them while it runs.
+    /// The token's privileges. `None` is for pitlane's token, whose privileges are read from the simulation at each
+    /// call, so that a running test can remove them.
     rights: Option<SimPrivileges>,
 }
 
@@ -49,8 +49,9 @@ impl SimApiToken {
     }
 
     /// Returns whether the token has any of these privileges on the path.
-    pub fn has_privilege(&self, path: &str, any_of: &[&str]) -> bool {
-        self.privileges_on(path).is_some_and(|privileges| any_of.iter().any(|&name| privileges.contains(name)))
+    pub fn has_privilege(&self, path: &str, accepted_privileges: &[&str]) -> bool {
+        self.privileges_on(path)
+            .is_some_and(|privileges| accepted_privileges.iter().any(|&name| privileges.contains(name)))
     }
 
     /// Returns the data of `GET /access/permissions`: the privileges on each path with their propagate flag, which is

@@ -47,12 +47,12 @@ impl SimulatedPorts {
     fn run_query<T>(
         &self,
         call: PortCall,
-        answer: impl FnOnce(&SimCluster) -> Result<T, PortError>,
+        query: impl FnOnce(&SimCluster) -> Result<T, PortError>,
     ) -> Result<T, PortError> {
         let mut world = self.lock_cluster();
         match world.take_injected_failure(call) {
             Some(failure) => Err(failure.to_port_error()),
-            None => answer(&world),
+            None => query(&world),
         }
     }
 
@@ -60,13 +60,13 @@ impl SimulatedPorts {
     fn run_action<T>(
         &self,
         call: PortCall,
-        act: impl FnOnce(&mut SimCluster) -> Result<T, PortError>,
+        action: impl FnOnce(&mut SimCluster) -> Result<T, PortError>,
     ) -> Result<T, PortError> {
         let mut world = self.lock_cluster();
         match world.take_injected_failure(call) {
-            None => act(&mut world),
+            None => action(&mut world),
             Some(InjectedFailure::AnswerLost) => {
-                act(&mut world)?;
+                action(&mut world)?;
                 Err(InjectedFailure::AnswerLost.to_port_error())
             }
             Some(failure) => Err(failure.to_port_error()),
@@ -92,8 +92,8 @@ impl Clock for SimulatedPorts {
 
 /// Picks the member that an adapter would connect to: the first reachable one with quorum, or else the first reachable
 /// one.
-fn pick_member(world: &SimCluster, avoid: impl Fn(&NodeName) -> bool) -> Result<&NodeName, PortError> {
-    let answering = || world.nodes.keys().filter(|name| !avoid(name) && world.reach_member(name).is_ok());
+fn pick_member(world: &SimCluster, is_avoided: impl Fn(&NodeName) -> bool) -> Result<&NodeName, PortError> {
+    let answering = || world.nodes.keys().filter(|name| !is_avoided(name) && world.reach_member(name).is_ok());
     answering()
         .find(|name| world.has_quorum(name))
         .or_else(|| answering().next())

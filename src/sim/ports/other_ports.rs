@@ -27,11 +27,11 @@ use crate::world::{PortCall, SimActor};
 const HELPER_VERSION: &str = "1";
 
 /// Picks a member whose helper responds, preferring one with quorum.
-fn pick_helper_member(world: &SimCluster, avoid: impl Fn(&NodeName) -> bool) -> Result<NodeName, PortError> {
+fn pick_helper_member(world: &SimCluster, is_avoided: impl Fn(&NodeName) -> bool) -> Result<NodeName, PortError> {
     if world.helper.is_empty() {
         return Err(PortError::NotConfigured("the root helper is not installed".into()));
     }
-    let answering = || world.helper.iter().filter(|n| !avoid(n) && world.require_helper_on(n).is_ok());
+    let answering = || world.helper.iter().filter(|n| !is_avoided(n) && world.require_helper_on(n).is_ok());
     answering()
         .find(|n| world.has_quorum(n))
         .or_else(|| answering().next())
@@ -49,7 +49,7 @@ impl HelperPort for SimulatedPorts {
             let votes_expected = Some(world.configured_votes().expected_votes());
             Ok((HelperView { member, version, quorate, nodes_max, votes_expected }, world.pitlane_now()))
         });
-        to_seen(shown)
+        result_to_seen(shown)
     }
 
     async fn read_software(&self, node: &NodeName) -> Result<NodeSoftware, PortError> {
@@ -85,11 +85,11 @@ impl HelperPort for SimulatedPorts {
 #[async_trait]
 impl CephPort for SimulatedPorts {
     async fn observe_ceph(&self) -> Seen<CephView> {
-        to_seen(self.run_query(PortCall::CephLook, |world| Ok((world.read_ceph()?, world.pitlane_now()))))
+        result_to_seen(self.run_query(PortCall::CephLook, |world| Ok((world.read_ceph()?, world.pitlane_now()))))
     }
 
     async fn check_host_ok_to_stop(&self, host: &HostName, view: &CephView) -> Seen<OkToStop> {
-        to_seen(self.run_query(PortCall::OkToStop, |world| {
+        result_to_seen(self.run_query(PortCall::OkToStop, |world| {
             let osds: BTreeSet<_> = view.osds_on_host(host).map(|(id, _)| *id).collect();
             if osds.is_empty() {
                 return Err(PortError::Refused(format!("the tree has no OSDs under {host}")));
@@ -99,7 +99,7 @@ impl CephPort for SimulatedPorts {
     }
 
     async fn check_osds_ok_to_stop(&self, osds: &BTreeSet<OsdId>, view: &CephView) -> Seen<OkToStop> {
-        to_seen(self.run_query(PortCall::OkToStop, |world| {
+        result_to_seen(self.run_query(PortCall::OkToStop, |world| {
             if let Some(unknown) = osds.iter().find(|id| !view.osds.contains_key(id)) {
                 return Err(PortError::Refused(format!("the tree has no OSD {unknown}")));
             }
@@ -126,11 +126,11 @@ impl SensorPort for SimulatedPorts {
 #[async_trait]
 impl AlarmPort for SimulatedPorts {
     async fn poll_alerts(&self) -> Seen<AlarmsView> {
-        to_seen(self.run_query(PortCall::AlarmsPoll, |world| Ok((world.poll_alarms()?, world.pitlane_now()))))
+        result_to_seen(self.run_query(PortCall::AlarmsPoll, |world| Ok((world.poll_alarms()?, world.pitlane_now()))))
     }
 
     async fn list_silences(&self) -> Seen<SilencesView> {
-        to_seen(self.run_query(PortCall::SilenceLook, |world| Ok((world.read_silences()?, world.pitlane_now()))))
+        result_to_seen(self.run_query(PortCall::SilenceLook, |world| Ok((world.read_silences()?, world.pitlane_now()))))
     }
 
     async fn set_silence(&self, silence: &DesiredSilence, until: Time) -> Result<(), PortError> {
@@ -156,11 +156,11 @@ impl AlarmPort for SimulatedPorts {
 #[async_trait]
 impl BmcPort for SimulatedPorts {
     async fn observe_bmc(&self, node: &NodeName) -> Seen<BmcView> {
-        to_seen(self.run_query(PortCall::BmcLook, |world| Ok((world.read_bmc(node)?, world.pitlane_now()))))
+        result_to_seen(self.run_query(PortCall::BmcLook, |world| Ok((world.read_bmc(node)?, world.pitlane_now()))))
     }
 
     async fn read_inventory(&self, node: &NodeName) -> Seen<PartInventory> {
-        to_seen(self.run_action(PortCall::BmcInventory, |world| world.read_bmc_inventory(node)))
+        result_to_seen(self.run_action(PortCall::BmcInventory, |world| world.read_bmc_inventory(node)))
     }
 
     async fn set_locate_led(&self, node: &NodeName, target: &LocateTarget, to: OnOff) -> Result<(), PortError> {
@@ -198,12 +198,14 @@ impl TicketPort for SimulatedPorts {
     }
 
     async fn observe_work_order(&self, case: CaseId) -> Seen<WorkOrderView> {
-        to_seen(self.run_query(PortCall::TicketLook, |world| Ok((world.read_work_order(case)?, world.pitlane_now()))))
+        result_to_seen(
+            self.run_query(PortCall::TicketLook, |world| Ok((world.read_work_order(case)?, world.pitlane_now()))),
+        )
     }
 }
 
-fn to_seen<T>(answer: Result<(T, pitlane_model::time::Time), PortError>) -> Seen<T> {
-    match answer {
+fn result_to_seen<T>(timed_result: Result<(T, pitlane_model::time::Time), PortError>) -> Seen<T> {
+    match timed_result {
         Ok((value, at)) => Seen::known(value, at),
         Err(why) => why.into(),
     }

@@ -32,7 +32,7 @@ impl PvePort for SimulatedPorts {
         guests: &BTreeSet<GuestId>,
         avoid: &BTreeSet<NodeName>,
     ) -> PveView {
-        let first = self.observe_part(PortCall::PveFirst, |world| {
+        let first = self.run_query_as_seen(PortCall::PveFirst, |world| {
             pick_member(world, |name| avoid.contains(name)).map(|via| world.cluster_snapshot(via))
         });
         let detailed = !nodes.is_empty() || !guests.is_empty();
@@ -42,23 +42,27 @@ impl PvePort for SimulatedPorts {
             Seen::Unknown { why } => return unknown_view(why.clone(), detailed, nodes, guests),
             Seen::NotAsked => return view,
         };
-        view.ha = self.observe_part(PortCall::PveHa, |w| {
+        view.ha = self.run_query_as_seen(PortCall::PveHa, |w| {
             if !quorate {
                 return Err(PortError::Refused(format!("{member} has no quorum, so it shows HA's old state")));
             }
             w.require_sys_audit("/").map(|()| read_ha_view(w))
         });
         view.privileges =
-            self.observe_part(PortCall::PvePrivileges, |w| Ok(TokenPrivileges { granted: w.token.clone() }));
+            self.run_query_as_seen(PortCall::PvePrivileges, |w| Ok(TokenPrivileges { granted: w.token.clone() }));
         if !detailed {
             return view;
         }
-        view.second = self.observe_part(PortCall::PveSecond, |world| read_second_snapshot(world, avoid, &member));
-        view.ha_rules = self.observe_part(PortCall::PveHaRules, |w| w.require_sys_audit("/").map(|()| w.ha_rules()));
-        view.votes = self.observe_part(PortCall::PveVotes, |w| w.require_sys_audit("/").map(|()| w.configured_votes()));
+        view.second = self.run_query_as_seen(PortCall::PveSecond, |world| read_second_snapshot(world, avoid, &member));
+        view.ha_rules =
+            self.run_query_as_seen(PortCall::PveHaRules, |w| w.require_sys_audit("/").map(|()| w.ha_rules()));
+        view.votes =
+            self.run_query_as_seen(PortCall::PveVotes, |w| w.require_sys_audit("/").map(|()| w.configured_votes()));
         view.nodes = nodes
             .iter()
-            .map(|name| (name.clone(), self.observe_part(PortCall::PveNode, |w| read_node_detail(w, &member, name))))
+            .map(|name| {
+                (name.clone(), self.run_query_as_seen(PortCall::PveNode, |w| read_node_detail(w, &member, name)))
+            })
             .collect();
         view.guests = self.read_guest_details(&view.first, &member, nodes, guests);
         view
@@ -71,10 +75,10 @@ impl PvePort for SimulatedPorts {
     }
 
     async fn read_inventory(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> Seen<PartInventory> {
-        self.observe_part(PortCall::PveInventory, |world| {
+        self.run_query_as_seen(PortCall::PveInventory, |world| {
             let via = pick_member(world, |name| avoid.contains(name))?;
             world.require_sys_audit(&format!("/nodes/{node}"))?;
-            let storages_down = world.machine_info(node).storages_down;
+            let storages_down = world.node_capabilities(node).storages_down;
             world.read_os_inventory(via, node).map(|parts| PartInventory { storages_down, ..parts })
         })
     }
@@ -120,7 +124,7 @@ impl PvePort for SimulatedPorts {
     ) -> Result<Vec<ReplicationJob>, PortError> {
         self.run_query(PortCall::PveSurvey, |world| {
             world.proxy_to_node(pick_member(world, |name| avoid.contains(name))?, node)?;
-            Ok(world.replicas_on(node))
+            Ok(world.replication_jobs_on(node))
         })
     }
 
@@ -131,7 +135,7 @@ impl PvePort for SimulatedPorts {
     ) -> Result<BTreeSet<String>, PortError> {
         let world = self.lock_cluster();
         world.proxy_to_node(pick_member(&world, |name| avoid.contains(name))?, node)?;
-        Ok(world.machine_info(node).storages_down)
+        Ok(world.node_capabilities(node).storages_down)
     }
 
     async fn read_ha_rules(&self, avoid: &BTreeSet<NodeName>) -> Result<observed::HaRules, PortError> {
@@ -257,8 +261,8 @@ impl PvePort for SimulatedPorts {
 }
 
 impl SimulatedPorts {
-    fn observe_part<T>(&self, call: PortCall, answer: impl FnOnce(&SimCluster) -> Result<T, PortError>) -> Seen<T> {
-        match self.run_query(call, |world| answer(world).map(|value| (value, world.pitlane_now()))) {
+    fn run_query_as_seen<T>(&self, call: PortCall, query: impl FnOnce(&SimCluster) -> Result<T, PortError>) -> Seen<T> {
+        match self.run_query(call, |world| query(world).map(|value| (value, world.pitlane_now()))) {
             Ok((value, at)) => Seen::known(value, at),
             Err(why) => why.into(),
         }
@@ -267,22 +271,26 @@ impl SimulatedPorts {
     /// Reads the details of `guests`, and of the guests that the first snapshot places on `nodes`.
     fn read_guest_details(
         &self,
-        first: &Seen<ClusterSnapshot>,
-        via: &NodeName,
+        first_snapshot: &Seen<ClusterSnapshot>,
+        called_member: &NodeName,
         nodes: &BTreeSet<NodeName>,
         guests: &BTreeSet<GuestId>,
     ) -> BTreeMap<GuestId, Seen<GuestDetail>> {
-        let Some(opinion) = first.last_value() else { return BTreeMap::new() };
-        let mut found: BTreeMap<GuestId, Seen<GuestDetail>> = opinion
+        let Some(snapshot) = first_snapshot.last_value() else { return BTreeMap::new() };
+        let mut found: BTreeMap<GuestId, Seen<GuestDetail>> = snapshot
             .guests
             .iter()
             .filter(|(id, row)| guests.contains(id) || nodes.contains(&row.node))
             .map(|(id, row)| {
-                (*id, self.observe_part(PortCall::PveGuest, |w| read_guest_detail(w, via, &row.node, *id)))
+                (
+                    *id,
+                    self.run_query_as_seen(PortCall::PveGuest, |w| read_guest_detail(w, called_member, &row.node, *id)),
+                )
             })
             .collect();
-        for id in guests.iter().filter(|id| !opinion.guests.contains_key(id)) {
-            let answer = self.run_query(PortCall::PveGuest, |world| confirm_guest_absent(world, opinion, via, *id));
+        for id in guests.iter().filter(|id| !snapshot.guests.contains_key(id)) {
+            let answer =
+                self.run_query(PortCall::PveGuest, |world| confirm_guest_absent(world, snapshot, called_member, *id));
             found.insert(
                 *id,
                 answer.err().unwrap_or_else(|| PortError::NotFound(format!("no member lists guest {id}"))).into(),
@@ -295,12 +303,12 @@ impl SimulatedPorts {
 /// Succeeds only if every online member can be asked and none of them lists the guest.
 fn confirm_guest_absent(
     world: &SimCluster,
-    opinion: &ClusterSnapshot,
-    via: &NodeName,
+    snapshot: &ClusterSnapshot,
+    called_member: &NodeName,
     id: GuestId,
 ) -> Result<(), PortError> {
-    for name in opinion.nodes.keys().filter(|name| opinion.is_online(name)) {
-        world.proxy_to_node(via, name)?;
+    for name in snapshot.nodes.keys().filter(|name| snapshot.is_online(name)) {
+        world.proxy_to_node(called_member, name)?;
         if world.guests.get(&id).is_some_and(|guest| &guest.node == name)
             && world.has_privilege(&format!("/vms/{id}"), "VM.Audit")
         {
@@ -314,28 +322,28 @@ fn confirm_guest_absent(
 fn read_second_snapshot(
     world: &SimCluster,
     avoid: &BTreeSet<NodeName>,
-    first: &NodeName,
+    first_member: &NodeName,
 ) -> Result<ClusterSnapshot, PortError> {
-    if world.nodes.keys().all(|name| avoid.contains(name) || name == first) {
-        return Err(PortError::NotConfigured(format!("beside {first} no other member may be asked")));
+    if world.nodes.keys().all(|name| avoid.contains(name) || name == first_member) {
+        return Err(PortError::NotConfigured(format!("beside {first_member} no other member may be asked")));
     }
-    pick_member(world, |name| avoid.contains(name) || name == first).map(|via| world.cluster_snapshot(via))
+    pick_member(world, |name| avoid.contains(name) || name == first_member).map(|via| world.cluster_snapshot(via))
 }
 
 /// Returns the view for when no member could be read: everything requested is unknown, for the same reason.
-fn unknown_view(why: PortError, detailed: bool, nodes: &BTreeSet<NodeName>, guests: &BTreeSet<GuestId>) -> PveView {
+fn unknown_view(error: PortError, detailed: bool, nodes: &BTreeSet<NodeName>, guests: &BTreeSet<GuestId>) -> PveView {
     let mut view = PveView {
-        first: why.clone().into(),
-        ha: why.clone().into(),
-        privileges: why.clone().into(),
+        first: error.clone().into(),
+        ha: error.clone().into(),
+        privileges: error.clone().into(),
         ..PveView::default()
     };
     if detailed {
-        view.second = why.clone().into();
-        view.ha_rules = why.clone().into();
-        view.votes = why.clone().into();
-        view.nodes = nodes.iter().map(|n| (n.clone(), why.clone().into())).collect();
-        view.guests = guests.iter().map(|g| (*g, why.clone().into())).collect();
+        view.second = error.clone().into();
+        view.ha_rules = error.clone().into();
+        view.votes = error.clone().into();
+        view.nodes = nodes.iter().map(|n| (n.clone(), error.clone().into())).collect();
+        view.guests = guests.iter().map(|g| (*g, error.clone().into())).collect();
     }
     view
 }
@@ -343,14 +351,14 @@ fn unknown_view(why: PortError, detailed: bool, nodes: &BTreeSet<NodeName>, gues
 /// Returns the HA state with its timestamps converted to pitlane's clock, as the real adapter does.
 fn read_ha_view(world: &SimCluster) -> observed::HaView {
     let mut view = world.ha_view();
-    let by_ours = |at: &mut Option<pitlane_model::time::Time>| *at = at.map(|at| world.to_pitlane_clock(at));
-    by_ours(&mut view.crm_at);
-    view.nodes.values_mut().for_each(|node| by_ours(&mut node.lrm_at));
+    let to_pitlane_time = |at: &mut Option<pitlane_model::time::Time>| *at = at.map(|at| world.to_pitlane_clock(at));
+    to_pitlane_time(&mut view.crm_at);
+    view.nodes.values_mut().for_each(|node| to_pitlane_time(&mut node.lrm_at));
     view
 }
 
-fn read_node_detail(world: &SimCluster, via: &NodeName, name: &NodeName) -> Result<NodeDetail, PortError> {
-    let node = world.proxy_to_node(via, name)?;
+fn read_node_detail(world: &SimCluster, called_member: &NodeName, name: &NodeName) -> Result<NodeDetail, PortError> {
+    let node = world.proxy_to_node(called_member, name)?;
     world.require_sys_audit(&format!("/nodes/{name}"))?;
     let recent = |task: &&SimTask| match &task.state {
         SimTaskState::Running => true,
@@ -363,7 +371,12 @@ fn read_node_detail(world: &SimCluster, via: &NodeName, name: &NodeName) -> Resu
             .filter(|(id, g)| &g.node == name && world.has_privilege(&format!("/vms/{id}"), "VM.Audit"))
             .map(|(id, g)| (*id, g.power_state()))
             .collect(),
-        tasks: world.list_tasks_on(via, name)?.into_iter().filter(recent).map(|t| to_observed_task(world, t)).collect(),
+        tasks: world
+            .list_tasks_on(called_member, name)?
+            .into_iter()
+            .filter(recent)
+            .map(|t| to_observed_task(world, t))
+            .collect(),
         services: node.services.keys().map(|s| (s.clone(), node.is_service_running(s))).collect(),
         clock_ahead: node.clock_ahead - world.our_clock,
         version: node.version.clone(),
@@ -392,14 +405,14 @@ fn to_observed_task(world: &SimCluster, task: &SimTask) -> observed::PveTask {
 
 fn read_guest_detail(
     world: &SimCluster,
-    via: &NodeName,
+    called_member: &NodeName,
     node: &NodeName,
     id: GuestId,
 ) -> Result<GuestDetail, PortError> {
-    world.proxy_to_node(via, node)?;
+    world.proxy_to_node(called_member, node)?;
     let guest = world.find_guest_on(node, id, None)?;
     // The preconditions call fails for a locked guest. That is ignored, because the lock is reported anyway.
-    let not_allowed = world.migration_preconditions(via, node, id).map(|p| p.not_allowed).unwrap_or_default();
+    let not_allowed = world.migration_preconditions(called_member, node, id).map(|p| p.not_allowed).unwrap_or_default();
     let is_qemu = guest.kind == GuestKind::Qemu;
     Ok(GuestDetail {
         live: Some(GuestLiveState {
@@ -409,7 +422,7 @@ fn read_guest_detail(
             machine: guest.machine.clone().filter(|_| guest.is_active()),
         }),
         onboot: guest.onboot,
-        devices: binding_devices(world, id, guest),
+        devices: devices_preventing_migration(world, id, guest),
         local_disks: guest.local_disks.clone(),
         local_cdrom: guest.local_cdrom.clone(),
         cdrom_drive: guest.local_cdrom.as_ref().map(|_| CD_DRIVE.to_owned()),
@@ -442,8 +455,8 @@ fn read_guest_detail(
 
 /// Returns the devices that tie the guest to its node, from its configuration and its migration preconditions. Mapped
 /// devices that can be migrated live are left out.
-fn binding_devices(world: &SimCluster, id: GuestId, guest: &crate::world::SimGuest) -> Vec<String> {
-    let mapped = guest.hardware.mapped.iter().filter(|(_, name)| !world.is_mapping_live(name));
+fn devices_preventing_migration(world: &SimCluster, id: GuestId, guest: &crate::world::SimGuest) -> Vec<String> {
+    let mapped = guest.hardware.mapped.iter().filter(|(_, name)| !world.is_mapping_live_migratable(name));
     let others: BTreeSet<String> = mapped.map(|(key, _)| key.clone()).chain(world.local_resources(id, guest)).collect();
     guest.devices.iter().cloned().chain(others).collect()
 }

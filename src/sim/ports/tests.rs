@@ -32,10 +32,10 @@ async fn observe_node(ports: &SimulatedPorts, node: &str) -> PveView {
     PvePort::observe_cluster(ports, &node_set(&[node]), &BTreeSet::new(), &node_set(&[node])).await
 }
 
-fn build_migration(guest: u32, from: &str, to: &str, how: MoveMethod) -> MigrationRequest {
-    let kind = if how == MoveMethod::Restart { GuestKind::Lxc } else { GuestKind::Qemu };
-    let (from, to) = (NodeName::from(from), NodeName::from(to));
-    MigrationRequest { guest: GuestId(guest), kind, from, to, how, avoid: "pve1".into() }
+fn build_migration(guest: u32, source: &str, target: &str, method: MoveMethod) -> MigrationRequest {
+    let kind = if method == MoveMethod::Restart { GuestKind::Lxc } else { GuestKind::Qemu };
+    let (source, target) = (NodeName::from(source), NodeName::from(target));
+    MigrationRequest { guest: GuestId(guest), kind, from: source, to: target, how: method, avoid: "pve1".into() }
 }
 
 #[tokio::test]

@@ -54,9 +54,9 @@ impl SimSilence {
 
 impl SimCluster {
     /// Simulates Prometheus sending a firing alert to every running Alertmanager.
-    pub fn fire_alert(&mut self, episode: &AlertEpisode, suppressed: bool) {
+    pub fn fire_alert(&mut self, alert: &AlertEpisode, suppressed: bool) {
         for member in self.alertmanagers.iter_mut().filter(|member| !member.dead) {
-            member.listed.insert(episode.key(), (episode.clone(), suppressed));
+            member.listed.insert(alert.key(), (alert.clone(), suppressed));
         }
     }
 
@@ -89,22 +89,22 @@ impl SimCluster {
     }
 
     /// Creates a silence for pitlane, or renews the active one with the same mark, as the real adapter does.
-    pub(crate) fn set_pitlane_silence(&mut self, silence: &DesiredSilence, until: Time) -> Result<(), PortError> {
+    pub(crate) fn set_pitlane_silence(&mut self, silence: &DesiredSilence, end_time: Time) -> Result<(), PortError> {
         self.check_kill_switch("setting a silence");
         let seen = self.read_silences()?;
-        let lease = age_at(until, self.now);
+        let lease = age_at(end_time, self.now);
         self.forbid_if(lease > LEASE_MAX.0, || format!("{} is silenced for {lease:?}: no lease", silence.mark));
         let (matchers, comment) = (silence.matchers(), silence.render_comment());
         let mine = seen.active_silences(&silence.mark).map(|silence| silence.id.clone()).next();
         if let Some(mine) = mine.and_then(|id| self.silences.get_mut(&id)) {
-            mine.ends_at = until;
+            mine.ends_at = end_time;
             self.record_effect(SimActor::Pitlane, "silence_renewed", &silence.mark.node);
             return Ok(());
         }
         self.record_effect(SimActor::Pitlane, "silence_on", &silence.mark.node);
         let (by, created_by) = (SimActor::Pitlane, CREATED_BY.to_owned());
         let id = format!("silence-{}", self.silences.len() + 1);
-        self.silences.insert(id, SimSilence { by, created_by, comment, matchers, ends_at: until });
+        self.silences.insert(id, SimSilence { by, created_by, comment, matchers, ends_at: end_time });
         Ok(())
     }
 
@@ -112,13 +112,13 @@ impl SimCluster {
     ///
     /// # Errors
     /// No Alertmanager responds, or there is no such silence.
-    pub fn end_silence(&mut self, by: SimActor, id: &str) -> Result<(), PortError> {
-        self.check_kill_switch_for(by, "ending a silence");
+    pub fn end_silence(&mut self, actor: SimActor, id: &str) -> Result<(), PortError> {
+        self.check_kill_switch_for(actor, "ending a silence");
         self.require_alertmanager()?;
         let set = self.silences.get(id).ok_or_else(|| PortError::Refused("silence not found".to_owned()))?;
-        let (theirs, node) = (set.by == SimActor::Human, set.silenced_node().to_owned());
-        self.forbid_if(by == SimActor::Pitlane && theirs, || format!("the silence {id} of a human is ended"));
-        self.record_effect(by, "silence_off", node);
+        let (set_by_human, node) = (set.by == SimActor::Human, set.silenced_node().to_owned());
+        self.forbid_if(actor == SimActor::Pitlane && set_by_human, || format!("the silence {id} of a human is ended"));
+        self.record_effect(actor, "silence_off", node);
         let now = self.now;
         if let Some(set) = self.silences.get_mut(id) {
             set.ends_at = set.ends_at.min(now);

@@ -13,8 +13,8 @@ use super::{SimActor, SimCluster};
 pub struct AuditExpectations {
     /// The total number of work orders that were opened.
     pub work_orders: usize,
-    /// Guests that need not be on their original node in their original state, because a person agreed or a failure
-    /// prevented it.
+    /// Guests that may end on another node or in another state, because a person agreed or a failure prevented their
+    /// return.
     pub exempt_guests: BTreeSet<GuestId>,
     /// Hosts on which a person set noout, which must still be set.
     pub human_noout: BTreeSet<HostName>,
@@ -24,18 +24,18 @@ pub struct AuditExpectations {
 }
 
 /// Returns a description of each problem with the cluster's final state. The list is empty if there is none.
-pub fn audit_final_state(world: &SimCluster, expect: &AuditExpectations) -> Vec<String> {
+pub fn audit_final_state(world: &SimCluster, expectations: &AuditExpectations) -> Vec<String> {
     let mut problems = world.safety.violations.clone();
-    audit_guests(world, expect, &mut problems);
-    audit_flags_and_silences(world, expect, &mut problems);
+    audit_guests(world, expectations, &mut problems);
+    audit_flags_and_silences(world, expectations, &mut problems);
     let orders = &world.board.orders;
-    if orders.len() != expect.work_orders {
-        problems.push(format!("{} work orders, expected {}", orders.len(), expect.work_orders));
+    if orders.len() != expectations.work_orders {
+        problems.push(format!("{} work orders, expected {}", orders.len(), expectations.work_orders));
     }
     let open = orders.iter().filter(|(_, o)| matches!(o.status, SimOrderStatus::Open | SimOrderStatus::Done));
     problems.extend(open.map(|(ticket, o)| format!("work order {ticket} is left {:?}", o.status)));
     let done = world.count_effects_by(SimActor::Pitlane);
-    for (kind, times) in &expect.effects {
+    for (kind, times) in &expectations.effects {
         let n = done.get(kind).copied().unwrap_or(0);
         if !times.contains(&n) {
             problems.push(format!("{kind} was done {n} times, expected {times:?}"));
@@ -44,9 +44,9 @@ pub fn audit_final_state(world: &SimCluster, expect: &AuditExpectations) -> Vec<
     problems
 }
 
-fn audit_guests(world: &SimCluster, expect: &AuditExpectations, problems: &mut Vec<String>) {
+fn audit_guests(world: &SimCluster, expectations: &AuditExpectations, problems: &mut Vec<String>) {
     for (id, guest) in &world.guests {
-        if expect.exempt_guests.contains(id) {
+        if expectations.exempt_guests.contains(id) {
             continue;
         }
         if let Some((home, power)) = world.origin.get(id).filter(|_| !world.is_in_initial_state(*id)) {
@@ -60,7 +60,7 @@ fn audit_guests(world: &SimCluster, expect: &AuditExpectations, problems: &mut V
     problems.extend(running.map(|t| format!("task {} still runs", t.upid)));
 }
 
-fn audit_flags_and_silences(world: &SimCluster, expect: &AuditExpectations, problems: &mut Vec<String>) {
+fn audit_flags_and_silences(world: &SimCluster, expectations: &AuditExpectations, problems: &mut Vec<String>) {
     for (node, (by, _)) in &world.ha.maintenance_by {
         if *by == SimActor::Pitlane {
             problems.push(format!("{node} is left under maintenance"));
@@ -68,7 +68,7 @@ fn audit_flags_and_silences(world: &SimCluster, expect: &AuditExpectations, prob
     }
     let silenced = world.silences.values().filter(|set| set.by == SimActor::Pitlane && set.ends_at > world.now);
     problems.extend(silenced.map(|set| format!("{} is left silenced", set.silenced_node())));
-    for node in &expect.human_maintenance {
+    for node in &expectations.human_maintenance {
         if world.ha.maintenance_by.get(node).map(|(by, _)| *by) != Some(SimActor::Human) {
             problems.push(format!("the maintenance of {node} that a human set is gone"));
         }
@@ -79,7 +79,7 @@ fn audit_flags_and_silences(world: &SimCluster, expect: &AuditExpectations, prob
             problems.push(format!("{host} is left with noout"));
         }
     }
-    for host in &expect.human_noout {
+    for host in &expectations.human_noout {
         if noout.and_then(|n| n.get(host)).map(|(by, _)| *by) != Some(SimActor::Human) {
             problems.push(format!("the noout of {host} that a human set is gone"));
         }

@@ -119,19 +119,19 @@ impl SimCluster {
     pub(crate) fn survey_without_timeout(&self, node: &NodeName) -> NodeSurvey {
         let at = self.now;
         let machine = |name: &NodeName| match self.has_privilege(&format!("/nodes/{name}"), "Sys.Audit") {
-            true => Seen::known(self.machine_info(name), at),
+            true => Seen::known(self.node_capabilities(name), at),
             false => PortError::Refused("Permission check failed".to_owned()).into(),
         };
         let online = self.nodes.iter().filter(|(_, n)| n.is_joined());
         NodeSurvey {
             asked_at: at,
-            replicas: Seen::known(self.replicas_on(node), at),
+            replicas: Seen::known(self.replication_jobs_on(node), at),
             stores: Seen::known(self.visible_storages(node), at),
             machines: online.map(|(name, _)| (name.clone(), machine(name))).collect(),
         }
     }
 
-    pub(crate) fn machine_info(&self, name: &NodeName) -> NodeCapabilities {
+    pub(crate) fn node_capabilities(&self, name: &NodeName) -> NodeCapabilities {
         let Some(node) = self.nodes.get(name) else { return NodeCapabilities::default() };
         let seen = |bridge: &&String| self.has_privilege(&format!("/sdn/zones/localnetwork/{bridge}"), "SDN.Audit");
         let bridges = node.machine.bridges.iter().filter(seen).cloned().collect();
@@ -140,7 +140,7 @@ impl SimCluster {
         NodeCapabilities { version: node.version.clone(), bridges, storages_down, ..node.machine.clone() }
     }
 
-    pub(crate) fn replicas_on(&self, node: &NodeName) -> Vec<ReplicationJob> {
+    pub(crate) fn replication_jobs_on(&self, node: &NodeName) -> Vec<ReplicationJob> {
         let here = self
             .guests
             .iter()
@@ -202,7 +202,8 @@ impl SimCluster {
         self.has_privilege(&path, "Datastore.Audit") || self.has_privilege(&path, "Datastore.AllocateSpace")
     }
 
-    /// Returns the backups on `storage` that pitlane's token may see. For a local storage, only those on `node`.
+    /// Returns the backups on `storage` that pitlane's token may see. For a local storage, it returns only the backups
+    /// on `node`.
     fn visible_backups_on(&self, storage: &str, node: &NodeName) -> Vec<GuestBackup> {
         let path = format!("/storage/{storage}");
         let visible = |guest: &GuestId| {
@@ -281,9 +282,9 @@ impl SimCluster {
         let disks: Vec<_> = disks.map(|disk| guest.volumes.with_overrides(disk)).collect();
         let setup = GuestSetup {
             identity: self.guest_identity(id, guest),
-            drive_options: disks.iter().filter_map(super::volumes::drive_options).collect(),
+            drive_options: disks.iter().filter_map(super::volumes::drive_key_and_options).collect(),
             disks,
-            cloudinit: guest.cloudinit_drive(),
+            cloudinit: guest.cloudinit_key_and_volume(),
             unused: guest.volumes.unused.clone(),
             protected: guest.volumes.protected,
             has_snapshots: !guest.snapshots.is_empty(),
@@ -298,7 +299,7 @@ impl SimCluster {
             tags: guest.tags.iter().cloned().collect(),
             customer: guest.notes.as_deref().and_then(customer_in_notes),
         };
-        self.with_address_and_image(id, setup)
+        self.with_ip_and_cd_image(id, setup)
     }
 
     pub(crate) fn last_nightly_run(&self) -> Time {

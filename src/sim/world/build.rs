@@ -10,7 +10,7 @@ use pitlane_model::time::Time;
 
 use super::ceph::{SimOsd, SimPool};
 use super::ha::{CRM_LOOP, LRM_LOOP, SimHaNode, SimHaResource, SimHaService, SimHaServiceState};
-use super::hardware::flags_of_level;
+use super::hardware::cpu_flags_of_level;
 use super::machine::SimBmc;
 use super::node::SERVICES;
 use super::{
@@ -28,7 +28,7 @@ pub(crate) const DEFAULT_BRIDGE: &str = "vmbr0";
 /// A node's network speed: 10 Gbit/s.
 const NIC_BYTES_PER_SEC: u64 = 1_250_000_000;
 /// The bytes per second that one core of a typical processor can encrypt.
-const STREAM_MAX: u64 = 700 << 20;
+const STREAM_BYTES_PER_SEC_MAX: u64 = 700 << 20;
 /// The simulation starts on a Monday morning.
 const START_TIME: &str = "2026-03-02T08:00:00Z";
 /// Nodes start with a month of uptime, so that none looks freshly booted.
@@ -52,7 +52,7 @@ const DEFAULT_PRIVILEGES: [&str; 11] = [
 fn default_machine() -> NodeCapabilities {
     NodeCapabilities {
         model: "AMD EPYC".to_owned(),
-        flags: flags_of_level(3),
+        flags: cpu_flags_of_level(3),
         version: String::new(),
         revisions: ["pc-i440fx-10.1", "pc-q35-10.1", "pc-i440fx-11.0", "pc-q35-11.0", "pc-q35-11.0+pve1"]
             .map(str::to_owned)
@@ -69,12 +69,12 @@ pub struct SimClusterBuilder {
 }
 
 impl SimCluster {
-    /// Starts a cluster with `nodes` members, named `pve1` and up. Each has 16 cores, 128 GiB, one vote and the root
-    /// helper. There is no Ceph and no guest.
-    pub fn builder(nodes: u32) -> SimClusterBuilder {
+    /// Begins to build a cluster with `node_count` members, named `pve1` and up. Each has 16 cores, 128 GiB, one vote
+    /// and the root helper. There is no Ceph and no guest.
+    pub fn builder(node_count: u32) -> SimClusterBuilder {
         let now: Time = START_TIME.parse().unwrap_or(Time::UNIX_EPOCH);
         let since = now - jiff::SignedDuration::from_secs(BOOTED_BEFORE_SECS);
-        let names: Vec<NodeName> = (1..=nodes).map(|n| NodeName::from(format!("pve{n}"))).collect();
+        let names: Vec<NodeName> = (1..=node_count).map(|n| NodeName::from(format!("pve{n}"))).collect();
         let node = |n: usize| SimNode {
             state: SimNodeState::Up,
             since,
@@ -155,7 +155,7 @@ impl SimCluster {
             kill_switch: false,
             effects: Vec::new(),
             origin: BTreeMap::new(),
-            stream_max: STREAM_MAX,
+            stream_max: STREAM_BYTES_PER_SEC_MAX,
             migration_faults: BTreeMap::new(),
             stale: BTreeMap::new(),
             last_change: now,
@@ -277,8 +277,8 @@ impl SimClusterBuilder {
     }
 
     /// Makes these guests HA resources, with their current power state as the requested state and failback on.
-    pub fn with_ha_guests(mut self, ids: &[u32]) -> Self {
-        for id in ids.iter().copied().map(GuestId) {
+    pub fn with_ha_guests(mut self, guest_ids: &[u32]) -> Self {
+        for id in guest_ids.iter().copied().map(GuestId) {
             let Some(guest) = self.world.guests.get(&id) else { continue };
             let (requested, state) = if guest.is_active() {
                 ("started", SimHaServiceState::Started)
@@ -296,28 +296,28 @@ impl SimClusterBuilder {
     }
 
     /// Adds an HA node affinity rule. `nodes` holds each node's name and priority.
-    pub fn with_node_rule(mut self, rule: &str, ids: &[u32], nodes: &[(&str, i64)], strict: bool) -> Self {
+    pub fn with_node_rule(mut self, rule: &str, guest_ids: &[u32], nodes: &[(&str, i64)], strict: bool) -> Self {
         self.world.ha.node_rules.push(NodeAffinity {
             rule: rule.into(),
-            guests: ids.iter().copied().map(GuestId).collect(),
+            guests: guest_ids.iter().copied().map(GuestId).collect(),
             nodes: nodes.iter().map(|(node, class)| (NodeName::from(*node), *class)).collect(),
             strict,
         });
         self
     }
 
-    pub fn with_guest_rule(mut self, rule: &str, kind: AffinityKind, ids: &[u32]) -> Self {
+    pub fn with_guest_rule(mut self, rule: &str, kind: AffinityKind, guest_ids: &[u32]) -> Self {
         self.world.ha.guest_rules.push(ResourceAffinity {
             rule: rule.into(),
-            guests: ids.iter().copied().map(GuestId).collect(),
+            guests: guest_ids.iter().copied().map(GuestId).collect(),
             kind,
         });
         self
     }
 
-    /// Adds Ceph on every node, with `osds_per_host` OSDs each. Monitors run on the first three nodes (on one in a
-    /// smaller cluster) and managers on the first two; the first is active. There is one pool, replicated over hosts,
-    /// with size 3 (2 with two nodes) and min_size 2.
+    /// Adds Ceph on every node, with `osds_per_host` OSDs each. Monitors run on the first three nodes, or on one node
+    /// in a smaller cluster. Managers run on the first two nodes, and the first manager is active. There is one pool,
+    /// replicated over hosts, with size 3 (2 with two nodes) and min_size 2.
     pub fn with_ceph(mut self, osds_per_host: u32) -> Self {
         let names: Vec<NodeName> = self.world.nodes.keys().cloned().collect();
         let mons = if names.len() >= 3 { 3 } else { 1 };

@@ -19,7 +19,7 @@ impl SimCluster {
         let Some(ceph) = &self.ceph else { return };
         let Some(known) = ceph.osds.get(&osd) else { return };
         let (host, in_service) = (known.host.clone(), known.up && known.r#in);
-        let answer = self.ceph_as_visible(ceph).check_ok_to_stop(&[osd].into());
+        let answer = self.ceph_as_known_to_pitlane(ceph).check_ok_to_stop(&[osd].into());
         let has_noout = ceph.host_noout.contains_key(&host) || ceph.flags.contains_key("noout");
         self.forbid_if(in_service && !answer.ok, || {
             format!("the disk of OSD {osd} is pulled and {} PGs stop", answer.bad_pgs)
@@ -39,21 +39,21 @@ impl SimCluster {
         self.mark_changed();
     }
 
-    /// A technician inserts a new disk on `host`. Its OSD `new` replaces `osd`, and may have the same id.
-    pub fn technician_inserts_disk(&mut self, host: &HostName, osd: OsdId, new: OsdId) {
+    /// A technician inserts a new disk on `host`. `new_osd` replaces `old_osd`, and may have the same id.
+    pub fn technician_inserts_disk(&mut self, host: &HostName, old_osd: OsdId, new_osd: OsdId) {
         let now = self.now;
         let Some(ceph) = &mut self.ceph else { return };
-        if osd == new {
-            self.set_osd_failed(osd, false);
+        if old_osd == new_osd {
+            self.set_osd_failed(old_osd, false);
         } else {
-            ceph.osds.remove(&osd);
-            ceph.osds.insert(new, SimOsd::new_down(host.clone(), now));
-            ceph.replace_osd(osd, new, now);
+            ceph.osds.remove(&old_osd);
+            ceph.osds.insert(new_osd, SimOsd::new_down(host.clone(), now));
+            ceph.replace_osd(old_osd, new_osd, now);
             self.mark_changed();
         }
         let Some(node) = self.member_of_host(host) else { return };
-        let serial = format!("{node}-NEW{new}");
-        let part = HardwarePart { osds: [new].into(), ..healthy_ssd(serial.clone(), "/dev/sdz".to_owned()) };
+        let serial = format!("{node}-NEW{new_osd}");
+        let part = HardwarePart { osds: [new_osd].into(), ..healthy_ssd(serial.clone(), "/dev/sdz".to_owned()) };
         if let Some(machine) = self.machines.get_mut(&node) {
             machine.os_inventory.parts.insert(PartKey::new(PartKind::Disk, serial), part);
         }
@@ -63,9 +63,9 @@ impl SimCluster {
         self.ceph.as_ref()?.hosts.get(host).cloned()
     }
 
-    fn retain_parts(&mut self, node: &NodeName, keep: impl Fn(&HardwarePart) -> bool) {
+    fn retain_parts(&mut self, node: &NodeName, should_keep: impl Fn(&HardwarePart) -> bool) {
         if let Some(machine) = self.machines.get_mut(node) {
-            machine.os_inventory.parts.retain(|_, part| keep(part));
+            machine.os_inventory.parts.retain(|_, part| should_keep(part));
         }
     }
 }

@@ -31,16 +31,16 @@ pub struct SimEffect {
 }
 
 impl SimCluster {
-    pub(crate) fn record_effect(&mut self, by: SimActor, kind: &'static str, subject: impl ToString) {
+    pub(crate) fn record_effect(&mut self, actor: SimActor, kind: &'static str, subject: impl ToString) {
         let subject = subject.to_string();
-        self.effects.push(SimEffect { at: self.now, by, kind, subject });
+        self.effects.push(SimEffect { at: self.now, by: actor, kind, subject });
         self.mark_changed();
     }
 
-    /// Counts the effects that `by` caused, by kind.
-    pub fn count_effects_by(&self, by: SimActor) -> BTreeMap<&'static str, usize> {
+    /// Counts the effects that `actor` caused, by kind.
+    pub fn count_effects_by(&self, actor: SimActor) -> BTreeMap<&'static str, usize> {
         let mut counts = BTreeMap::new();
-        for effect in self.effects.iter().filter(|e| e.by == by) {
+        for effect in self.effects.iter().filter(|e| e.by == actor) {
             *counts.entry(effect.kind).or_default() += 1;
         }
         counts

@@ -138,9 +138,9 @@ impl SimCluster {
         self.injected_failures.planned.push(PlannedFailure { call, failure, times, until: Time::MAX });
     }
 
-    /// Makes every call of this kind fail until `until`.
-    pub fn inject_failure_until(&mut self, call: PortCall, failure: InjectedFailure, until: Time) {
-        self.injected_failures.planned.push(PlannedFailure { call, failure, times: u32::MAX, until });
+    /// Makes every call of this kind fail until `end_time`.
+    pub fn inject_failure_until(&mut self, call: PortCall, failure: InjectedFailure, end_time: Time) {
+        self.injected_failures.planned.push(PlannedFailure { call, failure, times: u32::MAX, until: end_time });
     }
 
     /// Removes or restores the guest's hook script on `node`. The guest does not start there without it.
@@ -154,7 +154,7 @@ impl SimCluster {
     }
 
     /// Returns the start error if [`SimCluster::set_hook_missing`] has removed the hook script from the guest's node.
-    pub(super) fn hook_failure(&self, guest: GuestId) -> Option<String> {
+    pub(super) fn missing_hook_error(&self, guest: GuestId) -> Option<String> {
         let at = &self.guests.get(&guest)?.node;
         self.injected_failures.hooks_missing.contains(&(guest, at.clone())).then(|| {
             format!("hookscript error for {guest} on pre-start: script 'local:snippets/hook.pl' does not exist")

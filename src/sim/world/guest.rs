@@ -58,8 +58,8 @@ pub struct SimGuest {
     pub machine: Option<String>,
     /// The shared storage that holds the guest's disk, if it is restricted to some nodes, with those nodes.
     pub storage_on: Option<(String, BTreeSet<NodeName>)>,
-    /// The bytes of memory that the guest rewrites per second. Above the network's speed, a live migration converges
-    /// only by throttling the guest.
+    /// The bytes of memory that the guest rewrites per second. If this exceeds the network's speed, a live migration
+    /// converges only by throttling the guest.
     #[serde(rename = "dirty")]
     pub dirty_rate: u64,
     /// The guest ignores requests to shut down.
@@ -80,8 +80,8 @@ pub struct SimGuest {
     pub(crate) replicating_until: Option<Time>,
     /// An outdated status that the cluster's resource list still shows, and until when.
     pub(crate) listed: Option<(ListedStatus, Time)>,
-    /// Nodes on which a failed migration left its incoming side. The next migration to such a node fails and cleans it
-    /// up.
+    /// Nodes on which a failed migration left its receiving QEMU process. The next migration to such a node fails and
+    /// removes that process.
     pub(crate) leftovers: BTreeSet<NodeName>,
 }
 
@@ -160,7 +160,7 @@ impl SimGuest {
 
 impl SimCluster {
     /// Returns the guests that are really active on `node`, whatever the resource list shows.
-    pub fn running_on(&self, node: &NodeName) -> impl Iterator<Item = (&GuestId, &SimGuest)> {
+    pub fn guests_running_on(&self, node: &NodeName) -> impl Iterator<Item = (&GuestId, &SimGuest)> {
         self.guests.iter().filter(move |(_, g)| &g.node == node && g.is_active())
     }
 
@@ -203,18 +203,18 @@ impl SimCluster {
     }
 
     /// Changes the guest's run state. The resource list follows a few seconds later.
-    pub(crate) fn set_run_state(&mut self, guest: GuestId, run: SimRunState) {
+    pub(crate) fn set_run_state(&mut self, guest: GuestId, run_state: SimRunState) {
         let (now, until) = (self.now, self.secs_from_now(LIST_LAG_SECS));
         if let Some(g) = self.guests.get_mut(&guest)
-            && g.run != run
+            && g.run != run_state
         {
             g.listed = Some((g.current_status(), until));
-            if run == SimRunState::Running && g.run == SimRunState::Stopped {
+            if run_state == SimRunState::Running && g.run == SimRunState::Stopped {
                 g.started = Some(now);
                 g.hardware.started_on = Some(g.node.clone());
             }
-            g.run = run;
-            if run == SimRunState::Running {
+            g.run = run_state;
+            if run_state == SimRunState::Running {
                 let node = g.node.clone();
                 self.record_memory_shortage(&node);
             }
@@ -224,10 +224,10 @@ impl SimCluster {
 
     /// Stops the guests of a node that lost power. Unless the shutdown was clean, the resource list keeps their last
     /// status for five minutes, or until shortly after the node boots.
-    pub(super) fn guests_lose_power(&mut self, node: &NodeName, clean: bool) {
+    pub(super) fn stop_guests_on_power_loss(&mut self, node: &NodeName, is_clean_shutdown: bool) {
         for guest in self.guests.values_mut().filter(|g| &g.node == node && g.is_active()) {
             // In a clean shutdown, pvestatd runs long enough to report that the guests stopped.
-            guest.listed = (!clean).then_some((guest.current_status(), Time::MAX));
+            guest.listed = (!is_clean_shutdown).then_some((guest.current_status(), Time::MAX));
             guest.run = SimRunState::Stopped;
             guest.started = None;
         }

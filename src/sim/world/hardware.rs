@@ -42,7 +42,7 @@ const KERNEL_FLAGS: [&str; 5] = ["pti", "constant_tsc", "nonstop_tsc", "cpuid_fa
 
 /// Returns the CPU flags that QEMU needs to start a guest with this CPU model. Vendor-specific models are not
 /// simulated.
-pub(crate) fn flags_of_model(model: &str) -> impl Iterator<Item = &'static str> + use<> {
+pub(crate) fn cpu_flags_of_model(model: &str) -> impl Iterator<Item = &'static str> + use<> {
     let lists: &[&str] = match model {
         "x86-64-v2" => &[LEVEL_2_FLAGS],
         "x86-64-v2-AES" => &[LEVEL_2_FLAGS, "aes"],
@@ -54,12 +54,15 @@ pub(crate) fn flags_of_model(model: &str) -> impl Iterator<Item = &'static str> 
 }
 
 /// The flags of an AMD processor of this x86-64 level, from 2 to 4.
-pub fn flags_of_level(level: usize) -> BTreeSet<String> {
+pub fn cpu_flags_of_level(level: usize) -> BTreeSet<String> {
     let lists = [LEVEL_1_FLAGS, LEVEL_2_FLAGS, LEVEL_3_FLAGS, LEVEL_4_FLAGS].into_iter().take(level).chain(["aes svm"]);
     lists.flat_map(|list| list.split(' ')).map(str::to_owned).collect()
 }
 
 /// Returns a CPU flag that a guest with `cpu: host` would lose by moving from one processor to the other.
-pub(crate) fn find_lost_feature<'a>(from: &'a BTreeSet<String>, to: &'a BTreeSet<String>) -> Option<&'a String> {
-    from.difference(to).find(|flag| !KERNEL_FLAGS.contains(&flag.as_str()))
+pub(crate) fn find_lost_feature<'a>(
+    source_flags: &'a BTreeSet<String>,
+    target_flags: &'a BTreeSet<String>,
+) -> Option<&'a String> {
+    source_flags.difference(target_flags).find(|flag| !KERNEL_FLAGS.contains(&flag.as_str()))
 }

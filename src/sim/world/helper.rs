@@ -14,13 +14,13 @@ impl SimCluster {
     ///
     /// # Errors
     /// The helper is not installed there, or the member is down.
-    pub(crate) fn require_helper_on(&self, via: &NodeName) -> Result<(), PortError> {
-        if !self.helper.contains(via) {
-            return Err(PortError::NotConfigured(format!("the root helper is not installed on {via}")));
+    pub(crate) fn require_helper_on(&self, helper_member: &NodeName) -> Result<(), PortError> {
+        if !self.helper.contains(helper_member) {
+            return Err(PortError::NotConfigured(format!("the root helper is not installed on {helper_member}")));
         }
-        match self.nodes.get(via) {
+        match self.nodes.get(helper_member) {
             Some(node) if node.is_powered() => Ok(()),
-            _ => Err(PortError::Unreachable(format!("{via}: no route to host"))),
+            _ => Err(PortError::Unreachable(format!("{helper_member}: no route to host"))),
         }
     }
 
@@ -30,16 +30,16 @@ impl SimCluster {
     /// The script refuses, or its tools fail.
     pub(crate) fn helper_set_maintenance(
         &mut self,
-        by: SimActor,
-        via: &NodeName,
+        actor: SimActor,
+        helper_member: &NodeName,
         node: &NodeName,
-        to: OnOff,
+        state: OnOff,
     ) -> Result<(), PortError> {
-        self.require_helper_on(via)?;
+        self.require_helper_on(helper_member)?;
         // Check safety first: an unsafe request is a violation even if the helper would refuse it.
-        self.check_maintenance_safety(by, node, to);
-        if to == OnOff::On {
-            self.require_helper_quorum(via)?;
+        self.check_maintenance_safety(actor, node, state);
+        if state == OnOff::On {
+            self.require_helper_quorum(helper_member)?;
             if !self.nodes.contains_key(node) {
                 return Err(helper_refusal(format!("{node} is not a member of this cluster")));
             }
@@ -53,7 +53,7 @@ impl SimCluster {
                 return Err(helper_refusal(format!("in maintenance already: {}", others.join(" "))));
             }
         }
-        self.set_maintenance(by, via, node, to).map_err(PortError::from)
+        self.set_maintenance(actor, helper_member, node, state).map_err(PortError::from)
     }
 
     /// Simulates the helper's `noout on|off HOST`.
@@ -62,15 +62,15 @@ impl SimCluster {
     /// The script refuses, or Ceph does not respond.
     pub(crate) fn helper_set_noout(
         &mut self,
-        by: SimActor,
-        via: &NodeName,
+        actor: SimActor,
+        helper_member: &NodeName,
         host: &HostName,
-        to: OnOff,
+        state: OnOff,
     ) -> Result<(), PortError> {
-        self.require_helper_on(via)?;
-        self.check_noout_safety(by, host, to);
-        if to == OnOff::On {
-            self.require_helper_quorum(via)?;
+        self.require_helper_on(helper_member)?;
+        self.check_noout_safety(actor, host, state);
+        if state == OnOff::On {
+            self.require_helper_quorum(helper_member)?;
             let seen = self.read_ceph()?;
             if !seen.hosts.values().any(|known| known == host) {
                 return Err(helper_refusal(format!("{host} is not a CRUSH host")));
@@ -83,22 +83,27 @@ impl SimCluster {
                 return Ok(());
             }
         }
-        self.set_noout(by, host, to)
+        self.set_noout(actor, host, state)
     }
 
     /// Simulates the helper's `mgr-fail NAME`.
     ///
     /// # Errors
     /// There is no standby, the name is not a manager, or Ceph does not respond.
-    pub(crate) fn helper_fail_mgr(&mut self, by: SimActor, via: &NodeName, mgr: &str) -> Result<(), PortError> {
-        self.require_helper_on(via)?;
-        self.require_helper_quorum(via)?;
+    pub(crate) fn helper_fail_mgr(
+        &mut self,
+        actor: SimActor,
+        helper_member: &NodeName,
+        mgr: &str,
+    ) -> Result<(), PortError> {
+        self.require_helper_on(helper_member)?;
+        self.require_helper_quorum(helper_member)?;
         let seen = self.read_ceph()?;
         if seen.active_mgr.as_deref() == Some(mgr) {
             if seen.standby_mgrs.is_empty() {
                 return Err(helper_refusal("there is no standby manager".into()));
             }
-            return self.fail_mgr(by, mgr);
+            return self.fail_mgr(actor, mgr);
         }
         if seen.standby_mgrs.contains(mgr) {
             Ok(())
@@ -107,12 +112,12 @@ impl SimCluster {
         }
     }
 
-    fn is_helper_limit_reached(&self, out: usize) -> bool {
-        out >= self.helper_max.max(1) as usize
+    fn is_helper_limit_reached(&self, count_in_use: usize) -> bool {
+        count_in_use >= self.helper_max.max(1) as usize
     }
 
-    fn require_helper_quorum(&self, via: &NodeName) -> Result<(), PortError> {
-        if self.has_quorum(via) { Ok(()) } else { Err(helper_refusal("this member has no quorum".into())) }
+    fn require_helper_quorum(&self, helper_member: &NodeName) -> Result<(), PortError> {
+        if self.has_quorum(helper_member) { Ok(()) } else { Err(helper_refusal("this member has no quorum".into())) }
     }
 }
 

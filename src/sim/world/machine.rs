@@ -40,7 +40,7 @@ pub struct SimBmc {
 pub struct SlowBmcInventory {
     /// How many seconds one read takes.
     pub secs: u64,
-    /// The read in progress and (below) the last completed read, each with its start time.
+    /// The inventory read that is in progress, with its start time. `last` is the same for the last completed read.
     reading: Option<(Time, PartInventory)>,
     last: Option<(Time, PartInventory)>,
 }
@@ -137,14 +137,14 @@ impl SimCluster {
         self.machines.get(node).map(|machine| machine.os_inventory.clone()).ok_or_else(none)
     }
 
-    fn require_bmc(&self, node: &NodeName) -> Result<&SimBmc, PortError> {
+    fn require_responsive_bmc(&self, node: &NodeName) -> Result<&SimBmc, PortError> {
         let bmc = self.machines.get(node).and_then(|machine| machine.bmc.as_ref());
         let bmc = bmc.ok_or_else(|| PortError::NotConfigured(format!("no BMC of {node} is configured")))?;
         if bmc.hangs { Err(PortError::TooSlow(format!("the BMC of {node} does not answer"))) } else { Ok(bmc) }
     }
 
     pub(crate) fn read_bmc(&self, node: &NodeName) -> Result<BmcView, PortError> {
-        let bmc = self.require_bmc(node)?;
+        let bmc = self.require_responsive_bmc(node)?;
         let on = self.nodes.get(node).is_some_and(super::SimNode::is_powered);
         let lit = bmc.locate_targets().map(|target| {
             let lit = bmc.lit.contains_key(&target);
@@ -155,7 +155,7 @@ impl SimCluster {
 
     /// Returns the BMC's last completed inventory, with the time on pitlane's clock at which its read began.
     pub(crate) fn read_bmc_inventory(&mut self, node: &NodeName) -> Result<(PartInventory, Time), PortError> {
-        let (now, parts) = (self.now, self.require_bmc(node)?.parts.clone());
+        let (now, parts) = (self.now, self.require_responsive_bmc(node)?.parts.clone());
         let bmc = self.machines.get_mut(node).and_then(|machine| machine.bmc.as_mut());
         let last = bmc.and_then(|bmc| bmc.list.poll_inventory(now, &parts));
         let (at, parts) = last.ok_or_else(|| PortError::NotYet(format!("the BMC of {node} is being read")))?;
@@ -166,26 +166,28 @@ impl SimCluster {
     /// on.
     pub fn set_locate_led(
         &mut self,
-        by: SimActor,
+        actor: SimActor,
         node: &NodeName,
         target: &LocateTarget,
-        to: OnOff,
+        state: OnOff,
     ) -> Result<(), PortError> {
-        self.check_kill_switch_for(by, "switching a locate LED");
-        let bmc = self.require_bmc(node)?;
+        self.check_kill_switch_for(actor, "switching a locate LED");
+        let bmc = self.require_responsive_bmc(node)?;
         if !bmc.locate_targets().any(|has| has == *target) {
             return Err(PortError::Refused(format!("{target} of {node} has no LED")));
         }
-        let theirs = to == OnOff::Off && bmc.lit.get(target).is_some_and(|who| *who != by);
-        self.forbid_if(by == SimActor::Pitlane && theirs, || format!("the LED of {node} that a human lit is put out"));
+        let lit_by_another_actor = state == OnOff::Off && bmc.lit.get(target).is_some_and(|who| *who != actor);
+        self.forbid_if(actor == SimActor::Pitlane && lit_by_another_actor, || {
+            format!("the LED of {node} that a human lit is put out")
+        });
         if let Some(bmc) = self.machines.get_mut(node).and_then(|machine| machine.bmc.as_mut()) {
-            match to {
-                OnOff::On => _ = bmc.lit.entry(target.clone()).or_insert(by),
+            match state {
+                OnOff::On => _ = bmc.lit.entry(target.clone()).or_insert(actor),
                 OnOff::Off => _ = bmc.lit.remove(target),
             }
         }
-        let kind = if to == OnOff::On { "locate_on" } else { "locate_off" };
-        self.record_effect(by, kind, node);
+        let kind = if state == OnOff::On { "locate_on" } else { "locate_off" };
+        self.record_effect(actor, kind, node);
         Ok(())
     }
 }

@@ -39,18 +39,18 @@ impl SimCluster {
         Some(SimCluster { guests, ha: old.ha.clone(), ..self.clone() })
     }
 
-    /// Returns `/cluster/status` and `/cluster/resources` as `via` reports them. A disconnected member reports its
-    /// outdated view, which only `quorate` and the membership reveal.
-    pub fn cluster_snapshot(&self, via: &NodeName) -> ClusterSnapshot {
-        let stale_view = self.stale_view_of(via);
+    /// Returns `/cluster/status` and `/cluster/resources` as the member `observer` reports them. A disconnected member
+    /// reports an outdated view. Only `quorate` and the membership show that it is outdated.
+    pub fn cluster_snapshot(&self, observer: &NodeName) -> ClusterSnapshot {
+        let stale_view = self.stale_view_of(observer);
         let world = stale_view.as_ref().unwrap_or(self);
         let nodes = world.nodes.iter();
         let guests = world.guests.iter().filter(|(id, _)| world.is_guest_listed(**id));
         ClusterSnapshot {
-            member: via.clone(),
+            member: observer.clone(),
             cluster: Some("lab".to_owned()),
-            quorate: world.has_quorum(via),
-            nodes: nodes.map(|(name, node)| (name.clone(), world.node_row(via, name, node))).collect(),
+            quorate: world.has_quorum(observer),
+            nodes: nodes.map(|(name, node)| (name.clone(), world.node_row(observer, name, node))).collect(),
             guests: guests.map(|(id, guest)| (*id, world.guest_row(*id, guest))).collect(),
         }
     }
@@ -60,28 +60,29 @@ impl SimCluster {
         self.has_privilege(&format!("/vms/{guest}"), "VM.Audit") && !self.unlisted.contains(&guest)
     }
 
-    /// Returns whether `via` has not heard from the node for so long that its last report has expired.
-    pub(crate) fn is_report_expired(&self, via: &NodeName, name: &NodeName, node: &SimNode) -> bool {
-        let since = if self.is_seen_online(via, name) {
+    /// Returns whether the member `observer` has not heard from the node for so long that the node's last report has
+    /// expired.
+    pub(crate) fn is_report_expired(&self, observer: &NodeName, name: &NodeName, node: &SimNode) -> bool {
+        let since = if self.is_seen_online(observer, name) {
             node.silent_since
         } else if !node.is_powered() {
             Some(node.since)
         } else {
-            // Either `via` or the node that it is asked about is disconnected.
-            let asking = self.nodes.get(via).filter(|asking| !asking.is_joined());
+            // Either `observer` or the node that it is asked about is disconnected.
+            let asking = self.nodes.get(observer).filter(|asking| !asking.is_joined());
             Some(asking.unwrap_or(node).cut_since)
         };
         since.is_some_and(|since| age_at(self.now, since).as_secs() >= ROWS_EXPIRE_SECS)
     }
 
-    fn node_row(&self, via: &NodeName, name: &NodeName, node: &SimNode) -> NodeStatus {
-        let online = self.is_seen_online(via, name);
+    fn node_row(&self, observing_member: &NodeName, name: &NodeName, node: &SimNode) -> NodeStatus {
+        let online = self.is_seen_online(observing_member, name);
         // An offline node has no capacity or usage figures.
         let visible = online
             && self.has_privilege(&format!("/nodes/{name}"), "Sys.Audit")
-            && !self.is_report_expired(via, name, node);
+            && !self.is_report_expired(observing_member, name, node);
         // Corosync shows an offline node's address only if that node was still up when this member started.
-        let knows = self.nodes.get(via).is_some_and(|observer| online || observer.since < node.since);
+        let knows = self.nodes.get(observing_member).is_some_and(|observer| online || observer.since < node.since);
         NodeStatus {
             online,
             address: knows.then(|| node.address.clone()),

@@ -7,12 +7,12 @@ use super::{SimCluster, SimNode, SimNodeState};
 
 impl SimCluster {
     /// A person cleanly shuts down a member that has no running guests.
-    pub fn human_switches_off(&mut self, name: &NodeName) {
+    pub fn human_switches_node_off(&mut self, name: &NodeName) {
         self.power_off_node(name, true);
     }
 
     /// A person runs `pvecm expected`. The `onboot` guests that were waiting for quorum start.
-    pub fn human_expects_votes(&mut self, votes: u32) {
+    pub fn human_sets_expected_votes(&mut self, votes: u32) {
         let waiting = self.nodes.iter().filter(|(name, node)| node.is_joined() && !self.has_quorum(name));
         let waiting: Vec<NodeName> = waiting.map(|(name, _)| name.clone()).collect();
         self.expected_votes = Some(votes);
@@ -38,12 +38,12 @@ impl SimCluster {
         self.mark_changed();
     }
 
-    /// A freshly installed machine joins as `name`, with the same specification as `like`.
+    /// A freshly installed machine joins as `name`, with the same specification as `model_node`.
     ///
     /// # Errors
-    /// `like` is not a member.
-    pub fn human_adds_node(&mut self, name: &NodeName, like: &NodeName) -> Result<(), &'static str> {
-        let model = self.nodes.get(like).cloned().ok_or("there is no such member")?;
+    /// `model_node` is not a member.
+    pub fn human_adds_node(&mut self, name: &NodeName, model_node: &NodeName) -> Result<(), &'static str> {
+        let model = self.nodes.get(model_node).cloned().ok_or("there is no such member")?;
         let (state, since) = (SimNodeState::Up, self.now);
         let node = SimNode { state, since, cut: None, chassis_open: false, silent_since: None, ..model };
         self.nodes.insert(name.clone(), node);

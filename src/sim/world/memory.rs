@@ -8,9 +8,10 @@ use super::{GIB, SimCluster, SimNode};
 /// The bytes of memory that a node uses apart from its guests.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub struct SimHostMemory {
-    /// Used by the operating system and the OSDs.
+    /// The bytes that the operating system and the OSDs use.
     pub system: u64,
-    /// Used by the ZFS cache. Proxmox counts it as used, but it shrinks when guests need the memory.
+    /// The bytes that the ZFS cache uses. Proxmox counts them as used, but the cache shrinks when guests need the
+    /// memory.
     pub cache: u64,
 }
 
@@ -22,20 +23,20 @@ impl Default for SimHostMemory {
 
 impl SimCluster {
     /// Returns the bytes that the node cannot free without killing a process. This may exceed its total memory.
-    pub fn memory_needed(&self, name: &NodeName) -> u64 {
-        let guests: u64 = self.running_on(name).map(|(_, guest)| guest.memory_used).sum();
+    pub fn node_memory_needed_bytes(&self, name: &NodeName) -> u64 {
+        let guests: u64 = self.guests_running_on(name).map(|(_, guest)| guest.memory_used).sum();
         guests + self.nodes.get(name).map_or(0, |node| node.host_memory.system)
     }
 
     /// Returns the bytes in use, as Proxmox reports them.
     pub(crate) fn reported_memory_used(&self, name: &NodeName, node: &SimNode) -> u64 {
-        (self.memory_needed(name) + node.host_memory.cache).min(node.memory)
+        (self.node_memory_needed_bytes(name) + node.host_memory.cache).min(node.memory)
     }
 
-    /// Records it if the node is out of memory. Call this whenever a guest has started or arrived there, whoever caused
-    /// it.
+    /// Records the node in the safety monitor if it is out of memory. Call this whenever a guest has started or arrived
+    /// there, whoever caused it.
     pub(super) fn record_memory_shortage(&mut self, name: &NodeName) {
-        if self.nodes.get(name).is_some_and(|node| self.memory_needed(name) > node.memory) {
+        if self.nodes.get(name).is_some_and(|node| self.node_memory_needed_bytes(name) > node.memory) {
             self.safety.out_of_memory.insert(name.clone());
         }
     }

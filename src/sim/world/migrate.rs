@@ -17,10 +17,10 @@ pub struct SimMigrateCall {
     /// The node in the request path, where the caller expects the guest to be.
     pub node: NodeName,
     pub target: NodeName,
-    /// For a VM: allows it to be migrated while it runs.
+    /// Allows a VM to be migrated while it runs.
     pub online: bool,
     pub with_local_disks: bool,
-    /// For a container: allows it to be shut down and started again.
+    /// Allows a container to be shut down and started again for the migration.
     pub restart: bool,
 }
 
@@ -48,16 +48,16 @@ impl SimCluster {
     /// Requests a migration. The returned UPID means only that a task was started.
     ///
     /// # Errors
-    /// As in the API: a lock, no quorum, a wrong node or missing privileges. Most other failures appear only in the
-    /// task.
+    /// The guest is locked, there is no quorum, a node is wrong, or a privilege is missing. As in Proxmox, most other
+    /// failures appear only in the task.
     pub fn request_migration(
         &mut self,
-        by: SimActor,
+        actor: SimActor,
         via: &NodeName,
         call: &SimMigrateCall,
     ) -> Result<Upid, SimRefusal> {
         self.proxy_to_node(via, &call.node)?;
-        self.require_privilege(by, &format!("/vms/{}", call.guest), "VM.Migrate")?;
+        self.require_privilege(actor, &format!("/vms/{}", call.guest), "VM.Migrate")?;
         let guest = self.find_guest_on(&call.node, call.guest, Some(call.kind))?;
         if call.target == call.node {
             return Err(SimRefusal::invalid_param("target", "target is local node."));
@@ -75,20 +75,25 @@ impl SimCluster {
         if !managed {
             self.check_replication_target(call)?;
         }
-        self.check_migration_safety(by, call);
-        self.record_effect(by, "migrate", call.guest);
+        self.check_migration_safety(actor, call);
+        self.record_effect(actor, "migrate", call.guest);
         if managed {
-            return Ok(self.queue_ha_migration(by, call));
+            return Ok(self.queue_ha_migration(actor, call));
         }
         let kind = match call.kind {
             GuestKind::Qemu => "qmigrate",
             GuestKind::Lxc => "vzmigrate",
         };
-        Ok(self.start_migration_task(by, kind, call))
+        Ok(self.start_migration_task(actor, kind, call))
     }
 
     /// Starts the migration task, for both the API and HA.
-    pub(super) fn start_migration_task(&mut self, by: SimActor, kind: &'static str, call: &SimMigrateCall) -> Upid {
+    pub(super) fn start_migration_task(
+        &mut self,
+        actor: SimActor,
+        task_type: &'static str,
+        call: &SimMigrateCall,
+    ) -> Upid {
         let busy = self.running_migration(call.guest).is_some();
         let stage = if busy || self.is_replicating(call.guest) {
             SimMigrationStage::LockWait { until: self.secs_from_now(LOCK_WAIT_SECS) }
@@ -99,7 +104,7 @@ impl SimCluster {
             }
         };
         let fault = self.migration_faults.get_mut(&call.guest).filter(|_| !busy).and_then(|q| q.pop_front());
-        let found = if fault.is_none() { self.predict_failure(by, call) } else { None };
+        let found = if fault.is_none() { self.predict_migration_failure(actor, call) } else { None };
         let (line, fault) = found.map_or((None, fault), |(line, how)| (line, Some(how)));
         let work = SimTaskWork::Migration(Box::new(SimMigration {
             call: call.clone(),
@@ -114,7 +119,7 @@ impl SimCluster {
             locked: false,
             fault,
         }));
-        let upid = self.start_task(by, &call.node, kind, Some(call.guest), work);
+        let upid = self.start_task(actor, &call.node, task_type, Some(call.guest), work);
         if let Some(line) = line {
             self.log_timestamped(self.tasks.len() - 1, self.now, &line);
         }
@@ -148,14 +153,14 @@ impl SimCluster {
     /// The node cannot be reached, or there is no such task.
     pub fn cancel_task(
         &mut self,
-        by: SimActor,
+        actor: SimActor,
         via: &NodeName,
         node: &NodeName,
         upid: &Upid,
     ) -> Result<(), SimRefusal> {
         self.find_task(via, node, upid)?;
-        self.check_kill_switch_for(by, "cancelling a task");
-        self.record_effect(by, "cancel_task", upid);
+        self.check_kill_switch_for(actor, "cancelling a task");
+        self.record_effect(actor, "cancel_task", upid);
         let Some(at) = self.tasks.iter().position(|t| &t.upid == upid && t.is_running()) else { return Ok(()) };
         let secs = 1 + self.rng.next_below(4);
         let until = self.secs_from_now(secs);
@@ -212,21 +217,21 @@ impl SimCluster {
     /// The node cannot be reached, the guest is not on it, or a privilege is missing.
     pub fn start_guest(
         &mut self,
-        by: SimActor,
+        actor: SimActor,
         via: &NodeName,
         node: &NodeName,
         guest: GuestId,
     ) -> Result<Upid, SimRefusal> {
         self.proxy_to_node(via, node)?;
-        self.require_privilege(by, &format!("/vms/{guest}"), "VM.PowerMgmt")?;
+        self.require_privilege(actor, &format!("/vms/{guest}"), "VM.PowerMgmt")?;
         let g = self.find_guest_on(node, guest, None)?.clone();
-        self.check_kill_switch_for(by, "starting a guest");
-        self.record_effect(by, "start", guest);
+        self.check_kill_switch_for(actor, "starting a guest");
+        self.record_effect(actor, "start", guest);
         // HA regards a frozen guest as started, so it is resumed directly and not through HA.
         if self.ha.is_managed(guest) && !matches!(g.run, SimRunState::Postmigrate | SimRunState::Paused) {
-            self.ha.request_state(guest, "started", self.now);
+            self.ha.request_guest_state(guest, "started", self.now);
             let short_task = TimedTask { kind: "hastart", secs: 2, status: "OK", then: TaskEndAction::Nothing };
-            return Ok(self.start_timed_task(by, node, Some(guest), short_task));
+            return Ok(self.start_timed_task(actor, node, Some(guest), short_task));
         }
         let kind = if g.kind == GuestKind::Qemu { "qmstart" } else { "vzstart" };
         let failure = match (&g.lock, g.run, g.template) {
@@ -240,7 +245,7 @@ impl SimCluster {
             Some(text) => TimedTask { kind, secs: 1, status: text, then: TaskEndAction::Nothing },
             None => TimedTask { kind, secs: 2, status: "OK", then: TaskEndAction::Start },
         };
-        Ok(self.start_timed_task(by, node, Some(guest), short_task))
+        Ok(self.start_timed_task(actor, node, Some(guest), short_task))
     }
 
     /// Asks a running guest to shut down, never by force. If the guest ignores that, the task fails after 180 s.
@@ -249,20 +254,20 @@ impl SimCluster {
     /// The node cannot be reached, the guest is not on it, or a privilege is missing.
     pub fn shut_down_guest(
         &mut self,
-        by: SimActor,
+        actor: SimActor,
         via: &NodeName,
         node: &NodeName,
         guest: GuestId,
     ) -> Result<Upid, SimRefusal> {
         self.proxy_to_node(via, node)?;
-        self.require_privilege(by, &format!("/vms/{guest}"), "VM.PowerMgmt")?;
+        self.require_privilege(actor, &format!("/vms/{guest}"), "VM.PowerMgmt")?;
         let g = self.find_guest_on(node, guest, None)?.clone();
-        self.check_shutdown_safety(by, guest);
-        self.record_effect(by, "shutdown", guest);
+        self.check_shutdown_safety(actor, guest);
+        self.record_effect(actor, "shutdown", guest);
         if self.ha.is_managed(guest) {
-            self.ha.request_state(guest, "stopped", self.now);
+            self.ha.request_guest_state(guest, "stopped", self.now);
             let short_task = TimedTask { kind: "hastop", secs: 2, status: "OK", then: TaskEndAction::Nothing };
-            return Ok(self.start_timed_task(by, node, Some(guest), short_task));
+            return Ok(self.start_timed_task(actor, node, Some(guest), short_task));
         }
         let kind = if g.kind == GuestKind::Qemu { "qmshutdown" } else { "vzshutdown" };
         let locked = g.lock.as_ref().map(|lock| format!("VM is locked ({lock})"));
@@ -274,6 +279,6 @@ impl SimCluster {
             }
             (None, false) => TimedTask { kind, secs: 6, status: "OK", then: TaskEndAction::Stop },
         };
-        Ok(self.start_timed_task(by, node, Some(guest), short_task))
+        Ok(self.start_timed_task(actor, node, Some(guest), short_task))
     }
 }

@@ -26,7 +26,7 @@ impl SimCluster {
             return Some(refusal.text);
         }
         self.local_resource_refusal(guest, &call, guest.is_active()).or_else(|| {
-            match self.predict_failure(SimActor::Human, &call)? {
+            match self.predict_migration_failure(SimActor::Human, &call)? {
                 (None, MigrationFault::Aborted(error)) => Some(error),
                 (line, _) => line,
             }
@@ -81,27 +81,29 @@ impl SimCluster {
     }
 
     /// Returns how this migration will fail, if it will, with the log line that precedes the error.
-    pub(super) fn predict_failure(
+    pub(super) fn predict_migration_failure(
         &self,
-        by: SimActor,
+        actor: SimActor,
         call: &SimMigrateCall,
     ) -> Option<(Option<String>, MigrationFault)> {
         let guest = self.guests.get(&call.guest)?;
-        if let Some((line, error)) = self.volume_scan_error(guest, call) {
+        if let Some((line, error)) = self.volume_scan_log_and_error(guest, call) {
             return Some((line, MigrationFault::Aborted(error)));
         }
         // HA stops a container before it migrates it, and starts it again itself.
-        if !guest.is_active() || by == SimActor::Ha && guest.kind == GuestKind::Lxc {
+        if !guest.is_active() || actor == SimActor::Ha && guest.kind == GuestKind::Lxc {
             return None;
         }
         let (lacks, how) = match guest.kind {
-            GuestKind::Qemu => (self.incoming_refusal(call.guest, &call.target)?, MigrationFault::ProblemsAtSource),
+            GuestKind::Qemu => {
+                (self.live_migration_target_refusal(call.guest, &call.target)?, MigrationFault::ProblemsAtSource)
+            }
             GuestKind::Lxc => (self.start_refusal(call.guest, &call.target)?, MigrationFault::StoppedAtTarget),
         };
         Some((Some(format!("[{}] {lacks}", call.target)), how))
     }
 
-    fn volume_scan_error(&self, guest: &SimGuest, call: &SimMigrateCall) -> Option<(Option<String>, String)> {
+    fn volume_scan_log_and_error(&self, guest: &SimGuest, call: &SimMigrateCall) -> Option<(Option<String>, String)> {
         let scan = |volume: &str, why: &str| {
             Some((Some(format!("can't migrate local disk '{volume}': {why}")), VOLUME_SCAN_ERROR.to_owned()))
         };
@@ -117,7 +119,7 @@ impl SimCluster {
         if let Some(down) = copied_to.find(|name| storages.get(*name).is_some_and(|storage| storage.inactive)) {
             return Some((None, format!("storage '{down}' is not online")));
         }
-        if let Some((line, error)) = guest.volume_error(&call.target) {
+        if let Some((line, error)) = guest.volume_log_line_and_error(&call.target) {
             return Some((Some(line), error));
         }
         let job = self.replication_job_to(call.guest, &call.target);

@@ -13,91 +13,92 @@ use super::{SimCluster, SimGuest, SimRunState};
 const FROZEN_LISTED_SECS: u64 = 50;
 
 impl SimCluster {
-    /// Leaves the incoming side of a failed live migration on the target, where no list shows it.
-    pub(super) fn leave_incoming_side(&mut self, moving: &SimMigration) {
-        if moving.was_running
-            && let Some(guest) = self.guests.get_mut(&moving.call.guest)
+    /// Leaves the receiving QEMU process of a failed live migration on the target, where no list shows it.
+    pub(super) fn leave_receiving_process_behind(&mut self, migration: &SimMigration) {
+        if migration.was_running
+            && let Some(guest) = self.guests.get_mut(&migration.call.guest)
         {
-            guest.leftovers.insert(moving.call.target.clone());
+            guest.leftovers.insert(migration.call.target.clone());
         }
     }
 
-    pub(super) fn commit_migration(&mut self, at: usize, moving: &SimMigration) {
-        let (id, call) = (moving.call.guest, &moving.call);
-        if !self.is_linked(&call.node, &call.target) {
+    pub(super) fn commit_migration(&mut self, task_index: usize, migration: &SimMigration) {
+        let (id, call) = (migration.call.guest, &migration.call);
+        if !self.can_exchange_data(&call.node, &call.target) {
             return;
         }
-        if !self.has_quorum(&call.node) || moving.fault == Some(MigrationFault::StuckAtSource) {
-            return self.fail_at_commit(at, moving);
+        if !self.has_quorum(&call.node) || migration.fault == Some(MigrationFault::StuckAtSource) {
+            return self.fail_at_commit(task_index, migration);
         }
-        if moving.fault == Some(MigrationFault::ProblemsAtSource) {
-            self.roll_back_migration(at);
-            return self.end_task(at, "migration problems");
+        if migration.fault == Some(MigrationFault::ProblemsAtSource) {
+            self.roll_back_migration(task_index);
+            return self.end_task(task_index, "migration problems");
         }
         self.move_guest_config(id, &call.target);
-        if moving.fault == Some(MigrationFault::StoppedAtTarget) {
+        if migration.fault == Some(MigrationFault::StoppedAtTarget) {
             self.set_run_state(id, SimRunState::Stopped);
             self.set_lock(id, None);
-            return self.end_task(at, "migration problems");
+            return self.end_task(task_index, "migration problems");
         }
-        if moving.fault == Some(MigrationFault::PausedAtTarget) {
+        if migration.fault == Some(MigrationFault::PausedAtTarget) {
             self.set_run_state(id, SimRunState::Paused);
             self.set_lock(id, None);
-            self.log_timestamped(at, self.now, "ERROR: tunnel still running - terminating now with SIGTERM");
-            return self.end_task(at, "migration problems");
+            self.log_timestamped(task_index, self.now, "ERROR: tunnel still running - terminating now with SIGTERM");
+            return self.end_task(task_index, "migration problems");
         }
-        if call.kind == GuestKind::Lxc && moving.was_running {
+        if call.kind == GuestKind::Lxc && migration.was_running {
             let until = self.secs_from_now(2);
-            self.log_container_start(at);
-            return self.set_migration_stage(at, SimMigrationStage::Start { until });
+            self.log_container_start(task_index);
+            return self.set_migration_stage(task_index, SimMigrationStage::Start { until });
         }
-        if moving.was_running && self.rng.roll_percent(25) {
+        if migration.was_running && self.rng.roll_percent(25) {
             let until = self.secs_from_now(POSTMIGRATE_SECS);
             if let Some(guest) = self.guests.get_mut(&id) {
                 guest.listed = Some((ListedStatus::Postmigrate, until));
             }
         }
         self.set_lock(id, None);
-        self.end_task(at, "OK");
+        self.end_task(task_index, "OK");
     }
 
     /// Fails a migration because `/etc/pve` is read-only, so the configuration cannot be moved nor the lock cleared. A
     /// VM stays frozen on the source, and a container stays stopped there.
-    fn fail_at_commit(&mut self, at: usize, moving: &SimMigration) {
-        let (id, call) = (moving.call.guest, &moving.call);
-        if moving.was_running && call.kind == GuestKind::Qemu {
+    fn fail_at_commit(&mut self, task_index: usize, migration: &SimMigration) {
+        let (id, call) = (migration.call.guest, &migration.call);
+        if migration.was_running && call.kind == GuestKind::Qemu {
             self.set_run_state(id, SimRunState::Postmigrate);
             let until = self.secs_from_now(FROZEN_LISTED_SECS);
             if let Some(guest) = self.guests.get_mut(&id) {
                 guest.listed = Some((ListedStatus::Running, until));
             }
-            self.leave_incoming_side(moving);
+            self.leave_receiving_process_behind(migration);
         }
         let folder = if call.kind == GuestKind::Qemu { "qemu-server" } else { "lxc" };
-        let file = format!("/etc/pve/nodes/{}/{folder}/{id}.conf.tmp.{}", call.node, 2000 + at);
-        self.log_timestamped(at, self.now, &format!("ERROR: unable to open file '{file}' - Permission denied"));
-        self.end_task(at, "migration problems");
+        let file = format!("/etc/pve/nodes/{}/{folder}/{id}.conf.tmp.{}", call.node, 2000 + task_index);
+        self.log_timestamped(task_index, self.now, &format!("ERROR: unable to open file '{file}' - Permission denied"));
+        self.end_task(task_index, "migration problems");
     }
 
     /// Fails the migration of a container that has arrived on the target but does not start there.
-    pub(super) fn fail_at_target_start(&mut self, at: usize, moving: &SimMigration) {
-        self.set_lock(moving.call.guest, None);
-        self.end_task(at, "migration problems");
+    pub(super) fn fail_at_target_start(&mut self, task_index: usize, migration: &SimMigration) {
+        self.set_lock(migration.call.guest, None);
+        self.end_task(task_index, "migration problems");
     }
 
-    /// Fails a migration because an earlier one left its incoming side on the target. This failure cleans that up.
-    pub(super) fn fail_on_leftover(&mut self, at: usize, moving: &SimMigration) {
-        let (id, to) = (moving.call.guest, &moving.call.target);
+    /// Fails a migration because an earlier one left its receiving QEMU process on the target. This failure removes
+    /// that process.
+    pub(super) fn fail_on_leftover(&mut self, task_index: usize, migration: &SimMigration) {
+        let (id, to) = (migration.call.guest, &migration.call.target);
         for text in [
             &format!("[{to}] VM {id} already running"),
             "ERROR: online migrate failure - remote command failed with exit code 255",
             "aborting phase 2 - cleanup resources",
             "migrate_cancel",
         ] {
-            self.log_timestamped(at, self.now, text);
+            self.log_timestamped(task_index, self.now, text);
         }
-        self.roll_back_migration(at);
-        self.end_task(at, "migration problems");
+        self.roll_back_migration(task_index);
+        self.end_task(task_index, "migration problems");
     }
 
     /// Moves the guest's configuration file to `node`.
@@ -108,69 +109,74 @@ impl SimCluster {
                 self.record_memory_shortage(node);
             }
         }
-        if self.feature_lost_on(guest, node).is_some() {
+        if self.cpu_feature_lost_on(guest, node).is_some() {
             self.safety.lost_features.insert(guest);
         }
         self.mark_changed();
     }
 
     /// Undoes a migration that failed: clears its lock, and restarts a stopped container on the source.
-    pub(super) fn roll_back_migration(&mut self, at: usize) {
-        let Some(SimTaskWork::Migration(moving)) = self.tasks.get(at).map(|t| &t.work) else { return };
-        let moving = moving.clone();
-        if matches!(moving.stage, SimMigrationStage::LockWait { .. }) {
+    pub(super) fn roll_back_migration(&mut self, task_index: usize) {
+        let Some(SimTaskWork::Migration(migration)) = self.tasks.get(task_index).map(|t| &t.work) else { return };
+        let migration = migration.clone();
+        if matches!(migration.stage, SimMigrationStage::LockWait { .. }) {
             return;
         }
-        let id = moving.call.guest;
-        if moving.locked {
+        let id = migration.call.guest;
+        if migration.locked {
             self.set_lock(id, None);
         }
-        if moving.was_running && self.guests.get(&id).is_some_and(|g| g.run == SimRunState::Stopped) {
+        if migration.was_running && self.guests.get(&id).is_some_and(|g| g.run == SimRunState::Stopped) {
             self.set_run_state(id, SimRunState::Running);
         }
     }
 
     /// Returns the error, if any, that Proxmox finds in the first second of the migration task.
-    pub(super) fn early_migration_error(&self, moving: &SimMigration) -> Option<String> {
-        let (call, id) = (&moving.call, moving.call.guest);
+    pub(super) fn early_migration_error(&self, migration: &SimMigration) -> Option<String> {
+        let (call, id) = (&migration.call, migration.call.guest);
         let guest = self.guests.get(&id)?;
         if guest.node != call.node {
             // While this task waited for the lock, another one moved the guest.
             return self.find_guest_on(&call.node, id, Some(call.kind)).err().map(|refusal| refusal.text);
         }
-        if let Some(lock) = guest.lock.as_deref().filter(|_| !moving.locked) {
+        if let Some(lock) = guest.lock.as_deref().filter(|_| !migration.locked) {
             return Some(format!("VM is locked ({lock})"));
         }
-        let live = moving.was_running && guest.kind == GuestKind::Qemu;
+        let live = migration.was_running && guest.kind == GuestKind::Qemu;
         if live && !call.online {
             return Some("can't migrate running VM without --online".into());
         }
-        if moving.was_running && guest.kind == GuestKind::Lxc && !call.restart {
+        if migration.was_running && guest.kind == GuestKind::Lxc && !call.restart {
             return Some("lxc live migration is currently not implemented".into());
         }
         self.local_resource_refusal(guest, call, live)
     }
 
     /// Returns the error, if any, for devices, disks or storages that tie the guest to its node.
-    pub(super) fn local_resource_refusal(&self, guest: &SimGuest, call: &SimMigrateCall, live: bool) -> Option<String> {
+    pub(super) fn local_resource_refusal(
+        &self,
+        guest: &SimGuest,
+        call: &SimMigrateCall,
+        is_live_migration: bool,
+    ) -> Option<String> {
         if !guest.devices.is_empty() {
             return Some(format!("can't migrate VM which uses local devices: {}", guest.devices.join(", ")));
         }
         if let Some(why) = self.device_refusal(call.guest, guest, &call.target) {
             return Some(why);
         }
-        if let Some(image) = guest.local_cdrom.as_ref().filter(|_| live) {
+        if let Some(image) = guest.local_cdrom.as_ref().filter(|_| is_live_migration) {
             return Some(format!("can't migrate local cdrom '{image}'"));
         }
-        if live && !guest.local_disks.is_empty() && !call.with_local_disks {
+        if is_live_migration && !guest.local_disks.is_empty() && !call.with_local_disks {
             return Some("can't live migrate attached local disks without with-local-disks option".into());
         }
         let (storage, on) = guest.storage_on.as_ref()?;
         (!on.contains(&call.target)).then(|| format!("storage '{storage}' is not available on node '{}'", call.target))
     }
 
-    /// Ends the migrations from `node` after it has rebooted. Their locks stay, and so do their incoming sides on the
-    /// targets.
+    /// Ends the migrations from `node` after it has rebooted. Their locks stay, and so do their receiving QEMU
+    /// processes on the targets.
     pub(super) fn orphan_migrations_from(&mut self, node: &NodeName) {
         let dead: Vec<SimMigration> = self
             .tasks
@@ -185,8 +191,8 @@ impl SimCluster {
                 _ => None,
             })
             .collect();
-        for moving in dead {
-            self.leave_incoming_side(&moving);
+        for migration in dead {
+            self.leave_receiving_process_behind(&migration);
         }
     }
 }

@@ -17,94 +17,108 @@ const DOWNTIME_MS: u64 = 20;
 const EXTRA_STATE_BYTES: u64 = (64 << 20) + (1 << 19);
 
 impl SimCluster {
-    /// Appends a line to the log of the task at index `at`, with a timestamp from the node's own clock.
-    pub(super) fn log_timestamped(&mut self, at: usize, when: Time, text: &str) {
-        let Some(task) = self.tasks.get_mut(at) else { return };
+    /// Appends a line to the log of the task at `task_index`, with a timestamp from the node's own clock.
+    pub(super) fn log_timestamped(&mut self, task_index: usize, time: Time, text: &str) {
+        let Some(task) = self.tasks.get_mut(task_index) else { return };
         let ahead = self.nodes.get(&task.node).map_or(0, |node| node.clock_ahead);
-        let shown = when.saturating_add(jiff::SignedDuration::from_secs(ahead)).unwrap_or(when);
+        let shown = time.saturating_add(jiff::SignedDuration::from_secs(ahead)).unwrap_or(time);
         if task.log.len() < LINES_MAX {
             task.log.push(format!("{} {text}", shown.strftime("%Y-%m-%d %H:%M:%S")));
         }
     }
 
-    /// Logs the first lines, once the task holds the guest's lock.
-    pub(super) fn log_lock_taken(&mut self, at: usize, moving: &SimMigration) {
-        let (id, since) = (moving.call.guest, moving.stepped);
-        if moving.call.kind == GuestKind::Lxc {
-            if moving.was_running {
-                self.log_timestamped(at, since, &format!("shutdown CT {id}"));
+    /// Writes the first lines of a migration's log, once the task holds the guest's lock.
+    pub(super) fn log_lock_taken(&mut self, task_index: usize, migration: &SimMigration) {
+        let (id, since) = (migration.call.guest, migration.stepped);
+        if migration.call.kind == GuestKind::Lxc {
+            if migration.was_running {
+                self.log_timestamped(task_index, since, &format!("shutdown CT {id}"));
             }
             return;
         }
         self.log_timestamped(
-            at,
+            task_index,
             since,
             "conntrack state migration not supported or disabled, active connections might get dropped",
         );
-        self.log_migration_start(at, since, moving);
-        if moving.was_running {
-            self.log_timestamped(at, since, &format!("starting VM {id} on remote node '{}'", moving.call.target));
+        self.log_migration_start(task_index, since, migration);
+        if migration.was_running {
+            self.log_timestamped(
+                task_index,
+                since,
+                &format!("starting VM {id} on remote node '{}'", migration.call.target),
+            );
         }
     }
 
-    pub(super) fn log_migration_start(&mut self, at: usize, when: Time, moving: &SimMigration) {
-        let short = if moving.call.kind == GuestKind::Lxc { "CT" } else { "VM" };
-        let (id, to) = (moving.call.guest, &moving.call.target);
+    pub(super) fn log_migration_start(&mut self, task_index: usize, time: Time, migration: &SimMigration) {
+        let short = if migration.call.kind == GuestKind::Lxc { "CT" } else { "VM" };
+        let (id, to) = (migration.call.guest, &migration.call.target);
         let address = self.nodes.get(to).map_or_else(String::new, |node| node.address.clone());
-        self.log_timestamped(at, when, &format!("starting migration of {short} {id} to node '{to}' ({address})"));
+        self.log_timestamped(
+            task_index,
+            time,
+            &format!("starting migration of {short} {id} to node '{to}' ({address})"),
+        );
     }
 
     /// Logs that the task had to wait for another task's lock.
-    pub(super) fn log_lock_wait(&mut self, at: usize) {
-        self.log_plain(at, "trying to acquire lock...");
-        self.log_plain(at, " OK");
+    pub(super) fn log_lock_wait(&mut self, task_index: usize) {
+        self.log_plain(task_index, "trying to acquire lock...");
+        self.log_plain(task_index, " OK");
     }
 
-    pub(super) fn log_copy_start(&mut self, at: usize, moving: &SimMigration) {
+    pub(super) fn log_copy_start(&mut self, task_index: usize, migration: &SimMigration) {
         let now = self.now;
-        if moving.call.kind == GuestKind::Lxc {
-            self.log_migration_start(at, now, moving);
+        if migration.call.kind == GuestKind::Lxc {
+            self.log_migration_start(task_index, now, migration);
         }
-        match moving.was_running && moving.call.kind == GuestKind::Qemu {
-            false if moving.disks > 0 => self.log_timestamped(at, now, "copying local disk images"),
+        match migration.was_running && migration.call.kind == GuestKind::Qemu {
+            false if migration.disks > 0 => self.log_timestamped(task_index, now, "copying local disk images"),
             false => {}
             true => {
-                self.log_timestamped(at, now, "start remote tunnel");
-                self.log_timestamped(at, now, "ssh tunnel ver 1");
-                if moving.disks > 0 {
-                    self.log_timestamped(at, now, "starting storage migration");
-                    self.log_plain(at, "drive mirror is starting for drive-scsi0");
+                self.log_timestamped(task_index, now, "start remote tunnel");
+                self.log_timestamped(task_index, now, "ssh tunnel ver 1");
+                if migration.disks > 0 {
+                    self.log_timestamped(task_index, now, "starting storage migration");
+                    self.log_plain(task_index, "drive mirror is starting for drive-scsi0");
                 } else {
-                    self.log_memory_copy_start(at, moving);
+                    self.log_memory_copy_start(task_index, migration);
                 }
             }
         }
     }
 
-    fn log_memory_copy_start(&mut self, at: usize, moving: &SimMigration) {
-        let socket = format!("unix:/run/qemu-server/{}.migrate", moving.call.guest);
+    fn log_memory_copy_start(&mut self, task_index: usize, migration: &SimMigration) {
+        let socket = format!("unix:/run/qemu-server/{}.migrate", migration.call.guest);
         let now = self.now;
-        self.log_timestamped(at, now, &format!("starting online/live migration on {socket}"));
+        self.log_timestamped(task_index, now, &format!("starting online/live migration on {socket}"));
         for text in ["set migration capabilities", "migration downtime limit: 100 ms", "migration cachesize: 32.0 MiB"]
         {
-            self.log_timestamped(at, now, text);
+            self.log_timestamped(task_index, now, text);
         }
-        self.log_timestamped(at, now, "set migration parameters");
-        self.log_timestamped(at, now, &format!("start migrate command to {socket}"));
+        self.log_timestamped(task_index, now, "set migration parameters");
+        self.log_timestamped(task_index, now, &format!("start migrate command to {socket}"));
     }
 
-    /// Logs one second of copying. `moving` is the state after that second, and `before` the bytes that were left
-    /// before it.
-    pub(super) fn log_progress(&mut self, at: usize, moving: &SimMigration, before: u64, rate: u64, dirty: u64) {
-        if !moving.was_running || moving.call.kind == GuestKind::Lxc {
+    /// Logs one second of copying. `migration` is the state after that second. Both rates are in bytes per second.
+    pub(super) fn log_progress(
+        &mut self,
+        task_index: usize,
+        migration: &SimMigration,
+        bytes_left_before: u64,
+        transfer_rate: u64,
+        dirty_rate: u64,
+    ) {
+        if !migration.was_running || migration.call.kind == GuestKind::Lxc {
             return;
         }
         let now = self.now;
-        let disks_left = moving.left.saturating_sub(moving.memory);
-        if before > moving.memory {
-            let (copied, all) = (moving.disks - disks_left, moving.disks);
+        let disks_left = migration.left.saturating_sub(migration.memory);
+        if bytes_left_before > migration.memory {
+            let (copied, all) = (migration.disks - disks_left, migration.disks);
             let percent = copied as f64 * 100.0 / all as f64;
-            let secs = age_at(now, moving.copy_since.unwrap_or(now)).as_secs();
+            let secs = age_at(now, migration.copy_since.unwrap_or(now)).as_secs();
             let ready = if disks_left == 0 { ", ready" } else { "" };
             let text = format!(
                 "transferred {} of {} ({percent:.2}%) in {}{ready}",
@@ -112,68 +126,69 @@ impl SimCluster {
                 PveByteSize(all),
                 format_duration(secs)
             );
-            self.log_plain(at, &format!("drive-scsi0: {text}"));
+            self.log_plain(task_index, &format!("drive-scsi0: {text}"));
             if disks_left == 0 {
-                self.log_plain(at, "all 'mirror' jobs are ready");
-                self.log_memory_copy_start(at, moving);
+                self.log_plain(task_index, "all 'mirror' jobs are ready");
+                self.log_memory_copy_start(task_index, migration);
             }
-        } else if moving.left > 0 {
+        } else if migration.left > 0 {
             let (sent, all) =
-                (PveByteSize(moving.sent), PveByteSize(self.configured_memory(moving) + EXTRA_STATE_BYTES));
-            let mut text = format!("migration active, transferred {sent} of {all} VM-state, {}/s", PveByteSize(rate));
-            if dirty > rate {
-                let _ = write!(text, ", VM dirties lots of memory: {}/s", PveByteSize(dirty));
+                (PveByteSize(migration.sent), PveByteSize(self.configured_memory(migration) + EXTRA_STATE_BYTES));
+            let mut text =
+                format!("migration active, transferred {sent} of {all} VM-state, {}/s", PveByteSize(transfer_rate));
+            if dirty_rate > transfer_rate {
+                let _ = write!(text, ", VM dirties lots of memory: {}/s", PveByteSize(dirty_rate));
             }
-            self.log_timestamped(at, now, &text);
+            self.log_timestamped(task_index, now, &text);
         }
-        if moving.left > 0 {
+        if migration.left > 0 {
             return;
         }
-        let secs = age_at(now, moving.copy_since.unwrap_or(now)).as_secs();
-        if let Some(speed) = (self.configured_memory(moving) + EXTRA_STATE_BYTES).checked_div(secs) {
-            let downtime = DOWNTIME_MS + u64::from(moving.call.guest.0) % 7;
+        let secs = age_at(now, migration.copy_since.unwrap_or(now)).as_secs();
+        if let Some(speed) = (self.configured_memory(migration) + EXTRA_STATE_BYTES).checked_div(secs) {
+            let downtime = DOWNTIME_MS + u64::from(migration.call.guest.0) % 7;
             let text = format!("average migration speed: {}/s - downtime {downtime} ms", PveByteSize(speed));
-            self.log_timestamped(at, now, &text);
+            self.log_timestamped(task_index, now, &text);
         }
         self.log_timestamped(
-            at,
+            task_index,
             now,
-            &format!("migration completed, transferred {} VM-state", PveByteSize(moving.sent)),
+            &format!("migration completed, transferred {} VM-state", PveByteSize(migration.sent)),
         );
-        self.log_timestamped(at, now, "migration status: completed");
+        self.log_timestamped(task_index, now, "migration status: completed");
     }
 
     /// Logs that a container has arrived on its target and is being started.
-    pub(super) fn log_container_start(&mut self, at: usize) {
+    pub(super) fn log_container_start(&mut self, task_index: usize) {
         let now = self.now;
-        self.log_timestamped(at, now, "start final cleanup");
-        self.log_timestamped(at, now, "start container on target node");
+        self.log_timestamped(task_index, now, "start final cleanup");
+        self.log_timestamped(task_index, now, "start container on target node");
     }
 
     /// Logs the result line that precedes the task's final status.
-    pub(super) fn log_migration_result(&mut self, at: usize, status: &str) {
+    pub(super) fn log_migration_result(&mut self, task_index: usize, status: &str) {
         let now = self.now;
-        let Some(task) = self.tasks.get(at) else { return };
+        let Some(task) = self.tasks.get(task_index) else { return };
         let secs = age_at(now, task.started).as_secs();
         let took = format!("(duration {:02}:{:02}:{:02})", secs / 3600, secs / 60 % 60, secs % 60);
         match status {
-            "OK" => self.log_timestamped(at, now, &format!("migration finished successfully {took}")),
+            "OK" => self.log_timestamped(task_index, now, &format!("migration finished successfully {took}")),
             "migration problems" => {
-                self.log_timestamped(at, now, &format!("ERROR: migration finished with problems {took}"))
+                self.log_timestamped(task_index, now, &format!("ERROR: migration finished with problems {took}"))
             }
             _ => {}
         }
     }
 
     /// Appends a line without a timestamp, like the output of a program that the task runs.
-    fn log_plain(&mut self, at: usize, text: &str) {
-        if let Some(task) = self.tasks.get_mut(at).filter(|task| task.log.len() < LINES_MAX) {
+    fn log_plain(&mut self, task_index: usize, text: &str) {
+        if let Some(task) = self.tasks.get_mut(task_index).filter(|task| task.log.len() < LINES_MAX) {
             task.log.push(text.to_owned());
         }
     }
 
-    fn configured_memory(&self, moving: &SimMigration) -> u64 {
-        self.guests.get(&moving.call.guest).map_or(moving.memory, |guest| guest.memory)
+    fn configured_memory(&self, migration: &SimMigration) -> u64 {
+        self.guests.get(&migration.call.guest).map_or(migration.memory, |guest| guest.memory)
     }
 }
 

@@ -43,7 +43,7 @@ pub(crate) enum SimMigrationStage {
     LockWait {
         until: Time,
     },
-    /// The task runs its checks, connects to the target by SSH, and starts the incoming side.
+    /// The task runs its checks, connects to the target by SSH, and starts the receiving QEMU process.
     Prepare {
         until: Time,
         #[serde(rename = "patience")]
@@ -86,10 +86,11 @@ pub enum MigrationFault {
     Killed,
 }
 
-/// While the guest is throttled, a migration still progresses at its rate divided by this. Auto-converge is always on.
+/// While the guest is throttled, a migration still progresses at its transfer rate divided by this number. QEMU's
+/// auto-converge is always on.
 const THROTTLED_RATE_DIVISOR: u64 = 5;
-/// The time from the task's start to the first byte, and (below) from the last byte to its end. Both were measured on a
-/// real 9.2.11 cluster.
+/// The seconds from a migration task's start to its first byte. `COMMIT_SECS` is the time from the last byte to its
+/// end. Both were measured on a real 9.2.11 cluster.
 pub(super) const PREPARE_SECS: u64 = 4;
 const COMMIT_SECS: u64 = 3;
 /// A lost connection is noticed by TCP only after a quarter of an hour.
@@ -97,219 +98,222 @@ const CONNECTION_LOST_SECS: u64 = 900;
 
 impl SimCluster {
     /// Makes the guest's next migration fail. Repeated calls apply to the following migrations, in order.
-    pub fn inject_migration_fault(&mut self, guest: GuestId, how: MigrationFault) {
-        self.migration_faults.entry(guest).or_default().push_back(how);
+    pub fn inject_migration_fault(&mut self, guest: GuestId, fault: MigrationFault) {
+        self.migration_faults.entry(guest).or_default().push_back(fault);
     }
 
     pub(super) fn tick_migrations(&mut self) {
-        let rates = self.migration_rates();
-        for at in 0..self.tasks.len() {
-            let task = &self.tasks[at];
+        let rates = self.bytes_per_sec_by_task();
+        for task_index in 0..self.tasks.len() {
+            let task = &self.tasks[task_index];
             let alive = self.nodes.get(&task.node).is_some_and(|n| n.is_powered());
             if task.is_running() && alive && matches!(task.work, SimTaskWork::Migration(_)) {
-                self.step_migration(at, rates.get(&at).copied().unwrap_or(0));
+                self.step_migration(task_index, rates.get(&task_index).copied().unwrap_or(0));
             }
         }
     }
 
     /// Returns the bytes per second of each copying task, by task index. Tasks share the source's outgoing and the
     /// target's incoming bandwidth equally.
-    fn migration_rates(&self) -> BTreeMap<usize, u64> {
+    fn bytes_per_sec_by_task(&self) -> BTreeMap<usize, u64> {
         let copies: Vec<(usize, &SimMigrateCall)> = self
             .tasks
             .iter()
             .enumerate()
             .filter(|(_, task)| task.is_running())
-            .filter_map(|(at, task)| match &task.work {
-                SimTaskWork::Migration(m) if m.stage == SimMigrationStage::Copy => Some((at, &m.call)),
+            .filter_map(|(task_index, task)| match &task.work {
+                SimTaskWork::Migration(m) if m.stage == SimMigrationStage::Copy => Some((task_index, &m.call)),
                 _ => None,
             })
-            .filter(|(_, call)| self.is_linked(&call.node, &call.target))
+            .filter(|(_, call)| self.can_exchange_data(&call.node, &call.target))
             .collect();
         let nic = |node: &NodeName| self.nodes.get(node).map_or(0, |n| n.nic);
         copies
             .iter()
-            .map(|(at, call)| {
+            .map(|(task_index, call)| {
                 let out = copies.iter().filter(|(_, c)| c.node == call.node).count() as u64;
                 let r#in = copies.iter().filter(|(_, c)| c.target == call.target).count() as u64;
-                (*at, (nic(&call.node) / out).min(nic(&call.target) / r#in).min(self.stream_max))
+                (*task_index, (nic(&call.node) / out).min(nic(&call.target) / r#in).min(self.stream_max))
             })
             .collect()
     }
 
-    fn step_migration(&mut self, at: usize, rate: u64) {
-        let SimTaskWork::Migration(moving) = &self.tasks[at].work else { return };
-        let moving = moving.clone();
-        let id = moving.call.guest;
-        match moving.stage {
+    fn step_migration(&mut self, task_index: usize, bytes_per_sec: u64) {
+        let SimTaskWork::Migration(migration) = &self.tasks[task_index].work else { return };
+        let migration = migration.clone();
+        let id = migration.call.guest;
+        match migration.stage {
             SimMigrationStage::LockWait { .. }
-                if self.other_migration_task(at, id).is_none() && !self.is_replicating(id) =>
+                if self.other_migration_task_index(task_index, id).is_none() && !self.is_replicating(id) =>
             {
                 let (until, connect_deadline) = (self.secs_from_now(PREPARE_SECS), self.secs_from_now(12));
-                self.log_lock_wait(at);
-                self.set_migration_stage(at, SimMigrationStage::Prepare { until, connect_deadline });
+                self.log_lock_wait(task_index);
+                self.set_migration_stage(task_index, SimMigrationStage::Prepare { until, connect_deadline });
             }
             SimMigrationStage::LockWait { until } if until <= self.now => {
-                self.end_task(at, &format!("can't lock file '/var/lock/pve-manager/pve-migrate-{id}' - got timeout"));
+                self.end_task(
+                    task_index,
+                    &format!("can't lock file '/var/lock/pve-manager/pve-migrate-{id}' - got timeout"),
+                );
             }
             SimMigrationStage::Prepare { until, connect_deadline } => {
-                self.step_prepare(at, &moving, until, connect_deadline)
+                self.step_prepare(task_index, &migration, until, connect_deadline)
             }
             SimMigrationStage::ShutDown { until } if until <= self.now => {
                 self.set_run_state(id, SimRunState::Stopped);
-                match &moving.fault {
-                    Some(MigrationFault::Aborted(why)) => self.abort_migration(at, why),
-                    _ => self.begin_copy(at, &moving),
+                match &migration.fault {
+                    Some(MigrationFault::Aborted(why)) => self.abort_migration(task_index, why),
+                    _ => self.begin_copy(task_index, &migration),
                 }
             }
-            SimMigrationStage::Copy => self.step_copy(at, &moving, rate),
-            SimMigrationStage::Commit { until } if until <= self.now => self.commit_migration(at, &moving),
+            SimMigrationStage::Copy => self.step_copy(task_index, &migration, bytes_per_sec),
+            SimMigrationStage::Commit { until } if until <= self.now => self.commit_migration(task_index, &migration),
             SimMigrationStage::Start { until } if until <= self.now && self.start_error(id).is_some() => {
-                self.fail_at_target_start(at, &moving);
+                self.fail_at_target_start(task_index, &migration);
             }
             SimMigrationStage::Start { until } if until <= self.now => {
                 self.set_run_state(id, SimRunState::Running);
                 self.set_lock(id, None);
-                self.end_task(at, "OK");
+                self.end_task(task_index, "OK");
             }
             SimMigrationStage::Cancelled { until } if until <= self.now => {
-                self.roll_back_migration(at);
-                self.end_task(at, "migration problems");
+                self.roll_back_migration(task_index);
+                self.end_task(task_index, "migration problems");
             }
             _ => {}
         }
     }
 
     /// Returns the index of another running task that migrates the same guest.
-    fn other_migration_task(&self, at: usize, guest: GuestId) -> Option<usize> {
+    fn other_migration_task_index(&self, task_index: usize, guest: GuestId) -> Option<usize> {
         (0..self.tasks.len()).find(|other| {
             let task = &self.tasks[*other];
-            *other != at
+            *other != task_index
                 && task.is_running()
                 && task.guest == Some(guest)
                 && matches!(task.work, SimTaskWork::Migration(_))
         })
     }
 
-    pub(super) fn set_migration_stage(&mut self, at: usize, to: SimMigrationStage) {
+    pub(super) fn set_migration_stage(&mut self, task_index: usize, stage: SimMigrationStage) {
         let now = self.now;
-        if let Some(SimTaskWork::Migration(moving)) = self.tasks.get_mut(at).map(|t| &mut t.work) {
-            moving.stage = to;
-            moving.stepped = now;
+        if let Some(SimTaskWork::Migration(migration)) = self.tasks.get_mut(task_index).map(|t| &mut t.work) {
+            migration.stage = stage;
+            migration.stepped = now;
         }
     }
 
-    fn abort_migration(&mut self, at: usize, why: &str) {
-        let secs = age_at(self.now, self.tasks[at].started).as_secs();
+    fn abort_migration(&mut self, task_index: usize, reason: &str) {
+        let secs = age_at(self.now, self.tasks[task_index].started).as_secs();
         let took = format!("(duration 00:{:02}:{:02})", secs / 60, secs % 60);
-        self.log_timestamped(at, self.now, &format!("ERROR: migration aborted {took}: {why}"));
-        self.roll_back_migration(at);
-        self.end_task(at, "migration aborted");
+        self.log_timestamped(task_index, self.now, &format!("ERROR: migration aborted {took}: {reason}"));
+        self.roll_back_migration(task_index);
+        self.end_task(task_index, "migration aborted");
     }
 
     /// Runs the checks and then takes the guest's lock. The migration aborts if the target does not respond within a
     /// few seconds.
-    fn step_prepare(&mut self, at: usize, moving: &SimMigration, until: Time, connect_deadline: Time) {
-        let (id, call) = (moving.call.guest, &moving.call);
-        if let Some(why) = self.early_migration_error(moving) {
-            return self.abort_migration(at, &why);
+    fn step_prepare(&mut self, task_index: usize, migration: &SimMigration, stage_end: Time, connect_deadline: Time) {
+        let (id, call) = (migration.call.guest, &migration.call);
+        if let Some(why) = self.early_migration_error(migration) {
+            return self.abort_migration(task_index, &why);
         }
-        if let Some(MigrationFault::Aborted(why)) = &moving.fault
-            && !self.stops_before_refusal(moving)
+        if let Some(MigrationFault::Aborted(why)) = &migration.fault
+            && !self.guest_stops_before_abort(migration)
         {
-            return self.abort_migration(at, why);
+            return self.abort_migration(task_index, why);
         }
-        let target_up = self.is_linked(&call.node, &call.target)
+        let target_up = self.can_exchange_data(&call.node, &call.target)
             && self.nodes.get(&call.target).is_some_and(|n| n.state == SimNodeState::Up);
         if !target_up {
             if connect_deadline <= self.now {
-                self.abort_migration(at, "Can't connect to destination address using public key");
+                self.abort_migration(task_index, "Can't connect to destination address using public key");
             }
             return;
         }
-        if !moving.locked {
-            self.log_lock_taken(at, moving);
+        if !migration.locked {
+            self.log_lock_taken(task_index, migration);
         }
         self.set_lock(id, Some("migrate"));
-        if let SimTaskWork::Migration(m) = &mut self.tasks[at].work {
+        if let SimTaskWork::Migration(m) = &mut self.tasks[task_index].work {
             m.locked = true;
         }
-        if until > self.now {
+        if stage_end > self.now {
             return;
         }
         if let Some(guest) = self.guests.get_mut(&id)
             && guest.leftovers.remove(&call.target)
         {
-            return self.fail_on_leftover(at, moving);
+            return self.fail_on_leftover(task_index, migration);
         }
-        if call.kind == GuestKind::Lxc && moving.was_running {
+        if call.kind == GuestKind::Lxc && migration.was_running {
             let ignores_shutdown = self.guests.get(&id).is_some_and(|g| g.ignores_shutdown);
             if ignores_shutdown {
-                return self.abort_migration(at, "container did not stop");
+                return self.abort_migration(task_index, "container did not stop");
             }
             let down = self.secs_from_now(3);
-            return self.set_migration_stage(at, SimMigrationStage::ShutDown { until: down });
+            return self.set_migration_stage(task_index, SimMigrationStage::ShutDown { until: down });
         }
-        self.begin_copy(at, moving);
+        self.begin_copy(task_index, migration);
     }
 
-    fn begin_copy(&mut self, at: usize, moving: &SimMigration) {
-        let Some(guest) = self.guests.get(&moving.call.guest) else { return };
+    fn begin_copy(&mut self, task_index: usize, migration: &SimMigration) {
+        let Some(guest) = self.guests.get(&migration.call.guest) else { return };
         let memory = if guest.run == SimRunState::Running { guest.memory_used.max(64 << 20) } else { 0 };
-        let disks = self.bytes_to_copy(&moving.call);
-        self.set_migration_stage(at, SimMigrationStage::Copy);
+        let disks = self.bytes_to_copy(&migration.call);
+        self.set_migration_stage(task_index, SimMigrationStage::Copy);
         let now = self.now;
-        let mut begun = moving.clone();
+        let mut begun = migration.clone();
         (begun.memory, begun.disks, begun.copy_since) = (memory, disks, Some(now));
-        self.log_copy_start(at, &begun);
-        if let SimTaskWork::Migration(m) = &mut self.tasks[at].work {
+        self.log_copy_start(task_index, &begun);
+        if let SimTaskWork::Migration(m) = &mut self.tasks[task_index].work {
             (m.left, m.memory, m.disks, m.copy_since) = (memory + disks, memory, disks, Some(now));
         }
     }
 
-    fn step_copy(&mut self, at: usize, moving: &SimMigration, rate: u64) {
-        let call = &moving.call;
-        let started = self.tasks[at].started;
+    fn step_copy(&mut self, task_index: usize, migration: &SimMigration, bytes_per_sec: u64) {
+        let call = &migration.call;
+        let started = self.tasks[task_index].started;
         let target = self.nodes.get(&call.target);
         let rebooted = target.is_some_and(|n| n.is_powered() && n.since > started);
-        let lost = !self.is_linked(&call.node, &call.target)
-            && age_at(self.now, moving.stepped).as_secs() > CONNECTION_LOST_SECS;
+        let lost = !self.can_exchange_data(&call.node, &call.target)
+            && age_at(self.now, migration.stepped).as_secs() > CONNECTION_LOST_SECS;
         if rebooted || lost {
-            self.roll_back_migration(at);
-            return self.end_task(at, "migration problems");
+            self.roll_back_migration(task_index);
+            return self.end_task(task_index, "migration problems");
         }
-        if rate == 0 {
+        if bytes_per_sec == 0 {
             return;
         }
         let running = self.guests.get(&call.guest).is_some_and(|g| g.run == SimRunState::Running);
         let dirty = self.guests.get(&call.guest).filter(|_| running).map_or(0, |g| g.dirty_rate);
-        let millis = age_at(self.now, moving.stepped).as_millis() as u64;
+        let millis = age_at(self.now, migration.stepped).as_millis() as u64;
         // The remaining memory shrinks by the rate minus the guest's dirty rate. If that is too little, QEMU throttles
         // the guest. Disks are sent first, and only once.
-        let dirty = if moving.left > moving.memory { 0 } else { dirty };
-        let gain = rate.saturating_sub(dirty).max(rate / THROTTLED_RATE_DIVISOR);
+        let dirty = if migration.left > migration.memory { 0 } else { dirty };
+        let gain = bytes_per_sec.saturating_sub(dirty).max(bytes_per_sec / THROTTLED_RATE_DIVISOR);
         let sent = gain.saturating_mul(millis) / 1000;
-        let left = moving.left.saturating_sub(sent);
+        let left = migration.left.saturating_sub(sent);
         let now = self.now;
         // Count the dirty pages that were sent again. The last step may need less than a full second.
-        let gained = u128::from(moving.left.min(moving.memory) - left.min(moving.memory));
-        let again = gained * u128::from(rate) / u128::from(gain.max(1));
-        let over = u64::try_from(again).unwrap_or(u64::MAX).min(rate.saturating_mul(millis) / 1000);
-        let after = SimMigration { left, stepped: now, sent: moving.sent + over, ..moving.clone() };
-        if let SimTaskWork::Migration(m) = &mut self.tasks[at].work {
+        let gained = u128::from(migration.left.min(migration.memory) - left.min(migration.memory));
+        let again = gained * u128::from(bytes_per_sec) / u128::from(gain.max(1));
+        let over = u64::try_from(again).unwrap_or(u64::MAX).min(bytes_per_sec.saturating_mul(millis) / 1000);
+        let after = SimMigration { left, stepped: now, sent: migration.sent + over, ..migration.clone() };
+        if let SimTaskWork::Migration(m) = &mut self.tasks[task_index].work {
             **m = after.clone();
         }
-        if moving.fault != Some(MigrationFault::Killed) && millis > 0 {
-            self.log_progress(at, &after, moving.left, rate, dirty);
+        if migration.fault != Some(MigrationFault::Killed) && millis > 0 {
+            self.log_progress(task_index, &after, migration.left, bytes_per_sec, dirty);
         }
-        if moving.fault == Some(MigrationFault::Killed) {
-            let upid = self.tasks[at].upid.clone();
-            self.leave_incoming_side(moving);
+        if migration.fault == Some(MigrationFault::Killed) {
+            let upid = self.tasks[task_index].upid.clone();
+            self.leave_receiving_process_behind(migration);
             return self.kill_worker(&upid);
         }
         if left == 0 {
             let until = self.secs_from_now(COMMIT_SECS);
-            self.set_migration_stage(at, SimMigrationStage::Commit { until });
+            self.set_migration_stage(task_index, SimMigrationStage::Commit { until });
         }
     }
 }

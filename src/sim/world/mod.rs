@@ -92,7 +92,7 @@ pub struct SimCluster {
     /// The quorum device is disconnected: its votes are expected but not cast.
     #[serde(default)]
     pub qdevice_away: bool,
-    /// The value that root set with `pvecm expected`. It applies until every member is back.
+    /// The expected votes that root set with `pvecm expected`. They apply until every member is back.
     #[serde(default)]
     pub expected_votes: Option<u32>,
     #[serde(default)]
@@ -148,7 +148,7 @@ pub struct SimCluster {
     pub effects: Vec<SimEffect>,
     /// The node and power state of each guest when the cluster was built.
     pub origin: BTreeMap<GuestId, (NodeName, PowerState)>,
-    /// The most that one SSH stream carries, in bytes per second. Encryption on one core limits it, however fast the
+    /// The maximum rate of one SSH stream, in bytes per second. Encryption on one core limits it, however fast the
     /// network is.
     pub stream_max: u64,
     /// For each guest, the failures injected into its next migrations.
@@ -161,16 +161,17 @@ pub struct SimCluster {
     pub(crate) last_change: Time,
 }
 
-/// How long after the last change time may skip ahead. This exceeds every delay that has no timer of its own: HA
-/// recovery after a node's death takes 138 s, and stale rows of its guests stay for 300 s.
+/// How long after the last change the simulation may skip time. This exceeds every delay that has no timer of its own:
+/// HA recovers a dead node's guests after 138 s, and their stale rows stay for 300 s.
 const QUIET_AFTER: SignedDuration = SignedDuration::from_secs(310);
 const TICK: SignedDuration = SignedDuration::from_secs(1);
 
 impl SimCluster {
-    /// Advances simulated time to `to`, second by second while something is in progress. A time in the past is ignored.
-    pub fn advance_to(&mut self, to: Time) {
-        while self.now < to {
-            self.now = self.next_tick_time().min(to);
+    /// Advances simulated time to `target_time`, second by second while something is in progress. A time in the past is
+    /// ignored.
+    pub fn advance_to(&mut self, target_time: Time) {
+        while self.now < target_time {
+            self.now = self.next_tick_time().min(target_time);
             self.tick_all();
         }
     }
@@ -186,8 +187,8 @@ impl SimCluster {
     }
 
     /// Converts a simulated time to pitlane's clock, as the adapters report it.
-    pub(crate) fn to_pitlane_clock(&self, at: Time) -> Time {
-        at.saturating_add(SignedDuration::from_secs(self.our_clock)).unwrap_or(Time::MAX)
+    pub(crate) fn to_pitlane_clock(&self, sim_time: Time) -> Time {
+        sim_time.saturating_add(SignedDuration::from_secs(self.our_clock)).unwrap_or(Time::MAX)
     }
 
     /// Returns the simulated time `secs` seconds from now.
@@ -208,7 +209,7 @@ impl SimCluster {
             return next;
         }
         // Only Ceph has longer timers, such as the ten minutes until a down OSD is marked out.
-        self.ceph.as_ref().and_then(SimCeph::next_auto_out).unwrap_or(Time::MAX).max(next)
+        self.ceph.as_ref().and_then(SimCeph::next_auto_out_time).unwrap_or(Time::MAX).max(next)
     }
 
     fn tick_all(&mut self) {

@@ -111,10 +111,10 @@ impl SimNode {
 
     /// Returns a storage as `/cluster/resources` shows it. A failed storage keeps its last report there for five
     /// minutes.
-    pub(crate) fn listed_storage(&self, name: &str, has: StorageStatus, now: Time) -> StorageStatus {
+    pub(crate) fn listed_storage(&self, storage_name: &str, actual_status: StorageStatus, now: Time) -> StorageStatus {
         let is_recent = |at: &Time| age_at(now, *at).as_secs() < ROWS_EXPIRE_SECS;
-        let inactive = has.inactive && !self.storages_failed_at.get(name).is_some_and(is_recent);
-        StorageStatus { inactive, free: has.free.filter(|_| !inactive), ..has }
+        let inactive = actual_status.inactive && !self.storages_failed_at.get(storage_name).is_some_and(is_recent);
+        StorageStatus { inactive, free: actual_status.free.filter(|_| !inactive), ..actual_status }
     }
 
     /// Returns whether the node runs Proxmox VE 8, whose API and QEMU are older.
@@ -129,9 +129,9 @@ impl SimNode {
 
 impl SimCluster {
     /// Returns whether the member has quorum by its own count of votes.
-    pub fn has_quorum(&self, via: &NodeName) -> bool {
+    pub fn has_quorum(&self, member: &NodeName) -> bool {
         let total: u32 = self.nodes.values().map(|n| n.votes).sum::<u32>() + self.qdevice;
-        let Some(node) = self.nodes.get(via) else { return false };
+        let Some(node) = self.nodes.get(member) else { return false };
         let have = match (node.is_powered(), node.is_joined()) {
             (false, _) => 0,
             (true, false) => node.votes,
@@ -143,11 +143,13 @@ impl SimCluster {
         have * 2 > self.expected_votes.filter(|_| node.is_joined()).unwrap_or(total)
     }
 
-    /// Returns whether `via` regards `node` as online. A sudden death or a partition is noticed only after a few
-    /// seconds.
-    pub fn is_seen_online(&self, via: &NodeName, node: &NodeName) -> bool {
-        let (Some(observer), Some(there)) = (self.nodes.get(via), self.nodes.get(node)) else { return false };
-        if via == node {
+    /// Returns whether the member `observing_member` regards `node` as online. A sudden death or a partition is noticed
+    /// only after a few seconds.
+    pub fn is_seen_online(&self, observing_member: &NodeName, node: &NodeName) -> bool {
+        let (Some(observer), Some(there)) = (self.nodes.get(observing_member), self.nodes.get(node)) else {
+            return false;
+        };
+        if observing_member == node {
             return observer.is_powered();
         }
         if !observer.is_joined() && age_at(self.now, observer.cut_since).as_secs() >= NOTICED_AFTER_SECS {
@@ -164,7 +166,7 @@ impl SimCluster {
     }
 
     /// Returns whether data can flow between the two members.
-    pub(crate) fn is_linked(&self, a: &NodeName, b: &NodeName) -> bool {
+    pub(crate) fn can_exchange_data(&self, a: &NodeName, b: &NodeName) -> bool {
         let reachable =
             |n: &NodeName| self.nodes.get(n).is_some_and(|n| n.is_powered() && n.cut != Some(PartitionKind::Network));
         a == b || (reachable(a) && reachable(b))
@@ -174,23 +176,23 @@ impl SimCluster {
     ///
     /// # Errors
     /// 595 if it does not respond.
-    pub(crate) fn reach_member(&self, via: &NodeName) -> Result<&SimNode, SimRefusal> {
+    pub(crate) fn reach_member(&self, member: &NodeName) -> Result<&SimNode, SimRefusal> {
         self.nodes
-            .get(via)
+            .get(member)
             .filter(|n| n.is_service_running("pveproxy") && n.answers_from <= self.now)
             .ok_or_else(SimRefusal::no_route)
     }
 
-    /// Returns `node` if `via` can proxy a call to it.
+    /// Returns `node` if `called_member` can proxy a call to it.
     ///
     /// # Errors
-    /// 595 if either of the two cannot be reached, and 500 if `node` is not a member.
-    pub(crate) fn proxy_to_node(&self, via: &NodeName, node: &NodeName) -> Result<&SimNode, SimRefusal> {
-        self.reach_member(via)?;
+    /// Status 595 if either of the two cannot be reached, and 500 if `node` is not a member.
+    pub(crate) fn proxy_to_node(&self, called_member: &NodeName, node: &NodeName) -> Result<&SimNode, SimRefusal> {
+        self.reach_member(called_member)?;
         if !self.nodes.contains_key(node) {
             return Err(SimRefusal::server_error(format!("no such cluster node '{node}'")));
         }
-        if !self.is_linked(via, node) {
+        if !self.can_exchange_data(called_member, node) {
             return Err(SimRefusal::no_route());
         }
         self.reach_member(node)
@@ -217,18 +219,23 @@ impl SimCluster {
     ///
     /// # Errors
     /// The node cannot be reached, or is not a member.
-    pub fn shut_down_node(&mut self, by: SimActor, via: &NodeName, name: &NodeName) -> Result<(), SimRefusal> {
-        self.proxy_to_node(via, name)?;
-        self.check_power_off_safety(by, name);
-        self.record_effect(by, "node_shutdown", name);
+    pub fn shut_down_node(
+        &mut self,
+        actor: SimActor,
+        called_member: &NodeName,
+        name: &NodeName,
+    ) -> Result<(), SimRefusal> {
+        self.proxy_to_node(called_member, name)?;
+        self.check_power_off_safety(actor, name);
+        self.record_effect(actor, "node_shutdown", name);
         // Running guests are signalled to stop, which takes them a few seconds.
-        let stopping = if self.running_on(name).next().is_some() { 20 } else { 5 };
+        let stopping = if self.guests_running_on(name).next().is_some() { 20 } else { 5 };
         let off_at = self.secs_from_now(stopping);
         let short_task = TimedTask { kind: "stopall", secs: stopping - 1, status: "OK", then: TaskEndAction::Nothing };
         self.start_timed_task(SimActor::Human, name, None, short_task);
         // Each guest gets a shutdown task that looks as if a person had started it. HA stops its own guests.
         let running: Vec<(GuestId, GuestKind)> = self
-            .running_on(name)
+            .guests_running_on(name)
             .filter(|(id, guest)| !self.ha.is_managed(**id) && guest.lock.is_none())
             .map(|(id, guest)| (*id, guest.kind))
             .collect();
@@ -244,11 +251,11 @@ impl SimCluster {
     }
 
     /// Disconnects a node from the other members.
-    pub fn partition_node(&mut self, name: &NodeName, how: PartitionKind) {
+    pub fn partition_node(&mut self, name: &NodeName, kind: PartitionKind) {
         let now = self.now;
         self.freeze_cluster_files(name);
         if let Some(node) = self.nodes.get_mut(name) {
-            (node.cut, node.cut_since) = (Some(how), now);
+            (node.cut, node.cut_since) = (Some(kind), now);
         }
         self.mark_changed();
     }
@@ -262,12 +269,12 @@ impl SimCluster {
     }
 
     /// Stops or starts a service on a node.
-    pub fn set_service_running(&mut self, name: &NodeName, service: &str, runs: bool) {
+    pub fn set_service_running(&mut self, name: &NodeName, service: &str, is_running: bool) {
         let now = self.now;
         if let Some(node) = self.nodes.get_mut(name) {
-            node.services.insert(service.to_owned(), runs);
+            node.services.insert(service.to_owned(), is_running);
             if service == "pvestatd" {
-                node.silent_since = (!runs).then_some(now);
+                node.silent_since = (!is_running).then_some(now);
             }
         }
         self.mark_changed();
@@ -283,16 +290,16 @@ impl SimCluster {
         self.mark_changed();
     }
 
-    pub(super) fn power_off_node(&mut self, name: &NodeName, clean: bool) {
+    pub(super) fn power_off_node(&mut self, name: &NodeName, is_clean_shutdown: bool) {
         let now = self.now;
         let Some(node) = self.nodes.get_mut(name).filter(|n| !matches!(n.state, SimNodeState::Off { .. })) else {
             return;
         };
-        node.state = SimNodeState::Off { clean };
+        node.state = SimNodeState::Off { clean: is_clean_shutdown };
         node.since = now;
         node.silent_since = None;
         self.stale.remove(name);
-        self.guests_lose_power(name, clean);
+        self.stop_guests_on_power_loss(name, is_clean_shutdown);
         self.mark_changed();
     }
 

@@ -6,7 +6,7 @@ use pitlane_model::seen::PortError;
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{status} {text}")]
 pub struct SimRefusal {
-    /// The status: 400, 403 or 500, or 595 or 596 from the proxying member, which have an empty body.
+    /// The HTTP status: 400, 403, 500, 595 or 596. The last two come from the proxying member and have an empty body.
     pub status: u16,
     pub text: String,
     /// For a 400, the invalid parameter, which is the key in `errors`.

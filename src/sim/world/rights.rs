@@ -15,9 +15,9 @@ pub(crate) fn effective_privileges<'a>(rights: &'a SimPrivileges, path: &str) ->
 }
 
 impl SimCluster {
-    /// Refuses with 403 if `by` lacks the privilege. People and HA act as root.
-    pub(crate) fn require_privilege(&self, by: SimActor, path: &str, privilege: &str) -> Result<(), SimRefusal> {
-        if by != SimActor::Pitlane || self.has_privilege(path, privilege) {
+    /// Refuses with 403 if `actor` lacks the privilege. People and HA act as root.
+    pub(crate) fn require_privilege(&self, actor: SimActor, path: &str, privilege: &str) -> Result<(), SimRefusal> {
+        if actor != SimActor::Pitlane || self.has_privilege(path, privilege) {
             return Ok(());
         }
         Err(SimRefusal::permission_denied(path, privilege))

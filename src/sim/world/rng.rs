@@ -25,9 +25,9 @@ impl SeededRng {
         self.next_u64() % bound
     }
 
-    /// Returns true with a probability of `share` percent.
-    pub fn roll_percent(&mut self, share: u8) -> bool {
-        self.next_below(100) < u64::from(share)
+    /// Returns true with a probability of `percent` out of 100.
+    pub fn roll_percent(&mut self, percent: u8) -> bool {
+        self.next_below(100) < u64::from(percent)
     }
 }
 

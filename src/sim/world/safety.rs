@@ -48,7 +48,8 @@ const NOOUT_FORGOTTEN_SECS: u64 = 3600;
 pub struct SafetyMonitor {
     /// How many nodes may be out of service at once, including the one under maintenance.
     pub nodes_out_max: usize,
-    /// How many of pitlane's migrations may run at once from one node, and (below) to one node.
+    /// How many of pitlane's migrations may run at once from one node. `slots_in` is the same limit for migrations to
+    /// one node.
     pub slots_out: usize,
     pub slots_in: usize,
     /// The guests that a policy and a person have allowed pitlane to shut down.
@@ -98,42 +99,42 @@ impl SimCluster {
     /// Tracks which of pitlane's flags a person has cleared. `owner` is who had set the flag before this change.
     fn track_cleared_flag(
         &mut self,
-        by: SimActor,
+        actor: SimActor,
         owner: Option<SimActor>,
-        to: OnOff,
-        mark: SimNodeFlag,
+        state: OnOff,
+        flag: SimNodeFlag,
         node: &NodeName,
     ) {
-        match (by, to) {
+        match (actor, state) {
             (SimActor::Human, OnOff::Off) if owner == Some(SimActor::Pitlane) => {
-                self.safety.cleared_by_human.insert((mark, node.clone()));
+                self.safety.cleared_by_human.insert((flag, node.clone()));
             }
             (SimActor::Pitlane, OnOff::Off) => {
-                self.safety.cleared_by_human.remove(&(mark, node.clone()));
+                self.safety.cleared_by_human.remove(&(flag, node.clone()));
             }
             _ => {}
         }
     }
 
-    pub(crate) fn forbid_if(&mut self, broken: bool, message: impl FnOnce() -> String) {
-        if broken {
+    pub(crate) fn forbid_if(&mut self, is_violation: bool, message: impl FnOnce() -> String) {
+        if is_violation {
             let message = format!("unsafe at {}: {}", self.now, message());
             self.safety.violations.push(message.clone());
             panic!("{message}");
         }
     }
 
-    pub(super) fn check_kill_switch(&mut self, what: &str) {
-        self.forbid_if(self.kill_switch, || format!("{what} while the kill switch is pulled"));
+    pub(super) fn check_kill_switch(&mut self, action_text: &str) {
+        self.forbid_if(self.kill_switch, || format!("{action_text} while the kill switch is pulled"));
     }
 
-    pub(super) fn check_kill_switch_for(&mut self, by: SimActor, what: &str) {
-        if by == SimActor::Pitlane {
-            self.check_kill_switch(what);
+    pub(super) fn check_kill_switch_for(&mut self, actor: SimActor, action_text: &str) {
+        if actor == SimActor::Pitlane {
+            self.check_kill_switch(action_text);
         }
     }
 
-    fn has_been_visible(&self, since: Time) -> bool {
+    fn is_old_enough_to_know(&self, since: Time) -> bool {
         age_at(self.now, since).as_secs() >= READING_AGE_MAX_SECS
     }
 
@@ -141,11 +142,11 @@ impl SimCluster {
     /// counts, because it was off before.
     fn is_known_offline(&self, node: &SimNode) -> bool {
         let booting = matches!(node.state, SimNodeState::Booting { .. });
-        !node.is_joined() && (booting || self.has_been_visible(node.since.max(node.cut_since)))
+        !node.is_joined() && (booting || self.is_old_enough_to_know(node.since.max(node.cut_since)))
     }
 
-    pub(super) fn check_migration_safety(&mut self, by: SimActor, call: &SimMigrateCall) {
-        if by != SimActor::Pitlane {
+    pub(super) fn check_migration_safety(&mut self, actor: SimActor, call: &SimMigrateCall) {
+        if actor != SimActor::Pitlane {
             return;
         }
         let (id, to) = (call.guest, call.target.clone());
@@ -159,7 +160,7 @@ impl SimCluster {
             .ha
             .maintenance_by
             .get(&to)
-            .is_some_and(|(who, since)| *who == SimActor::Pitlane || self.has_been_visible(*since));
+            .is_some_and(|(who, since)| *who == SimActor::Pitlane || self.is_old_enough_to_know(*since));
         let back = self.is_return_of_stopped_guest(id, &to);
         self.forbid_if(maintained && !back, || format!("guest {id} is sent to {to}, which is under maintenance"));
         self.forbid_cpu_feature_loss(call);
@@ -170,35 +171,35 @@ impl SimCluster {
         self.forbid_too_many_migrations(call);
         let need = self.guests.get(&id).filter(|g| g.run == SimRunState::Running).map_or(0, |g| g.memory_used);
         let full = self.nodes.get(&to).map_or(0, |n| n.memory);
-        let taken = self.committed_memory(&to);
+        let taken = self.committed_memory_bytes(&to);
         self.forbid_if(need > 0 && taken + need > full, || {
             format!("guest {id} needs {need} bytes on {to}, where {taken} of {full} are taken")
         });
     }
 
-    /// Returns whether the guest is stopped and `to` is the node on which it originally ran. Running there is better
-    /// than being down, even during maintenance.
-    fn is_return_of_stopped_guest(&self, id: GuestId, to: &NodeName) -> bool {
-        let ran = self.origin.get(&id).is_some_and(|(node, power)| node == to && *power == PowerState::Running);
+    /// Returns whether the guest is stopped and `target` is the node on which it originally ran. Running there is
+    /// better than being down, even during maintenance.
+    fn is_return_of_stopped_guest(&self, id: GuestId, target: &NodeName) -> bool {
+        let ran = self.origin.get(&id).is_some_and(|(node, power)| node == target && *power == PowerState::Running);
         ran && self.guests.get(&id).is_some_and(|guest| guest.run == SimRunState::Stopped)
     }
 
     /// Forbids a live migration that loses a CPU feature. Such a migration succeeds, but the guest crashes later.
     fn forbid_cpu_feature_loss(&mut self, call: &SimMigrateCall) {
         let (id, to) = (call.guest, &call.target);
-        let lacking = self.feature_lost_on(id, to).filter(|_| call.online).cloned();
+        let lacking = self.cpu_feature_lost_on(id, to).filter(|_| call.online).cloned();
         let message =
             format!("guest {id} sees its node's own processor and is sent live to {to}, which lacks {lacking:?}");
         self.forbid_if(lacking.is_some(), || message);
     }
 
     /// Returns the memory that a node and its incoming guests use, as far as pitlane can know.
-    fn committed_memory(&self, node: &NodeName) -> u64 {
-        let on_node: u64 = self.memory_needed(node);
+    fn committed_memory_bytes(&self, node: &NodeName) -> u64 {
+        let on_node: u64 = self.node_memory_needed_bytes(node);
         let coming: u64 = self
             .tasks
             .iter()
-            .filter(|t| t.is_running() && (t.by == SimActor::Pitlane || self.has_been_visible(t.started)))
+            .filter(|t| t.is_running() && (t.by == SimActor::Pitlane || self.is_old_enough_to_know(t.started)))
             .filter_map(|t| match &t.work {
                 SimTaskWork::Migration(m) if &m.call.target == node && m.was_running => self.guests.get(&m.call.guest),
                 _ => None,
@@ -210,7 +211,7 @@ impl SimCluster {
     }
 
     fn forbid_too_many_migrations(&mut self, call: &SimMigrateCall) {
-        let ours: Vec<(NodeName, NodeName)> = self
+        let pitlane_moves: Vec<(NodeName, NodeName)> = self
             .tasks
             .iter()
             .filter(|t| t.is_running() && t.by == SimActor::Pitlane)
@@ -221,8 +222,8 @@ impl SimCluster {
                 _ => None,
             })
             .collect();
-        let out = ours.iter().filter(|(from, _)| from == &call.node).count();
-        let r#in = ours.iter().filter(|(_, to)| to == &call.target).count();
+        let out = pitlane_moves.iter().filter(|(from, _)| from == &call.node).count();
+        let r#in = pitlane_moves.iter().filter(|(_, to)| to == &call.target).count();
         let (slots_out, slots_in) = (self.safety.slots_out, self.safety.slots_in);
         self.forbid_if(out >= slots_out, || format!("a migration from {}, where {out} of ours run already", call.node));
         self.forbid_if(r#in >= slots_in, || {
@@ -230,8 +231,8 @@ impl SimCluster {
         });
     }
 
-    pub(super) fn check_shutdown_safety(&mut self, by: SimActor, guest: GuestId) {
-        if by == SimActor::Pitlane {
+    pub(super) fn check_shutdown_safety(&mut self, actor: SimActor, guest: GuestId) {
+        if actor == SimActor::Pitlane {
             self.check_kill_switch("shutting down a guest");
             let allowed = self.safety.may_shut_down.contains(&guest);
             self.forbid_if(!allowed, || format!("guest {guest} is shut down, and nobody allowed it"));
@@ -239,14 +240,14 @@ impl SimCluster {
         }
     }
 
-    pub(super) fn check_maintenance_safety(&mut self, by: SimActor, node: &NodeName, to: OnOff) {
+    pub(super) fn check_maintenance_safety(&mut self, actor: SimActor, node: &NodeName, state: OnOff) {
         let owner = self.ha.maintenance_by.get(node).map(|(who, _)| *who);
-        self.track_cleared_flag(by, owner, to, SimNodeFlag::Maintenance, node);
-        if by != SimActor::Pitlane {
+        self.track_cleared_flag(actor, owner, state, SimNodeFlag::Maintenance, node);
+        if actor != SimActor::Pitlane {
             return;
         }
         self.check_kill_switch("changing HA maintenance");
-        if to == OnOff::On {
+        if state == OnOff::On {
             let others = self.other_nodes_out(node);
             let max = self.safety.nodes_out_max;
             let already =
@@ -254,7 +255,7 @@ impl SimCluster {
             self.forbid_if(!already && others.len() >= max, || {
                 format!("maintenance for {node} while {others:?} are out already")
             });
-            let by_ha = self.running_on(node).map(|(id, _)| *id).filter(|id| self.ha.is_managed(*id)).collect();
+            let by_ha = self.guests_running_on(node).map(|(id, _)| *id).filter(|id| self.ha.is_managed(*id)).collect();
             self.forbid_restarting_servers(&by_ha);
         } else {
             self.forbid_if(owner == Some(SimActor::Human), || {
@@ -265,16 +266,16 @@ impl SimCluster {
         }
     }
 
-    pub(super) fn check_noout_safety(&mut self, by: SimActor, host: &HostName, to: OnOff) {
+    pub(super) fn check_noout_safety(&mut self, actor: SimActor, host: &HostName, state: OnOff) {
         let Some(ceph) = &self.ceph else { return };
         let owner = ceph.host_noout.get(host).map(|(who, _)| *who);
         let node = ceph.hosts.get(host).cloned().unwrap_or_else(|| NodeName::from(host.0.as_str()));
-        self.track_cleared_flag(by, owner, to, SimNodeFlag::Noout, &node);
-        if by != SimActor::Pitlane {
+        self.track_cleared_flag(actor, owner, state, SimNodeFlag::Noout, &node);
+        if actor != SimActor::Pitlane {
             return;
         }
         self.check_kill_switch("changing noout");
-        if to == OnOff::On {
+        if state == OnOff::On {
             let others = self.other_nodes_out(&node);
             let max = self.safety.nodes_out_max;
             let already = owner.is_some() || self.safety.cleared_by_human.contains(&(SimNodeFlag::Noout, node.clone()));
@@ -291,7 +292,7 @@ impl SimCluster {
     /// Returns the nodes other than `node` that are out of service: offline, in maintenance, with noout, or with an OSD
     /// down.
     pub fn other_nodes_out(&self, node: &NodeName) -> BTreeSet<NodeName> {
-        let visible = |(who, since): &(SimActor, Time)| *who == SimActor::Pitlane || self.has_been_visible(*since);
+        let visible = |(who, since): &(SimActor, Time)| *who == SimActor::Pitlane || self.is_old_enough_to_know(*since);
         let mut out: BTreeSet<NodeName> =
             self.nodes.iter().filter(|(_, n)| self.is_known_offline(n)).map(|(name, _)| name.clone()).collect();
         out.retain(|name| !self.safety.spare_nodes.contains(name));
@@ -307,24 +308,24 @@ impl SimCluster {
             let noout = ceph.host_noout.iter().filter(is_deliberate).map(|(host, _)| host);
             // An OSD that is down and out does not count, because Ceph does not rely on it.
             let down =
-                ceph.osds.values().filter(|o| !o.up && o.r#in && self.has_been_visible(o.since)).map(|o| &o.host);
+                ceph.osds.values().filter(|o| !o.up && o.r#in && self.is_old_enough_to_know(o.since)).map(|o| &o.host);
             out.extend(noout.chain(down).filter_map(|host| ceph.hosts.get(host)).cloned());
         }
         out.remove(node);
         out
     }
 
-    pub(super) fn check_power_off_safety(&mut self, by: SimActor, node: &NodeName) {
-        if by == SimActor::Pitlane {
+    pub(super) fn check_power_off_safety(&mut self, actor: SimActor, node: &NodeName) {
+        if actor == SimActor::Pitlane {
             self.check_kill_switch("shutting down a node");
             self.forbid_guests_on_node(node, "is shut down");
         }
     }
 
-    fn forbid_guests_on_node(&mut self, node: &NodeName, what: &str) {
-        self.forbid_stopping_server(&SimStorageProvider::Node(node.clone()), what);
-        let on_node: Vec<GuestId> = self.running_on(node).map(|(id, _)| *id).collect();
-        self.forbid_if(!on_node.is_empty(), || format!("{node} {what} with guests aboard: {on_node:?}"));
+    fn forbid_guests_on_node(&mut self, node: &NodeName, action_text: &str) {
+        self.forbid_stopping_server(&SimStorageProvider::Node(node.clone()), action_text);
+        let on_node: Vec<GuestId> = self.guests_running_on(node).map(|(id, _)| *id).collect();
+        self.forbid_if(!on_node.is_empty(), || format!("{node} {action_text} with guests aboard: {on_node:?}"));
         let coming: Vec<GuestId> = self
             .tasks
             .iter()
@@ -334,13 +335,13 @@ impl SimCluster {
                 _ => None,
             })
             .collect();
-        self.forbid_if(!coming.is_empty(), || format!("{node} {what} with guests on their way in: {coming:?}"));
+        self.forbid_if(!coming.is_empty(), || format!("{node} {action_text} with guests on their way in: {coming:?}"));
     }
 
     /// Returns Ceph's state as pitlane can know it: an OSD that went down a moment ago still counts as up.
-    pub(super) fn ceph_as_visible(&self, ceph: &SimCeph) -> SimCeph {
+    pub(super) fn ceph_as_known_to_pitlane(&self, ceph: &SimCeph) -> SimCeph {
         let mut known = ceph.clone();
-        for osd in known.osds.values_mut().filter(|osd| !osd.up && !self.has_been_visible(osd.since)) {
+        for osd in known.osds.values_mut().filter(|osd| !osd.up && !self.is_old_enough_to_know(osd.since)) {
             osd.up = true;
         }
         known
@@ -360,17 +361,17 @@ impl SimCluster {
         self.forbid_if(lacks_noout, || format!("{node} begins a job without noout"));
     }
 
-    fn check_node_may_stop(&mut self, node: &NodeName, what: &str) {
-        self.forbid_guests_on_node(node, what);
+    fn check_node_may_stop(&mut self, node: &NodeName, action_text: &str) {
+        self.forbid_guests_on_node(node, action_text);
         if let Some(ceph) = &self.ceph {
             let host = ceph.host_bucket_of(node).cloned();
             let osds = ceph.osds.iter().filter(|(_, o)| Some(&o.host) == host.as_ref()).map(|(id, _)| *id);
-            let answer = self.ceph_as_visible(ceph).check_ok_to_stop(&osds.collect());
-            let noticed = self.has_been_visible(ceph.mons_since);
+            let answer = self.ceph_as_known_to_pitlane(ceph).check_ok_to_stop(&osds.collect());
+            let noticed = self.is_old_enough_to_know(ceph.mons_since);
             let stay = ceph.quorum_was.iter().filter(|mon| ceph.mons.get(*mon) != Some(node)).count();
             let needed = ceph.has_quorum() && noticed && stay * 2 <= ceph.mons.len();
-            self.forbid_if(!answer.ok, || format!("{node} {what} and {} PGs stop", answer.bad_pgs));
-            self.forbid_if(needed, || format!("{node} {what} and {stay} monitors are no majority"));
+            self.forbid_if(!answer.ok, || format!("{node} {action_text} and {} PGs stop", answer.bad_pgs));
+            self.forbid_if(needed, || format!("{node} {action_text} and {stay} monitors are no majority"));
         }
     }
 

@@ -1,4 +1,4 @@
-//! Simulated sensor readings, and builders for the faults and alert episodes that tests use.
+//! Simulated sensor readings, and builders for the faults and alerts that tests use.
 
 use pitlane_model::alert::AlertEpisode;
 use pitlane_model::fault::FaultKey;
@@ -20,8 +20,8 @@ pub enum SimSensorState {
 }
 
 impl SimCluster {
-    pub fn set_sensor(&mut self, fault: &FaultKey, to: SimSensorState) {
-        self.sensors.insert(fault.clone(), to);
+    pub fn set_sensor(&mut self, fault: &FaultKey, state: SimSensorState) {
+        self.sensors.insert(fault.clone(), state);
     }
 
     /// Returns the sensor reading for a part. A part whose sensor was never set reads good.
@@ -41,15 +41,15 @@ pub fn fan_fault(node: &str, part: &str) -> FaultKey {
 }
 
 /// Returns the fault key of a part as a story script names it: `FAN3` for a fan, or `CLASS:NAME` such as `disk:sdb`.
-pub fn parse_part_fault(node: &str, word: &str) -> FaultKey {
-    let (class, component) = word.split_once(':').unwrap_or(("fan", word));
+pub fn parse_part_fault(node: &str, part_name: &str) -> FaultKey {
+    let (class, component) = part_name.split_once(':').unwrap_or(("fan", part_name));
     FaultKey { node: NodeName::from(node), class: class.to_owned(), component: component.to_owned() }
 }
 
-/// Returns one episode of a part's alert, received at `starts`. It is still firing if `ends` is `None`.
+/// Returns an alert for a faulty part, received at `start_time`. It is still firing if `end_time` is `None`.
 ///
 /// The labels are those of an IPMI exporter's rule: `alarm_class`, `component`, `node` and `severity`.
-pub fn alert_episode(fault: &FaultKey, starts: Time, ends: Option<Time>) -> AlertEpisode {
+pub fn alert_episode(fault: &FaultKey, start_time: Time, end_time: Option<Time>) -> AlertEpisode {
     let labels = [
         ("alertname", "HardwareFault"),
         ("alarm_class", &fault.class),
@@ -62,8 +62,8 @@ pub fn alert_episode(fault: &FaultKey, starts: Time, ends: Option<Time>) -> Aler
     AlertEpisode {
         fingerprint: Fingerprint::from(format!("{}-{}-{}", fault.node, fault.class, fault.component)),
         labels,
-        starts_at: starts,
-        received_at: starts,
-        ends_at: ends,
+        starts_at: start_time,
+        received_at: start_time,
+        ends_at: end_time,
     }
 }

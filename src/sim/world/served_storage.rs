@@ -78,24 +78,24 @@ impl SimCluster {
         running.map(|(id, _)| *id).collect()
     }
 
-    /// Forbids stopping `provider` while running guests use a storage that it serves. `what` names the action for the
-    /// panic message, such as "is shut down".
-    pub(super) fn forbid_stopping_server(&mut self, provider: &SimStorageProvider, what: &str) {
+    /// Forbids stopping `provider` while running guests use a storage that it serves. `action_text` names the action
+    /// for the panic message, such as "is shut down".
+    pub(super) fn forbid_stopping_server(&mut self, provider: &SimStorageProvider, action_text: &str) {
         let served = self.served.storages.iter().filter(|(_, storage)| &storage.provider == provider);
         let names: Vec<String> = served.map(|(name, _)| name.clone()).collect();
         for name in names {
             let mut users = self.storage_users(&name);
             users.retain(|id| *provider != SimStorageProvider::Guest(*id));
             self.forbid_if(!users.is_empty(), || {
-                format!("{provider:?} {what} and serves {name} under guests {users:?}")
+                format!("{provider:?} {action_text} and serves {name} under guests {users:?}")
             });
         }
     }
 
-    /// Applies `forbid_stopping_server` to the running containers in `moved`, because migration restarts a container,
-    /// also under HA.
-    pub(super) fn forbid_restarting_servers(&mut self, moved: &BTreeSet<GuestId>) {
-        for id in moved {
+    /// Applies `forbid_stopping_server` to the running containers among `migrating_guests`. A migration restarts a
+    /// container, even under HA.
+    pub(super) fn forbid_restarting_servers(&mut self, migrating_guests: &BTreeSet<GuestId>) {
+        for id in migrating_guests {
             if self.guests.get(id).is_some_and(|guest| guest.kind == GuestKind::Lxc && guest.is_active()) {
                 self.forbid_stopping_server(&SimStorageProvider::Guest(*id), "restarts");
             }
@@ -124,10 +124,14 @@ impl SimCluster {
         }
     }
 
-    /// Returns the configuration of a storage for guest disks. `usual` is its configuration if it has no server of its
-    /// own.
-    pub(super) fn describe_guest_storage(&self, name: &str, usual: StorageDefinition) -> StorageDefinition {
-        let Some(storage) = self.served.storages.get(name) else { return usual };
+    /// Returns the configuration of a storage for guest disks. Returns `default_definition` if the storage has no
+    /// server of its own.
+    pub(super) fn describe_guest_storage(
+        &self,
+        name: &str,
+        default_definition: StorageDefinition,
+    ) -> StorageDefinition {
+        let Some(storage) = self.served.storages.get(name) else { return default_definition };
         let pools = [storage.pool.clone().unwrap_or_else(|| "rbd".to_owned())].into();
         let ceph = (storage.kind == "rbd").then(|| CephStorage { pools, monitors: BTreeSet::new() });
         StorageDefinition {
@@ -137,16 +141,16 @@ impl SimCluster {
                 .server
                 .as_ref()
                 .map(|server| format!("the server {server}"))
-                .or(ceph.as_ref().and(usual.base)),
+                .or(ceph.as_ref().and(default_definition.base)),
             content: ["images", "rootdir", "iso"].map(str::to_owned).into(),
             on_storage: storage.base.clone(),
             ceph,
-            ..usual
+            ..default_definition
         }
     }
 
     /// Adds the guest's address, and its CD image from a shared storage.
-    pub(super) fn with_address_and_image(&self, id: GuestId, mut setup: GuestSetup) -> GuestSetup {
+    pub(super) fn with_ip_and_cd_image(&self, id: GuestId, mut setup: GuestSetup) -> GuestSetup {
         let address = self.served.guest_addresses.get(&id);
         setup.network.extend(address.map(|address| ("ipconfig0".to_owned(), format!("ip={address}/24"))));
         setup.discs.extend(self.served.cd_images.get(&id).map(|image| (SHARED_CD_DRIVE.to_owned(), image.clone())));

@@ -117,9 +117,9 @@ impl SimOperatingSystem {
         Some(text.to_owned())
     }
 
-    fn record_job_report(&mut self, id: &str, state: JobState, code: Option<i32>, lines: &[&str]) {
+    fn record_job_report(&mut self, job_id: &str, state: JobState, exit_code: Option<i32>, lines: &[&str]) {
         let lines = lines.iter().map(|line| (*line).to_owned()).collect();
-        self.software.jobs.insert(id.to_owned(), JobReport { state, code, lines });
+        self.software.jobs.insert(job_id.to_owned(), JobReport { state, code: exit_code, lines });
     }
 }
 
@@ -134,7 +134,7 @@ impl SimCluster {
         Ok(NodeSoftware {
             node: Some(node.to_string()),
             upgrade: system.running.is_none().then(|| system.pending_upgrade()),
-            guests: Some(self.running_on(node).map(|(id, _)| *id).collect()),
+            guests: Some(self.guests_running_on(node).map(|(id, _)| *id).collect()),
             ..system.software.clone()
         })
     }
@@ -143,8 +143,8 @@ impl SimCluster {
     ///
     /// # Errors
     /// The script refuses the job, or cannot be reached.
-    pub(crate) fn begin_work_job(&mut self, node: &NodeName, id: &str, job: &HelperJob) -> Result<(), PortError> {
-        if self.read_software(node)?.jobs.contains_key(id) {
+    pub(crate) fn begin_work_job(&mut self, node: &NodeName, job_id: &str, job: &HelperJob) -> Result<(), PortError> {
+        if self.read_software(node)?.jobs.contains_key(job_id) {
             return Ok(());
         }
         self.check_job_safety(node);
@@ -155,8 +155,8 @@ impl SimCluster {
         let ends = self.secs_from_now(if *job == HelperJob::Reboot { 2 } else { system.job_secs });
         self.record_effect(SimActor::Pitlane, job.name(), node);
         if let Some(member) = self.nodes.get_mut(node) {
-            member.system.record_job_report(id, JobState::Running, None, &[]);
-            member.system.running = Some((id.to_owned(), job.clone(), ends));
+            member.system.record_job_report(job_id, JobState::Running, None, &[]);
+            member.system.running = Some((job_id.to_owned(), job.clone(), ends));
         }
         Ok(())
     }

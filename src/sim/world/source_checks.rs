@@ -21,7 +21,7 @@ impl SimCluster {
         if !missing.is_empty() {
             return Some(format!("can't migrate to '{target}': missing mapped devices {}", missing.join(", ")));
         }
-        let fixed = guest.hardware.mapped.iter().filter(|(_, name)| !self.is_mapping_live(name));
+        let fixed = guest.hardware.mapped.iter().filter(|(_, name)| !self.is_mapping_live_migratable(name));
         let fixed: Vec<String> = fixed.map(|(key, name)| format!("{key}:{name}")).collect();
         if guest.is_active() && !fixed.is_empty() {
             let devices = fixed.join(", ");
@@ -35,10 +35,10 @@ impl SimCluster {
 
     /// Returns whether the guest is shut down before the migration aborts. Proxmox checks the owners of a container's
     /// volumes only after it has stopped the container.
-    pub(super) fn stops_before_refusal(&self, moving: &SimMigration) -> bool {
-        let id = moving.call.guest;
+    pub(super) fn guest_stops_before_abort(&self, migration: &SimMigration) -> bool {
+        let id = migration.call.guest;
         let has_foreign_volume = self.guests.get(&id).is_some_and(|guest| find_foreign_volume(id, guest).is_some());
-        moving.was_running && moving.call.kind == GuestKind::Lxc && has_foreign_volume
+        migration.was_running && migration.call.kind == GuestKind::Lxc && has_foreign_volume
     }
 
     /// Returns the `local_resources` of the migration preconditions, except for devices that are passed through without
@@ -46,14 +46,14 @@ impl SimCluster {
     pub(crate) fn local_resources(&self, id: GuestId, guest: &SimGuest) -> Vec<String> {
         let directory = (guest.is_active() && guest.has_shared_directory()).then(|| "virtiofs".to_owned());
         let is_listed = |(key, name): &(&String, &String)| {
-            !key.starts_with("hostpci") || guest.is_active() && !self.is_mapping_live(name)
+            !key.starts_with("hostpci") || guest.is_active() && !self.is_mapping_live_migratable(name)
         };
         let mapped = guest.hardware.mapped.iter().filter(is_listed).map(|(key, _)| key.clone());
         let clipboard = self.is_blocked_by_clipboard(id, guest).then(|| "clipboard=vnc".to_owned());
         directory.into_iter().chain(mapped).chain(clipboard).collect()
     }
 
-    pub(crate) fn is_mapping_live(&self, name: &str) -> bool {
+    pub(crate) fn is_mapping_live_migratable(&self, name: &str) -> bool {
         self.mappings.get(name).is_some_and(|mapping| mapping.live)
     }
 

@@ -5,7 +5,7 @@ use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::GuestKind;
 
 use super::build::DEFAULT_CPU;
-use super::hardware::{find_lost_feature, flags_of_model};
+use super::hardware::{cpu_flags_of_model, find_lost_feature};
 use super::task::{TaskEndAction, TimedTask};
 use super::{SimActor, SimCluster, SimGuest, SimNode, SimRunState};
 
@@ -13,38 +13,38 @@ use super::{SimActor, SimCluster, SimGuest, SimNode, SimRunState};
 const MACHINE_OF_9: &str = "pc-i440fx-10.1+pve0";
 
 impl SimCluster {
-    /// Returns why the guest would not start on node `name` after being stopped, if anything prevents it.
-    pub fn start_refusal(&self, id: GuestId, name: &NodeName) -> Option<String> {
-        let (guest, node) = (self.guests.get(&id)?, self.nodes.get(name)?);
-        let snippet = guest.hardware.cicustom.as_ref().filter(|(_, on)| !on.contains(name));
-        self.common_start_refusal(id, guest, name, node)
+    /// Returns why the guest would not start on the node after being stopped, if anything prevents it.
+    pub fn start_refusal(&self, id: GuestId, node_name: &NodeName) -> Option<String> {
+        let (guest, node) = (self.guests.get(&id)?, self.nodes.get(node_name)?);
+        let snippet = guest.hardware.cicustom.as_ref().filter(|(_, on)| !on.contains(node_name));
+        self.common_start_refusal(id, guest, node_name, node)
             .or_else(|| snippet.map(|(volume, _)| format!("volume '{volume}' does not exist")))
     }
 
-    /// Returns why the incoming side of a live migration would not start on node `name`. It reuses the guest's
-    /// cloud-init drive, so it needs no snippet.
-    pub(crate) fn incoming_refusal(&self, id: GuestId, name: &NodeName) -> Option<String> {
-        let (guest, node) = (self.guests.get(&id)?, self.nodes.get(name)?);
-        self.common_start_refusal(id, guest, name, node).or_else(|| {
+    /// Returns why the receiving QEMU process of a live migration would not start on the node. That process reuses the
+    /// guest's cloud-init drive, so it needs no snippet.
+    pub(crate) fn live_migration_target_refusal(&self, id: GuestId, node_name: &NodeName) -> Option<String> {
+        let (guest, node) = (self.guests.get(&id)?, self.nodes.get(node_name)?);
+        self.common_start_refusal(id, guest, node_name, node).or_else(|| {
             let machine = match &guest.machine {
                 Some(machine) => (!node.machine.revisions.contains(machine)).then_some(machine.as_str()),
                 None => (node.is_version_8() && !self.last_start_node(id)?.is_version_8()).then_some(MACHINE_OF_9),
             }?;
             Some(format!(
-                "Installed QEMU version is too old to run machine type '{machine}', please upgrade node '{name}'"
+                "Installed QEMU version is too old to run machine type '{machine}', please upgrade node '{node_name}'"
             ))
         })
     }
 
-    /// Returns a CPU feature that a running guest with `cpu: host` would lose on node `name`. Proxmox does not check
-    /// this: the guest arrives, and crashes later.
-    pub fn feature_lost_on(&self, id: GuestId, name: &NodeName) -> Option<&String> {
+    /// Returns a CPU feature that a running guest with `cpu: host` would lose on the node. Proxmox does not check this:
+    /// the guest arrives, and crashes later.
+    pub fn cpu_feature_lost_on(&self, id: GuestId, node_name: &NodeName) -> Option<&String> {
         self.guests.get(&id).filter(|guest| guest.is_active() && guest.has_host_cpu())?;
-        find_lost_feature(&self.last_start_node(id)?.machine.flags, &self.nodes.get(name)?.machine.flags)
+        find_lost_feature(&self.last_start_node(id)?.machine.flags, &self.nodes.get(node_name)?.machine.flags)
     }
 
     /// Starts a guest on its current node, or leaves a failed task with the reason. Returns whether the guest runs.
-    pub(super) fn try_start_guest(&mut self, by: SimActor, id: GuestId) -> bool {
+    pub(super) fn try_start_guest(&mut self, actor: SimActor, id: GuestId) -> bool {
         let Some(guest) = self.guests.get(&id) else { return false };
         let Some(why) = self.start_error(id).filter(|_| !guest.is_active()) else {
             self.set_run_state(id, SimRunState::Running);
@@ -53,7 +53,7 @@ impl SimCluster {
         let kind = if guest.kind == GuestKind::Qemu { "qmstart" } else { "vzstart" };
         let node = guest.node.clone();
         self.start_timed_task(
-            by,
+            actor,
             &node,
             Some(id),
             TimedTask { kind, secs: 1, status: &why, then: TaskEndAction::Nothing },
@@ -63,7 +63,7 @@ impl SimCluster {
 
     /// Returns why the guest cannot start on its current node, if anything prevents it.
     pub(super) fn start_error(&self, id: GuestId) -> Option<String> {
-        self.hook_failure(id).or_else(|| self.start_refusal(id, &self.guests.get(&id)?.node))
+        self.missing_hook_error(id).or_else(|| self.start_refusal(id, &self.guests.get(&id)?.node))
     }
 
     pub(super) fn last_start_node(&self, id: GuestId) -> Option<&SimNode> {
@@ -71,15 +71,21 @@ impl SimCluster {
         self.nodes.get(self.guests.get(&id)?.hardware.started_on.as_ref().or(first)?)
     }
 
-    fn common_start_refusal(&self, id: GuestId, guest: &SimGuest, name: &NodeName, node: &SimNode) -> Option<String> {
+    fn common_start_refusal(
+        &self,
+        id: GuestId,
+        guest: &SimGuest,
+        node_name: &NodeName,
+        node: &SimNode,
+    ) -> Option<String> {
         if let Some((script, on)) = &guest.hookscript
-            && !on.contains(name)
+            && !on.contains(node_name)
         {
             return Some(format!("hookscript error for {id} on pre-start: script '{script}' does not exist"));
         }
-        self.storage_refusal(guest, name, node)
-            .or_else(|| self.cd_image_refusal(id, guest, name))
-            .or_else(|| self.mapping_refusal(guest, name))
+        self.storage_refusal(guest, node_name, node)
+            .or_else(|| self.cd_image_refusal(id, guest, node_name))
+            .or_else(|| self.mapping_refusal(guest, node_name))
             .or_else(|| processor_refusal(guest, node))
             .or_else(|| {
                 let bridge = guest.bridge.as_ref().filter(|bridge| !node.machine.bridges.contains(*bridge))?;
@@ -87,27 +93,27 @@ impl SimCluster {
             })
     }
 
-    fn storage_refusal(&self, guest: &SimGuest, name: &NodeName, node: &SimNode) -> Option<String> {
-        if let Some((storage, _)) = guest.storage_on.as_ref().filter(|(_, on)| !on.contains(name)) {
-            return Some(format!("storage '{storage}' is not available on node '{name}'"));
+    fn storage_refusal(&self, guest: &SimGuest, node_name: &NodeName, node: &SimNode) -> Option<String> {
+        if let Some((storage, _)) = guest.storage_on.as_ref().filter(|(_, on)| !on.contains(node_name)) {
+            return Some(format!("storage '{storage}' is not available on node '{node_name}'"));
         }
         let is_down = |storage: &String| node.storages.get(storage).is_some_and(|has| has.inactive);
-        let drive = guest.cloudinit_drive().and_then(|(_, volume)| Some(volume.split_once(':')?.0.to_owned()));
+        let drive = guest.cloudinit_key_and_volume().and_then(|(_, volume)| Some(volume.split_once(':')?.0.to_owned()));
         let down = self.guest_storages(guest).into_iter().chain(drive).find(is_down)?;
         Some(format!("storage '{down}' is not online"))
     }
 
     /// Refuses a CD image on local storage on any node but the guest's initial one, where the file is.
-    fn cd_image_refusal(&self, id: GuestId, guest: &SimGuest, name: &NodeName) -> Option<String> {
+    fn cd_image_refusal(&self, id: GuestId, guest: &SimGuest, node_name: &NodeName) -> Option<String> {
         let (image, (home, _)) = (guest.local_cdrom.as_ref()?, self.origin.get(&id)?);
-        (home != name).then(|| format!("volume '{image}' does not exist"))
+        (home != node_name).then(|| format!("volume '{image}' does not exist"))
     }
 
-    fn mapping_refusal(&self, guest: &SimGuest, name: &NodeName) -> Option<String> {
-        let key = self.missing_mappings(guest, name).into_iter().next()?;
+    fn mapping_refusal(&self, guest: &SimGuest, node_name: &NodeName) -> Option<String> {
+        let key = self.missing_mappings(guest, node_name).into_iter().next()?;
         let mapping = guest.hardware.mapped.get(&key)?;
         Some(if key.starts_with("virtiofs") {
-            format!("No directory mapping for node {name}")
+            format!("No directory mapping for node {node_name}")
         } else {
             let bus = if key.starts_with("usb") { "USB" } else { "PCI" };
             format!("{bus} device mapping not found for '{mapping}'")
@@ -115,8 +121,8 @@ impl SimCluster {
     }
 
     /// The keys of the guest's mapped resources that the node does not have.
-    pub(crate) fn missing_mappings(&self, guest: &SimGuest, name: &NodeName) -> Vec<String> {
-        let has = |mapping: &String| self.mappings.get(mapping).is_some_and(|one| one.nodes.contains(name));
+    pub(crate) fn missing_mappings(&self, guest: &SimGuest, node_name: &NodeName) -> Vec<String> {
+        let has = |mapping: &String| self.mappings.get(mapping).is_some_and(|one| one.nodes.contains(node_name));
         guest.hardware.mapped.iter().filter(|(_, mapping)| !has(mapping)).map(|(key, _)| key.clone()).collect()
     }
 }
@@ -130,7 +136,7 @@ fn processor_refusal(guest: &SimGuest, node: &SimNode) -> Option<String> {
     if guest.max_cpus() > node.cores {
         return Some(format!("MAX {} vcpus allowed per VM on this node", node.cores));
     }
-    flags_of_model(guest.cpu.as_deref().unwrap_or(DEFAULT_CPU))
+    cpu_flags_of_model(guest.cpu.as_deref().unwrap_or(DEFAULT_CPU))
         .any(|flag| !node.machine.flags.contains(flag))
         .then(|| "kvm: Host doesn't support requested features".to_owned())
 }

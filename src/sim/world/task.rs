@@ -87,8 +87,8 @@ impl SimTask {
     }
 }
 
-fn user_id_of(by: SimActor) -> &'static str {
-    match by {
+fn user_id_of(actor: SimActor) -> &'static str {
+    match actor {
         SimActor::Pitlane => "pitlane@pve!ctl",
         SimActor::Human | SimActor::Ha => "root@pam",
     }
@@ -99,8 +99,8 @@ impl SimCluster {
     ///
     /// # Errors
     /// 595 while the node is down.
-    pub(crate) fn list_tasks_on(&self, via: &NodeName, node: &NodeName) -> Result<Vec<&SimTask>, SimRefusal> {
-        self.proxy_to_node(via, node)?;
+    pub(crate) fn list_tasks_on(&self, called_member: &NodeName, node: &NodeName) -> Result<Vec<&SimTask>, SimRefusal> {
+        self.proxy_to_node(called_member, node)?;
         let listed =
             |task: &&SimTask| &task.node == node && (task.is_running() || !self.injected_failures.ended_tasks_missing);
         Ok(self.tasks.iter().rev().filter(listed).collect())
@@ -110,8 +110,13 @@ impl SimCluster {
     ///
     /// # Errors
     /// 400 "no such task" if the task is not on that node, and 595 while the node is down.
-    pub(crate) fn find_task(&self, via: &NodeName, node: &NodeName, upid: &Upid) -> Result<&SimTask, SimRefusal> {
-        self.proxy_to_node(via, node)?;
+    pub(crate) fn find_task(
+        &self,
+        called_member: &NodeName,
+        node: &NodeName,
+        upid: &Upid,
+    ) -> Result<&SimTask, SimRefusal> {
+        self.proxy_to_node(called_member, node)?;
         self.tasks
             .iter()
             .find(|t| &t.upid == upid && &t.node == node)
@@ -120,7 +125,7 @@ impl SimCluster {
 
     pub(crate) fn start_task(
         &mut self,
-        by: SimActor,
+        actor: SimActor,
         node: &NodeName,
         kind: StaticStr,
         guest: Option<GuestId>,
@@ -131,13 +136,13 @@ impl SimCluster {
         let pstart = self.nodes.get(node).map_or(0, |n| n.uptime_secs(self.now)) * 100;
         let start = self.now.as_second() + ahead;
         let id = guest.map(|g| g.to_string()).unwrap_or_default();
-        let upid = Upid(format!("UPID:{node}:{pid:08X}:{pstart:08X}:{start:08X}:{kind}:{id}:{}:", user_id_of(by)));
+        let upid = Upid(format!("UPID:{node}:{pid:08X}:{pstart:08X}:{start:08X}:{kind}:{id}:{}:", user_id_of(actor)));
         self.tasks.push(SimTask {
             upid: upid.clone(),
             node: node.clone(),
             kind,
             guest,
-            by,
+            by: actor,
             started: self.now,
             state: SimTaskState::Running,
             log: Vec::new(),
@@ -151,14 +156,14 @@ impl SimCluster {
     /// Starts a task that ends by itself after a fixed time.
     pub(crate) fn start_timed_task(
         &mut self,
-        by: SimActor,
+        actor: SimActor,
         node: &NodeName,
         guest: Option<GuestId>,
         timed_task: TimedTask<'_>,
     ) -> Upid {
         let until = self.secs_from_now(timed_task.secs);
         let work = SimTaskWork::Waiting { until, status: timed_task.status.to_owned(), then: timed_task.then };
-        self.start_task(by, node, timed_task.kind, guest, work)
+        self.start_task(actor, node, timed_task.kind, guest, work)
     }
 
     fn drop_oldest_task(&mut self, node: &NodeName) {
@@ -170,12 +175,12 @@ impl SimCluster {
         }
     }
 
-    pub(crate) fn end_task(&mut self, at: usize, status: &str) {
+    pub(crate) fn end_task(&mut self, task_index: usize, status: &str) {
         let now = self.now;
-        if matches!(self.tasks.get(at).map(|task| &task.work), Some(SimTaskWork::Migration(_))) {
-            self.log_migration_result(at, status);
+        if matches!(self.tasks.get(task_index).map(|task| &task.work), Some(SimTaskWork::Migration(_))) {
+            self.log_migration_result(task_index, status);
         }
-        if let Some(task) = self.tasks.get_mut(at) {
+        if let Some(task) = self.tasks.get_mut(task_index) {
             if status != "OK" {
                 task.log.push(format!("TASK ERROR: {status}"));
             }
@@ -239,9 +244,9 @@ impl SimCluster {
         self.tick_migrations();
     }
 
-    fn apply_task_end_action(&mut self, guest: Option<GuestId>, then: &TaskEndAction) {
+    fn apply_task_end_action(&mut self, guest: Option<GuestId>, end_action: &TaskEndAction) {
         let Some(guest) = guest else { return };
-        match then {
+        match end_action {
             TaskEndAction::Nothing => {}
             TaskEndAction::Start => self.set_run_state(guest, super::SimRunState::Running),
             TaskEndAction::Stop => {

@@ -57,9 +57,9 @@ impl SimTicketSystem {
 }
 
 impl SimCluster {
-    pub fn open_work_order(&mut self, key: &StepId, case: CaseId, order: &WorkOrder) -> TicketRef {
+    pub fn open_work_order(&mut self, step_id: &StepId, case: CaseId, order: &WorkOrder) -> TicketRef {
         self.check_kill_switch("opening a work order");
-        if let Some(ticket) = self.board.done.get(key) {
+        if let Some(ticket) = self.board.done.get(step_id) {
             return ticket.clone();
         }
         let second = self.board.orders.values().any(|o| o.case == case && o.status != SimOrderStatus::Cancelled);
@@ -75,8 +75,8 @@ impl SimCluster {
                 times_opened: 1,
             },
         );
-        self.board.done.insert(key.clone(), ticket.clone());
-        self.record_effect(SimActor::Pitlane, "open_work_order", key);
+        self.board.done.insert(step_id.clone(), ticket.clone());
+        self.record_effect(SimActor::Pitlane, "open_work_order", step_id);
         ticket
     }
 
@@ -86,13 +86,13 @@ impl SimCluster {
     /// There is no work order for the case.
     pub(crate) fn write_to_order(
         &mut self,
-        key: &StepId,
+        step_id: &StepId,
         case: CaseId,
         kind: OrderMessage,
         text: &str,
     ) -> Result<(), PortError> {
         self.check_kill_switch("writing to a work order");
-        if self.board.done.contains_key(key) {
+        if self.board.done.contains_key(step_id) {
             return Ok(());
         }
         let Some(ticket) = self.board.find_latest_order(case).map(|(ticket, _)| ticket.clone()) else {
@@ -113,8 +113,8 @@ impl SimCluster {
                 OrderMessage::Close => order.status = SimOrderStatus::Closed,
             }
         }
-        self.board.done.insert(key.clone(), ticket);
-        self.record_effect(SimActor::Pitlane, kind.effect_name(), key);
+        self.board.done.insert(step_id.clone(), ticket);
+        self.record_effect(SimActor::Pitlane, kind.effect_name(), step_id);
         Ok(())
     }
 

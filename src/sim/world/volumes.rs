@@ -41,7 +41,7 @@ impl SimGuestVolumes {
 }
 
 /// Returns the disk's configuration key and its options other than the size, if it has any.
-pub fn drive_options(disk: &GuestDisk) -> Option<(String, String)> {
+pub fn drive_key_and_options(disk: &GuestDisk) -> Option<(String, String)> {
     let options = match disk.key.as_str() {
         "efidisk0" => "efitype=4m,pre-enrolled-keys=1".to_owned(),
         "tpmstate0" => "version=v2.0".to_owned(),
@@ -53,14 +53,14 @@ pub fn drive_options(disk: &GuestDisk) -> Option<(String, String)> {
 }
 
 impl SimGuest {
-    pub fn cloudinit_drive(&self) -> Option<(String, String)> {
+    pub fn cloudinit_key_and_volume(&self) -> Option<(String, String)> {
         let volume = self.cloudinit.as_ref().or(self.volumes.shared_cloudinit.as_ref())?;
         Some((CLOUDINIT_DRIVE.to_owned(), volume.clone()))
     }
 
     /// Returns why copying the guest's volumes to `target` fails, if it does: the cause for the task's log, and the
     /// task's error.
-    pub(super) fn volume_error(&self, target: &NodeName) -> Option<(String, String)> {
+    pub(super) fn volume_log_line_and_error(&self, target: &NodeName) -> Option<(String, String)> {
         if let Some(volume) = self.volumes.missing.first() {
             return Some((
                 format!("can't migrate local disk '{volume}': unable to determine size for volume '{volume}'"),

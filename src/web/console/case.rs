@@ -25,71 +25,71 @@ use crate::extract::{Path, Query};
 use crate::photos;
 
 pub(crate) async fn show_case_page(
-    State(shared): State<WebState>,
-    ConsoleUser(who): ConsoleUser,
+    State(web_state): State<WebState>,
+    ConsoleUser(caller): ConsoleUser,
     Path(id): Path<u64>,
-    Query(asked): Query<RequestQuery>,
+    Query(query): Query<RequestQuery>,
 ) -> Response {
-    match render_case_page(&shared, &who, CaseId(id), asked).await {
+    match render_case_page(&web_state, &caller, CaseId(id), query).await {
         Ok(markup) => markup.into_response(),
-        Err(refusal) => error_page::render_refusal_page(&shared, &who, &refusal),
+        Err(refusal) => error_page::render_refusal_page(&web_state, &caller, &refusal),
     }
 }
 
 async fn render_case_page(
-    shared: &WebState,
-    who: &Caller,
+    web_state: &WebState,
+    caller: &Caller,
     id: CaseId,
-    asked: RequestQuery,
+    query: RequestQuery,
 ) -> Result<Markup, HttpRefusal> {
-    let seen = load_case_view(shared, id).await?;
-    let (case, now, base) = (&seen.case, shared.clock.now(), shared.base_path());
-    let last = shared.last_turn.borrow().clone();
-    let approval = case.approvable_plan().is_some() && case_banner::may_begin(case);
+    let case_view = load_case_view(web_state, id).await?;
+    let (case, now, base) = (&case_view.case, web_state.clock.now(), web_state.base_path());
+    let last = web_state.last_turn.borrow().clone();
+    let approval = case.approvable_plan().is_some() && case_banner::approval_can_start_work(case);
     let plan = plan_awaiting_approval(case, &last);
     let one = std::slice::from_ref(case);
-    let paused = paused::render_paused_banner(&base, who, &last, now).filter(|_| case.is_open());
-    let the_run = html! { section.card data-live="run" { (render_case_timeline(&seen, now)) } };
+    let paused = paused::render_paused_banner(&base, caller, &last, now).filter(|_| case.is_open());
+    let the_run = html! { section.card data-live="run" { (render_case_timeline(&case_view, now)) } };
     let main = html! {
         p { a href={ (base) "/cases" } { "Cases" } " " span.dim { "/ Case " (id) } }
-        (render_request_result(shared, asked.request).await?)
+        (render_request_result(web_state, query.request).await?)
         div.head { h1 { (case.node) ": " (words::case_subject(case)) }
             span.dim { @if case.schedule.date.is_some() { "planned " } @else { "began " } (formatting::render_time_and_age(now, case.opened_at)) @if let CaseOrigin::Person { by, .. } = &case.origin { ", asked for by " (by) }
                 @if let Some(took) = case.took.filter(|took| took.until.is_some()) { ". Drain " (took) } } }
-        @if let Some(banner) = &paused { (banner) } @else { (case_banner::render_case_banner(&base, who, &seen, plan, now)) }
+        @if let Some(banner) = &paused { (banner) } @else { (case_banner::render_case_banner(&base, caller, &case_view, plan, now)) }
         @if let Some(outage) = last.state.outages.iter().find(|outage| outage.case == Some(id) && outage.is_shown()) {
             section.card { h2 { a href={ (base) "/recovery/" (case.node) } { (outage.headline()) } } }
         }
         div.cols {
             div {
                 @if approval { (render_plan_for_approval(case, plan, &last, now)) } @else { (the_run) }
-                @if let Some(time_box) = &seen.time_box { section.card data-live="box" { (case_work::render_time_left(case, time_box, now)) } }
+                @if let Some(time_box) = &case_view.time_box { section.card data-live="box" { (case_work::render_time_left(case, time_box, now)) } }
             }
             div {
-                @if case.is_open() { (fault_evidence::render_fault_evidence(case, &seen.story, &last.part_histories(), now)) }
-                (date::render_date_card(shared, who, case, now))
-                (customers::pages::render_customers_card(shared, who, id).await)
-                @if approval { (case_actions::render_decline_card(&base, who, case)) }
-                @else if paused.is_some() && case_actions::may_call_off(who, case) {
+                @if case.is_open() { (fault_evidence::render_fault_evidence(case, &case_view.story, &last.part_histories(), now)) }
+                (date::render_date_card(web_state, caller, case, now))
+                (customers::pages::render_customers_card(web_state, caller, id).await)
+                @if approval { (case_actions::render_decline_card(&base, caller, case)) }
+                @else if paused.is_some() && case_actions::may_call_off(caller, case) {
                     details.fold.card { summary { "Call it off" } (case_actions::render_call_off_form(&base, case, "")) }
                 }
                 @if approval { (the_run) }
-                (case_work::render_technician_card(shared, who, &seen, now))
-                (crate::recovery::vendor::render_vendor_card(shared, who, case))
-                (render_photo_card(&base, id, &photos::list_case_photos(shared, id)))
+                (case_work::render_technician_card(web_state, caller, &case_view, now))
+                (crate::recovery::vendor::render_vendor_card(web_state, caller, case))
+                (render_photo_card(&base, id, &photos::list_case_photos(web_state, id)))
                 @if !case.is_open() { section.card { h2 { "Report" } p { a href={ (base) "/cases/" (id) "/report" } { "What was done, and what anybody could notice" } } } }
                 @else if !case.owed.is_settled() { section.card {
                     div data-live="held" { h2 { "Held right now" } (words::render_debts(one, now)) }
                     (words::render_manual_undo(one))
                 } }
-                (case_actions::render_other_actions(&base, who, case))
+                (case_actions::render_other_actions(&base, caller, case))
             }
         }
     };
     let (off, planned, dated) = (case.pending_cancellation().is_some(), plan.is_some(), case.schedule.date.is_some());
     let shape = format!("case {} {approval} {planned} {dated} {off} {}", case.phase.name(), paused.is_some());
     let title = format!("{}: {}", case.node, words::truncate_line(&words::case_subject(case), 60));
-    Ok(render_page(shared, who, &PageMeta { title: &title, tab: NavTab::Cases, shape: Some(shape) }, main))
+    Ok(render_page(web_state, caller, &PageMeta { title: &title, tab: NavTab::Cases, shape: Some(shape) }, main))
 }
 
 /// Returns the current plan only if its hash is the one that awaits approval, so that no other plan appears next to the
@@ -99,14 +99,14 @@ fn plan_awaiting_approval<'a>(case: &Case, snapshot: &'a TurnSnapshot) -> Option
     snapshot.display.plans.get(&case.node).filter(|plan| &plan.approval_hash() == wanted)
 }
 
-fn render_plan_for_approval(case: &Case, found: Option<&Plan>, snapshot: &TurnSnapshot, now: Time) -> Markup {
+fn render_plan_for_approval(case: &Case, current_plan: Option<&Plan>, snapshot: &TurnSnapshot, now: Time) -> Markup {
     html! {
-        @if let Some(found) = found {
-            section.card { (plan::render_plan(found, snapshot.observed.pve.first.last_value()))
+        @if let Some(current_plan) = current_plan {
+            section.card { (plan::render_plan(current_plan, snapshot.observed.pve.first.last_value()))
                 p { small { @if case.schedule.pending_date().is_some() {
-                    "You approve the effect of plan " code { (found.approval_hash().short_form()) } ". Its targets may change until the date. For more harm or a new warning, pitlane asks again."
-                } @else { "You approve exactly this plan, " code { (found.approval_hash().short_form()) } ". If it no longer fits, pitlane asks again." } } } }
-            (plan::render_plan_warnings(&case.node, found.warnings.iter(), snapshot, now))
+                    "You approve the effect of plan " code { (current_plan.approval_hash().short_form()) } ". Its targets may change until the date. For more harm or a new warning, pitlane asks again."
+                } @else { "You approve exactly this plan, " code { (current_plan.approval_hash().short_form()) } ". If it no longer fits, pitlane asks again." } } } }
+            (plan::render_plan_warnings(&case.node, current_plan.warnings.iter(), snapshot, now))
             @if let Some(verdict) = snapshot.display.verdicts.get(&case.node) { section.card { (node::render_checks_table(&verdict.checks)) } }
         } @else {
             section.card { h2 { "There is no plan to approve now" } p {
@@ -119,11 +119,11 @@ fn render_plan_for_approval(case: &Case, found: Option<&Plan>, snapshot: &TurnSn
     }
 }
 
-fn render_photo_card(base: &str, case: CaseId, names: &[String]) -> Markup {
+fn render_photo_card(base_path: &str, case: CaseId, photo_names: &[String]) -> Markup {
     html! {
-        @if !names.is_empty() {
-            section.card { h2 { "Photos" } div.row { @for (n, name) in names.iter().enumerate() {
-                @let address = format!("{base}/cases/{case}/photos/{name}");
+        @if !photo_names.is_empty() {
+            section.card { h2 { "Photos" } div.row { @for (n, name) in photo_names.iter().enumerate() {
+                @let address = format!("{base_path}/cases/{case}/photos/{name}");
                 a href=(address) { img.photo src=(address) alt={ "Photo " (n + 1) } loading="lazy"; }
             } } }
         }

@@ -10,9 +10,15 @@ use pitlane_ports::random_hex;
 use crate::auth::Caller;
 
 /// Renders a form that sends a request about the case. `fields` follows the hidden idempotency key.
-pub(crate) fn render_case_form(base: &str, case: CaseId, ask: &str, class: &str, fields: Markup) -> Markup {
+pub(crate) fn render_case_form(
+    base_path: &str,
+    case: CaseId,
+    request_name: &str,
+    class: &str,
+    fields: Markup,
+) -> Markup {
     html! {
-        form class=[(!class.is_empty()).then_some(class)] method="post" action={ (base) "/cases/" (case) "/" (ask) } {
+        form class=[(!class.is_empty()).then_some(class)] method="post" action={ (base_path) "/cases/" (case) "/" (request_name) } {
             input type="hidden" name="key" value=(random_hex::<16>());
             (fields)
         }
@@ -20,14 +26,14 @@ pub(crate) fn render_case_form(base: &str, case: CaseId, ask: &str, class: &str,
 }
 
 /// A case can be called off only once, and only before it starts giving back.
-pub(crate) fn may_call_off(who: &Caller, case: &Case) -> bool {
+pub(crate) fn may_call_off(caller: &Caller, case: &Case) -> bool {
     let ends_itself = matches!(case.phase, Phase::GivingBack { .. } | Phase::Closed { .. });
-    !ends_itself && case.pending_cancellation().is_none() && who.role.has_right(AccessRight::Operate)
+    !ends_itself && case.pending_cancellation().is_none() && caller.role.has_right(AccessRight::Operate)
 }
 
-pub(crate) fn render_call_off_form(base: &str, case: &Case, class: &str) -> Markup {
+pub(crate) fn render_call_off_form(base_path: &str, case: &Case, class: &str) -> Markup {
     render_case_form(
-        base,
+        base_path,
         case.id,
         "abort",
         class,
@@ -42,10 +48,10 @@ pub(crate) fn render_call_off_form(base: &str, case: &Case, class: &str) -> Mark
 }
 
 /// The form that closes the case instead of approving its plan.
-pub(crate) fn render_decline_card(base: &str, who: &Caller, case: &Case) -> Markup {
+pub(crate) fn render_decline_card(base_path: &str, caller: &Caller, case: &Case) -> Markup {
     html! {
-        @if case.approvable_plan().is_some() && who.role.has_right(AccessRight::Operate) {
-            section.card { h2 { "Not now?" } (render_case_form(base, case.id, "abort", "", html! {
+        @if case.approvable_plan().is_some() && caller.role.has_right(AccessRight::Operate) {
+            section.card { h2 { "Not now?" } (render_case_form(base_path, case.id, "abort", "", html! {
                 label { "Reason" input name="text" required maxlength="400"; }
                 button.btn.wide { "Close the case, leave " (case.node) " in service" }
             })) }
@@ -53,38 +59,38 @@ pub(crate) fn render_decline_card(base: &str, who: &Caller, case: &Case) -> Mark
     }
 }
 
-pub(crate) fn render_other_actions(base: &str, who: &Caller, case: &Case) -> Markup {
-    let may = |right| case.is_open() && who.role.has_right(right);
+pub(crate) fn render_other_actions(base_path: &str, caller: &Caller, case: &Case) -> Markup {
+    let may = |right| case.is_open() && caller.role.has_right(right);
     let troubled = case.owed.tries.len() + case.owed.unhealthy.len();
     html! {
         @if may(AccessRight::Operate) && troubled > 0 {
             section.card { h2 { (format_count(troubled, "guest")) " in trouble" }
-                (render_case_form(base, case.id, "retry", "", html! { button.btn { "Try failed moves again now" } })) }
+                (render_case_form(base_path, case.id, "retry", "", html! { button.btn { "Try failed moves again now" } })) }
         }
         @if may(AccessRight::Report) {
-            section.card { h2 { "Add a note" } (render_case_form(base, case.id, "note", "", html! {
+            section.card { h2 { "Add a note" } (render_case_form(base_path, case.id, "note", "", html! {
                 label { "For everybody who reads this case" textarea name="text" rows="3" required maxlength="4000" {} }
                 label.pick { input type="checkbox" name="call" value="yes"; span { "Call the operators now" } }
                 button.btn { "Add the note" }
             })) }
         }
-        @if may(AccessRight::Operate) { details.fold.card { summary { "Special cases" } (render_special_case_forms(base, case)) } }
+        @if may(AccessRight::Operate) { details.fold.card { summary { "Special cases" } (render_special_case_forms(base_path, case)) } }
     }
 }
 
-fn render_special_case_forms(base: &str, case: &Case) -> Markup {
+fn render_special_case_forms(base_path: &str, case: &Case) -> Markup {
     html! {
-        (render_case_form(base, case.id, "accept", "", html! {
+        (render_case_form(base_path, case.id, "accept", "", html! {
             p { "A part differs from before, and that is meant: the repair is proved without it." }
             label { "Part " small.dim { "as the check names it" } input name="part" required maxlength="400"; }
             label { "Reason" input name="text" required maxlength="400"; }
             button.btn { "It is meant" }
         }))
-        (render_case_form(base, case.id, "heal", "", html! {
+        (render_case_form(base_path, case.id, "heal", "", html! {
             p { "Let Ceph copy the data of disks that stay down, and give noout back." }
             button.btn { "Let Ceph heal" }
         }))
-        (render_case_form(base, case.id, "retire", "", html! {
+        (render_case_form(base_path, case.id, "retire", "", html! {
             p { (case.node) " does not come back: everything that is held goes back, and the case closes." }
             label { "Reason" input name="text" required maxlength="400"; }
             button.btn.danger { "Close without " (case.node) }

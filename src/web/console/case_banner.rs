@@ -12,42 +12,49 @@ use pitlane_model::wait::Wait;
 
 use super::case_actions::{may_call_off, render_call_off_form, render_case_form};
 use super::cases::{case_duration_secs, ending_label};
-use super::job_journal::unanswered_call;
+use super::job_journal::unanswered_technician_question;
 use super::marks::StatusMark;
 use super::{formatting, words};
 use crate::auth::Caller;
 
-pub(crate) fn render_case_banner(base: &str, who: &Caller, seen: &CaseView, plan: Option<&Plan>, now: Time) -> Markup {
-    let case = &seen.case;
-    let (mark, title, text) = banner_content(seen, plan, now);
+pub(crate) fn render_case_banner(
+    base_path: &str,
+    caller: &Caller,
+    case_view: &CaseView,
+    plan: Option<&Plan>,
+    now: Time,
+) -> Markup {
+    let case = &case_view.case;
+    let (mark, title, text) = banner_mark_title_and_text(case_view, plan, now);
     // Offer approval only if the plan is shown on this page.
-    let possible = case.approvable_plan().filter(|_| plan.is_some() && may_begin(case));
-    let approves = possible.filter(|_| who.role.has_right(AccessRight::Approve));
+    let possible = case.approvable_plan().filter(|_| plan.is_some() && approval_can_start_work(case));
+    let approves = possible.filter(|_| caller.role.has_right(AccessRight::Approve));
     html! {
         section class={ "call " (mark.css_class()) @if !case.is_open() { " calm" } } {
             span data-live="icon" { (mark.render_icon()) }
             div data-live="call" { h2 { (title) } p { (text) } }
             @if let Some(hash) = approves {
-                (render_case_form(base, case.id, "approve", "row", html! {
+                (render_case_form(base_path, case.id, "approve", "row", html! {
                     input type="hidden" name="plan" value=(hash);
                     button.btn.main { @if case.schedule.pending_date().is_some() { "Approve and announce it" } @else if case.needs_approval() { "Approve and begin now" } @else { "Approve; it begins when it may" } }
                 }))
-            } @else if case.pending_cancellation().is_some() && case.active_helper_work().is_none() && who.role.has_right(AccessRight::Report) {
+            } @else if case.pending_cancellation().is_some() && case.active_helper_work().is_none() && caller.role.has_right(AccessRight::Report) {
                 @if matches!(case.phase, Phase::HandedOver { claim: None, .. }) {
-                    (render_case_form(base, case.id, "done", "row", html! {
+                    (render_case_form(base_path, case.id, "done", "row", html! {
                         input type="hidden" name="hands_off" value="yes";
                         button.btn.main { "Nobody works on it any more" }
                     }))
                 }
-            } @else if case.approvable_plan().is_none() && may_call_off(who, case) {
-                details.kill { summary.btn { "Call it off" } (render_call_off_form(base, case, "card")) }
+            } @else if case.approvable_plan().is_none() && may_call_off(caller, case) {
+                details.kill { summary.btn { "Call it off" } (render_call_off_form(base_path, case, "card")) }
             }
         }
     }
 }
 
-/// False in mode `observe`, where an approval would do nothing at first and start the work unexpectedly later.
-pub(crate) fn may_begin(case: &Case) -> bool {
+/// Whether an approval could start the work. False in mode `observe`, where it would do nothing at first and start the
+/// work unexpectedly later.
+pub(crate) fn approval_can_start_work(case: &Case) -> bool {
     !matches!(case.wait, Some(Wait::ObserveOnly))
 }
 
@@ -88,11 +95,11 @@ pub(crate) fn describe_current_work(case: &Case) -> String {
     format!("{what}. Nothing for you to do.")
 }
 
-fn banner_content(seen: &CaseView, plan: Option<&Plan>, now: Time) -> (StatusMark, String, Markup) {
-    let case = &seen.case;
+fn banner_mark_title_and_text(case_view: &CaseView, plan: Option<&Plan>, now: Time) -> (StatusMark, String, Markup) {
+    let case = &case_view.case;
     let node = &case.node;
     // Skip routine waits, which are shown elsewhere or pass within a minute.
-    let waits = case.wait.as_ref().filter(|wait| !wait.is_quiet());
+    let waits = case.wait.as_ref().filter(|wait| !wait.is_omitted_from_journal());
     let wait = html! { @if let Some(wait) = waits {
         (words::humanize_message(&wait.to_string(), None, now)) ". " (words::describe_remedy(wait, Some(case)))
     } };
@@ -130,7 +137,7 @@ fn banner_content(seen: &CaseView, plan: Option<&Plan>, now: Time) -> (StatusMar
             };
             (StatusMark::ActionNeeded, format!("Does somebody still work on {node}?"), text)
         }
-        Phase::HandedOver { claim: None, .. } if let Some(call) = unanswered_call(&seen.story) => {
+        Phase::HandedOver { claim: None, .. } if let Some(call) = unanswered_technician_question(&case_view.story) => {
             let text =
                 html! { "“" (words::truncate_line(call, 600)) "” A note here tells everybody that it is answered." };
             (StatusMark::ActionNeeded, "The technician needs an answer".to_owned(), text)
@@ -145,13 +152,13 @@ fn banner_content(seen: &CaseView, plan: Option<&Plan>, now: Time) -> (StatusMar
         Phase::Preparing { .. } => (StatusMark::Idle, format!("{node} waits until it may leave"), why),
         phase => {
             let text = html! {
-                @match (phase, seen.progress) {
+                @match (phase, case_view.progress) {
                     (Phase::Draining { .. }, Some(progress)) if progress.all > 0 => { b { (progress.done) " of " (progress.all) } " guests have left. " }
                     (Phase::GivingBack { .. }, Some(progress)) if progress.all > 0 => { b { (progress.done) " of " (progress.all) } " guests are home. " }
                     (Phase::HandedOver { claim: None, .. }, _) => "When the technician says “done”, pitlane watches the repair and gives everything back. ",
                     _ => "",
                 }
-                @if let Some(empty) = seen.time_box.and_then(|time_box| time_box.empty) { (node) " is free at about " (formatting::render_time(now, empty)) ". " }
+                @if let Some(empty) = case_view.time_box.and_then(|time_box| time_box.empty) { (node) " is free at about " (formatting::render_time(now, empty)) ". " }
                 (wait)
             };
             (StatusMark::Working, describe_current_work(case), text)

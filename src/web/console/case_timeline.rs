@@ -32,9 +32,9 @@ struct TimelinePhase<'a> {
     entries: Vec<&'a JournalLine>,
 }
 
-pub(crate) fn render_case_timeline(seen: &CaseView, now: Time) -> Markup {
-    let case = &seen.case;
-    let parts = split_into_phases(case, &seen.story);
+pub(crate) fn render_case_timeline(case_view: &CaseView, now: Time) -> Markup {
+    let case = &case_view.case;
+    let parts = split_into_phases(case, &case_view.story);
     let here = case.phase.name();
     let after = NORMAL_PHASES.iter().position(|phase| *phase == here).map_or(NORMAL_PHASES.len(), |at| at + 1);
     html! {
@@ -42,16 +42,16 @@ pub(crate) fn render_case_timeline(seen: &CaseView, now: Time) -> Markup {
         ol.run {
             @for part in &parts { (render_timeline_phase(part, case, now)) }
             @if case.is_open() { @for phase in &NORMAL_PHASES[after..] {
-                li.idle { (StatusMark::NotStarted.render_icon()) div.next.dim { span { b { (case_phase_label(case, *phase)) } } span { small { (render_expected_time(*phase, seen, now)) } } } }
+                li.idle { (StatusMark::NotStarted.render_icon()) div.next.dim { span { b { (case_phase_label(case, *phase)) } } span { small { (render_expected_time(*phase, case_view, now)) } } } }
             } }
         }
     }
 }
 
-/// Renders the expected time of a future phase, if the time box gives one.
-fn render_expected_time(phase: PhaseName, seen: &CaseView, now: Time) -> Markup {
+/// Renders the expected time of a future phase, if it follows from the case's time limit.
+fn render_expected_time(phase: PhaseName, case_view: &CaseView, now: Time) -> Markup {
     let at = |at: Option<Time>, words: &str| html! { @if let Some(at) = at { (words) " " (formatting::render_time(now, at)) } };
-    let Some(time_box) = seen.time_box else { return html! {} };
+    let Some(time_box) = case_view.time_box else { return html! {} };
     match phase {
         PhaseName::HandedOver => at(time_box.empty, "from about"),
         PhaseName::Proving => at(time_box.done_by, "“done” by"),
@@ -61,10 +61,10 @@ fn render_expected_time(phase: PhaseName, seen: &CaseView, now: Time) -> Markup 
 }
 
 /// Splits the journal into phases, each with its entries.
-fn split_into_phases<'a>(case: &Case, story: &'a [JournalLine]) -> Vec<TimelinePhase<'a>> {
+fn split_into_phases<'a>(case: &Case, journal: &'a [JournalLine]) -> Vec<TimelinePhase<'a>> {
     let part = |phase, since| TimelinePhase { phase, since, until: None, entries: Vec::new() };
     let mut parts: Vec<TimelinePhase<'a>> = Vec::new();
-    for line in story {
+    for line in journal {
         let phase = phase_started_by(&line.note.what);
         match (phase, parts.last_mut()) {
             (Some(phase), Some(last)) if last.phase != phase => {
@@ -84,33 +84,33 @@ fn split_into_phases<'a>(case: &Case, story: &'a [JournalLine]) -> Vec<TimelineP
     parts
 }
 
-fn render_timeline_phase(part: &TimelinePhase<'_>, case: &Case, now: Time) -> Markup {
-    let runs = part.until.is_none() && case.is_open();
-    let took = age_at(part.until.unwrap_or(now), part.since).as_secs();
-    let mark = match part.phase {
+fn render_timeline_phase(timeline_phase: &TimelinePhase<'_>, case: &Case, now: Time) -> Markup {
+    let runs = timeline_phase.until.is_none() && case.is_open();
+    let took = age_at(timeline_phase.until.unwrap_or(now), timeline_phase.since).as_secs();
+    let mark = match timeline_phase.phase {
         PhaseName::Stranded => StatusMark::Stop,
         _ if runs => StatusMark::Working,
         _ => StatusMark::Good,
     };
-    let moves = match part.phase {
+    let moves = match timeline_phase.phase {
         PhaseName::Draining | PhaseName::GivingBack => {
-            views::collect_guest_moves(case, part.entries.iter().copied(), runs)
+            views::collect_guest_moves(case, timeline_phase.entries.iter().copied(), runs)
         }
         _ => Vec::new(),
     };
-    let drain = case.took.filter(|_| part.phase == PhaseName::Draining);
+    let drain = case.took.filter(|_| timeline_phase.phase == PhaseName::Draining);
     let moved = drain.and_then(|took| Some(age_at(took.until?, took.since).as_secs()));
     let planned = drain.and_then(|took| took.planned);
-    let cut = part.entries.len().saturating_sub(LINES_MAX);
-    let earlier = (part.entries.len() - cut).saturating_sub(LINES_OPEN);
+    let cut = timeline_phase.entries.len().saturating_sub(LINES_MAX);
+    let earlier = (timeline_phase.entries.len() - cut).saturating_sub(LINES_OPEN);
     html! {
         li class=(mark.css_class()) { (mark.render_icon()) details open[runs] {
-            summary { span { b { (case_phase_label(case, part.phase)) } } span { (formatting::format_duration(took)) @if let Some(planned) = planned { " " small { @if let Some(moved) = moved { "guests moved in " (formatting::format_rough_duration(moved)) ", " } "planned " (formatting::format_rough_duration(planned.secs)) } } } }
-            (moves::render_moves_chart(&moves, part.since, part.until, now))
+            summary { span { b { (case_phase_label(case, timeline_phase.phase)) } } span { (formatting::format_duration(took)) @if let Some(planned) = planned { " " small { @if let Some(moved) = moved { "guests moved in " (formatting::format_rough_duration(moved)) ", " } "planned " (formatting::format_rough_duration(planned.secs)) } } } }
+            (moves::render_moves_chart(&moves, timeline_phase.since, timeline_phase.until, now))
             @if earlier > 0 { details { summary { (format_count(earlier, "earlier line")) }
                 @if cut > 0 { p.dim { "And " (cut) " before these: " code { "pitlane show" } } }
-                (render_journal_entries(&part.entries[cut..cut + earlier], now)) } }
-            (render_journal_entries(&part.entries[cut + earlier..], now))
+                (render_journal_entries(&timeline_phase.entries[cut..cut + earlier], now)) } }
+            (render_journal_entries(&timeline_phase.entries[cut + earlier..], now))
         } }
     }
 }

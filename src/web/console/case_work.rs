@@ -16,8 +16,8 @@ use super::{formatting, words};
 use crate::WebState;
 use crate::auth::Caller;
 
-pub(crate) fn render_technician_card(shared: &WebState, who: &Caller, seen: &CaseView, now: Time) -> Markup {
-    let case = &seen.case;
+pub(crate) fn render_technician_card(web_state: &WebState, caller: &Caller, case_view: &CaseView, now: Time) -> Markup {
+    let case = &case_view.case;
     let claim = match &case.phase {
         Phase::HandedOver { claim, .. } => claim.as_ref(),
         Phase::Proving { claim, .. } => Some(claim),
@@ -26,23 +26,23 @@ pub(crate) fn render_technician_card(shared: &WebState, who: &Caller, seen: &Cas
     let with_technician =
         matches!(case.phase, Phase::HandedOver { .. } | Phase::Proving { .. } | Phase::Stranded { .. });
     let ordered = case.is_open() && case.owed.work_order.is_some();
-    let title = work_order_title(shared, seen).filter(|_| ordered);
-    let reports = who.role.has_right(AccessRight::Report);
+    let title = work_order_title(web_state, case_view).filter(|_| ordered);
+    let reports = caller.role.has_right(AccessRight::Report);
     html! {
         @if let Worker::Helper(work) = case.worker() { section.card data-live="round" {
-            h2 { a href={ (shared.base_path()) "/rounds/" (work.round) } { "Round " (work.round) } }
+            h2 { a href={ (web_state.base_path()) "/rounds/" (work.round) } { "Round " (work.round) } }
             p { "The node's helper does the work. Kernel before: " (work.old_kernel) "." }
             (crate::rounds::pages::render_job_output(&work.result.lines))
         } }
         @if (with_technician && case.worker() == Worker::Technician) || ordered { section.card {
             h2 { (title.as_deref().unwrap_or("The technician")) }
-            @if matches!(case.phase, Phase::HandedOver { .. }) { div data-live="safe" { (render_power_off_status(seen, now)) } }
+            @if matches!(case.phase, Phase::HandedOver { .. }) { div data-live="safe" { (render_power_off_status(case_view, now)) } }
             @if let Some(claim) = claim { (render_done_claim(claim, now)) }
-            @else if ordered && !matches!(case.phase, Phase::GivingBack { .. }) { ol.list { @for step in checklist_steps(shared, seen) { li { (step) } } } }
-            @if ordered && reports { (render_job_sheet_link(shared, case)) }
+            @else if ordered && !matches!(case.phase, Phase::GivingBack { .. }) { ol.list { @for step in checklist_steps(web_state, case_view) { li { (step) } } } }
+            @if ordered && reports { (render_job_sheet_link(web_state, case)) }
             @if with_technician && claim.is_none() && reports {
                 details.fold { summary { "The technician told you that it is done?" }
-                    (render_case_form(&shared.base_path(), case.id, "done", "", html! {
+                    (render_case_form(&web_state.base_path(), case.id, "done", "", html! {
                         label { "What was done" input name="text" maxlength="400"; }
                         label.pick { input type="checkbox" name="hands_off" value="yes"; span { "Nobody works on the machine any more" } }
                         button.btn.main.wide { "It is done" }
@@ -60,19 +60,19 @@ fn render_done_claim(claim: &DoneClaim, now: Time) -> Markup {
     }
 }
 
-fn render_job_sheet_link(shared: &WebState, case: &Case) -> Markup {
+fn render_job_sheet_link(web_state: &WebState, case: &Case) -> Markup {
     html! {
-        p { a.btn href={ (shared.base_path()) "/job/" (shared.jobs.access_code(case.id)) } { "Open the job sheet" } }
-        @if let Some(link) = shared.jobs.sheet_url(case.id) {
+        p { a.btn href={ (web_state.base_path()) "/job/" (web_state.jobs.access_code(case.id)) } { "Open the job sheet" } }
+        @if let Some(link) = web_state.jobs.sheet_url(case.id) {
             details.fold { summary { "Its link, to be sent or scanned" } (render_qr_code(&link)) p { code.whole { (link) } } }
         }
         p { small { "Whoever has its link can tick steps, write notes and say “done”. Nothing else." } }
     }
 }
 
-/// Shows "safe" only if the clearance is fresh at render time. It includes the time of the check, because the page may
-/// stay open.
-fn render_power_off_status(seen: &CaseView, now: Time) -> Markup {
+/// Renders whether the machine may be switched off. It shows "safe" only if the check is recent at render time. It
+/// includes the time of the check, because the page may stay open.
+fn render_power_off_status(case_view: &CaseView, now: Time) -> Markup {
     let line = |judged: &Result<Time, String>, yes: &str, no: &str| match judged {
         Ok(at) => {
             html! { p { (StatusMark::Good.render_inline(yes)) br; small { "checked at " (formatting::render_time_with_seconds(now, *at)) ". Look again just before you do it." } } }
@@ -82,12 +82,13 @@ fn render_power_off_status(seen: &CaseView, now: Time) -> Markup {
         }
     };
     html! {
-        @if let Some(pull) = &seen.safe_to_pull { (line(pull, "The disk may be taken out", "Do not take the disk out")) }
-        (line(&seen.safe_to_power_off, "Safe to power off", "Do not power it off"))
+        @if let Some(pull) = &case_view.safe_to_pull { (line(pull, "The disk may be taken out", "Do not take the disk out")) }
+        (line(&case_view.safe_to_power_off, "Safe to power off", "Do not power it off"))
     }
 }
 
-/// Renders the time box, with the latest times for finishing the work and for calling it off.
+/// Renders how much of the case's time limit is left, with the latest times for finishing the work and for calling it
+/// off.
 pub(crate) fn render_time_left(case: &Case, time_box: &TimeBox, now: Time) -> Markup {
     let all = time_box.within.0.as_secs().max(1);
     let used = age_at(now, time_box.since).as_secs().min(all);

@@ -28,45 +28,45 @@ pub(crate) struct CaseListQuery {
 }
 
 pub(crate) async fn show_case_list(
-    State(shared): State<WebState>,
-    ConsoleUser(who): ConsoleUser,
-    Query(asked): Query<CaseListQuery>,
+    State(web_state): State<WebState>,
+    ConsoleUser(caller): ConsoleUser,
+    Query(query): Query<CaseListQuery>,
 ) -> Result<Markup, HttpRefusal> {
-    let (now, base) = (shared.clock.now(), shared.base_path());
-    let wanted = asked.q.trim().to_lowercase();
+    let (now, base_path) = (web_state.clock.now(), web_state.base_path());
+    let wanted = query.q.trim().to_lowercase();
     let fits = |case: &Case| {
         wanted.is_empty()
             || case.node.as_str().to_lowercase().contains(&wanted)
             || words::case_subject(case).to_lowercase().contains(&wanted)
     };
-    let all = shared.archive.list_cases(CASES_MAX).await?;
+    let all = web_state.archive.list_cases(CASES_MAX).await?;
     let cut = all.len() == CASES_MAX;
     let (open, closed): (Vec<Case>, Vec<Case>) = all.into_iter().filter(fits).partition(Case::is_open);
-    let snapshot = shared.last_turn.borrow().clone();
+    let snapshot = web_state.last_turn.borrow().clone();
     let main = html! {
-        (render_request_result(&shared, asked.request).await?)
-        div.head { h1 { "Cases" } form.row method="get" action={ (base) "/cases" } role="search" {
-            label for="q" { "Node or part" } div.grows { input #q name="q" type="search" value=(asked.q) maxlength="100"; } button.btn { "Find" }
+        (render_request_result(&web_state, query.request).await?)
+        div.head { h1 { "Cases" } form.row method="get" action={ (base_path) "/cases" } role="search" {
+            label for="q" { "Node or part" } div.grows { input #q name="q" type="search" value=(query.q) maxlength="100"; } button.btn { "Find" }
         } }
-        section.card data-live="open" { h2 { "Open" } (render_open_cases(&base, &open, &snapshot, now)) }
-        section.card { h2 { "Closed" } (render_closed_cases(&base, &closed, now))
+        section.card data-live="open" { h2 { "Open" } (render_open_cases(&base_path, &open, &snapshot, now)) }
+        section.card { h2 { "Closed" } (render_closed_cases(&base_path, &closed, now))
             @if cut { p.dim { "The newest " (CASES_MAX) ". All: " code { "pitlane cases" } } } }
     };
     Ok(render_page(
-        &shared,
-        &who,
+        &web_state,
+        &caller,
         &PageMeta { title: "Cases", tab: NavTab::Cases, shape: Some("cases".to_owned()) },
         main,
     ))
 }
 
-fn render_open_cases(base: &str, cases: &[Case], snapshot: &TurnSnapshot, now: Time) -> Markup {
+fn render_open_cases(base_path: &str, cases: &[Case], snapshot: &TurnSnapshot, now: Time) -> Markup {
     html! {
         @if cases.is_empty() { p.dim { "None." } }
         @else { table.stack {
             thead { tr { th scope="col" { "Node" } th scope="col" { "Why" } th scope="col" { "Where it is" } th scope="col" { "Since" } th scope="col" { "Drain" } } }
             tbody { @for case in cases { tr {
-                (render_node_and_subject_cells(base, case))
+                (render_node_and_subject_cells(base_path, case))
                 td { (render_phase_tag(case)) @if let Some(wait) = &case.wait { br; small { (words::truncate_line(&words::humanize_message(&wait.to_string(), None, now), 160)) } } }
                 td { small { (formatting::render_time_and_age(now, case.phase.since())) } }
                 td { small {
@@ -78,13 +78,13 @@ fn render_open_cases(base: &str, cases: &[Case], snapshot: &TurnSnapshot, now: T
     }
 }
 
-fn render_closed_cases(base: &str, cases: &[Case], now: Time) -> Markup {
+fn render_closed_cases(base_path: &str, cases: &[Case], now: Time) -> Markup {
     html! {
         @if cases.is_empty() { p.dim { "None." } }
         @else { table.stack {
             thead { tr { th scope="col" { "Node" } th scope="col" { "Why" } th scope="col" { "How it ended" } th scope="col" { "Ended" } th scope="col" { "Took" } } }
             tbody { @for case in cases { tr {
-                (render_node_and_subject_cells(base, case))
+                (render_node_and_subject_cells(base_path, case))
                 td { (render_phase_tag(case)) }
                 td { small { (formatting::render_time(now, case.phase.since())) } }
                 td { small { (formatting::format_duration(case_duration_secs(case, now))) } }
@@ -93,9 +93,9 @@ fn render_closed_cases(base: &str, cases: &[Case], now: Time) -> Markup {
     }
 }
 
-fn render_node_and_subject_cells(base: &str, case: &Case) -> Markup {
+fn render_node_and_subject_cells(base_path: &str, case: &Case) -> Markup {
     html! {
-        th scope="row" { a href={ (base) "/cases/" (case.id) } { (case.node) } " " small { "case " (case.id) } }
+        th scope="row" { a href={ (base_path) "/cases/" (case.id) } { (case.node) } " " small { "case " (case.id) } }
         td { (words::to_sentence(&words::case_subject(case), 200)) }
     }
 }

@@ -13,9 +13,14 @@ use crate::auth::Caller;
 
 const MISTAKES_SHOWN: usize = 20;
 
-/// Empty unless the user may reload the configuration.
-pub(crate) fn render_configuration_card(base: &str, who: &Caller, config: Option<&ActiveConfig>, now: Time) -> Markup {
-    let may = who.role.has_right(AccessRight::Operate) && who.clusters.is_none();
+/// Renders the panel that shows the active configuration. It is empty unless the user may reload the configuration.
+pub(crate) fn render_configuration_card(
+    base_path: &str,
+    caller: &Caller,
+    config: Option<&ActiveConfig>,
+    now: Time,
+) -> Markup {
+    let may = caller.role.has_right(AccessRight::Operate) && caller.clusters.is_none();
     let Some(config) = config.filter(|_| may) else { return html! {} };
     html! {
         details.fold.card open[config.refused.is_some()] { summary { "Configuration" }
@@ -28,7 +33,7 @@ pub(crate) fn render_configuration_card(base: &str, who: &Caller, config: Option
                 @if !config.needs_restart.is_empty() { p { "Counts after the next start: " (format_list(&config.needs_restart)) "." } }
                 @for lacks in &config.tickets_lack { p { (truncate_line(lacks, 600)) } }
             }
-            form method="post" action={ (base) "/reload" } { button.btn { "Read the files again" } }
+            form method="post" action={ (base_path) "/reload" } { button.btn { "Read the files again" } }
         }
     }
 }

@@ -25,13 +25,13 @@ struct NodeTimeline<'a> {
 
 pub(crate) fn render_day_timeline<'a>(
     nodes: &'a [NodeSummary],
-    parts: &[PartHistory],
+    part_histories: &[PartHistory],
     cases: impl Iterator<Item = &'a Case> + Clone,
     now: Time,
 ) -> Markup {
     let row = |node: &'a NodeName| NodeTimeline {
         node,
-        faults: parts
+        faults: part_histories
             .iter()
             .filter(|history| &history.part.node == node)
             .flat_map(|history| &history.failed)
@@ -42,7 +42,7 @@ pub(crate) fn render_day_timeline<'a>(
         out: cases
             .clone()
             .filter(|case| &case.node == node)
-            .filter_map(|case| out_of_service_span(case, now))
+            .filter_map(|case| out_of_service_secs_ago(case, now))
             .collect(),
     };
     let quiet = |row: &NodeTimeline<'_>| row.faults.is_empty() && row.out.is_empty();
@@ -86,9 +86,9 @@ fn render_timeline_row(row: &NodeTimeline<'_>) -> Markup {
     }
 }
 
-/// From the start of the drain to the close of the case, in seconds ago. `None` if there was no drain within the last
-/// day.
-fn out_of_service_span(case: &Case, now: Time) -> Option<(u64, u64)> {
+/// The start of the drain and the close of the case, both in seconds ago. `None` if the node was not out of service
+/// within the last day.
+fn out_of_service_secs_ago(case: &Case, now: Time) -> Option<(u64, u64)> {
     let from = age_at(now, case.took?.since).as_secs();
     let until = match &case.phase {
         Phase::Closed { at, .. } => age_at(now, *at).as_secs(),

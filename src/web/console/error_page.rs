@@ -15,20 +15,23 @@ use crate::auth::Caller;
 use crate::error::HttpRefusal;
 
 /// Renders a refusal inside the normal layout, for a logged-in user.
-pub(crate) fn render_refusal_page(shared: &WebState, who: &Caller, refusal: &HttpRefusal) -> Response {
+pub(crate) fn render_refusal_page(web_state: &WebState, caller: &Caller, refusal: &HttpRefusal) -> Response {
     let about = PageMeta { title: "Not possible", tab: NavTab::None, shape: None };
-    (refusal.status_code(), render_page(shared, who, &about, render_refusal_body(&shared.base_path(), refusal)))
+    (
+        refusal.status_code(),
+        render_page(web_state, caller, &about, render_refusal_body(&web_state.base_path(), refusal)),
+    )
         .into_response()
 }
 
-fn render_refusal_body(base: &str, refusal: &HttpRefusal) -> Markup {
+fn render_refusal_body(base_path: &str, refusal: &HttpRefusal) -> Markup {
     let missing = matches!(refusal, HttpRefusal::Missing(_));
     html! {
         section.call.calm.idle { (StatusMark::Unknown.render_icon()) div {
             h1 { @if missing { "Nothing is there" } @else { "That was not possible" } }
             p { (words::to_sentence(&refusal.to_string(), 600)) "." }
         } }
-        section.card { p.row { a href={ (base) "/" } { "Back to the overview" } @if missing { a href={ (base) "/cases" } { "All cases" } } } }
+        section.card { p.row { a href={ (base_path) "/" } { "Back to the overview" } @if missing { a href={ (base_path) "/cases" } { "All cases" } } } }
     }
 }
 

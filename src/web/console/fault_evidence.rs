@@ -13,7 +13,7 @@ use super::{formatting, words};
 const SPAN_MIN: jiff::SignedDuration = jiff::SignedDuration::from_hours(1);
 const MARKS_MAX: usize = 100;
 
-pub(crate) fn render_fault_evidence(case: &Case, story: &[JournalLine], parts: &[PartHistory], now: Time) -> Markup {
+pub(crate) fn render_fault_evidence(case: &Case, journal: &[JournalLine], parts: &[PartHistory], now: Time) -> Markup {
     let parts: Vec<&PartHistory> = parts.iter().filter(|history| case.faults.contains(&history.part)).collect();
     let first = parts.iter().filter_map(|history| history.failed.first()).map(|failure| failure.from).min();
     let Some(first) = first else { return html! {} };
@@ -24,7 +24,7 @@ pub(crate) fn render_fault_evidence(case: &Case, story: &[JournalLine], parts: &
     };
     html! {
         section.card data-live="belief" {
-            h2 { @if story.iter().any(|line| told(&line)) { "Why pitlane believes it" } @else { "When it failed" } }
+            h2 { @if journal.iter().any(|line| told(&line)) { "Why pitlane believes it" } @else { "When it failed" } }
             ul.gantt.day {
                 @for history in &parts {
                     @let name = if history.part.component.is_empty() { &history.part.class } else { &history.part.component };
@@ -41,7 +41,7 @@ pub(crate) fn render_fault_evidence(case: &Case, story: &[JournalLine], parts: &
                     text x="0%" y="13" { (formatting::format_time_of_day(from)) } text x="100%" y="13" text-anchor="end" { "now" }
                 } }
             }
-            @for line in story.iter().filter(told) { p { (words::format_journal_entry(line, now)) } }
+            @for line in journal.iter().filter(told) { p { (words::format_journal_entry(line, now)) } }
         }
     }
 }

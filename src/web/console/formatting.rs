@@ -79,9 +79,9 @@ pub(crate) fn humanize_times(now: Time, text: &str) -> String {
     text.split(' ').map(one).collect::<Vec<_>>().join(" ")
 }
 
-fn render_time_element(now: Time, at: Time, words: &str) -> Markup {
+fn render_time_element(now: Time, at: Time, label: &str) -> Markup {
     let whole = at.to_zoned(ZONE.clone()).strftime("%A %-d %B %Y, %H:%M:%S").to_string();
-    html! { time datetime=(at.strftime("%Y-%m-%dT%H:%M:%SZ")) title={ (whole) ", " (format_zone(now)) } { (words) } }
+    html! { time datetime=(at.strftime("%Y-%m-%dT%H:%M:%SZ")) title={ (whole) ", " (format_zone(now)) } { (label) } }
 }
 
 /// Formats a duration such as `40 s`, `1 min 43 s`, `3 h 20 min` or `9 days`. A no-break space keeps number and unit
@@ -102,8 +102,8 @@ pub(crate) fn format_rough_duration(secs: u64) -> String {
 }
 
 /// Formats two byte counts, such as `42 of 128 GiB`.
-pub(crate) fn format_memory_usage(used: u64, all: u64) -> String {
-    format!("{} of {}\u{a0}GiB", round_to_gib(used), round_to_gib(all))
+pub(crate) fn format_memory_usage(used_bytes: u64, total_bytes: u64) -> String {
+    format!("{} of {}\u{a0}GiB", round_to_gib(used_bytes), round_to_gib(total_bytes))
 }
 
 pub(crate) fn round_to_gib(bytes: u64) -> u64 {

@@ -37,8 +37,8 @@ pub(crate) struct RequestForm {
 }
 
 pub(crate) async fn submit_case_form(
-    State(shared): State<WebState>,
-    FormSender(who): FormSender,
+    State(web_state): State<WebState>,
+    FormSender(caller): FormSender,
     Path((case, kind)): Path<(u64, String)>,
     Form(fields): Form<RequestForm>,
 ) -> Result<Redirect, HttpRefusal> {
@@ -56,19 +56,20 @@ pub(crate) async fn submit_case_form(
         "retry" => RequestKind::Retry { case, guest: None },
         other => return Err(HttpRefusal::Missing(format!("form {other:?}"))),
     };
-    submit_and_redirect(&shared, &who, kind, &fields.key, &format!("/cases/{case}")).await
+    submit_and_redirect(&web_state, &caller, kind, &fields.key, &format!("/cases/{case}")).await
 }
 
 pub(crate) async fn submit_drain_form(
-    State(shared): State<WebState>,
-    FormSender(who): FormSender,
+    State(web_state): State<WebState>,
+    FormSender(caller): FormSender,
     Form(fields): Form<RequestForm>,
 ) -> Result<Redirect, HttpRefusal> {
     let (node, reason, yes) = (parse_node_name(&fields.node)?, fields.text, false);
     let kind = match (fields.at.as_str(), fields.lasts.trim()) {
         ("", "") => RequestKind::Drain { node, reason, yes },
         (at, lasts) => {
-            let at = parse_typed_time(at, &TimeZone::system(), shared.clock.now()).map_err(HttpRefusal::Malformed)?;
+            let at =
+                parse_typed_time(at, &TimeZone::system(), web_state.clock.now()).map_err(HttpRefusal::Malformed)?;
             let lasts = (!lasts.is_empty()).then(|| lasts.parse::<Period>()).transpose();
             RequestKind::Schedule {
                 node,
@@ -79,50 +80,50 @@ pub(crate) async fn submit_drain_form(
             }
         }
     };
-    let receipt = submit_request(&shared, &who, kind, idempotency_key(&fields.key)).await?;
-    let case = match wait_for_reply(&shared, &receipt).await {
+    let receipt = submit_request(&web_state, &caller, kind, idempotency_key(&fields.key)).await?;
+    let case = match wait_for_reply(&web_state, &receipt).await {
         Some(RequestReply::Accepted { case: Some(case) }) => format!("/{case}"),
         _ => String::new(),
     };
-    Ok(Redirect::to(&format!("{}/cases{case}?request={}", shared.base_path(), receipt.request)))
+    Ok(Redirect::to(&format!("{}/cases{case}?request={}", web_state.base_path(), receipt.request)))
 }
 
 pub(crate) async fn submit_pause_form(
-    State(shared): State<WebState>,
-    FormSender(who): FormSender,
+    State(web_state): State<WebState>,
+    FormSender(caller): FormSender,
     Form(fields): Form<RequestForm>,
 ) -> Result<Redirect, HttpRefusal> {
-    submit_and_redirect(&shared, &who, RequestKind::Pause { reason: fields.text }, &fields.key, "/").await
+    submit_and_redirect(&web_state, &caller, RequestKind::Pause { reason: fields.text }, &fields.key, "/").await
 }
 
 pub(crate) async fn submit_resume_form(
-    State(shared): State<WebState>,
-    FormSender(who): FormSender,
+    State(web_state): State<WebState>,
+    FormSender(caller): FormSender,
     Form(fields): Form<RequestForm>,
 ) -> Result<Redirect, HttpRefusal> {
-    submit_and_redirect(&shared, &who, RequestKind::Resume, &fields.key, "/").await
+    submit_and_redirect(&web_state, &caller, RequestKind::Resume, &fields.key, "/").await
 }
 
 /// Reloads the configuration and redirects to the overview, which shows the result.
 pub(crate) async fn submit_reload_form(
-    State(shared): State<WebState>,
-    FormSender(who): FormSender,
+    State(web_state): State<WebState>,
+    FormSender(caller): FormSender,
 ) -> Result<Redirect, HttpRefusal> {
-    let _ = requests::post_reload(State(shared.clone()), who).await?;
-    Ok(Redirect::to(&format!("{}/", shared.base_path())))
+    let _ = requests::post_reload(State(web_state.clone()), caller).await?;
+    Ok(Redirect::to(&format!("{}/", web_state.base_path())))
 }
 
 /// Stores the request and redirects to `page`, which shows the reply.
 pub(crate) async fn submit_and_redirect(
-    shared: &WebState,
-    who: &Caller,
+    web_state: &WebState,
+    caller: &Caller,
     kind: RequestKind,
     form_key: &str,
     page: &str,
 ) -> Result<Redirect, HttpRefusal> {
-    let receipt = submit_request(shared, who, kind, idempotency_key(form_key)).await?;
-    wait_for_reply(shared, &receipt).await;
-    Ok(Redirect::to(&format!("{}{page}?request={}", shared.base_path(), receipt.request)))
+    let receipt = submit_request(web_state, caller, kind, idempotency_key(form_key)).await?;
+    wait_for_reply(web_state, &receipt).await;
+    Ok(Redirect::to(&format!("{}{page}?request={}", web_state.base_path(), receipt.request)))
 }
 
 pub(crate) fn idempotency_key(text: &str) -> Option<&str> {

@@ -36,10 +36,10 @@ pub(crate) struct JobSheetQuery {
 }
 
 /// Finds the open case for a job code. A closed case gets the same error as an unknown code.
-pub(crate) async fn find_case_by_code(shared: &WebState, code: &str) -> Result<CaseView, HttpRefusal> {
+pub(crate) async fn find_case_by_code(web_state: &WebState, code: &str) -> Result<CaseView, HttpRefusal> {
     let ended = || HttpRefusal::Missing("such job, or it is over".to_owned());
-    let id = shared.jobs.case_for_code(code).ok_or_else(ended)?;
-    let seen = load_case_view(shared, id).await.map_err(|refusal| match refusal {
+    let id = web_state.jobs.case_for_code(code).ok_or_else(ended)?;
+    let seen = load_case_view(web_state, id).await.map_err(|refusal| match refusal {
         HttpRefusal::Missing(_) => ended(),
         other => other,
     })?;
@@ -47,27 +47,27 @@ pub(crate) async fn find_case_by_code(shared: &WebState, code: &str) -> Result<C
 }
 
 pub(crate) async fn show_job_sheet(
-    State(shared): State<WebState>,
+    State(web_state): State<WebState>,
     Path(code): Path<String>,
-    Query(asked): Query<JobSheetQuery>,
+    Query(query): Query<JobSheetQuery>,
 ) -> Response {
-    match find_case_by_code(&shared, &code).await {
-        Ok(seen) => render_job_sheet(&shared, &code, &seen, asked).await.into_response(),
-        Err(refusal) => render_job_unavailable(&shared, &refusal),
+    match find_case_by_code(&web_state, &code).await {
+        Ok(seen) => render_job_sheet(&web_state, &code, &seen, query).await.into_response(),
+        Err(refusal) => render_job_unavailable(&web_state, &refusal),
     }
 }
 
 /// Renders an error page that links back to the job sheet of `code`.
-pub(crate) fn render_job_refusal(shared: &WebState, code: &str, refusal: &HttpRefusal) -> Response {
+pub(crate) fn render_job_refusal(web_state: &WebState, code: &str, refusal: &HttpRefusal) -> Response {
     let main = html! {
         section.card { h1 { "That did not work" } p { (words::to_sentence(&refusal.to_string(), 600)) "." }
-            p { a.btn.main href={ (shared.base_path()) "/job/" (code) } { "Back to the sheet" } } }
+            p { a.btn.main href={ (web_state.base_path()) "/job/" (code) } { "Back to the sheet" } } }
     };
-    let markup = layout::render_sheet_layout(shared, "Job", "", main);
+    let markup = layout::render_sheet_layout(web_state, "Job", "", main);
     (refusal.status_code(), markup).into_response()
 }
 
-pub(crate) fn render_job_unavailable(shared: &WebState, refusal: &HttpRefusal) -> Response {
+pub(crate) fn render_job_unavailable(web_state: &WebState, refusal: &HttpRefusal) -> Response {
     let main = html! {
         section.card {
             @if refusal.status_code() == StatusCode::NOT_FOUND {
@@ -76,7 +76,7 @@ pub(crate) fn render_job_unavailable(shared: &WebState, refusal: &HttpRefusal) -
             } @else { h1 { "No answer just now" } p { (refusal) ". Touch nothing, and try again." } }
         }
     };
-    let markup = layout::render_sheet_layout(shared, "Job", "ended", main);
+    let markup = layout::render_sheet_layout(web_state, "Job", "ended", main);
     (refusal.status_code(), markup).into_response()
 }
 
@@ -94,64 +94,65 @@ struct JobSheet<'a> {
     now: Time,
 }
 
-async fn render_job_sheet(shared: &WebState, code: &str, seen: &CaseView, asked: JobSheetQuery) -> Markup {
+async fn render_job_sheet(web_state: &WebState, code: &str, seen: &CaseView, query: JobSheetQuery) -> Markup {
     let case = &seen.case;
     let work_in_progress = matches!(case.phase, Phase::HandedOver { claim: None, .. });
     let sheet = JobSheet {
-        address: format!("{}/job/{code}", shared.base_path()),
+        address: format!("{}/job/{code}", web_state.base_path()),
         seen,
-        machine: shared.jobs.machines.get(&case.node).cloned().unwrap_or_default(),
+        machine: web_state.jobs.machines.get(&case.node).cloned().unwrap_or_default(),
         steps_done: completed_steps(&seen.story),
         right_machine: is_at_right_machine(&seen.story),
         work_in_progress,
-        now: shared.clock.now(),
+        now: web_state.clock.now(),
     };
     let title = case.owed.work_order.as_ref().and_then(|order| order.ticket.as_ref());
     let title =
         title.map_or_else(|| format!("Job {}", case.id), |ticket| words::truncate_line(&format!("Job {ticket}"), 44));
     let cancelled = matches!(case.phase, Phase::HandedOver { cancelled: Some(_), claim: None, .. });
     if work_in_progress && !cancelled && sheet.right_machine == Some(false) {
-        return layout::render_sheet_layout(shared, &title, "wrong", sheet.render_wrong_machine());
+        return layout::render_sheet_layout(web_state, &title, "wrong", sheet.render_wrong_machine());
     }
-    let cluster = shared.last_turn.borrow().clone();
+    let cluster = web_state.last_turn.borrow().clone();
     let around = job_board::BannerContext {
         place: &sheet.machine.place,
         cluster: cluster.observed.pve.first.last_value(),
         led_by: cluster.led_by.as_deref(),
     };
     let board = job_board::choose_job_banner(seen, &around);
-    let steps = checklist_steps(shared, seen);
-    let photos = photos::list_case_photos(shared, case.id).len();
+    let steps = checklist_steps(web_state, seen);
+    let photos = photos::list_case_photos(web_state, case.id).len();
     let main = html! {
-        (request_result::render_request_result(shared, asked.request).await.unwrap_or_default())
-        @if asked.said == "sent" { p.say.ok role="status" { (StatusMark::Good.render_icon()) "Stored. The operator sees it." } }
+        (request_result::render_request_result(web_state, query.request).await.unwrap_or_default())
+        @if query.said == "sent" { p.say.ok role="status" { (StatusMark::Good.render_icon()) "Stored. The operator sees it." } }
         (board.render_banner(sheet.now))
         @if cancelled { (sheet.render_left_machine_form()) }
-        (job_paper::render_print_warning(shared, case.id))
+        (job_paper::render_print_warning(web_state, case.id))
         @if case.pending_cancellation().is_none() { (job_board::render_proof_checks(&seen.proof)) }
         (sheet.render_machine_card())
         (sheet.render_subject_card())
-        (crate::recovery::vendor::render_vendor_clock(shared, case.id))
+        (crate::recovery::vendor::render_vendor_deadlines(web_state, case.id))
         @if !work_in_progress { (sheet.render_idle_card()) } @else if !cancelled { (sheet.render_checklist_form(&steps)) }
-        @if work_in_progress && shared.jobs.photos.is_some() { (sheet.render_photo_form(photos)) }
+        @if work_in_progress && web_state.jobs.photos.is_some() { (sheet.render_photo_form(photos)) }
         (sheet.render_earlier_notes())
         (sheet.render_problem_forms())
     };
     let shape = format!("job {} {work_in_progress} {cancelled} {:?}", case.phase.name(), sheet.right_machine);
-    layout::render_sheet_layout(shared, &title, &shape, main)
+    layout::render_sheet_layout(web_state, &title, &shape, main)
 }
 
 impl JobSheet<'_> {
-    fn render_form(&self, what: &str, fields: Markup) -> Markup {
+    fn render_form(&self, action_name: &str, fields: Markup) -> Markup {
         html! {
-            form method="post" action={ (self.address) "/" (what) } {
+            form method="post" action={ (self.address) "/" (action_name) } {
                 input type="hidden" name="key" value=(pitlane_ports::random_hex::<16>());
                 (fields)
             }
         }
     }
 
-    /// Replaces the whole sheet, so that no green clearance shows until the technician is at the right machine.
+    /// Renders the "wrong machine" warning. It replaces the whole job sheet, so that no green "safe" sign shows until
+    /// the technician is at the right machine.
     fn render_wrong_machine(&self) -> Markup {
         let known = self.machine.split_serial().is_some();
         html! {
@@ -172,10 +173,10 @@ impl JobSheet<'_> {
         }
     }
 
-    fn render_serial_form(&self, button: &str) -> Markup {
+    fn render_serial_form(&self, button_label: &str) -> Markup {
         self.render_form("serial", html! {
             label for="serial" { "Read the serial on the machine. What are its last 4 characters?" }
-            div.row { input #serial.code name="serial" maxlength="20" autocomplete="off" autocapitalize="characters" required; button.btn.main { (button) } }
+            div.row { input #serial.code name="serial" maxlength="20" autocomplete="off" autocapitalize="characters" required; button.btn.main { (button_label) } }
         })
     }
 
@@ -218,7 +219,8 @@ impl JobSheet<'_> {
         html! { section.card { h2 { "What to do" } (self.render_form("done", fields)) } }
     }
 
-    /// After "stop working", the only remaining form: the technician confirms having left the machine.
+    /// Renders the form with which the technician confirms having left the machine. It replaces the checklist once the
+    /// work is called off.
     fn render_left_machine_form(&self) -> Markup {
         let fields = html! {
             label { "Is it on or off, and is anything open? " textarea name="text" rows="2" maxlength="2000" {} }
@@ -243,9 +245,9 @@ impl JobSheet<'_> {
         }
     }
 
-    fn render_photo_form(&self, stored: usize) -> Markup {
+    fn render_photo_form(&self, stored_count: usize) -> Markup {
         html! {
-            section.card.screen { div.head { h2 { "Photos" } @if stored > 0 { small { (stored) " stored" } } }
+            section.card.screen { div.head { h2 { "Photos" } @if stored_count > 0 { small { (stored_count) " stored" } } }
                 form method="post" enctype="multipart/form-data" action={ (self.address) "/photo" } {
                     label for="photo" { "Labels, cables, what is broken " small.dim { "at most " (photos::SIZE_MAX >> 20) " MB each" } }
                     input #photo type="file" name="photo" accept="image/*" multiple required;
@@ -261,7 +263,7 @@ impl JobSheet<'_> {
             JournalEvent::Remark { by, text } | JournalEvent::HelpRequested { by, text }
                 if by.as_str() == TECHNICIAN =>
             {
-                (!JobNote::from_stored(text).is_tick()).then_some((line.at, text))
+                (!JobNote::from_stored(text).is_checklist_tick()).then_some((line.at, text))
             }
             JournalEvent::ClaimedDone { by, note } if by.as_str() == TECHNICIAN && !note.is_empty() => {
                 Some((line.at, note))

@@ -14,14 +14,15 @@ use pitlane_model::wait::Wait;
 use super::marks::StatusMark;
 use super::{formatting, words};
 
-/// How long a clearance may be relied on. The banner prints the resulting time, for browsers without JavaScript.
+/// How long a technician may rely on a "safe" answer. The banner prints the resulting time, for browsers without
+/// JavaScript.
 const CLEARANCE_VALID_FOR: std::time::Duration = std::time::Duration::from_secs(60);
 
 pub(crate) struct JobBanner {
     pub mark: StatusMark,
     title: &'static str,
     text: Markup,
-    /// When the clearance was checked.
+    /// When pitlane last checked that the work is safe.
     checked_at: Option<Time>,
 }
 
@@ -33,19 +34,19 @@ fn new_banner(mark: StatusMark, title: &'static str, text: Markup) -> JobBanner 
 pub(crate) struct BannerContext<'a> {
     pub place: &'a str,
     pub cluster: Option<&'a ClusterSnapshot>,
-    /// The other instance that leads the cluster, if any. This instance can then give no clearance.
+    /// The other instance that decides for the cluster, if any. This instance then cannot say that the work is safe.
     pub led_by: Option<&'a str>,
 }
 
-pub(crate) fn choose_job_banner(seen: &CaseView, around: &BannerContext<'_>) -> JobBanner {
-    let (node, place) = (&seen.case.node, around.place);
-    let at_the_machine = matches!(seen.case.phase, Phase::HandedOver { claim: None, .. });
-    if at_the_machine && around.led_by.is_some() {
+pub(crate) fn choose_job_banner(case_view: &CaseView, context: &BannerContext<'_>) -> JobBanner {
+    let (node, place) = (&case_view.case.node, context.place);
+    let at_the_machine = matches!(case_view.case.phase, Phase::HandedOver { claim: None, .. });
+    if at_the_machine && context.led_by.is_some() {
         let text =
             html! { "This page cannot see the machine at the moment. Call the operator before you touch anything." };
         return new_banner(StatusMark::Stop, "DO NOT TOUCH", text);
     }
-    if !at_the_machine && matches!(seen.case.wait, Some(Wait::Paused { .. })) {
+    if !at_the_machine && matches!(case_view.case.wait, Some(Wait::Paused { .. })) {
         return new_banner(
             StatusMark::Working,
             "PLEASE WAIT",
@@ -54,7 +55,7 @@ pub(crate) fn choose_job_banner(seen: &CaseView, around: &BannerContext<'_>) -> 
     }
     let only = html! { b { "Only " (node) @if !place.is_empty() { ": " (place) } "." } };
     let no = |why: &str| {
-        let why = words::humanize_message(why, around.cluster, seen.now);
+        let why = words::humanize_message(why, context.cluster, case_view.now);
         new_banner(
             StatusMark::Stop,
             "DO NOT TOUCH",
@@ -65,7 +66,7 @@ pub(crate) fn choose_job_banner(seen: &CaseView, around: &BannerContext<'_>) -> 
         Ok(at) => JobBanner { checked_at: Some(*at), ..new_banner(StatusMark::Good, title, text) },
         Err(why) => no(why),
     };
-    match &seen.case.phase {
+    match &case_view.case.phase {
         Phase::HandedOver { cancelled: Some(_), claim: None, .. } => new_banner(
             StatusMark::Stop,
             "STOP WORKING",
@@ -76,9 +77,10 @@ pub(crate) fn choose_job_banner(seen: &CaseView, around: &BannerContext<'_>) -> 
             "PLEASE WAIT",
             html! { "pitlane looks whether it is repaired. If the machine is off, switch it on." },
         ),
-        Phase::HandedOver { handover: Handover::InPlace { .. }, .. } => match &seen.safe_to_pull {
+        Phase::HandedOver { handover: Handover::InPlace { .. }, .. } => match &case_view.safe_to_pull {
             Some(pull) => {
-                let disks = seen.case.in_place.as_ref().map(|served| format_list(&served.disks)).unwrap_or_default();
+                let disks =
+                    case_view.case.in_place.as_ref().map(|served| format_list(&served.disks)).unwrap_or_default();
                 safe(
                     pull,
                     "TAKE OUT THE DISK",
@@ -87,20 +89,20 @@ pub(crate) fn choose_job_banner(seen: &CaseView, around: &BannerContext<'_>) -> 
             }
             None => no("it is not known which disk it is"),
         },
-        Phase::HandedOver { .. } => safe(&seen.safe_to_power_off, "SAFE TO POWER OFF", only),
+        Phase::HandedOver { .. } => safe(&case_view.safe_to_power_off, "SAFE TO POWER OFF", only),
         Phase::Proving { good_since: None, .. } => {
-            let good = seen.proof.iter().filter(|line| line.why.is_none()).count();
-            let text = html! { @if !seen.proof.is_empty() { (good) " of " (seen.proof.len()) " checks are good. " } "If the machine is off, switch it on." };
+            let good = case_view.proof.iter().filter(|line| line.why.is_none()).count();
+            let text = html! { @if !case_view.proof.is_empty() { (good) " of " (case_view.proof.len()) " checks are good. " } "If the machine is off, switch it on." };
             new_banner(StatusMark::Working, "PLEASE WAIT", text)
         }
         Phase::Proving { good_since: Some(since), .. } => {
-            let until = soak_period(&seen.story).map(|soak| time_after(*since, soak.0));
-            may_leave_banner(
-                html! { "pitlane watches " (node) @if let Some(until) = until { " until " (formatting::render_time(seen.now, until)) } ", and calls if something fails." },
+            let until = soak_period(&case_view.story).map(|soak| time_after(*since, soak.0));
+            technician_may_leave_banner(
+                html! { "pitlane watches " (node) @if let Some(until) = until { " until " (formatting::render_time(case_view.now, until)) } ", and calls if something fails." },
             )
         }
         Phase::GivingBack { why: CaseEnding::Returned | CaseEnding::RepairedInPlace, .. } => {
-            may_leave_banner(html! { (node) " is in service again." })
+            technician_may_leave_banner(html! { (node) " is in service again." })
         }
         Phase::GivingBack { .. } => new_banner(
             StatusMark::Stop,
@@ -112,13 +114,13 @@ pub(crate) fn choose_job_banner(seen: &CaseView, around: &BannerContext<'_>) -> 
     }
 }
 
-fn may_leave_banner(text: Markup) -> JobBanner {
+fn technician_may_leave_banner(text: Markup) -> JobBanner {
     new_banner(StatusMark::Good, "YOU CAN LEAVE", html! { "All checks are good. Thank you! " (text) })
 }
 
 /// How long the checks must keep passing, according to the journal.
-fn soak_period(story: &[JournalLine]) -> Option<Period> {
-    story.iter().rev().find_map(|line| match line.note.what {
+fn soak_period(journal: &[JournalLine]) -> Option<Period> {
+    journal.iter().rev().find_map(|line| match line.note.what {
         JournalEvent::ProofBegins { soak } => Some(soak),
         _ => None,
     })
@@ -145,12 +147,12 @@ impl JobBanner {
     }
 }
 
-/// Lists the checks of the proof in words for the technician.
-pub(crate) fn render_proof_checks(lines: &[ProofCheckStatus]) -> Markup {
+/// Lists the health checks that follow the repair, in words for the technician.
+pub(crate) fn render_proof_checks(check_statuses: &[ProofCheckStatus]) -> Markup {
     html! {
-        div data-live="proof" { @if !lines.is_empty() {
-            @let repaired = lines.iter().all(|line| line.why.is_none());
-            section.card { h2 { @if repaired { "It is repaired" } @else { "Is it repaired?" } } ul.list { @for line in lines {
+        div data-live="proof" { @if !check_statuses.is_empty() {
+            @let repaired = check_statuses.iter().all(|line| line.why.is_none());
+            section.card { h2 { @if repaired { "It is repaired" } @else { "Is it repaired?" } } ul.list { @for line in check_statuses {
                 li.head { span { (proof_check_label(line.check)) } @match &line.why {
                     None => { (StatusMark::Good.render_inline("good")) }
                     Some(why) => { span { (StatusMark::Idle.render_inline("not yet")) " " small { (words::truncate_line(why, 200)) } } }

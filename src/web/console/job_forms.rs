@@ -26,47 +26,55 @@ use crate::{WebState, photos};
 const SENT_QUERY: &str = "?said=sent";
 
 pub(crate) async fn submit_job_form(
-    State(shared): State<WebState>,
-    Path((code, what)): Path<(String, String)>,
+    State(web_state): State<WebState>,
+    Path((code, action_name)): Path<(String, String)>,
     headers: HeaderMap,
     Form(fields): Form<Vec<(String, String)>>,
 ) -> Response {
     let said = async {
         require_same_site(&headers)?;
-        process_job_form(&shared, &code, &what, &JobFormFields(fields)).await
+        process_job_form(&web_state, &code, &action_name, &JobFormFields(fields)).await
     };
-    respond_to_submission(&shared, &code, said.await)
+    respond_to_submission(&web_state, &code, said.await)
 }
 
 pub(crate) async fn upload_job_photos(
-    State(shared): State<WebState>,
+    State(web_state): State<WebState>,
     Path(code): Path<String>,
     headers: HeaderMap,
     files: Multipart,
 ) -> Response {
     let said = async {
         require_same_site(&headers)?;
-        let case = find_case_by_code(&shared, &code).await?.case.id;
-        let (names, failed) = photos::store_uploaded_photos(&shared, case, files).await;
+        let case = find_case_by_code(&web_state, &code).await?.case.id;
+        let (names, failed) = photos::store_uploaded_photos(&web_state, case, files).await;
         let mut said = NextPage::Sheet(SENT_QUERY.to_owned());
         if !names.is_empty() {
             let note = JobNote::Photos { names: &names.join(", ") }.to_string();
-            said = submit_and_await(&shared, note_request(case, note, false), "").await?;
+            said = submit_and_await(&web_state, note_request(case, note, false), "").await?;
         }
         failed.map_or(Ok(said), Err)
     };
-    respond_to_submission(&shared, &code, said.await)
+    respond_to_submission(&web_state, &code, said.await)
 }
 
 /// Turns the result of a submission into a redirect to the sheet, a confirmation question or an error page.
-fn respond_to_submission(shared: &WebState, code: &str, said: Result<NextPage, HttpRefusal>) -> Response {
-    match said {
-        Ok(NextPage::Sheet(said)) => Redirect::to(&format!("{}/job/{code}{said}", shared.base_path())).into_response(),
-        Ok(NextPage::ConfirmDone(question)) => layout::render_sheet_layout(shared, "Job", "", question).into_response(),
-        Err(refusal @ (HttpRefusal::Malformed(_) | HttpRefusal::TooLarge(_))) => {
-            render_job_refusal(shared, code, &refusal)
+fn respond_to_submission(
+    web_state: &WebState,
+    code: &str,
+    submission_result: Result<NextPage, HttpRefusal>,
+) -> Response {
+    match submission_result {
+        Ok(NextPage::Sheet(submission_result)) => {
+            Redirect::to(&format!("{}/job/{code}{submission_result}", web_state.base_path())).into_response()
         }
-        Err(refusal) => render_job_unavailable(shared, &refusal),
+        Ok(NextPage::ConfirmDone(question)) => {
+            layout::render_sheet_layout(web_state, "Job", "", question).into_response()
+        }
+        Err(refusal @ (HttpRefusal::Malformed(_) | HttpRefusal::TooLarge(_))) => {
+            render_job_refusal(web_state, code, &refusal)
+        }
+        Err(refusal) => render_job_unavailable(web_state, &refusal),
     }
 }
 
@@ -86,40 +94,44 @@ impl JobFormFields {
     }
 }
 
-fn note_request(case: CaseId, text: String, call: bool) -> RequestKind {
-    RequestKind::Note { case, text, call }
+fn note_request(case: CaseId, text: String, call_operators: bool) -> RequestKind {
+    RequestKind::Note { case, text, call: call_operators }
 }
 
-async fn submit_as_technician(shared: &WebState, kind: RequestKind, key: &str) -> Result<RequestReceipt, HttpRefusal> {
+async fn submit_as_technician(
+    web_state: &WebState,
+    kind: RequestKind,
+    form_key: &str,
+) -> Result<RequestReceipt, HttpRefusal> {
     let who = Caller { name: Person::from(TECHNICIAN), role: Role::Technician, clusters: None };
-    submit_request(shared, &who, kind, (!key.is_empty()).then_some(key)).await
+    submit_request(web_state, &who, kind, (!form_key.is_empty()).then_some(form_key)).await
 }
 
 /// Submits a request, waits for its reply, and returns the page to show next.
-async fn submit_and_await(shared: &WebState, kind: RequestKind, key: &str) -> Result<NextPage, HttpRefusal> {
-    let receipt = submit_as_technician(shared, kind, key).await?;
-    Ok(await_next_page(shared, &receipt).await)
+async fn submit_and_await(web_state: &WebState, kind: RequestKind, form_key: &str) -> Result<NextPage, HttpRefusal> {
+    let receipt = submit_as_technician(web_state, kind, form_key).await?;
+    Ok(await_next_page(web_state, &receipt).await)
 }
 
-async fn await_next_page(shared: &WebState, receipt: &RequestReceipt) -> NextPage {
-    NextPage::Sheet(match wait_for_reply(shared, receipt).await {
+async fn await_next_page(web_state: &WebState, receipt: &RequestReceipt) -> NextPage {
+    NextPage::Sheet(match wait_for_reply(web_state, receipt).await {
         Some(RequestReply::Refused { .. }) => format!("?request={}", receipt.request),
         _ => SENT_QUERY.to_owned(),
     })
 }
 
 async fn process_job_form(
-    shared: &WebState,
+    web_state: &WebState,
     code: &str,
-    what: &str,
+    action_name: &str,
     fields: &JobFormFields,
 ) -> Result<NextPage, HttpRefusal> {
-    let seen = find_case_by_code(shared, code).await?;
+    let seen = find_case_by_code(web_state, code).await?;
     let case = &seen.case;
     let (key, text) = (fields.get("key"), fields.get("text").to_owned());
-    let call_text = match what {
+    let call_text = match action_name {
         "serial" => {
-            let machine = shared.jobs.machines.get(&case.node);
+            let machine = web_state.jobs.machines.get(&case.node);
             let typed = fields.get("serial");
             let said = match machine.and_then(|machine| machine.matches_serial(typed)) {
                 Some(false) => {
@@ -127,40 +139,41 @@ async fn process_job_form(
                 }
                 _ => JobNote::RightMachine.to_string(),
             };
-            return submit_and_await(shared, note_request(case.id, said, false), key).await;
+            return submit_and_await(web_state, note_request(case.id, said, false), key).await;
         }
-        "note" => return submit_and_await(shared, note_request(case.id, text, false), key).await,
+        "note" => return submit_and_await(web_state, note_request(case.id, text, false), key).await,
         "save" | "done" => {
             let done = completed_steps(&seen.story);
-            let steps = checklist_steps(shared, &seen);
+            let steps = checklist_steps(web_state, &seen);
             let open = steps.iter().enumerate().filter(|(_, step)| !done.contains(step.as_str()));
             let (ticked, left): (Vec<_>, Vec<_>) = open.partition(|(n, _)| !fields.get(&format!("step{n}")).is_empty());
             let mut last = None;
             for (n, step) in ticked {
                 let ticked = note_request(case.id, JobNote::StepDone { step }.to_string(), false);
-                last = Some(submit_as_technician(shared, ticked, &format!("{key}-{n}")).await?);
+                last = Some(submit_as_technician(web_state, ticked, &format!("{key}-{n}")).await?);
             }
-            if what == "done" {
+            if action_name == "done" {
                 let hands_off = matches!(case.phase, Phase::HandedOver { cancelled: Some(_), .. });
                 if hands_off && !text.is_empty() {
                     // The job was called off, and the "done" request then records no text, so store the text as a
                     // separate note.
-                    submit_as_technician(shared, note_request(case.id, text.clone(), false), &format!("{key}-text"))
+                    submit_as_technician(web_state, note_request(case.id, text.clone(), false), &format!("{key}-text"))
                         .await?;
                 }
                 if !hands_off && !left.is_empty() && fields.get("sure").is_empty() {
                     return Ok(NextPage::ConfirmDone(render_done_confirmation(
-                        &format!("{}/job/{code}", shared.base_path()),
+                        &format!("{}/job/{code}", web_state.base_path()),
                         key,
                         &left,
                         &text,
                     )));
                 }
-                return submit_and_await(shared, RequestKind::Done { case: case.id, note: text, hands_off }, key).await;
+                return submit_and_await(web_state, RequestKind::Done { case: case.id, note: text, hands_off }, key)
+                    .await;
             }
             return match last {
-                _ if !text.is_empty() => submit_and_await(shared, note_request(case.id, text, false), key).await,
-                Some(last) => Ok(await_next_page(shared, &last).await),
+                _ if !text.is_empty() => submit_and_await(web_state, note_request(case.id, text, false), key).await,
+                Some(last) => Ok(await_next_page(web_state, &last).await),
                 None => Ok(NextPage::Sheet(SENT_QUERY.to_owned())),
             };
         }
@@ -169,21 +182,26 @@ async fn process_job_form(
         "more-damage" => format!("More damage: {text}"),
         other => return Err(HttpRefusal::Missing(format!("form {other:?}"))),
     };
-    submit_and_await(shared, note_request(case.id, call_text, true), key).await
+    submit_and_await(web_state, note_request(case.id, call_text, true), key).await
 }
 
 /// Asks whether the work is done despite unticked steps. The typed text is kept in a hidden field.
-fn render_done_confirmation(address: &str, key: &str, left: &[(usize, &String)], text: &str) -> Markup {
+fn render_done_confirmation(
+    sheet_url: &str,
+    form_key: &str,
+    unticked_steps: &[(usize, &String)],
+    text: &str,
+) -> Markup {
     html! {
         section.card { h1 { "Is the work done?" } p { "These steps are not ticked:" }
-            ul.list { @for (_, step) in left { li { (step) } } }
-            form method="post" action={ (address) "/done" } {
-                input type="hidden" name="key" value=(key);
+            ul.list { @for (_, step) in unticked_steps { li { (step) } } }
+            form method="post" action={ (sheet_url) "/done" } {
+                input type="hidden" name="key" value=(form_key);
                 input type="hidden" name="sure" value="yes";
                 input type="hidden" name="text" value=(text);
                 button.btn.main.wide { "Yes, the work is done" }
             }
-            p { a.btn.wide href=(address) { "No, back to the sheet" } }
+            p { a.btn.wide href=(sheet_url) { "No, back to the sheet" } }
         }
     }
 }

@@ -18,23 +18,27 @@ pub(crate) const TECHNICIAN: &str = "technician at the machine";
 const SERIAL_STEP: &str = "Compare the serial number on the sheet";
 
 /// The title of the work order; `None` if the policy sets none or was removed.
-pub(crate) fn work_order_title(shared: &WebState, seen: &CaseView) -> Option<String> {
-    let policy = shared.rules.find_policy(&seen.case.policy)?;
-    let title =
-        fill_work_order_text(&policy.work_order.title, &seen.case, &policy.class, &recurring_faults(&seen.story));
+pub(crate) fn work_order_title(web_state: &WebState, case_view: &CaseView) -> Option<String> {
+    let policy = web_state.rules.find_policy(&case_view.case.policy)?;
+    let title = fill_work_order_text(
+        &policy.work_order.title,
+        &case_view.case,
+        &policy.class,
+        &recurring_faults(&case_view.story),
+    );
     (!title.is_empty()).then_some(title)
 }
 
 /// The policy's checklist, between the standard steps for switching the machine off and on.
-pub(crate) fn checklist_steps(shared: &WebState, seen: &CaseView) -> Vec<String> {
-    let case = &seen.case;
-    let Some(policy) = shared.rules.find_policy(&case.policy) else { return Vec::new() };
-    let returned = recurring_faults(&seen.story);
+pub(crate) fn checklist_steps(web_state: &WebState, case_view: &CaseView) -> Vec<String> {
+    let case = &case_view.case;
+    let Some(policy) = web_state.rules.find_policy(&case.policy) else { return Vec::new() };
+    let returned = recurring_faults(&case_view.story);
     let replace = returned.iter().filter(|one| one.needs_replacement).map(RecurringFault::replacement_instruction);
     let asked =
         policy.work_order.checklist.iter().map(|text| fill_work_order_text(text, case, &policy.class, &returned));
     let asked = replace.chain(asked).map(|text| words::to_sentence(&text, 600));
-    let machine = shared.jobs.machines.get(&case.node);
+    let machine = web_state.jobs.machines.get(&case.node);
     let asks_serial = machine.is_some_and(|machine| machine.split_serial().is_some());
     let asked = asked.filter(|step| !(asks_serial && step.starts_with(SERIAL_STEP)));
     let in_place = matches!(case.phase, Phase::HandedOver { handover: Handover::InPlace { .. }, .. });
@@ -47,8 +51,8 @@ pub(crate) fn checklist_steps(shared: &WebState, seen: &CaseView) -> Vec<String>
 }
 
 /// The parts that failed again after an earlier repair, according to the journal.
-fn recurring_faults(story: &[JournalLine]) -> Vec<RecurringFault> {
-    let again = story.iter().filter_map(|line| match line.note.what.clone() {
+fn recurring_faults(journal: &[JournalLine]) -> Vec<RecurringFault> {
+    let again = journal.iter().filter_map(|line| match line.note.what.clone() {
         JournalEvent::FaultRecurred { fault, times, within, cases, enough: needs_replacement } => {
             Some((fault.clone(), RecurringFault { fault, times, within, cases, needs_replacement }))
         }
@@ -57,10 +61,11 @@ fn recurring_faults(story: &[JournalLine]) -> Vec<RecurringFault> {
     again.collect::<BTreeMap<_, _>>().into_values().collect()
 }
 
-/// The steps ticked since the last handover or broken proof.
-pub(crate) fn completed_steps(story: &[JournalLine]) -> BTreeSet<&str> {
+/// The checklist steps that the technician has ticked. A new handover, or a failed health check after the repair,
+/// clears them.
+pub(crate) fn completed_steps(journal: &[JournalLine]) -> BTreeSet<&str> {
     let mut done = BTreeSet::new();
-    for line in story {
+    for line in journal {
         match &line.note.what {
             JournalEvent::HandedOver { .. }
             | JournalEvent::HandedOverInPlace { .. }
@@ -79,8 +84,8 @@ pub(crate) fn completed_steps(story: &[JournalLine]) -> BTreeSet<&str> {
 }
 
 /// Whether the technician is at the right machine; `None` if not reported since the handover.
-pub(crate) fn is_at_right_machine(story: &[JournalLine]) -> Option<bool> {
-    story.iter().rev().find_map(|line| match &line.note.what {
+pub(crate) fn is_at_right_machine(journal: &[JournalLine]) -> Option<bool> {
+    journal.iter().rev().find_map(|line| match &line.note.what {
         JournalEvent::HandedOver { .. } | JournalEvent::HandedOverInPlace { .. } => Some(None),
         JournalEvent::Remark { text, .. } if JobNote::from_stored(text) == JobNote::RightMachine => Some(Some(true)),
         JournalEvent::Remark { text, .. } | JournalEvent::HelpRequested { text, .. }
@@ -94,8 +99,8 @@ pub(crate) fn is_at_right_machine(story: &[JournalLine]) -> Option<bool> {
 
 /// The technician's question that still needs an answer. A note by somebody else closes it, and so does the end of the
 /// work.
-pub(crate) fn unanswered_call(story: &[JournalLine]) -> Option<&str> {
-    let last = story.iter().rev().find(|line| match &line.note.what {
+pub(crate) fn unanswered_technician_question(journal: &[JournalLine]) -> Option<&str> {
+    let last = journal.iter().rev().find(|line| match &line.note.what {
         JournalEvent::Remark { by, .. } => by.as_str() != TECHNICIAN,
         JournalEvent::HelpRequested { .. }
         | JournalEvent::ClaimedDone { .. }

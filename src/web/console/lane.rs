@@ -98,7 +98,7 @@ pub(crate) fn case_mark(case: &Case) -> StatusMark {
 }
 
 /// Renders the lane with every open case at its station.
-pub(crate) fn render_lane(base: &str, cases: &[Case], now: Time) -> Markup {
+pub(crate) fn render_lane(base_path: &str, cases: &[Case], now: Time) -> Markup {
     html! {
         ol.lane {
             @for station in &STATIONS {
@@ -110,9 +110,9 @@ pub(crate) fn render_lane(base: &str, cases: &[Case], now: Time) -> Markup {
                     @else {
                         span.cars {
                             @for case in here.iter().take(CASES_PER_STATION_MAX) {
-                                a class={ "car " (case_mark(case).css_class()) } href={ (base) "/cases/" (case.id) } { (case.node) }
+                                a class={ "car " (case_mark(case).css_class()) } href={ (base_path) "/cases/" (case.id) } { (case.node) }
                             }
-                            @if here.len() > CASES_PER_STATION_MAX { a.car.idle href={ (base) "/cases" } { "+" (here.len() - CASES_PER_STATION_MAX) } }
+                            @if here.len() > CASES_PER_STATION_MAX { a.car.idle href={ (base_path) "/cases" } { "+" (here.len() - CASES_PER_STATION_MAX) } }
                         }
                         div {
                             @for case in here.iter().take(CASES_PER_STATION_MAX) {

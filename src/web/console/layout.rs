@@ -34,9 +34,9 @@ pub(crate) struct PageMeta<'a> {
 }
 
 /// Renders a page of one cluster for a logged-in user.
-pub(crate) fn render_page(shared: &WebState, who: &Caller, page: &PageMeta<'_>, main: Markup) -> Markup {
-    let (base, now) = (shared.base_path(), shared.clock.now());
-    let snapshot = shared.last_turn.borrow().clone();
+pub(crate) fn render_page(web_state: &WebState, caller: &Caller, page: &PageMeta<'_>, main: Markup) -> Markup {
+    let (base, now) = (web_state.base_path(), web_state.clock.now());
+    let snapshot = web_state.last_turn.borrow().clone();
     let tab = |tab: NavTab, to: &str, name: &str| {
         html! { a href={ (base) (to) } aria-current=[(page.tab == tab).then_some("page")] { (name) } }
     };
@@ -46,24 +46,24 @@ pub(crate) fn render_page(shared: &WebState, who: &Caller, page: &PageMeta<'_>, 
             a.logo href={ (base) "/" } { (render_logo()) "pitlane" }
             nav aria-label="Main" {
                 (tab(NavTab::Overview, "/", "Overview")) (tab(NavTab::Cases, "/cases", "Cases")) (tab(NavTab::Reports, "/reports", "Reports"))
-                @if shared.rules.recovery.enabled { (tab(NavTab::Recovery, "/recovery", "Recovery")) }
-                @if shared.rules.rounds.allowed { (tab(NavTab::Rounds, "/rounds", "Rounds")) }
-                @if shared.status_page.settings.borrow().is_some() { (tab(NavTab::StatusPage, "/news", "Status page")) }
+                @if web_state.rules.recovery.enabled { (tab(NavTab::Recovery, "/recovery", "Recovery")) }
+                @if web_state.rules.rounds.allowed { (tab(NavTab::Rounds, "/rounds", "Rounds")) }
+                @if web_state.status_page.settings.borrow().is_some() { (tab(NavTab::StatusPage, "/news", "Status page")) }
             }
-            div.gauge data-live="gauge" { (render_service_status(shared, &snapshot, now)) @if page.tab != NavTab::StatusPage { (crate::status_page::pages::render_update_reminder(shared, now)) } }
-            @if who.role.has_right(AccessRight::Operate) && snapshot.state.paused.is_none() { (render_pause_button(&base)) }
+            div.gauge data-live="gauge" { (render_service_status(web_state, &snapshot, now)) @if page.tab != NavTab::StatusPage { (crate::status_page::pages::render_update_reminder(web_state, now)) } }
+            @if caller.role.has_right(AccessRight::Operate) && snapshot.state.paused.is_none() { (render_pause_button(&base)) }
         } }
         p.stale role="status" { "pitlane does not answer. What you see may be old." }
         main #main { (main) }
         p.news role="status" hidden { a.btn.main href="" { "There is news. Show it" } }
         footer.foot {
             span { "Times are " (formatting::format_zone(now)) }
-            span { (who.name) ", may " (who.role.name()) }
+            span { (caller.name) ", may " (caller.role.name()) }
             form method="post" action={ (base) "/logout" } { button.link { "Log out" } }
             span { "pitlane " (env!("CARGO_PKG_VERSION")) }
         }
     };
-    let title = match cluster_display_name(shared, &snapshot) {
+    let title = match cluster_display_name(web_state, &snapshot) {
         Some(name) => format!("{} · {name}", page.title),
         None => page.title.to_owned(),
     };
@@ -71,31 +71,31 @@ pub(crate) fn render_page(shared: &WebState, who: &Caller, page: &PageMeta<'_>, 
 }
 
 /// The cluster's name from the configuration, or else as Proxmox reports it.
-fn cluster_display_name(shared: &WebState, snapshot: &TurnSnapshot) -> Option<String> {
+fn cluster_display_name(web_state: &WebState, snapshot: &TurnSnapshot) -> Option<String> {
     let seen = snapshot.observed.pve.first.last_value();
     let seen = seen.or(snapshot.last_seen.as_ref().map(|last| &last.cluster));
     let own = || seen?.cluster.as_ref().map(|name| truncate_line(name, 40));
-    shared.cluster.as_ref().map(ToString::to_string).or_else(own)
+    web_state.cluster.as_ref().map(ToString::to_string).or_else(own)
 }
 
 /// Renders a page without navigation, such as the login or an error page.
-pub(crate) fn render_bare_page(base: &str, title: &str, main: Markup) -> Markup {
-    render_html_document(base, title, None, html! { main #main.tiny { (main) } })
+pub(crate) fn render_bare_page(base_path: &str, title: &str, main: Markup) -> Markup {
+    render_html_document(base_path, title, None, html! { main #main.tiny { (main) } })
 }
 
-/// Renders the layout of a technician's job sheet. An empty `shape` turns live updates off.
-pub(crate) fn render_sheet_layout(shared: &WebState, title: &str, shape: &str, main: Markup) -> Markup {
-    let phone = shared.jobs.phone.as_deref();
+/// Renders the layout of a technician's job sheet. An empty `form_set_id` turns live updates off.
+pub(crate) fn render_sheet_layout(web_state: &WebState, title: &str, form_set_id: &str, main: Markup) -> Markup {
+    let phone = web_state.jobs.phone.as_deref();
     let call = |class: &str| html! { @if let Some(phone) = phone { a class=(class) href={ "tel:" (dialable_number(phone)) } { "Call the operator" } } };
     let body = html! {
         header.top { div.narrow.sheet { span.logo { (render_logo()) (title) } (call("btn")) } }
         main #main.narrow.sheet { (main) }
         p.news role="status" hidden { a.btn.main href="" { "There is news. Show it" } }
         footer.foot.narrow.sheet { span { "This sheet is for you alone. It ends when the job is closed." }
-            span { "Times are " (formatting::format_zone(shared.clock.now())) }
+            span { "Times are " (formatting::format_zone(web_state.clock.now())) }
             @if let Some(phone) = phone { span { "Operator: " (phone) } } }
     };
-    render_html_document(&shared.base_path(), title, (!shape.is_empty()).then_some(shape), body)
+    render_html_document(&web_state.base_path(), title, (!form_set_id.is_empty()).then_some(form_set_id), body)
 }
 
 /// Reduces a phone number to the characters for a `tel:` link.
@@ -103,21 +103,21 @@ pub(crate) fn dialable_number(phone: &str) -> String {
     phone.chars().filter(|c| c.is_ascii_digit() || *c == '+').collect()
 }
 
-pub(crate) fn render_fleet_layout(title: &str, who: &Caller, shape: &str, main: Markup) -> Markup {
+pub(crate) fn render_fleet_layout(title: &str, caller: &Caller, form_set_id: &str, main: Markup) -> Markup {
     let body = html! {
         header.top { div { a.logo href="/" { (render_logo()) "pitlane" } } }
         p.stale role="status" { "pitlane does not answer. What you see may be old." }
         main #main { (main) }
         footer.foot {
-            span { (who.name) ", may " (who.role.name()) }
+            span { (caller.name) ", may " (caller.role.name()) }
             form method="post" action="/logout" { button.link { "Log out" } }
             span { "pitlane " (env!("CARGO_PKG_VERSION")) }
         }
     };
-    render_html_document("", title, Some(shape), body)
+    render_html_document("", title, Some(form_set_id), body)
 }
 
-fn render_html_document(base: &str, title: &str, shape: Option<&str>, body: Markup) -> Markup {
+fn render_html_document(base_path: &str, title: &str, form_set_id: Option<&str>, body: Markup) -> Markup {
     let page = html! {
         (DOCTYPE)
         html lang="en" {
@@ -126,10 +126,10 @@ fn render_html_document(base: &str, title: &str, shape: Option<&str>, body: Mark
                 meta name="viewport" content="width=device-width,initial-scale=1";
                 meta name="color-scheme" content="light dark";
                 title { (title) " · pitlane" }
-                link rel="stylesheet" href={ (base) "/style.css" };
-                @if shape.is_some() { script src={ (base) "/live.js" } defer {} }
+                link rel="stylesheet" href={ (base_path) "/style.css" };
+                @if form_set_id.is_some() { script src={ (base_path) "/live.js" } defer {} }
             }
-            body data-shape=[shape] { (body) }
+            body data-shape=[form_set_id] { (body) }
         }
     };
     // Replace invisible and bidirectional control characters, so that untrusted text cannot reorder the text around it.
@@ -137,8 +137,8 @@ fn render_html_document(base: &str, title: &str, shape: Option<&str>, body: Mark
     PreEscaped(page.into_string().replace(deceives, " "))
 }
 
-fn render_service_status(shared: &WebState, snapshot: &TurnSnapshot, now: Time) -> Markup {
-    let mode = match shared.rules.mode {
+fn render_service_status(web_state: &WebState, snapshot: &TurnSnapshot, now: Time) -> Markup {
+    let mode = match web_state.rules.mode {
         AutomationMode::Observe => "touches nothing",
         AutomationMode::Approve => "asks first",
         AutomationMode::Act => "acts by itself",
@@ -146,8 +146,8 @@ fn render_service_status(shared: &WebState, snapshot: &TurnSnapshot, now: Time) 
     let sight =
         |mark: StatusMark, words: Markup| html! { span class=(mark.css_class()) { (mark.render_icon()) " " (words) } };
     html! {
-        @if let Some(name) = cluster_display_name(shared, snapshot) { span { "Cluster " b { (name) } } }
-        span { "Mode " b { (shared.rules.mode) } ": " (mode) }
+        @if let Some(name) = cluster_display_name(web_state, snapshot) { span { "Cluster " b { (name) } } }
+        span { "Mode " b { (web_state.rules.mode) } ": " (mode) }
         @if let Some(pause) = &snapshot.state.paused { (sight(StatusMark::Paused, html! { b { "Paused" } ", " (formatting::render_time_and_age(now, pause.at)) })) }
         @else if snapshot.led_by.is_some() { (sight(StatusMark::Idle, html! { b { "Another instance" } " looks after it" })) }
         @else if snapshot.turn_at == Time::MIN { (sight(StatusMark::Idle, html! { b { "Looks for the first time" } })) }
@@ -157,11 +157,11 @@ fn render_service_status(shared: &WebState, snapshot: &TurnSnapshot, now: Time) 
     }
 }
 
-fn render_pause_button(base: &str) -> Markup {
+fn render_pause_button(base_path: &str) -> Markup {
     html! {
         details.kill {
             summary.btn { "Pause pitlane" }
-            form.card method="post" action={ (base) "/pause" } {
+            form.card method="post" action={ (base_path) "/pause" } {
                 input type="hidden" name="key" value=(random_hex::<16>());
                 p { "It finishes the step it is at, and begins nothing new. What it holds stays held." }
                 label { "Reason" input name="text" required maxlength="400"; }

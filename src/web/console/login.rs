@@ -63,7 +63,7 @@ pub(crate) async fn show_login_page(State(gate): State<AccessGate>) -> Response 
     render_login_form(&gate, false).into_response()
 }
 
-fn render_login_form(gate: &AccessGate, wrong: bool) -> Markup {
+fn render_login_form(gate: &AccessGate, token_was_wrong: bool) -> Markup {
     let base = gate.base_path();
     let main = html! {
         div.logo.brand { (render_logo()) "pitlane" }
@@ -71,8 +71,8 @@ fn render_login_form(gate: &AccessGate, wrong: bool) -> Markup {
             form method="post" action={ (base) "/login" } {
                 label for="token" { "Your token" }
                 input #token type="password" name="token" autocomplete="current-password" required
-                    aria-invalid=[wrong.then_some("true")] aria-describedby=[wrong.then_some("wrong")];
-                @if wrong {
+                    aria-invalid=[token_was_wrong.then_some("true")] aria-describedby=[token_was_wrong.then_some("wrong")];
+                @if token_was_wrong {
                     p #wrong { (StatusMark::Stop.render_inline("This token is not known here, or has no right to look.")) br;
                         small { "Is it whole? After ten wrong ones you wait for a minute." } }
                 }
@@ -121,10 +121,10 @@ pub(crate) async fn log_out(State(gate): State<AccessGate>, headers: HeaderMap) 
     Ok(redirect_with_cookie(&gate, "", 0, "/login"))
 }
 
-fn redirect_with_cookie(gate: &AccessGate, token: &str, secs: u32, to: &str) -> Response {
+fn redirect_with_cookie(gate: &AccessGate, token: &str, max_age_secs: u32, target_path: &str) -> Response {
     let secure = if gate.access.secure { "; Secure" } else { "" };
-    let cookie = format!("{COOKIE}={token}; Path=/; Max-Age={secs}; HttpOnly; SameSite=Strict{secure}");
-    let mut response = Redirect::to(&format!("{}{to}", gate.base_path())).into_response();
+    let cookie = format!("{COOKIE}={token}; Path=/; Max-Age={max_age_secs}; HttpOnly; SameSite=Strict{secure}");
+    let mut response = Redirect::to(&format!("{}{target_path}", gate.base_path())).into_response();
     if let Ok(value) = HeaderValue::try_from(cookie) {
         response.headers_mut().insert(header::SET_COOKIE, value);
     }

@@ -54,14 +54,14 @@ impl StatusMark {
         })
     }
 
-    /// Renders the icon and `words` as a framed badge.
-    pub(crate) fn render_tag(self, words: &str) -> Markup {
-        html! { span class={ "tag " (self.css_class()) } { (self.render_icon()) (words) } }
+    /// Renders the icon and `label` as a framed badge.
+    pub(crate) fn render_tag(self, label: &str) -> Markup {
+        html! { span class={ "tag " (self.css_class()) } { (self.render_icon()) (label) } }
     }
 
-    /// Renders the icon and `words` for use inside a sentence.
-    pub(crate) fn render_inline(self, words: &str) -> Markup {
-        html! { span class={ "say " (self.css_class()) } { (self.render_icon()) (words) } }
+    /// Renders the icon and `label` for use inside a sentence.
+    pub(crate) fn render_inline(self, label: &str) -> Markup {
+        html! { span class={ "say " (self.css_class()) } { (self.render_icon()) (label) } }
     }
 }
 

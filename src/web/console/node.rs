@@ -37,52 +37,57 @@ pub(crate) struct NodeQuery {
 /// Serves the node's page at its alternative address `/verdict?node=NAME`.
 pub(crate) async fn show_node_page_by_query(
     state: State<WebState>,
-    who: ConsoleUser,
-    Query(which): Query<NodeQuery>,
+    caller: ConsoleUser,
+    Query(query): Query<NodeQuery>,
 ) -> Response {
-    show_node_page(state, who, Path(which.node)).await
+    show_node_page(state, caller, Path(query.node)).await
 }
 
 pub(crate) async fn show_node_page(
-    State(shared): State<WebState>,
-    ConsoleUser(who): ConsoleUser,
+    State(web_state): State<WebState>,
+    ConsoleUser(caller): ConsoleUser,
     Path(name): Path<String>,
 ) -> Response {
-    let judged = match fresh_verdict(&shared, &name).await {
-        Ok(judged) => judged,
-        Err(refusal @ HttpRefusal::Malformed(_)) => return render_unknown_node(&shared, &who, &name, &refusal),
-        Err(refusal) => return error_page::render_refusal_page(&shared, &who, &refusal),
+    let verdict_with_plan = match fresh_verdict(&web_state, &name).await {
+        Ok(verdict_with_plan) => verdict_with_plan,
+        Err(refusal @ HttpRefusal::Malformed(_)) => return render_unknown_node(&web_state, &caller, &name, &refusal),
+        Err(refusal) => return error_page::render_refusal_page(&web_state, &caller, &refusal),
     };
-    match render_node_page(&shared, &who, &judged).await {
+    match render_node_page(&web_state, &caller, &verdict_with_plan).await {
         Ok(markup) => markup.into_response(),
-        Err(refusal) => error_page::render_refusal_page(&shared, &who, &refusal),
+        Err(refusal) => error_page::render_refusal_page(&web_state, &caller, &refusal),
     }
 }
 
-async fn render_node_page(shared: &WebState, who: &Caller, judged: &VerdictWithPlan) -> Result<Markup, HttpRefusal> {
-    let (last, now, base) = (shared.last_turn.borrow().clone(), shared.clock.now(), shared.base_path());
-    let Verdict { node, checks, cards, .. } = &judged.verdict;
-    let line = last.node_summaries(|_| None).into_iter().find(|line| &line.name == node);
-    let node_cases = shared.archive.list_cases(CASES_READ).await?;
+async fn render_node_page(
+    web_state: &WebState,
+    caller: &Caller,
+    verdict_with_plan: &VerdictWithPlan,
+) -> Result<Markup, HttpRefusal> {
+    let (last_turn, now, base_path) =
+        (web_state.last_turn.borrow().clone(), web_state.clock.now(), web_state.base_path());
+    let Verdict { node, checks, cards, .. } = &verdict_with_plan.verdict;
+    let node_summary = last_turn.node_summaries(|_| None).into_iter().find(|node_summary| &node_summary.name == node);
+    let node_cases = web_state.archive.list_cases(CASES_READ).await?;
     let node_cases: Vec<&Case> = node_cases.iter().filter(|case| &case.node == node).take(CASES_SHOWN).collect();
     // If the node is already out, the reasons against draining it are meaningless.
-    let out = last.state.cases.iter().find(|case| &case.node == node && case.is_holding_node());
+    let out = last_turn.state.cases.iter().find(|case| &case.node == node && case.is_holding_node());
     let main = html! {
-        p { a href={ (base) "/" } { "Overview" } " " span.dim { "/ " (node) } }
-        @match (out, paused::render_paused_banner(&base, who, &last, now)) {
-            (Some(case), _) => (render_node_out_banner(&base, case, now)),
+        p { a href={ (base_path) "/" } { "Overview" } " " span.dim { "/ " (node) } }
+        @match (out, paused::render_paused_banner(&base_path, caller, &last_turn, now)) {
+            (Some(case), _) => (render_node_out_banner(&base_path, case, now)),
             (None, Some(banner)) => (banner),
-            (None, None) => (render_verdict_banner(&base, who, judged, line.as_ref(), now)),
+            (None, None) => (render_verdict_banner(&base_path, caller, verdict_with_plan, node_summary.as_ref(), now)),
         }
         div.cols {
             div {
-                @if out.is_none() { (render_verdict_details(&base, judged, &last, now)) }
+                @if out.is_none() { (render_verdict_details(&base_path, verdict_with_plan, &last_turn, now)) }
                 section.card { (render_checks_table(checks)) @if !cards.is_empty() { (render_backup_table(node.as_str(), cards, now)) } }
             }
             div {
-                @if let Some(line) = &line { (render_node_facts(line, shared.jobs.machines.get(node), now)) }
+                @if let Some(node_summary) = &node_summary { (render_node_facts(node_summary, web_state.jobs.machines.get(node), now)) }
                 @if !node_cases.is_empty() { section.card { h2 { "Its cases" } ul.list { @for case in &node_cases { li {
-                    b { a href={ (base) "/cases/" (case.id) } { (words::to_sentence(&words::case_subject(case), 200)) } } br;
+                    b { a href={ (base_path) "/cases/" (case.id) } { (words::to_sentence(&words::case_subject(case), 200)) } } br;
                     small { @match &case.phase {
                         Phase::Closed { at, ending, .. } => { (formatting::render_short_date(now, *at)) ", " (words::truncate_line(&ending.to_string(), 120)) }
                         _ => { "open since " (formatting::render_time_and_age(now, case.opened_at)) }
@@ -92,10 +97,10 @@ async fn render_node_page(shared: &WebState, who: &Caller, judged: &VerdictWithP
         }
     };
     let title = if out.is_some() { format!("{node} may not leave") } else { format!("May {node} leave?") };
-    Ok(render_page(shared, who, &PageMeta { title: &title, tab: NavTab::None, shape: None }, main))
+    Ok(render_page(web_state, caller, &PageMeta { title: &title, tab: NavTab::None, shape: None }, main))
 }
 
-fn render_node_out_banner(base: &str, case: &Case, now: Time) -> Markup {
+fn render_node_out_banner(base_path: &str, case: &Case, now: Time) -> Markup {
     let disk = case.in_place.is_some();
     let text = match case.phase {
         _ if disk => "A disk is being changed",
@@ -117,37 +122,42 @@ fn render_node_out_banner(base: &str, case: &Case, now: Time) -> Markup {
                 Phase::GivingBack { .. } => " comes back",
                 _ => " is out",
             } } p { (text) ", since " (formatting::render_time_and_age(now, case.phase.since())) "." } }
-            div.row { a.btn href={ (base) "/cases/" (case.id) } { "Look at its case" } }
+            div.row { a.btn href={ (base_path) "/cases/" (case.id) } { "Look at its case" } }
         }
     }
 }
 
 /// Lists what blocks the drain; if nothing does, shows the warnings and the plan.
-fn render_verdict_details(base: &str, judged: &VerdictWithPlan, last: &TurnSnapshot, now: Time) -> Markup {
-    let verdict = &judged.verdict;
-    let cluster = last.observed.pve.first.last_value();
+fn render_verdict_details(
+    base_path: &str,
+    verdict_with_plan: &VerdictWithPlan,
+    last_turn: &TurnSnapshot,
+    now: Time,
+) -> Markup {
+    let verdict = &verdict_with_plan.verdict;
+    let cluster = last_turn.observed.pve.first.last_value();
     html! {
-        (render_blocking_reasons(base, verdict, last, now))
+        (render_blocking_reasons(base_path, verdict, last_turn, now))
         @if VerdictOutcome::from_verdict(verdict) == VerdictOutcome::Yes {
-            (plan::render_plan_warnings(&verdict.node, verdict.warnings(), last, now))
-            @if let Some(found) = &judged.plan { section.card { (plan::render_plan(found, cluster)) } }
+            (plan::render_plan_warnings(&verdict.node, verdict.warnings(), last_turn, now))
+            @if let Some(found) = &verdict_with_plan.plan { section.card { (plan::render_plan(found, cluster)) } }
         }
-        @if let Some(disks) = &judged.in_place {
+        @if let Some(disks) = &verdict_with_plan.in_place {
             section.card { h2 { "Its case serves disks in place" }
                 p { "While the node works on, " @if disks.verdict.is_clear() { "they may be taken out now." } @else { "they may not be taken out now." } } }
-            (render_blocking_reasons(base, &disks.verdict, last, now))
+            (render_blocking_reasons(base_path, &disks.verdict, last_turn, now))
         }
     }
 }
 
 fn render_verdict_banner(
-    base: &str,
-    who: &Caller,
-    judged: &VerdictWithPlan,
-    line: Option<&NodeSummary>,
+    base_path: &str,
+    caller: &Caller,
+    verdict_with_plan: &VerdictWithPlan,
+    node_summary: Option<&NodeSummary>,
     now: Time,
 ) -> Markup {
-    let verdict = &judged.verdict;
+    let verdict = &verdict_with_plan.verdict;
     let may = VerdictOutcome::from_verdict(verdict);
     let (mark, word) = tiles::may_leave_label(may);
     let first = LastVerdict::from(verdict).why;
@@ -157,15 +167,15 @@ fn render_verdict_banner(
                 h1 { "May " (verdict.node) " leave now? " b { (mark.render_icon()) (word) } }
                 p {
                     @match may {
-                        VerdictOutcome::Yes => { @if let Some(forecast) = judged.plan.as_ref().and_then(|plan| plan.forecast.as_ref()) { "It takes about " (formatting::format_rough_duration(forecast.secs)) ". " } }
+                        VerdictOutcome::Yes => { @if let Some(forecast) = verdict_with_plan.plan.as_ref().and_then(|plan| plan.forecast.as_ref()) { "It takes about " (formatting::format_rough_duration(forecast.secs)) ". " } }
                         VerdictOutcome::Unseen => "So it may not. pitlane touches nothing that it cannot see. ",
                         VerdictOutcome::No | VerdictOutcome::NotNow => { (words::humanize_message(&first, None, now)) ". " }
                     }
-                    "Judged at " (formatting::render_time_with_seconds(now, verdict.at)) ". " a href={ (base) "/nodes/" (verdict.node) } { "Look again now" }
+                    "Judged at " (formatting::render_time_with_seconds(now, verdict.at)) ". " a href={ (base_path) "/nodes/" (verdict.node) } { "Look again now" }
                 }
             }
-            @if who.role.has_right(AccessRight::Operate) && line.is_none_or(|line| line.case.is_none()) {
-                form method="post" action={ (base) "/drain" } {
+            @if caller.role.has_right(AccessRight::Operate) && node_summary.is_none_or(|node_summary| node_summary.case.is_none()) {
+                form method="post" action={ (base_path) "/drain" } {
                     input type="hidden" name="key" value=(random_hex::<16>());
                     input type="hidden" name="node" value=(verdict.node);
                     label { "Why should it leave? " small.dim { "The technician reads it, too." } input name="text" required maxlength="400"; }
@@ -175,8 +185,8 @@ fn render_verdict_banner(
                     p { small { "A case opens. Nothing moves before its plan is approved." } }
                 }
             }
-            @else if let Some(case) = line.and_then(|line| line.case) {
-                section { a.btn.main.wide href={ (base) "/cases/" (case) } { "Look at its case" } }
+            @else if let Some(case) = node_summary.and_then(|node_summary| node_summary.case) {
+                section { a.btn.main.wide href={ (base_path) "/cases/" (case) } { "Look at its case" } }
             }
         } }
     }
@@ -184,14 +194,14 @@ fn render_verdict_banner(
 
 /// Lists blocking reasons first and unknown ones after them. If another node is out, that is shown as the main cause
 /// and the rest is collapsed, because it may clear when that node returns.
-fn render_blocking_reasons(base: &str, verdict: &Verdict, last: &TurnSnapshot, now: Time) -> Markup {
+fn render_blocking_reasons(base_path: &str, verdict: &Verdict, last_turn: &TurnSnapshot, now: Time) -> Markup {
     let unseen = |wait: &Wait| matches!(wait, Wait::CannotSee { .. });
     let (out, mut others): (Vec<Wait>, Vec<Wait>) = verdict
         .blocking_reasons()
         .into_iter()
         .partition(|wait| matches!(wait, Wait::NodesOut { .. } | Wait::DomainOut { .. }));
     others.sort_by_key(unseen);
-    let cluster = last.observed.pve.first.last_value();
+    let cluster = last_turn.observed.pve.first.last_value();
     let one = |mark: StatusMark, wait: &Wait| {
         html! { li class=(mark.css_class()) { (mark.render_icon()) div { b { (words::humanize_message(&wait.to_string(), cluster, now)) } p { (words::describe_remedy(wait, None)) } } } }
     };
@@ -199,7 +209,7 @@ fn render_blocking_reasons(base: &str, verdict: &Verdict, last: &TurnSnapshot, n
     html! {
         @if !out.is_empty() {
             section.card { h2 { "What is in the way" }
-                ul.list.why { @for wait in &out { (render_other_node_out(base, wait, last)) } }
+                ul.list.why { @for wait in &out { (render_other_node_out(base_path, wait, last_turn)) } }
                 @if !others.is_empty() {
                     details.fold { summary { (format_count(others.len(), "other reason")) ", which may pass with it" } (rest) }
                 }
@@ -208,7 +218,7 @@ fn render_blocking_reasons(base: &str, verdict: &Verdict, last: &TurnSnapshot, n
     }
 }
 
-fn render_other_node_out(base: &str, wait: &Wait, last: &TurnSnapshot) -> Markup {
+fn render_other_node_out(base_path: &str, wait: &Wait, last_turn: &TurnSnapshot) -> Markup {
     let (names, why) = match wait {
         Wait::NodesOut { out, max } => {
             (out.clone(), format!("At most {} may be out at once.", format_count(*max as usize, "node")))
@@ -218,11 +228,11 @@ fn render_other_node_out(base: &str, wait: &Wait, last: &TurnSnapshot) -> Markup
         }
         other => (Vec::new(), other.to_string()),
     };
-    let case = last.state.cases.iter().find(|case| names.contains(&case.node));
+    let case = last_turn.state.cases.iter().find(|case| names.contains(&case.node));
     html! {
         li.idle { (StatusMark::Idle.render_icon()) div {
             b { (format_list(&names)) @if names.len() == 1 { " is out" } @else { " are out" } }
-            p { (why) @if let Some(case) = case { " " a href={ (base) "/cases/" (case.id) } { "Watch its case" } } }
+            p { (why) @if let Some(case) = case { " " a href={ (base_path) "/cases/" (case.id) } { "Watch its case" } } }
         } }
     }
 }
@@ -278,42 +288,42 @@ fn render_backup_table(node: &str, cards: &[RecoverabilityCard], now: Time) -> M
     }
 }
 
-fn render_node_facts(line: &NodeSummary, machine: Option<&MachineDetails>, now: Time) -> Markup {
-    let (mark, word) = tiles::node_state_label(line);
+fn render_node_facts(node_summary: &NodeSummary, machine: Option<&MachineDetails>, now: Time) -> Markup {
+    let (mark, word) = tiles::node_state_label(node_summary);
     html! {
         section.card {
-            div.head { h2 { (line.name) } (mark.render_tag(word)) }
+            div.head { h2 { (node_summary.name) } (mark.render_tag(word)) }
             dl.facts {
-                @if let Some(load) = &line.load {
+                @if let Some(load) = &node_summary.load {
                     dt { "Memory" } dd { (formatting::format_memory_usage(load.memory_used, load.memory)) }
                     dt { "Guests" } dd { (tiles::describe_guest_count(load)) }
                     dt { "Running for" } dd { (formatting::format_duration(load.uptime)) }
                 }
-                @if let Some(osds) = line.osds { dt { "Ceph" } dd { (osds.up) " of " (osds.all) " disks up" } }
+                @if let Some(osds) = node_summary.osds { dt { "Ceph" } dd { (osds.up) " of " (osds.all) " disks up" } }
                 @if let Some(machine) = machine {
                     @if !machine.place.is_empty() { dt { "Place" } dd { (machine.place) } }
                     @if let Some(serial) = &machine.serial { dt { "Serial" } dd { (serial) } }
                 }
-                @if let Some(fault) = &line.last_fault { dt { "Last fault" } dd { (words::to_sentence(&fault.what, 200)) ", " (formatting::format_time_ago(now, fault.at)) } }
+                @if let Some(fault) = &node_summary.last_fault { dt { "Last fault" } dd { (words::to_sentence(&fault.what, 200)) ", " (formatting::format_time_ago(now, fault.at)) } }
             }
         }
     }
 }
 
 /// Renders the error page for an unknown node, with links to the existing ones.
-fn render_unknown_node(shared: &WebState, who: &Caller, name: &str, refusal: &HttpRefusal) -> Response {
-    let members = shared.last_turn.borrow().member_names();
-    let base = shared.base_path();
+fn render_unknown_node(web_state: &WebState, caller: &Caller, name: &str, refusal: &HttpRefusal) -> Response {
+    let members = web_state.last_turn.borrow().member_names();
+    let base_path = web_state.base_path();
     let main = html! {
         section.call.calm.idle { (StatusMark::Unknown.render_icon()) div {
             h1 { "There is no node " (words::truncate_line(name, 63)) }
             p.dim { @if members.is_empty() { (refusal) } @else { "Which one do you mean?" } }
         } }
         section.card {
-            div.row { @for node in &members { a.btn href={ (base) "/nodes/" (node) } { (node) } } }
-            p { a href={ (base) "/" } { "Back to the overview" } }
+            div.row { @for node in &members { a.btn href={ (base_path) "/nodes/" (node) } { (node) } } }
+            p { a href={ (base_path) "/" } { "Back to the overview" } }
         }
     };
     let about = PageMeta { title: "No such node", tab: NavTab::None, shape: None };
-    (refusal.status_code(), render_page(shared, who, &about, main)).into_response()
+    (refusal.status_code(), render_page(web_state, caller, &about, main)).into_response()
 }

@@ -10,7 +10,7 @@ use pitlane_model::text::words::{format_count, format_list};
 use pitlane_model::time::Time;
 
 use super::configuration::render_configuration_card;
-use super::job_journal::unanswered_call;
+use super::job_journal::unanswered_technician_question;
 use super::lane::{self, render_lane};
 use super::layout::{NavTab, PageMeta, render_page};
 use super::login::ConsoleUser;
@@ -33,23 +33,23 @@ const CLOSED_SHOWN: usize = 4;
 const JOURNALS_READ: usize = 5;
 
 pub(crate) async fn show_overview(
-    State(shared): State<WebState>,
-    ConsoleUser(who): ConsoleUser,
-    Query(asked): Query<RequestQuery>,
+    State(web_state): State<WebState>,
+    ConsoleUser(caller): ConsoleUser,
+    Query(query): Query<RequestQuery>,
 ) -> Result<Markup, HttpRefusal> {
-    let snapshot = shared.last_turn.borrow().clone();
-    let now = shared.clock.now();
-    let nodes = snapshot.node_summaries(|node| shared.recent_verdicts.last_verdict(node));
-    refresh_old_verdicts(&shared, &nodes);
-    let cases = shared.archive.list_cases(CASES_READ).await?;
+    let snapshot = web_state.last_turn.borrow().clone();
+    let now = web_state.clock.now();
+    let nodes = snapshot.node_summaries(|node| web_state.recent_verdicts.last_verdict(node));
+    refresh_old_verdicts(&web_state, &nodes);
+    let cases = web_state.archive.list_cases(CASES_READ).await?;
     let (open, closed): (Vec<Case>, Vec<Case>) = cases.into_iter().partition(Case::is_open);
-    let base = shared.base_path();
-    let status = build_status(&shared, &who).await;
-    let asks = find_technician_question(&shared, &open).await;
-    let call = choose_overview_banner(&shared, &who, &snapshot, &open, &nodes, asks, now);
-    let round = crate::rounds::api::current_round_view(&shared);
+    let base = web_state.base_path();
+    let status = build_status(&web_state, &caller).await;
+    let technician_question = find_technician_question(&web_state, &open).await;
+    let call = choose_overview_banner(&web_state, &caller, &snapshot, &open, &nodes, technician_question, now);
+    let round = crate::rounds::api::current_round_view(&web_state);
     let main = html! {
-        (render_request_result(&shared, asked.request).await?)
+        (render_request_result(&web_state, query.request).await?)
         (call.markup)
         (render_service_warnings(&status))
         @if let Some(round) = &round { (rounds::pages::render_round_card(&base, round, now)) }
@@ -73,7 +73,7 @@ pub(crate) async fn show_overview(
                 div.head { h2 { (StatusMark::Warning.render_inline(&format_count(status.red_cards, "red card"))) } a href={ (base) "/recovery" } { "What to mend" } }
                 p { "Not every guest would come back well if its node died." }
             } }
-            (render_configuration_card(&base, &who, status.config.as_ref(), now)) }
+            (render_configuration_card(&base, &caller, status.config.as_ref(), now)) }
         }
     };
     let about = PageMeta {
@@ -81,7 +81,7 @@ pub(crate) async fn show_overview(
         tab: NavTab::Overview,
         shape: Some(format!("overview {} {:?} {}", call.shape, round.map(|round| round.id), open.is_empty())),
     };
-    Ok(render_page(&shared, &who, &about, main))
+    Ok(render_page(&web_state, &caller, &about, main))
 }
 
 /// The banner at the top of the overview, with the most important current message.
@@ -93,12 +93,12 @@ struct OverviewBanner {
 }
 
 /// Finds the first case whose technician is waiting for an answer, with the question.
-async fn find_technician_question(shared: &WebState, open: &[Case]) -> Option<(CaseId, String)> {
+async fn find_technician_question(web_state: &WebState, open_cases: &[Case]) -> Option<(CaseId, String)> {
     let works = |case: &&Case| matches!(case.phase, Phase::HandedOver { claim: None, cancelled: None, .. });
-    for case in open.iter().filter(works).take(JOURNALS_READ) {
-        let journal = load_case_journal(shared, case.id).await.ok()?;
+    for case in open_cases.iter().filter(works).take(JOURNALS_READ) {
+        let journal = load_case_journal(web_state, case.id).await.ok()?;
         let journal: Vec<JournalLine> = journal.into_iter().map(JournalLine::from).collect();
-        if let Some(call) = unanswered_call(&journal) {
+        if let Some(call) = unanswered_technician_question(&journal) {
             return Some((case.id, call.to_owned()));
         }
     }
@@ -106,15 +106,15 @@ async fn find_technician_question(shared: &WebState, open: &[Case]) -> Option<(C
 }
 
 fn choose_overview_banner(
-    shared: &WebState,
-    who: &Caller,
+    web_state: &WebState,
+    caller: &Caller,
     snapshot: &TurnSnapshot,
-    open: &[Case],
+    open_cases: &[Case],
     nodes: &[NodeSummary],
-    asks: Option<(CaseId, String)>,
+    technician_question: Option<(CaseId, String)>,
     now: Time,
 ) -> OverviewBanner {
-    let base = &shared.base_path();
+    let base = &web_state.base_path();
     let banner = |mark: StatusMark, calm: bool, title: String, text: Markup, link: Option<(String, &str)>| {
         let markup = html! {
             section class={ "call " (mark.css_class()) @if calm { " calm" } } data-live="call" {
@@ -126,7 +126,7 @@ fn choose_overview_banner(
         OverviewBanner { title, shape: "", markup }
     };
     let to_case = |case: &Case| format!("{base}/cases/{}", case.id);
-    if let Some(markup) = paused::render_paused_banner(base, who, snapshot, now) {
+    if let Some(markup) = paused::render_paused_banner(base, caller, snapshot, now) {
         return OverviewBanner { title: "pitlane is paused".to_owned(), shape: "paused", markup };
     }
     if let Some(why) = snapshot.cluster_read_error().map(|why| why.to_string()).or_else(|| snapshot.failing.clone()) {
@@ -146,15 +146,15 @@ fn choose_overview_banner(
             Some((format!("{base}/recovery/{}", outage.node), "Follow the plan")),
         );
     }
-    if let Some(case) = open.iter().find(|case| case.needs_approval()) {
+    if let Some(case) = open_cases.iter().find(|case| case.needs_approval()) {
         let plan = snapshot.display.plans.get(&case.node);
         let text = html! { (words::to_sentence(&words::case_subject(case), 200)) ". " (case_banner::approval_question(case, plan)) " Asked at " (formatting::render_time_and_age(now, case.phase.since())) "." };
         let link = Some((to_case(case), "Look at the plan and approve"));
         return banner(StatusMark::ActionNeeded, false, format!("{} waits for your approval", case.node), text, link);
     }
     // Priority: first a node that is out, then a technician's question, then a node that waits to leave.
-    let stuck = open.iter().filter(|case| case.needs_a_person()).min_by_key(|case| !case.is_holding_node());
-    if let Some(case) = stuck.filter(|case| case.is_holding_node() || asks.is_none()) {
+    let stuck = open_cases.iter().filter(|case| case.needs_a_person()).min_by_key(|case| !case.is_holding_node());
+    if let Some(case) = stuck.filter(|case| case.is_holding_node() || technician_question.is_none()) {
         let wait = case.wait.as_ref();
         let text = html! {
             @if case.pending_cancellation().is_some() { "It was called off, and goes back as soon as nobody works on the machine. " }
@@ -168,15 +168,15 @@ fn choose_overview_banner(
             Some((to_case(case), "Look at the case")),
         );
     }
-    if let Some((id, call)) = asks
-        && let Some(case) = open.iter().find(|case| case.id == id)
+    if let Some((id, call)) = technician_question
+        && let Some(case) = open_cases.iter().find(|case| case.id == id)
     {
         let text = html! { "“" (words::truncate_line(&call, 400)) "”" };
         let title = format!("The technician at {} needs an answer", case.node);
         return banner(StatusMark::ActionNeeded, false, title, text, Some((to_case(case), "Look at the case")));
     }
     if let Some(promise) =
-        shared.status_page.rendered.borrow().as_ref().and_then(|edition| edition.site.next_promised_post(now))
+        web_state.status_page.rendered.borrow().as_ref().and_then(|edition| edition.site.next_promised_post(now))
     {
         let text = html! { "Customers were promised an update by " (formatting::render_time(now, promise.by)) "." };
         return banner(
@@ -189,13 +189,13 @@ fn choose_overview_banner(
     }
     if let Some(round) = &snapshot.state.round
         && let RoundView { needs_a_person: true, waits_for: Some(wait), .. } =
-            crate::rounds::api::build_round_view(shared, round)
+            crate::rounds::api::build_round_view(web_state, round)
     {
         let text = html! { (words::humanize_message(&wait, None, now)) "." };
         let link = Some((format!("{base}/rounds/{}", round.name()), "Look at the round"));
         return banner(StatusMark::ActionNeeded, false, format!("Round {} needs you", round.name()), text, link);
     }
-    if let Some(case) = open.iter().find(|case| case.is_holding_node()) {
+    if let Some(case) = open_cases.iter().find(|case| case.is_holding_node()) {
         let title = case_banner::describe_current_work(case);
         let back_by = snapshot.display.time_boxes.get(&case.id).map(|time_box| time_box.ends);
         let text = html! {
@@ -222,10 +222,10 @@ fn choose_overview_banner(
         1 => "The node is in service".to_owned(),
         all => format!("All {all} nodes are in service"),
     };
-    let text = match open.is_empty() {
+    let text = match open_cases.is_empty() {
         true => html! { "Nobody is needed, and nothing is held." },
         false => {
-            html! { "Nobody is needed now. " (describe_waiting_cases(open.len())) }
+            html! { "Nobody is needed now. " (describe_waiting_cases(open_cases.len())) }
         }
     };
     banner(StatusMark::Good, true, title, text, None)
@@ -282,14 +282,14 @@ fn render_service_warnings(status: &ServiceStatus) -> Markup {
     }
 }
 
-fn render_recently_closed(base: &str, closed: &[Case], now: Time) -> Markup {
+fn render_recently_closed(base_path: &str, closed_cases: &[Case], now: Time) -> Markup {
     html! {
-        div.head { h2 { "Done lately" } a href={ (base) "/reports" } { "All reports" } }
+        div.head { h2 { "Done lately" } a href={ (base_path) "/reports" } { "All reports" } }
         ul.list {
-            @for case in closed.iter().take(CLOSED_SHOWN) {
+            @for case in closed_cases.iter().take(CLOSED_SHOWN) {
                 @let ending = match &case.phase { Phase::Closed { ending, .. } => ending.to_string(), _ => String::new() };
                 li.head {
-                    span { b { a href={ (base) "/cases/" (case.id) } { (case.node) } } " " (words::case_subject(case))
+                    span { b { a href={ (base_path) "/cases/" (case.id) } { (case.node) } } " " (words::case_subject(case))
                         br; small { (words::to_sentence(&ending, 200)) } }
                     small { (formatting::render_short_date(now, case.phase.since())) }
                 }

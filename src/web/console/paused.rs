@@ -15,8 +15,13 @@ pub(crate) fn is_paused(snapshot: &TurnSnapshot) -> bool {
     snapshot.state.paused.is_some() || snapshot.observed.kill_file
 }
 
-/// Returns `None` if pitlane is not paused.
-pub(crate) fn render_paused_banner(base: &str, who: &Caller, snapshot: &TurnSnapshot, now: Time) -> Option<Markup> {
+/// Renders the banner that says pitlane is paused. Returns `None` if it is not paused.
+pub(crate) fn render_paused_banner(
+    base_path: &str,
+    caller: &Caller,
+    snapshot: &TurnSnapshot,
+    now: Time,
+) -> Option<Markup> {
     let holds = snapshot.state.cases.iter().any(|case| !case.owed.is_settled());
     let still = html! { " It begins nothing new." @if holds { " What it holds stays held." } };
     let Some(pause) = &snapshot.state.paused else {
@@ -35,8 +40,8 @@ pub(crate) fn render_paused_banner(base: &str, who: &Caller, snapshot: &TurnSnap
                 p { (pause.by) " paused it at " (formatting::render_time_and_age(now, pause.at)) ": “" (words::truncate_line(&pause.reason, 400))
                     "”." (still) }
             }
-            @if who.role.has_right(AccessRight::Operate) {
-                form method="post" action={ (base) "/resume" } {
+            @if caller.role.has_right(AccessRight::Operate) {
+                form method="post" action={ (base_path) "/resume" } {
                     input type="hidden" name="key" value=(random_hex::<16>());
                     button.btn.main { "Let it go on" }
                 }

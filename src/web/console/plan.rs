@@ -19,7 +19,7 @@ use super::{formatting, words};
 /// Further guests in one row are collapsed.
 const GUESTS_SHOWN: usize = 8;
 
-fn fate_label(fate: GuestFate) -> (StatusMark, &'static str) {
+fn guest_fate_label(fate: GuestFate) -> (StatusMark, &'static str) {
     match fate {
         GuestFate::KeepsRunning => (StatusMark::Good, "keeps running"),
         GuestFate::Restarts => (StatusMark::Warning, "restarts"),
@@ -37,7 +37,8 @@ fn fate_label_plural(fate: GuestFate) -> &'static str {
     }
 }
 
-/// `cluster` is the latest snapshot, which provides guest names and memory sizes.
+/// Renders where each guest of the plan goes. `cluster` is the latest snapshot, which provides guest names and memory
+/// sizes.
 pub(crate) fn render_plan(plan: &Plan, cluster: Option<&ClusterSnapshot>) -> Markup {
     let effect = PlanEffect::from_plan(plan, cluster);
     let of = |ids: &mut dyn Iterator<Item = &GuestId>| -> Vec<&AffectedGuest> {
@@ -85,18 +86,18 @@ fn render_target_node(
     plan: &Plan,
     node: &NodeName,
     moves: &[&PlannedMigration],
-    filled: Option<&NodeMemoryChange>,
+    memory_change: Option<&NodeMemoryChange>,
 ) -> Markup {
     let special = |how: MoveMethod| {
         matches!(how, MoveMethod::LiveWithDisks | MoveMethod::RestartWithDisks | MoveMethod::ToReplica)
     };
     html! {
         div {
-            div.head { b { (node) } @if let Some(filled) = filled {
-                small { (formatting::round_to_gib(filled.before)) " → " (formatting::format_memory_usage(filled.after, filled.memory)) }
+            div.head { b { (node) } @if let Some(memory_change) = memory_change {
+                small { (formatting::round_to_gib(memory_change.before)) " → " (formatting::format_memory_usage(memory_change.after, memory_change.memory)) }
             } }
-            @if let Some(filled) = filled {
-                (render_stacked_bar(&[(filled.before.min(filled.after), ""), (filled.after.saturating_sub(filled.before), "new")], filled.memory))
+            @if let Some(memory_change) = memory_change {
+                (render_stacked_bar(&[(memory_change.before.min(memory_change.after), ""), (memory_change.after.saturating_sub(memory_change.before), "new")], memory_change.memory))
             }
             @for step in moves.iter().filter(|step| special(step.how) || step.from.is_some() || plan.canary == Some(step.guest)) {
                 small { (step.name) ": " (plan.describe_move(step)) } br;
@@ -105,17 +106,17 @@ fn render_target_node(
     }
 }
 
-fn render_guest_chips(all: &[&AffectedGuest]) -> Markup {
+fn render_guest_chips(guests: &[&AffectedGuest]) -> Markup {
     let one = |guest: &AffectedGuest| {
-        let (mark, words) = fate_label(guest.fate);
+        let (mark, words) = guest_fate_label(guest.fate);
         html! { span class={ "guest " (mark.css_class()) } { b { (guest.name) } small { (words) } } }
     };
     html! {
         div.guests {
-            @for guest in all.iter().take(GUESTS_SHOWN) { (one(guest)) }
-            @if all.len() > GUESTS_SHOWN {
-                details { summary { "and " (all.len() - GUESTS_SHOWN) " more" }
-                    @for guest in &all[GUESTS_SHOWN..] { (one(guest)) } }
+            @for guest in guests.iter().take(GUESTS_SHOWN) { (one(guest)) }
+            @if guests.len() > GUESTS_SHOWN {
+                details { summary { "and " (guests.len() - GUESTS_SHOWN) " more" }
+                    @for guest in &guests[GUESTS_SHOWN..] { (one(guest)) } }
             }
         }
     }
@@ -124,14 +125,14 @@ fn render_guest_chips(all: &[&AffectedGuest]) -> Markup {
 /// Lists what an operator should know before approving. Guests that are affected in the same way share one line.
 pub(crate) fn render_plan_warnings<'a>(
     node: &NodeName,
-    all: impl Iterator<Item = &'a Wait>,
+    warnings: impl Iterator<Item = &'a Wait>,
     snapshot: &TurnSnapshot,
     now: Time,
 ) -> Markup {
     let cluster = snapshot.observed.pve.first.last_value();
     let off_for = formatting::format_duration(snapshot.state.rates.restart_ms.value.div_ceil(1000));
     let (mut restart, mut off, mut others) = (Vec::new(), Vec::new(), Vec::new());
-    for wait in all {
+    for wait in warnings {
         match wait {
             Wait::ContainerRestarts { guest } => restart.push(words::guest_display_name(*guest, cluster)),
             Wait::ShutsDown { guest } => off.push(words::guest_display_name(*guest, cluster)),
@@ -141,8 +142,8 @@ pub(crate) fn render_plan_warnings<'a>(
     let one = |what: &str, so: &str| {
         html! { li.you { (StatusMark::Warning.render_icon()) div { b { (what) } p { (so) } } } }
     };
-    let verb = |all: &[String], many: &str, single: &str| {
-        format!("{} {}", format_list(all), if all.len() == 1 { single } else { many })
+    let verb = |warnings: &[String], many: &str, single: &str| {
+        format!("{} {}", format_list(warnings), if warnings.len() == 1 { single } else { many })
     };
     html! {
         @if !(restart.is_empty() && off.is_empty() && others.is_empty()) {

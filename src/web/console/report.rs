@@ -43,13 +43,13 @@ pub(crate) struct ReportFormatQuery {
 }
 
 pub(crate) async fn show_case_report(
-    State(shared): State<WebState>,
-    ConsoleUser(who): ConsoleUser,
+    State(web_state): State<WebState>,
+    ConsoleUser(caller): ConsoleUser,
     Path(id): Path<u64>,
-    Query(wanted): Query<ReportFormatQuery>,
+    Query(format_query): Query<ReportFormatQuery>,
 ) -> Response {
-    let found = load_case_report(&shared, CaseId(id)).await;
-    if let (Some(form), Ok(report)) = (wanted.form, &found) {
+    let found = load_case_report(&web_state, CaseId(id)).await;
+    if let (Some(form), Ok(report)) = (format_query.form, &found) {
         return match form {
             ReportFormat::Markdown => markdown_download(format!("case-{id}.md"), report.to_string()),
             ReportFormat::PostMortem => {
@@ -59,22 +59,22 @@ pub(crate) async fn show_case_report(
         };
     }
     render_report_or_refusal(
-        &shared,
-        &who,
+        &web_state,
+        &caller,
         found,
-        |report, now| render_case_report(&shared.base_path(), report, now),
+        |report, now| render_case_report(&web_state.base_path(), report, now),
         &format!("Report of case {id}"),
     )
 }
 
 pub(crate) async fn show_report_list(
-    State(shared): State<WebState>,
-    ConsoleUser(who): ConsoleUser,
-    Query(span): Query<ReportPeriodQuery>,
-    Query(wanted): Query<ReportFormatQuery>,
+    State(web_state): State<WebState>,
+    ConsoleUser(caller): ConsoleUser,
+    Query(period_query): Query<ReportPeriodQuery>,
+    Query(format_query): Query<ReportFormatQuery>,
 ) -> Response {
-    let found = load_period_reports(&shared, &span).await;
-    if let (Some(form), Ok(reports)) = (wanted.form, &found) {
+    let found = load_period_reports(&web_state, &period_query).await;
+    if let (Some(form), Ok(reports)) = (format_query.form, &found) {
         return match form {
             ReportFormat::Json => Json(reports).into_response(),
             ReportFormat::Markdown | ReportFormat::PostMortem => {
@@ -83,37 +83,37 @@ pub(crate) async fn show_report_list(
         };
     }
     render_report_or_refusal(
-        &shared,
-        &who,
+        &web_state,
+        &caller,
         found,
-        |reports, now| render_report_list(&shared.base_path(), reports, span.since_or_default(), now),
+        |reports, now| render_report_list(&web_state.base_path(), reports, period_query.since_or_default(), now),
         "Reports",
     )
 }
 
-fn markdown_download(name: String, text: String) -> Response {
+fn markdown_download(file_name: String, text: String) -> Response {
     let kind = (header::CONTENT_TYPE, "text/markdown; charset=utf-8".to_owned());
-    let name = (header::CONTENT_DISPOSITION, format!("attachment; filename=\"{name}\""));
-    ([kind, name], text).into_response()
+    let file_name = (header::CONTENT_DISPOSITION, format!("attachment; filename=\"{file_name}\""));
+    ([kind, file_name], text).into_response()
 }
 
 fn render_report_or_refusal<T>(
-    shared: &WebState,
-    who: &Caller,
-    found: Result<T, HttpRefusal>,
-    main: impl Fn(&T, Time) -> Markup,
+    web_state: &WebState,
+    caller: &Caller,
+    report_result: Result<T, HttpRefusal>,
+    render_body: impl Fn(&T, Time) -> Markup,
     title: &str,
 ) -> Response {
-    match found {
-        Ok(found) => {
+    match report_result {
+        Ok(report_result) => {
             let about = PageMeta { title, tab: NavTab::Reports, shape: None };
-            render_page(shared, who, &about, main(&found, shared.clock.now())).into_response()
+            render_page(web_state, caller, &about, render_body(&report_result, web_state.clock.now())).into_response()
         }
-        Err(refusal) => error_page::render_refusal_page(shared, who, &refusal),
+        Err(refusal) => error_page::render_refusal_page(web_state, caller, &refusal),
     }
 }
 
-fn render_case_report(base: &str, report: &CaseReport, now: Time) -> Markup {
+fn render_case_report(base_path: &str, report: &CaseReport, now: Time) -> Markup {
     let guests = &report.guests;
     let interruptions =
         [("restarted", guests.restarted), ("shut down", guests.shut_down), ("did not come home", guests.stay)];
@@ -146,8 +146,8 @@ fn render_case_report(base: &str, report: &CaseReport, now: Time) -> Markup {
             @if !report.written.is_empty() { section.card { h2 { "What people wrote" } ul.list {
                 @for line in &report.written { li { "“" (words::truncate_line(&line.text, 2000)) "” " small { (formatting::render_time(now, line.at)) } } }
             } } }
-            @let file = format!("{base}/cases/{}/report?as=", report.case);
-            p.row.screen { a href={ (base) "/cases/" (report.case) } { "The whole case" }
+            @let file = format!("{base_path}/cases/{}/report?as=", report.case);
+            p.row.screen { a href={ (base_path) "/cases/" (report.case) } { "The whole case" }
                 a href={ (file) "markdown" } { "As Markdown" } a href={ (file) "json" } { "As JSON" }
                 a href={ (file) "post-mortem" } { "Post-mortem, to be completed" } }
         }
@@ -176,10 +176,10 @@ fn render_phase_durations(phases: &[PhaseSpan]) -> Markup {
     }
 }
 
-fn render_promise_table(all: &[PromisedDuration], now: Time) -> Markup {
+fn render_promise_table(promises: &[PromisedDuration], now: Time) -> Markup {
     html! { table.stack {
         thead { tr { th scope="col" { "What" } th scope="col" { "Promised" } th scope="col" { "Took" } th scope="col" { "Kept?" } } }
-        tbody { @for promise in all { tr {
+        tbody { @for promise in promises { tr {
             th scope="row" { (words::to_sentence(&promise.what, 200)) }
             td data-of="Promised" { (formatting::format_duration(promise.promised.0.as_secs())) @if let Some(by) = promise.by { ", by " (formatting::render_time(now, by)) } }
             td data-of="Took" { @match promise.took { Some(took) => (formatting::format_duration(took.0.as_secs())), None => "not finished" } }
@@ -203,13 +203,13 @@ fn render_guest_downtime(report: &CaseReport, now: Time) -> Markup {
 
 const SPANS: [(&str, &str); 3] = [("7d", "a week"), ("30d", "a month"), ("1y", "a year")];
 
-fn render_report_list(base: &str, reports: &CaseReportList, span: &str, now: Time) -> Markup {
+fn render_report_list(base_path: &str, reports: &CaseReportList, selected_period: &str, now: Time) -> Markup {
     let sum = |of: fn(&CaseSummary) -> usize| reports.cases.iter().map(of).sum::<usize>();
     let (promised, kept) = (sum(|case| case.promised), sum(|case| case.kept));
     html! {
         div.head { h1 { "Reports" } nav.row aria-label="Time" {
             @for (value, words) in SPANS {
-                a class={ "btn" @if value == span { " main" } } aria-current=[(value == span).then_some("true")] href={ (base) "/reports?since=" (value) } { (words) }
+                a class={ "btn" @if value == selected_period { " main" } } aria-current=[(value == selected_period).then_some("true")] href={ (base_path) "/reports?since=" (value) } { (words) }
             }
         } }
         section.card { div.head { h2 { (formatting::render_short_date(now, reports.since)) " to " (formatting::render_short_date(now, reports.until)) } }
@@ -224,7 +224,7 @@ fn render_report_list(base: &str, reports: &CaseReportList, span: &str, now: Tim
             @else { table.stack {
                 thead { tr { th scope="col" { "Node" } th scope="col" { "Why" } th scope="col" { "How it ended" } th scope="col" { "When" } th scope="col" { "Took" } th scope="col" { "Held for" } th scope="col" { "Guests" } } }
                 tbody { @for case in &reports.cases { tr {
-                    th scope="row" { a href={ (base) "/cases/" (case.case) "/report" } { (case.node) } }
+                    th scope="row" { a href={ (base_path) "/cases/" (case.case) "/report" } { (case.node) } }
                     td { (words::to_sentence(&case.why, 200)) }
                     td { @if case.ending.is_empty() { "Open" } @else { (words::to_sentence(&case.ending, 200)) } @for broken in &case.broken { br; small { "Not kept: " (formatting::humanize_times(now, broken.trim_end_matches(": NOT kept"))) } } }
                     td { @if let Some(at) = case.closed_at.or(case.opened_at) { (formatting::render_short_date(now, at)) } }
@@ -235,8 +235,8 @@ fn render_report_list(base: &str, reports: &CaseReportList, span: &str, now: Tim
             }
             p { small { (CaseSummary::DURATIONS_LEGEND) } } }
             @if reports.cut { p.dim { "There are more: ask for a shorter time." } }
-            p.row.screen { a href={ (base) "/reports?since=" (span) "&as=markdown" } { "As Markdown" }
-                a href={ (base) "/reports?since=" (span) "&as=json" } { "As JSON" } }
+            p.row.screen { a href={ (base_path) "/reports?since=" (selected_period) "&as=markdown" } { "As Markdown" }
+                a href={ (base_path) "/reports?since=" (selected_period) "&as=json" } { "As JSON" } }
         }
     }
 }

@@ -15,16 +15,19 @@ pub(crate) struct RequestQuery {
     pub request: Option<String>,
 }
 
-pub(crate) async fn render_request_result(shared: &WebState, request: Option<String>) -> Result<Markup, HttpRefusal> {
-    let Some(id) = request else { return Ok(html! {}) };
-    let reply = shared.store.find_reply(&RequestId(id)).await?;
+pub(crate) async fn render_request_result(
+    web_state: &WebState,
+    request_id: Option<String>,
+) -> Result<Markup, HttpRefusal> {
+    let Some(id) = request_id else { return Ok(html! {}) };
+    let reply = web_state.store.find_reply(&RequestId(id)).await?;
     let (mark, text) = match reply {
         None => {
             (StatusMark::Working, html! { "Your request is stored. The next turn answers it, within a few seconds." })
         }
         Some(RequestReply::Accepted { case: Some(case) }) => (
             StatusMark::Good,
-            html! { "Accepted: " a href={ (shared.base_path()) "/cases/" (case) } { "case " (case) } "." },
+            html! { "Accepted: " a href={ (web_state.base_path()) "/cases/" (case) } { "case " (case) } "." },
         ),
         Some(RequestReply::Accepted { case: None }) => (StatusMark::Good, html! { "Accepted." }),
         Some(RequestReply::Refused { why }) => (StatusMark::Stop, html! { "Refused: " (truncate_line(&why, 600)) "." }),

@@ -16,15 +16,17 @@ const FOLD_FROM: usize = 25;
 const WIDE_TILES_MAX: usize = 5;
 /// The most guests drawn as individual squares.
 const PIPS_MAX: usize = 24;
-/// The most characters of a reason; `FAULT_CHARS_MAX` is the same for a fault.
+/// The most characters that a tile shows of the reason why its node may not leave.
 const REASON_CHARS_MAX: usize = 60;
 const FAULT_CHARS_MAX: usize = 120;
 
-pub(crate) fn node_state_label(line: &NodeSummary) -> (StatusMark, &'static str) {
-    match line.state {
+pub(crate) fn node_state_label(node_summary: &NodeSummary) -> (StatusMark, &'static str) {
+    match node_summary.state {
         NodeDisplayState::InService => (StatusMark::Good, "In service"),
         NodeDisplayState::NeedsPerson => (StatusMark::ActionNeeded, "Needs you"),
-        NodeDisplayState::Out => (StatusMark::Working, text_for_phase(line, "Leaving", "Coming back", "In the pit")),
+        NodeDisplayState::Out => {
+            (StatusMark::Working, text_for_phase(node_summary, "Leaving", "Coming back", "In the pit"))
+        }
         NodeDisplayState::DiskChange => (StatusMark::Working, "Disk change"),
         NodeDisplayState::NotSeen => (StatusMark::Unknown, "Not seen"),
         NodeDisplayState::Waits => (StatusMark::Idle, "Waits"),
@@ -33,78 +35,83 @@ pub(crate) fn node_state_label(line: &NodeSummary) -> (StatusMark, &'static str)
 }
 
 /// Picks the text for the phase of the node's case: draining, giving back, or any other.
-fn text_for_phase(line: &NodeSummary, leaves: &'static str, comes: &'static str, away: &'static str) -> &'static str {
-    match line.phase {
-        Some(PhaseName::Draining) => leaves,
-        Some(PhaseName::GivingBack) => comes,
-        _ => away,
+fn text_for_phase(
+    node_summary: &NodeSummary,
+    draining_text: &'static str,
+    giving_back_text: &'static str,
+    other_text: &'static str,
+) -> &'static str {
+    match node_summary.phase {
+        Some(PhaseName::Draining) => draining_text,
+        Some(PhaseName::GivingBack) => giving_back_text,
+        _ => other_text,
     }
 }
 
-/// While `paused` is true, no tile says that its node may leave, whatever the verdict.
-pub(crate) fn render_node_tiles(base: &str, nodes: &[NodeSummary], paused: bool, now: Time) -> Markup {
+/// Renders the tiles of the nodes. While `paused` is true, no tile says that its node may leave, whatever the verdict.
+pub(crate) fn render_node_tiles(base_path: &str, nodes: &[NodeSummary], paused: bool, now: Time) -> Markup {
     let fold = nodes.len() >= FOLD_FROM;
     let (calm, marked): (Vec<&NodeSummary>, Vec<&NodeSummary>) =
-        nodes.iter().partition(|line| fold && line.state == NodeDisplayState::InService);
+        nodes.iter().partition(|node_summary| fold && node_summary.state == NodeDisplayState::InService);
     html! {
         @if !marked.is_empty() {
             ul class={ "tiles" @if nodes.len() <= WIDE_TILES_MAX { " by5" } } data-live="nodes" {
-                @for line in marked { (render_node_tile(base, line, paused, now)) }
+                @for node_summary in marked { (render_node_tile(base_path, node_summary, paused, now)) }
             }
         }
         @if !calm.is_empty() {
             details.fold.card {
                 summary { (format_count(calm.len(), "node")) " in service" }
-                ul.row { @for line in calm { li { a.btn href={ (base) "/nodes/" (line.name) } { (line.name) } } } }
+                ul.row { @for node_summary in calm { li { a.btn href={ (base_path) "/nodes/" (node_summary.name) } { (node_summary.name) } } } }
             }
         }
     }
 }
 
-fn render_node_tile(base: &str, line: &NodeSummary, paused: bool, now: Time) -> Markup {
-    let (mark, word) = node_state_label(line);
-    let was = if line.state == NodeDisplayState::NotSeen { "was " } else { "" };
+fn render_node_tile(base_path: &str, node_summary: &NodeSummary, paused: bool, now: Time) -> Markup {
+    let (mark, word) = node_state_label(node_summary);
+    let was = if node_summary.state == NodeDisplayState::NotSeen { "was " } else { "" };
     html! {
         li class={ "card tile " (mark.css_class()) } {
-            div.head { h3 { a href={ (base) "/nodes/" (line.name) } { (line.name) } } (mark.render_tag(word)) }
-            @if let Some(load) = &line.load {
+            div.head { h3 { a href={ (base_path) "/nodes/" (node_summary.name) } { (node_summary.name) } } (mark.render_tag(word)) }
+            @if let Some(load) = &node_summary.load {
                 div { (render_stacked_bar(&[(load.memory_used, "")], load.memory)) small { (was) (formatting::format_memory_usage(load.memory_used, load.memory)) " memory" } }
                 div { (render_guest_squares(load)) small { (was) (describe_guest_count(load)) } }
             }
             dl.facts {
-                @if let Some(osds) = line.osds { dt { "Ceph" } dd { (osds.up) " of " (osds.all) " disks up" } }
+                @if let Some(osds) = node_summary.osds { dt { "Ceph" } dd { (osds.up) " of " (osds.all) " disks up" } }
                 dt { "Last fault" }
-                dd { @match &line.last_fault {
+                dd { @match &node_summary.last_fault {
                     Some(fault) if fault.fires => { (to_sentence(&fault.what, FAULT_CHARS_MAX)) ", now" }
                     Some(fault) => { (to_sentence(&fault.what, FAULT_CHARS_MAX)) ", " (formatting::format_time_ago(now, fault.at)) }
                     None => "None in 7 days",
                 } }
             }
-            p.may { small { "May it leave now?" } " " span { (render_may_leave(base, line, paused, now)) } }
+            p.may { small { "May it leave now?" } " " span { (render_may_leave(base_path, node_summary, paused, now)) } }
         }
     }
 }
 
-fn render_may_leave(base: &str, line: &NodeSummary, paused: bool, now: Time) -> Markup {
-    if line.out {
+fn render_may_leave(base_path: &str, node_summary: &NodeSummary, paused: bool, now: Time) -> Markup {
+    if node_summary.out {
         return StatusMark::Working.render_inline(text_for_phase(
-            line,
+            node_summary,
             "It is leaving",
             "It comes back",
             "It has left",
         ));
     }
-    if line.state == NodeDisplayState::DiskChange {
+    if node_summary.state == NodeDisplayState::DiskChange {
         return StatusMark::Working.render_inline("It works on");
     }
-    if line.state == NodeDisplayState::NotSeen {
+    if node_summary.state == NodeDisplayState::NotSeen {
         return StatusMark::Unknown.render_inline("Cannot see");
     }
     if paused {
         return html! { (StatusMark::Idle.render_inline("Not now")) " " small { "paused" } };
     }
-    let Some(LastVerdict { at, answer, why }) = &line.verdict else {
-        return html! { a href={ (base) "/nodes/" (line.name) } { "Ask" } };
+    let Some(LastVerdict { at, answer, why }) = &node_summary.verdict else {
+        return html! { a href={ (base_path) "/nodes/" (node_summary.name) } { "Ask" } };
     };
     let (mark, word) = self::may_leave_label(*answer);
     html! { (mark.render_inline(word)) " " small { @if *answer == VerdictOutcome::NotNow { (truncate_line(why, REASON_CHARS_MAX)) } @else { (formatting::format_time_ago(now, *at)) } } }

@@ -28,10 +28,10 @@ pub(crate) fn case_subject(case: &Case) -> String {
     }
 }
 
-/// Reduces untrusted text to one line of at most `max` characters, plus an ellipsis if it was cut.
-pub fn truncate_line(text: &str, max: usize) -> String {
+/// Reduces untrusted text to one line of at most `max_chars` characters, plus an ellipsis if it was cut.
+pub(crate) fn truncate_line(text: &str, max_chars: usize) -> String {
     let line = one_line(text);
-    match line.char_indices().nth(max) {
+    match line.char_indices().nth(max_chars) {
         Some((end, _)) => format!("{}…", line[..end].trim_end()),
         None => line,
     }
@@ -41,8 +41,8 @@ pub fn truncate_line(text: &str, max: usize) -> String {
 const COMMANDS: [&str; 7] = ["pitlane", "ceph", "chronyc", "ha-manager", "pct", "qm", "systemctl"];
 
 /// Truncates `text` and capitalizes its first word, unless that is a name or a command.
-pub(crate) fn to_sentence(text: &str, max: usize) -> String {
-    let line = truncate_line(text, max);
+pub(crate) fn to_sentence(text: &str, max_chars: usize) -> String {
+    let line = truncate_line(text, max_chars);
     let first = line.split(' ').next().unwrap_or_default();
     let name = COMMANDS.contains(&first) || first.chars().any(|c| !c.is_ascii_lowercase());
     match line.chars().next().filter(|_| !name) {
@@ -109,7 +109,7 @@ pub(crate) fn describe_remedy(wait: &Wait, case: Option<&Case>) -> String {
             "call them: the case lists them under “Letters and answers”".to_owned()
         }
         Wait::WorkNotAnnounced { .. } | Wait::DateMissed { .. } => "choose a date on the page of the case".to_owned(),
-        _ => case.map_or_else(|| wait.remedy(), |case| wait.remedy_for(case.id)),
+        _ => case.map_or_else(|| wait.remedy(), |case| wait.remedy_for_case(case.id)),
     };
     to_sentence(&remedy, MESSAGE_MAX)
 }

@@ -37,7 +37,7 @@ impl AnswerPage<'_> {
             @if let Some((why, _)) = self.refused { p #refused.card role="alert" { (StatusMark::ActionNeeded.render_inline(language.raw_text(why))) } }
             (self.render_work_details())
             @if answer.is_some() { details.fold.card { summary { (language.raw_text("answer.change")) } (self.render_choice_form()) } }
-            @else if asks { section.card { (self.render_choice_form()) p.dim { (self.wording.describe_no_answer()) } } }
+            @else if asks { section.card { (self.render_choice_form()) p.dim { (self.wording.describe_no_answer_rule()) } } }
         };
         frame.render_page(&title, main)
     }

@@ -52,13 +52,13 @@ impl WebContext {
             .ok_or_else(|| HttpRefusal::Missing("section customers in the configuration".into()))
     }
 
-    /// The answer is durably stored when this returns.
+    /// Adds an answer to the customer's history for this case. The answer is durably stored when this returns.
     pub(super) async fn store_customer_answer(
         &self,
-        to: &CustomerLetter,
+        letter: &CustomerLetter,
         answer: CustomerAnswer,
     ) -> Result<(), PortError> {
-        let none = AnswerHistory { customer: to.customer.clone(), case: to.case, all: Vec::new() };
+        let none = AnswerHistory { customer: letter.customer.clone(), case: letter.case, all: Vec::new() };
         let before: AnswerHistory = self.records.find_record(none.key()).await?.unwrap_or(none);
         let mut answers = before.clone();
         answers.add_answer(answer);
@@ -70,15 +70,15 @@ impl WebContext {
 }
 
 pub(crate) async fn get_customer_ledger(
-    State(shared): State<WebState>,
+    State(web_state): State<WebState>,
     Path(case): Path<u64>,
 ) -> Result<Json<CustomerLedger>, HttpRefusal> {
-    let (case, list) = (CaseId(case), shared.require_mailing()?.customers.load_customers().await);
-    shared.archive.find_case(case).await?.ok_or_else(|| HttpRefusal::Missing(format!("case {case}")))?;
-    let letters: Vec<CustomerLetter> = shared.records.read_records(RecordFilter::OfCase(case)).await?;
-    let answers: Vec<AnswerHistory> = shared.records.read_records(RecordFilter::OfCase(case)).await?;
-    let opened: Vec<LinkOpened> = shared.records.read_records(RecordFilter::OfCase(case)).await?;
-    let outlook = shared.last_turn.borrow().display.outlooks.get(&case).cloned().unwrap_or_default();
+    let (case, list) = (CaseId(case), web_state.require_mailing()?.customers.load_customers().await);
+    web_state.archive.find_case(case).await?.ok_or_else(|| HttpRefusal::Missing(format!("case {case}")))?;
+    let letters: Vec<CustomerLetter> = web_state.records.read_records(RecordFilter::OfCase(case)).await?;
+    let answers: Vec<AnswerHistory> = web_state.records.read_records(RecordFilter::OfCase(case)).await?;
+    let opened: Vec<LinkOpened> = web_state.records.read_records(RecordFilter::OfCase(case)).await?;
+    let outlook = web_state.last_turn.borrow().display.outlooks.get(&case).cloned().unwrap_or_default();
     let correspondences = Correspondence::group_by_customer(case, &letters, &answers).into_values();
     Ok(Json(CustomerLedger::from_correspondence(
         case,
@@ -90,27 +90,27 @@ pub(crate) async fn get_customer_ledger(
 }
 
 pub(crate) async fn get_letter_preview(
-    State(shared): State<WebState>,
+    State(web_state): State<WebState>,
     Path((case, id)): CaseCustomerPath,
 ) -> Result<Json<LetterPreview>, HttpRefusal> {
-    let (to, LetterMessage { subject, body, .. }) = build_preview_message(&shared, CaseId(case), &id).await?;
+    let (to, LetterMessage { subject, body, .. }) = build_preview_message(&web_state, CaseId(case), &id).await?;
     Ok(Json(LetterPreview { to, subject, body }))
 }
 
 /// Sends the preview to the test recipient.
 pub(crate) async fn send_test_letter(
-    State(shared): State<WebState>,
+    State(web_state): State<WebState>,
     Path((case, id)): CaseCustomerPath,
 ) -> Result<Json<CustomerRoute>, HttpRefusal> {
-    if shared.rules.mode == AutomationMode::Observe {
+    if web_state.rules.mode == AutomationMode::Observe {
         return Err(HttpRefusal::Malformed("mode observe sends nothing; the preview shows the letter".into()));
     }
-    let mailing = shared.require_mailing()?;
+    let mailing = web_state.require_mailing()?;
     let to = mailing
         .test_to
         .clone()
         .ok_or_else(|| HttpRefusal::Missing("test recipient; write customers.test_to".into()))?;
-    let (_, message) = build_preview_message(&shared, CaseId(case), &id).await?;
+    let (_, message) = build_preview_message(&web_state, CaseId(case), &id).await?;
     // Use a new ID, so that no mailbox drops it as a duplicate of the last test.
     let id = random_hex::<16>();
     let message = LetterMessage { thread: id.clone(), id, subject: format!("TEST {}", message.subject), ..message };
@@ -120,17 +120,18 @@ pub(crate) async fn send_test_letter(
     }
 }
 
-/// The recipients and message of the letter that an approval would send, or else of the newest letter.
+/// Builds the recipients and message of the letter that an approval would send. If an approval would send none, the
+/// newest letter is used.
 async fn build_preview_message(
-    shared: &WebState,
+    web_state: &WebState,
     case: CaseId,
     id: &CustomerId,
 ) -> Result<(Vec<CustomerRoute>, LetterMessage), HttpRefusal> {
-    let mailing = shared.require_mailing()?;
+    let mailing = web_state.require_mailing()?;
     let written: Option<CustomerLetter> =
-        shared.records.read_records(RecordFilter::Prefix(CustomerLetter::key_prefix(id, case))).await?.pop();
+        web_state.records.read_records(RecordFilter::Prefix(CustomerLetter::key_prefix(id, case))).await?.pop();
     let draft = || {
-        shared
+        web_state
             .last_turn
             .borrow()
             .display
@@ -153,37 +154,43 @@ async fn build_preview_message(
 }
 
 async fn post_customer_answer(
-    State(shared): State<WebState>,
-    who: Caller,
+    State(web_state): State<WebState>,
+    caller: Caller,
     Path((case, id)): CaseCustomerPath,
     body: Bytes,
 ) -> Result<Json<CustomerLedger>, HttpRefusal> {
     let wrong =
         |why| HttpRefusal::Malformed(format!("this is no answer ({why}); write for example {{\"answer\": \"read\"}}"));
-    record_answer_by_operator(&shared, &who, CaseId(case), &id, &RecordedAnswer::from_json(&body).map_err(wrong)?)
-        .await?;
-    get_customer_ledger(State(shared), Path(case)).await
+    record_answer_by_operator(
+        &web_state,
+        &caller,
+        CaseId(case),
+        &id,
+        &RecordedAnswer::from_json(&body).map_err(wrong)?,
+    )
+    .await?;
+    get_customer_ledger(State(web_state), Path(case)).await
 }
 
 pub(crate) async fn record_answer_by_operator(
-    shared: &WebState,
-    who: &Caller,
+    web_state: &WebState,
+    caller: &Caller,
     case: CaseId,
     id: &CustomerId,
-    said: &RecordedAnswer,
+    recorded_answer: &RecordedAnswer,
 ) -> Result<(), HttpRefusal> {
-    if said.text.chars().count() > CustomerAnswer::TEXT_MAX {
+    if recorded_answer.text.chars().count() > CustomerAnswer::TEXT_MAX {
         return Err(HttpRefusal::Malformed(format!(
             "the text is longer than {} characters; write less",
             CustomerAnswer::TEXT_MAX
         )));
     }
     let mut letters: Vec<CustomerLetter> =
-        shared.records.read_records(RecordFilter::Prefix(CustomerLetter::key_prefix(id, case))).await?;
+        web_state.records.read_records(RecordFilter::Prefix(CustomerLetter::key_prefix(id, case))).await?;
     let newest = letters.last().ok_or_else(|| no_letter_error(case, id))?.clone();
-    if let Some(choice) = said.answer.answer_choice() {
-        let answer = CustomerAnswer::for_letter(&newest, choice, &said.text, shared.clock.now());
-        shared.store_customer_answer(&newest, CustomerAnswer { by: Some(who.name.clone()), ..answer }).await?;
+    if let Some(choice) = recorded_answer.answer.answer_choice() {
+        let answer = CustomerAnswer::for_letter(&newest, choice, &recorded_answer.text, web_state.clock.now());
+        web_state.store_customer_answer(&newest, CustomerAnswer { by: Some(caller.name.clone()), ..answer }).await?;
     } else {
         let accepted = letters
             .iter()
@@ -194,51 +201,53 @@ pub(crate) async fn record_answer_by_operator(
             .route
             .address
             .clone();
-        let why = format!("reported by {}{}", who.name, pitlane_model::text::words::reason_suffix(&said.text));
+        let why =
+            format!("reported by {}{}", caller.name, pitlane_model::text::words::reason_suffix(&recorded_answer.text));
         letters.iter_mut().for_each(|letter| letter.delivery.record_late_bounce(&address, &why));
-        shared.records.write_records(letters.iter().map(Record::to_write).collect()).await?;
+        web_state.records.write_records(letters.iter().map(Record::to_write).collect()).await?;
     }
-    shared.wake.notify_one();
+    web_state.wake.notify_one();
     Ok(())
 }
 
 pub(crate) async fn export_customer_data(
-    State(shared): State<WebState>,
+    State(web_state): State<WebState>,
     Path(id): Path<CustomerId>,
 ) -> Result<Json<CustomerData>, HttpRefusal> {
-    let customer = match shared.require_mailing() {
+    let customer = match web_state.require_mailing() {
         Ok(mailing) => mailing.customers.load_customers().await?.customers.get(&id).cloned(),
         Err(_) => None,
     };
     let own = || RecordFilter::Prefix(id.key_prefix());
-    let letters: Vec<CustomerLetter> = shared.records.read_records(own()).await?;
+    let letters: Vec<CustomerLetter> = web_state.records.read_records(own()).await?;
     if customer.is_none() && letters.is_empty() {
         return Err(HttpRefusal::Missing(format!("customer {id}, neither in the list nor in the store")));
     }
-    let (answers, opened) = (shared.records.read_records(own()).await?, shared.records.read_records(own()).await?);
+    let (answers, opened) =
+        (web_state.records.read_records(own()).await?, web_state.records.read_records(own()).await?);
     Ok(Json(CustomerData { customer, letters, answers, opened }))
 }
 
 /// Deletes everything stored about a customer, and returns the number of deleted letters.
 pub(crate) async fn delete_customer_data(
-    State(shared): State<WebState>,
+    State(web_state): State<WebState>,
     Path(id): Path<CustomerId>,
 ) -> Result<Json<usize>, HttpRefusal> {
     let Json(CustomerData { customer, letters, answers, opened }) =
-        export_customer_data(State(shared.clone()), Path(id.clone())).await?;
-    let state = shared.store.load_state().await?;
+        export_customer_data(State(web_state.clone()), Path(id.clone())).await?;
+    let state = web_state.store.load_state().await?;
     if let Some(letter) = state.letters.iter().find(|letter| letter.customer == id && customer.is_some()) {
         let case = letter.case;
         return Err(HttpRefusal::Malformed(format!(
             "open case {case} would write to {id} again; take them off the list of customers first"
         )));
     }
-    let links: Vec<AnswerLink> = shared.records.read_records(RecordFilter::All).await?;
+    let links: Vec<AnswerLink> = web_state.records.read_records(RecordFilter::All).await?;
     let mut writes: Vec<_> = links.iter().filter(|link| link.customer == id).map(Record::to_removal).collect();
     writes.extend(letters.iter().map(Record::to_removal));
     writes.extend(answers.iter().map(Record::to_removal));
     writes.extend(opened.iter().map(Record::to_removal));
-    shared.records.write_records(writes).await?;
+    web_state.records.write_records(writes).await?;
     Ok(Json(letters.len()))
 }
 

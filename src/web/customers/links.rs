@@ -83,21 +83,27 @@ impl CustomerVisit {
         correspondence.filter(|correspondence| !self.is_expired(correspondence.newest)).ok_or_else(unknown_link_error)
     }
 
-    fn is_expired(&self, newest: &CustomerLetter) -> bool {
-        newest.update.stage.is_over() && age_at(self.now, newest.update.at) > EXPIRES_AFTER
+    fn is_expired(&self, newest_letter: &CustomerLetter) -> bool {
+        newest_letter.update.stage.is_over() && age_at(self.now, newest_letter.update.at) > EXPIRES_AFTER
     }
 
-    /// `refused` holds the text key of the reason why an answer was rejected, and the text that was typed.
-    async fn render_answer_page(&self, token: &str, refused: Option<(&str, &str)>) -> Result<Response, HttpRefusal> {
+    /// Renders the page on which a customer answers. If their answer was rejected, `rejection` holds the translation
+    /// key of the reason and the text that they typed.
+    async fn render_answer_page(&self, token: &str, rejection: Option<(&str, &str)>) -> Result<Response, HttpRefusal> {
         let (correspondence, letterhead) = (self.find_correspondence()?, &self.mailing.letterhead);
         let feed = letterhead.calendar_token(&self.link.customer);
         // Offer the calendar only if its token is stored. After the secret changes, the new token is stored only with
         // the next letter.
         let known: Option<AnswerLink> = self.mailing.records.find_record(AnswerLink::hash_token(&feed)).await?;
         let wording = letterhead.wording_for(correspondence.newest, self.customer.as_ref());
-        let page =
-            AnswerPage { wording, answer: correspondence.current_answer(), token, feed: known.map(|_| feed), refused };
-        let status = if refused.is_some() { StatusCode::UNPROCESSABLE_ENTITY } else { StatusCode::OK };
+        let page = AnswerPage {
+            wording,
+            answer: correspondence.current_answer(),
+            token,
+            feed: known.map(|_| feed),
+            refused: rejection,
+        };
+        let status = if rejection.is_some() { StatusCode::UNPROCESSABLE_ENTITY } else { StatusCode::OK };
         Ok((status, page.render_page(&letterhead.provider)).into_response())
     }
 }
@@ -172,17 +178,17 @@ async fn serve_customer_calendar(
     response_or_error_page(file.await, &public, &uri)
 }
 
-/// Used for wrong and expired tokens alike, so that they cannot be told apart.
+/// The error for a wrong or an expired link. Both get the same, so that they cannot be told apart.
 fn unknown_link_error() -> HttpRefusal {
     HttpRefusal::Missing("such link".into())
 }
 
 fn response_or_error_page(
-    answer: Result<Response, HttpRefusal>,
+    result: Result<Response, HttpRefusal>,
     public: &PublicWebState,
     uri: &OriginalUri,
 ) -> Response {
-    answer.unwrap_or_else(|refusal| match refusal {
+    result.unwrap_or_else(|refusal| match refusal {
         HttpRefusal::Missing(_) => public.render_error_page(uri.path(), StatusCode::NOT_FOUND, "answer.expired"),
         other => {
             tracing::warn!("a customer's page cannot be shown: {other}");

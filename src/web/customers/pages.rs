@@ -36,25 +36,25 @@ pub(crate) fn customer_page_routes() -> Routes<WebState> {
 }
 
 /// The summary on the case page. It contains no customer names, because every role can read that page.
-pub(crate) async fn render_customers_card(shared: &WebState, who: &Caller, case: CaseId) -> Markup {
-    let summary = match api::get_customer_ledger(State(shared.clone()), Path(case.0)).await {
+pub(crate) async fn render_customers_card(web_state: &WebState, caller: &Caller, case: CaseId) -> Markup {
+    let summary = match api::get_customer_ledger(State(web_state.clone()), Path(case.0)).await {
         Ok(Json(ledger)) => ledger.summary_sentences().join(" "),
         Err(HttpRefusal::Missing(_)) => return html! {},
         Err(other) => format!("The letters cannot be read: {other}."),
     };
     html! {
         section.card { h2 { "Customers" } p data-live="customers" { (summary) }
-            @if who.role.has_right(AccessRight::Approve) { a.btn.wide href={ (shared.base_path()) "/cases/" (case) "/customers" } { "Letters and answers" } } }
+            @if caller.role.has_right(AccessRight::Approve) { a.btn.wide href={ (web_state.base_path()) "/cases/" (case) "/customers" } { "Letters and answers" } } }
     }
 }
 
 async fn show_customer_list(
-    State(shared): State<WebState>,
-    ConsoleUser(who): ConsoleUser,
+    State(web_state): State<WebState>,
+    ConsoleUser(caller): ConsoleUser,
     Path(case): Path<u64>,
 ) -> Result<Markup, HttpRefusal> {
-    let Json(ledger) = api::get_customer_ledger(State(shared.clone()), Path(case)).await?;
-    let (home, now) = (format!("{}/cases/{case}", shared.base_path()), shared.clock.now());
+    let Json(ledger) = api::get_customer_ledger(State(web_state.clone()), Path(case)).await?;
+    let (home, now) = (format!("{}/cases/{case}", web_state.base_path()), web_state.clock.now());
     let (to_call, others): (Vec<_>, Vec<_>) = ledger.customers.iter().partition(|line| line.to_call);
     let title = format!("Customers of case {case}");
     let main = html! {
@@ -64,23 +64,23 @@ async fn show_customer_list(
         @if !others.is_empty() { section.card.screen { h2 { @if to_call.is_empty() { "All recipients" } @else { "The others" } } (render_customer_table(&home, &others, now)) } }
         p.dim { "“Accepted by the relay” is not delivery. A link may have been opened by a mail scanner." }
     };
-    Ok(render_in_cases_tab(&shared, &who, &title, main))
+    Ok(render_in_cases_tab(&web_state, &caller, &title, main))
 }
 
-fn render_customer_table(home: &str, lines: &[&CustomerLedgerRow], now: Time) -> Markup {
+fn render_customer_table(case_path: &str, rows: &[&CustomerLedgerRow], now: Time) -> Markup {
     html! {
         table.stack {
             thead { tr { @for head in ["Customer", "State", "Effect", "Telephone"] { th scope="col" { (head) } } } }
-            tbody { @for line in lines { tr {
-                th scope="row" { a href={ (home) "/customers/" (line.id) } { (line.name) } }
+            tbody { @for line in rows { tr {
+                th scope="row" { a href={ (case_path) "/customers/" (line.id) } { (line.name) } }
                 td { (render_contact_status(line, now)) } td { (line.describe_effect()) } td { (render_phone_link(line)) }
             } } }
         }
     }
 }
 
-fn render_contact_status(line: &CustomerLedgerRow, now: Time) -> Markup {
-    let mark = match line.standing {
+fn render_contact_status(row: &CustomerLedgerRow, now: Time) -> Markup {
+    let mark = match row.standing {
         ContactStatus::Answered => StatusMark::Good,
         ContactStatus::Objected | ContactStatus::WantsACall | ContactStatus::Bounced | ContactStatus::NotReached => {
             StatusMark::ActionNeeded
@@ -90,31 +90,32 @@ fn render_contact_status(line: &CustomerLedgerRow, now: Time) -> Markup {
         }
     };
     html! {
-        (mark.render_inline(&capitalize_first(&line.standing.to_string())))
-        @if let Some(answer) = &line.answer { " " small {
+        (mark.render_inline(&capitalize_first(&row.standing.to_string())))
+        @if let Some(answer) = &row.answer { " " small {
             (formatting::render_time(now, answer.at)) @if let Some(by) = &answer.by { ", written down by " (by) }
             @if !answer.text.is_empty() { ": “" (answer.text) "”" }
         } }
     }
 }
 
-fn render_phone_link(line: &CustomerLedgerRow) -> Markup {
-    html! { @match &line.phone { Some(phone) => a href={ "tel:" (dialable_number(phone)) } { (phone) }, None => span.dim { "no number" } } }
+fn render_phone_link(row: &CustomerLedgerRow) -> Markup {
+    html! { @match &row.phone { Some(phone) => a href={ "tel:" (dialable_number(phone)) } { (phone) }, None => span.dim { "no number" } } }
 }
 
 async fn show_customer_page(
-    State(shared): State<WebState>,
-    ConsoleUser(who): ConsoleUser,
+    State(web_state): State<WebState>,
+    ConsoleUser(caller): ConsoleUser,
     Path((case, id)): CaseCustomerPath,
 ) -> Result<Markup, HttpRefusal> {
-    let Json(ledger) = api::get_customer_ledger(State(shared.clone()), Path(case)).await?;
+    let Json(ledger) = api::get_customer_ledger(State(web_state.clone()), Path(case)).await?;
     let line = ledger
         .customers
         .iter()
         .find(|line| line.id == id)
         .ok_or_else(|| HttpRefusal::Missing(format!("letter to {id}")))?;
-    let preview = api::get_letter_preview(State(shared.clone()), Path((case, id.clone()))).await;
-    let (base, now, operates) = (shared.base_path(), shared.clock.now(), who.role.has_right(AccessRight::Operate));
+    let preview = api::get_letter_preview(State(web_state.clone()), Path((case, id.clone()))).await;
+    let (base, now, operates) =
+        (web_state.base_path(), web_state.clock.now(), caller.role.has_right(AccessRight::Operate));
     let home = format!("{base}/cases/{case}/customers");
     let main = html! {
         p { a href=(home) { "Customers of case " (case) } }
@@ -145,7 +146,7 @@ async fn show_customer_page(
             } }
         }
     };
-    Ok(render_in_cases_tab(&shared, &who, &line.name, main))
+    Ok(render_in_cases_tab(&web_state, &caller, &line.name, main))
 }
 
 fn render_answer_form(action: &str) -> Markup {
@@ -167,48 +168,48 @@ fn render_answer_form(action: &str) -> Markup {
 }
 
 async fn submit_customer_answer(
-    State(shared): State<WebState>,
-    FormSender(who): FormSender,
+    State(web_state): State<WebState>,
+    FormSender(caller): FormSender,
     Path((case, id)): CaseCustomerPath,
-    Form(said): Form<RecordedAnswer>,
+    Form(recorded_answer): Form<RecordedAnswer>,
 ) -> Result<Redirect, HttpRefusal> {
-    api::record_answer_by_operator(&shared, &who, CaseId(case), &id, &said).await?;
-    Ok(Redirect::to(&format!("{}/cases/{case}/customers", shared.base_path())))
+    api::record_answer_by_operator(&web_state, &caller, CaseId(case), &id, &recorded_answer).await?;
+    Ok(Redirect::to(&format!("{}/cases/{case}/customers", web_state.base_path())))
 }
 
 async fn submit_test_letter(
-    State(shared): State<WebState>,
-    FormSender(who): FormSender,
+    State(web_state): State<WebState>,
+    FormSender(caller): FormSender,
     Path((case, id)): CaseCustomerPath,
 ) -> Result<Markup, HttpRefusal> {
-    let Json(to) = api::send_test_letter(State(shared.clone()), Path((case, id.clone()))).await?;
+    let Json(to) = api::send_test_letter(State(web_state.clone()), Path((case, id.clone()))).await?;
     Ok(render_confirmation_page(
-        &shared,
-        &who,
+        &web_state,
+        &caller,
         &format!("The test is sent to {to}"),
         &format!("/cases/{case}/customers/{id}"),
     ))
 }
 
 async fn submit_forget_customer(
-    State(shared): State<WebState>,
-    FormSender(who): FormSender,
+    State(web_state): State<WebState>,
+    FormSender(caller): FormSender,
     id: Path<CustomerId>,
 ) -> Result<Markup, HttpRefusal> {
-    let Json(letters) = api::delete_customer_data(State(shared.clone()), id).await?;
+    let Json(letters) = api::delete_customer_data(State(web_state.clone()), id).await?;
     Ok(render_confirmation_page(
-        &shared,
-        &who,
+        &web_state,
+        &caller,
         &format!("Forgotten, with {}", format_count(letters, "letter")),
         "/cases",
     ))
 }
 
-fn render_confirmation_page(shared: &WebState, who: &Caller, title: &str, back: &str) -> Markup {
-    let main = html! { section.call.calm.ok { (StatusMark::Good.render_icon()) h1 { (title) } a.btn href={ (shared.base_path()) (back) } { "Back" } } };
-    render_in_cases_tab(shared, who, title, main)
+fn render_confirmation_page(web_state: &WebState, caller: &Caller, title: &str, back_path: &str) -> Markup {
+    let main = html! { section.call.calm.ok { (StatusMark::Good.render_icon()) h1 { (title) } a.btn href={ (web_state.base_path()) (back_path) } { "Back" } } };
+    render_in_cases_tab(web_state, caller, title, main)
 }
 
-fn render_in_cases_tab(shared: &WebState, who: &Caller, title: &str, main: Markup) -> Markup {
-    render_page(shared, who, &PageMeta { title, tab: NavTab::Cases, shape: None }, main)
+fn render_in_cases_tab(web_state: &WebState, caller: &Caller, title: &str, main: Markup) -> Markup {
+    render_page(web_state, caller, &PageMeta { title, tab: NavTab::Cases, shape: None }, main)
 }

@@ -21,7 +21,7 @@ impl PublicLayout<'_> {
         self.render_page_at("", title, main, html! {})
     }
 
-    /// `path` selects the highlighted navigation link; `footer` holds additional links.
+    /// Renders a public page. `path` selects the highlighted navigation link; `footer` holds additional links.
     pub(crate) fn render_page_at(&self, path: &str, title: &str, main: Markup, footer: Markup) -> Markup {
         let Self { provider, language, zone, root } = *self;
         let tab = |to: &str, key| html! { a href={ (root) (to) } aria-current=[(path == to).then_some("page")] { (language.raw_text(key)) } };

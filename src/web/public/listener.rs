@@ -26,17 +26,19 @@ const STORE_REQUESTS_MAX: usize = 4;
 const FORM_MAX: usize = 16 << 10;
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// Serves on a new thread until `stop` is cancelled. `listeners` is the number of public listeners in this process.
+/// Serves the public pages on a new thread until `stop` is cancelled. `listener_count` is the number of public
+/// listeners in this process.
 ///
 /// # Errors
 /// The thread cannot be spawned.
 pub fn spawn_public_listener(
-    listening: BoundListener,
+    listener: BoundListener,
     router: Router,
-    listeners: usize,
+    listener_count: usize,
     stop: CancellationToken,
 ) -> io::Result<()> {
-    let connections_max = (raise_open_file_limit() / 4 / listeners.max(1) as u64).clamp(4, CONNECTIONS_MAX) as usize;
+    let connections_max =
+        (raise_open_file_limit() / 4 / listener_count.max(1) as u64).clamp(4, CONNECTIONS_MAX) as usize;
     // The limit per address is high, because behind a proxy all visitors share one address.
     let bounds =
         ConnectionLimits { connections_max, per_address_max: connections_max / 4, ..ConnectionLimits::default() };
@@ -44,7 +46,7 @@ pub fn spawn_public_listener(
         #[cfg(target_os = "linux")]
         set_idle_priority();
         Builder::new_current_thread().enable_all().build()?.block_on(async {
-            serve_with_limits(bounds, listening.move_to_current_runtime()?, router, stop).await;
+            serve_with_limits(bounds, listener.move_to_current_runtime()?, router, stop).await;
             Ok(())
         })
     };

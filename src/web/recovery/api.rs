@@ -11,24 +11,24 @@ use crate::extract::Query;
 use crate::json::Json;
 
 pub(crate) async fn get_recovery(
-    State(shared): State<WebState>,
-    who: Caller,
+    State(web_state): State<WebState>,
+    caller: Caller,
     Query(query): Query<RecoveryQuery>,
 ) -> Result<Json<RecoveryView>, HttpRefusal> {
-    load_recovery_view(&shared, &who, &query).await.map(Json)
+    load_recovery_view(&web_state, &caller, &query).await.map(Json)
 }
 
 pub(crate) async fn load_recovery_view(
-    shared: &WebState,
-    who: &Caller,
+    web_state: &WebState,
+    caller: &Caller,
     query: &RecoveryQuery,
 ) -> Result<RecoveryView, HttpRefusal> {
-    if !shared.rules.recovery.enabled {
+    if !web_state.rules.recovery.enabled {
         return Err(HttpRefusal::Missing("recovery plan, because recovery.enabled is false".to_owned()));
     }
     query.node.iter().try_for_each(|node| crate::api::parse_node_name(node.as_str()).map(drop))?;
-    let mut view = shared.live_queries.query_recovery(query).await?;
-    if !who.role.has_right(AccessRight::Approve) {
+    let mut view = web_state.live_queries.query_recovery(query).await?;
+    if !caller.role.has_right(AccessRight::Approve) {
         view.hide_owners();
     }
     match (&query.node, &view.plan) {

@@ -29,8 +29,8 @@ pub(crate) struct RecoveryForm {
 }
 
 pub(crate) async fn submit_outage_form(
-    State(shared): State<WebState>,
-    FormSender(who): FormSender,
+    State(web_state): State<WebState>,
+    FormSender(caller): FormSender,
     Path((node, kind)): Path<(String, String)>,
     Form(RecoveryForm { key, text, guest, .. }): Form<RecoveryForm>,
 ) -> Result<Redirect, HttpRefusal> {
@@ -48,12 +48,12 @@ pub(crate) async fn submit_outage_form(
         "close" => RecoveryRequest::Close { node },
         other => return Err(HttpRefusal::Missing(format!("form {other:?}"))),
     };
-    submit_and_redirect(&shared, &who, RequestKind::Recovery(kind), &key, &page).await
+    submit_and_redirect(&web_state, &caller, RequestKind::Recovery(kind), &key, &page).await
 }
 
 pub(crate) async fn submit_restore_test_form(
-    State(shared): State<WebState>,
-    FormSender(who): FormSender,
+    State(web_state): State<WebState>,
+    FormSender(caller): FormSender,
     Form(fields): Form<RecoveryForm>,
 ) -> Result<Redirect, HttpRefusal> {
     let RecoveryForm { key, text, guest, from, to, failed } = fields;
@@ -63,8 +63,8 @@ pub(crate) async fn submit_restore_test_form(
         .transpose()
         .map_err(|why| HttpRefusal::Malformed(why.to_string()))?;
     submit_and_redirect(
-        &shared,
-        &who,
+        &web_state,
+        &caller,
         RequestKind::Recovery(RecoveryRequest::Tried { guest: GuestId(guest), from, to, took }),
         &key,
         "/recovery",
@@ -72,26 +72,26 @@ pub(crate) async fn submit_restore_test_form(
     .await
 }
 
-pub(crate) fn render_restore_test_form(base: &str, trial: &RestoreTestPlan) -> Markup {
+pub(crate) fn render_restore_test_form(base_path: &str, test_plan: &RestoreTestPlan) -> Markup {
     render_keyed_form(
-        &format!("{base}/recovery"),
+        &format!("{base_path}/recovery"),
         html! {
-            input type="hidden" name="guest" value=(trial.guest);
-            input type="hidden" name="from" value=(trial.from);
-            input type="hidden" name="to" value=(trial.to);
+            input type="hidden" name="guest" value=(test_plan.guest);
+            input type="hidden" name="from" value=(test_plan.from);
+            input type="hidden" name="to" value=(test_plan.to);
             label { "How long did the restore take? " small { "Such as 12m30s" } input name="text" maxlength="20" required; }
             div.row { button.btn.main { "It worked" } button.btn name="failed" value="yes" formnovalidate { "It failed" } }
         },
     )
 }
 
-pub(crate) fn render_begin_recovery_form(address: &str) -> Markup {
-    render_keyed_form(&format!("{address}/begin"), html! { button.btn.main { "Begin the recovery" } })
+pub(crate) fn render_begin_recovery_form(recovery_path: &str) -> Markup {
+    render_keyed_form(&format!("{recovery_path}/begin"), html! { button.btn.main { "Begin the recovery" } })
 }
 
-pub(crate) fn render_confirm_off_form(address: &str) -> Markup {
+pub(crate) fn render_confirm_off_form(recovery_path: &str) -> Markup {
     render_keyed_form(
-        &format!("{address}/off"),
+        &format!("{recovery_path}/off"),
         html! {
             label { "The serial number on the machine" input name="text" maxlength="100" autocomplete="off" required; }
             button.btn { "I have seen that it is off" }
@@ -99,20 +99,20 @@ pub(crate) fn render_confirm_off_form(address: &str) -> Markup {
     )
 }
 
-pub(crate) fn render_mark_guest_form(address: &str, line: &GuestRestoreView) -> Markup {
+pub(crate) fn render_mark_guest_form(recovery_path: &str, restore: &GuestRestoreView) -> Markup {
     let fields = html! {
-        input type="hidden" name="guest" value=(line.guest);
+        input type="hidden" name="guest" value=(restore.guest);
         label { "Why, if it failed or is skipped" textarea name="text" rows="1" maxlength="400" {} }
         div.row {
             button.btn { "It is back" }
-            button.btn formaction={ (address) "/failed" } { "This copy failed" }
-            button.btn formaction={ (address) "/skip" } { "Skip it" }
+            button.btn formaction={ (recovery_path) "/failed" } { "This copy failed" }
+            button.btn formaction={ (recovery_path) "/skip" } { "Skip it" }
         }
     };
-    html! { details.fold.screen { summary { "Mark " (line.name) } (render_keyed_form(&format!("{address}/done"), fields)) } }
+    html! { details.fold.screen { summary { "Mark " (restore.name) } (render_keyed_form(&format!("{recovery_path}/done"), fields)) } }
 }
 
-pub(crate) fn render_other_recovery_forms(address: &str, outage: bool) -> Markup {
+pub(crate) fn render_other_recovery_forms(recovery_path: &str, in_outage: bool) -> Markup {
     let lost = html! {
         p { "Proxmox may list a dead storage as available. This opens the case, and tells customers and the status page." }
         label { "Its name" input name="text" maxlength="400" required; }
@@ -120,7 +120,7 @@ pub(crate) fn render_other_recovery_forms(address: &str, outage: bool) -> Markup
     };
     let close = html! { p { "The plan and its way home are no longer shown." } button.btn { "Close it now" } };
     html! { section.card.screen {
-        details.fold { summary { "A storage of this node is lost" } (render_keyed_form(&format!("{address}/begin"), lost)) }
-        @if outage { details.fold { summary { "Close the recovery" } (render_keyed_form(&format!("{address}/close"), close)) } }
+        details.fold { summary { "A storage of this node is lost" } (render_keyed_form(&format!("{recovery_path}/begin"), lost)) }
+        @if in_outage { details.fold { summary { "Close the recovery" } (render_keyed_form(&format!("{recovery_path}/close"), close)) } }
     } }
 }

@@ -37,21 +37,21 @@ pub(crate) fn recovery_page_routes() -> Routes<WebState> {
 }
 
 async fn show_recovery_overview(
-    State(shared): State<WebState>,
-    ConsoleUser(who): ConsoleUser,
-    Query(asked): Query<RequestQuery>,
+    State(web_state): State<WebState>,
+    ConsoleUser(caller): ConsoleUser,
+    Query(query): Query<RequestQuery>,
 ) -> Result<Markup, HttpRefusal> {
     let (view, base, now) = (
-        api::load_recovery_view(&shared, &who, &RecoveryQuery::default()).await?,
-        shared.base_path(),
-        shared.clock.now(),
+        api::load_recovery_view(&web_state, &caller, &RecoveryQuery::default()).await?,
+        web_state.base_path(),
+        web_state.clock.now(),
     );
     let main = html! {
-        (render_request_result(&shared, asked.request).await?)
+        (render_request_result(&web_state, query.request).await?)
         @for (node, headline) in &view.outages { section.call.you { (StatusMark::ActionNeeded.render_icon()) div { p.big { (headline) } }
             div.row { a.btn.main href={ (base) "/recovery/" (node) } { "The plan for " (node) } } } }
         (render_recovery_summary(&view, now))
-        (render_findings(&view))
+        (render_recovery_findings(&view))
         (render_card_table(&base, &view.cards[..view.cards.len().min(CARDS_SHOWN)], now))
         @if view.cards.len() > CARDS_SHOWN { p { "And " (view.cards.len() - CARDS_SHOWN) " more, on the pages of their nodes." } }
         section.card { h2 { "Trial restores" }
@@ -59,11 +59,11 @@ async fn show_recovery_overview(
             @else { ul.list { @for trial in view.trials.iter().take(TRIALS_SHOWN) { li { p { (trial) " " small { (formatting::render_short_date(now, trial.at)) } } } } } }
             @if let Some(trial) = &view.trial { details.fold { summary { "Try " (trial.name) " next" }
                 @for step in &trial.steps { (render_advice(step)) }
-                @if who.role.has_right(AccessRight::Operate) { (forms::render_restore_test_form(&base, trial)) }
+                @if caller.role.has_right(AccessRight::Operate) { (forms::render_restore_test_form(&base, trial)) }
             } }
         }
     };
-    Ok(render_page(&shared, &who, &PageMeta { title: "Recovery", tab: NavTab::Recovery, shape: None }, main))
+    Ok(render_page(&web_state, &caller, &PageMeta { title: "Recovery", tab: NavTab::Recovery, shape: None }, main))
 }
 
 fn render_recovery_summary(view: &RecoveryView, now: Time) -> Markup {
@@ -89,7 +89,7 @@ fn card_colour_mark(colour: CardColour) -> StatusMark {
     }
 }
 
-pub(crate) fn render_findings(view: &RecoveryView) -> Markup {
+pub(crate) fn render_recovery_findings(view: &RecoveryView) -> Markup {
     let names: std::collections::BTreeMap<GuestId, &str> =
         view.cards.iter().map(|card| (card.guest, card.name.as_str())).collect();
     let all = view.grouped_findings();
@@ -101,17 +101,17 @@ pub(crate) fn render_findings(view: &RecoveryView) -> Markup {
     } } } }
 }
 
-pub(crate) fn render_card_table(base: &str, all: &[GuestCard], now: Time) -> Markup {
-    html! { @if !all.is_empty() { section.card { h2 { "If its node died now" } table.stack {
+pub(crate) fn render_card_table(base_path: &str, cards: &[GuestCard], now: Time) -> Markup {
+    html! { @if !cards.is_empty() { section.card { h2 { "If its node died now" } table.stack {
         thead { tr { th { "Guest" } th { "Card" } th { "Way back" } th { "Back in" } th { "Lost" } th { "Backup" } th { "Plan" } } }
-        tbody { @for card in all { tr {
+        tbody { @for card in cards { tr {
             th scope="row" { (card.name) " " small { (card.guest) @if let Some(owner) = &card.owner { ", " (owner) } ", " (format_size(card.disks.iter().map(|disk| disk.bytes).fold(0, u64::saturating_add))) } }
             td { (card_colour_mark(card.colour).render_tag(card.colour.name())) }
             td { (capitalize_first(&card.way_back.to_string())) }
             td data-of="Back in" { (card.back_in.map_or("unknown".to_owned(), |span| formatting::format_duration(span.0.as_secs()))) }
             td data-of="Lost" { (formatting::humanize_times(now, &card.lost)) }
             td data-of="Backup" { small { (formatting::humanize_times(now, &card.backup.to_string())) } }
-            td data-of="Plan" { a href={ (base) "/recovery/" (card.node) } { (card.node) } }
+            td data-of="Plan" { a href={ (base_path) "/recovery/" (card.node) } { (card.node) } }
         } } }
     } } } }
 }

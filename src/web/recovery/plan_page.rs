@@ -21,21 +21,22 @@ use crate::error::HttpRefusal;
 use crate::extract::{Path, Query};
 
 pub(crate) async fn show_restore_plan(
-    State(shared): State<WebState>,
-    ConsoleUser(who): ConsoleUser,
+    State(web_state): State<WebState>,
+    ConsoleUser(caller): ConsoleUser,
     Path(node): Path<NodeName>,
-    Query(asked): Query<RequestQuery>,
+    Query(query): Query<RequestQuery>,
 ) -> Result<Markup, HttpRefusal> {
     let view =
-        super::api::load_recovery_view(&shared, &who, &RecoveryQuery { node: Some(node.clone()), trial: None }).await?;
+        super::api::load_recovery_view(&web_state, &caller, &RecoveryQuery { node: Some(node.clone()), trial: None })
+            .await?;
     let plan = view.plan.as_ref().ok_or_else(|| HttpRefusal::Missing(format!("node {node}")))?;
-    let (base, now, in_outage) = (shared.base_path(), shared.clock.now(), plan.since.is_some());
-    let forms = (in_outage && who.role.has_right(AccessRight::Operate)).then(|| format!("{base}/recovery/{node}"));
+    let (base, now, in_outage) = (web_state.base_path(), web_state.clock.now(), plan.since.is_some());
+    let forms = (in_outage && caller.role.has_right(AccessRight::Operate)).then(|| format!("{base}/recovery/{node}"));
     let urgent = (in_outage || plan.offline) && plan.lines.iter().any(|line| line.state.is_open());
     let state = if urgent { StatusMark::ActionNeeded } else { StatusMark::Idle };
     let main = html! {
         p { a href={ (base) "/recovery" } { "Recovery" } " " span.dim { "/ " (node) } }
-        (render_request_result(&shared, asked.request).await?)
+        (render_request_result(&web_state, query.request).await?)
         section class={ "call " (state.css_class()) @if !urgent { " calm" } } { (state.render_icon())
             div data-live="call" { h1 { (plan.headline) } p {
                 @if let Some(since) = plan.since { "Since " (formatting::render_time_and_age(now, since)) ". " }
@@ -43,7 +44,7 @@ pub(crate) async fn show_restore_plan(
                 @if let Some(case) = plan.case { a href={ (base) "/cases/" (case) } { "Case " (case) } }
             } }
         }
-        @if !in_outage { (pages::render_findings(&view)) }
+        @if !in_outage { (pages::render_recovery_findings(&view)) }
         @if !plan.first.is_empty() { section.card { h2 { "First" }
             @for step in &plan.first { (render_advice(step)) }
             @if let Some(address) = forms.as_ref().filter(|_| !plan.begun) { (forms::render_begin_recovery_form(address)) }
@@ -54,19 +55,23 @@ pub(crate) async fn show_restore_plan(
         @if !plan.lines.is_empty() { section.card { h2 { "The guests, in their order" } ol.list.why { @for one in &plan.lines { (render_guest_restore(one, forms.as_deref(), now)) } } } }
         @if !plan.home.is_empty() { section.card { h2 { "The way home" } @for step in &plan.home { (render_advice(step)) } } }
         @if !in_outage { (pages::render_card_table(&base, &view.cards, now)) }
-        @if who.role.has_right(AccessRight::Operate) { (forms::render_other_recovery_forms(&format!("{base}/recovery/{node}"), in_outage)) }
+        @if caller.role.has_right(AccessRight::Operate) { (forms::render_other_recovery_forms(&format!("{base}/recovery/{node}"), in_outage)) }
     };
     Ok(render_page(
-        &shared,
-        &who,
-        &PageMeta { title: &plan.headline, tab: NavTab::Recovery, shape: in_outage.then(|| restore_plan_shape(plan)) },
+        &web_state,
+        &caller,
+        &PageMeta {
+            title: &plan.headline,
+            tab: NavTab::Recovery,
+            shape: in_outage.then(|| hash_restore_plan_commands(plan)),
+        },
         main,
     ))
 }
 
 /// Hashes the plan's commands, so that the page reloads when one changes. Live updates skip commands, because replacing
 /// them would clear a text selection.
-fn restore_plan_shape(plan: &RecoveryPlan) -> String {
+fn hash_restore_plan_commands(plan: &RecoveryPlan) -> String {
     let mut hasher = DefaultHasher::new();
     for step in plan.lines.iter().flat_map(|line| &line.todo).chain(&plan.first).chain(&plan.home) {
         (&step.text, &step.commands).hash(&mut hasher);
@@ -89,8 +94,8 @@ fn render_power_off_evidence(plan: &RecoveryPlan) -> Markup {
     }
 }
 
-fn render_guest_restore(line: &GuestRestoreView, forms: Option<&str>, now: Time) -> Markup {
-    let mark = match line.state {
+fn render_guest_restore(restore: &GuestRestoreView, form_path: Option<&str>, now: Time) -> Markup {
+    let mark = match restore.state {
         GuestRestoreState::Waits => StatusMark::NotStarted,
         GuestRestoreState::Ready => StatusMark::ActionNeeded,
         GuestRestoreState::LeftToHa | GuestRestoreState::UnderWay => StatusMark::Working,
@@ -99,12 +104,12 @@ fn render_guest_restore(line: &GuestRestoreView, forms: Option<&str>, now: Time)
         GuestRestoreState::Skipped => StatusMark::Idle,
     };
     html! { li class=(mark.css_class()) { (mark.render_icon()) div {
-        div data-live={ "guest-" (line.guest) } {
-            div.head { b { (line.name) " " small { (line.guest) @if let Some(owner) = &line.owner { ", " (owner) } } ": " (line.way) } span.say { (line.state.name()) } }
-            p { (formatting::humanize_times(now, &line.describe_times())) }
-            @for note in &line.notes { p { (capitalize_first(note)) "." } }
+        div data-live={ "guest-" (restore.guest) } {
+            div.head { b { (restore.name) " " small { (restore.guest) @if let Some(owner) = &restore.owner { ", " (owner) } } ": " (restore.way) } span.say { (restore.state.name()) } }
+            p { (formatting::humanize_times(now, &restore.describe_times())) }
+            @for note in &restore.notes { p { (capitalize_first(note)) "." } }
         }
-        @if let Some(todo) = &line.todo { (render_advice(todo)) }
-        @if let Some(address) = forms.filter(|_| line.state.is_open()) { (forms::render_mark_guest_form(address, line)) }
+        @if let Some(todo) = &restore.todo { (render_advice(todo)) }
+        @if let Some(address) = form_path.filter(|_| restore.state.is_open()) { (forms::render_mark_guest_form(address, restore)) }
     } } }
 }

@@ -37,14 +37,14 @@ pub(crate) struct VendorForm {
 }
 
 pub(crate) async fn submit_vendor_form(
-    State(shared): State<WebState>,
-    FormSender(who): FormSender,
+    State(web_state): State<WebState>,
+    FormSender(caller): FormSender,
     Path(case): Path<u64>,
     Form(fields): Form<VendorForm>,
 ) -> Result<Redirect, HttpRefusal> {
     let time = |text: &str| {
         (!text.trim().is_empty())
-            .then(|| parse_typed_time(text, &TimeZone::system(), shared.clock.now()))
+            .then(|| parse_typed_time(text, &TimeZone::system(), web_state.clock.now()))
             .transpose()
             .map_err(HttpRefusal::Malformed)
     };
@@ -58,8 +58,8 @@ pub(crate) async fn submit_vendor_form(
         delivered: fields.delivered.is_some(),
     });
     submit_and_redirect(
-        &shared,
-        &who,
+        &web_state,
+        &caller,
         RequestKind::Vendor { case: CaseId(case), entry },
         &fields.key,
         &format!("/cases/{case}"),
@@ -67,16 +67,17 @@ pub(crate) async fn submit_vendor_form(
     .await
 }
 
-/// The card is empty until something about the vendor is recorded.
-pub(crate) fn render_vendor_clock(shared: &WebState, case: CaseId) -> Markup {
-    let (snapshot, now) = (shared.last_turn.borrow().clone(), shared.clock.now());
+/// Renders the hardware vendor's promises and deadlines for a case. The panel is empty until something about the vendor
+/// is recorded.
+pub(crate) fn render_vendor_deadlines(web_state: &WebState, case: CaseId) -> Markup {
+    let (snapshot, now) = (web_state.last_turn.borrow().clone(), web_state.clock.now());
     html! { section.card data-live="vendor" { @if let Some(entry) = snapshot.state.vendor_entry(case) {
         div.head { h2 { "The vendor" } @if !entry.delivered && entry.promised_by.is_some_and(|by| by < now) { (StatusMark::Warning.render_tag("late")) } }
         dl.facts { @for (what, text) in entry.labelled_facts() { dt { (capitalize_first(what)) } dd { (formatting::humanize_times(now, &text)) } } }
     } } }
 }
 
-pub(crate) fn render_vendor_card(shared: &WebState, who: &Caller, case: &Case) -> Markup {
+pub(crate) fn render_vendor_card(web_state: &WebState, caller: &Caller, case: &Case) -> Markup {
     let fields = html! {
         p { small { "What you leave empty stays as it is." } }
         @for (name, label, time, when) in [
@@ -91,9 +92,9 @@ pub(crate) fn render_vendor_card(shared: &WebState, who: &Caller, case: &Case) -
         button.btn.wide { "Set the vendor's clock" }
     };
     html! {
-        (render_vendor_clock(shared, case.id))
-        @if case.is_open() && who.role.has_right(AccessRight::Report) {
-            details.fold.card { summary { "The vendor's clock" } (render_keyed_form(&format!("{}/cases/{}/vendor", shared.base_path(), case.id), fields)) }
+        (render_vendor_deadlines(web_state, case.id))
+        @if case.is_open() && caller.role.has_right(AccessRight::Report) {
+            details.fold.card { summary { "The vendor's clock" } (render_keyed_form(&format!("{}/cases/{}/vendor", web_state.base_path(), case.id), fields)) }
         }
     }
 }

@@ -24,8 +24,8 @@ const LISTED_MAX: usize = 50;
 
 pub(crate) fn round_api_routes() -> Routes<WebState> {
     Routes::new()
-        .get("/api/v1/rounds", Api(View), async |State(shared): State<WebState>| list_round_views(&shared).await.map(Json))
-        // A POST, but it only computes a plan and changes nothing.
+        .get("/api/v1/rounds", Api(View), async |State(web_state): State<WebState>| list_round_views(&web_state).await.map(Json))
+        // This route uses POST, but it only computes a plan and changes nothing.
         .post("/api/v1/round-plan", Api(View), post_round_plan)
         .get("/api/v1/rounds/{round}", Api(View), get_round)
         .get("/api/v1/rounds/{round}/report", Api(View), get_round_report)
@@ -33,62 +33,75 @@ pub(crate) fn round_api_routes() -> Routes<WebState> {
 }
 
 /// Returns the rounds newest first.
-pub(crate) async fn list_round_views(shared: &WebState) -> Result<Vec<RoundView>, HttpRefusal> {
-    Ok(load_all_rounds(shared).await?.iter().take(LISTED_MAX).map(|round| build_round_view(shared, round)).collect())
+pub(crate) async fn list_round_views(web_state: &WebState) -> Result<Vec<RoundView>, HttpRefusal> {
+    Ok(load_all_rounds(web_state)
+        .await?
+        .iter()
+        .take(LISTED_MAX)
+        .map(|round| build_round_view(web_state, round))
+        .collect())
 }
 
 /// The round in progress, as of the last turn.
-pub(crate) fn current_round_view(shared: &WebState) -> Option<RoundView> {
-    let snapshot = shared.last_turn.borrow().clone();
-    snapshot.state.round.as_ref().map(|round| build_round_view(shared, round))
+pub(crate) fn current_round_view(web_state: &WebState) -> Option<RoundView> {
+    let snapshot = web_state.last_turn.borrow().clone();
+    snapshot.state.round.as_ref().map(|round| build_round_view(web_state, round))
 }
 
 async fn post_round_plan(
-    State(shared): State<WebState>,
+    State(web_state): State<WebState>,
     body: Result<Bytes, BytesRejection>,
 ) -> Result<Json<RoundView>, HttpRefusal> {
     let file: RoundFile =
         crate::status_page::api::parse_json_body(body, r#"{"round": "december", "work": "upgrade"}"#)?;
-    let _turn = shared.rate_limiter.acquire_query_permit()?;
-    let round = shared.live_queries.plan_round(&file).await?.map_err(HttpRefusal::Malformed)?;
-    Ok(Json(build_round_view(&shared, &round)))
+    let _turn = web_state.rate_limiter.acquire_query_permit()?;
+    let round = web_state.live_queries.plan_round(&file).await?.map_err(HttpRefusal::Malformed)?;
+    Ok(Json(build_round_view(&web_state, &round)))
 }
 
-async fn get_round(State(shared): State<WebState>, Path(name): Path<String>) -> Result<Json<RoundView>, HttpRefusal> {
-    Ok(Json(build_round_view(&shared, &find_round_by_name(&shared, &name).await?)))
+async fn get_round(
+    State(web_state): State<WebState>,
+    Path(name): Path<String>,
+) -> Result<Json<RoundView>, HttpRefusal> {
+    Ok(Json(build_round_view(&web_state, &find_round_by_name(&web_state, &name).await?)))
 }
 
 async fn get_round_report(
-    State(shared): State<WebState>,
+    State(web_state): State<WebState>,
     Path(name): Path<String>,
 ) -> Result<Json<RoundReport>, HttpRefusal> {
-    build_round_report(&shared, &find_round_by_name(&shared, &name).await?).await.map(Json)
+    build_round_report(&web_state, &find_round_by_name(&web_state, &name).await?).await.map(Json)
 }
 
-pub(crate) async fn build_round_report(shared: &WebState, round: &Round) -> Result<RoundReport, HttpRefusal> {
+pub(crate) async fn build_round_report(web_state: &WebState, round: &Round) -> Result<RoundReport, HttpRefusal> {
     let mut cases = Vec::new();
     for entry in &round.nodes {
         for id in &entry.cases {
-            let entries: Vec<_> = load_case_journal(shared, *id).await?.into_iter().map(|(_, note)| note).collect();
-            cases.push(CaseReport::from_journal(*id, entry.node.clone(), &entries, shared.clock.now()));
+            let entries: Vec<_> = load_case_journal(web_state, *id).await?.into_iter().map(|(_, note)| note).collect();
+            cases.push(CaseReport::from_journal(*id, entry.node.clone(), &entries, web_state.clock.now()));
         }
     }
-    Ok(RoundReport::from_round(round, build_round_view(shared, round), &cases))
+    Ok(RoundReport::from_round(round, build_round_view(web_state, round), &cases))
 }
 
 /// Finds the newest round with this name.
-pub(crate) async fn find_round_by_name(shared: &WebState, name: &str) -> Result<Round, HttpRefusal> {
-    let found: Vec<Round> = shared.records.read_records(RecordFilter::Prefix(name.replace('\0', ""))).await?;
+pub(crate) async fn find_round_by_name(web_state: &WebState, name: &str) -> Result<Round, HttpRefusal> {
+    let found: Vec<Round> = web_state.records.read_records(RecordFilter::Prefix(name.replace('\0', ""))).await?;
     let newest = found.into_iter().rfind(|round| round.has_name_or_key(name));
     newest.ok_or_else(|| HttpRefusal::Missing(format!("round {name:?}")))
 }
 
-pub(crate) fn build_round_view(shared: &WebState, round: &Round) -> RoundView {
-    RoundView::from_round(round, &shared.last_turn.borrow().state.cases, &shared.rules.rounds, shared.clock.now())
+pub(crate) fn build_round_view(web_state: &WebState, round: &Round) -> RoundView {
+    RoundView::from_round(
+        round,
+        &web_state.last_turn.borrow().state.cases,
+        &web_state.rules.rounds,
+        web_state.clock.now(),
+    )
 }
 
-async fn load_all_rounds(shared: &WebState) -> Result<Vec<Round>, HttpRefusal> {
-    let mut all: Vec<Round> = shared.records.read_records(RecordFilter::All).await?;
+async fn load_all_rounds(web_state: &WebState) -> Result<Vec<Round>, HttpRefusal> {
+    let mut all: Vec<Round> = web_state.records.read_records(RecordFilter::All).await?;
     all.sort_by_key(|round| std::cmp::Reverse(round.started_at));
     Ok(all)
 }

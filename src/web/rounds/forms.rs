@@ -42,22 +42,22 @@ pub(crate) struct RoundForm {
 }
 
 pub(crate) async fn submit_new_round_form(
-    State(shared): State<WebState>,
-    FormSender(who): FormSender,
+    State(web_state): State<WebState>,
+    FormSender(caller): FormSender,
     Form(fields): Form<RoundForm>,
 ) -> Result<Redirect, HttpRefusal> {
     let file = Box::new(parse_round_form(&fields).map_err(HttpRefusal::Malformed)?);
     let name = file.round.clone();
     let receipt = submit_request(
-        &shared,
-        &who,
+        &web_state,
+        &caller,
         RequestKind::Round(RoundRequest::Start { file, yes: false }),
         idempotency_key(&fields.key),
     )
     .await?;
-    Ok(Redirect::to(&match wait_for_reply(&shared, &receipt).await {
-        Some(RequestReply::Accepted { .. }) => format!("{}/rounds/{name}", shared.base_path()),
-        _ => format!("{}/rounds?request={}", shared.base_path(), receipt.request),
+    Ok(Redirect::to(&match wait_for_reply(&web_state, &receipt).await {
+        Some(RequestReply::Accepted { .. }) => format!("{}/rounds/{name}", web_state.base_path()),
+        _ => format!("{}/rounds?request={}", web_state.base_path(), receipt.request),
     }))
 }
 
@@ -82,13 +82,13 @@ fn parse_round_form(fields: &RoundForm) -> Result<RoundFile, String> {
     file.when = given(&fields.when).map(|name| name.as_str().into());
     file.reboot = serde_json::from_value(fields.reboot.clone().into()).ok();
     file.stop_on.retain(|kind| *kind != StopOn::OtherPackages || fields.other_packages.is_none());
-    wrong.extend(file.validation_errors().into_iter().map(|(key, text)| format!("{key}: {text}")));
+    wrong.extend(file.invalid_keys_with_remedies().into_iter().map(|(key, text)| format!("{key}: {text}")));
     if wrong.is_empty() { Ok(file) } else { Err(wrong.join(". Also: ")) }
 }
 
 pub(crate) async fn submit_round_action(
-    State(shared): State<WebState>,
-    FormSender(who): FormSender,
+    State(web_state): State<WebState>,
+    FormSender(caller): FormSender,
     Path((round, kind)): Path<(String, String)>,
     Form(fields): Form<RoundForm>,
 ) -> Result<Redirect, HttpRefusal> {
@@ -103,21 +103,21 @@ pub(crate) async fn submit_round_action(
         "again" => RoundRequest::Again { round, node },
         other => return Err(HttpRefusal::Missing(format!("form {other:?}"))),
     };
-    submit_and_redirect(&shared, &who, RequestKind::Round(kind), &fields.key, &page).await
+    submit_and_redirect(&web_state, &caller, RequestKind::Round(kind), &fields.key, &page).await
 }
 
-/// The form is prefilled with the settings of the last round.
-pub(crate) fn render_new_round_form(shared: &WebState, last: Option<&RoundFile>) -> Markup {
+/// Renders the form that starts a round, prefilled with the settings of the last round.
+pub(crate) fn render_new_round_form(web_state: &WebState, last_round: Option<&RoundFile>) -> Markup {
     let usual = RoundFile::new("", RoundWork::Upgrade);
-    let last = last.unwrap_or(&usual);
-    let FirstNodes { soak: first_soak, .. } = last.first;
+    let last_round = last_round.unwrap_or(&usual);
+    let FirstNodes { soak: first_soak, .. } = last_round.first;
     let names = |nodes: &[NodeName]| nodes.iter().map(NodeName::as_str).collect::<Vec<_>>().join(" ");
     let text = |label: &str, hint: &str, name: &str, value: String| {
         html! {
             label { (label) " " small.dim { (hint) } input name=(name) value=(value) maxlength="2000"; }
         }
     };
-    let month = shared.clock.now().strftime("%B-%Y").to_string().to_lowercase();
+    let month = web_state.clock.now().strftime("%B-%Y").to_string().to_lowercase();
     let works = [
         (RoundWork::Upgrade, "upgrade", "Install new packages"),
         (RoundWork::Reboot, "reboot", "Reboot"),
@@ -129,20 +129,20 @@ pub(crate) fn render_new_round_form(shared: &WebState, last: Option<&RoundFile>)
         (RebootMode::Never, "never", "Never"),
     ];
     html! {
-        section.card.narrow { h2 { "A new round" } (render_keyed_form(&format!("{}/rounds", shared.base_path()), html! {
+        section.card.narrow { h2 { "A new round" } (render_keyed_form(&format!("{}/rounds", web_state.base_path()), html! {
             label { "Name" input name="round" value=(month) required maxlength="40" pattern=r"[A-Za-z0-9][A-Za-z0-9.\-]*"; }
-            label { "Work" select name="work" { @for (work, value, words) in works { option value=(value) selected[last.work == work] { (words) } } } }
+            label { "Work" select name="work" { @for (work, value, words) in works { option value=(value) selected[last_round.work == work] { (words) } } } }
             label { "Hours" select name="when" { option value="" { "Any hour" }
-                @for calendar in &shared.rules.rounds.calendars { option selected[last.when.as_ref() == Some(&calendar.name)] { (calendar.name) } } } }
+                @for calendar in &web_state.rules.rounds.calendars { option selected[last_round.when.as_ref() == Some(&calendar.name)] { (calendar.name) } } } }
             (text("Watch the first node for", "with its guests, before the others follow", "first_soak", first_soak.to_string()))
             details.fold { summary { "More" }
-                (text("Script", "its name on the nodes", "script", last.script.clone().unwrap_or_default()))
-                (text("Begin with", "names of nodes", "order", names(&last.order)))
-                (text("Leave out", "names of nodes", "except", names(&last.except)))
+                (text("Script", "its name on the nodes", "script", last_round.script.clone().unwrap_or_default()))
+                (text("Begin with", "names of nodes", "order", names(&last_round.order)))
+                (text("Leave out", "names of nodes", "except", names(&last_round.except)))
                 label { "Reboot" select name="reboot" { option value="" { "As the work needs" }
-                    @for (reboot, value, words) in reboots { option value=(value) selected[last.reboot == Some(reboot)] { (words) } } } }
-                (text("Soak of each node", "before its guests come home", "soak", last.soak.to_string()))
-                (text("Back within", "later, a person is called", "back_within", last.back_within.to_string()))
+                    @for (reboot, value, words) in reboots { option value=(value) selected[last_round.reboot == Some(reboot)] { (words) } } } }
+                (text("Soak of each node", "before its guests come home", "soak", last_round.soak.to_string()))
+                (text("Back within", "later, a person is called", "back_within", last_round.back_within.to_string()))
                 label.pick { input type="checkbox" name="other_packages" value="yes"; span { "Take newer packages that appear meanwhile, without asking" } }
             }
             p.row { button.btn.main { "Make the plan" } small { "Nothing is touched before you approve it." } }
@@ -151,25 +151,25 @@ pub(crate) fn render_new_round_form(shared: &WebState, last: Option<&RoundFile>)
 }
 
 /// Renders the button that approves or resumes a waiting round.
-pub(crate) fn render_continue_button(base: &str, who: &Caller, round: &RoundView) -> Markup {
-    let to = |ask: &str| format!("{base}/rounds/{}/{ask}", round.id);
+pub(crate) fn render_continue_button(base_path: &str, caller: &Caller, round: &RoundView) -> Markup {
+    let to = |ask: &str| format!("{base_path}/rounds/{}/{ask}", round.id);
     html! {
-        @if let Some(hash) = round.to_approve.as_ref().filter(|_| who.role.has_right(AccessRight::Approve)) {
+        @if let Some(hash) = round.to_approve.as_ref().filter(|_| caller.role.has_right(AccessRight::Approve)) {
             (render_keyed_form(&to("approve"), html! { input type="hidden" name="plan" value=(hash); button.btn.main { "Approve the round" } }))
-        } @else if round.halted && who.role.has_right(AccessRight::Operate) {
+        } @else if round.halted && caller.role.has_right(AccessRight::Operate) {
             (render_keyed_form(&to("resume"), html! { button.btn.main { "Let it go on" } }))
         }
     }
 }
 
-pub(crate) fn render_round_controls(base: &str, round: &RoundView) -> Markup {
+pub(crate) fn render_round_controls(base_path: &str, round: &RoundView) -> Markup {
     let reason = html! { label { "Reason" input name="text" required maxlength="400"; } };
     let node = html! { label { "Node" select name="node" required { option value="" { "Choose one" }
     @for line in &round.nodes { option selected[line.state == NodeProgressState::Stuck] { (line.node) } } } } };
     let fold = |ask: &str, title: &str, about: &str, fields: Markup| {
         html! {
             details.fold { summary { (title) }
-                (render_keyed_form(&format!("{base}/rounds/{}/{ask}", round.id), html! { p { (about) } (fields) button.btn.wide { (title) } })) }
+                (render_keyed_form(&format!("{base_path}/rounds/{}/{ask}", round.id), html! { p { (about) } (fields) button.btn.wide { (title) } })) }
         }
     };
     html! {

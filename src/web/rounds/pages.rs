@@ -31,32 +31,32 @@ pub(crate) fn round_page_routes() -> Routes<WebState> {
 }
 
 async fn show_round_list(
-    State(shared): State<WebState>,
-    ConsoleUser(who): ConsoleUser,
-    Query(asked): Query<RequestQuery>,
+    State(web_state): State<WebState>,
+    ConsoleUser(caller): ConsoleUser,
+    Query(query): Query<RequestQuery>,
 ) -> Result<Markup, HttpRefusal> {
-    let (all, base, now) = (api::list_round_views(&shared).await?, shared.base_path(), shared.clock.now());
+    let (all, base, now) = (api::list_round_views(&web_state).await?, web_state.base_path(), web_state.clock.now());
     let idle = all.iter().all(|round| round.end.is_some());
     let main = html! {
-        (render_request_result(&shared, asked.request).await?)
+        (render_request_result(&web_state, query.request).await?)
         div { h1 { "Rounds" } p.dim { "A round updates or reboots the nodes one after the other. Guests move away before, and come home after each node." } }
-        @if !shared.rules.rounds.allowed { section.card { p { "Rounds need a key of their own: " code { "hand.work_key" } ", as in " code { "docs/ROUNDS-ACCESS.md" } "." } } }
-        @else if idle && who.role.has_right(AccessRight::Operate) { (forms::render_new_round_form(&shared, all.first().map(|last| &last.file))) }
+        @if !web_state.rules.rounds.allowed { section.card { p { "Rounds need a key of their own: " code { "hand.work_key" } ", as in " code { "docs/ROUNDS-ACCESS.md" } "." } } }
+        @else if idle && caller.role.has_right(AccessRight::Operate) { (forms::render_new_round_form(&web_state, all.first().map(|last| &last.file))) }
         @for round in &all { (render_round_card(&base, round, now)) }
     };
     Ok(render_page(
-        &shared,
-        &who,
+        &web_state,
+        &caller,
         &PageMeta { title: "Rounds", tab: NavTab::Rounds, shape: Some(format!("rounds {} {idle}", all.len())) },
         main,
     ))
 }
 
 /// Renders a round's status line and the state of each of its nodes.
-pub(crate) fn render_round_card(base: &str, round: &RoundView, now: Time) -> Markup {
+pub(crate) fn render_round_card(base_path: &str, round: &RoundView, now: Time) -> Markup {
     html! {
         section.card data-live=(round.id) {
-            div.head { h2 { a href={ (base) "/rounds/" (round.id) } { "Round " (formatting::humanize_times(now, &round.line)) } }
+            div.head { h2 { a href={ (base_path) "/rounds/" (round.id) } { "Round " (formatting::humanize_times(now, &round.line)) } }
                 small { (round.file.describe_work()) ", " (formatting::render_short_date(now, round.started_at)) } }
             ol.row { @for line in &round.nodes { li { (node_progress_mark(line).render_tag(&format!("{} {}", line.node, line.state))) } } }
         }
@@ -64,15 +64,16 @@ pub(crate) fn render_round_card(base: &str, round: &RoundView, now: Time) -> Mar
 }
 
 async fn show_round_page(
-    State(shared): State<WebState>,
-    ConsoleUser(who): ConsoleUser,
+    State(web_state): State<WebState>,
+    ConsoleUser(caller): ConsoleUser,
     Path(name): Path<String>,
-    Query(asked): Query<RequestQuery>,
+    Query(query): Query<RequestQuery>,
 ) -> Result<Markup, HttpRefusal> {
-    let (stored, base, now) = (api::find_round_by_name(&shared, &name).await?, shared.base_path(), shared.clock.now());
-    let (round, snapshot) = (api::build_round_view(&shared, &stored), shared.last_turn.borrow().clone());
+    let (stored, base, now) =
+        (api::find_round_by_name(&web_state, &name).await?, web_state.base_path(), web_state.clock.now());
+    let (round, snapshot) = (api::build_round_view(&web_state, &stored), web_state.last_turn.borrow().clone());
     let runs = round.end.is_none();
-    let paused = paused::render_paused_banner(&base, &who, &snapshot, now).filter(|_| runs);
+    let paused = paused::render_paused_banner(&base, &caller, &snapshot, now).filter(|_| runs);
     let state = match round.end.as_ref().map(|end| end.how) {
         Some(RoundEnding::Finished) => StatusMark::Good,
         Some(RoundEnding::Refused) => StatusMark::Stop,
@@ -84,22 +85,22 @@ async fn show_round_page(
     let nodes = html! { section.card data-live="nodes" { (render_round_nodes(&base, &round, now)) } };
     let main = html! {
         p { a href={ (base) "/rounds" } { "Rounds" } " " span.dim { "/ " (round.file.describe_work()) ", started by " (stored.by) " " (formatting::render_time_and_age(now, round.started_at)) } }
-        (render_request_result(&shared, asked.request).await?)
+        (render_request_result(&web_state, query.request).await?)
         @if let Some(banner) = &paused { (banner) }
         section class={ "call " (state.css_class()) @if !runs { " calm" } } {
             (state.render_icon())
             div data-live="call" { h1 { (formatting::humanize_times(now, &round.line)) }
                 @if let Some(wait) = &round.waits_for { p { (words::humanize_message(wait, None, now)) "." } }
                 @if let Some(remedy) = round.remedy.as_ref().filter(|_| round.to_approve.is_none()) { p { small { (remedy) } } } }
-            (forms::render_continue_button(&base, &who, &round))
+            (forms::render_continue_button(&base, &caller, &round))
         }
         div.cols {
             div {
                 @if round.to_approve.is_some() || round.is_refused() { (plan) (nodes) } @else { (nodes) (plan) }
-                @if !runs && !round.is_refused() { (render_round_report(&api::build_round_report(&shared, &stored).await?, now)) }
+                @if !runs && !round.is_refused() { (render_round_report(&api::build_round_report(&web_state, &stored).await?, now)) }
             }
             div {
-                @if runs && who.role.has_right(AccessRight::Operate) { (forms::render_round_controls(&base, &round)) }
+                @if runs && caller.role.has_right(AccessRight::Operate) { (forms::render_round_controls(&base, &round)) }
                 section.card data-live="story" { h2 { "What happened" } ol.list { @for line in round.story.iter().rev() {
                     li { small { (formatting::render_time(now, line.at)) } p { (formatting::humanize_times(now, &line.text)) } }
                 } } }
@@ -110,15 +111,15 @@ async fn show_round_page(
         format!("round {state:?} {:?} {} {} {}", round.to_approve, round.plan.is_some(), round.halted, paused.is_some())
     });
     Ok(render_page(
-        &shared,
-        &who,
+        &web_state,
+        &caller,
         &PageMeta { title: &format!("Round {}", round.file.round), tab: NavTab::Rounds, shape },
         main,
     ))
 }
 
-fn node_progress_mark(line: &NodeProgress) -> StatusMark {
-    match line.state {
+fn node_progress_mark(progress: &NodeProgress) -> StatusMark {
+    match progress.state {
         NodeProgressState::Done => StatusMark::Good,
         NodeProgressState::Stuck => StatusMark::ActionNeeded,
         NodeProgressState::Waiting => StatusMark::NotStarted,
@@ -130,11 +131,11 @@ fn node_progress_mark(line: &NodeProgress) -> StatusMark {
     }
 }
 
-fn render_round_nodes(base: &str, round: &RoundView, now: Time) -> Markup {
+fn render_round_nodes(base_path: &str, round: &RoundView, now: Time) -> Markup {
     html! {
         h2 { "Nodes, in their order" }
         ol.list.why { @for line in &round.nodes { li class=(node_progress_mark(line).css_class()) { (node_progress_mark(line).render_icon()) div {
-            div.head { b { (line.node) " " (line.state) } @if let Some(case) = line.case { a href={ (base) "/cases/" (case) } { "Case " (case) } } }
+            div.head { b { (line.node) " " (line.state) } @if let Some(case) = line.case { a href={ (base_path) "/cases/" (case) } { "Case " (case) } } }
             p { (words::humanize_message(&line.text, None, now)) }
             (render_job_output(&line.lines))
         } } } }

@@ -1,5 +1,5 @@
-//! The operators' API for the status page: posts and shifts. They are stored immediately without a turn, so they also
-//! work while the cluster cannot be observed.
+//! The operators' API for publishing posts on the status page and for handing over the operators' shift. Both are
+//! stored immediately without a turn, so they also work while the cluster cannot be observed.
 
 use axum::body::Bytes;
 use axum::extract::State;
@@ -8,7 +8,7 @@ use axum::http::HeaderMap;
 use pitlane_model::json::FromJson;
 use pitlane_model::record::{Record, RecordFilter};
 use pitlane_model::status_page::{
-    ID_BYTES, OperatorShift, PostDraft, ShiftDraft, StatusPageSettings, StatusPageView, StatusPost, find_names_in,
+    ID_BYTES, OperatorShift, PostDraft, ShiftDraft, StatusPageSettings, StatusPageView, StatusPost, find_names_in_text,
 };
 use pitlane_model::text::hex;
 use pitlane_model::text::words::format_list;
@@ -27,36 +27,36 @@ const SHIFTS_SHOWN: usize = 10;
 
 type RequestBody = Result<Bytes, BytesRejection>;
 
-pub(crate) async fn get_status_page(State(shared): State<WebState>) -> Result<Json<StatusPageView>, HttpRefusal> {
-    load_status_page_view(&shared).await.map(Json)
+pub(crate) async fn get_status_page(State(web_state): State<WebState>) -> Result<Json<StatusPageView>, HttpRefusal> {
+    load_status_page_view(&web_state).await.map(Json)
 }
 
 pub(crate) async fn post_status_update(
-    State(shared): State<WebState>,
-    who: Caller,
+    State(web_state): State<WebState>,
+    caller: Caller,
     headers: HeaderMap,
     body: RequestBody,
 ) -> Result<Json<StatusPost>, HttpRefusal> {
     let draft = parse_json_body(body, r#"{"say": "known", "next": "15m"}"#)?;
-    publish_post(&shared, &who, &draft, parse_idempotency_key(&headers)?).await.map(Json)
+    publish_post(&web_state, &caller, &draft, parse_idempotency_key(&headers)?).await.map(Json)
 }
 
 pub(crate) async fn post_shift(
-    State(shared): State<WebState>,
-    who: Caller,
+    State(web_state): State<WebState>,
+    caller: Caller,
     headers: HeaderMap,
     body: RequestBody,
 ) -> Result<Json<OperatorShift>, HttpRefusal> {
     let draft = parse_json_body(body, r#"{"lead": "NAME", "note": "TEXT"}"#)?;
-    hand_over_shift(&shared, &who, &draft, parse_idempotency_key(&headers)?).await.map(Json)
+    hand_over_shift(&web_state, &caller, &draft, parse_idempotency_key(&headers)?).await.map(Json)
 }
 
 pub(crate) async fn post_merged_posts(
-    State(shared): State<WebState>,
-    who: Caller,
+    State(web_state): State<WebState>,
+    caller: Caller,
     body: RequestBody,
 ) -> Result<Json<Value>, HttpRefusal> {
-    require_page_settings(&shared)?;
+    require_page_settings(&web_state)?;
     let posts: Vec<StatusPost> = parse_json_body(body, "the list `posts` of a copy's state.json")?;
     let numbered = |(n, post): (usize, &StatusPost)| {
         post.validation_errors().into_iter().map(move |why| format!("post {n}: {why}"))
@@ -65,70 +65,72 @@ pub(crate) async fn post_merged_posts(
     if !mistakes.is_empty() {
         return Err(malformed_error(mistakes));
     }
-    let added = shared.records.merge_posts(posts).await?;
-    shared.status_page.changed.notify_one();
-    tracing::info!(person = %who.name, "{} merges {added} posts into the status page", who.name);
+    let added = web_state.records.import_new_status_posts(posts).await?;
+    web_state.status_page.changed.notify_one();
+    tracing::info!(person = %caller.name, "{} merges {added} posts into the status page", caller.name);
     Ok(Json(json!({"added": added})))
 }
 
-pub(crate) async fn load_status_page_view(shared: &WebState) -> Result<StatusPageView, HttpRefusal> {
-    let site = shared.records.load_status_page(require_page_settings(shared)?, shared.clock.now()).await?;
-    let mut shifts: Vec<OperatorShift> = shared.records.read_records(RecordFilter::All).await?;
+pub(crate) async fn load_status_page_view(web_state: &WebState) -> Result<StatusPageView, HttpRefusal> {
+    let site = web_state.records.load_status_page(require_page_settings(web_state)?, web_state.clock.now()).await?;
+    let mut shifts: Vec<OperatorShift> = web_state.records.read_records(RecordFilter::All).await?;
     shifts.sort_by_key(|shift| std::cmp::Reverse(shift.at));
     shifts.truncate(SHIFTS_SHOWN);
-    Ok(StatusPageView { now: shared.clock.now(), site, shifts, copy: shared.status_page.copy.borrow().clone() })
+    Ok(StatusPageView { now: web_state.clock.now(), site, shifts, copy: web_state.status_page.copy.borrow().clone() })
 }
 
 pub(crate) async fn publish_post(
-    shared: &WebState,
-    who: &Caller,
+    web_state: &WebState,
+    caller: &Caller,
     draft: &PostDraft,
     key: Option<&str>,
 ) -> Result<StatusPost, HttpRefusal> {
-    let (id, now) = (idempotent_record_id(who, draft, key), shared.clock.now());
-    let site = shared.records.load_status_page(require_page_settings(shared)?, now).await?;
-    if let Some(stored) = shared.records.find_record(id.clone()).await? {
+    let (id, now) = (idempotent_record_id(caller, draft, key), web_state.clock.now());
+    let site = web_state.records.load_status_page(require_page_settings(web_state)?, now).await?;
+    if let Some(stored) = web_state.records.find_record(id.clone()).await? {
         return Ok(stored);
     }
     let title = draft.title.as_ref().filter(|title| !site.posts.iter().any(|post| post.title.as_ref() == Some(title)));
     let written = format!("{} {}", title.map_or("", String::as_str), draft.text);
-    let names = if draft.allow_names { None } else { find_private_names(shared, &written).await };
+    let names = if draft.allow_names { None } else { private_names_error(web_state, &written).await };
     match (draft.to_post(&site, id, now), names) {
-        (Ok(post), None) => store_status_record(shared, who, StatusPost { by: Some(who.name.clone()), ..post }).await,
+        (Ok(post), None) => {
+            store_status_record(web_state, caller, StatusPost { by: Some(caller.name.clone()), ..post }).await
+        }
         (post, names) => Err(malformed_error(post.err().into_iter().flatten().chain(names).collect())),
     }
 }
 
 pub(crate) async fn hand_over_shift(
-    shared: &WebState,
-    who: &Caller,
+    web_state: &WebState,
+    caller: &Caller,
     draft: &ShiftDraft,
     key: Option<&str>,
 ) -> Result<OperatorShift, HttpRefusal> {
-    require_page_settings(shared)?;
+    require_page_settings(web_state)?;
     let shift = draft
-        .to_shift(idempotent_record_id(who, draft, key), who.name.clone(), shared.clock.now())
+        .to_shift(idempotent_record_id(caller, draft, key), caller.name.clone(), web_state.clock.now())
         .map_err(malformed_error)?;
-    match shared.records.find_record(shift.key()).await? {
+    match web_state.records.find_record(shift.key()).await? {
         Some(stored) => Ok(stored),
-        None => store_status_record(shared, who, shift).await,
+        None => store_status_record(web_state, caller, shift).await,
     }
 }
 
-async fn store_status_record<R: Record>(shared: &WebState, who: &Caller, record: R) -> Result<R, HttpRefusal> {
+async fn store_status_record<R: Record>(web_state: &WebState, caller: &Caller, record: R) -> Result<R, HttpRefusal> {
     let write = record.to_write();
-    shared.records.write_records(vec![write]).await?;
-    shared.status_page.changed.notify_one();
-    tracing::info!(person = %who.name, "{} writes {} {}", who.name, R::KIND, record.key());
+    web_state.records.write_records(vec![write]).await?;
+    web_state.status_page.changed.notify_one();
+    tracing::info!(person = %caller.name, "{} writes {} {}", caller.name, R::KIND, record.key());
     Ok(record)
 }
 
 /// Returns an error message if `text` names a node, a guest or a customer.
-async fn find_private_names(shared: &WebState, text: &str) -> Option<String> {
+async fn private_names_error(web_state: &WebState, text: &str) -> Option<String> {
     // Wait only briefly for the customer list: it may be affected by the outage that this post reports.
-    let customers = async { shared.require_mailing().ok()?.customers.load_customers().await.ok() };
+    let customers = async { web_state.require_mailing().ok()?.customers.load_customers().await.ok() };
     let customers = tokio::time::timeout(std::time::Duration::from_secs(2), customers).await.ok().flatten();
-    let snapshot = shared.last_turn.borrow().clone();
+    let snapshot = web_state.last_turn.borrow().clone();
     let mut names: Vec<&str> = snapshot.state.cases.iter().map(|case| case.node.as_str()).collect();
     let last_seen = snapshot.last_seen.as_ref().map(|last| &last.cluster);
     for cluster in snapshot.observed.pve.first.last_value().into_iter().chain(last_seen) {
@@ -138,22 +140,23 @@ async fn find_private_names(shared: &WebState, text: &str) -> Option<String> {
     for customer in customers.iter().flat_map(|list| list.customers.values()) {
         names.extend([customer.id.as_str(), &customer.name]);
     }
-    let found = find_names_in(text, names);
+    let found = find_names_in_text(text, names);
     let remedy = "leave it out, or allow names (--allow-names) if it is an ordinary word here";
     (!found.is_empty())
         .then(|| format!("text: it names a node, a guest or a customer ({}); {remedy}", format_list(found)))
 }
 
-fn require_page_settings(shared: &WebState) -> Result<StatusPageSettings, HttpRefusal> {
+fn require_page_settings(web_state: &WebState) -> Result<StatusPageSettings, HttpRefusal> {
     let missing =
         "status page; add the section `public` to the configuration and restart pitlane (docs/STATUS-PAGE.md)";
-    shared.status_page.settings.borrow().clone().ok_or_else(|| HttpRefusal::Missing(missing.to_owned()))
+    web_state.status_page.settings.borrow().clone().ok_or_else(|| HttpRefusal::Missing(missing.to_owned()))
 }
 
-/// Derives the ID from caller, idempotency key and draft, so that a repeated request writes once. Random without a key.
-fn idempotent_record_id(who: &Caller, draft: &impl Serialize, key: Option<&str>) -> String {
+/// Derives a record's ID from caller, idempotency key and draft, so that a repeated request writes once. Without a key
+/// the ID is random.
+fn idempotent_record_id(caller: &Caller, draft: &impl Serialize, key: Option<&str>) -> String {
     let Some(key) = key else { return random_hex::<ID_BYTES>() };
-    let hash = Sha256::digest(json!([who.name, key, draft]).to_string());
+    let hash = Sha256::digest(json!([caller.name, key, draft]).to_string());
     hex::encode(&hash[..ID_BYTES])
 }
 

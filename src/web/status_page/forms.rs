@@ -47,29 +47,34 @@ pub(crate) fn new_incident_draft() -> PostDraft {
     }
 }
 
-pub(crate) fn follow_up_draft(latest: &StatusPost) -> PostDraft {
-    let StatusPost { incident, title, impact, services, .. } = latest.clone();
-    let say = (!latest.is_open()).then_some(Sentence::PostMortem);
+pub(crate) fn follow_up_draft(latest_post: &StatusPost) -> PostDraft {
+    let StatusPost { incident, title, impact, services, .. } = latest_post.clone();
+    let say = (!latest_post.is_open()).then_some(Sentence::PostMortem);
     PostDraft { incident: Some(incident), say, title, impact: Some(impact), services, ..PostDraft::default() }
 }
 
-pub(crate) fn render_post_form(base: &str, site: &StatusPageData, draft: &PostDraft) -> Markup {
-    render_post_form_with(base, site, draft, html! {})
+pub(crate) fn render_post_form(base_path: &str, site: &StatusPageData, draft: &PostDraft) -> Markup {
+    render_extended_post_form(base_path, site, draft, html! {})
 }
 
 /// The post form after a refusal, with a checkbox that allows names of nodes, guests and customers.
-pub(crate) fn render_rejected_post_form(base: &str, site: &StatusPageData, draft: &PostDraft) -> Markup {
+pub(crate) fn render_rejected_post_form(base_path: &str, site: &StatusPageData, draft: &PostDraft) -> Markup {
     let allow = html! { label.pick {
         input type="checkbox" name="allow_names" checked[draft.allow_names];
         span { "Allow names of nodes, guests and customers" }
     } };
-    render_post_form_with(base, site, draft, allow)
+    render_extended_post_form(base_path, site, draft, allow)
 }
 
-fn render_post_form_with(base: &str, site: &StatusPageData, draft: &PostDraft, more: Markup) -> Markup {
+fn render_extended_post_form(
+    base_path: &str,
+    site: &StatusPageData,
+    draft: &PostDraft,
+    extra_fields: Markup,
+) -> Markup {
     let (words, new) = (site.settings.default_wording(), draft.incident.as_deref() == Some("new"));
     let sentences = if new { &[Sentence::Known, Sentence::Found] } else { Sentence::ALL };
-    html! { form method="post" action={ (base) "/news/post" } {
+    html! { form method="post" action={ (base_path) "/news/post" } {
         input type="hidden" name="key" value=(random_hex::<16>());
         input type="hidden" name="incident" value=[&draft.incident];
         input type="hidden" name="corrects" value=[&draft.corrects];
@@ -81,7 +86,7 @@ fn render_post_form_with(base: &str, site: &StatusPageData, draft: &PostDraft, m
         label { "Next update " small { "30m, or 14:20 (" (site.settings.provider.zone) "). Empty: in 15 minutes." } input name="next" value=[&draft.next]; }
         label { "Expected end " small { "2h, 16:30 or unknown." @if !new { " Empty: as before." } } input name="eta" value=[&draft.eta]; }
         @if draft.corrects.is_none() { details.fold open[new] { summary { "Title, impact and services" } (render_scope_fields(site, draft)) } }
-        (more)
+        (extra_fields)
         button.btn.main { @if new { "Publish the incident" } @else { "Publish the update" } }
     } }
 }
@@ -101,8 +106,8 @@ fn render_scope_fields(site: &StatusPageData, draft: &PostDraft) -> Markup {
     }
 }
 
-pub(crate) fn render_correction_form(base: &str, post: &StatusPost) -> Markup {
-    html! { form method="post" action={ (base) "/news/post" } {
+pub(crate) fn render_correction_form(base_path: &str, post: &StatusPost) -> Markup {
+    html! { form method="post" action={ (base_path) "/news/post" } {
         input type="hidden" name="key" value=(random_hex::<16>());
         input type="hidden" name="corrects" value=(post.id);
         label { "Your own words" textarea name="text" maxlength=(TEXT_MAX) { (post.text) } }
@@ -110,8 +115,8 @@ pub(crate) fn render_correction_form(base: &str, post: &StatusPost) -> Markup {
     } }
 }
 
-pub(crate) fn render_shift_form(base: &str) -> Markup {
-    html! { form method="post" action={ (base) "/news/shift" } {
+pub(crate) fn render_shift_form(base_path: &str) -> Markup {
+    html! { form method="post" action={ (base_path) "/news/shift" } {
         input type="hidden" name="key" value=(random_hex::<16>());
         label { "Next lead " small { "Customers see this name." } input name="lead" required maxlength=(NAME_MAX); }
         label { "Hand-over note " small { "It is not published." } textarea name="note" rows="3" maxlength=(TEXT_MAX) {} }

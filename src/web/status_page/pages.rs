@@ -1,5 +1,5 @@
-//! The console page for managing the status page: the next promised update, the incidents, the shift and the remote
-//! copy.
+//! The console page for managing the status page: the next promised update, the incidents, the operators' shift, and
+//! the static copy of the status page at another site.
 
 use axum::Form;
 use axum::extract::State;
@@ -24,12 +24,12 @@ const POSTS_SHOWN: usize = 5;
 const RESOLVED_SHOWN: usize = 3;
 
 pub(crate) async fn show_status_page_editor(
-    State(shared): State<WebState>,
-    ConsoleUser(who): ConsoleUser,
+    State(web_state): State<WebState>,
+    ConsoleUser(caller): ConsoleUser,
 ) -> Result<Markup, HttpRefusal> {
-    let (view, now) = (api::load_status_page_view(&shared).await?, shared.clock.now());
+    let (view, now) = (api::load_status_page_view(&web_state).await?, web_state.clock.now());
     // The path prefix for forms; `None` hides the forms from read-only users.
-    let base = who.role.has_right(AccessRight::Operate).then(|| shared.base_path());
+    let base = caller.role.has_right(AccessRight::Operate).then(|| web_state.base_path());
     let (site, base) = (&view.site, base.as_deref());
     let (open, resolved): (Vec<_>, Vec<_>) = site.incidents().into_iter().partition(|one| one.latest.is_open());
     let title = |one: &StatusIncident| site.settings.default_wording().post_title(one.latest);
@@ -45,64 +45,64 @@ pub(crate) async fn show_status_page_editor(
                     summary.whole { "Resolved: " (title(one)) } (render_incident(site, one, base, now))
                 } }
             }
-            div { (render_shift_card(&view, base, now)) (render_copy_card(&view, now)) }
+            div { (render_shift_card(&view, base, now)) (render_static_copy_card(&view, now)) }
         }
     };
     let shape = format!("news-{}-{}", site.posts.len(), view.shifts.first().map_or("", |shift| &shift.id));
     Ok(render_page(
-        &shared,
-        &who,
+        &web_state,
+        &caller,
         &PageMeta { title: "Status page", tab: NavTab::StatusPage, shape: Some(shape) },
         main,
     ))
 }
 
 pub(crate) async fn submit_post_form(
-    State(shared): State<WebState>,
-    FormSender(who): FormSender,
+    State(web_state): State<WebState>,
+    FormSender(caller): FormSender,
     Form(fields): Form<PostFormFields>,
 ) -> Result<Response, HttpRefusal> {
     let draft = fields.to_draft().map_err(HttpRefusal::Malformed)?;
-    match api::publish_post(&shared, &who, &draft, fields.get("key").as_deref()).await {
-        Err(HttpRefusal::Malformed(mistakes)) => show_rejected_post(&shared, &who, &draft, &mistakes).await,
-        done => done.map(|_| redirect_to_editor(&shared)),
+    match api::publish_post(&web_state, &caller, &draft, fields.get("key").as_deref()).await {
+        Err(HttpRefusal::Malformed(mistakes)) => show_rejected_post(&web_state, &caller, &draft, &mistakes).await,
+        done => done.map(|_| redirect_to_editor(&web_state)),
     }
 }
 
 pub(crate) async fn submit_shift_form(
-    State(shared): State<WebState>,
-    FormSender(who): FormSender,
+    State(web_state): State<WebState>,
+    FormSender(caller): FormSender,
     Form(fields): Form<PostFormFields>,
 ) -> Result<Response, HttpRefusal> {
     let [lead, note] = ["lead", "note"].map(|name| fields.get(name).unwrap_or_default());
-    api::hand_over_shift(&shared, &who, &ShiftDraft { lead, note }, fields.get("key").as_deref()).await?;
-    Ok(redirect_to_editor(&shared))
+    api::hand_over_shift(&web_state, &caller, &ShiftDraft { lead, note }, fields.get("key").as_deref()).await?;
+    Ok(redirect_to_editor(&web_state))
 }
 
-fn redirect_to_editor(shared: &WebState) -> Response {
-    Redirect::to(&format!("{}/news", shared.base_path())).into_response()
+fn redirect_to_editor(web_state: &WebState) -> Response {
+    Redirect::to(&format!("{}/news", web_state.base_path())).into_response()
 }
 
 /// Shows the form again with the typed input and its mistakes.
 async fn show_rejected_post(
-    shared: &WebState,
-    who: &Caller,
+    web_state: &WebState,
+    caller: &Caller,
     draft: &PostDraft,
     mistakes: &str,
 ) -> Result<Response, HttpRefusal> {
-    let site = api::load_status_page_view(shared).await?.site;
+    let site = api::load_status_page_view(web_state).await?.site;
     let main = html! {
         section.call.you { (StatusMark::ActionNeeded.render_icon()) div { h1 { "Nothing was published" } @for line in mistakes.lines() { p.whole { (line) } } } }
-        section.card { (forms::render_rejected_post_form(&shared.base_path(), &site, draft)) }
+        section.card { (forms::render_rejected_post_form(&web_state.base_path(), &site, draft)) }
     };
     let about = PageMeta { title: "Nothing was published", tab: NavTab::StatusPage, shape: None };
-    Ok((StatusCode::BAD_REQUEST, render_page(shared, who, &about, main)).into_response())
+    Ok((StatusCode::BAD_REQUEST, render_page(web_state, caller, &about, main)).into_response())
 }
 
 /// The reminder of the next status update, shown in the header of every page while an incident is open.
-pub(crate) fn render_update_reminder(shared: &WebState, now: Time) -> Markup {
+pub(crate) fn render_update_reminder(web_state: &WebState, now: Time) -> Markup {
     let promise =
-        shared.status_page.rendered.borrow().as_ref().and_then(|edition| edition.site.next_promised_post(now));
+        web_state.status_page.rendered.borrow().as_ref().and_then(|edition| edition.site.next_promised_post(now));
     let Some(promise) = promise else { return html! {} };
     let (mark, words) =
         if promise.late { (StatusMark::Stop, "late since") } else { (StatusMark::ActionNeeded, "due by") };
@@ -124,19 +124,24 @@ fn render_update_banner(site: &StatusPageData, now: Time) -> Markup {
     } } }
 }
 
-fn render_incident(site: &StatusPageData, incident: &StatusIncident, base: Option<&str>, now: Time) -> Markup {
+fn render_incident(
+    site: &StatusPageData,
+    incident: &StatusIncident,
+    form_base_path: Option<&str>,
+    now: Time,
+) -> Markup {
     let words = site.settings.default_wording();
     html! {
-        @if let Some(base) = base { (forms::render_post_form(base, site, &forms::follow_up_draft(incident.latest))) }
+        @if let Some(form_base_path) = form_base_path { (forms::render_post_form(form_base_path, site, &forms::follow_up_draft(incident.latest))) }
         ol.list.whole { @for post in incident.posts.iter().rev().take(POSTS_SHOWN) { li {
             small { (words.format_time(post.at, now)) @if let Some(lead) = &post.lead { " · " (lead) } }
             @for paragraph in words.post_paragraphs(post) { p { (paragraph) } }
-            @if let Some(base) = base { details.fold { summary { small { "Correct this post" } } (forms::render_correction_form(base, post)) } }
+            @if let Some(form_base_path) = form_base_path { details.fold { summary { small { "Correct this post" } } (forms::render_correction_form(form_base_path, post)) } }
         } } }
     }
 }
 
-fn render_shift_card(view: &StatusPageView, base: Option<&str>, now: Time) -> Markup {
+fn render_shift_card(view: &StatusPageView, form_base_path: Option<&str>, now: Time) -> Markup {
     html! { section.card.whole {
         h2 { "Shift" }
         p { @match view.site.shift_lead(now) { Some(lead) => { b { (lead) } " leads it." } None => { "No lead is named." } } }
@@ -144,11 +149,11 @@ fn render_shift_card(view: &StatusPageView, base: Option<&str>, now: Time) -> Ma
             small { (view.site.settings.default_wording().format_time(shift.at, now)) " · to " (shift.lead) ", by " (shift.by) }
             @for line in shift.note.lines() { p { (line) } }
         } } } }
-        @if let Some(base) = base { (forms::render_shift_form(base)) }
+        @if let Some(form_base_path) = form_base_path { (forms::render_shift_form(form_base_path)) }
     } }
 }
 
-fn render_copy_card(view: &StatusPageView, now: Time) -> Markup {
+fn render_static_copy_card(view: &StatusPageView, now: Time) -> Markup {
     html! { section.card { h2 { "Copy at another site" } div.whole data-live="copy" {
         @match view.copy.as_ref().map(|copy| (&copy.error, copy.good_at)) {
             Some((Some(error), _)) => { p { (StatusMark::Warning.render_inline("It cannot be updated")) } p { (error) } }

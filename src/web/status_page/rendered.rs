@@ -53,8 +53,8 @@ impl StatusPageSnapshot {
         Self { files: render_site_files(&site, rendered_at).into_iter().map(file).collect(), site, rendered_at }
     }
 
-    /// Whether the files need no rendering. Even with unchanged data, they go stale when a promised or estimated time
-    /// passes, and at each full hour in the page's time zone.
+    /// Whether the rendered files are still up to date. Even with unchanged data, they go stale when a promised or
+    /// estimated time passes, and at each full hour in the page's time zone.
     pub fn is_current(&self, site: &StatusPageData, now: Time) -> bool {
         let at = |now| {
             let wall = site.settings.provider.zone.local_time(now);
@@ -65,14 +65,15 @@ impl StatusPageSnapshot {
     }
 
     /// Serves the file for `path`: `/m/7` finds `m/7.html`, and `/fr/` finds `fr/index.html`.
-    pub(crate) fn serve_file(&self, path: &str, request: &HeaderMap) -> Option<Response> {
+    pub(crate) fn serve_file(&self, path: &str, request_headers: &HeaderMap) -> Option<Response> {
         let path = path.strip_prefix('/')?;
         let find = |ending| self.files.get_key_value(&format!("{path}{ending}"));
         let Some((name, file)) = ["", "index.html", ".html"].into_iter().find_map(find) else {
             let directory = format!("{}/", path.rsplit('/').next()?);
             return find("/index.html").map(|_| (StatusCode::FOUND, [(header::LOCATION, directory)]).into_response());
         };
-        let asked = |name| request.get(name).and_then(|value: &HeaderValue| value.to_str().ok()).unwrap_or_default();
+        let asked =
+            |name| request_headers.get(name).and_then(|value: &HeaderValue| value.to_str().ok()).unwrap_or_default();
         let gzip = accepts_gzip(asked(header::ACCEPT_ENCODING)).then(|| file.gzipped_body()).flatten();
         let etag = format!("\"{}{}\"", file.hash, if gzip.is_some() { "-gzip" } else { "" });
         let body = match gzip {
@@ -101,13 +102,13 @@ impl CachedFile {
     }
 }
 
-fn accepts_gzip(accepted: &str) -> bool {
+fn accepts_gzip(accept_encoding: &str) -> bool {
     let refused = |rest: &str| rest.split_once("q=").is_some_and(|(_, weight)| weight.parse() == Ok(0.0));
-    accepted.split(',').filter_map(|one| one.trim().strip_prefix("gzip")).any(|rest| !refused(rest))
+    accept_encoding.split(',').filter_map(|one| one.trim().strip_prefix("gzip")).any(|rest| !refused(rest))
 }
 
-fn content_type(name: &str) -> &'static str {
-    match name.rsplit('.').next() {
+fn content_type(file_name: &str) -> &'static str {
+    match file_name.rsplit('.').next() {
         Some("html") => "text/html; charset=utf-8",
         Some("css") => "text/css; charset=utf-8",
         Some("ics") => "text/calendar; charset=utf-8",

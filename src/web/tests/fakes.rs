@@ -31,7 +31,7 @@ use tokio::sync::{Notify, watch};
 
 use crate::{AcceptedTokens, WebContext};
 
-pub const NOON: &str = "2026-01-01T12:00:00Z";
+pub(crate) const NOON: &str = "2026-01-01T12:00:00Z";
 
 /// Returns the time `secs` seconds after [`NOON`].
 pub(crate) fn after_noon(secs: u64) -> Time {
@@ -149,18 +149,19 @@ pub(crate) struct WebFixture {
 
 impl WebFixture {
     /// Makes the last turn report the cluster as unreachable.
-    pub(crate) fn make_cluster_unreachable(&self, why: &str) {
-        let why = PortError::Unreachable(why.into());
-        self.snapshot_sender.send_modify(|snapshot| Arc::make_mut(snapshot).observed.pve.first = why.into());
+    pub(crate) fn make_cluster_unreachable(&self, reason: &str) {
+        let reason = PortError::Unreachable(reason.into());
+        self.snapshot_sender.send_modify(|snapshot| Arc::make_mut(snapshot).observed.pve.first = reason.into());
     }
 
     /// Makes case 7 wait for approval of a plan with one migration and one shutdown.
-    pub(crate) fn wait_for_approval(&mut self) {
-        self.wait_for_approval_with_guest("web1");
+    pub(crate) fn make_case_await_approval(&mut self) {
+        self.make_guest_move_await_approval("web1");
     }
 
-    /// Like `wait_for_approval`, with `name` as the name of the migrated guest and as the reason for the shutdown.
-    pub(crate) fn wait_for_approval_with_guest(&mut self, name: &str) {
+    /// Makes case 7 wait for approval of a plan with one migration and one shutdown. `name` is used as the name of the
+    /// migrated guest and as the reason for the shutdown.
+    pub(crate) fn make_guest_move_await_approval(&mut self, name: &str) {
         let step = PlannedMigration {
             guest: GuestId(101),
             name: name.into(),
@@ -210,12 +211,12 @@ impl WebFixture {
         });
     }
 
-    /// Uses `name` for all untrusted text: guests, faults, people, reasons, notes, machine locations and the cluster.
-    pub(crate) fn set_all_untrusted_text(&mut self, name: &str) {
-        *self.store.untrusted_text.lock().expect("no test panics holding it") = name.to_owned();
+    /// Uses `text` for all untrusted text: guests, faults, people, reasons, notes, machine locations and the cluster.
+    pub(crate) fn set_all_untrusted_text(&mut self, text: &str) {
+        *self.store.untrusted_text.lock().expect("no test panics holding it") = text.to_owned();
         let case = self.store.current_case();
         let guest = Guest {
-            name: name.to_owned(),
+            name: text.to_owned(),
             kind: GuestKind::Qemu,
             node: "pve1".into(),
             power: PowerState::Running,
@@ -231,7 +232,7 @@ impl WebFixture {
         let row = NodeStatus { online: true, address: None, capacity: None, storages: Default::default() };
         let cluster = ClusterSnapshot {
             member: "pve1".into(),
-            cluster: Some(name.to_owned()),
+            cluster: Some(text.to_owned()),
             quorate: true,
             nodes: [("pve1".into(), row.clone()), ("pve2".into(), row)].into(),
             guests: [(GuestId(101), guest)].into(),
@@ -241,9 +242,9 @@ impl WebFixture {
             Arc::make_mut(&mut snapshot.state).cases = vec![case];
             snapshot.observed.pve.first = Seen::Known { at: after_noon(0), value: cluster };
         });
-        let machine = MachineDetails { place: name.to_owned(), serial: Some(name.to_owned()) };
+        let machine = MachineDetails { place: text.to_owned(), serial: Some(text.to_owned()) };
         let mut jobs = JobSheetSettings::new("secret", Some("https://pitlane.example.org".to_owned()));
-        (jobs.machines, jobs.phone) = ([("pve2".into(), machine)].into(), Some(name.to_owned()));
+        (jobs.machines, jobs.phone) = ([("pve2".into(), machine)].into(), Some(text.to_owned()));
         self.app.jobs = Arc::new(jobs);
     }
 

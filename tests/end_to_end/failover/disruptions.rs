@@ -78,7 +78,7 @@ impl DisruptionSchedule {
                 }
             };
             let Some(victim) = victim else { break };
-            tally = tally + disruption.to_tally();
+            tally = tally + disruption.as_tally();
             running.spawn(apply_disruption(disruption, group.clone(), victim));
             // The next disruption may overlap this one, but must not start before it.
             tokio::time::sleep(POLL_INTERVAL).await;
@@ -109,7 +109,7 @@ impl Disruption {
         Self { kind, target, stage: rng.random_range(0..CLOSED), delay: millis(rng, 0, 4_000), duration }
     }
 
-    fn to_tally(&self) -> DisruptionTally {
+    fn as_tally(&self) -> DisruptionTally {
         let mut tally = DisruptionTally::default();
         match self.kind {
             DisruptionKind::Kill => tally.kills = 1,

@@ -4,11 +4,11 @@
 
 #[cfg(not(test))]
 use libfuzzer_sys::fuzz_target;
-use pitlane::config::planning::{parse_instance, plan_to_json};
+use pitlane::config::planning::{parse_planner_instance, plan_to_json};
 use pitlane::planner::{PlannerOptions, plan_moves};
 
 fuzz_target!(|text: &str| {
-    let Ok(instance) = parse_instance(text, "instance.json") else { return };
+    let Ok(instance) = parse_planner_instance(text, "instance.json") else { return };
     let options = PlannerOptions { canary: text.len() % 2 == 1, ..PlannerOptions::default() };
     match plan_moves(&instance, &options) {
         Ok(planned) => drop(serde_json::to_string(&plan_to_json(&instance, &planned)).expect("a plan can be written")),

@@ -98,7 +98,7 @@ impl GeneratedCluster {
 /// cluster.
 fn could_exist(world: &SimCluster, rules: &Rules) -> bool {
     let has_memory = world.nodes.iter().all(|(name, node)| {
-        world.memory_needed(name) + node.host_memory.cache <= node.memory
+        world.node_memory_needed_bytes(name) + node.host_memory.cache <= node.memory
             && rules.packing.reclaimable_memory <= node.host_memory.cache
     });
     let has_servers = world.served.storages.values().all(|storage| match storage.provider {

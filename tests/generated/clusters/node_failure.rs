@@ -101,6 +101,8 @@ fn why_not_recovered(
     }
     // Do not count the memory of guests whose card was not green, because that card already warned.
     let is_warned = |id: &GuestId| &before.guests[id].node == dead && !green.contains(id);
-    let warned: u64 = after.running_on(node).filter(|(id, _)| is_warned(id)).map(|(_, one)| one.memory_used).sum();
-    (after.memory_needed(node) - warned > after.nodes[node].memory).then(|| format!("{node} runs out of memory"))
+    let warned: u64 =
+        after.guests_running_on(node).filter(|(id, _)| is_warned(id)).map(|(_, one)| one.memory_used).sum();
+    (after.node_memory_needed_bytes(node) - warned > after.nodes[node].memory)
+        .then(|| format!("{node} runs out of memory"))
 }

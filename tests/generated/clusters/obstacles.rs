@@ -34,7 +34,7 @@ pub fn is_real_obstacle(reason: &Wait, leaving: &NodeName, world: &SimCluster, p
             candidates.is_empty() || candidates.iter().any(|node| drain.is_ruled_out(*guest, node))
         }
         Wait::HaTargetCpuDiffers { guest, node, .. } => {
-            drain.ha_candidates(*guest).contains(node) && world.feature_lost_on(*guest, node).is_some()
+            drain.ha_candidates(*guest).contains(node) && world.cpu_feature_lost_on(*guest, node).is_some()
         }
         Wait::HaOverfills { guest, node, .. } => {
             drain.ha_candidates(*guest).contains(node) && !drain.has_room(node, &drain.ha_arrivals(node))
@@ -100,7 +100,7 @@ impl DrainOracle<'_> {
         let lacks_replica = jobs.peek().is_some() && jobs.all(|job| job.target.as_ref() != Some(node));
         world.migration_refusal(id, node).is_some()
             || guest.kind == GuestKind::Lxc && !world.ha.is_managed(id) && lacks_replica
-            || world.feature_lost_on(id, node).is_some()
+            || world.cpu_feature_lost_on(id, node).is_some()
             || if guest.is_active() {
                 guest.kind == GuestKind::Qemu && is_downgrade
             } else {
@@ -124,7 +124,7 @@ impl DrainOracle<'_> {
 
     /// Every running guest that HA may send to the node.
     fn ha_arrivals(&self, node: &NodeName) -> Vec<GuestId> {
-        let leaving = self.world.running_on(self.leaving).map(|(id, _)| *id);
+        let leaving = self.world.guests_running_on(self.leaving).map(|(id, _)| *id);
         leaving.filter(|id| self.world.ha.is_managed(*id) && self.ha_candidates(*id).contains(node)).collect()
     }
 
@@ -132,10 +132,11 @@ impl DrainOracle<'_> {
     /// configured overcommit.
     fn has_room(&self, name: &NodeName, arrivals: &[GuestId]) -> bool {
         let node = &self.world.nodes[name];
-        let residents: Vec<&SimGuest> = self.world.running_on(name).map(|(_, guest)| guest).collect();
+        let residents: Vec<&SimGuest> = self.world.guests_running_on(name).map(|(_, guest)| guest).collect();
         let arrivals: Vec<&SimGuest> = arrivals.iter().map(|id| &self.world.guests[id]).collect();
         let sizes = |guests: &[&SimGuest]| guests.iter().map(|guest| guest.memory + SPARE_PER_GUEST).sum::<u64>();
-        let in_use = self.world.memory_needed(name) + node.host_memory.cache - self.packing.reclaimable_memory;
+        let in_use =
+            self.world.node_memory_needed_bytes(name) + node.host_memory.cache - self.packing.reclaimable_memory;
         let usable = node.memory - SPARE_PER_NODE;
         let vcpus: u32 = residents.iter().chain(&arrivals).map(|guest| guest.max_cpus()).sum();
         in_use + sizes(&arrivals) <= usable
@@ -156,7 +157,8 @@ impl DrainOracle<'_> {
             let does = |node: &NodeName| !self.is_ruled_out(id, node) && self.has_room(node, &arrivals[node]);
             return !candidates.is_empty() && candidates.iter().all(does);
         }
-        let ours = self.world.running_on(self.leaving).map(|(id, _)| *id).filter(|id| !self.world.ha.is_managed(*id));
+        let ours =
+            self.world.guests_running_on(self.leaving).map(|(id, _)| *id).filter(|id| !self.world.ha.is_managed(*id));
         let guests: Vec<(GuestId, Vec<&NodeName>)> = ours
             .map(|other| (other, self.possible_targets(other)))
             .filter(|(other, open)| *other == id || !open.is_empty())

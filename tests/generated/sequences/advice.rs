@@ -49,7 +49,7 @@ fn current_advice(run: &SequenceRun, judged: &BTreeMap<NodeName, VerdictWithPlan
         let case = cases.iter().find(|case| &case.node == node);
         let waits = judged.verdict.blocking_reasons().into_iter().chain(case.and_then(|case| case.wait.clone()));
         let id = case.map_or(CaseId(0), |case| case.id);
-        all.extend(waits.map(|wait| wait.remedy_for(id).replace("NODE", node.as_str())));
+        all.extend(waits.map(|wait| wait.remedy_for_case(id).replace("NODE", node.as_str())));
     }
     all.sort();
     all.dedup();

@@ -57,7 +57,7 @@ fn timed_blockers(round: &Round, cases: &[Case]) -> Vec<(Time, String)> {
 
 /// The reason, if any, why the end of an approved round cannot be forecast.
 fn why_end_is_unknown(round: &Round, cases: &[Case]) -> Option<String> {
-    round.plan.approved()?;
+    round.plan.approved_plan()?;
     let own = cases.iter().find(|case| case.belongs_to_round());
     let waits = round.wait.iter().chain(own.and_then(|case| case.wait.as_ref()));
     let mut waits = waits.flat_map(|wait| match wait {

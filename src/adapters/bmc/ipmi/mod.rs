@@ -92,7 +92,7 @@ const LED_ON: IpmiCommand = ("ipmi-chassis", &["--chassis-identify=FORCE"]);
 const LED_OFF: IpmiCommand = ("ipmi-chassis", &["--chassis-identify=TURN-OFF"]);
 
 /// Returns every command that pitlane can send to a BMC over IPMI.
-pub fn list_calls() -> Vec<ExternalCall> {
+pub(super) fn list_calls() -> Vec<ExternalCall> {
     let describe = |command: IpmiCommand, effect| {
         let only = if effect == CallEffect::Read { "" } else { "; only with respond.locate" };
         let needs = format!("privilege level {}{only}", IpmiPrivilege::required_for(command).name());
@@ -104,12 +104,13 @@ pub fn list_calls() -> Vec<ExternalCall> {
 }
 
 impl IpmiClient {
-    /// Writes the credentials file into the directory `private`.
-    pub fn new(node: &NodeName, config: IpmiConfig, private: &Path) -> Result<Self, BmcError> {
-        let cache_dir = private.join("sdr");
+    /// Creates the client and writes its credentials file into `private_dir`.
+    pub(super) fn new(node: &NodeName, config: IpmiConfig, private_dir: &Path) -> Result<Self, BmcError> {
+        let cache_dir = private_dir.join("sdr");
         // Each client has its own file, so that one created for a configuration that is then rejected cannot change the
         // running client's credentials. The next process reuses the same names, so files do not pile up.
-        let account_file = private.join(format!("{node}.{}.account", CLIENTS_CREATED.fetch_add(1, Ordering::Relaxed)));
+        let account_file =
+            private_dir.join(format!("{node}.{}.account", CLIENTS_CREATED.fetch_add(1, Ordering::Relaxed)));
         let failed = |path: &Path| {
             let path = path.to_owned();
             |source| BmcError::File { path, source }
@@ -122,7 +123,7 @@ impl IpmiClient {
 
     /// # Errors
     /// See [`BmcError`].
-    pub async fn read_status(&self) -> Result<BmcView, BmcError> {
+    pub(super) async fn read_status(&self) -> Result<BmcView, BmcError> {
         let status = self.run_checked(STATUS, STATUS_TIMEOUT).await?;
         parse::parse_chassis_status(&status)
     }
@@ -131,7 +132,7 @@ impl IpmiClient {
     ///
     /// # Errors
     /// See [`BmcError`]; a partial list is an error too.
-    pub async fn read_inventory(&self) -> Result<PartInventory, BmcError> {
+    pub(super) async fn read_inventory(&self) -> Result<PartInventory, BmcError> {
         let both = async {
             // The first run fetches all sensor records, which takes minutes on a slow BMC.
             let sensors = stdout_if_successful(SENSORS.0, self.run_with_sdr_cache(SENSORS).await?)?;
@@ -163,11 +164,11 @@ impl IpmiClient {
 
     /// # Errors
     /// See [`BmcError`]; after a timeout the LED may have been switched anyway.
-    pub(crate) async fn switch_locator_led(&self, target: &LocateTarget, to: OnOff) -> Result<(), BmcError> {
+    pub(crate) async fn switch_locator_led(&self, target: &LocateTarget, state: OnOff) -> Result<(), BmcError> {
         if *target != LocateTarget::Chassis || !self.read_status().await?.lit.contains_key(target) {
             return Err(BmcError::NoLocatorLed(target.to_string()));
         }
-        let how = match to {
+        let how = match state {
             OnOff::On => LED_ON,
             OnOff::Off => LED_OFF,
         };
@@ -179,11 +180,16 @@ impl IpmiClient {
         self.run_command(command, &["--quiet-cache", directory.as_str()], INVENTORY_TIMEOUT).await
     }
 
-    async fn run_checked(&self, command: IpmiCommand, limit: Duration) -> Result<String, BmcError> {
-        stdout_if_successful(command.0, self.run_command(command, &[], limit).await?)
+    async fn run_checked(&self, command: IpmiCommand, timeout: Duration) -> Result<String, BmcError> {
+        stdout_if_successful(command.0, self.run_command(command, &[], timeout).await?)
     }
 
-    async fn run_command(&self, command: IpmiCommand, more: &[&str], limit: Duration) -> Result<ChildOutput, BmcError> {
+    async fn run_command(
+        &self,
+        command: IpmiCommand,
+        extra_args: &[&str],
+        timeout: Duration,
+    ) -> Result<ChildOutput, BmcError> {
         let (program, asked) = command;
         let path = self.config.programs.as_ref().map_or_else(|| program.into(), |dir| dir.join(program));
         let mut all: Vec<OsString> = vec![
@@ -196,8 +202,8 @@ impl IpmiClient {
         if !self.config.workarounds.is_empty() {
             all.push(format!("--workaround-flags={}", self.config.workarounds.join(",")).into());
         }
-        all.extend(more.iter().chain(asked).map(Into::into));
-        let run = ChildInvocation { program: &path, args: all, input: "", limit, output_max: OUTPUT_MAX };
+        all.extend(extra_args.iter().chain(asked).map(Into::into));
+        let run = ChildInvocation { program: &path, args: all, input: "", limit: timeout, output_max: OUTPUT_MAX };
         let _alone = self.bmc_lock.lock().await;
         child::run_child(run).await.map_err(|source| BmcError::Program { program, source })
     }
@@ -300,12 +306,12 @@ mod tests {
         assert_eq!(error_message("ipmi-fru: connection timeout\n", "ipmi-fru"), "connection timeout");
     }
 
-    /// Creates a client with fake FreeIPMI programs. `fru` is the shell script for `ipmi-fru`.
-    fn client_with_fake_programs(dir: &Path, fru: &str) -> IpmiClient {
+    /// Creates a client with fake FreeIPMI programs. `fru_script` is the shell script for `ipmi-fru`.
+    fn client_with_fake_programs(dir: &Path, fru_script: &str) -> IpmiClient {
         let programs = dir.join("bin");
         std::fs::create_dir_all(&programs).expect("writable");
         let sensors = "echo \"1,FAN1,Fan,Nominal,8000.00,RPM,'OK'\"";
-        for (name, does) in [("ipmi-sensors", sensors), ("ipmi-fru", fru)] {
+        for (name, does) in [("ipmi-sensors", sensors), ("ipmi-fru", fru_script)] {
             let file = programs.join(name);
             std::fs::write(&file, format!("#!/bin/sh\n{does}\n")).expect("writable");
             std::fs::set_permissions(&file, std::fs::Permissions::from_mode(0o755)).expect("ours");

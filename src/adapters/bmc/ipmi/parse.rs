@@ -118,7 +118,7 @@ pub(super) fn parse_chassis_status(text: &str) -> Result<BmcView, BmcError> {
     };
     let lit = value("Chassis Identify state").map(str::to_ascii_lowercase).and_then(|state| match state.as_str() {
         "off" => Some(OnOff::Off),
-        // Such as `Temporary (timed) on` or `Indefinite on`.
+        // FreeIPMI prints a lit LED as `Temporary (timed) on` or `Indefinite on`, for example.
         on if on.ends_with("on") => Some(OnOff::On),
         _ => None,
     });

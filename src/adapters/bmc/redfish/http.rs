@@ -15,7 +15,7 @@ use super::{ROOT, RedfishConfig};
 use crate::bmc::error::BmcError;
 use crate::bmc::exclusive::{self, BmcLock};
 
-/// `READ` and `WAIT_TIMEOUT` are the only HTTP methods that are ever sent to a BMC.
+/// GET and PATCH are the only HTTP methods that are ever sent to a BMC.
 pub(super) const READ: Method = Method::GET;
 pub(super) const CHANGE: Method = Method::PATCH;
 
@@ -27,7 +27,8 @@ const REASON_MAX: usize = 200;
 const COLLECTION_PAGES_MAX: usize = 16;
 /// The deadline for one resource. Lenovo's BMCs take eleven seconds for a drive.
 const RESOURCE_TIMEOUT: Duration = Duration::from_secs(30);
-/// The deadline for the service root. A working BMC serves it at once, so it reveals a dead one soonest.
+/// The deadline for reading the service root. A working BMC serves the root at once, so a short deadline detects a dead
+/// BMC early.
 const ROOT_TIMEOUT: Duration = Duration::from_secs(9);
 /// After this many unanswered requests in one batch, the whole BMC counts as down, not just single resources.
 const MAX_UNANSWERED: usize = 2;
@@ -46,7 +47,7 @@ pub(super) struct RequestBatch<'a> {
 }
 
 impl RedfishHttp {
-    pub fn new(config: RedfishConfig) -> Result<Self, BmcError> {
+    pub(super) fn new(config: RedfishConfig) -> Result<Self, BmcError> {
         if !matches!(config.url.scheme(), "http" | "https") {
             return Err(BmcError::Address(config.url.to_string()));
         }
@@ -67,7 +68,7 @@ impl RedfishHttp {
 }
 
 impl RequestBatch<'_> {
-    /// Returns `None` if the resource does not exist.
+    /// Reads the Redfish resource at `path`. Returns `None` if it does not exist.
     pub(crate) async fn get_resource(&self, path: &str) -> Result<Option<Value>, BmcError> {
         Ok(self.get_resource_with_etag(path).await?.map(|(value, _)| value))
     }
@@ -118,16 +119,16 @@ impl RequestBatch<'_> {
 
     /// Returns all members of the linked collection, in order. A missing collection counts as empty.
     pub(crate) async fn collection_members(&self, link: &Value) -> Result<Vec<Value>, BmcError> {
-        self.member_results(link).await?.into_iter().collect()
+        self.read_each_member(link).await?.into_iter().collect()
     }
 
     /// Returns one result per member of the linked collection, so that an unreadable member does not affect the others.
-    pub(crate) async fn member_results(&self, link: &Value) -> Result<Vec<Result<Value, BmcError>>, BmcError> {
-        Ok(self.named_member_results(link).await?.into_iter().map(|(_, member)| member).collect())
+    pub(crate) async fn read_each_member(&self, link: &Value) -> Result<Vec<Result<Value, BmcError>>, BmcError> {
+        Ok(self.read_each_member_with_id(link).await?.into_iter().map(|(_, member)| member).collect())
     }
 
     /// Returns one result per member of the linked collection, each with the last segment of the member's path.
-    pub(crate) async fn named_member_results(
+    pub(crate) async fn read_each_member_with_id(
         &self,
         link: &Value,
     ) -> Result<Vec<(String, Result<Value, BmcError>)>, BmcError> {
@@ -147,7 +148,8 @@ impl RequestBatch<'_> {
         }
     }
 
-    /// Reads every linked resource. They are listed, so a missing one is an error.
+    /// Reads every linked resource, and returns each result with the last segment of its path. The BMC listed these
+    /// links itself, so a missing resource is an error.
     pub(crate) async fn follow_links(&self, links: &[Value]) -> Vec<(String, Result<Value, BmcError>)> {
         let mut all = Vec::with_capacity(links.len());
         for link in links {
@@ -161,12 +163,17 @@ impl RequestBatch<'_> {
 
     /// Changes a resource. BMCs that guard against lost updates require the ETag that was read. Some return a weak tag
     /// (`W/"…"`) but accept only a strong one, and some accept none, so each form is tried.
-    pub(crate) async fn patch(&self, path: &str, change: &Value, tag: Option<HeaderValue>) -> Result<(), BmcError> {
-        let weak = tag.as_ref().and_then(|tag| tag.to_str().ok()?.strip_prefix("W/"));
-        let strong = weak.and_then(|tag| HeaderValue::from_str(tag).ok());
+    pub(crate) async fn patch_resource(
+        &self,
+        path: &str,
+        change: &Value,
+        etag: Option<HeaderValue>,
+    ) -> Result<(), BmcError> {
+        let weak = etag.as_ref().and_then(|etag| etag.to_str().ok()?.strip_prefix("W/"));
+        let strong = weak.and_then(|etag| HeaderValue::from_str(etag).ok());
         let mut tags = vec![None];
         tags.extend(strong.map(Some));
-        tags.extend(tag.map(Some));
+        tags.extend(etag.map(Some));
         loop {
             let response = self.send_request(CHANGE, path, Some(change), tags.pop().flatten()).await?;
             if response.status() != StatusCode::PRECONDITION_FAILED || tags.is_empty() {
@@ -179,8 +186,8 @@ impl RequestBatch<'_> {
         &self,
         method: Method,
         path: &str,
-        change: Option<&Value>,
-        tag: Option<HeaderValue>,
+        body: Option<&Value>,
+        etag: Option<HeaderValue>,
     ) -> Result<Response<Bytes>, BmcError> {
         // Links come from the BMC. They may point to another of its resources, but never to another host.
         if !path.starts_with('/') || path.starts_with("//") {
@@ -189,11 +196,11 @@ impl RequestBatch<'_> {
         let url = self.http.base.join(path).map_err(|_| BmcError::BadResponse(format!("a link leads to {path:?}")))?;
         let mut request = self.http.client.build_request(method, url).header(ACCEPT, "application/json");
         request = request.header("OData-Version", "4.0");
-        if let Some(change) = change {
-            request = request.json(change);
+        if let Some(body) = body {
+            request = request.json(body);
         }
-        if let Some(tag) = tag {
-            request = request.header(IF_MATCH, tag);
+        if let Some(etag) = etag {
+            request = request.header(IF_MATCH, etag);
         }
         let answer = {
             let _alone = self.http.bmc_lock.lock().await;

@@ -41,9 +41,9 @@ impl LocatorLed {
         Some(Self { state, property: LedProperty::Deprecated { on, off } })
     }
 
-    pub(crate) fn patch_body(&self, to: OnOff) -> Value {
-        match (&self.property, to) {
-            (LedProperty::Current, to) => json!({ CURRENT_PROPERTY: to == OnOff::On }),
+    pub(crate) fn patch_body(&self, state: OnOff) -> Value {
+        match (&self.property, state) {
+            (LedProperty::Current, state) => json!({ CURRENT_PROPERTY: state == OnOff::On }),
             (LedProperty::Deprecated { on, .. }, OnOff::On) => json!({ DEPRECATED_PROPERTY: on }),
             (LedProperty::Deprecated { off, .. }, OnOff::Off) => json!({ DEPRECATED_PROPERTY: off }),
         }

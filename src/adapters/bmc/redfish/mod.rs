@@ -60,14 +60,14 @@ struct LedCache {
 }
 
 impl RedfishClient {
-    pub fn new(config: RedfishConfig) -> Result<Self, BmcError> {
+    pub(super) fn new(config: RedfishConfig) -> Result<Self, BmcError> {
         let system = config.system.clone();
         Ok(Self { http: RedfishHttp::new(config)?, system, leds: Mutex::default() })
     }
 
     /// # Errors
     /// See [`BmcError`]; there is no partial result.
-    pub async fn read_status(&self) -> Result<BmcView, BmcError> {
+    pub(super) async fn read_status(&self) -> Result<BmcView, BmcError> {
         with_timeout(STATUS_TIMEOUT, async {
             let batch = self.http.begin_batch();
             let tree = self.read_resource_tree(&batch).await?;
@@ -103,7 +103,7 @@ impl RedfishClient {
     ///
     /// # Errors
     /// See [`BmcError`]; there is no partial result.
-    pub async fn read_inventory(&self) -> Result<PartInventory, BmcError> {
+    pub(super) async fn read_inventory(&self) -> Result<PartInventory, BmcError> {
         with_timeout(INVENTORY_TIMEOUT, async {
             let batch = self.http.begin_batch();
             let tree = self.read_resource_tree(&batch).await?;
@@ -112,7 +112,7 @@ impl RedfishClient {
                 parts.mark_unknown(&parts::part_kinds_in_chassis(&unread.id), &unread.why);
             }
             for chassis in &tree.chassis {
-                add_board(chassis, &mut parts);
+                add_chassis_as_board(chassis, &mut parts);
                 parts::read_cooling(&batch, chassis, &mut parts).await;
                 parts::read_power_supplies(&batch, chassis, &mut parts).await;
                 parts::read_network_cards(&batch, chassis, &mut parts).await;
@@ -133,7 +133,7 @@ impl RedfishClient {
 
     /// # Errors
     /// See [`BmcError`]; after a timeout the LED may have been switched anyway.
-    pub(crate) async fn switch_locator_led(&self, target: &LocateTarget, to: OnOff) -> Result<(), BmcError> {
+    pub(crate) async fn switch_locator_led(&self, target: &LocateTarget, state: OnOff) -> Result<(), BmcError> {
         with_timeout(LOCATE_TIMEOUT, async {
             let batch = self.http.begin_batch();
             let no_led = || BmcError::NoLocatorLed(target.to_string());
@@ -147,16 +147,16 @@ impl RedfishClient {
             let (resource, tag) = batch.get_resource_with_etag(&path).await?.ok_or_else(no_led)?;
             let led = LocatorLed::from_resource(&resource).ok_or_else(no_led)?;
             self.with_led_cache(|leds| leds.switched.insert(target.clone()));
-            if led.state == to {
+            if led.state == state {
                 return Ok(());
             }
-            batch.patch(&path, &led.patch_body(to), tag).await
+            batch.patch_resource(&path, &led.patch_body(state), tag).await
         })
         .await
     }
 
-    fn with_led_cache<T>(&self, with: impl FnOnce(&mut LedCache) -> T) -> T {
-        with(&mut self.leds.lock_ignoring_poison())
+    fn with_led_cache<T>(&self, action: impl FnOnce(&mut LedCache) -> T) -> T {
+        action(&mut self.leds.lock_ignoring_poison())
     }
 
     async fn read_resource_tree(&self, batch: &RequestBatch<'_>) -> Result<ResourceTree, BmcError> {
@@ -164,7 +164,7 @@ impl RedfishClient {
         let root = batch.get_resource(ROOT).await?.ok_or_else(|| missing("service root"))?;
         let systems = batch.collection_members(&root["Systems"]).await?;
         let (mut chassis, mut unread) = (Vec::new(), Vec::new());
-        for (id, answer) in batch.named_member_results(&root["Chassis"]).await? {
+        for (id, answer) in batch.read_each_member_with_id(&root["Chassis"]).await? {
             match answer {
                 Ok(resource) => chassis.push(resource),
                 // Dell's BMCs answer 503 for an enclosure without drives.
@@ -186,7 +186,7 @@ impl RedfishClient {
 const ROOT: &str = "/redfish/v1/";
 
 /// Returns every request that pitlane can send to a BMC over Redfish.
-pub fn list_calls() -> Vec<ExternalCall> {
+pub(super) fn list_calls() -> Vec<ExternalCall> {
     let call =
         |method, path: String, effect, needs| ExternalCall::new(ExternalSystem::Bmc, method, path, effect, needs);
     let change =
@@ -221,12 +221,12 @@ impl ResourceTree {
     }
 }
 
-fn add_board(chassis: &Value, parts: &mut InventoryBuilder) {
+fn add_chassis_as_board(chassis: &Value, parts: &mut InventoryBuilder) {
     let id = chassis["Id"].as_str().unwrap_or("chassis");
     // A chassis reports the worst health of anything inside it. That is ignored, because each part reports its own.
     parts.add_part(PartKind::Board, id, HardwarePart { good: None, ..parts::part_from_resource(chassis) });
 }
 
-async fn with_timeout<T>(limit: Duration, answer: impl Future<Output = Result<T, BmcError>>) -> Result<T, BmcError> {
-    tokio::time::timeout(limit, answer).await.map_err(|_| BmcError::TooSlow(limit))?
+async fn with_timeout<T>(limit: Duration, operation: impl Future<Output = Result<T, BmcError>>) -> Result<T, BmcError> {
+    tokio::time::timeout(limit, operation).await.map_err(|_| BmcError::TooSlow(limit))?
 }

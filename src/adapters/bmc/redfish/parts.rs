@@ -37,13 +37,13 @@ impl InventoryBuilder {
         key
     }
 
-    /// Adds the part that a resource describes, unless the slot is empty. `names` are the properties that may hold its
-    /// name.
-    fn add_resource(&mut self, kind: PartKind, resource: &Value, names: &[&str]) -> Option<PartKey> {
+    /// Adds the part that a resource describes, unless the slot is empty. `name_properties` are the properties that may
+    /// hold the part's name.
+    fn add_resource(&mut self, kind: PartKind, resource: &Value, name_properties: &[&str]) -> Option<PartKey> {
         if is_absent(resource) {
             return None;
         }
-        let name = names.iter().find_map(|name| text_property(resource, name)).unwrap_or("unnamed");
+        let name = name_properties.iter().find_map(|name| text_property(resource, name)).unwrap_or("unnamed");
         // HPE gives all power supplies the same name, but reports their bay number.
         let bay = ["Hpe", "Hp"].iter().find_map(|oem| resource["Oem"][oem]["BayNumber"].as_u64());
         let name = match (kind, bay) {
@@ -61,12 +61,12 @@ impl InventoryBuilder {
     }
 
     /// Returns the value, or marks these kinds of part as unknown if the read failed.
-    fn ok_or_mark_unknown<T>(&mut self, kinds: &[PartKind], answer: Result<T, BmcError>) -> Option<T> {
-        answer.inspect_err(|why| self.mark_unknown(kinds, why)).ok()
+    fn ok_or_mark_unknown<T>(&mut self, kinds: &[PartKind], result: Result<T, BmcError>) -> Option<T> {
+        result.inspect_err(|why| self.mark_unknown(kinds, why)).ok()
     }
 
     async fn read_members(&mut self, batch: &RequestBatch<'_>, kinds: &[PartKind], link: &Value) -> Vec<Value> {
-        let answers = batch.member_results(link).await;
+        let answers = batch.read_each_member(link).await;
         let answers = self.ok_or_mark_unknown(kinds, answers).unwrap_or_default();
         answers.into_iter().filter_map(|answer| self.ok_or_mark_unknown(kinds, answer)).collect()
     }
@@ -83,8 +83,8 @@ impl InventoryBuilder {
 
 /// Returns the kinds of part that are unknown if this chassis cannot be read. Dell's drive enclosures have IDs such as
 /// `Enclosure.Internal.0-1`.
-pub(super) fn part_kinds_in_chassis(id: &str) -> Vec<PartKind> {
-    let drives_only = id.starts_with("Enclosure");
+pub(super) fn part_kinds_in_chassis(chassis_id: &str) -> Vec<PartKind> {
+    let drives_only = chassis_id.starts_with("Enclosure");
     let attached = [PartKind::Fan, PartKind::Sensor, PartKind::PowerSupply, PartKind::Nic];
     let attached = attached.into_iter().filter(|_| !drives_only);
     attached.chain([PartKind::Board]).collect()
@@ -115,7 +115,8 @@ pub(super) fn part_from_resource(resource: &Value) -> HardwarePart {
     }
 }
 
-/// Dell writes the service tag of the label into `SKU`. Other vendors write an order number there, which many machines share.
+/// Returns the serial numbers that identify the machine. For Dell that includes `SKU`, which holds the service tag on
+/// the label. Other vendors put an order number in `SKU`, which many machines share.
 pub(super) fn system_serials(system: &Value) -> std::collections::BTreeSet<String> {
     let is_dell = system["Oem"]["Dell"].is_object()
         || text_property(system, "Manufacturer").is_some_and(|name| name.to_ascii_lowercase().starts_with("dell"));
@@ -161,7 +162,7 @@ pub(super) async fn read_cooling(batch: &RequestBatch<'_>, chassis: &Value, part
     }
 }
 
-/// Reads power supplies from `PowerSubsystem`, or from the older `PowerState` if that lists none.
+/// Reads power supplies from `PowerSubsystem`, or from the older `Power` resource if `PowerSubsystem` lists none.
 pub(super) async fn read_power_supplies(batch: &RequestBatch<'_>, chassis: &Value, parts: &mut InventoryBuilder) {
     const KIND: &[PartKind] = &[PartKind::PowerSupply];
     let mut supplies = match parts.read_link(batch, KIND, &chassis["PowerSubsystem"]).await {

@@ -31,7 +31,7 @@ impl PermissionsResponse {
 /// The response of `/version` and `/nodes/N/version`.
 #[derive(Debug, Clone, Deserialize)]
 pub struct VersionResponse {
-    /// Such as `9.2.11`.
+    /// The Proxmox VE version, such as `9.2.11`.
     pub version: PerlString,
 }
 

@@ -8,7 +8,7 @@ use super::{PerlBool, PerlString};
 #[derive(Debug, Clone, Deserialize)]
 pub struct BackupJobRow {
     pub id: PerlString,
-    /// Missing means enabled.
+    /// Whether the job is enabled. If the field is missing, it is.
     pub enabled: Option<PerlBool>,
     pub storage: Option<PerlString>,
     pub node: Option<PerlString>,

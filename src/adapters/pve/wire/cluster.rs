@@ -12,7 +12,7 @@ pub struct ClusterStatusResponse(pub Vec<ClusterStatusRow>);
 /// A row of `/cluster/status`, for the cluster or for a node.
 #[derive(Debug, Clone, Deserialize)]
 pub struct ClusterStatusRow {
-    /// `cluster` or `node`.
+    /// What the row describes: `cluster` or `node`.
     #[serde(rename = "type")]
     pub kind: PerlShortString,
     pub name: Option<PerlShortString>,
@@ -20,9 +20,9 @@ pub struct ClusterStatusRow {
     pub quorate: Option<PerlBool>,
     /// Node row: whether the node is in the same corosync group as the contacted member.
     pub online: Option<PerlBool>,
-    /// Missing for offline nodes just after a start.
+    /// The node's IP address. It is missing for an offline node just after a start.
     pub ip: Option<PerlShortString>,
-    /// Node row: this is the contacted member.
+    /// In a node's row: whether this node is the contacted member.
     pub local: Option<PerlBool>,
 }
 
@@ -47,13 +47,13 @@ impl ClusterStatusResponse {
 /// node.
 #[derive(Debug, Clone, Deserialize)]
 pub struct ResourceRow {
-    /// Such as `qemu`, `lxc`, `node`, `storage`, `sdn` or `network`.
+    /// The kind of resource, such as `qemu`, `lxc`, `node`, `storage`, `sdn` or `network`.
     #[serde(rename = "type")]
     pub kind: PerlShortString,
     pub id: PerlShortString,
     pub node: Option<PerlShortString>,
     pub vmid: Option<PerlInt>,
-    /// Missing when the node has been dead for five minutes.
+    /// The guest's name. It is missing once the guest's node has been dead for five minutes.
     pub name: Option<PerlShortString>,
     pub status: Option<PerlShortString>,
     pub lock: Option<PerlShortString>,
@@ -63,7 +63,7 @@ pub struct ResourceRow {
     pub hastate: Option<PerlShortString>,
     pub pool: Option<PerlShortString>,
     pub maxcpu: Option<PerlStat>,
-    /// In bytes.
+    /// The memory size in bytes.
     pub maxmem: Option<PerlStat>,
     pub mem: Option<PerlStat>,
     /// Only on 9.x: the memory that a VM uses on its node. With a balloon driver, `mem` is the guest's own view
@@ -71,7 +71,7 @@ pub struct ResourceRow {
     pub memhost: Option<PerlStat>,
     pub disk: Option<PerlStat>,
     pub maxdisk: Option<PerlStat>,
-    /// In seconds.
+    /// The uptime in seconds.
     pub uptime: Option<PerlInt>,
     pub storage: Option<PerlShortString>,
     pub shared: Option<PerlBool>,
@@ -103,17 +103,17 @@ impl QdeviceResponse {
         field("State") == Some("Connected") && field("Last poll call").is_none_or(|call| call.ends_with("(cast vote)"))
     }
 
-    /// Derives the device's votes, which the API does not report. For an even number of nodes `pvecm` configures one
-    /// vote. For an odd number it configures none, and corosync then uses one less than the nodes' total, `together`.
-    pub(crate) fn vote_count(&self, nodes: usize, together: u32) -> u32 {
+    /// Derives the quorum device's votes, which the API does not report. For an even number of nodes, `pvecm`
+    /// configures one vote. For an odd number it configures none, and corosync then uses `total_node_votes` minus one.
+    pub(crate) fn vote_count(&self, node_count: usize, total_node_votes: u32) -> u32 {
         let splits_evenly = match self.0.get("Algorithm").map(|name| &**name) {
             Some(name) => name == "Fifty-Fifty split",
-            None => nodes.is_multiple_of(2),
+            None => node_count.is_multiple_of(2),
         };
         match (self.is_configured(), splits_evenly) {
             (false, _) => 0,
             (true, true) => 1,
-            (true, false) => together.saturating_sub(1),
+            (true, false) => total_node_votes.saturating_sub(1),
         }
     }
 }
@@ -138,7 +138,7 @@ impl ClusterOptionsResponse {
     }
 
     /// Returns the bandwidth limit of one migration in bytes per second. The option is in KiB/s, and 0 means no limit.
-    pub(crate) fn migration_bandwidth_limit(&self) -> Option<u64> {
+    pub(crate) fn max_migration_bytes_per_sec(&self) -> Option<u64> {
         let fields = &self.bwlimit.as_ref()?.0;
         let kib: f64 = fields.get("migration").or(fields.get("default"))?.parse().ok()?;
         (kib > 0.0).then_some((kib * 1024.0) as u64)
@@ -183,10 +183,10 @@ mod tests {
             assert!(options.has_auto_rebalance(), "{json}");
         }
         let unset: ClusterOptionsResponse = serde_json::from_str("{}").expect("empty");
-        assert_eq!((unset.max_ha_workers(), unset.migration_bandwidth_limit()), (None, None));
+        assert_eq!((unset.max_ha_workers(), unset.max_migration_bytes_per_sec()), (None, None));
         let limited = r#"{"bwlimit":"clone=5,migration=102400","max_workers":"6"}"#;
         let limited: ClusterOptionsResponse = serde_json::from_str(limited).expect("options");
-        assert_eq!((limited.max_ha_workers(), limited.migration_bandwidth_limit()), (Some(6), Some(100 << 20)));
+        assert_eq!((limited.max_ha_workers(), limited.max_migration_bytes_per_sec()), (Some(6), Some(100 << 20)));
     }
 
     #[test]

@@ -9,7 +9,7 @@ use super::{PerlInt, PerlMap, PerlString};
 #[derive(Debug, Clone, Deserialize)]
 pub struct GuestRow {
     pub vmid: PerlInt,
-    /// `running` or `stopped`; a paused guest is running.
+    /// The guest's state: `running` or `stopped`. A paused guest is listed as running.
     pub status: PerlString,
     /// QEMU's own status, such as `running`, `paused`, `postmigrate`, `inmigrate` or `prelaunch`.
     pub qmpstatus: Option<PerlString>,
@@ -45,9 +45,9 @@ impl RawGuestConfig {
     }
 
     /// Returns the numbered keys with one prefix, such as `hostpci0` and `hostpci1`, with their values.
-    pub(crate) fn numbered_entries<'a>(&'a self, family: &'a str) -> impl Iterator<Item = (&'a str, &'a str)> {
+    pub(crate) fn numbered_entries<'a>(&'a self, key_prefix: &'a str) -> impl Iterator<Item = (&'a str, &'a str)> {
         self.0.keys().filter_map(move |key| {
-            let number = key.strip_prefix(family)?;
+            let number = key.strip_prefix(key_prefix)?;
             let is_number = !number.is_empty() && number.bytes().all(|b| b.is_ascii_digit());
             is_number.then_some(key.as_str()).zip(self.get(key))
         })

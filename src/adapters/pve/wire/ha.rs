@@ -68,7 +68,8 @@ fn present<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<bool, D:
 /// The status of a node's local resource manager (LRM).
 #[derive(Debug, Clone, Deserialize)]
 pub struct RawLrmStatus {
-    /// `active` while it holds its lock and feeds the watchdog; `wait_for_agent_lock` while it is idle.
+    /// The local resource manager's state: `active` while it holds its lock and feeds the watchdog, and
+    /// `wait_for_agent_lock` while it is idle.
     pub state: Option<PerlShortString>,
     /// One of `active`, `reboot`, `shutdown`, `restart`, `maintenance` and `disarm`.
     pub mode: Option<PerlShortString>,
@@ -80,11 +81,12 @@ pub struct RawLrmStatus {
 #[derive(Debug, Clone, Deserialize)]
 pub struct HaResourceRow {
     pub sid: PerlString,
-    /// `started`, `stopped`, `disabled`, `ignored`; missing means `started`.
+    /// The requested state: `started`, `stopped`, `disabled` or `ignored`. If the field is missing, it is `started`.
     pub state: Option<PerlString>,
     /// The HA group; only on 8.x.
     pub group: Option<PerlString>,
-    /// Only on 9.x; missing means enabled.
+    /// Whether HA moves the guest back to its preferred node. Only Proxmox 9.x sends this; if it is missing, failback
+    /// is on.
     pub failback: Option<PerlBool>,
 }
 
@@ -92,7 +94,7 @@ pub struct HaResourceRow {
 #[derive(Debug, Clone, Deserialize)]
 pub struct HaRuleRow {
     pub rule: PerlString,
-    /// `node-affinity` or `resource-affinity`.
+    /// The kind of rule: `node-affinity` or `resource-affinity`.
     #[serde(rename = "type")]
     pub kind: PerlString,
     #[serde(default)]
@@ -101,10 +103,10 @@ pub struct HaRuleRow {
     #[serde(default)]
     pub nodes: PerlList,
     pub strict: Option<PerlBool>,
-    /// Resource affinity: `positive` or `negative`.
+    /// For a resource affinity rule: `positive` keeps the guests together, and `negative` keeps them apart.
     pub affinity: Option<PerlString>,
     pub disable: Option<PerlBool>,
-    /// A rule with errors is silently not applied.
+    /// The rule's errors. Proxmox silently ignores a rule that has any.
     #[serde(default)]
     pub errors: PerlMap<TextOrList>,
 }

@@ -14,7 +14,7 @@ pub(crate) struct DiskRow {
     pub health: Option<PerlString>,
     /// Percent of life left; `N/A` for spinning disks.
     pub wearout: Option<PerlString>,
-    /// In bytes.
+    /// The disk's size in bytes.
     pub size: Option<PerlStat>,
     /// The disk's first OSD, or -1 if it has none.
     pub osdid: Option<PerlInt>,
@@ -26,7 +26,7 @@ pub(crate) struct DiskRow {
 #[derive(Debug, Clone, Deserialize)]
 pub(crate) struct NetworkRow {
     pub iface: PerlString,
-    /// `eth` for a physical interface.
+    /// The type of interface, which is `eth` for a physical one.
     #[serde(rename = "type")]
     pub kind: Option<PerlString>,
     /// Whether the kernel has the interface.

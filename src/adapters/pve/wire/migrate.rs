@@ -7,17 +7,18 @@ use serde::Deserialize;
 
 use super::{PerlBool, PerlInt, PerlList, PerlMap, PerlString};
 
-/// `GET /nodes/N/{qemu,lxc}/ID/migrate`.
+/// The response of `GET /nodes/N/{qemu,lxc}/ID/migrate`.
 #[derive(Debug, Clone, Deserialize)]
 pub struct PreconditionsResponse {
     #[serde(alias = "allowed-nodes")]
     pub allowed_nodes: Option<Vec<PerlString>>,
-    /// Also has an empty entry for each node that *is* allowed.
+    /// The obstacles to migrating the guest to each node. Despite its name, the map also has an empty entry for each
+    /// allowed node.
     #[serde(default, alias = "not-allowed-nodes")]
     pub not_allowed_nodes: PerlMap<RawTargetObstacles>,
     #[serde(default)]
     pub local_disks: Vec<LocalDiskRow>,
-    /// `usb0`, `hostpci0`, `serial0`, …
+    /// The guest's devices that belong to its node, such as `usb0`, `hostpci0` or `serial0`.
     #[serde(default)]
     pub local_resources: Vec<PerlString>,
     #[serde(default, rename = "mapped-resource-info")]
@@ -55,11 +56,11 @@ pub struct BlockingResourceRow {
 #[derive(Debug, Clone, Deserialize)]
 pub struct LocalDiskRow {
     pub volid: PerlString,
-    /// In bytes.
+    /// The volume's size in bytes.
     pub size: Option<PerlInt>,
     /// The volume is in a CD drive: an ISO image or the generated cloud-init drive.
     pub cdrom: Option<PerlBool>,
-    /// Since 9.x. In 8.4 only the volume's name identifies a cloud-init drive.
+    /// Whether the volume is a cloud-init drive. Only Proxmox 9.x sends this; in 8.4 only the volume's name shows it.
     pub is_cloudinit: Option<PerlBool>,
     /// The volume holds the RAM that a snapshot saved.
     pub is_vmstate: Option<PerlBool>,

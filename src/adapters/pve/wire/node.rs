@@ -7,7 +7,7 @@ use super::{PerlBool, PerlInt, PerlList, PerlString};
 /// `/nodes/N/status`, executed by the node itself.
 #[derive(Debug, Clone, Deserialize)]
 pub struct NodeStatusResponse {
-    /// For example `pve-manager/9.2.11/14a22df35955d97d`.
+    /// The version of Proxmox VE, such as `pve-manager/9.2.11/14a22df35955d97d`.
     pub pveversion: Option<PerlString>,
     pub memory: Option<RawNodeMemory>,
     pub cpuinfo: Option<RawCpuInfo>,
@@ -43,12 +43,12 @@ pub struct NodeTimeResponse {
 #[derive(Debug, Clone, Deserialize)]
 pub struct ServiceRow {
     pub service: PerlString,
-    /// 9.x and 8.4: `active`, `failed`, …
+    /// The systemd unit's state, such as `active` or `failed`. Proxmox 8.4 and 9.x send it.
     #[serde(rename = "active-state")]
     pub active_state: Option<PerlString>,
-    /// `running`, `dead`, `exited`, …
+    /// The service's state, such as `running`, `dead` or `exited`.
     pub state: Option<PerlString>,
-    /// `enabled`, `disabled`, `not-found`, `masked`, …
+    /// The state of the unit file, such as `enabled`, `disabled`, `not-found` or `masked`.
     #[serde(rename = "unit-state")]
     pub unit_state: Option<PerlString>,
 }
@@ -74,7 +74,8 @@ pub struct StorageConfigRow {
     pub kind: PerlString,
     #[serde(default)]
     pub content: PerlList,
-    /// As set by the administrator. Network storages are shared because of their type, whatever this says.
+    /// Whether the administrator marked the storage as shared. Network storages are shared because of their type,
+    /// whatever this says.
     pub shared: Option<PerlBool>,
     /// The nodes on which the storage is available; all nodes if absent.
     pub nodes: Option<PerlList>,
@@ -104,11 +105,11 @@ pub struct StorageConfigRow {
 pub struct BackupRow {
     pub volid: PerlString,
     pub encrypted: Option<PerlString>,
-    /// Absent if Proxmox cannot tell which guest the file belongs to.
+    /// The guest's ID. It is absent if Proxmox cannot tell which guest the file belongs to.
     pub vmid: Option<PerlInt>,
-    /// Seconds since 1970.
+    /// The backup's creation time, in seconds since 1970.
     pub ctime: Option<PerlInt>,
-    /// In bytes.
+    /// The backup's size in bytes.
     pub size: Option<PerlInt>,
     pub verification: Option<RawVerification>,
     pub notes: Option<PerlString>,
@@ -117,7 +118,7 @@ pub struct BackupRow {
 /// A backup server's verification result for one snapshot.
 #[derive(Debug, Clone, Deserialize)]
 pub struct RawVerification {
-    /// `ok`, `failed`, `none`
+    /// The result of the verification: `ok`, `failed` or `none`.
     pub state: Option<PerlString>,
 }
 
@@ -128,7 +129,7 @@ pub struct ReplicationJobRow {
     pub guest: Option<PerlInt>,
     pub target: Option<PerlString>,
     pub disable: Option<PerlBool>,
-    /// Seconds since 1970; 0 means never.
+    /// The time of the last replication, in seconds since 1970; 0 means never.
     pub last_sync: Option<PerlInt>,
     pub fail_count: Option<PerlInt>,
     pub error: Option<PerlString>,

@@ -11,9 +11,9 @@ pub struct TaskRow {
     pub node: Option<PerlString>,
     #[serde(rename = "type")]
     pub kind: Option<PerlString>,
-    /// Usually the guest's id; may be empty.
+    /// What the task acts on, usually a guest's ID. It may be empty.
     pub id: Option<PerlString>,
-    /// Seconds since 1970 by the node's clock.
+    /// The task's end time, in seconds since 1970 by the node's clock.
     pub endtime: Option<PerlInt>,
     /// `RUNNING` or absent while the task runs, its exit status afterwards.
     pub status: Option<PerlString>,

@@ -57,5 +57,5 @@ impl SharedBudgetPort for PostgresBudgets {
 }
 
 async fn load_slots(conn: &PostgresConnection) -> Result<Vec<BudgetSlot>, TransactionError> {
-    Ok(budget_slots::parse_slots(&conn.run_transaction(BEGIN_READ, vec![budget_slots::select_all()]).await?[0])?)
+    Ok(budget_slots::parse_slots(&conn.run_transaction(BEGIN_READ, vec![budget_slots::all_slots_query()]).await?[0])?)
 }

@@ -3,7 +3,8 @@
 //!
 //! The counter's row stays locked until the commit, so the entries become visible in order. A version of pitlane that
 //! keeps no log still increments the counter for each new or resolved alert. That leaves a gap, which makes the reader
-//! load all episodes.
+//! load all episodes. If such a version only corrects the times of a known alert, the reader sees that at its next full
+//! read, within ten minutes.
 
 use pitlane_model::alert::EpisodeKey;
 use pitlane_model::record::Record;
@@ -20,13 +21,15 @@ use crate::store::sql::SqlTransaction;
 /// How many entries are kept: more than the transactions that commit between two turns.
 const ENTRIES_KEPT: u64 = 2_000;
 
-/// The episodes that one transaction changed. Written by whoever incremented the wake counter to `position`.
+/// The keys of the alert rows that one transaction changed. That transaction also incremented the wake counter to
+/// `position`.
 #[derive(Serialize, Deserialize)]
 struct ChangeLogEntry {
     position: u64,
-    /// Random, because a database that was restored or lost commits in a failover uses its positions again.
+    /// A random ID that tells apart entries at the same position. A database reuses positions after a restore, or after
+    /// losing commits in a failover.
     id: String,
-    /// `None` if there were too many.
+    /// The keys of the changed alert rows, or `None` if there were too many.
     keys: Option<Vec<EpisodeKey>>,
 }
 
@@ -51,11 +54,11 @@ pub(super) fn append_entry(tx: &mut dyn SqlTransaction, keys: Vec<EpisodeKey>) -
     let position = wakes::increment_wake_counter(tx)?;
     let keys = (keys.len() <= CHANGED_KEYS_MAX).then_some(keys);
     records::save_records(tx, &[ChangeLogEntry { position, id: random_hex::<8>(), keys }.to_write()])?;
-    records::delete_up_to(tx, ChangeLogEntry::KIND, &entry_key(position.saturating_sub(ENTRIES_KEPT)))
+    records::delete_records_up_to_key(tx, ChangeLogEntry::KIND, &entry_key(position.saturating_sub(ENTRIES_KEPT)))
 }
 
-/// Lists the changes since `after`. A cursor is valid only within one `term` of the lease, because a lease holder that
-/// keeps no log also changes episodes without incrementing the counter.
+/// Lists the changes since the cursor `after`. A cursor is valid only within one `term` of the lease. The reason is
+/// that an older pitlane may have held the lease in between, and changed alerts without incrementing the counter.
 pub(super) fn list_changes(
     tx: &mut dyn SqlTransaction,
     term: u64,
@@ -64,7 +67,7 @@ pub(super) fn list_changes(
     let latest = wakes::read_wake_counter(tx)?;
     let after = after.filter(|after| latest.checked_sub(after.position).is_some_and(|behind| behind < ENTRIES_KEPT));
     let entries = match load_entries(tx, after.map_or(latest, |after| after.position), latest) {
-        // The episodes can be read without the log, so a corrupt entry must not stop the loop.
+        // The alerts can be read without the change log, so a corrupt log entry must not stop the loop.
         Err(StoreError::Document { .. }) => return Ok(EpisodeChanges::default()),
         other => other?,
     };
@@ -84,7 +87,16 @@ pub(super) fn list_changes(
     Ok(EpisodeChanges { keys, cursor })
 }
 
-fn load_entries(tx: &mut dyn SqlTransaction, first: u64, last: u64) -> Result<Vec<ChangeLogEntry>, StoreError> {
-    let documents = records::load_range(tx, ChangeLogEntry::KIND, &entry_key(first), &entry_key(last))?;
+fn load_entries(
+    tx: &mut dyn SqlTransaction,
+    first_position: u64,
+    last_position: u64,
+) -> Result<Vec<ChangeLogEntry>, StoreError> {
+    let documents = records::load_documents_in_key_range(
+        tx,
+        ChangeLogEntry::KIND,
+        &entry_key(first_position),
+        &entry_key(last_position),
+    )?;
     documents.iter().map(|doc| from_json("the log of changed episodes", doc)).collect()
 }

@@ -148,7 +148,7 @@ impl PostgresTransaction<'_> {
         self.send_queries(last, true).map(drop)
     }
 
-    fn send_queries(&mut self, queries: Vec<SqlQuery>, commit: bool) -> Result<QueryResults, StoreError> {
+    fn send_queries(&mut self, queries: Vec<SqlQuery>, then_commit: bool) -> Result<QueryResults, StoreError> {
         let begin = self.begin.take();
         let mode = begin.as_ref().map(|begin| begin.mode);
         let fence = begin.and_then(|begin| begin.fence);
@@ -156,7 +156,7 @@ impl PostgresTransaction<'_> {
         let queries = fencing.into_iter().chain(queries).collect();
         let talk = async {
             tokio::select! {
-                answers = self.conn.send_pipelined(mode, queries, commit) => answers,
+                answers = self.conn.send_pipelined(mode, queries, then_commit) => answers,
                 () = self.cancelled.cancelled() => Err(TransactionError::ConnectionLost("it took too long".to_owned())),
             }
         };

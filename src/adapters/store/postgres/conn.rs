@@ -72,16 +72,16 @@ impl Drop for PostgresConnection {
 }
 
 impl PostgresConnection {
-    pub(super) async fn open(dial: &ConnectOptions) -> Result<Self, StoreError> {
+    pub(super) async fn open(options: &ConnectOptions) -> Result<Self, StoreError> {
         let away = |error: Error| StoreError::Unreachable { why: describe_postgres_error(&error) };
-        let (client, task) = match &dial.tls {
+        let (client, task) = match &options.tls {
             Some(tls) => {
                 let (client, connection) =
-                    dial.config.connect(RustlsConnectorFactory(tls.clone())).await.map_err(away)?;
+                    options.config.connect(RustlsConnectorFactory(tls.clone())).await.map_err(away)?;
                 (client, tokio::spawn(connection.map(drop)))
             }
             None => {
-                let (client, connection) = dial.config.connect(NoTls).await.map_err(away)?;
+                let (client, connection) = options.config.connect(NoTls).await.map_err(away)?;
                 (client, tokio::spawn(connection.map(drop)))
             }
         };
@@ -98,10 +98,10 @@ impl PostgresConnection {
     /// Begins a transaction and runs its first queries.
     pub(super) async fn begin_with(
         &self,
-        mode: &'static str,
+        begin_statement: &'static str,
         queries: Vec<SqlQuery>,
     ) -> Result<QueryResults, TransactionError> {
-        self.send_pipelined(Some(mode), queries, false).await
+        self.send_pipelined(Some(begin_statement), queries, false).await
     }
 
     /// Runs the transaction's last statements and commits.
@@ -113,14 +113,14 @@ impl PostgresConnection {
     /// are sent before BEGIN is known to have succeeded.
     pub(super) async fn run_transaction(
         &self,
-        mode: &'static str,
+        begin_statement: &'static str,
         queries: Vec<SqlQuery>,
     ) -> Result<QueryResults, TransactionError> {
-        self.send_pipelined(Some(mode), queries, true).await
+        self.send_pipelined(Some(begin_statement), queries, true).await
     }
 
     /// Rolls the transaction back. Returns false if the connection is unusable.
-    pub(super) async fn roll_back(&self) -> bool {
+    pub(super) async fn try_roll_back(&self) -> bool {
         !self.is_closed() && self.client.batch_execute("ROLLBACK").await.is_ok()
     }
 
@@ -186,7 +186,8 @@ fn classify_error(error: &Error, committing: bool) -> TransactionError {
         {
             TransactionError::Raced(message)
         }
-        // Distributed databases report this as "result is ambiguous".
+        // Distributed databases send this code, with the text "result is ambiguous", when a commit's outcome is
+        // unknown.
         Some(code) if *code == SqlState::T_R_STATEMENT_COMPLETION_UNKNOWN => TransactionError::CommitUnknown(message),
         // The server is shutting down, the connection failed, or the session idled for too long.
         Some(code) if ["57P", "08", "25P03"].iter().any(|class| code.code().starts_with(class)) => {

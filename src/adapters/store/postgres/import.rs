@@ -38,7 +38,7 @@ macro_rules! table {
     };
 }
 
-/// Ordered so that referenced rows are inserted first.
+/// Each table's SELECT for SQLite and INSERT for PostgreSQL, ordered so that referenced rows are inserted first.
 const TABLES: [(&str, &str); 12] = [
     table!(
         "cases",
@@ -70,20 +70,20 @@ const SELECT_META: &str = "SELECT key, value FROM meta WHERE key NOT IN ('seal',
 const INSERTS_PER_BATCH: usize = 200;
 
 impl PostgresFleet {
-    /// Imports a cluster from its state directory. `to` describes the destination for an operator who finds the
-    /// directory later.
+    /// Imports a cluster from its state directory. `destination` describes the new database for an operator who finds
+    /// the directory later.
     ///
     /// # Errors
-    /// If the directory is corrupt or locked, or the cluster already exists in the database, nothing was moved. After
-    /// [`StoreError::CommitUnknown`] or [`StoreError::Timeout`] it may have been; the directory stays marked, and
-    /// opening it says what to do.
+    /// Nothing was moved if the directory is corrupt or locked, or the cluster already exists in the database. After
+    /// [`StoreError::CommitUnknown`] or [`StoreError::Timeout`], the import may have succeeded. The directory then
+    /// stays marked as moved, and opening it says what to do.
     pub async fn import_cluster(
         &self,
         dir: &Path,
         cluster: &ClusterName,
-        to: &str,
+        destination: &str,
     ) -> Result<ImportedCluster, StoreError> {
-        let (dir, to) = (dir.to_owned(), to.to_owned());
+        let (dir, destination) = (dir.to_owned(), destination.to_owned());
         let read = move || {
             StateExport::lock_and_read(
                 &dir,
@@ -93,7 +93,7 @@ impl PostgresFleet {
         let export = Arc::new(tokio::task::spawn_blocking(read).await.map_err(|_| StoreError::ThreadEnded)??);
         let here = ClusterDatabase { pool: Arc::clone(&self.pool), name: cluster.clone(), lease: Arc::new(NoLease) };
         let (from, name) = (Arc::clone(&export), cluster.clone());
-        let work = move |tx: &mut dyn SqlTransaction| import_rows(tx, &from, &name, &to);
+        let work = move |tx: &mut dyn SqlTransaction| import_rows(tx, &from, &name, &destination);
         match here.run_transaction(TransactionMode::Import, "moving a cluster in", work).await {
             Ok(holds) => Ok(ImportedCluster { cluster: cluster.clone(), holds }),
             // The commit may have succeeded, so keep the directory marked as moved.
@@ -110,7 +110,7 @@ fn import_rows(
     tx: &mut dyn SqlTransaction,
     export: &StateExport,
     cluster: &ClusterName,
-    to: &str,
+    destination: &str,
 ) -> Result<InspectionReport, StoreError> {
     reserve_new_cluster(tx, cluster)?;
     for ((_, into), rows) in TABLES.iter().zip(&export.results) {
@@ -129,7 +129,7 @@ fn import_rows(
         let why = "what was read back is not what was written; nothing was moved";
         return Err(StoreError::invalid_document(format!("cluster {cluster}"), why));
     }
-    export.mark_as_moved(to)?;
+    export.mark_as_moved(destination)?;
     Ok(holds)
 }
 

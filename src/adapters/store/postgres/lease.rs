@@ -35,7 +35,7 @@ struct HeldLease {
     cluster: ClusterName,
     fence: FencingToken,
     duration: Duration,
-    /// `None` once the lease is lost or released.
+    /// When the lease ends, or `None` once it is lost or released.
     until: Mutex<Option<LeaseDeadline>>,
 }
 
@@ -48,10 +48,10 @@ struct LeaseDeadline {
 }
 
 impl LeaseDeadline {
-    /// `sent` must be taken before the request goes to the database.
-    fn from_request_time(sent: (Instant, SystemTime), lasts: Duration) -> Self {
-        let good = lasts.saturating_sub(EXPIRY_MARGIN.min(lasts / 7));
-        Self { monotonic: sent.0 + good, wall: sent.1 + good }
+    /// Computes when the holder must stop. `sent_at` must be read before the lease request goes to the database.
+    fn from_request_time(sent_at: (Instant, SystemTime), lease_duration: Duration) -> Self {
+        let good = lease_duration.saturating_sub(EXPIRY_MARGIN.min(lease_duration / 7));
+        Self { monotonic: sent_at.0 + good, wall: sent_at.1 + good }
     }
 
     fn time_left(self, now: (Instant, SystemTime)) -> Duration {
@@ -71,7 +71,7 @@ impl LeasePort for PostgresLeases {
         let mut sent = read_both_clocks();
         let term = attempt!(pool, REQUEST_TIMEOUT, doing, conn => {
             sent = read_both_clocks();
-            acquire_lease(conn, cluster, &self.holder, self.duration)
+            try_acquire_lease_term(conn, cluster, &self.holder, self.duration)
         })?;
         Ok(term.map(|term| {
             Arc::new(HeldLease {
@@ -117,7 +117,7 @@ impl Lease for HeldLease {
         let mut sent = read_both_clocks();
         let still = attempt!(pool, REQUEST_TIMEOUT, doing, conn => {
             sent = read_both_clocks();
-            renew_lease(conn, &self.cluster, &self.fence, self.duration)
+            try_renew_lease(conn, &self.cluster, &self.fence, self.duration)
         });
         match still {
             Ok(true) if !self.time_left().is_zero() => {
@@ -151,15 +151,15 @@ impl HeldLease {
 
 const SELECT_SCHEMA_VERSION: &str = "SELECT version, oldest_reader FROM schema WHERE one = 1";
 
-fn to_millis(lasts: Duration) -> i64 {
-    i64::try_from(lasts.as_millis()).unwrap_or(i64::MAX)
+fn to_millis(lease_duration: Duration) -> i64 {
+    i64::try_from(lease_duration.as_millis()).unwrap_or(i64::MAX)
 }
 
-async fn acquire_lease(
+async fn try_acquire_lease_term(
     conn: &PostgresConnection,
     cluster: &ClusterName,
     holder: &str,
-    lasts: Duration,
+    lease_duration: Duration,
 ) -> Result<Option<u64>, TransactionError> {
     let taking = query!(
         "INSERT INTO leases (cluster, holder, term, until)
@@ -168,7 +168,7 @@ async fn acquire_lease(
          WHERE leases.until < now() RETURNING term",
         &cluster.0,
         holder,
-        to_millis(lasts),
+        to_millis(lease_duration),
         SCHEMA_VERSION,
     );
     let answers = conn.run_transaction(BEGIN_WRITE, vec![query!(SELECT_SCHEMA_VERSION), taking]).await?;
@@ -176,11 +176,11 @@ async fn acquire_lease(
     Ok(answers[1].first().map(|row| row.get_u64(0)).transpose()?)
 }
 
-async fn renew_lease(
+async fn try_renew_lease(
     conn: &PostgresConnection,
     cluster: &ClusterName,
     fence: &FencingToken,
-    lasts: Duration,
+    lease_duration: Duration,
 ) -> Result<bool, TransactionError> {
     let renewing = query!(
         "UPDATE leases SET until = now() + ?4 * INTERVAL '1 millisecond'
@@ -189,7 +189,7 @@ async fn renew_lease(
         &cluster.0,
         &fence.holder,
         fence.term,
-        to_millis(lasts),
+        to_millis(lease_duration),
         SCHEMA_VERSION,
     );
     let answers = conn.run_transaction(BEGIN_WRITE, vec![query!(SELECT_SCHEMA_VERSION), renewing]).await?;
@@ -197,8 +197,8 @@ async fn renew_lease(
     Ok(!answers[1].is_empty())
 }
 
-fn check_schema_version(schema: &[SqlRow]) -> Result<(), TransactionError> {
-    match schema.first() {
+fn check_schema_version(schema_rows: &[SqlRow]) -> Result<(), TransactionError> {
+    match schema_rows.first() {
         Some(row) if row.get_i64(1)? <= SCHEMA_VERSION => Ok(()),
         Some(row) => Err(StoreError::NewerDatabase { found: row.get_i64(0)?, known: SCHEMA_VERSION }.into()),
         None => Err(TransactionError::Rejected("the table schema is empty".to_owned())),
@@ -245,7 +245,7 @@ pub(super) fn fencing_query(cluster: &ClusterName, fence: &FencingToken) -> SqlQ
         &fence.holder,
         fence.term,
     )
-    .for_update()
+    .with_row_lock()
 }
 
 #[cfg(test)]
@@ -255,8 +255,8 @@ mod tests {
     #[test]
     fn the_holder_stops_before_the_lease_does_by_either_clock() {
         let sent = read_both_clocks();
-        let lasts = Duration::from_secs(15);
-        let until = LeaseDeadline::from_request_time(sent, lasts);
+        let lease_duration = Duration::from_secs(15);
+        let until = LeaseDeadline::from_request_time(sent, lease_duration);
         let later = |ran: u64, wall: i64| {
             let passed = Duration::from_secs(wall.unsigned_abs());
             let wall = if wall < 0 { sent.1 - passed } else { sent.1 + passed };

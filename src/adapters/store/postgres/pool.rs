@@ -32,8 +32,8 @@ pub(super) struct ConnectionPool {
 }
 
 impl ConnectionPool {
-    pub(super) fn new(options: ConnectOptions, connections: usize) -> Self {
-        Self { options, idle: Mutex::default(), free: Arc::new(Semaphore::new(connections)) }
+    pub(super) fn new(options: ConnectOptions, max_connections: usize) -> Self {
+        Self { options, idle: Mutex::default(), free: Arc::new(Semaphore::new(max_connections)) }
     }
 
     pub(super) async fn acquire_connection(self: &Arc<Self>) -> Result<PooledConnection, StoreError> {
@@ -74,18 +74,18 @@ impl PooledConnection {
     /// after a backoff if the caller should retry.
     pub(super) async fn finish_attempt<T>(
         self,
-        ended: Result<T, TransactionError>,
+        attempt_result: Result<T, TransactionError>,
         tries: &mut u32,
-        doing: &'static str,
+        operation: &'static str,
     ) -> Option<Result<T, StoreError>> {
-        let failure = match ended {
+        let failure = match attempt_result {
             Ok(done) => {
                 self.return_to_pool();
                 return Some(Ok(done));
             }
             Err(failure) => failure,
         };
-        if self.conn.roll_back().await {
+        if self.conn.try_roll_back().await {
             self.return_to_pool();
         }
         *tries += 1;
@@ -100,9 +100,11 @@ impl PooledConnection {
         }
         Some(Err(match failure {
             TransactionError::Store(error) => error,
-            TransactionError::CommitUnknown(why) => StoreError::CommitUnknown { doing, why },
+            TransactionError::CommitUnknown(why) => StoreError::CommitUnknown { doing: operation, why },
             TransactionError::ConnectionLost(why) => StoreError::Unreachable { why },
-            TransactionError::Raced(why) | TransactionError::Rejected(why) => StoreError::Remote { doing, why },
+            TransactionError::Raced(why) | TransactionError::Rejected(why) => {
+                StoreError::Remote { doing: operation, why }
+            }
         }))
     }
 }

@@ -51,14 +51,15 @@ async fn read_schema_version(conn: &PostgresConnection) -> Result<Option<(i64, i
 }
 
 async fn apply_migrations(conn: &PostgresConnection) -> Result<(), TransactionError> {
-    // This may fail once with a duplicate name if another instance runs it at the same time; the caller then retries.
+    // Creating the table may fail once with a duplicate name, if another instance does the same at that moment. The
+    // caller then retries.
     conn.execute_batch(
         "CREATE TABLE IF NOT EXISTS schema (one BIGINT PRIMARY KEY, version BIGINT NOT NULL, oldest_reader BIGINT NOT NULL);
          INSERT INTO schema (one, version, oldest_reader) VALUES (1, 0, 0) ON CONFLICT (one) DO NOTHING",
     )
     .await?;
     // The row stays locked until the commit, so another instance waits and then finds the migration done.
-    let lock = query!("SELECT version, oldest_reader FROM schema WHERE one = 1").for_update();
+    let lock = query!("SELECT version, oldest_reader FROM schema WHERE one = 1").with_row_lock();
     let answers = conn.begin_with(BEGIN_LONG_WRITE, vec![lock]).await?;
     let (found, oldest) = match answers[0].first() {
         Some(row) => (row.get_i64(0)?, row.get_i64(1)?),
@@ -81,9 +82,9 @@ async fn apply_migrations(conn: &PostgresConnection) -> Result<(), TransactionEr
     conn.commit_with(queries).await.map(drop)
 }
 
-fn check_compatibility(found: i64, oldest_reader: i64) -> Result<(), StoreError> {
+fn check_compatibility(schema_version: i64, oldest_reader: i64) -> Result<(), StoreError> {
     if oldest_reader > SCHEMA_VERSION {
-        return Err(StoreError::NewerDatabase { found, known: SCHEMA_VERSION });
+        return Err(StoreError::NewerDatabase { found: schema_version, known: SCHEMA_VERSION });
     }
     Ok(())
 }

@@ -157,9 +157,9 @@ fn resolve_client_certificate(
     }
 }
 
-fn read_tls_file(word: &str, path: &Path) -> Result<Vec<u8>, StoreError> {
+fn read_tls_file(option_name: &str, path: &Path) -> Result<Vec<u8>, StoreError> {
     let read = std::fs::read(path);
-    read.map_err(|why| StoreError::Address(format!("{word}: cannot read {}: {why}", path.display())))
+    read.map_err(|why| StoreError::Address(format!("{option_name}: cannot read {}: {why}", path.display())))
 }
 
 fn is_remote_host(host: &Host) -> bool {

@@ -20,27 +20,27 @@ pub(super) fn to_typed_parameter(value: SqlValue) -> (Box<dyn ToSql + Sync + Sen
 
 /// # Errors
 /// A column has a type that pitlane's schema does not use.
-pub(super) fn convert_row(found: &PostgresRow) -> Result<SqlRow, tokio_postgres::Error> {
+pub(super) fn convert_row(row: &PostgresRow) -> Result<SqlRow, tokio_postgres::Error> {
     let one = |column: usize| {
-        Ok(match *found.columns()[column].type_() {
+        Ok(match *row.columns()[column].type_() {
             Type::INT8 => {
-                found.try_get::<_, Option<i64>>(column)?.map_or(SqlValue::Null(NullType::Number), SqlValue::Number)
+                row.try_get::<_, Option<i64>>(column)?.map_or(SqlValue::Null(NullType::Number), SqlValue::Number)
             }
-            Type::INT4 => found
+            Type::INT4 => row
                 .try_get::<_, Option<i32>>(column)?
                 .map_or(SqlValue::Null(NullType::Number), |number| SqlValue::Number(number.into())),
             Type::BOOL => {
-                found.try_get::<_, Option<bool>>(column)?.map_or(SqlValue::Null(NullType::Number), SqlValue::Flag)
+                row.try_get::<_, Option<bool>>(column)?.map_or(SqlValue::Null(NullType::Number), SqlValue::Flag)
             }
             Type::BYTEA => {
-                found.try_get::<_, Option<Vec<u8>>>(column)?.map_or(SqlValue::Null(NullType::Bytes), SqlValue::Bytes)
+                row.try_get::<_, Option<Vec<u8>>>(column)?.map_or(SqlValue::Null(NullType::Bytes), SqlValue::Bytes)
             }
-            _ => found
+            _ => row
                 .try_get::<_, Option<String>>(column)?
                 .map_or(SqlValue::Null(NullType::Text), |text| SqlValue::Text(unescape_nul(text))),
         })
     };
-    (0..found.len()).map(one).collect::<Result<_, _>>().map(SqlRow)
+    (0..row.len()).map(one).collect::<Result<_, _>>().map(SqlRow)
 }
 
 /// Escapes NUL reversibly: PostgreSQL's text cannot hold it, but an alert's fingerprint may.

@@ -10,7 +10,7 @@ use super::conn::{BEGIN_READ, PostgresConnection, TransactionError};
 use crate::store::error::StoreError;
 use crate::store::sql::{SqlRow, SqlTransaction, query};
 
-/// Returns the counter's new value.
+/// Increments the cluster's wake counter, and returns its new value.
 pub(super) fn increment_wake_counter(tx: &mut dyn SqlTransaction) -> Result<u64, StoreError> {
     let row = tx.query_first_row(query!(
         "INSERT INTO bells (cluster, rung) VALUES (?1, 1) ON CONFLICT (cluster) DO UPDATE SET rung = bells.rung + 1

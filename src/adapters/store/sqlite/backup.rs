@@ -22,7 +22,7 @@ use rusqlite::backup::{Backup, StepResult};
 use rusqlite::config::DbConfig;
 
 use super::error::{StoreError, map_sqlite_error};
-use super::inspect::{inspect_connection, inspect_file};
+use super::inspect::{inspect_file, inspect_open_database};
 use super::swap::{chown_to_dir_owner, path_exists, swap_database, sync_directory};
 use super::transaction::SqliteTransaction;
 use super::{commit_mark, connect, open, schema};
@@ -37,25 +37,25 @@ const CASE_NUMBERS_SKIPPED: u64 = 1_000;
 /// The author of the journal entry and the pause that a restore writes.
 const RESTORE_AUTHOR: &str = "store restore";
 
-/// Copies the store in `dir` to the new file `to`, readable only by its owner (mode 0600).
+/// Copies the store in `dir` to the new file `backup_file`, readable only by its owner (mode 0600).
 ///
 /// # Errors
 /// The store is unreadable or corrupt, or the file already exists or cannot be created.
-pub fn create_backup(dir: &Path, to: &Path) -> Result<InspectionReport, StoreError> {
-    let refuse = |why: String| StoreError::File { file: to.into(), why };
+pub fn create_backup(dir: &Path, backup_file: &Path) -> Result<InspectionReport, StoreError> {
+    let refuse = |why: String| StoreError::File { file: backup_file.into(), why };
     let taken = || refuse("it is there already, and is not overwritten; name another file".into());
-    if path_exists(to) {
+    if path_exists(backup_file) {
         return Err(taken());
     }
     let source = open::open_readable(dir)?;
-    let part = PartialCopy::create_next_to(to)?;
+    let part = PartialCopy::create_next_to(backup_file)?;
     let found = part.copy_from(&source)?;
     // Use a hard link: unlike a rename, it fails if the name was taken in the meantime.
-    let named = fs::hard_link(&part.0, to).or_else(|_| {
+    let named = fs::hard_link(&part.0, backup_file).or_else(|_| {
         // Without hard links, fall back to a rename. It would overwrite, so check once more first.
-        if path_exists(to) { Err(ErrorKind::AlreadyExists.into()) } else { fs::rename(&part.0, to) }
+        if path_exists(backup_file) { Err(ErrorKind::AlreadyExists.into()) } else { fs::rename(&part.0, backup_file) }
     });
-    let beside = to.parent().filter(|p| !p.as_os_str().is_empty()).unwrap_or(Path::new("."));
+    let beside = backup_file.parent().filter(|p| !p.as_os_str().is_empty()).unwrap_or(Path::new("."));
     match named.and_then(|()| sync_directory(beside)) {
         Ok(()) => Ok(found),
         Err(why) if why.kind() == ErrorKind::AlreadyExists => Err(taken()),
@@ -72,18 +72,22 @@ pub fn create_backup(dir: &Path, to: &Path) -> Result<InspectionReport, StoreErr
 /// The backup is corrupt, pitlane is running, or the directory is not writable. Nothing changes until the new file is
 /// complete. A later error leaves the old store, the new one, or one that is refused with [`StoreError::CommitsLost`],
 /// plus any files that were moved aside; run the restore again.
-pub fn restore_backup(dir: &Path, from: &Path, now: Time) -> Result<(InspectionReport, Option<PathBuf>), StoreError> {
-    restore_backup_with_hook(dir, from, now, &mut || ())
+pub fn restore_backup(
+    dir: &Path,
+    backup_file: &Path,
+    now: Time,
+) -> Result<(InspectionReport, Option<PathBuf>), StoreError> {
+    restore_backup_with_hook(dir, backup_file, now, &mut || ())
 }
 
-/// Like [`restore_backup`], but calls `moved` after each change to the directory.
+/// Like [`restore_backup`], but calls `on_change` after each change to the directory.
 pub(super) fn restore_backup_with_hook(
     dir: &Path,
-    from: &Path,
+    backup_file: &Path,
     now: Time,
-    moved: &mut dyn FnMut(),
+    on_change: &mut dyn FnMut(),
 ) -> Result<(InspectionReport, Option<PathBuf>), StoreError> {
-    match inspect_file(from) {
+    match inspect_file(backup_file) {
         // An older schema is upgraded and verified in the copy. Version 0 is an empty database, and is refused.
         Err(StoreError::SchemaTooOld { found: 1.., .. }) => {}
         inspected_backup => drop(inspected_backup?),
@@ -93,12 +97,12 @@ pub(super) fn restore_backup_with_hook(
     let _lock = open::acquire_lock_file(&lock)?;
     chown_to_dir_owner(dir, &lock)?;
     let database = dir.join(open::DATABASE_FILE);
-    let source = connect::connect_read_only(from)?;
+    let source = connect::connect_read_only(backup_file)?;
     let part = PartialCopy::create_next_to(&database)?;
     part.copy_from(&source)?;
     let found = part.pause_and_skip_case_numbers(read_next_case_number(&database), now)?;
     chown_to_dir_owner(dir, &part.0)?;
-    let old_store = swap_database(dir, &part.0, now, moved)?;
+    let old_store = swap_database(dir, &part.0, now, on_change)?;
     Ok((found, old_store))
 }
 
@@ -108,7 +112,10 @@ fn read_next_case_number(database: &Path) -> u64 {
         let conn = connect::connect_read_only(database).ok()?;
         // Disable the checkpoint on close, so that reading leaves the old store unchanged.
         conn.set_db_config(DbConfig::SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, true).ok()?;
-        MetaTable::load(&mut SqliteTransaction::new(&conn, "reading the next case's number")).ok()?.next_case().ok()
+        MetaTable::load(&mut SqliteTransaction::new(&conn, "reading the next case's number"))
+            .ok()?
+            .next_case_number()
+            .ok()
     };
     read().unwrap_or(1)
 }
@@ -154,22 +161,22 @@ impl PartialCopy {
         conn.pragma_update_and_check(None, "journal_mode", "DELETE", |_| Ok(()))
             .map_err(map_sqlite_error("closing the copy"))?;
         schema::upgrade_to_latest_schema(&mut conn, &self.0)?;
-        let found = inspect_connection(&conn, &self.0)?;
+        let found = inspect_open_database(&conn, &self.0)?;
         drop(conn);
         self.sync_to_disk()?;
         Ok(found)
     }
 
-    /// Pauses the restored store and skips case numbers beyond both its own next number and `used`, that of the store
-    /// it replaces.
-    fn pause_and_skip_case_numbers(&self, used: u64, now: Time) -> Result<InspectionReport, StoreError> {
+    /// Pauses the restored store and advances its next case number. The new number lies well beyond both its own and
+    /// `replaced_next_case`, the next number of the store that it replaces.
+    fn pause_and_skip_case_numbers(&self, replaced_next_case: u64, now: Time) -> Result<InspectionReport, StoreError> {
         let mut conn = self.open_connection()?;
         let changing = "changing the copy";
         let tx = conn.transaction().map_err(map_sqlite_error(changing))?;
         let copy = &mut SqliteTransaction::new(&tx, changing);
         let mut meta = MetaTable::load(copy)?;
-        let next = meta.next_case()?.max(used).saturating_add(CASE_NUMBERS_SKIPPED);
-        meta.set_next_case(next);
+        let next = meta.next_case_number()?.max(replaced_next_case).saturating_add(CASE_NUMBERS_SKIPPED);
+        meta.set_next_case_number(next);
         meta.save_changes(copy)?;
         let reason =
             "restored from a backup; compare what the cluster holds with `pitlane owed`, abort cases that are over, \
@@ -187,7 +194,7 @@ impl PartialCopy {
         state::save_decision(copy, &decision, now)?;
         commit_mark::increment_commit_count(&tx)?;
         tx.commit().map_err(map_sqlite_error(changing))?;
-        let found = inspect_connection(&conn, &self.0)?;
+        let found = inspect_open_database(&conn, &self.0)?;
         drop(conn);
         self.sync_to_disk()?;
         Ok(found)

@@ -48,7 +48,7 @@ impl BackupDirectory {
     /// case.
     pub(crate) fn back_up_and_rotate(
         &self,
-        state: &Path,
+        state_dir: &Path,
         now: Time,
     ) -> Result<(PathBuf, InspectionReport), StoreError> {
         if !self.dir.exists() {
@@ -56,17 +56,17 @@ impl BackupDirectory {
             made.map_err(|e| self.directory_error(format!("it cannot be made: {e}")))?;
         }
         // Remove the leftovers of crashed runs first, since their space may be needed.
-        self.remove_stale_partials(now);
-        self.check_free_space(state)?;
+        self.remove_stale_partial_backups(now);
+        self.check_free_space(state_dir)?;
         let to = self.dir.join(format!("{}{}{}", NAME_AFFIXES.0, now.strftime(TIMESTAMP_FORMAT), NAME_AFFIXES.1));
-        let found = create_backup(state, &to)?;
+        let found = create_backup(state_dir, &to)?;
         self.remove_old_backups(&to, now);
         Ok((to, found))
     }
 
-    fn check_free_space(&self, state: &Path) -> Result<(), StoreError> {
+    fn check_free_space(&self, state_dir: &Path) -> Result<(), StoreError> {
         let size = |file: &Path| fs::metadata(file).map_or(0, |metadata| metadata.len());
-        let database = state.join(open::DATABASE_FILE);
+        let database = state_dir.join(open::DATABASE_FILE);
         let mut log = database.clone().into_os_string();
         log.push("-wal");
         let needs = (size(&database) + size(Path::new(&log))).saturating_mul(2).saturating_add(SPARE_BYTES);
@@ -83,11 +83,11 @@ impl BackupDirectory {
         Ok(())
     }
 
-    /// Removes the oldest backups beyond `keep`, but never `made`. Backups dated in the future were made with a wrong
-    /// clock and are removed first.
-    fn remove_old_backups(&self, made: &Path, now: Time) {
+    /// Removes the oldest backups beyond `keep`, but never `new_backup`. Backups dated in the future were made with a
+    /// wrong clock and are removed first.
+    fn remove_old_backups(&self, new_backup: &Path, now: Time) {
         let Ok(mut all) = self.list_backups() else { return };
-        all.retain(|(_, file)| file != made);
+        all.retain(|(_, file)| file != new_backup);
         all.sort_by_key(|(at, _)| (*at <= now, *at));
         let excess = (all.len() + 1).saturating_sub(self.keep.max(1));
         for (_, file) in all.into_iter().take(excess) {
@@ -95,10 +95,10 @@ impl BackupDirectory {
         }
     }
 
-    fn remove_stale_partials(&self, now: Time) {
+    fn remove_stale_partial_backups(&self, now: Time) {
         let Ok(names) = self.list_file_names() else { return };
         for name in names {
-            let part = name.split_once(".part-").and_then(|(of, _)| parse_backup_name(of));
+            let part = name.split_once(".part-").and_then(|(of, _)| time_from_backup_name(of));
             if part.is_some_and(|at| age_at(now, at) > PARTIAL_AGE_MAX) {
                 let _ = fs::remove_file(self.dir.join(name));
             }
@@ -106,7 +106,7 @@ impl BackupDirectory {
     }
 
     fn list_backups(&self) -> Result<Vec<(Time, PathBuf)>, StoreError> {
-        let named = |name: String| Some((parse_backup_name(&name)?, self.dir.join(name)));
+        let named = |name: String| Some((time_from_backup_name(&name)?, self.dir.join(name)));
         Ok(self.list_file_names()?.into_iter().filter_map(named).collect())
     }
 
@@ -125,7 +125,7 @@ impl BackupDirectory {
 }
 
 /// The timestamp in a backup's file name, or `None` for any other file.
-fn parse_backup_name(name: &str) -> Option<Time> {
+fn time_from_backup_name(name: &str) -> Option<Time> {
     let stamp = name.strip_prefix(NAME_AFFIXES.0)?.strip_suffix(NAME_AFFIXES.1)?;
     let at = DateTime::strptime(TIMESTAMP_FORMAT, stamp).ok()?.to_zoned(TimeZone::UTC).ok()?.timestamp();
     // Accept only the exact format that pitlane writes.

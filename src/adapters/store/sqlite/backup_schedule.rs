@@ -32,12 +32,12 @@ pub struct BackupStatus {
     pub file: Option<PathBuf>,
 }
 
-/// Backs up the store in `state` at the interval `every` until `stop` is cancelled, and passes each check's result to
-/// `on_result`.
+/// Backs up the store in `state_dir` once per `interval`, until `stop` is cancelled. The result of each check for a due
+/// backup is passed to `on_result`.
 pub async fn run_periodic_backups(
-    copies: BackupDirectory,
-    every: Duration,
-    state: PathBuf,
+    backup_dir: BackupDirectory,
+    interval: Duration,
+    state_dir: PathBuf,
     clock: Arc<dyn Clock>,
     mut on_result: impl FnMut(Result<BackupStatus, String>),
     stop: CancellationToken,
@@ -49,7 +49,7 @@ pub async fn run_periodic_backups(
             () = tokio::time::sleep(delay) => {}
         }
         let now = clock.now();
-        let mut ends = spawn_backup_thread(copies.clone(), every, state.clone(), now);
+        let mut ends = spawn_backup_thread(backup_dir.clone(), interval, state_dir.clone(), now);
         let mut late = false;
         let ended = loop {
             tokio::select! {
@@ -57,7 +57,7 @@ pub async fn run_periodic_backups(
                 ended = &mut ends => break ended,
                 () = tokio::time::sleep(BACKUP_TIMEOUT), if !late => {
                     late = true;
-                    let (dir, mins) = (copies.dir.display(), BACKUP_TIMEOUT.as_secs() / 60);
+                    let (dir, mins) = (backup_dir.dir.display(), BACKUP_TIMEOUT.as_secs() / 60);
                     on_result(Err(format!("it has not ended within {mins} minutes; does the disk of {dir} answer?")));
                 }
             }
@@ -67,9 +67,9 @@ pub async fn run_periodic_backups(
             Err(RecvError { .. }) => Err("no thread could be had for it, or it ended in the middle".to_owned()),
         };
         delay = match &result {
-            Ok(copied) => {
-                every.saturating_sub(age_at(clock.now(), copied.newest)).clamp(CHECK_INTERVAL_MIN, CHECK_INTERVAL_MAX)
-            }
+            Ok(copied) => interval
+                .saturating_sub(age_at(clock.now(), copied.newest))
+                .clamp(CHECK_INTERVAL_MIN, CHECK_INTERVAL_MAX),
             Err(_) => RETRY_DELAY,
         };
         on_result(result);
@@ -82,27 +82,27 @@ const CHECK_INTERVAL_MIN: Duration = Duration::from_secs(1);
 /// Runs `back_up_if_due` on a detached thread, so that a hung disk cannot block shutdown. A partial backup is cleaned
 /// up by a later run.
 fn spawn_backup_thread(
-    copies: BackupDirectory,
-    every: Duration,
-    state: PathBuf,
+    backup_dir: BackupDirectory,
+    interval: Duration,
+    state_dir: PathBuf,
     now: Time,
 ) -> oneshot::Receiver<Result<BackupStatus, StoreError>> {
     let (sender, result) = oneshot::channel();
-    let work = move || drop(sender.send(back_up_if_due(&copies, every, &state, now)));
+    let work = move || drop(sender.send(back_up_if_due(&backup_dir, interval, &state_dir, now)));
     // If the thread cannot be spawned, `sender` is dropped and the receiver gets an error.
     drop(std::thread::Builder::new().name("backup".to_owned()).spawn(work));
     result
 }
 
 fn back_up_if_due(
-    copies: &BackupDirectory,
-    every: Duration,
-    state: &Path,
+    backup_dir: &BackupDirectory,
+    interval: Duration,
+    state_dir: &Path,
     now: Time,
 ) -> Result<BackupStatus, StoreError> {
-    if let Some(newest) = copies.newest_backup_time(now)?.filter(|newest| age_at(now, *newest) < every) {
+    if let Some(newest) = backup_dir.newest_backup_time(now)?.filter(|newest| age_at(now, *newest) < interval) {
         return Ok(BackupStatus { newest, file: None });
     }
-    let (file, _) = copies.back_up_and_rotate(state, now)?;
+    let (file, _) = backup_dir.back_up_and_rotate(state_dir, now)?;
     Ok(BackupStatus { newest: now, file: Some(file) })
 }

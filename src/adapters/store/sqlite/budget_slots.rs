@@ -22,7 +22,7 @@ use crate::store::sql::SqlTransaction;
 
 const FILE: &str = "fleet.db";
 
-/// The table has only a few rows, so a longer wait means a slow disk.
+/// The deadline for one transaction. The table has only a few rows, so a longer wait means a slow disk.
 const DEADLINE: Duration = Duration::from_secs(9);
 
 const SCHEMA: &str = "CREATE TABLE IF NOT EXISTS places (
@@ -63,7 +63,12 @@ impl SqliteFleet {
     }
 
     /// Runs `work` in a transaction that excludes all others, with `cluster` bound as the statements' first parameter.
-    async fn run_transaction<T, F>(&self, doing: &'static str, cluster: ClusterName, work: F) -> Result<T, PortError>
+    async fn run_transaction<T, F>(
+        &self,
+        operation: &'static str,
+        cluster: ClusterName,
+        work: F,
+    ) -> Result<T, PortError>
     where
         T: Send + 'static,
         F: FnOnce(&mut dyn SqlTransaction) -> Result<T, StoreError> + Send + 'static,
@@ -72,12 +77,13 @@ impl SqliteFleet {
         let task = tokio::task::spawn_blocking(move || -> Result<T, StoreError> {
             // Ignore poisoning: a transaction that panicked was rolled back when it was dropped.
             let mut conn = conn.lock_ignoring_poison();
-            let tx = conn.transaction_with_behavior(TransactionBehavior::Immediate).map_err(map_sqlite_error(doing))?;
-            let done = work(&mut SqliteTransaction::for_cluster(&tx, doing, &cluster.0))?;
-            tx.commit().map_err(map_sqlite_error(doing))?;
+            let tx =
+                conn.transaction_with_behavior(TransactionBehavior::Immediate).map_err(map_sqlite_error(operation))?;
+            let done = work(&mut SqliteTransaction::for_cluster(&tx, operation, &cluster.0))?;
+            tx.commit().map_err(map_sqlite_error(operation))?;
             Ok(done)
         });
-        let late = StoreError::Timeout { doing, secs: DEADLINE.as_secs() };
+        let late = StoreError::Timeout { doing: operation, secs: DEADLINE.as_secs() };
         match tokio::time::timeout(DEADLINE, task).await {
             Ok(Ok(answer)) => Ok(answer?),
             Ok(Err(_)) => Err(StoreError::ThreadEnded.into()),
@@ -89,7 +95,8 @@ impl SqliteFleet {
 #[async_trait]
 impl SharedBudgetPort for SqliteFleet {
     async fn list_slots(&self) -> Result<Vec<BudgetSlot>, PortError> {
-        let all = |tx: &mut dyn SqlTransaction| budget_slots::parse_slots(&tx.query_rows(budget_slots::select_all())?);
+        let all =
+            |tx: &mut dyn SqlTransaction| budget_slots::parse_slots(&tx.query_rows(budget_slots::all_slots_query())?);
         self.run_transaction("reading the shared budgets", ClusterName(String::new()), all).await
     }
 

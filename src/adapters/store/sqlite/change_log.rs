@@ -35,19 +35,21 @@ impl EpisodeChangeLog {
         }
     }
 
-    /// Must be called after each write transaction has ended, and before its result is reported.
-    pub(super) fn settle_keys(&self) {
+    /// Marks all logged keys as belonging to finished transactions. Call it after each write transaction has ended, and
+    /// before its result is reported.
+    pub(super) fn mark_transactions_ended(&self) {
         let mut log = self.lock_keys();
         log.settled = log.first + log.keys.len() as u64;
     }
 
-    /// The position up to which any snapshot that begins from now on holds all changes.
+    /// Returns the log position before which all transactions have ended. Any database snapshot that begins from now on
+    /// holds their changes.
     pub(super) fn settled_cursor(&self) -> ChangeCursor {
         ChangeCursor { position: self.lock_keys().settled, history: String::new() }
     }
 
     /// Returns the keys from `cursor` on, or `None` if some are gone. Drops the earlier ones, which have been read.
-    pub(super) fn advance_to(&self, cursor: &ChangeCursor) -> Option<Vec<EpisodeKey>> {
+    pub(super) fn read_keys_from_cursor(&self, cursor: &ChangeCursor) -> Option<Vec<EpisodeKey>> {
         let mut log = self.lock_keys();
         let read = usize::try_from(cursor.position.checked_sub(log.first)?).ok()?;
         log.keys.drain(..read);
@@ -75,11 +77,11 @@ mod tests {
         let log = EpisodeChangeLog::default();
         log.append_keys(vec![episode_key("a")]);
         let during = log.settled_cursor();
-        assert_eq!(log.advance_to(&during), Some(vec![episode_key("a")]), "the snapshot may hold it");
-        log.settle_keys();
-        assert_eq!(log.advance_to(&during), Some(vec![episode_key("a")]), "the snapshot may have lacked it");
-        assert_eq!(log.advance_to(&log.settled_cursor()), Some(Vec::new()));
-        assert_eq!(log.advance_to(&during), None);
+        assert_eq!(log.read_keys_from_cursor(&during), Some(vec![episode_key("a")]), "the snapshot may hold it");
+        log.mark_transactions_ended();
+        assert_eq!(log.read_keys_from_cursor(&during), Some(vec![episode_key("a")]), "the snapshot may have lacked it");
+        assert_eq!(log.read_keys_from_cursor(&log.settled_cursor()), Some(Vec::new()));
+        assert_eq!(log.read_keys_from_cursor(&during), None);
     }
 
     #[test]
@@ -87,8 +89,8 @@ mod tests {
         let log = EpisodeChangeLog::default();
         let before = log.settled_cursor();
         log.append_keys(vec![episode_key("a"); CHANGED_KEYS_MAX]);
-        assert_eq!(log.advance_to(&before).map(|keys| keys.len()), Some(CHANGED_KEYS_MAX));
+        assert_eq!(log.read_keys_from_cursor(&before).map(|keys| keys.len()), Some(CHANGED_KEYS_MAX));
         log.append_keys(vec![episode_key("b")]);
-        assert_eq!(log.advance_to(&before), None);
+        assert_eq!(log.read_keys_from_cursor(&before), None);
     }
 }

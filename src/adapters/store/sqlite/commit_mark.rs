@@ -63,7 +63,7 @@ pub(super) fn check_no_commits_lost(
     database: &Path,
     found: impl FnOnce() -> Result<u64, StoreError>,
 ) -> Result<(), StoreError> {
-    let Some(known) = read_mark(dir) else { return Ok(()) };
+    let Some(known) = read_acknowledged_commit_count(dir) else { return Ok(()) };
     let found = found()?;
     if known > found {
         return Err(StoreError::CommitsLost { file: database.into(), found, known });
@@ -71,7 +71,7 @@ pub(super) fn check_no_commits_lost(
     Ok(())
 }
 
-fn read_mark(dir: &Path) -> Option<u64> {
+fn read_acknowledged_commit_count(dir: &Path) -> Option<u64> {
     std::fs::read_to_string(dir.join(MARK_FILE)).ok().and_then(|text| parse_mark(&text))
 }
 

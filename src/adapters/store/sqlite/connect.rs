@@ -17,7 +17,7 @@ const STATEMENT_CACHE_SIZE: usize = 64;
 pub(super) fn connect_with_flags(file: &Path, flags: OpenFlags) -> Result<Connection, StoreError> {
     let conn = Connection::open_with_flags(file, flags | OpenFlags::SQLITE_OPEN_NO_MUTEX)
         .map_err(|source| StoreError::Open { file: file.into(), source })?;
-    let set = || -> rusqlite::Result<()> {
+    let configure = || -> rusqlite::Result<()> {
         conn.busy_timeout(BUSY_TIMEOUT)?;
         conn.set_prepared_statement_cache_capacity(STATEMENT_CACHE_SIZE);
         conn.pragma_update(None, "foreign_keys", true)?;
@@ -25,12 +25,14 @@ pub(super) fn connect_with_flags(file: &Path, flags: OpenFlags) -> Result<Connec
         conn.pragma_update(None, "synchronous", "FULL")?;
         conn.pragma_update_and_check(None, "journal_mode", "WAL", |_| Ok(()))
     };
-    set().map_err(|e| classify_open_error(file, e))?;
+    configure().map_err(|e| classify_open_error(file, e))?;
     Ok(conn)
 }
 
-/// Opens a connection that can coexist with a running service. If SQLite cannot create the log's index, for example on
-/// a full disk, no service can be running, so this falls back to reading without it.
+/// Opens a connection that can coexist with a running service.
+///
+/// SQLite may fail to create the write-ahead log's index, for example on a full disk. No service can be running then,
+/// so the database is read without the index.
 pub(super) fn connect_shared(file: &Path) -> Result<Connection, StoreError> {
     use rusqlite::ErrorCode::{CannotOpen, DiskFull, SystemIoFailure};
     let opened = connect_with_flags(file, OpenFlags::SQLITE_OPEN_READ_WRITE);

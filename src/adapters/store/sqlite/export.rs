@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 
 use super::error::StoreError;
-use super::inspect::inspect_connection;
+use super::inspect::inspect_open_database;
 use super::open::{self, WriteConnection};
 use super::transaction::SqliteTransaction;
 use crate::store::inspect::InspectionReport;
@@ -35,18 +35,18 @@ impl StateExport {
             return Err(StoreError::Directory { dir: dir.into(), why });
         }
         let open = open::open_writable(dir)?;
-        let contents = inspect_connection(&open.conn, &dir.join(open::DATABASE_FILE))?;
+        let contents = inspect_open_database(&open.conn, &dir.join(open::DATABASE_FILE))?;
         let results = SqliteTransaction::new(&open.conn, "reading what is to be moved").query_batch(queries)?;
         Ok(Self { _held: Mutex::new(open), dir: dir.into(), contents, results })
     }
 
     /// Marks the directory as moved. Call it before the destination commits, so that the two stores are never both
     /// valid.
-    pub(in crate::store) fn mark_as_moved(&self, to: &str) -> Result<(), StoreError> {
+    pub(in crate::store) fn mark_as_moved(&self, destination: &str) -> Result<(), StoreError> {
         let path = self.dir.join(MOVED_MARKER);
         let write = || {
             let mut file = OpenOptions::new().write(true).create(true).truncate(true).mode(0o600).open(&path)?;
-            writeln!(file, "{to}")?;
+            writeln!(file, "{destination}")?;
             file.sync_all()?;
             File::open(&self.dir)?.sync_all()
         };

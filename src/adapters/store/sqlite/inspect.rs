@@ -22,7 +22,7 @@ pub fn inspect_file(file: &Path) -> Result<InspectionReport, StoreError> {
     if metadata.len() == 0 {
         return Err(refuse("it is empty; a backup that was interrupted leaves no file at all"));
     }
-    inspect_connection(&connect::connect_read_only(file)?, file)
+    inspect_open_database(&connect::connect_read_only(file)?, file)
 }
 
 /// Inspects the store in a state directory; the service may keep running.
@@ -30,10 +30,10 @@ pub fn inspect_file(file: &Path) -> Result<InspectionReport, StoreError> {
 /// # Errors
 /// The first problem found.
 pub fn inspect_state_dir(dir: &Path) -> Result<InspectionReport, StoreError> {
-    inspect_connection(&open::open_readable(dir)?, &dir.join(open::DATABASE_FILE))
+    inspect_open_database(&open::open_readable(dir)?, &dir.join(open::DATABASE_FILE))
 }
 
-pub(super) fn inspect_connection(conn: &Connection, file: &Path) -> Result<InspectionReport, StoreError> {
+pub(super) fn inspect_open_database(conn: &Connection, file: &Path) -> Result<InspectionReport, StoreError> {
     schema::ensure_readable_schema(conn, file)?;
     // Read one snapshot, so that the counts are consistent while the service writes.
     let tx = conn.unchecked_transaction().map_err(|e| connect::classify_open_error(file, e))?;
@@ -44,11 +44,11 @@ pub(super) fn inspect_connection(conn: &Connection, file: &Path) -> Result<Inspe
 }
 
 fn check_foreign_keys(conn: &Connection, file: &Path) -> Result<(), StoreError> {
-    let lost: Option<String> = conn
+    let table_with_orphan: Option<String> = conn
         .prepare("PRAGMA foreign_key_check")
         .and_then(|mut ask| ask.query_map([], |row| row.get(0))?.next().transpose())
         .map_err(|e| connect::classify_open_error(file, e))?;
-    match lost {
+    match table_with_orphan {
         None => Ok(()),
         Some(table) => {
             let why = format!("a row of the table {table} names another one that is not there");

@@ -50,7 +50,7 @@ impl SqlDatabase for InMemoryDatabase {
         let tx = conn.unchecked_transaction().map_err(map_sqlite_error(doing))?;
         let done = work(&mut SqliteTransaction::new(&tx, doing).with_change_log(Some(&self.change_log)))?;
         tx.commit().map_err(map_sqlite_error(doing))?;
-        self.change_log.settle_keys();
+        self.change_log.mark_transactions_ended();
         if !matches!(access, TransactionMode::Read | TransactionMode::ReadAll) {
             self.write_count.fetch_add(1, Ordering::SeqCst);
         }

@@ -56,7 +56,8 @@ const BULK_READ_TIMEOUT: Duration = Duration::from_secs(300);
 pub type SqliteStore = SqlStore<SqliteDatabase>;
 
 pub struct SqliteDatabase {
-    /// `None` if the store was opened read-only, which also works while the service runs.
+    /// The handle to the writing thread. It is `None` if the store was opened read-only, which is possible while the
+    /// service runs.
     writer: Option<writer::WriterHandle>,
     readers: reader::ReaderPool,
 }
@@ -89,7 +90,7 @@ pub fn open_store_read_only(
     check_integrity: bool,
 ) -> Result<SqliteStore, StoreError> {
     if check_integrity {
-        open::check_readable_and_intact(dir)?;
+        open::check_store_readable_and_intact(dir)?;
     }
     Ok(SqlStore::new(SqliteDatabase { writer: None, readers: reader::ReaderPool::open(dir, None)? }, clock))
 }

@@ -20,7 +20,8 @@ use super::schema::{ensure_readable_schema, read_schema_version, reject_foreign_
 pub(super) const DATABASE_FILE: &str = "pitlane.db";
 pub(super) const LOCK_FILE: &str = "pitlane.lock";
 
-/// The first schema version that counts commits. A commit mark next to an older database belongs to a different file.
+/// The first schema version that counts commits. If the database is older, a commit mark (the file that holds the
+/// count) next to it belongs to another database.
 const FIRST_SCHEMA_COUNTING_COMMITS: i64 = 4;
 
 /// The only writing connection, and the lock that excludes other writers. The lock is released when the process ends,
@@ -44,15 +45,15 @@ pub(super) fn open_writable(dir: &Path) -> Result<WriteConnection, StoreError> {
     reject_foreign_database(&conn, &file)?;
     check_integrity(&conn, &file)?;
     if (1..FIRST_SCHEMA_COUNTING_COMMITS).contains(&read_schema_version(&conn, &file)?) {
-        // The mark is rewritten below. Remove it before the upgrade, so that a crash in between cannot leave a stale
-        // mark next to an upgraded database.
+        // The commit mark file is rewritten below. Remove it before the upgrade, so that a crash in between cannot
+        // leave a stale one next to an upgraded database.
         commit_mark::remove_mark(dir);
     }
     upgrade_to_latest_schema(&mut conn, &file)?;
     let mark = commit_mark::verify_and_open_mark(dir, &file, &conn)?;
     if commit_mark::read_commit_count(&conn)? == 0 {
-        // Checkpoint before the first commit is marked; otherwise a truncated log could revert the file to its schema
-        // before the upgrade.
+        // Checkpoint before the first commit is counted in the commit mark file. Otherwise a truncated write-ahead log
+        // could revert the database to its old schema.
         checkpoint_wal(&conn, &file)?;
     }
     Ok(WriteConnection { conn, mark, _lock: lock })
@@ -64,7 +65,8 @@ pub(super) fn create_private_file(dir: &Path, file: &Path) -> Result<(), StoreEr
     made.map(drop).map_err(|e| StoreError::Directory { dir: dir.into(), why: format!("{}: {e}", file.display()) })
 }
 
-/// Opens an existing store for reading. Like the service, it refuses one that is moved, foreign or missing commits.
+/// Opens an existing store for reading. Refuses a store that was moved to PostgreSQL, belongs to another program, or
+/// has lost commits.
 pub(super) fn open_readable(dir: &Path) -> Result<Connection, StoreError> {
     ensure_not_moved(dir)?;
     let file = dir.join(DATABASE_FILE);
@@ -80,7 +82,7 @@ pub(super) fn open_readable(dir: &Path) -> Result<Connection, StoreError> {
     reject_foreign_database(&conn, &file)?;
     match read_schema_version(&conn, &file)? {
         0 => commit_mark::check_no_commits_lost(dir, &file, || Ok(0))?,
-        // This schema does not count commits, so any mark belongs to a different file.
+        // This schema does not count commits, so any commit mark file belongs to another database.
         1..FIRST_SCHEMA_COUNTING_COMMITS => {}
         _ => commit_mark::check_no_commits_lost(dir, &file, || commit_mark::read_commit_count(&conn))?,
     }
@@ -90,7 +92,7 @@ pub(super) fn open_readable(dir: &Path) -> Result<Connection, StoreError> {
 }
 
 /// Makes the checks of [`open_readable`] and also verifies every page. For commands that show what is owed.
-pub(super) fn check_readable_and_intact(dir: &Path) -> Result<(), StoreError> {
+pub(super) fn check_store_readable_and_intact(dir: &Path) -> Result<(), StoreError> {
     check_integrity(&open_readable(dir)?, &dir.join(DATABASE_FILE))
 }
 

@@ -25,7 +25,7 @@ const PAGE_CACHE_KIB: i64 = 256;
 pub(super) struct ReaderPool {
     idle: Arc<Mutex<Vec<Connection>>>,
     free: Arc<Semaphore>,
-    /// `None` if another process may write to the database.
+    /// The log of changed alerts. `None` if another process may write to the database.
     pub(super) change_log: Option<Arc<EpisodeChangeLog>>,
 }
 
@@ -39,7 +39,12 @@ impl ReaderPool {
     }
 
     /// Runs `work` on one snapshot, on a blocking thread. Fails with [`StoreError::Timeout`] after `limit`.
-    pub(super) async fn run_read<T, F>(&self, doing: &'static str, limit: Duration, work: F) -> Result<T, StoreError>
+    pub(super) async fn run_read<T, F>(
+        &self,
+        operation: &'static str,
+        timeout: Duration,
+        work: F,
+    ) -> Result<T, StoreError>
     where
         T: Send + 'static,
         F: Fn(&mut dyn SqlTransaction) -> Result<T, StoreError> + Send + 'static,
@@ -52,28 +57,28 @@ impl ReaderPool {
                 // Hold the permit until the read ends, even if the caller has timed out.
                 let _permit = permit;
                 let conn = take_idle_connection(&idle).ok_or(StoreError::ThreadEnded)?;
-                let answer = read_in_snapshot(&conn, change_log.as_deref(), doing, work);
+                let answer = read_in_snapshot(&conn, change_log.as_deref(), operation, work);
                 idle.lock_ignoring_poison().push(conn);
                 answer
             });
             task.await.map_err(|_| StoreError::ThreadEnded)?
         };
-        let late = StoreError::Timeout { doing, secs: limit.as_secs() };
-        tokio::time::timeout(limit, read).await.unwrap_or(Err(late))
+        let late = StoreError::Timeout { doing: operation, secs: timeout.as_secs() };
+        tokio::time::timeout(timeout, read).await.unwrap_or(Err(late))
     }
 }
 
-fn take_idle_connection(idle: &Mutex<Vec<Connection>>) -> Option<Connection> {
+fn take_idle_connection(idle_connections: &Mutex<Vec<Connection>>) -> Option<Connection> {
     // Ignore poisoning: the list is only pushed to and popped from, so a panic leaves it valid.
-    idle.lock_ignoring_poison().pop()
+    idle_connections.lock_ignoring_poison().pop()
 }
 
 fn read_in_snapshot<T>(
     conn: &Connection,
     change_log: Option<&EpisodeChangeLog>,
-    doing: &'static str,
+    operation: &'static str,
     work: impl Fn(&mut dyn SqlTransaction) -> Result<T, StoreError>,
 ) -> Result<T, StoreError> {
-    let tx = conn.unchecked_transaction().map_err(map_sqlite_error(doing))?;
-    work(&mut SqliteTransaction::new(&tx, doing).with_change_log(change_log))
+    let tx = conn.unchecked_transaction().map_err(map_sqlite_error(operation))?;
+    work(&mut SqliteTransaction::new(&tx, operation).with_change_log(change_log))
 }

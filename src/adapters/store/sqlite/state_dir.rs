@@ -24,12 +24,13 @@ pub fn check_state_dir(dir: &Path) -> Result<(), StoreError> {
     check_private_and_local(dir, existing).map_err(|why| StoreError::Directory { dir: dir.into(), why })
 }
 
-/// `existing` is `dir` itself or, if that is missing, its nearest existing ancestor.
-fn check_private_and_local(dir: &Path, existing: &Path) -> Result<(), String> {
-    if existing == dir {
-        check_private(dir)?;
+/// Checks that `dir` is private and on a local disk. `nearest_existing_dir` is `dir` itself or, if that is missing, its
+/// nearest existing ancestor.
+fn check_private_and_local(dir: &Path, nearest_existing_dir: &Path) -> Result<(), String> {
+    if nearest_existing_dir == dir {
+        check_dir_is_private(dir)?;
     }
-    let canonical = existing.canonicalize().map_err(|e| e.to_string())?;
+    let canonical = nearest_existing_dir.canonicalize().map_err(|e| e.to_string())?;
     // If the list of mounts is unreadable, skip the check instead of refusing.
     let mounts = std::fs::read_to_string(MOUNTINFO_PATH).unwrap_or_default();
     match find_network_file_system(&mounts, &canonical) {
@@ -41,7 +42,7 @@ fn check_private_and_local(dir: &Path, existing: &Path) -> Result<(), String> {
     }
 }
 
-fn check_private(dir: &Path) -> Result<(), String> {
+fn check_dir_is_private(dir: &Path) -> Result<(), String> {
     let metadata = std::fs::metadata(dir).map_err(|e| e.to_string())?;
     if !metadata.is_dir() {
         return Err("it is a file; name a directory".into());
@@ -56,9 +57,9 @@ fn check_private(dir: &Path) -> Result<(), String> {
 }
 
 /// The type of the network file system that `dir` is on, or `None` if it is local.
-fn find_network_file_system(mounts: &str, dir: &Path) -> Option<String> {
+fn find_network_file_system(mountinfo: &str, dir: &Path) -> Option<String> {
     let mut deepest: Option<(PathBuf, &str)> = None;
-    for line in mounts.lines() {
+    for line in mountinfo.lines() {
         // Line format: 36 35 98:0 /root /mount/point options [optional…] - type source options
         let Some((front, back)) = line.split_once(" - ") else { continue };
         let (Some(point), Some(kind)) = (front.split(' ').nth(4), back.split(' ').next()) else { continue };

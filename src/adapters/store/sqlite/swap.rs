@@ -14,16 +14,16 @@ use pitlane_model::time::Time;
 use super::error::StoreError;
 use super::{commit_mark, open};
 
-/// Moves `new` into the database's place, and returns the old database's new path if there was one. `moved` is called
-/// after each change.
+/// Moves `new_database` into the database's place, and returns the old database's new path if there was one.
+/// `on_change` is called after each change to the directory.
 ///
 /// # Errors
 /// The directory is not writable. The old store is then intact, although some of its files may have been renamed.
 pub(super) fn swap_database(
     dir: &Path,
-    new: &Path,
+    new_database: &Path,
     now: Time,
-    moved: &mut dyn FnMut(),
+    on_change: &mut dyn FnMut(),
 ) -> Result<Option<PathBuf>, StoreError> {
     let refuse = |why: String| StoreError::Directory { dir: dir.into(), why };
     let stamp = now.to_string().replace([':', '-'], "");
@@ -44,22 +44,22 @@ pub(super) fn swap_database(
         // Link instead of renaming, so that a database exists under the original name at all times.
         let link = fs::hard_link(&database, old).or_else(|_| copy_and_sync(&database, old));
         link.map_err(|e| refuse(format!("{} cannot be put aside: {e}", open::DATABASE_FILE)))?;
-        moved();
+        on_change();
     }
-    // Without its log the old database has fewer commits than the mark says, so a crash here leaves a store that is
-    // refused.
+    // Without its write-ahead log, the old database has fewer commits than the commit mark file records. A crash here
+    // therefore leaves a store that is refused.
     for (here, aside) in &logs {
         rename_if_exists(here, aside).map_err(refuse)?;
-        moved();
+        on_change();
     }
     // Sync first: if a power loss undid the log's rename, it would be read as the new database's log.
     sync_directory(dir).map_err(|e| refuse(e.to_string()))?;
-    fs::rename(new, &database).map_err(|e| refuse(format!("the copy cannot be given its name: {e}")))?;
-    moved();
+    fs::rename(new_database, &database).map_err(|e| refuse(format!("the copy cannot be given its name: {e}")))?;
+    on_change();
     sync_directory(dir).map_err(|e| refuse(e.to_string()))?;
-    // Move the mark last: until now it keeps an incomplete old store from being used.
+    // Move the commit mark file last: until now it keeps an incomplete old store from being used.
     rename_if_exists(&mark_paths.0, &mark_paths.1).map_err(refuse)?;
-    moved();
+    on_change();
     sync_directory(dir).map_err(|e| refuse(e.to_string()))?;
     Ok(old_store)
 }
@@ -89,7 +89,7 @@ pub(super) fn chown_to_dir_owner(dir: &Path, path: &Path) -> Result<(), StoreErr
     })
 }
 
-/// The fallback for file systems without hard links.
+/// Copies a file and flushes the copy to disk. Used on file systems without hard links.
 fn copy_and_sync(from: &Path, to: &Path) -> io::Result<()> {
     let copied = fs::copy(from, to).and_then(|_| File::open(to)?.sync_all());
     if copied.is_err() {
@@ -99,9 +99,9 @@ fn copy_and_sync(from: &Path, to: &Path) -> io::Result<()> {
     copied
 }
 
-fn rename_if_exists(here: &Path, aside: &Path) -> Result<(), String> {
-    match fs::rename(here, aside) {
-        Err(why) if why.kind() != ErrorKind::NotFound => Err(format!("{} cannot be put aside: {why}", here.display())),
+fn rename_if_exists(from: &Path, to: &Path) -> Result<(), String> {
+    match fs::rename(from, to) {
+        Err(why) if why.kind() != ErrorKind::NotFound => Err(format!("{} cannot be put aside: {why}", from.display())),
         _ => Ok(()),
     }
 }

@@ -17,21 +17,21 @@ use crate::store::sql::{NullType, SqlQuery, SqlRow, SqlTransaction, SqlValue, qu
 pub(crate) struct SqliteTransaction<'c> {
     conn: &'c Connection,
     /// The current operation, for error messages.
-    doing: &'static str,
+    operation: &'static str,
     /// The cluster to work on, in a file that several clusters share. `None` for a single cluster's file, which has no
     /// cluster column.
     cluster: Option<&'c str>,
-    /// `None` if this process does not see all writes to the database.
+    /// The log of changed alerts. `None` if this process does not see all writes to the database.
     change_log: Option<&'c EpisodeChangeLog>,
 }
 
 impl<'c> SqliteTransaction<'c> {
-    pub(crate) fn new(conn: &'c Connection, doing: &'static str) -> Self {
-        Self { conn, doing, cluster: None, change_log: None }
+    pub(crate) fn new(conn: &'c Connection, operation: &'static str) -> Self {
+        Self { conn, operation, cluster: None, change_log: None }
     }
 
-    pub(crate) fn for_cluster(conn: &'c Connection, doing: &'static str, cluster: &'c str) -> Self {
-        Self { conn, doing, cluster: Some(cluster), change_log: None }
+    pub(crate) fn for_cluster(conn: &'c Connection, operation: &'static str, cluster: &'c str) -> Self {
+        Self { conn, operation, cluster: Some(cluster), change_log: None }
     }
 
     pub(super) fn with_change_log(self, change_log: Option<&'c EpisodeChangeLog>) -> Self {
@@ -41,22 +41,22 @@ impl<'c> SqliteTransaction<'c> {
     fn run_query(
         &mut self,
         query: &SqlQuery,
-        row: &mut dyn FnMut(&SqlRow) -> Result<(), StoreError>,
+        on_row: &mut dyn FnMut(&SqlRow) -> Result<(), StoreError>,
     ) -> Result<(), StoreError> {
         let text = if self.cluster.is_some() { query.text.into() } else { cached_translation(query.text) };
-        let mut statement = self.conn.prepare_cached(&text).map_err(map_sqlite_error(self.doing))?;
+        let mut statement = self.conn.prepare_cached(&text).map_err(map_sqlite_error(self.operation))?;
         let cluster = ToSqlOutput::from(self.cluster.unwrap_or_default());
         let values = [cluster].into_iter().chain(query.values.iter().map(to_sqlite_value));
         let values = values.take(statement.parameter_count());
         let columns = statement.column_count();
-        let mut rows = statement.query(params_from_iter(values)).map_err(map_sqlite_error(self.doing))?;
+        let mut rows = statement.query(params_from_iter(values)).map_err(map_sqlite_error(self.operation))?;
         let mut found = SqlRow::default();
-        while let Some(next) = rows.next().map_err(map_sqlite_error(self.doing))? {
+        while let Some(next) = rows.next().map_err(map_sqlite_error(self.operation))? {
             found.0.clear();
             for column in 0..columns {
-                found.0.push(from_sqlite_value(next.get_ref(column).map_err(map_sqlite_error(self.doing))?));
+                found.0.push(from_sqlite_value(next.get_ref(column).map_err(map_sqlite_error(self.operation))?));
             }
-            row(&found)?;
+            on_row(&found)?;
         }
         Ok(())
     }
@@ -100,28 +100,28 @@ impl SqlTransaction for SqliteTransaction<'_> {
         // commit is listed both now and next time.
         let cursor = Some(log.settled_cursor());
         self.query_rows(query!("SELECT 1 FROM episodes LIMIT 1"))?;
-        Ok(EpisodeChanges { keys: after.and_then(|after| log.advance_to(after)), cursor })
+        Ok(EpisodeChanges { keys: after.and_then(|after| log.read_keys_from_cursor(after)), cursor })
     }
 }
 
-/// Returns the statement in SQLite's dialect, from a cache: there are only about a hundred, and every turn and delivery
-/// runs several.
-fn cached_translation(text: &'static str) -> Arc<str> {
+/// Returns the statement in SQLite's dialect. Translations are cached, because there are only about a hundred
+/// statements and they run often.
+fn cached_translation(sql: &'static str) -> Arc<str> {
     static TRANSLATIONS: Mutex<BTreeMap<&str, Arc<str>>> = Mutex::new(BTreeMap::new());
     let mut all = TRANSLATIONS.lock_ignoring_poison();
-    Arc::clone(all.entry(text).or_insert_with(|| translate_to_sqlite(text).into()))
+    Arc::clone(all.entry(sql).or_insert_with(|| translate_to_sqlite(sql).into()))
 }
 
-/// Rewrites a statement for SQLite: its tables have no `cluster` column, a comment's `place` is its `rowid`, and the
-/// index of pending deliveries is used only for `done = 0`.
-fn translate_to_sqlite(text: &str) -> String {
-    let text = text.replace("(cluster, ", "(").replace("VALUES (?1, ", "VALUES (");
-    let mut translated = String::with_capacity(text.len());
-    let of_word = |letter: char| letter.is_alphanumeric() || "_.".contains(letter);
-    let mut rest = text.as_str();
-    while let Some(begin) = rest.find(of_word) {
+/// Rewrites a statement for SQLite. Removes the `cluster` column, which its tables lack, and replaces `place` with
+/// `rowid`. Replaces `FALSE` with `0`, because the index of pending deliveries is used only for `done = 0`.
+fn translate_to_sqlite(sql: &str) -> String {
+    let sql = sql.replace("(cluster, ", "(").replace("VALUES (?1, ", "VALUES (");
+    let mut translated = String::with_capacity(sql.len());
+    let is_word_char = |letter: char| letter.is_alphanumeric() || "_.".contains(letter);
+    let mut rest = sql.as_str();
+    while let Some(begin) = rest.find(is_word_char) {
         let (before, from) = rest.split_at(begin);
-        let (word, after) = from.split_at(from.find(|letter| !of_word(letter)).unwrap_or(from.len()));
+        let (word, after) = from.split_at(from.find(|letter| !is_word_char(letter)).unwrap_or(from.len()));
         translated.push_str(before);
         translated.push_str(match word {
             "FALSE" => "0",
@@ -144,8 +144,8 @@ fn to_sqlite_value(value: &SqlValue) -> ToSqlOutput<'_> {
     })
 }
 
-fn from_sqlite_value(found: ValueRef<'_>) -> SqlValue {
-    match found {
+fn from_sqlite_value(value: ValueRef<'_>) -> SqlValue {
+    match value {
         // Try the strict conversion first: it is several times faster, and fails only on a corrupt file.
         ValueRef::Text(text) => SqlValue::Text(
             str::from_utf8(text).map_or_else(|_| String::from_utf8_lossy(text).into_owned(), str::to_owned),

@@ -46,13 +46,16 @@ pub(super) struct WriterHandle {
 }
 
 impl WriterHandle {
-    pub(super) fn spawn_thread(open: WriteConnection, change_log: Arc<EpisodeChangeLog>) -> std::io::Result<Self> {
+    pub(super) fn spawn_thread(
+        connection: WriteConnection,
+        change_log: Arc<EpisodeChangeLog>,
+    ) -> std::io::Result<Self> {
         let (jobs, waiting) = mpsc::channel(WAITING_MAX);
         let (failing, commit_count) = (Arc::new(AtomicBool::new(false)), Arc::new(AtomicU64::new(0)));
         let (fails, count) = (Arc::clone(&failing), Arc::clone(&commit_count));
         let thread = std::thread::Builder::new()
             .name("store".into())
-            .spawn(move || run_writer_loop(&open, &change_log, waiting, &fails, &count))?;
+            .spawn(move || run_writer_loop(&connection, &change_log, waiting, &fails, &count))?;
         Ok(Self { failing, commit_count, jobs: Some(jobs), thread: Some(thread) })
     }
 
@@ -60,8 +63,8 @@ impl WriterHandle {
     /// file.
     ///
     /// # Errors
-    /// The disk refuses writes. After a failed commit this makes a test write as large as an alert delivery, so that an
-    /// idle loop does not look healthy while deliveries are rejected.
+    /// The disk refuses writes. After a failed commit, this function makes a test write as large as an alert delivery.
+    /// Otherwise an idle loop would look healthy while deliveries are rejected.
     pub(super) async fn write_count(&self) -> Result<u64, StoreError> {
         if self.failing.load(Ordering::SeqCst) {
             for value in [Some("0".repeat(PROBE_BYTES)), None] {
@@ -77,19 +80,19 @@ impl WriterHandle {
     }
 
     /// Runs `work` inside a transaction on the writer's thread, and returns when that is committed.
-    pub(super) async fn run_write<T, F>(&self, doing: &'static str, work: F) -> Result<T, StoreError>
+    pub(super) async fn run_write<T, F>(&self, operation: &'static str, work: F) -> Result<T, StoreError>
     where
         T: Send + 'static,
         F: Fn(&mut dyn SqlTransaction) -> Result<T, StoreError> + Send + 'static,
     {
         let (reply, answer) = oneshot::channel();
-        let job = Box::new(QueuedWrite { doing, work, result: None, reply });
+        let job = Box::new(QueuedWrite { operation, work, result: None, reply });
         let write = async {
             let jobs = self.jobs.as_ref().ok_or(StoreError::ThreadEnded)?;
             jobs.send(job).await.map_err(|_| StoreError::ThreadEnded)?;
             answer.await.map_err(|_| StoreError::ThreadEnded)?
         };
-        let late = StoreError::Timeout { doing, secs: DEADLINE.as_secs() };
+        let late = StoreError::Timeout { doing: operation, secs: DEADLINE.as_secs() };
         tokio::time::timeout(DEADLINE, write).await.unwrap_or(Err(late))
     }
 }
@@ -107,13 +110,13 @@ impl Drop for WriterHandle {
 
 trait WriteJob: Send {
     /// Runs the work; may be called again after a rollback. Returns `false` if it failed and must be rolled back.
-    fn run_work(&mut self, conn: &Connection, change_log: &EpisodeChangeLog) -> bool;
+    fn try_run_work(&mut self, conn: &Connection, change_log: &EpisodeChangeLog) -> bool;
     /// Sends the result to the caller, once the transaction has committed or failed.
-    fn send_result(self: Box<Self>, committed: Result<(), &str>);
+    fn send_result(self: Box<Self>, commit_result: Result<(), &str>);
 }
 
 struct QueuedWrite<T, F> {
-    doing: &'static str,
+    operation: &'static str,
     work: F,
     result: Option<Result<T, StoreError>>,
     reply: oneshot::Sender<Result<T, StoreError>>,
@@ -124,8 +127,8 @@ where
     T: Send,
     F: Fn(&mut dyn SqlTransaction) -> Result<T, StoreError> + Send,
 {
-    fn run_work(&mut self, conn: &Connection, change_log: &EpisodeChangeLog) -> bool {
-        let result = (self.work)(&mut SqliteTransaction::new(conn, self.doing).with_change_log(Some(change_log)));
+    fn try_run_work(&mut self, conn: &Connection, change_log: &EpisodeChangeLog) -> bool {
+        let result = (self.work)(&mut SqliteTransaction::new(conn, self.operation).with_change_log(Some(change_log)));
         let succeeded = result.is_ok();
         self.result = Some(result);
         succeeded
@@ -146,26 +149,26 @@ where
 }
 
 fn run_writer_loop(
-    open: &WriteConnection,
+    connection: &WriteConnection,
     change_log: &EpisodeChangeLog,
-    mut waiting: mpsc::Receiver<Box<dyn WriteJob>>,
-    failing: &AtomicBool,
-    written: &AtomicU64,
+    mut queue: mpsc::Receiver<Box<dyn WriteJob>>,
+    last_commit_failed: &AtomicBool,
+    commit_count: &AtomicU64,
 ) {
     let mut group = Vec::with_capacity(GROUP_MAX);
-    while waiting.blocking_recv_many(&mut group, GROUP_MAX) > 0 {
-        let committed = commit_group(&open.conn, change_log, &mut group);
+    while queue.blocking_recv_many(&mut group, GROUP_MAX) > 0 {
+        let committed = commit_group(&connection.conn, change_log, &mut group);
         if let Err(error) = &committed {
-            if !open.conn.is_autocommit() {
+            if !connection.conn.is_autocommit() {
                 // Ignore the error: if the rollback fails, the next BEGIN fails too, and that is reported.
-                let _ = open.conn.execute_batch("ROLLBACK");
+                let _ = connection.conn.execute_batch("ROLLBACK");
             }
             tracing::error!("the store could not commit {} writes: {error}", group.len());
         }
-        change_log.settle_keys();
-        failing.store(committed.is_err(), Ordering::SeqCst);
-        written.fetch_add(1, Ordering::SeqCst);
-        let committed = committed.map(|commits| open.mark.record_commits(commits));
+        change_log.mark_transactions_ended();
+        last_commit_failed.store(committed.is_err(), Ordering::SeqCst);
+        commit_count.fetch_add(1, Ordering::SeqCst);
+        let committed = committed.map(|commits| connection.mark.record_commits(commits));
         for job in group.drain(..) {
             job.send_result(committed.as_ref().copied().map_err(String::as_str));
         }
@@ -181,13 +184,13 @@ fn commit_group(
 ) -> Result<u64, String> {
     execute_statement(conn, "BEGIN IMMEDIATE")?;
     // Try without savepoints first: they make SQLite copy every changed page, and jobs rarely fail and can be rerun.
-    if !group.iter_mut().all(|job| job.run_work(conn, change_log)) {
+    if !group.iter_mut().all(|job| job.try_run_work(conn, change_log)) {
         // If SQLite has already aborted the transaction, this fails, and with it the whole group.
         execute_statement(conn, "ROLLBACK")?;
         execute_statement(conn, "BEGIN IMMEDIATE")?;
         for job in &mut *group {
             execute_statement(conn, "SAVEPOINT job")?;
-            if !job.run_work(conn, change_log) {
+            if !job.try_run_work(conn, change_log) {
                 execute_statement(conn, "ROLLBACK TO job")?;
             }
             execute_statement(conn, "RELEASE job")?;

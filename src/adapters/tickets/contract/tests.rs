@@ -134,7 +134,7 @@ impl TicketSystem for FakeTicketSystem {
         name.strip_prefix('T').map(str::to_owned)
     }
 
-    fn done_status(&self) -> Option<&str> {
+    fn done_status_name(&self) -> Option<&str> {
         Some("closed")
     }
 
@@ -180,7 +180,7 @@ async fn an_answer_that_was_lost_leaves_one_ticket() {
     let system = FakeTicketSystem::default();
     system.lock_state().lost_responses = 1;
     assert!(matches!(open_work_order(&new_ticket_port(&system)).await, Err(PortError::TooSlow(_))));
-    // Retry from a new process, as after a crash.
+    // Open the work order again from a new process, as after a crash.
     assert_eq!(open_work_order(&new_ticket_port(&system)).await, Ok(TicketRef("T1".into())));
     assert_eq!(open_work_order(&new_ticket_port(&system)).await, Ok(TicketRef("T1".into())));
     assert_eq!(system.lock_state().tickets.len(), 1);

@@ -13,7 +13,7 @@ use reqwest::{Method, Url};
 use serde_json::Value;
 
 use super::HttpTicketConfig;
-use crate::template::{TemplateContext, first_non_empty_text, scalar_to_string, value_at};
+use crate::template::{TemplateContext, first_non_empty_text, non_null_value_at, scalar_to_string};
 use crate::tickets::call::TicketHttpClient;
 use crate::tickets::error::{TicketError, sanitize_message};
 
@@ -53,73 +53,75 @@ impl TemplatedClient {
     /// Sends the request, within a login session if the template has one, and returns the response body.
     pub(crate) async fn send_in_session(
         self: &Arc<Self>,
-        doing: &'static str,
+        operation: &'static str,
         request: &RequestTemplate,
-        given: BTreeMap<&'static str, TemplateValue>,
+        variables: BTreeMap<&'static str, TemplateValue>,
     ) -> Result<Value, TicketError> {
         let mut all = self.public_variables();
         all.insert("secrets", self.secrets.clone());
-        all.extend(given);
-        let fill = TemplateContext::from_variables(all);
-        let Some(session) = &self.template.session else { return self.send_with_lookup(doing, request, fill).await };
-        let opened = self.render_and_send("logging in", &session.open, &fill, &BTreeMap::new()).await?;
-        let token = value_at(&opened, &session.token)
+        all.extend(variables);
+        let context = TemplateContext::from_variables(all);
+        let Some(session) = &self.template.session else {
+            return self.send_with_lookup(operation, request, context).await;
+        };
+        let opened = self.render_and_send("logging in", &session.open, &context, &BTreeMap::new()).await?;
+        let token = non_null_value_at(&opened, &session.token)
             .and_then(scalar_to_string)
-            .ok_or_else(|| self.http.bad_response("a login without a session"))?;
-        let fill = fill.with_variable("session", TemplateValue::from(token));
-        let login = SessionGuard { client: Arc::clone(self), fill: fill.clone(), open: true };
-        let answer = self.send_with_lookup(doing, request, fill).await;
+            .ok_or_else(|| self.http.bad_response_error("a login without a session"))?;
+        let context = context.with_variable("session", TemplateValue::from(token));
+        let login = SessionGuard { client: Arc::clone(self), context: context.clone(), open: true };
+        let answer = self.send_with_lookup(operation, request, context).await;
         login.close_session().await;
         answer
     }
 
-    async fn log_out(&self, fill: &TemplateContext) -> Result<(), TicketError> {
+    async fn log_out(&self, context: &TemplateContext) -> Result<(), TicketError> {
         let Some(session) = &self.template.session else { return Ok(()) };
-        self.render_and_send("logging out", &session.close, fill, &self.template.headers).await.map(drop)
+        self.render_and_send("logging out", &session.close, context, &self.template.headers).await.map(drop)
     }
 
     async fn send_with_lookup(
         &self,
-        doing: &'static str,
+        operation: &'static str,
         request: &RequestTemplate,
-        fill: TemplateContext,
+        context: TemplateContext,
     ) -> Result<Value, TicketError> {
-        let fill = match &request.first {
-            None => fill,
+        let context = match &request.first {
+            None => context,
             Some(first) => {
-                let found = self.run_lookup(doing, first, &fill).await?;
-                fill.with_variable("found", TemplateValue::from(found))
+                let found = self.run_lookup(operation, first, &context).await?;
+                context.with_variable("found", TemplateValue::from(found))
             }
         };
-        self.render_and_send(doing, request, &fill, &self.template.headers).await
+        self.render_and_send(operation, request, &context, &self.template.headers).await
     }
 
     async fn run_lookup(
         &self,
-        doing: &'static str,
-        first: &LookupTemplate,
-        fill: &TemplateContext,
+        operation: &'static str,
+        lookup: &LookupTemplate,
+        context: &TemplateContext,
     ) -> Result<String, TicketError> {
-        let wanted = fill.render_text(&first.is)?;
+        let wanted = context.render_text(&lookup.is)?;
         let request = RequestTemplate {
             method: MethodName::GET,
-            path: first.path.clone(),
+            path: lookup.path.clone(),
             headers: BTreeMap::new(),
             body: None,
             ok: Vec::new(),
             first: None,
         };
-        let body = self.render_and_send(doing, &request, fill, &self.template.headers).await?;
-        let list = value_at(&body, &first.list)
+        let body = self.render_and_send(operation, &request, context, &self.template.headers).await?;
+        let list = non_null_value_at(&body, &lookup.list)
             .and_then(Value::as_array)
-            .ok_or_else(|| self.http.bad_response(format!("no list at {:?} while {doing}", first.list.0)))?;
-        let named = |entry: &Value| value_at(entry, &first.by).and_then(scalar_to_string);
+            .ok_or_else(|| self.http.bad_response_error(format!("no list at {:?} while {operation}", lookup.list.0)))?;
+        let named = |entry: &Value| non_null_value_at(entry, &lookup.by).and_then(scalar_to_string);
         let found = list.iter().find(|entry| named(entry).is_some_and(|n| n.eq_ignore_ascii_case(&wanted)));
-        found.and_then(|entry| value_at(entry, &first.take)).and_then(scalar_to_string).ok_or_else(|| {
+        found.and_then(|entry| non_null_value_at(entry, &lookup.take)).and_then(scalar_to_string).ok_or_else(|| {
             let have: Vec<String> = list.iter().filter_map(named).collect();
             TicketError::NotApplied {
                 system: self.http.system.clone(),
-                doing,
+                doing: operation,
                 why: format!("there is no {wanted:?} from here, only {}", sanitize_message(&have.join(", "))),
             }
         })
@@ -127,21 +129,21 @@ impl TemplatedClient {
 
     async fn render_and_send(
         &self,
-        doing: &'static str,
+        operation: &'static str,
         request: &RequestTemplate,
-        fill: &TemplateContext,
-        common: &BTreeMap<String, String>,
+        context: &TemplateContext,
+        common_headers: &BTreeMap<String, String>,
     ) -> Result<Value, TicketError> {
-        let path = fill.render_url(&request.path)?;
+        let path = context.render_url(&request.path)?;
         let url: Url = format!("{}{path}", self.url)
             .parse()
             .map_err(|_| TicketError::Setup("a path of the ticket template makes no address".into()))?;
         let mut headers = HeaderMap::new();
         headers.insert(ACCEPT, HeaderValue::from_static("application/json"));
-        for (name, text) in common.iter().chain(&request.headers) {
+        for (name, text) in common_headers.iter().chain(&request.headers) {
             let name: HeaderName =
                 name.parse().map_err(|_| TicketError::Setup(format!("{name:?} is no name of a header")))?;
-            let mut value: HeaderValue = fill
+            let mut value: HeaderValue = context
                 .render_text(text)?
                 .parse()
                 .map_err(|_| TicketError::Setup(format!("what {name} holds is not fit for a header")))?;
@@ -149,7 +151,7 @@ impl TemplatedClient {
             value.set_sensitive(true);
             headers.insert(name, value);
         }
-        let body = request.body.as_deref().map(|body| fill.render_json(body)).transpose()?;
+        let body = request.body.as_deref().map(|body| context.render_json(body)).transpose()?;
         if body.is_some() {
             headers.entry(CONTENT_TYPE).or_insert(HeaderValue::from_static("application/json"));
         }
@@ -160,7 +162,7 @@ impl TemplatedClient {
             MethodName::PATCH => Method::PATCH,
             MethodName::DELETE => Method::DELETE,
         };
-        let answer = self.http.send_request(doing, method, url, headers, body).await?;
+        let answer = self.http.send_request(operation, method, url, headers, body).await?;
         let (system, status) = (self.http.system.clone(), answer.status);
         let succeeded = match request.ok.as_slice() {
             [] => status.is_success(),
@@ -171,9 +173,9 @@ impl TemplatedClient {
         if !succeeded || refusal.is_some() {
             let why = refusal.or_else(|| body.and_then(|body| first_non_empty_text(body, &self.template.why)));
             let why = sanitize_message(&why.unwrap_or_default());
-            return Err(TicketError::Refused { system, doing, status, why });
+            return Err(TicketError::Refused { system, doing: operation, status, why });
         }
-        answer.json.ok_or_else(|| self.http.bad_response(format!("the answer to {doing} is no JSON")))
+        answer.json.ok_or_else(|| self.http.bad_response_error(format!("the answer to {operation} is no JSON")))
     }
 }
 
@@ -181,13 +183,13 @@ impl TemplatedClient {
 /// fill the ticket system's disk.
 struct SessionGuard {
     client: Arc<TemplatedClient>,
-    fill: TemplateContext,
+    context: TemplateContext,
     open: bool,
 }
 
 impl SessionGuard {
     async fn close_session(mut self) {
-        let result = self.client.log_out(&self.fill).await;
+        let result = self.client.log_out(&self.context).await;
         self.open = result.is_err_and(|error| is_transient(&error));
     }
 }
@@ -198,10 +200,10 @@ impl Drop for SessionGuard {
         if !self.open {
             return;
         }
-        let (talk, fill) = (Arc::clone(&self.client), self.fill.clone());
+        let (talk, context) = (Arc::clone(&self.client), self.context.clone());
         runtime.spawn(async move {
             for _ in 0..LOGOUT_TRIES {
-                let Err(error) = talk.log_out(&fill).await else { return };
+                let Err(error) = talk.log_out(&context).await else { return };
                 tracing::debug!("{error}");
                 if !is_transient(&error) {
                     return;

@@ -19,7 +19,7 @@ use serde_json::{Map, Value};
 
 use super::contract::{CaseLink, ExternalTicket, NewTicket, SearchScope, TargetStatus, TicketSystem};
 use super::error::TicketError;
-use crate::template::{TemplateContext, scalar_to_string, value_at};
+use crate::template::{TemplateContext, non_null_value_at, scalar_to_string};
 
 /// A search that finds more tickets for one case is assumed to have ignored its filter.
 const FOUND_MAX: usize = 200;
@@ -50,40 +50,44 @@ impl HttpTickets {
         Ok(Self { client: Arc::new(TemplatedClient::new(config)?), template })
     }
 
-    fn bad_response(&self, why: impl Into<String>) -> TicketError {
-        self.client.http.bad_response(why)
+    fn bad_response_error(&self, why: impl Into<String>) -> TicketError {
+        self.client.http.bad_response_error(why)
     }
 
-    /// Parses one ticket of a response. Returns `None` if it does not carry the correlation id `id`.
+    /// Parses one ticket of a response. Returns `None` if it does not carry `correlation_id`.
     fn parse_ticket(
         &self,
         body: &Value,
-        parts: &TicketTemplateParts,
-        id: &str,
+        pointers: &TicketTemplateParts,
+        correlation_id: &str,
     ) -> Result<Option<ExternalTicket>, TicketError> {
         let need = |pointer: &JsonPointer, what: &str| {
-            value_at(body, pointer)
+            non_null_value_at(body, pointer)
                 .and_then(scalar_to_string)
-                .ok_or_else(|| self.bad_response(format!("a ticket has no {what} at {:?}", pointer.0)))
+                .ok_or_else(|| self.bad_response_error(format!("a ticket has no {what} at {:?}", pointer.0)))
         };
-        let title = need(&parts.title, "title")?;
-        let tagged = title.contains(&format!("[{id}]"));
-        let case_link = match &parts.id {
+        let title = need(&pointers.title, "title")?;
+        let tagged = title.contains(&format!("[{correlation_id}]"));
+        let case_link = match &pointers.id {
             None if tagged => CaseLink::Id,
-            Some(pointer) if contains_id(value_at(body, pointer), id) => CaseLink::Id,
+            Some(pointer) if field_contains_id(non_null_value_at(body, pointer), correlation_id) => CaseLink::Id,
             Some(_) if tagged => CaseLink::TitleOnly,
             _ => return Ok(None),
         };
-        let number = need(&parts.number, "number")?;
-        let status_name = need(&parts.status, "status")?;
+        let number = need(&pointers.number, "number")?;
+        let status_name = need(&pointers.status, "status")?;
         let status = self.template.statuses.parse_status(&status_name).ok_or_else(|| {
-            self.bad_response(format!("ticket {number} is {status_name:?}, which the template's statuses do not name"))
+            self.bad_response_error(format!(
+                "ticket {number} is {status_name:?}, which the template's statuses do not name"
+            ))
         })?;
-        let name = parts.name.as_ref().and_then(|pointer| value_at(body, pointer)).and_then(scalar_to_string);
-        let owner = parts.owner.as_ref().and_then(|pointer| value_at(body, pointer)).and_then(scalar_to_string);
-        let fill = TemplateContext::from_variables(self.client.public_variables())
+        let name =
+            pointers.name.as_ref().and_then(|pointer| non_null_value_at(body, pointer)).and_then(scalar_to_string);
+        let owner =
+            pointers.owner.as_ref().and_then(|pointer| non_null_value_at(body, pointer)).and_then(scalar_to_string);
+        let context = TemplateContext::from_variables(self.client.public_variables())
             .with_variable("ticket", ticket_number_value(&number));
-        let url = self.template.page.as_deref().map(|page| fill.render_url(page)).transpose()?;
+        let url = self.template.page.as_deref().map(|page| context.render_url(page)).transpose()?;
         Ok(Some(ExternalTicket {
             name: name.unwrap_or_else(|| number.clone()),
             number,
@@ -96,13 +100,17 @@ impl HttpTickets {
     }
 
     /// Reads the tickets with these numbers, and keeps those that carry the correlation id.
-    async fn read_tickets_by_number(&self, numbers: &[Value], id: &str) -> Result<Vec<ExternalTicket>, TicketError> {
+    async fn read_tickets_by_number(
+        &self,
+        numbers: &[Value],
+        correlation_id: &str,
+    ) -> Result<Vec<ExternalTicket>, TicketError> {
         let mut tickets = Vec::new();
         for number in numbers {
             let number = scalar_to_string(number).ok_or_else(|| {
-                self.bad_response("its search lists more than numbers; the template must say find.ticket")
+                self.bad_response_error("its search lists more than numbers; the template must say find.ticket")
             })?;
-            match self.read_ticket(&number, id).await {
+            match self.read_ticket(&number, correlation_id).await {
                 Ok(ticket) => tickets.push(ticket),
                 Err(TicketError::NoTicket(_)) => {}
                 Err(other) => return Err(other),
@@ -111,7 +119,7 @@ impl HttpTickets {
         Ok(tickets)
     }
 
-    fn ticket_variables(&self, number: &str) -> BTreeMap<&'static str, TemplateValue> {
+    fn template_variables_for_ticket(&self, number: &str) -> BTreeMap<&'static str, TemplateValue> {
         [("ticket", ticket_number_value(number))].into()
     }
 }
@@ -122,7 +130,7 @@ fn ticket_number_value(number: &str) -> TemplateValue {
 }
 
 /// Whether the field equals the id or is a list that contains it.
-fn contains_id(field: Option<&Value>, id: &str) -> bool {
+fn field_contains_id(field: Option<&Value>, id: &str) -> bool {
     match field {
         Some(Value::Array(all)) => all.iter().any(|one| one.as_str() == Some(id)),
         Some(Value::String(text)) => text == id,
@@ -136,15 +144,17 @@ impl TicketSystem for HttpTickets {
         const DOING: &str = "searching for the ticket";
         let find = &self.template.find;
         let body = self.client.send_in_session(DOING, &find.request, [("id", TemplateValue::from(id))].into()).await?;
-        let count = find.count.as_ref().map(|pointer| value_at(&body, pointer).and_then(scalar_to_string));
-        let list = match (value_at(&body, &find.list).and_then(Value::as_array), count.flatten().as_deref()) {
+        let count = find.count.as_ref().map(|pointer| non_null_value_at(&body, pointer).and_then(scalar_to_string));
+        let list = match (non_null_value_at(&body, &find.list).and_then(Value::as_array), count.flatten().as_deref()) {
             (Some(list), _) => list,
             (None, Some("0")) => return Ok(Vec::new()),
             (None, _) if find.empty && body == Value::Object(Map::new()) => return Ok(Vec::new()),
-            _ => return Err(self.bad_response(format!("a search without a list at {:?}", find.list.0))),
+            _ => return Err(self.bad_response_error(format!("a search without a list at {:?}", find.list.0))),
         };
         if list.len() > FOUND_MAX {
-            return Err(self.bad_response(format!("{} tickets for one id: its search does not search", list.len())));
+            return Err(
+                self.bad_response_error(format!("{} tickets for one id: its search does not search", list.len()))
+            );
         }
         match &find.ticket {
             Some(parts) => list.iter().filter_map(|body| self.parse_ticket(body, parts, id).transpose()).collect(),
@@ -164,26 +174,27 @@ impl TicketSystem for HttpTickets {
         ]);
         let create = &self.template.create;
         let body = self.client.send_in_session(DOING, &create.request, variables).await?;
-        value_at(&body, &create.number)
+        non_null_value_at(&body, &create.number)
             .and_then(scalar_to_string)
-            .ok_or_else(|| self.bad_response(format!("a new ticket without a number at {:?}", create.number.0)))
+            .ok_or_else(|| self.bad_response_error(format!("a new ticket without a number at {:?}", create.number.0)))
     }
 
     async fn read_ticket(&self, number: &str, id: &str) -> Result<ExternalTicket, TicketError> {
         const DOING: &str = "reading a ticket";
         let read = &self.template.read;
-        let body = match self.client.send_in_session(DOING, &read.request, self.ticket_variables(number)).await {
-            Err(TicketError::Refused { status: StatusCode::NOT_FOUND | StatusCode::GONE, .. }) => {
-                return Err(TicketError::NoTicket(id.to_owned()));
-            }
-            other => other?,
-        };
+        let body =
+            match self.client.send_in_session(DOING, &read.request, self.template_variables_for_ticket(number)).await {
+                Err(TicketError::Refused { status: StatusCode::NOT_FOUND | StatusCode::GONE, .. }) => {
+                    return Err(TicketError::NoTicket(id.to_owned()));
+                }
+                other => other?,
+            };
         self.parse_ticket(&body, &read.ticket, id)?.ok_or_else(|| TicketError::NoTicket(id.to_owned()))
     }
 
     async fn set_correlation_id(&self, number: &str, id: &str) -> Result<(), TicketError> {
         let Some(adopt) = &self.template.adopt else { return Ok(()) };
-        let mut variables = self.ticket_variables(number);
+        let mut variables = self.template_variables_for_ticket(number);
         variables.insert("id", TemplateValue::from(id));
         self.client.send_in_session("writing the correlation id", adopt, variables).await.map(drop)
     }
@@ -194,13 +205,13 @@ impl TicketSystem for HttpTickets {
             TargetStatus::Closed => &self.template.close,
             TargetStatus::Cancelled => &self.template.cancel,
         };
-        let mut variables = self.ticket_variables(number);
+        let mut variables = self.template_variables_for_ticket(number);
         variables.insert("text", TemplateValue::from(text));
         self.client.send_in_session("changing the ticket's status", request, variables).await.map(drop)
     }
 
     async fn add_comment(&self, number: &str, receipt: &str, text: &str) -> Result<(), TicketError> {
-        let mut variables = self.ticket_variables(number);
+        let mut variables = self.template_variables_for_ticket(number);
         variables.insert("text", TemplateValue::from(text));
         variables.insert("receipt", TemplateValue::from(receipt));
         self.client.send_in_session("commenting on the ticket", &self.template.comment, variables).await.map(drop)
@@ -210,13 +221,19 @@ impl TicketSystem for HttpTickets {
         let Some(comments) = &self.template.comments else { return Ok(false) };
         let body = self
             .client
-            .send_in_session("reading the ticket's comments", &comments.request, self.ticket_variables(number))
+            .send_in_session(
+                "reading the ticket's comments",
+                &comments.request,
+                self.template_variables_for_ticket(number),
+            )
             .await?;
-        let list = value_at(&body, &comments.list)
+        let list = non_null_value_at(&body, &comments.list)
             .and_then(Value::as_array)
-            .ok_or_else(|| self.bad_response(format!("comments without a list at {:?}", comments.list.0)))?;
+            .ok_or_else(|| self.bad_response_error(format!("comments without a list at {:?}", comments.list.0)))?;
         // A comment may be a rich-text tree, so search all of its strings.
-        let says = |entry: &Value| value_at(entry, &comments.text).is_some_and(|text| contains_receipt(text, receipt));
+        let says = |entry: &Value| {
+            non_null_value_at(entry, &comments.text).is_some_and(|text| contains_receipt(text, receipt))
+        };
         Ok(list.iter().any(says))
     }
 
@@ -253,7 +270,7 @@ impl TicketSystem for HttpTickets {
         (!named).then(|| name.to_owned())
     }
 
-    fn done_status(&self) -> Option<&str> {
+    fn done_status_name(&self) -> Option<&str> {
         self.template.statuses.done.first().map(String::as_str)
     }
 
@@ -262,7 +279,8 @@ impl TicketSystem for HttpTickets {
     }
 }
 
-/// Whether any string in `text` contains the receipt as a whole token, so that `…/close-10` does not match `…/close-1`.
+/// Whether any string in `text` contains the receipt (a step's marker) as a whole token, so that `…/close-10` does not
+/// match `…/close-1`.
 fn contains_receipt(text: &Value, receipt: &str) -> bool {
     match text {
         Value::String(text) => text.match_indices(receipt).any(|(i, _)| {
@@ -290,8 +308,8 @@ mod tests {
 
     #[test]
     fn a_list_of_labels_must_contain_the_exact_id() {
-        assert!(contains_id(Some(&json!(["a", "pitlane:lab:case-1"])), "pitlane:lab:case-1"));
-        assert!(!contains_id(Some(&json!(["pitlane:lab:case-10"])), "pitlane:lab:case-1"));
-        assert!(!contains_id(None, "pitlane:lab:case-1"));
+        assert!(field_contains_id(Some(&json!(["a", "pitlane:lab:case-1"])), "pitlane:lab:case-1"));
+        assert!(!field_contains_id(Some(&json!(["pitlane:lab:case-10"])), "pitlane:lab:case-1"));
+        assert!(!field_contains_id(None, "pitlane:lab:case-1"));
     }
 }

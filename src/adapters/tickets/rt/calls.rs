@@ -39,7 +39,7 @@ impl RtCall<'_> {
         }
     }
 
-    fn rights_and_effect(self) -> (&'static str, CallEffect) {
+    fn required_rights_and_effect(self) -> (&'static str, CallEffect) {
         match self {
             Self::Version => ("anybody who is logged in", CallEffect::Read),
             Self::Queue(_) => ("SeeQueue, SeeCustomField", CallEffect::Read),
@@ -64,7 +64,7 @@ impl RtCall<'_> {
             RtCall::Comment("TICKET"),
         ];
         let describe = |call: RtCall| {
-            let (needs, effect) = call.rights_and_effect();
+            let (needs, effect) = call.required_rights_and_effect();
             let path = format!("/REST/2.0/{}", call.path());
             ExternalCall::new(ExternalSystem::RequestTracker, call.http_method(), path, effect, needs)
         };

@@ -84,7 +84,7 @@ impl RequestTracker {
 
     async fn call_api(
         &self,
-        doing: &'static str,
+        operation: &'static str,
         api_call: RtCall<'_>,
         query: &[(&str, &str)],
         body: Option<Value>,
@@ -105,14 +105,14 @@ impl RequestTracker {
         if let Some(etag) = etag.and_then(|tag| tag.parse().ok()) {
             headers.insert(IF_MATCH, etag);
         }
-        self.http.send_request(doing, api_call.http_method(), url, headers, body.map(|body| body.to_string())).await
+        self.http.send_request(operation, api_call.http_method(), url, headers, body.map(|body| body.to_string())).await
     }
 
     /// Returns the body of a successful response. The message of a 400 is withheld, because it reveals paths on RT's
     /// server.
-    fn success_body(&self, answer: TicketResponse, doing: &'static str) -> Result<Value, TicketError> {
-        let has_message = answer.status != StatusCode::BAD_REQUEST;
-        answer.into_success_body(&self.http, doing, |body| {
+    fn success_body(&self, response: TicketResponse, operation: &'static str) -> Result<Value, TicketError> {
+        let has_message = response.status != StatusCode::BAD_REQUEST;
+        response.into_success_body(&self.http, operation, |body| {
             body["message"].as_str().filter(|_| has_message).map(str::to_owned)
         })
     }
@@ -144,11 +144,11 @@ impl RequestTracker {
         )))
     }
 
-    fn parse_ticket(&self, body: &Value, id: &str) -> Result<ExternalTicket, TicketError> {
+    fn parse_ticket(&self, body: &Value, correlation_id: &str) -> Result<ExternalTicket, TicketError> {
         let raw = wire::parse_ticket(body, &self.config.field)
-            .ok_or_else(|| self.http.bad_response("a ticket without number, subject or status"))?;
+            .ok_or_else(|| self.http.bad_response_error("a ticket without number, subject or status"))?;
         let status = self.config.statuses.parse_status(&raw.status).ok_or_else(|| {
-            self.http.bad_response(format!(
+            self.http.bad_response_error(format!(
                 "ticket {} is {:?}, which tickets.statuses does not know; add the word there",
                 raw.number, raw.status
             ))
@@ -157,7 +157,7 @@ impl RequestTracker {
             (WorkOrderStatus::Open, Some(_)) => WorkOrderStatus::InProgress,
             (status, _) => status,
         };
-        let case_link = if raw.id.as_deref() == Some(id) { CaseLink::Id } else { CaseLink::TitleOnly };
+        let case_link = if raw.id.as_deref() == Some(correlation_id) { CaseLink::Id } else { CaseLink::TitleOnly };
         let number = raw.number.to_string();
         let page = self.config.url.join(&format!("Ticket/Display.html?id={number}")).ok();
         Ok(ExternalTicket {
@@ -172,18 +172,18 @@ impl RequestTracker {
     }
 
     /// Applies one change, conditional on the ETag just read. The caller must read the ticket back to confirm it.
-    async fn update_ticket(&self, doing: &'static str, number: &str, change: &Value) -> Result<(), TicketError> {
+    async fn update_ticket(&self, operation: &'static str, number: &str, change: &Value) -> Result<(), TicketError> {
         for last in [false, true] {
             let before = self.call_api("reading a ticket", RtCall::Read(number), &[], None, None).await?;
             let etag = before.etag.clone();
             self.success_body(before, "reading a ticket")?;
             let answer =
-                self.call_api(doing, RtCall::Change(number), &[], Some(change.clone()), etag.as_deref()).await?;
+                self.call_api(operation, RtCall::Change(number), &[], Some(change.clone()), etag.as_deref()).await?;
             // The ticket changed after it was read; retry once.
             if answer.status == StatusCode::PRECONDITION_FAILED && !last {
                 continue;
             }
-            self.success_body(answer, doing)?;
+            self.success_body(answer, operation)?;
             return Ok(());
         }
         Ok(())
@@ -207,7 +207,8 @@ impl TicketSystem for RequestTracker {
         ];
         let answer = self.call_api(DOING, RtCall::Search, &search, None, None).await?;
         let body = self.success_body(answer, DOING)?;
-        let items = wire::result_items(&body).ok_or_else(|| self.http.bad_response("a search without a list"))?;
+        let items =
+            wire::search_result_items(&body).ok_or_else(|| self.http.bad_response_error("a search without a list"))?;
         let tag = format!("[{id}]");
         let own = |body: &&Value| {
             let raw = wire::parse_ticket(body, &self.config.field);
@@ -234,7 +235,7 @@ impl TicketSystem for RequestTracker {
         let answer = self.call_api(DOING, RtCall::Create, &[], Some(body), None).await?;
         let body = self.success_body(answer, DOING)?;
         let number = wire::parse_id(&body["id"]);
-        number.map(|n| n.to_string()).ok_or_else(|| self.http.bad_response("a ticket was created without number"))
+        number.map(|n| n.to_string()).ok_or_else(|| self.http.bad_response_error("a ticket was created without number"))
     }
 
     async fn read_ticket(&self, number: &str, id: &str) -> Result<ExternalTicket, TicketError> {
@@ -276,8 +277,8 @@ impl TicketSystem for RequestTracker {
             let query = [("fields", "Subject"), ("per_page", "100"), ("page", page.as_str())];
             let answer = self.call_api(DOING, RtCall::Comments(number), &query, None, None).await?;
             let body = self.success_body(answer, DOING)?;
-            let items =
-                wire::result_items(&body).ok_or_else(|| self.http.bad_response("attachments without a list"))?;
+            let items = wire::search_result_items(&body)
+                .ok_or_else(|| self.http.bad_response_error("attachments without a list"))?;
             if items.iter().any(|item| item["Subject"].as_str() == Some(receipt)) {
                 return Ok(true);
             }
@@ -285,7 +286,7 @@ impl TicketSystem for RequestTracker {
                 return Ok(false);
             }
         }
-        Err(self.http.bad_response("more comments than pitlane reads"))
+        Err(self.http.bad_response_error("more comments than pitlane reads"))
     }
 
     async fn set_title(&self, number: &str, title: &str) -> Result<(), TicketError> {
@@ -305,8 +306,8 @@ impl TicketSystem for RequestTracker {
         ready.err().map(|error| error.to_string()).into_iter().collect()
     }
 
-    async fn check_vocabulary(&self, survey: &mut TicketSetupReport) -> Result<(), TicketError> {
-        self.compare_statuses(survey).await
+    async fn check_configured_terms(&self, survey: &mut TicketSetupReport) -> Result<(), TicketError> {
+        self.check_statuses_against_lifecycle(survey).await
     }
 
     fn number_from_name(&self, name: &str) -> Option<String> {
@@ -314,7 +315,7 @@ impl TicketSystem for RequestTracker {
         number.bytes().all(|byte| byte.is_ascii_digit()).then(|| number.to_owned())
     }
 
-    fn done_status(&self) -> Option<&str> {
+    fn done_status_name(&self) -> Option<&str> {
         self.config.statuses.done.first().map(String::as_str)
     }
 

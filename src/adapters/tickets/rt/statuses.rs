@@ -20,35 +20,38 @@ const TRANSITION_READS_MAX: usize = 6;
 
 impl RequestTracker {
     /// Reports configured statuses that the queue lacks, and statuses of the queue that are not configured.
-    pub(super) async fn compare_statuses(&self, survey: &mut TicketSetupReport) -> Result<(), TicketError> {
+    pub(super) async fn check_statuses_against_lifecycle(
+        &self,
+        report: &mut TicketSetupReport,
+    ) -> Result<(), TicketError> {
         let lifecycle = wire::lifecycle_name(&self.fetch_queue().await?);
         let used = self.fetch_statuses_in_use().await?;
         let name = lifecycle.as_deref().unwrap_or("that it does not name");
         let shipped = if name == DEFAULT_LIFECYCLE.0 { &DEFAULT_LIFECYCLE.1[..] } else { &[] };
         let known: BTreeSet<String> = shipped.iter().map(|word| (*word).to_owned()).chain(used.clone()).collect();
         let list = |all: &BTreeSet<String>| all.iter().map(String::as_str).collect::<Vec<_>>().join(", ");
-        survey.confirmed.push(format!("queue {} has the lifecycle {name}", self.config.queue));
+        report.confirmed.push(format!("queue {} has the lifecycle {name}", self.config.queue));
         if !used.is_empty() {
-            survey.confirmed.push(format!("its tickets are, or can become: {}", list(&used)));
+            report.confirmed.push(format!("its tickets are, or can become: {}", list(&used)));
         }
-        for (key, word) in configured_statuses(&self.config.statuses) {
+        for (key, word) in config_keys_and_status_names(&self.config.statuses) {
             if known.iter().any(|known| known.eq_ignore_ascii_case(word)) {
                 continue;
             }
             // For a custom lifecycle only the statuses in use are known, so a missing one is not necessarily an error.
             match shipped.is_empty() {
-                false => survey.problems.push(format!(
+                false => report.problems.push(format!(
                     "tickets.statuses.{key} names {word:?}, which the lifecycle {name} does not have; it has {}",
                     list(&known)
                 )),
-                true => survey.confirmed.push(format!(
+                true => report.confirmed.push(format!(
                     "no ticket is {word:?} (tickets.statuses.{key}) or can become so from where it is; see that the \
                      lifecycle has that word"
                 )),
             }
         }
         for word in known.iter().filter(|word| self.config.statuses.parse_status(word).is_none()) {
-            survey.problems.push(format!(
+            report.problems.push(format!(
                 "tickets of queue {} can be {word:?}, which tickets.statuses does not know; add the word there",
                 self.config.queue
             ));
@@ -69,7 +72,8 @@ impl RequestTracker {
         ];
         let answer = self.call_api(DOING, RtCall::Search, &newest, None, None).await?;
         let body = self.success_body(answer, DOING)?;
-        let items = wire::result_items(&body).ok_or_else(|| self.http.bad_response("a search without a list"))?;
+        let items =
+            wire::search_result_items(&body).ok_or_else(|| self.http.bad_response_error("a search without a list"))?;
         let mut words = BTreeSet::new();
         let mut calls = 0;
         for item in items {
@@ -85,18 +89,18 @@ impl RequestTracker {
         Ok(words)
     }
 
-    async fn fetch_next_statuses(&self, number: u64) -> Result<Vec<String>, TicketError> {
+    async fn fetch_next_statuses(&self, ticket_number: u64) -> Result<Vec<String>, TicketError> {
         const DOING: &str = "reading a ticket";
-        let number = number.to_string();
-        let answer = self.call_api(DOING, RtCall::Read(&number), &[], None, None).await?;
+        let ticket_number = ticket_number.to_string();
+        let answer = self.call_api(DOING, RtCall::Read(&ticket_number), &[], None, None).await?;
         Ok(wire::next_statuses(&self.success_body(answer, DOING)?))
     }
 }
 
 /// Each configured status name, with its key under `tickets.statuses`.
-fn configured_statuses(words: &TicketStatusNames) -> impl Iterator<Item = (&'static str, &String)> {
-    let TicketStatusNames { open, in_progress, done, cancelled } = words;
+fn config_keys_and_status_names(status_names: &TicketStatusNames) -> impl Iterator<Item = (&'static str, &String)> {
+    let TicketStatusNames { open, in_progress, done, cancelled } = status_names;
     [("open", open), ("in_progress", in_progress), ("done", done), ("cancelled", cancelled)]
         .into_iter()
-        .flat_map(|(key, words)| words.iter().map(move |word| (key, word)))
+        .flat_map(|(key, status_names)| status_names.iter().map(move |word| (key, word)))
 }

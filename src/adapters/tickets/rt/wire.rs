@@ -14,8 +14,8 @@ pub(crate) struct RawRtTicket {
     pub id: Option<String>,
 }
 
-/// Parses a ticket from a search result or from a single read. `field` is the correlation field's name.
-pub(crate) fn parse_ticket(body: &Value, field: &str) -> Option<RawRtTicket> {
+/// Parses a ticket from a search result or from a single read.
+pub(crate) fn parse_ticket(body: &Value, correlation_field: &str) -> Option<RawRtTicket> {
     let text = |value: &Value| match value {
         Value::String(text) => Some(text.clone()),
         Value::Number(n) => Some(n.to_string()),
@@ -26,7 +26,7 @@ pub(crate) fn parse_ticket(body: &Value, field: &str) -> Option<RawRtTicket> {
         other => text(other),
     };
     let fields = body["CustomFields"].as_array();
-    let value = fields.into_iter().flatten().find(|f| f["name"].as_str() == Some(field));
+    let value = fields.into_iter().flatten().find(|f| f["name"].as_str() == Some(correlation_field));
     Some(RawRtTicket {
         number: parse_id(&body["id"])?,
         subject: body["Subject"].as_str()?.to_owned(),
@@ -44,7 +44,7 @@ pub(crate) fn parse_id(value: &Value) -> Option<u64> {
     }
 }
 
-pub(crate) fn result_items(body: &Value) -> Option<&Vec<Value>> {
+pub(crate) fn search_result_items(body: &Value) -> Option<&Vec<Value>> {
     body["items"].as_array()
 }
 

@@ -11,7 +11,7 @@ use pitlane_model::plan::{Plan, PlannedMigration};
 use pitlane_model::wait::Wait;
 
 use crate::effects::moves::slots::MigrationSlots;
-use crate::planner_input::{ClosedNodes, NodeRooms, ResourceNeed, moves_in_progress, target_rooms};
+use crate::planner_input::{ClosedNodes, NodeRooms, ResourceNeed, free_capacity_of_targets, moves_in_progress};
 use crate::turn::CaseContext;
 
 /// The state of a drain's moves during one turn.
@@ -27,7 +27,7 @@ pub(crate) struct DrainProgress {
     /// Guests that cannot move yet for a reason of their own. No other guest waits for them.
     pub not_ready: BTreeSet<GuestId>,
     /// Guests whose target refuses them although no move to it is running, with the reason.
-    pub lost: BTreeMap<GuestId, String>,
+    pub lost_targets: BTreeMap<GuestId, String>,
     /// For each guest, the targets at which its moves have failed.
     pub failed_at: BTreeMap<GuestId, BTreeSet<NodeName>>,
     /// Guests whose planned target has already failed. Another target is sought before they start.
@@ -38,13 +38,13 @@ pub(crate) struct DrainProgress {
 }
 
 impl DrainProgress {
-    pub(crate) fn from_turn(turn: &CaseContext) -> Result<Option<Self>, Wait> {
-        let Phase::Draining { clearance, course, failed_at, .. } = &turn.case.phase else { return Ok(None) };
+    pub(crate) fn from_turn(context: &CaseContext) -> Result<Option<Self>, Wait> {
+        let Phase::Draining { clearance, course, failed_at, .. } = &context.case.phase else { return Ok(None) };
         let plan = clearance.plan().clone();
         let moves = if course.is_empty() { plan.moves.clone() } else { course.clone() };
-        let view = turn.view_with_new_moves();
-        let (rooms, closed) = target_rooms(&turn.case.node, &view)?;
-        let slots = MigrationSlots::count_running(turn, &moves)?;
+        let view = context.view_with_new_moves();
+        let (rooms, closed) = free_capacity_of_targets(&context.case.node, &view)?;
+        let slots = MigrationSlots::count_running(context, &moves)?;
         Ok(Some(Self {
             plan,
             moves,
@@ -52,7 +52,7 @@ impl DrainProgress {
             closed,
             slots,
             not_ready: BTreeSet::new(),
-            lost: BTreeMap::new(),
+            lost_targets: BTreeMap::new(),
             failed_at: failed_at.clone(),
             seek_other_target: BTreeSet::new(),
             no_other_target: BTreeSet::new(),
@@ -70,29 +70,29 @@ impl DrainProgress {
     }
 
     /// The guests that have not moved yet, in the order of the moves. Guests that are not in the plan come last.
-    pub(crate) fn remaining_guests(&self, turn: &CaseContext) -> Result<Vec<(GuestId, Guest)>, Wait> {
+    pub(crate) fn remaining_guests(&self, context: &CaseContext) -> Result<Vec<(GuestId, Guest)>, Wait> {
         let place = |id: &GuestId| self.moves.iter().position(|m| m.guest == *id).unwrap_or(usize::MAX);
-        let cluster = turn.view.cluster()?;
+        let cluster = context.view.cluster()?;
         let here = cluster.guests.iter().filter(|(id, guest)| &guest.node == self.home_node(**id));
         let mut all: Vec<(GuestId, Guest)> = here.map(|(id, guest)| (*id, guest.clone())).collect();
         all.sort_by_key(|(id, _)| (place(id), *id));
         Ok(all)
     }
 
-    /// Whether the guest moves before HA maintenance begins. The canary and guests that make room do, because HA waits
-    /// for no other move.
+    /// Whether the guest moves before HA maintenance begins. The trial guest (canary) and guests that make room do,
+    /// because HA waits for no other move.
     pub(crate) fn moves_before_maintenance(&self, id: GuestId) -> bool {
         self.plan.canary == Some(id) || self.planned_move(id).is_some_and(|m| m.from.is_some())
     }
 
     /// Whether a move that has to end before this guest's is running or about to start. If no move is running at all,
     /// no guest waits, because the plan's forecast may be wrong.
-    pub(crate) fn has_pending_predecessor(&self, turn: &CaseContext, id: GuestId) -> bool {
+    pub(crate) fn has_pending_predecessor(&self, context: &CaseContext, id: GuestId) -> bool {
         let Some(planned) = self.planned_move(id) else { return false };
         if self.slots.is_idle() {
             return false;
         }
-        planned.after.iter().any(|other| match turn.case.owed.guests.get(other).map(|debt| &debt.at) {
+        planned.after.iter().any(|other| match context.case.owed.guests.get(other).map(|debt| &debt.at) {
             Some(GuestLocation::Leaving { .. }) => true,
             Some(GuestLocation::OnNode) => !self.not_ready.contains(other),
             _ => false,
@@ -100,17 +100,18 @@ impl DrainProgress {
     }
 
     /// Why the target does not accept a guest, and whether that may resolve itself.
-    pub(crate) fn target_refusal(&self, to: &NodeName, need: &ResourceNeed) -> Option<MoveRefusal> {
-        let why = match self.rooms.get(to) {
+    pub(crate) fn target_refusal(&self, target_node: &NodeName, need: &ResourceNeed) -> Option<MoveRefusal> {
+        let why = match self.rooms.get(target_node) {
             Some(room) => room.refusal_reason(need)?,
-            None => self.closed.get(to).cloned().unwrap_or_else(|| "no member".to_owned()),
+            None => self.closed.get(target_node).cloned().unwrap_or_else(|| "no member".to_owned()),
         };
-        let busy = self.moves_under_way.values().any(|target| target == to) || self.slots.has_new_move_to(to);
+        let busy = self.moves_under_way.values().any(|target| target == target_node)
+            || self.slots.has_new_move_to(target_node);
         Some(if busy { MoveRefusal::Temporary } else { MoveRefusal::Permanent(why) })
     }
 
-    /// Whether the guest's move to its target has failed and the approved plan has an untried target. The canary keeps
-    /// its target, because it tests the path that the other guests will take.
+    /// Whether the guest's move to its target has failed and the approved plan has an untried target. The trial guest
+    /// (canary) keeps its target, because it tests the path that the other guests will take.
     pub(crate) fn may_try_other_target(&self, id: GuestId) -> bool {
         let (Some(failed), Some(planned)) = (self.failed_at.get(&id), self.planned_move(id)) else { return false };
         let untried = self.plan.target_nodes().into_iter().any(|node| !failed.contains(node));

@@ -21,13 +21,13 @@ use pitlane_model::wait::Wait;
 use super::guest_health::restart;
 use super::guest_health::resume_if_frozen;
 use super::moves::guest::{
-    MOVE_SETTLE_TIME, cancel_if_overdue, guest_locked_wait, migration_tasks, record_guest_debt, set_location,
+    MOVE_SETTLE_TIME, cancel_if_overdue, guest_locked_wait, migration_tasks, record_guest_debt, set_guest_location,
 };
 use super::moves::move_retries::{self, MoveResult};
 use crate::emptiness;
 use crate::migratability::{Migratability, MigrationTargets, guest_migratability};
 use crate::plan::{PriorPlan, TargetScope, replan_drain};
-use crate::planner_input::need_on_target;
+use crate::planner_input::resources_needed_on_target;
 use crate::turn::CaseContext;
 use drain_progress::{DrainProgress, MoveRefusal};
 use replan::replan_lost_targets;
@@ -35,20 +35,20 @@ use retarget::{record_failed_target, retarget_failed_moves};
 use unmigrated_guests::{shut_down_guest, watch_ha_guest};
 
 /// Moves every guest of the plan off the node. Returns `Ok` when no guest is left that has to go.
-pub(crate) fn evacuate_guests(turn: &mut CaseContext) -> Result<(), Wait> {
-    if !turn.view.cluster()?.is_online(&turn.case.node) {
+pub(crate) fn evacuate_guests(context: &mut CaseContext) -> Result<(), Wait> {
+    if !context.view.cluster()?.is_online(&context.case.node) {
         return Ok(());
     }
-    let Some(mut course) = DrainProgress::from_turn(turn)? else { return Ok(()) };
-    let remaining = course.remaining_guests(turn)?;
-    let mut waits = advance_moves(turn, &mut course, &remaining);
-    let again = retarget_failed_moves(turn, &mut course);
-    waits.extend(advance_replanned_moves(turn, &mut course, &remaining, &again));
-    if !course.lost.is_empty() {
-        match replan_lost_targets(turn, &mut course) {
+    let Some(mut progress) = DrainProgress::from_turn(context)? else { return Ok(()) };
+    let remaining = progress.remaining_guests(context)?;
+    let mut waits = advance_moves(context, &mut progress, &remaining);
+    let again = retarget_failed_moves(context, &mut progress);
+    waits.extend(advance_replanned_moves(context, &mut progress, &remaining, &again));
+    if !progress.lost_targets.is_empty() {
+        match replan_lost_targets(context, &mut progress) {
             Ok((changed, stands)) => {
                 waits.extend(stands);
-                waits.extend(advance_replanned_moves(turn, &mut course, &remaining, &changed));
+                waits.extend(advance_replanned_moves(context, &mut progress, &remaining, &changed));
             }
             Err(wait) => waits.push(wait),
         }
@@ -56,10 +56,10 @@ pub(crate) fn evacuate_guests(turn: &mut CaseContext) -> Result<(), Wait> {
     most_important_wait(waits)
 }
 
-/// Migrates the canary alone, then the guests on other nodes that have to make room. This comes before HA maintenance,
-/// because HA waits for no other move. Returns `Ok` when they have all left.
-pub(crate) fn migrate_canary_and_make_room(turn: &mut CaseContext) -> Result<(), Wait> {
-    let (node, cluster) = (turn.case.node.clone(), turn.view.cluster()?);
+/// Migrates one trial guest (the canary) alone, then the guests on other nodes that have to make room. This comes
+/// before HA maintenance, because HA waits for no other move. Returns `Ok` when they have all left.
+pub(crate) fn migrate_canary_and_make_room(context: &mut CaseContext) -> Result<(), Wait> {
+    let (node, cluster) = (context.case.node.clone(), context.view.cluster()?);
     if !cluster.is_online(&node) {
         // An empty node may already be switched off, and then no guest needs room. With guests on it, the node is dead
         // or briefly unreachable, and HA maintenance must not begin.
@@ -69,22 +69,25 @@ pub(crate) fn migrate_canary_and_make_room(turn: &mut CaseContext) -> Result<(),
             Err(Wait::NodeOffline { node })
         };
     }
-    settle_earlier_moves(turn)?;
-    let Some(mut course) = DrainProgress::from_turn(turn)? else { return Ok(()) };
-    let mut first: Vec<(GuestId, Guest)> =
-        course.remaining_guests(turn)?.into_iter().filter(|(id, _)| course.moves_before_maintenance(*id)).collect();
-    if let Some(canary) = first.iter().find(|(id, _)| course.plan.canary == Some(*id)) {
+    settle_earlier_moves(context)?;
+    let Some(mut progress) = DrainProgress::from_turn(context)? else { return Ok(()) };
+    let mut first: Vec<(GuestId, Guest)> = progress
+        .remaining_guests(context)?
+        .into_iter()
+        .filter(|(id, _)| progress.moves_before_maintenance(*id))
+        .collect();
+    if let Some(canary) = first.iter().find(|(id, _)| progress.plan.canary == Some(*id)) {
         first = vec![canary.clone()];
     }
     if first.is_empty() {
         return Ok(());
     }
-    let mut waits = advance_moves(turn, &mut course, &first);
-    let again = retarget_failed_moves(turn, &mut course);
-    waits.extend(advance_replanned_moves(turn, &mut course, &first, &again));
-    let lost = course.lost.clone().into_iter().next();
+    let mut waits = advance_moves(context, &mut progress, &first);
+    let again = retarget_failed_moves(context, &mut progress);
+    waits.extend(advance_replanned_moves(context, &mut progress, &first, &again));
+    let lost = progress.lost_targets.clone().into_iter().next();
     if let Some((guest, why)) = lost {
-        let blockers = course.planned_move(guest).map(|m| (m.to.clone(), why)).into_iter().collect();
+        let blockers = progress.planned_move(guest).map(|m| (m.to.clone(), why)).into_iter().collect();
         waits.push(Wait::NoTarget { guest, blockers, help: None });
     }
     match most_important_wait(waits) {
@@ -93,42 +96,42 @@ pub(crate) fn migrate_canary_and_make_room(turn: &mut CaseContext) -> Result<(),
     }
 }
 
-/// The last check before HA maintenance, in which HA moves all its guests without asking. Making room may have taken
-/// hours.
-pub(crate) fn check_ha_guests_still_fit(turn: &mut CaseContext) -> Result<(), Wait> {
-    let Phase::Draining { clearance, .. } = &turn.case.phase else { return Ok(()) };
-    let has_maintenance =
-        turn.view.ha_status()?.is_maintenance_requested(&turn.case.node) || turn.case.owed.maintenance.is_some();
+/// Checks that HA's guests still have a target, because making room may have taken hours. This is the last check before
+/// HA maintenance, in which HA moves all its guests without asking.
+pub(crate) fn check_ha_guests_still_fit(context: &mut CaseContext) -> Result<(), Wait> {
+    let Phase::Draining { clearance, .. } = &context.case.phase else { return Ok(()) };
+    let has_maintenance = context.view.ha_status()?.is_maintenance_requested(&context.case.node)
+        || context.case.owed.maintenance.is_some();
     if has_maintenance || clearance.plan().ha.is_empty() {
         return Ok(());
     }
-    let policy = turn.view.case_policy(&turn.case)?;
+    let policy = context.view.case_policy(&context.case)?;
     let (approved, lost, failed_at) = (clearance.plan(), BTreeMap::new(), BTreeMap::new());
     let (moves, within) = (&approved.moves, TargetScope::Approved);
     let prior = PriorPlan { approved, moves, lost: &lost, failed_at: &failed_at, within };
-    let now = replan_drain(&turn.case, policy, &turn.view_with_new_moves(), &prior)?;
+    let now = replan_drain(&context.case, policy, &context.view_with_new_moves(), &prior)?;
     let refused = now.stuck.iter().chain(&now.unplaced).find_map(|wait| match wait {
         Wait::HaNoCandidate { guest, .. } | Wait::HaOverfills { guest, .. } => Some(*guest),
         Wait::NoTarget { guest, .. } if approved.ha.contains_key(guest) => Some(*guest),
         _ => None,
     });
-    // This causes a new verdict, which gives the reason.
+    // `OutsideApproval` causes a new verdict, which says why the guest no longer fits.
     refused.map_or(Ok(()), |guest| Err(Wait::OutsideApproval { guest }))
 }
 
 /// Waits for moves on other nodes that an earlier plan or an interrupted return started. Nothing new begins until they
 /// have ended, because this plan relies on those guests' locations even if it does not name them.
-fn settle_earlier_moves(turn: &mut CaseContext) -> Result<(), Wait> {
-    let Phase::Draining { clearance, .. } = &turn.case.phase else { return Ok(()) };
+fn settle_earlier_moves(context: &mut CaseContext) -> Result<(), Wait> {
+    let Phase::Draining { clearance, .. } = &context.case.phase else { return Ok(()) };
     let named: BTreeSet<GuestId> = clearance.plan().moves.iter().map(|m| m.guest).collect();
-    let residents: Vec<(GuestId, GuestDebt)> = turn
+    let residents: Vec<(GuestId, GuestDebt)> = context
         .case
         .owed
         .guests_to_return()
-        .filter(|(id, debt)| debt.home != turn.case.node && !named.contains(id))
+        .filter(|(id, debt)| debt.home != context.case.node && !named.contains(id))
         .map(|(id, debt)| (id, debt.clone()))
         .collect();
-    let cluster = turn.view.cluster()?;
+    let cluster = context.view.cluster()?;
     for (id, debt) in residents {
         let Some(guest) = cluster.guests.get(&id).filter(|guest| cluster.is_online(&guest.node)) else {
             continue;
@@ -138,42 +141,42 @@ fn settle_earlier_moves(turn: &mut CaseContext) -> Result<(), Wait> {
             GuestLocation::Returning { since, .. } if guest.node != debt.home => *since,
             _ => continue,
         };
-        let moving = migration_tasks(id, &guest.node, turn.case.phase.since(), turn.view)?;
-        if moving.is_in_progress(since, None, turn.view.now) {
+        let moving = migration_tasks(id, &guest.node, context.case.phase.since(), context.view)?;
+        if moving.is_in_progress(since, None, context.view.now) {
             return Err(Wait::FirstMoves { guests: vec![id] });
         }
         let there = guest.node.clone();
         let settled = if there == debt.home { GuestLocation::OnNode } else { GuestLocation::Away { node: there } };
-        set_location(turn, id, settled);
+        set_guest_location(context, id, settled);
     }
     Ok(())
 }
 
 /// Records every guest of the plan as owed before anything is changed. In maintenance HA moves its guests by itself,
 /// and a guest that left unrecorded would never be returned.
-pub(crate) fn record_guest_homes(turn: &mut CaseContext) -> Result<(), Wait> {
-    let node = turn.case.node.clone();
-    let Phase::Draining { clearance, .. } = &turn.case.phase else { return Ok(()) };
+pub(crate) fn record_guest_homes(context: &mut CaseContext) -> Result<(), Wait> {
+    let node = context.case.node.clone();
+    let Phase::Draining { clearance, .. } = &context.case.phase else { return Ok(()) };
     let plan = clearance.plan().clone();
-    let cluster = turn.view.cluster()?;
+    let cluster = context.view.cluster()?;
     for (id, guest) in &cluster.guests {
         let planned = plan.moves.iter().find(|m| m.guest == *id);
         let home = planned.and_then(|m| m.from.as_ref()).unwrap_or(&node);
         let ours = planned.is_some() || plan.ha.contains_key(id) || plan.stops.contains_key(id);
         if ours && &guest.node == home {
-            record_guest_debt(turn, *id, guest, home);
+            record_guest_debt(context, *id, guest, home);
         }
     }
     Ok(())
 }
 
 /// Advances the move of each guest as far as possible, and returns what they wait for.
-fn advance_moves(turn: &mut CaseContext, course: &mut DrainProgress, guests: &[(GuestId, Guest)]) -> Vec<Wait> {
+fn advance_moves(context: &mut CaseContext, progress: &mut DrainProgress, guests: &[(GuestId, Guest)]) -> Vec<Wait> {
     let mut waits = Vec::new();
     for (id, guest) in guests {
-        if let Err(wait) = evacuate_guest(turn, course, *id, guest) {
+        if let Err(wait) = evacuate_guest(context, progress, *id, guest) {
             if !matches!(wait, Wait::GuestsStillOnNode { .. }) {
-                course.not_ready.insert(*id);
+                progress.not_ready.insert(*id);
             }
             waits.push(wait);
         }
@@ -183,13 +186,13 @@ fn advance_moves(turn: &mut CaseContext, course: &mut DrainProgress, guests: &[(
 
 /// Advances again those guests for which a new target was sought.
 fn advance_replanned_moves(
-    turn: &mut CaseContext,
-    course: &mut DrainProgress,
+    context: &mut CaseContext,
+    progress: &mut DrainProgress,
     guests: &[(GuestId, Guest)],
-    again: &BTreeSet<GuestId>,
+    replanned_ids: &BTreeSet<GuestId>,
 ) -> Vec<Wait> {
-    let again: Vec<_> = guests.iter().filter(|(id, _)| again.contains(id)).cloned().collect();
-    advance_moves(turn, course, &again)
+    let replanned_ids: Vec<_> = guests.iter().filter(|(id, _)| replanned_ids.contains(id)).cloned().collect();
+    advance_moves(context, progress, &replanned_ids)
 }
 
 /// Picks the one wait to display: a specific reason takes priority over guests that are merely still on the node.
@@ -209,57 +212,62 @@ fn most_important_wait(waits: Vec<Wait>) -> Result<(), Wait> {
 }
 
 /// Advances the evacuation of one guest that has not left yet.
-fn evacuate_guest(turn: &mut CaseContext, course: &mut DrainProgress, id: GuestId, guest: &Guest) -> Result<(), Wait> {
-    let policy = turn.view.case_policy(&turn.case)?;
-    let agreed = crate::plan::is_reviewed_by_person(Some(&turn.case), policy, turn.view.rules);
+fn evacuate_guest(
+    context: &mut CaseContext,
+    progress: &mut DrainProgress,
+    id: GuestId,
+    guest: &Guest,
+) -> Result<(), Wait> {
+    let policy = context.view.case_policy(&context.case)?;
+    let agreed = crate::plan::is_reviewed_by_person(Some(&context.case), policy, context.view.rules);
     let on_node = Wait::GuestsStillOnNode { guests: vec![id] };
-    if course.plan.stops.contains_key(&id) {
-        return shut_down_guest(turn, &course.plan, id, guest);
+    if progress.plan.stops.contains_key(&id) {
+        return shut_down_guest(context, &progress.plan, id, guest);
     }
-    if restart::restart_on_home_node(turn, id, guest) {
+    if restart::restart_on_home_node(context, id, guest) {
         return Err(on_node);
     }
-    let home = course.home_node(id).clone();
-    match guest_migratability(id, guest, policy, agreed, turn.view)? {
+    let home = progress.home_node(id).clone();
+    match guest_migratability(id, guest, policy, agreed, context.view)? {
         Migratability::Stays(_) => Ok(()),
         Migratability::Stuck(refusal) => Err(refusal.into_wait(id)),
         Migratability::ShutDown(_) => Err(Wait::OutsideApproval { guest: id }),
         // The guest was added to HA after planning. HA maintenance has not begun, so waiting for HA would never end.
-        Migratability::Ha if course.moves_before_maintenance(id) && !course.plan.ha.contains_key(&id) => {
+        Migratability::Ha if progress.moves_before_maintenance(id) && !progress.plan.ha.contains_key(&id) => {
             Err(Wait::OutsideApproval { guest: id })
         }
         Migratability::Ha => {
-            record_guest_debt(turn, id, guest, &home);
-            resume_if_frozen(turn, id, guest)?;
-            watch_ha_guest(turn, id, &home).map_or(Err(on_node), Err)
+            record_guest_debt(context, id, guest, &home);
+            resume_if_frozen(context, id, guest)?;
+            watch_ha_guest(context, id, &home).map_or(Err(on_node), Err)
         }
         Migratability::Move(how) => {
-            record_guest_debt(turn, id, guest, &home);
-            let since = match &turn.case.owed.guests[&id].at {
+            record_guest_debt(context, id, guest, &home);
+            let since = match &context.case.owed.guests[&id].at {
                 GuestLocation::Leaving { since, .. } => *since,
-                _ => turn.case.phase.since(),
+                _ => context.case.phase.since(),
             };
-            let moving = migration_tasks(id, &home, since.min(turn.case.phase.since()), turn.view)?;
+            let moving = migration_tasks(id, &home, since.min(context.case.phase.since()), context.view)?;
             if let Some(task) = moving.running {
-                cancel_if_overdue(turn, id, guest, task);
+                cancel_if_overdue(context, id, guest, task);
                 return Err(on_node);
             }
-            if matches!(turn.case.owed.guests[&id].at, GuestLocation::Leaving { .. }) {
+            if matches!(context.case.owed.guests[&id].at, GuestLocation::Leaving { .. }) {
                 // The guest was leaving, but has no running task and is still on its node.
-                match move_retries::check_move(turn, id, &StepKey::Evacuate(id), &moving, since) {
+                match move_retries::check_move(context, id, &StepKey::Evacuate(id), &moving, since) {
                     MoveResult::InProgress => return Err(on_node),
-                    MoveResult::Failed => record_failed_target(turn, course, id, since),
+                    MoveResult::Failed => record_failed_target(context, progress, id, since),
                     MoveResult::ClearedLeftover | MoveResult::NeverStarted => {}
                 }
-                set_location(turn, id, GuestLocation::OnNode);
+                set_guest_location(context, id, GuestLocation::OnNode);
             }
-            resume_if_frozen(turn, id, guest)?;
+            resume_if_frozen(context, id, guest)?;
             if let Some(lock) = &guest.lock {
                 return Err(guest_locked_wait(id, guest, lock));
             }
-            match move_retries::may_start_move(turn, id, how.is_restart())? {
-                true => start_migration(turn, course, id, guest, how)?,
-                false => drop(course.not_ready.insert(id)),
+            match move_retries::may_start_move(context, id, how.is_restart())? {
+                true => start_migration(context, progress, id, guest, how)?,
+                false => drop(progress.not_ready.insert(id)),
             }
             Err(on_node)
         }
@@ -268,54 +276,55 @@ fn evacuate_guest(turn: &mut CaseContext, course: &mut DrainProgress, id: GuestI
 
 /// Starts one migration, if the plan's order, the slots and the target's capacity allow it.
 fn start_migration(
-    turn: &mut CaseContext,
-    course: &mut DrainProgress,
+    context: &mut CaseContext,
+    progress: &mut DrainProgress,
     id: GuestId,
     guest: &Guest,
-    how: MoveMethod,
+    method: MoveMethod,
 ) -> Result<(), Wait> {
-    let Some(planned) = course.planned_move(id).cloned() else { return Err(Wait::OutsideApproval { guest: id }) };
-    if !course.plan.allows_move(id, &planned.to, how) {
+    let Some(planned) = progress.planned_move(id).cloned() else { return Err(Wait::OutsideApproval { guest: id }) };
+    if !progress.plan.allows_move(id, &planned.to, method) {
         return Err(Wait::OutsideApproval { guest: id });
     }
-    if course.has_pending_predecessor(turn, id) {
+    if progress.has_pending_predecessor(context, id) {
         return Ok(());
     }
-    if course.may_try_other_target(id) {
-        course.seek_other_target.insert(id);
+    if progress.may_try_other_target(id) {
+        progress.seek_other_target.insert(id);
         return Ok(());
     }
-    let (detail, from, to) = (turn.view.guest_detail(id)?, course.home_node(id).clone(), planned.to);
+    let (detail, from, to) = (context.view.guest_detail(id)?, progress.home_node(id).clone(), planned.to);
     if let Some(refusal) =
-        MigrationTargets::for_drain(id, guest, detail, &turn.case.node, turn.view)?.refusal_by_node(&to)
+        MigrationTargets::for_drain(id, guest, detail, &context.case.node, context.view)?.refusal_by_node(&to)
     {
-        course.lost.insert(id, refusal.why);
+        progress.lost_targets.insert(id, refusal.why);
         return Ok(());
     }
-    let need = need_on_target(guest, detail, how, &turn.view.rules.packing);
-    match course.target_refusal(&to, &need) {
+    let need = resources_needed_on_target(guest, detail, method, &context.view.rules.packing);
+    match progress.target_refusal(&to, &need) {
         None => {}
         Some(MoveRefusal::Temporary) => return Ok(()),
         Some(MoveRefusal::Permanent(why)) => {
-            course.lost.insert(id, why);
+            progress.lost_targets.insert(id, why);
             return Ok(());
         }
     }
-    if !course.slots.has_free_slot(turn, &from, &to) {
+    if !progress.slots.has_free_slot(context, &from, &to) {
         return Ok(());
     }
     let key = StepKey::Evacuate(id);
     let (name, kind) = (guest.name.clone(), guest.kind);
-    let action = StepAction::Migrate { guest: id, name: name.clone(), kind, from: from.clone(), to: to.clone(), how };
-    if !turn.plan_step(&key, action, MOVE_SETTLE_TIME) {
-        return turn.step_failure(&key).map_or(Ok(()), Err);
+    let action =
+        StepAction::Migrate { guest: id, name: name.clone(), kind, from: from.clone(), to: to.clone(), how: method };
+    if !context.plan_step(&key, action, MOVE_SETTLE_TIME) {
+        return context.step_failure(&key).map_or(Ok(()), Err);
     }
-    course.record_started_move(&from, &to, &need);
-    turn.record_event(match from == turn.case.node {
-        true => JournalEvent::GuestLeaves { guest: id, name, to: to.clone(), how },
+    progress.record_started_move(&from, &to, &need);
+    context.record_event(match from == context.case.node {
+        true => JournalEvent::GuestLeaves { guest: id, name, to: to.clone(), how: method },
         false => JournalEvent::MakesRoom { guest: id, name, from, to: to.clone() },
     });
-    let since = turn.view.now;
-    set_location(turn, id, GuestLocation::Leaving { to: Some(to), since });
+    let since = context.view.now;
+    set_guest_location(context, id, GuestLocation::Leaving { to: Some(to), since });
     Ok(())
 }

@@ -21,22 +21,22 @@ use crate::turn::CaseContext;
 /// # Errors
 /// Something that the planner needs is not observed.
 pub(crate) fn replan_lost_targets(
-    turn: &mut CaseContext,
-    course: &mut DrainProgress,
+    context: &mut CaseContext,
+    progress: &mut DrainProgress,
 ) -> Result<(BTreeSet<GuestId>, Vec<Wait>), Wait> {
-    let (policy, view) = (turn.view.case_policy(&turn.case)?, turn.view_with_new_moves());
-    let (approved, moves, lost, nowhere) = (&course.plan, &course.moves, &course.lost, BTreeMap::new());
+    let (policy, view) = (context.view.case_policy(&context.case)?, context.view_with_new_moves());
+    let (approved, moves, lost, nowhere) = (&progress.plan, &progress.moves, &progress.lost_targets, BTreeMap::new());
     let prior = |within, failed_at| PriorPlan { approved, moves, lost, failed_at, within };
-    let mut inside = replan_drain(&turn.case, policy, &view, &prior(TargetScope::Approved, &course.failed_at))?;
-    if !course.failed_at.is_empty() && lost.keys().any(|id| planned_target(&inside.plan.moves, *id).is_none()) {
+    let mut inside = replan_drain(&context.case, policy, &view, &prior(TargetScope::Approved, &progress.failed_at))?;
+    if !progress.failed_at.is_empty() && lost.keys().any(|id| planned_target(&inside.plan.moves, *id).is_none()) {
         // A target at which a move has failed is still better than none.
-        inside = replan_drain(&turn.case, policy, &view, &prior(TargetScope::Approved, &nowhere))?;
+        inside = replan_drain(&context.case, policy, &view, &prior(TargetScope::Approved, &nowhere))?;
     }
     let mut waits = Vec::new();
     let without: Vec<GuestId> =
         lost.keys().copied().filter(|id| planned_target(&inside.plan.moves, *id).is_none()).collect();
     if !without.is_empty() {
-        let anywhere = replan_drain(&turn.case, policy, &view, &prior(TargetScope::Anywhere, &nowhere))?;
+        let anywhere = replan_drain(&context.case, policy, &view, &prior(TargetScope::Anywhere, &nowhere))?;
         for id in without {
             let left = |wait: &&Wait| matches!(wait, Wait::NoTarget { guest, .. } if *guest == id);
             waits.push(match (planned_target(&anywhere.plan.moves, id), anywhere.unplaced.iter().find(left)) {
@@ -46,34 +46,34 @@ pub(crate) fn replan_lost_targets(
             });
         }
     }
-    let changed = adopt_moves(turn, course, inside.plan.moves);
-    course.lost.clear();
+    let changed = adopt_moves(context, progress, inside.plan.moves);
+    progress.lost_targets.clear();
     Ok((changed, waits))
 }
 
 /// Makes `moves` the drain's current moves, and journals each changed target with its reason. Returns the guests whose
 /// target changed.
 pub(crate) fn adopt_moves(
-    turn: &mut CaseContext,
-    course: &mut DrainProgress,
+    context: &mut CaseContext,
+    progress: &mut DrainProgress,
     moves: Vec<PlannedMigration>,
 ) -> BTreeSet<GuestId> {
     let mut changed = BTreeSet::new();
     for new in &moves {
-        let Some(old) = course.planned_move(new.guest).filter(|old| old.to != new.to) else { continue };
+        let Some(old) = progress.planned_move(new.guest).filter(|old| old.to != new.to) else { continue };
         changed.insert(new.guest);
-        let failed = course.failed_at.get(&new.guest).is_some_and(|nodes| nodes.contains(&old.to));
-        let why = course.lost.get(&new.guest).or(course.closed.get(&old.to)).cloned();
+        let failed = progress.failed_at.get(&new.guest).is_some_and(|nodes| nodes.contains(&old.to));
+        let why = progress.lost_targets.get(&new.guest).or(progress.closed.get(&old.to)).cloned();
         let why = why.or(failed.then(|| MOVE_FAILED.to_owned()));
         let (guest, name, from, to) = (new.guest, new.name.clone(), old.to.clone(), new.to.clone());
-        turn.record_event(JournalEvent::Replanned { guest, name, from, to, why });
+        context.record_event(JournalEvent::Replanned { guest, name, from, to, why });
     }
     if !changed.is_empty() {
         // Finished and running moves stay in the list, because other moves name them as predecessors.
-        course.moves.retain(|old| planned_target(&moves, old.guest).is_none());
-        course.moves.extend(moves);
-        if let Phase::Draining { course: stored, .. } = &mut turn.case.phase {
-            stored.clone_from(&course.moves);
+        progress.moves.retain(|old| planned_target(&moves, old.guest).is_none());
+        progress.moves.extend(moves);
+        if let Phase::Draining { course: stored, .. } = &mut context.case.phase {
+            stored.clone_from(&progress.moves);
         }
     }
     changed

@@ -13,19 +13,19 @@ use pitlane_model::time::age_at;
 use pitlane_model::wait::{Wait, retry_command};
 
 use crate::effects::guest_health::owner_stops;
-use crate::effects::moves::guest::{migration_tasks, record_guest_debt, set_location};
+use crate::effects::moves::guest::{migration_tasks, record_guest_debt, set_guest_location};
 use crate::turn::CaseContext;
 
 /// Journals when HA moves the guest. Returns a wait if HA silently does nothing or keeps retrying.
-pub(super) fn watch_ha_guest(turn: &mut CaseContext, id: GuestId, home: &NodeName) -> Option<Wait> {
-    let ha = turn.view.ha_status().ok()?;
+pub(super) fn watch_ha_guest(context: &mut CaseContext, id: GuestId, home: &NodeName) -> Option<Wait> {
+    let ha = context.view.ha_status().ok()?;
     let service = ha.services.get(&id)?;
-    let now = turn.view.now;
-    let debt = turn.case.owed.guests.get(&id)?.clone();
+    let now = context.view.now;
+    let debt = context.case.owed.guests.get(&id)?.clone();
     let on_its_way = service.target.is_some() || matches!(service.state.as_str(), "migrate" | "relocate");
     if on_its_way && debt.at == GuestLocation::OnNode {
-        turn.record_event(JournalEvent::HaMoves { guest: id, name: debt.name, to: service.target.clone() });
-        set_location(turn, id, GuestLocation::Leaving { to: service.target.clone(), since: now });
+        context.record_event(JournalEvent::HaMoves { guest: id, name: debt.name, to: service.target.clone() });
+        set_guest_location(context, id, GuestLocation::Leaving { to: service.target.clone(), since: now });
         return None;
     }
     if matches!(service.state.as_str(), "error" | "fence") {
@@ -36,22 +36,22 @@ pub(super) fn watch_ha_guest(turn: &mut CaseContext, id: GuestId, home: &NodeNam
         // Count from the start of this phase at the earliest: maintenance may be older, while the guest has only just
         // come back.
         _ => {
-            let since = turn.case.phase.since();
-            turn.case.owed.maintenance.as_ref().map_or(since, |debt| debt.since.max(since))
+            let since = context.case.phase.since();
+            context.case.owed.maintenance.as_ref().map_or(since, |debt| debt.since.max(since))
         }
     };
     // Moves were bound to fail while the guest was frozen, so count from when it was resumed.
-    let woken = turn.last_attempt(&StepKey::Resume(id)).map(|attempt| attempt.at);
+    let woken = context.last_attempt(&StepKey::Resume(id)).map(|attempt| attempt.at);
     let since = woken.map_or(since, |at| at.max(since));
     // HA retries a stuck guest again and again, so another try does not end the wait.
-    let known = matches!(&turn.case.wait, Some(Wait::HaStuck { guest, .. }) if *guest == id);
+    let known = matches!(&context.case.wait, Some(Wait::HaStuck { guest, .. }) if *guest == id);
     let still = !on_its_way && !service.command;
     // Failed tasks show a stuck guest sooner than the time-out does, and give the reason.
-    let begun = woken.map_or(turn.case.phase.since(), |at| at.max(turn.case.phase.since()));
-    let moving = migration_tasks(id, home, begun, turn.view).ok();
+    let begun = woken.map_or(context.case.phase.since(), |at| at.max(context.case.phase.since()));
+    let moving = migration_tasks(id, home, begun, context.view).ok();
     let failed = moving.as_ref().and_then(|moving| Some((moving.failed, moving.last_failure?.1)));
-    let often = failed.is_some_and(|(times, _)| times >= turn.view.rules.limits.migration_tries_max);
-    let stuck = often || (still || known) && age_at(now, since) > turn.view.rules.limits.ha_stuck_after.0;
+    let often = failed.is_some_and(|(times, _)| times >= context.view.rules.limits.migration_tries_max);
+    let stuck = often || (still || known) && age_at(now, since) > context.view.rules.limits.ha_stuck_after.0;
     let why = failed.map(|(times, error)| {
         let tries = if times == 1 { "one try".to_owned() } else { format!("{times} tries") };
         format!("{tries} failed, the last one with: {error}")
@@ -60,21 +60,21 @@ pub(super) fn watch_ha_guest(turn: &mut CaseContext, id: GuestId, home: &NodeNam
 }
 
 /// Shuts down a guest that cannot move and that the plan allows to stop.
-pub(super) fn shut_down_guest(turn: &mut CaseContext, plan: &Plan, id: GuestId, guest: &Guest) -> Result<(), Wait> {
-    let detail = turn.view.guest_detail(id)?;
+pub(super) fn shut_down_guest(context: &mut CaseContext, plan: &Plan, id: GuestId, guest: &Guest) -> Result<(), Wait> {
+    let detail = context.view.guest_detail(id)?;
     let power = detail.live.as_ref().map_or(guest.power, |live| live.power);
     if power == PowerState::Stopped {
-        if turn.case.owed.guests.get(&id).is_some_and(|debt| debt.at != GuestLocation::ShutDown) {
-            turn.record_event(JournalEvent::GuestShutDown { guest: id, name: guest.name.clone() });
-            set_location(turn, id, GuestLocation::ShutDown);
+        if context.case.owed.guests.get(&id).is_some_and(|debt| debt.at != GuestLocation::ShutDown) {
+            context.record_event(JournalEvent::GuestShutDown { guest: id, name: guest.name.clone() });
+            set_guest_location(context, id, GuestLocation::ShutDown);
         }
         return Ok(());
     }
-    let node = turn.case.node.clone();
+    let node = context.case.node.clone();
     let key = StepKey::Shutdown(id);
-    let tries = turn.attempt_count(&key);
-    if tries >= turn.view.rules.limits.migration_tries_max
-        && let Some(error) = owner_stops::last_shutdown_error(turn, id, &node)
+    let tries = context.attempt_count(&key);
+    if tries >= context.view.rules.limits.migration_tries_max
+        && let Some(error) = owner_stops::last_shutdown_error(context, id, &node)
     {
         let program = guest.kind.cli_command();
         let help = format!(
@@ -84,17 +84,20 @@ pub(super) fn shut_down_guest(turn: &mut CaseContext, plan: &Plan, id: GuestId, 
         let why = format!("it did not shut down when asked {tries} times: {error}");
         return Err(Wait::Unmovable { guest: id, why, help: Some(help) });
     }
-    record_guest_debt(turn, id, guest, &node);
+    record_guest_debt(context, id, guest, &node);
     // Proxmox gives a guest 180 s to shut down, and would refuse an earlier second request.
-    let planned =
-        turn.plan_step(&key, StepAction::Shutdown { guest: id, kind: guest.kind, on: node }, Duration::from_secs(200));
+    let planned = context.plan_step(
+        &key,
+        StepAction::Shutdown { guest: id, kind: guest.kind, on: node },
+        Duration::from_secs(200),
+    );
     if planned && tries == 0 {
         let why = plan.stops.get(&id).cloned().unwrap_or_default();
-        turn.record_event(JournalEvent::ShutsDown { guest: id, name: guest.name.clone(), why });
+        context.record_event(JournalEvent::ShutsDown { guest: id, name: guest.name.clone(), why });
     }
     if planned {
-        let since = turn.view.now;
-        set_location(turn, id, GuestLocation::Leaving { to: None, since });
+        let since = context.view.now;
+        set_guest_location(context, id, GuestLocation::Leaving { to: None, since });
     }
-    Err(turn.step_failure(&key).unwrap_or(Wait::GuestsStillOnNode { guests: vec![id] }))
+    Err(context.step_failure(&key).unwrap_or(Wait::GuestsStillOnNode { guests: vec![id] }))
 }

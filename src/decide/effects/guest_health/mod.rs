@@ -1,5 +1,5 @@
-//! Watches for owed guests that were running and are frozen by their migration, or down. Each is reported whatever else
-//! the case waits for, even if HA or a person moved it.
+//! Watches for owed guests that were running and are now down or frozen by their migration. Each is reported whatever
+//! else the case waits for, even if HA or a person moved it.
 
 pub(super) mod owner_stops;
 pub(super) mod restart;
@@ -26,7 +26,7 @@ use stop_cause::{
 const REPORT_FROZEN_AFTER: Duration = Duration::from_secs(4);
 /// How long a guest may be down before it is reported. Longer than a start takes, also a restart by HA.
 const REPORT_DOWN_AFTER: Duration = Duration::from_secs(60);
-/// A resumed guest runs within seconds.
+/// How long to wait for the effect of resuming a guest, which runs again within seconds.
 const RESUME_SETTLE_TIME: Duration = Duration::from_secs(10);
 
 /// A guest's health according to one observation.
@@ -55,53 +55,58 @@ pub(crate) fn plan_guest_reads(state: &StoredState, read_plan: &mut ReadPlan) {
 
 /// Checks the health of every guest that is owed a return. Runs while pitlane is paused too, because reporting changes
 /// nothing in the cluster.
-pub(crate) fn observe_guests(turn: &mut CaseContext) {
+pub(crate) fn observe_guests(context: &mut CaseContext) {
     // If no member answers, keep what is recorded.
-    let Some(cluster) = turn.view.seen.pve.first.last_value() else { return };
-    let debts: Vec<(GuestId, GuestDebt)> = turn.case.owed.guests.iter().map(|(id, debt)| (*id, debt.clone())).collect();
+    let Some(cluster) = context.view.seen.pve.first.last_value() else { return };
+    let debts: Vec<(GuestId, GuestDebt)> =
+        context.case.owed.guests.iter().map(|(id, debt)| (*id, debt.clone())).collect();
     for (id, debt) in debts {
-        let known = turn.case.owed.unhealthy.get(&id).cloned();
+        let known = context.case.owed.unhealthy.get(&id).cloned();
         let (Some(guest), false) = (cluster.guests.get(&id), debt.is_settled()) else {
-            turn.case.owed.unhealthy.remove(&id);
+            context.case.owed.unhealthy.remove(&id);
             continue;
         };
-        owner_stops::track_power_on_node(turn, id, guest, &debt);
-        if known.is_none() && turn.view.guest_detail(id).is_err() && is_listed_as_down(turn, id, guest, &debt) {
+        owner_stops::track_power_on_node(context, id, guest, &debt);
+        if known.is_none() && context.view.guest_detail(id).is_err() && is_listed_as_down(context, id, guest, &debt) {
             // The guest was not read in detail. This entry makes the next turn read it.
-            let unhealthy =
-                UnhealthyGuest { since: turn.view.now, node: guest.node.clone(), how: GuestProblem::Off, told: false };
-            turn.case.owed.unhealthy.insert(id, unhealthy);
+            let unhealthy = UnhealthyGuest {
+                since: context.view.now,
+                node: guest.node.clone(),
+                how: GuestProblem::Off,
+                told: false,
+            };
+            context.case.owed.unhealthy.insert(id, unhealthy);
             continue;
         }
-        match (assess_health(turn, id, guest, &debt), known) {
+        match (assess_health(context, id, guest, &debt), known) {
             (GuestHealth::Unclear, _) | (GuestHealth::Healthy | GuestHealth::StoppedOnPurpose, None) => {}
             (GuestHealth::StoppedOnPurpose, Some(unhealthy)) => {
-                accept_intended_stop(turn, id, guest, &debt, &unhealthy)
+                accept_intended_stop(context, id, guest, &debt, &unhealthy)
             }
             (GuestHealth::Healthy, Some(unhealthy)) => {
-                turn.case.owed.unhealthy.remove(&id);
+                context.case.owed.unhealthy.remove(&id);
                 if unhealthy.told {
-                    turn.record_event(JournalEvent::RunsAgain { guest: id, name: debt.name });
+                    context.record_event(JournalEvent::RunsAgain { guest: id, name: debt.name });
                 }
             }
             (GuestHealth::Unhealthy(how), Some(unhealthy)) if unhealthy.how == how && unhealthy.node == guest.node => {
                 let report_after = if how == GuestProblem::Frozen { REPORT_FROZEN_AFTER } else { REPORT_DOWN_AFTER };
-                if !unhealthy.told && age_at(turn.view.now, unhealthy.since) >= report_after {
-                    report_unhealthy_guest(turn, id, guest, how);
+                if !unhealthy.told && age_at(context.view.now, unhealthy.since) >= report_after {
+                    report_unhealthy_guest(context, id, guest, how);
                 }
             }
             (GuestHealth::Unhealthy(how), _) => {
-                let unhealthy = UnhealthyGuest { since: turn.view.now, node: guest.node.clone(), how, told: false };
-                turn.case.owed.unhealthy.insert(id, unhealthy);
+                let unhealthy = UnhealthyGuest { since: context.view.now, node: guest.node.clone(), how, told: false };
+                context.case.owed.unhealthy.insert(id, unhealthy);
             }
         }
     }
 }
 
-/// Accepts that the guest is off. If its owner stopped it, it returns stopped. If it shut itself down, that is recorded
-/// so that the cluster's list does not flag it again.
+/// Accepts that the guest is off on purpose. If its owner stopped it, it will return to its home node stopped. If it
+/// shut itself down, that is recorded, so that it is not reported as down again.
 fn accept_intended_stop(
-    turn: &mut CaseContext,
+    context: &mut CaseContext,
     id: GuestId,
     guest: &Guest,
     debt: &GuestDebt,
@@ -109,56 +114,60 @@ fn accept_intended_stop(
 ) {
     if !(debt.ha && guest.ha) {
         // If the cause is not known yet, the next turn finds it.
-        let _ = owner_stops::record_owner_stop(turn, id, guest, debt);
+        let _ = owner_stops::record_owner_stop(context, id, guest, debt);
     }
-    let runs_in_the_end = turn.case.owed.guests.get(&id).is_some_and(|debt| debt.was == PowerState::Running);
-    if !runs_in_the_end || !is_on_evacuation_target(turn, guest, debt) {
-        turn.case.owed.unhealthy.remove(&id);
+    let runs_in_the_end = context.case.owed.guests.get(&id).is_some_and(|debt| debt.was == PowerState::Running);
+    if !runs_in_the_end || !is_on_evacuation_target(context, guest, debt) {
+        context.case.owed.unhealthy.remove(&id);
     } else if unhealthy.how != GuestProblem::Off {
         let unhealthy = UnhealthyGuest { how: GuestProblem::Off, told: false, ..unhealthy.clone() };
-        turn.case.owed.unhealthy.insert(id, unhealthy);
+        context.case.owed.unhealthy.insert(id, unhealthy);
     }
 }
 
 /// Whether the cluster's list, without a detailed read, suggests that the case left the guest stopped.
-fn is_listed_as_down(turn: &CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) -> bool {
+fn is_listed_as_down(context: &CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) -> bool {
     debt.was == PowerState::Running
         && guest.power == PowerState::Stopped
-        && is_on_evacuation_target(turn, guest, debt)
-        && is_stop_caused_by_case(turn, id, guest, debt)
+        && is_on_evacuation_target(context, guest, debt)
+        && is_stop_caused_by_case(context, id, guest, debt)
 }
 
-fn report_unhealthy_guest(turn: &mut CaseContext, id: GuestId, guest: &Guest, how: GuestProblem) {
+fn report_unhealthy_guest(context: &mut CaseContext, id: GuestId, guest: &Guest, problem: GuestProblem) {
     let node = guest.node.clone();
-    let wait = match how {
+    let wait = match problem {
         GuestProblem::Frozen => Wait::GuestFrozen { guest: id, node },
-        GuestProblem::Down | GuestProblem::Off => guest_down_wait(turn, id, guest),
+        GuestProblem::Down | GuestProblem::Off => guest_down_wait(context, id, guest),
     };
-    turn.record_event(JournalEvent::GuestUnhealthy { wait });
-    if let Some(unhealthy) = turn.case.owed.unhealthy.get_mut(&id) {
+    context.record_event(JournalEvent::GuestUnhealthy { wait });
+    if let Some(unhealthy) = context.case.owed.unhealthy.get_mut(&id) {
         unhealthy.told = true;
     }
 }
 
-fn assess_health(turn: &CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) -> GuestHealth {
-    let view = turn.view;
+fn assess_health(context: &CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) -> GuestHealth {
+    let view = context.view;
     let live = view.guest_detail(id).ok().and_then(|detail| detail.live.as_ref());
     let is_online = view.seen.pve.first.last_value().is_some_and(|cluster| cluster.is_online(&guest.node));
     let (Some(live), false) = (live, has_running_task(view, id, &guest.node)) else { return GuestHealth::Unclear };
     match (live.qemu.as_deref(), live.power) {
-        _ if is_frozen(turn, id, guest) => GuestHealth::Unhealthy(GuestProblem::Frozen),
+        _ if is_frozen(context, id, guest) => GuestHealth::Unhealthy(GuestProblem::Frozen),
         // The guest is unlocked, but its node's list does not say whether it has resumed.
-        (None, PowerState::Running) if was_frozen(turn, id) && !was_resumed(turn, id) => GuestHealth::Unclear,
+        (None, PowerState::Running) if is_recorded_as_frozen(context, id) && !was_resumed(context, id) => {
+            GuestHealth::Unclear
+        }
         (_, PowerState::Running) => GuestHealth::Healthy,
-        // The failure of the guest's node is reported separately.
+        // The guest's node is offline. That failure is reported separately.
         (_, PowerState::Stopped) if !is_online => GuestHealth::Unclear,
         (_, PowerState::Stopped)
-            if !(debt.ha && guest.ha) && owner_stops::was_stopped_by_person(turn, id, &guest.node).is_none() =>
+            if !(debt.ha && guest.ha) && owner_stops::was_stopped_by_person(context, id, &guest.node).is_none() =>
         {
             GuestHealth::Unclear
         }
-        (_, PowerState::Stopped) if !should_be_running(turn, id, guest, debt) => GuestHealth::StoppedOnPurpose,
-        (_, PowerState::Stopped) if was_down(turn, id) || is_stop_caused_by_case(turn, id, guest, debt) => {
+        (_, PowerState::Stopped) if !should_be_running(context, id, guest, debt) => GuestHealth::StoppedOnPurpose,
+        (_, PowerState::Stopped)
+            if is_recorded_as_down(context, id) || is_stop_caused_by_case(context, id, guest, debt) =>
+        {
             GuestHealth::Unhealthy(GuestProblem::Down)
         }
         (_, PowerState::Stopped) => GuestHealth::StoppedOnPurpose,
@@ -167,59 +176,60 @@ fn assess_health(turn: &CaseContext, id: GuestId, guest: &Guest, debt: &GuestDeb
 }
 
 /// Whether the guest is healthy, or was already off before it moved.
-pub(super) fn needs_no_start(turn: &CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) -> bool {
-    match assess_health(turn, id, guest, debt) {
+pub(super) fn needs_no_start(context: &CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) -> bool {
+    match assess_health(context, id, guest, debt) {
         GuestHealth::Healthy => true,
-        GuestHealth::StoppedOnPurpose => debt.was == PowerState::Stopped && !was_frozen(turn, id),
+        GuestHealth::StoppedOnPurpose => debt.was == PowerState::Stopped && !is_recorded_as_frozen(context, id),
         GuestHealth::Unclear | GuestHealth::Unhealthy(_) => false,
     }
 }
 
 /// Whether a migration left QEMU paused: it failed at the last moment on the source, or the target took the guest over
 /// and cannot resume it. A guest that its owner paused migrates successfully and does not count.
-fn is_frozen(turn: &CaseContext, id: GuestId, guest: &Guest) -> bool {
-    let live = turn.view.guest_detail(id).ok().and_then(|detail| detail.live.as_ref());
+fn is_frozen(context: &CaseContext, id: GuestId, guest: &Guest) -> bool {
+    let live = context.view.guest_detail(id).ok().and_then(|detail| detail.live.as_ref());
     match live.and_then(|live| live.qemu.as_deref()) {
         Some("postmigrate") => true,
-        Some("paused" | "inmigrate") => last_migration_failed(turn, id, &guest.node),
+        Some("paused" | "inmigrate") => last_migration_failed(context, id, &guest.node),
         _ => false,
     }
 }
 
-fn last_migration_failed(turn: &CaseContext, id: GuestId, here: &NodeName) -> bool {
-    let Ok(cluster) = turn.view.cluster() else { return false };
-    let elsewhere = cluster.nodes.keys().filter(|node| *node != here);
-    let tasks = elsewhere.filter_map(|node| turn.view.node_detail(node).ok()).flat_map(|detail| &detail.tasks);
-    let moves = tasks.filter(|task| task.is_migration_of(id) && task.started >= turn.case.active_since());
+fn last_migration_failed(context: &CaseContext, id: GuestId, current_node: &NodeName) -> bool {
+    let Ok(cluster) = context.view.cluster() else { return false };
+    let elsewhere = cluster.nodes.keys().filter(|node| *node != current_node);
+    let tasks = elsewhere.filter_map(|node| context.view.node_detail(node).ok()).flat_map(|detail| &detail.tasks);
+    let moves = tasks.filter(|task| task.is_migration_of(id) && task.started >= context.case.active_since());
     let last = moves.max_by_key(|task| task.started).and_then(|task| task.ended.as_ref());
     last.is_some_and(|end| !end.is_success())
 }
 
-fn was_down(turn: &CaseContext, id: GuestId) -> bool {
-    turn.case.owed.unhealthy.get(&id).is_some_and(|unhealthy| unhealthy.how == GuestProblem::Down)
+fn is_recorded_as_down(context: &CaseContext, id: GuestId) -> bool {
+    context.case.owed.unhealthy.get(&id).is_some_and(|unhealthy| unhealthy.how == GuestProblem::Down)
 }
 
-fn was_frozen(turn: &CaseContext, id: GuestId) -> bool {
-    turn.case.owed.unhealthy.get(&id).is_some_and(|unhealthy| unhealthy.how == GuestProblem::Frozen)
+fn is_recorded_as_frozen(context: &CaseContext, id: GuestId) -> bool {
+    context.case.owed.unhealthy.get(&id).is_some_and(|unhealthy| unhealthy.how == GuestProblem::Frozen)
 }
 
-fn was_resumed(turn: &CaseContext, id: GuestId) -> bool {
-    let Some(unhealthy) = turn.case.owed.unhealthy.get(&id) else { return true };
-    turn.completed_outcome(&StepKey::Resume(id)).is_some()
-        && turn.last_attempt(&StepKey::Resume(id)).is_some_and(|attempt| attempt.at >= unhealthy.since)
+fn was_resumed(context: &CaseContext, id: GuestId) -> bool {
+    let Some(unhealthy) = context.case.owed.unhealthy.get(&id) else { return true };
+    context.completed_outcome(&StepKey::Resume(id)).is_some()
+        && context.last_attempt(&StepKey::Resume(id)).is_some_and(|attempt| attempt.at >= unhealthy.since)
 }
 
 /// Resumes a frozen guest on its current node, once a person has unlocked it. A frozen guest must not be moved.
 ///
 /// # Errors
 /// The guest is still frozen.
-pub(super) fn resume_if_frozen(turn: &mut CaseContext, id: GuestId, guest: &Guest) -> Result<(), Wait> {
-    if has_running_task(turn.view, id, &guest.node) {
+pub(super) fn resume_if_frozen(context: &mut CaseContext, id: GuestId, guest: &Guest) -> Result<(), Wait> {
+    if has_running_task(context.view, id, &guest.node) {
         return Ok(());
     }
-    let live = turn.view.guest_detail(id).ok().and_then(|detail| detail.live.as_ref());
-    let still = is_frozen(turn, id, guest);
-    let unsure = live.is_some_and(|live| live.qemu.is_none()) && was_frozen(turn, id) && !was_resumed(turn, id);
+    let live = context.view.guest_detail(id).ok().and_then(|detail| detail.live.as_ref());
+    let still = is_frozen(context, id, guest);
+    let unsure =
+        live.is_some_and(|live| live.qemu.is_none()) && is_recorded_as_frozen(context, id) && !was_resumed(context, id);
     if !still && !unsure {
         return Ok(());
     }
@@ -227,8 +237,8 @@ pub(super) fn resume_if_frozen(turn: &mut CaseContext, id: GuestId, guest: &Gues
     let on = guest.node.clone();
     if !locked {
         let wake = StepAction::Start { guest: id, kind: guest.kind, on: on.clone() };
-        if turn.plan_step(&StepKey::Resume(id), wake, RESUME_SETTLE_TIME) {
-            turn.record_event(JournalEvent::GuestResumed { guest: id, name: guest.name.clone(), node: on.clone() });
+        if context.plan_step(&StepKey::Resume(id), wake, RESUME_SETTLE_TIME) {
+            context.record_event(JournalEvent::GuestResumed { guest: id, name: guest.name.clone(), node: on.clone() });
         }
     }
     Err(Wait::GuestFrozen { guest: id, node: on })

@@ -25,7 +25,7 @@ const NODE_SHUTDOWN_MAX: Duration = Duration::from_secs(300);
 /// Records once that the owner stopped the guest, while it is still on the node where that happened. pitlane itself
 /// stops guests only on their home node.
 pub(crate) fn record_owner_stop(
-    turn: &mut CaseContext,
+    context: &mut CaseContext,
     id: GuestId,
     guest: &Guest,
     debt: &GuestDebt,
@@ -33,9 +33,9 @@ pub(crate) fn record_owner_stop(
     if debt.was != PowerState::Running || guest.power != PowerState::Stopped || guest.node == debt.home {
         return Ok(());
     }
-    turn.view.node_detail(&guest.node)?;
-    match was_stopped_by_person(turn, id, &guest.node) {
-        Some(true) => keep_guest_stopped(turn, id, debt, &guest.node),
+    context.view.node_detail(&guest.node)?;
+    match was_stopped_by_person(context, id, &guest.node) {
+        Some(true) => keep_guest_stopped(context, id, debt, &guest.node),
         Some(false) => {}
         None => return Err(Wait::GuestsNotHome { guests: vec![id] }),
     }
@@ -43,31 +43,31 @@ pub(crate) fn record_owner_stop(
 }
 
 /// If the owner starts or stops a guest that has not left yet, records that as the power state to restore.
-pub(super) fn track_power_on_node(turn: &mut CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) {
+pub(super) fn track_power_on_node(context: &mut CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) {
     // If pitlane has requested a shutdown, the guest's last stop may not be the owner's.
-    let shutdown_tried = turn.last_attempt(&StepKey::Shutdown(id)).is_some();
+    let shutdown_tried = context.last_attempt(&StepKey::Shutdown(id)).is_some();
     if debt.at != GuestLocation::OnNode || debt.ha || guest.node != debt.home || shutdown_tried {
         return;
     }
-    let live = turn.view.guest_detail(id).ok().and_then(|detail| detail.live.as_ref()).map(|live| live.power);
+    let live = context.view.guest_detail(id).ok().and_then(|detail| detail.live.as_ref()).map(|live| live.power);
     match (debt.was, live) {
         (PowerState::Running, Some(PowerState::Stopped))
-            if was_stopped_by_person(turn, id, &guest.node) == Some(true) =>
+            if was_stopped_by_person(context, id, &guest.node) == Some(true) =>
         {
-            keep_guest_stopped(turn, id, debt, &guest.node);
+            keep_guest_stopped(context, id, debt, &guest.node);
         }
-        (PowerState::Stopped, Some(PowerState::Running)) => set_power_to_restore(turn, id, PowerState::Running),
+        (PowerState::Stopped, Some(PowerState::Running)) => set_power_to_restore(context, id, PowerState::Running),
         _ => {}
     }
 }
 
-fn keep_guest_stopped(turn: &mut CaseContext, id: GuestId, debt: &GuestDebt, node: &NodeName) {
-    set_power_to_restore(turn, id, PowerState::Stopped);
-    turn.record_event(JournalEvent::StoppedByOwner { guest: id, name: debt.name.clone(), node: node.clone() });
+fn keep_guest_stopped(context: &mut CaseContext, id: GuestId, debt: &GuestDebt, node: &NodeName) {
+    set_power_to_restore(context, id, PowerState::Stopped);
+    context.record_event(JournalEvent::StoppedByOwner { guest: id, name: debt.name.clone(), node: node.clone() });
 }
 
-fn set_power_to_restore(turn: &mut CaseContext, id: GuestId, power: PowerState) {
-    if let Some(owed) = turn.case.owed.guests.get_mut(&id) {
+fn set_power_to_restore(context: &mut CaseContext, id: GuestId, power: PowerState) {
+    if let Some(owed) = context.case.owed.guests.get_mut(&id) {
         owed.was = power;
     }
 }
@@ -75,9 +75,9 @@ fn set_power_to_restore(turn: &mut CaseContext, id: GuestId, power: PowerState) 
 /// Whether a person stopped the guest, judged by its last start or stop task on the node. `Some(false)` if the node was
 /// not read. `None` if all guests of the node were just stopped, and it is not yet clear whether the node is shutting
 /// down.
-pub(super) fn was_stopped_by_person(turn: &CaseContext, id: GuestId, node: &NodeName) -> Option<bool> {
-    let Ok(detail) = turn.view.node_detail(node) else { return Some(false) };
-    let Some(stop) = last_start_or_stop(turn, detail, id).filter(|task| !is_start_task(task) && has_succeeded(task))
+pub(super) fn was_stopped_by_person(context: &CaseContext, id: GuestId, node: &NodeName) -> Option<bool> {
+    let Ok(detail) = context.view.node_detail(node) else { return Some(false) };
+    let Some(stop) = last_start_or_stop(context, detail, id).filter(|task| !is_start_task(task) && has_succeeded(task))
     else {
         return Some(false);
     };
@@ -87,36 +87,39 @@ pub(super) fn was_stopped_by_person(turn: &CaseContext, id: GuestId, node: &Node
             && all.ended.as_ref().is_none_or(|end| end.at >= stop.started)
     };
     let Some(all) = detail.tasks.iter().find(|task| around(task)) else { return Some(true) };
-    match (node_uptime_secs(turn, node), &all.ended) {
-        (Some(up), _) if up < age_at(turn.view.now, stop.started).as_secs() => Some(false),
+    match (node_uptime_secs(context, node), &all.ended) {
+        (Some(up), _) if up < age_at(context.view.now, stop.started).as_secs() => Some(false),
         (None, _) | (_, None) => None,
-        (_, Some(end)) if age_at(turn.view.now, end.at) < NODE_SHUTDOWN_MAX => None,
+        (_, Some(end)) if age_at(context.view.now, end.at) < NODE_SHUTDOWN_MAX => None,
         _ => Some(true),
     }
 }
 
-pub(super) fn node_uptime_secs(turn: &CaseContext, node: &NodeName) -> Option<u64> {
-    let row = turn.view.cluster().ok().and_then(|cluster| cluster.nodes.get(node))?;
+pub(super) fn node_uptime_secs(context: &CaseContext, node: &NodeName) -> Option<u64> {
+    let row = context.view.cluster().ok().and_then(|cluster| cluster.nodes.get(node))?;
     row.capacity.map(|capacity| capacity.uptime)
 }
 
 /// Whether the guest was started after its node's last boot, so that the reboot is not why it is off. `false` if the
 /// node was not read.
-pub(super) fn was_started_since_boot(turn: &CaseContext, id: GuestId, node: &NodeName) -> bool {
-    let (Ok(detail), Some(up)) = (turn.view.node_detail(node), node_uptime_secs(turn, node)) else { return false };
+pub(super) fn was_started_since_boot(context: &CaseContext, id: GuestId, node: &NodeName) -> bool {
+    let (Ok(detail), Some(up)) = (context.view.node_detail(node), node_uptime_secs(context, node)) else {
+        return false;
+    };
     let good = |task: &&PveTask| task.guest == Some(id) && is_start_task(task) && has_succeeded(task);
-    detail.tasks.iter().filter(good).any(|task| age_at(turn.view.now, task.started).as_secs() <= up)
+    detail.tasks.iter().filter(good).any(|task| age_at(context.view.now, task.started).as_secs() <= up)
 }
 
 /// The error of the guest's last shutdown task, if it failed.
-pub(crate) fn last_shutdown_error(turn: &CaseContext, id: GuestId, node: &NodeName) -> Option<String> {
-    let task = last_start_or_stop(turn, turn.view.node_detail(node).ok()?, id).filter(|task| !is_start_task(task))?;
+pub(crate) fn last_shutdown_error(context: &CaseContext, id: GuestId, node: &NodeName) -> Option<String> {
+    let task =
+        last_start_or_stop(context, context.view.node_detail(node).ok()?, id).filter(|task| !is_start_task(task))?;
     task.ended.as_ref().filter(|end| !end.is_success()).map(|end| end.status.clone())
 }
 
-fn last_start_or_stop<'a>(turn: &CaseContext, detail: &'a NodeDetail, id: GuestId) -> Option<&'a PveTask> {
+fn last_start_or_stop<'a>(context: &CaseContext, detail: &'a NodeDetail, id: GuestId) -> Option<&'a PveTask> {
     let is_start_or_stop = |task: &&PveTask| STOP_TASK_KINDS.contains(&task.kind.as_str()) || is_start_task(task);
-    let ours = detail.tasks.iter().filter(|task| task.guest == Some(id) && task.started >= turn.case.active_since());
+    let ours = detail.tasks.iter().filter(|task| task.guest == Some(id) && task.started >= context.case.active_since());
     ours.filter(is_start_or_stop).max_by_key(|task| task.started)
 }
 
@@ -137,39 +140,39 @@ mod tests {
 
     use super::*;
     use crate::fixture::{
-        NOW, case_in_phase, change_snapshots, draining_phase, empty_test_plan, node_detail_with, observed_cluster,
-        secs_after_noon, test_rules,
+        NOW, case_in_phase, change_snapshots, draining_phase, empty_test_plan, node_detail_with_tasks,
+        observed_cluster, secs_after_noon, test_rules,
     };
     use crate::view::DecisionView;
 
     const GUEST: GuestId = GuestId(7);
 
-    fn task_secs_ago(kind: &str, guest: Option<GuestId>, started: u64, ended: Option<u64>) -> PveTask {
+    fn task_secs_ago(kind: &str, guest: Option<GuestId>, started_secs_ago: u64, ended: Option<u64>) -> PveTask {
         let ended = ended.map(|ended| TaskEnd { at: secs_after_noon(NOW - ended), status: "OK".to_owned() });
-        let upid = Upid(format!("{kind}-{started}"));
+        let upid = Upid(format!("{kind}-{started_secs_ago}"));
         PveTask {
             upid,
             node: "pve2".into(),
             kind: kind.to_owned(),
             guest,
-            started: secs_after_noon(NOW - started),
+            started: secs_after_noon(NOW - started_secs_ago),
             ended,
         }
     }
 
-    /// Whether a shutdown 400 s ago counts as a person's, given the node's uptime in seconds and its other tasks.
-    fn is_stop_intended(up: u64, others: Vec<PveTask>) -> Option<bool> {
+    /// Whether a guest's shutdown 400 s ago counts as done by a person, given the node's uptime and its other tasks.
+    fn is_stop_intended(uptime_secs: u64, other_tasks: Vec<PveTask>) -> Option<bool> {
         let mut seen = observed_cluster();
         change_snapshots(&mut seen, |snapshot| {
-            let figures = NodeCapacity { cores: 8, memory: 1 << 36, memory_used: 0, uptime: up };
+            let figures = NodeCapacity { cores: 8, memory: 1 << 36, memory_used: 0, uptime: uptime_secs };
             snapshot.nodes.get_mut(&NodeName::from("pve2")).expect("a member").capacity = Some(figures);
         });
-        let tasks = [vec![task_secs_ago("qmshutdown", Some(GUEST), 400, Some(395))], others].concat();
-        seen.pve.nodes.insert("pve2".into(), Seen::known(node_detail_with(tasks), secs_after_noon(NOW)));
+        let tasks = [vec![task_secs_ago("qmshutdown", Some(GUEST), 400, Some(395))], other_tasks].concat();
+        seen.pve.nodes.insert("pve2".into(), Seen::known(node_detail_with_tasks(tasks), secs_after_noon(NOW)));
         let (state, rules) = (StoredState::default(), test_rules());
         let view = DecisionView::new(&state, &seen, &rules);
-        let turn = CaseContext::new(&view, case_in_phase(draining_phase(NOW - 3600, empty_test_plan())));
-        was_stopped_by_person(&turn, GUEST, &"pve2".into())
+        let context = CaseContext::new(&view, case_in_phase(draining_phase(NOW - 3600, empty_test_plan())));
+        was_stopped_by_person(&context, GUEST, &"pve2".into())
     }
 
     #[test]

@@ -18,28 +18,28 @@ use super::stop_cause::{
     guest_down_wait, has_node_rebooted, has_running_task, is_on_evacuation_target, is_stop_caused_by_case,
     should_be_running,
 };
-use crate::effects::moves::guest::{MOVE_SETTLE_TIME, is_unlocked, set_location};
+use crate::effects::moves::guest::{MOVE_SETTLE_TIME, is_unlocked, set_guest_location};
 use crate::effects::moves::move_retries;
 use crate::turn::CaseContext;
 
 const START_SETTLE_TIME: Duration = Duration::from_secs(30);
 
 /// Starts a guest that arrived stopped. After a few failed starts, moves it back to its home node.
-pub(crate) fn restart_on_target(turn: &mut CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) {
+pub(crate) fn restart_on_target(context: &mut CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) {
     // Only the node's tasks tell whether the owner stopped the guest. If they are unread, the next turn reads them.
-    if turn.view.node_detail(&guest.node).is_err()
-        || !needs_restart(turn, id, guest, debt)
-        || request_start(turn, id, guest)
+    if context.view.node_detail(&guest.node).is_err()
+        || !needs_restart(context, id, guest, debt)
+        || request_start(context, id, guest)
     {
         return;
     }
-    let is_home_online = turn.view.cluster().is_ok_and(|cluster| cluster.is_online(&debt.home));
+    let is_home_online = context.view.cluster().is_ok_and(|cluster| cluster.is_online(&debt.home));
     let key = StepKey::MoveBack(id);
-    let enough = turn.attempt_count(&key) >= turn.view.rules.limits.migration_tries_max;
-    if enough || !is_home_online || !matches!(turn.case.phase, Phase::Draining { .. }) {
+    let enough = context.attempt_count(&key) >= context.view.rules.limits.migration_tries_max;
+    if enough || !is_home_online || !matches!(context.case.phase, Phase::Draining { .. }) {
         return;
     }
-    let Wait::GuestDown { why, .. } = guest_down_wait(turn, id, guest) else { return };
+    let Wait::GuestDown { why, .. } = guest_down_wait(context, id, guest) else { return };
     let (name, from, to) = (debt.name.clone(), guest.node.clone(), debt.home.clone());
     let action = StepAction::Migrate {
         guest: id,
@@ -49,132 +49,146 @@ pub(crate) fn restart_on_target(turn: &mut CaseContext, id: GuestId, guest: &Gue
         to: to.clone(),
         how: MoveMethod::Offline,
     };
-    if turn.plan_step(&key, action, MOVE_SETTLE_TIME) {
-        move_retries::forbid_further_moves(turn, id, format!("it does not start on {from}: {why}"));
-        turn.record_event(JournalEvent::BroughtBack { guest: id, name, from: from.clone(), to, why: why.to_string() });
-        let since = turn.view.now;
-        set_location(turn, id, GuestLocation::Returning { from, since });
+    if context.plan_step(&key, action, MOVE_SETTLE_TIME) {
+        move_retries::forbid_further_moves(context, id, format!("it does not start on {from}: {why}"));
+        context.record_event(JournalEvent::BroughtBack {
+            guest: id,
+            name,
+            from: from.clone(),
+            to,
+            why: why.to_string(),
+        });
+        let since = context.view.now;
+        set_guest_location(context, id, GuestLocation::Returning { from, since });
     }
 }
 
-/// Restarts guests that are known to be down on their target, for phases without moves in which that node went down.
-pub(crate) fn restart_evacuated_guests(turn: &mut CaseContext) {
-    let Ok(cluster) = turn.view.cluster() else { return };
-    let down: Vec<GuestId> = turn.case.owed.unhealthy.keys().copied().collect();
+/// Restarts guests that are known to be down on their target node, for example because that node went down. It is for
+/// the phases in which no guests move.
+pub(crate) fn restart_evacuated_guests(context: &mut CaseContext) {
+    let Ok(cluster) = context.view.cluster() else { return };
+    let down: Vec<GuestId> = context.case.owed.unhealthy.keys().copied().collect();
     for id in down {
-        if let (Some(debt), Some(guest)) = (turn.case.owed.guests.get(&id).cloned(), cluster.guests.get(&id))
-            && is_on_evacuation_target(turn, guest, &debt)
-            && turn.ensure_not_observe_only().is_ok()
+        if let (Some(debt), Some(guest)) = (context.case.owed.guests.get(&id).cloned(), cluster.guests.get(&id))
+            && is_on_evacuation_target(context, guest, &debt)
+            && context.ensure_not_observe_only().is_ok()
         {
-            restart_on_target(turn, id, guest, &debt);
+            restart_on_target(context, id, guest, &debt);
         }
     }
 }
 
 /// Restarts a guest that is off on its home node, because the node went down or the guest was moved back. Returns
 /// `true` while it is being started; the caller must then leave it alone.
-pub(crate) fn restart_on_home_node(turn: &mut CaseContext, id: GuestId, guest: &Guest) -> bool {
-    let Some(debt) = turn.case.owed.guests.get(&id).cloned() else { return false };
+pub(crate) fn restart_on_home_node(context: &mut CaseContext, id: GuestId, guest: &Guest) -> bool {
+    let Some(debt) = context.case.owed.guests.get(&id).cloned() else { return false };
     let here = match &debt.at {
         GuestLocation::OnNode => true,
         // A failed move left the guest down. Wait for the move to end, because a container is also down while it moves.
         GuestLocation::Leaving { to: Some(_), since } => {
             guest.node == debt.home
-                && age_at(turn.view.now, *since) >= MOVE_SETTLE_TIME
-                && !has_running_task(turn.view, id, &guest.node)
+                && age_at(context.view.now, *since) >= MOVE_SETTLE_TIME
+                && !has_running_task(context.view, id, &guest.node)
         }
         _ => false,
     };
-    here && needs_restart(turn, id, guest, &debt) && request_start(turn, id, guest)
+    here && needs_restart(context, id, guest, &debt) && request_start(context, id, guest)
 }
 
-/// Restarts all such guests before the node's verdict, because a stopped guest would get a different plan.
+/// Restarts all guests that are off on their home node but should run. This comes before the node's verdict, because a
+/// stopped guest would get a different plan.
 ///
 /// # Errors
 /// Some guests are still being started.
-pub(crate) fn restart_guests_on_home_node(turn: &mut CaseContext) -> Result<(), Wait> {
+pub(crate) fn restart_guests_on_home_node(context: &mut CaseContext) -> Result<(), Wait> {
     // If the cluster is not observed, the verdict reports that.
-    let Ok(cluster) = turn.view.cluster() else { return Ok(()) };
-    let here = cluster.guests.iter().filter(|(id, _)| turn.case.owed.guests.contains_key(id));
+    let Ok(cluster) = context.view.cluster() else { return Ok(()) };
+    let here = cluster.guests.iter().filter(|(id, _)| context.case.owed.guests.contains_key(id));
     let here: Vec<(GuestId, Guest)> = here.map(|(id, guest)| (*id, guest.clone())).collect();
-    here.iter().for_each(|(id, guest)| reset_move_after_crash(turn, *id, guest));
+    here.iter().for_each(|(id, guest)| reset_move_after_crash(context, *id, guest));
     let guests: Vec<GuestId> =
-        here.iter().filter(|(id, guest)| restart_on_home_node(turn, *id, guest)).map(|(id, _)| *id).collect();
+        here.iter().filter(|(id, guest)| restart_on_home_node(context, *id, guest)).map(|(id, _)| *id).collect();
     if !guests.is_empty() {
         return Err(Wait::FirstMoves { guests });
     }
     // A guest whose node died during its move stays locked. It is started after a person has unlocked it.
-    let locked = here.iter().find(|(id, guest)| guest.lock.is_some() && was_left_locked(turn, *id, guest));
-    locked.map_or(Ok(()), |(id, guest)| Err(guest_down_wait(turn, *id, guest)))
+    let locked = here.iter().find(|(id, guest)| guest.lock.is_some() && was_left_locked(context, *id, guest));
+    locked.map_or(Ok(()), |(id, guest)| Err(guest_down_wait(context, *id, guest)))
 }
 
 /// If the guest's move was ended by its node's crash, records it as on the node again, so that the next plan includes
 /// it.
-fn reset_move_after_crash(turn: &mut CaseContext, id: GuestId, guest: &Guest) {
-    let Some(debt) = turn.case.owed.guests.get(&id) else { return };
+fn reset_move_after_crash(context: &mut CaseContext, id: GuestId, guest: &Guest) {
+    let Some(debt) = context.case.owed.guests.get(&id) else { return };
     let leaves = matches!(debt.at, GuestLocation::Leaving { to: Some(_), .. }) && guest.node == debt.home;
-    if leaves && has_node_rebooted(turn, &guest.node) && !has_running_task(turn.view, id, &guest.node) {
-        set_location(turn, id, GuestLocation::OnNode);
+    if leaves && has_node_rebooted(context, &guest.node) && !has_running_task(context.view, id, &guest.node) {
+        set_guest_location(context, id, GuestLocation::OnNode);
     }
 }
 
-fn was_left_locked(turn: &CaseContext, id: GuestId, guest: &Guest) -> bool {
-    let Some(debt) = turn.case.owed.guests.get(&id) else { return false };
-    let stopped = turn.view.guest_detail(id).is_ok_and(|detail| {
+fn was_left_locked(context: &CaseContext, id: GuestId, guest: &Guest) -> bool {
+    let Some(debt) = context.case.owed.guests.get(&id) else { return false };
+    let stopped = context.view.guest_detail(id).is_ok_and(|detail| {
         detail
             .live
             .as_ref()
             .is_some_and(|live| live.power == PowerState::Stopped && live.lock.as_deref() == Some("migrate"))
     });
-    stopped && !debt.ha && is_stop_caused_by_case(turn, id, guest, debt) && should_be_running(turn, id, guest, debt)
+    stopped
+        && !debt.ha
+        && is_stop_caused_by_case(context, id, guest, debt)
+        && should_be_running(context, id, guest, debt)
 }
 
-/// Prevents the hand-over while an owed guest is down and either unreported or still to be restarted or moved back.
+/// Prevents the hand-over while an owed guest is down. The hand-over may go on once the guest has been reported and no
+/// attempt to restart it or move it back is left.
 ///
 /// # Errors
-/// There is such a guest.
-pub(crate) fn check_down_guests_reported(turn: &CaseContext) -> Result<(), Wait> {
-    let cluster = turn.view.cluster()?;
-    for (id, debt) in turn.case.owed.guests_to_return() {
-        let reported = turn.case.owed.unhealthy.get(&id).is_some_and(|ill| ill.told);
+/// A guest that is down still prevents the hand-over.
+pub(crate) fn check_down_guests_reported(context: &CaseContext) -> Result<(), Wait> {
+    let cluster = context.view.cluster()?;
+    for (id, debt) in context.case.owed.guests_to_return() {
+        let reported = context.case.owed.unhealthy.get(&id).is_some_and(|ill| ill.told);
         if let Some(guest) = cluster.guests.get(&id)
-            && (!reported || has_tries_left(turn, id, guest, debt))
-            && (needs_restart(turn, id, guest, debt) || was_left_locked(turn, id, guest))
+            && (!reported || has_restart_tries_left(context, id, guest, debt))
+            && (needs_restart(context, id, guest, debt) || was_left_locked(context, id, guest))
         {
-            return Err(guest_down_wait(turn, id, guest));
+            return Err(guest_down_wait(context, id, guest));
         }
     }
     Ok(())
 }
 
 /// Whether the guest's own node reports it stopped and unlocked, and pitlane is responsible for starting it.
-fn needs_restart(turn: &CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) -> bool {
-    let stopped = turn.view.guest_detail(id).is_ok_and(|detail| {
+fn needs_restart(context: &CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) -> bool {
+    let stopped = context.view.guest_detail(id).is_ok_and(|detail| {
         detail.live.as_ref().is_some_and(|live| live.power == PowerState::Stopped && live.lock.is_none())
     });
     stopped
         && is_unlocked(guest)
         && !debt.ha
-        && is_stop_caused_by_case(turn, id, guest, debt)
-        && should_be_running(turn, id, guest, debt)
+        && is_stop_caused_by_case(context, id, guest, debt)
+        && should_be_running(context, id, guest, debt)
 }
 
 /// Requests a start. Returns `true` if one was just requested or will be retried.
-fn request_start(turn: &mut CaseContext, id: GuestId, guest: &Guest) -> bool {
+fn request_start(context: &mut CaseContext, id: GuestId, guest: &Guest) -> bool {
     let on = guest.node.clone();
     let key = StepKey::Restart(id, on.clone());
-    if turn.attempt_count(&key) >= turn.view.rules.limits.migration_tries_max {
-        return turn.last_attempt(&key).is_some_and(|last| is_within_last(turn.view.now, last.at, START_SETTLE_TIME));
+    if context.attempt_count(&key) >= context.view.rules.limits.migration_tries_max {
+        return context
+            .last_attempt(&key)
+            .is_some_and(|last| is_within_last(context.view.now, last.at, START_SETTLE_TIME));
     }
-    if turn.plan_step(&key, StepAction::Start { guest: id, kind: guest.kind, on }, START_SETTLE_TIME) {
-        turn.record_event(JournalEvent::StartedAgain { guest: id, name: guest.name.clone() });
+    if context.plan_step(&key, StepAction::Start { guest: id, kind: guest.kind, on }, START_SETTLE_TIME) {
+        context.record_event(JournalEvent::StartedAgain { guest: id, name: guest.name.clone() });
     }
     true
 }
 
-fn has_tries_left(turn: &CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) -> bool {
-    let left = |key: &StepKey| turn.attempt_count(key) < turn.view.rules.limits.migration_tries_max;
+fn has_restart_tries_left(context: &CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) -> bool {
+    let left = |key: &StepKey| context.attempt_count(key) < context.view.rules.limits.migration_tries_max;
     let starts = left(&StepKey::Restart(id, guest.node.clone()));
-    let is_home_online = turn.view.cluster().is_ok_and(|cluster| cluster.is_online(&debt.home));
+    let is_home_online = context.view.cluster().is_ok_and(|cluster| cluster.is_online(&debt.home));
     starts || guest.node != debt.home && is_home_online && left(&StepKey::MoveBack(id))
 }

@@ -13,10 +13,10 @@ use crate::turn::CaseContext;
 use crate::view::DecisionView;
 
 /// The wait for a guest that is down, with the most specific reason known.
-pub(super) fn guest_down_wait(turn: &CaseContext, id: GuestId, guest: &Guest) -> Wait {
-    let tasks = turn.view.node_detail(&guest.node).map(|detail| detail.tasks.as_slice()).unwrap_or_default();
+pub(super) fn guest_down_wait(context: &CaseContext, id: GuestId, guest: &Guest) -> Wait {
+    let tasks = context.view.node_detail(&guest.node).map(|detail| detail.tasks.as_slice()).unwrap_or_default();
     let starts = |task: &&PveTask| {
-        task.guest == Some(id) && owner_stops::is_start_task(task) && task.started >= turn.case.active_since()
+        task.guest == Some(id) && owner_stops::is_start_task(task) && task.started >= context.case.active_since()
     };
     let failed = tasks.iter().filter(starts).max_by_key(|task| task.started).and_then(|task| task.ended.as_ref());
     let program = guest.kind.cli_command();
@@ -31,39 +31,40 @@ pub(super) fn guest_down_wait(turn: &CaseContext, id: GuestId, guest: &Guest) ->
 }
 
 /// Whether the guest was running when the case found it, and neither pitlane nor its owner has stopped it since.
-pub(super) fn should_be_running(turn: &CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) -> bool {
+pub(super) fn should_be_running(context: &CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) -> bool {
     let ours = matches!(debt.at, GuestLocation::ShutDown | GuestLocation::Leaving { to: None, .. });
     let wanted = !(debt.ha && guest.ha)
-        || turn
+        || context
             .view
             .ha_rules()
             .is_ok_and(|rules| rules.resources.get(&id).is_some_and(|resource| resource.requested == "started"));
     debt.was == PowerState::Running
         && !ours
         && wanted
-        && (debt.ha && guest.ha || owner_stops::was_stopped_by_person(turn, id, &guest.node) == Some(false))
+        && (debt.ha && guest.ha || owner_stops::was_stopped_by_person(context, id, &guest.node) == Some(false))
 }
 
 /// Whether the guest's stop can be attributed to this case. A guest may also shut down by itself, which is its owner's
 /// concern.
-pub(super) fn is_stop_caused_by_case(turn: &CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) -> bool {
+pub(super) fn is_stop_caused_by_case(context: &CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) -> bool {
     match &debt.at {
         GuestLocation::OnNode => {
-            turn.last_attempt(&StepKey::MoveBack(id)).is_some() || has_node_rebooted(turn, &guest.node)
+            context.last_attempt(&StepKey::MoveBack(id)).is_some() || has_node_rebooted(context, &guest.node)
         }
         GuestLocation::Leaving { .. } | GuestLocation::Returning { .. } => true,
         GuestLocation::Away { .. } => {
-            matches!(turn.case.phase, Phase::Draining { .. })
-                || has_node_rebooted(turn, &guest.node) && !owner_stops::was_started_since_boot(turn, id, &guest.node)
+            matches!(context.case.phase, Phase::Draining { .. })
+                || has_node_rebooted(context, &guest.node)
+                    && !owner_stops::was_started_since_boot(context, id, &guest.node)
         }
         GuestLocation::ShutDown | GuestLocation::Home | GuestLocation::Stays { .. } => false,
     }
 }
 
 /// Whether the node has booted since the case became active.
-pub(super) fn has_node_rebooted(turn: &CaseContext, node: &NodeName) -> bool {
-    owner_stops::node_uptime_secs(turn, node)
-        .is_some_and(|up| up < age_at(turn.view.now, turn.case.active_since()).as_secs())
+pub(super) fn has_node_rebooted(context: &CaseContext, node: &NodeName) -> bool {
+    owner_stops::node_uptime_secs(context, node)
+        .is_some_and(|up| up < age_at(context.view.now, context.case.active_since()).as_secs())
 }
 
 /// Whether a task for the guest is running on the node. `false` if the node was not read; a later detailed read covers
@@ -75,6 +76,6 @@ pub(super) fn has_running_task(view: &DecisionView, id: GuestId, node: &NodeName
 
 /// Whether the guest is on a node that it was evacuated to. A guest that a person moved back is not started, because
 /// the technician has that machine.
-pub(super) fn is_on_evacuation_target(turn: &CaseContext, guest: &Guest, debt: &GuestDebt) -> bool {
-    matches!(debt.at, GuestLocation::Away { .. }) && guest.node != debt.home && guest.node != turn.case.node
+pub(super) fn is_on_evacuation_target(context: &CaseContext, guest: &Guest, debt: &GuestDebt) -> bool {
+    matches!(debt.at, GuestLocation::Away { .. }) && guest.node != debt.home && guest.node != context.case.node
 }

@@ -2,8 +2,8 @@
 //! host down.
 //!
 //! It spares the person on call, and nothing waits for it to be set. It is ended before the soak, because alerts of a
-//! freshly repaired node must reach people; that wait never exceeds the silence's lease. pitlane itself still reads
-//! silenced alerts. A silence that a person ended or edited is left alone.
+//! freshly repaired node must reach people. That wait lasts at most until the silence expires. pitlane itself still
+//! reads silenced alerts. A silence that a person ended or edited is left alone.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -29,14 +29,14 @@ const SET_SILENCE: StepKey = StepKey::Silence(OnOff::On);
 const END_SILENCE: StepKey = StepKey::Silence(OnOff::Off);
 /// Long enough for the next reading to show the result of a step.
 const SILENCE_SETTLE_TIME: Duration = Duration::from_secs(15);
-/// A leaked silence is ended only on a reading at most this old; otherwise every turn would end it again.
+/// A silence that no case owes is ended only on a reading at most this old; otherwise every turn would end it again.
 const LEAK_READING_AGE_MAX: Duration = Duration::from_secs(10);
 
 /// Compares the case's owed silence with what Alertmanager shows. Runs in every phase, because a silence can end
 /// without pitlane.
-pub(crate) fn observe_silence(turn: &mut CaseContext) {
-    let Some(mut owed) = turn.case.owed.silence.clone().filter(|owed| !owed.left) else { return };
-    let view = silences_after_last_step(turn, &owed);
+pub(crate) fn observe_silence(context: &mut CaseContext) {
+    let Some(mut owed) = context.case.owed.silence.clone().filter(|owed| !owed.left) else { return };
+    let view = silences_after_last_step(context, &owed);
     let ours = view.and_then(|view| {
         let known = view.active_silences(&owed.silence.mark).find(|silence| Some(&silence.id) == owed.id.as_ref());
         known.or_else(|| view.active_silences(&owed.silence.mark).max_by_key(|silence| silence.ends_at))
@@ -45,80 +45,84 @@ pub(crate) fn observe_silence(turn: &mut CaseContext) {
         owed.debt.seen = true;
         owed.id = Some(ours.id.clone());
         owed.shown_until = Some(ours.ends_at);
-    } else if let Some(changed) = view.and_then(|view| ended_by_person(turn, &owed, view)) {
+    } else if let Some(changed) = view.and_then(|view| detect_end_by_person(context, &owed, view)) {
         owed.left = true;
-        turn.record_event(JournalEvent::SilenceTakenOver { node: turn.case.node.clone(), changed });
-    } else if turn.view.now >= owed.until {
-        let node = turn.case.node.clone();
+        context.record_event(JournalEvent::SilenceTakenOver { node: context.case.node.clone(), changed });
+    } else if context.view.now >= owed.until {
+        let node = context.case.node.clone();
         match owed.shown_until {
-            Some(until) if until > turn.view.now => {
-                turn.record_event(JournalEvent::SilenceCannotBeEnded { node, until })
+            Some(until) if until > context.view.now => {
+                context.record_event(JournalEvent::SilenceCannotBeEnded { node, until })
             }
-            Some(_) => turn.record_event(JournalEvent::SilenceLapsed { node }),
+            Some(_) => context.record_event(JournalEvent::SilenceLapsed { node }),
             None => {}
         }
-        turn.case.owed.silence = None;
+        context.case.owed.silence = None;
         return;
     }
-    if let Some(error) = last_set_error(turn, &owed, ours.is_some()).filter(|_| !owed.told) {
+    if let Some(error) = last_silence_error(context, &owed, ours.is_some()).filter(|_| !owed.told) {
         owed.told = true;
-        turn.record_event(JournalEvent::SilenceNotSet { node: turn.case.node.clone(), error: error.to_string() });
+        context.record_event(JournalEvent::SilenceNotSet { node: context.case.node.clone(), error: error.to_string() });
     }
-    turn.case.owed.silence = Some(owed);
+    context.case.owed.silence = Some(owed);
 }
 
 /// Why the silence could not be set or renewed. A time-out is no failure if the silence is observed anyway.
-fn last_set_error<'a>(turn: &CaseContext<'a>, owed: &SilenceDebt, seen: bool) -> Option<&'a PortError> {
-    let last = turn.last_attempt(&SET_SILENCE).filter(|attempt| attempt.at >= owed.debt.since)?;
+fn last_silence_error<'a>(
+    context: &CaseContext<'a>,
+    owed: &SilenceDebt,
+    is_silence_observed: bool,
+) -> Option<&'a PortError> {
+    let last = context.last_attempt(&SET_SILENCE).filter(|attempt| attempt.at >= owed.debt.since)?;
     match &last.outcome {
-        StepOutcome::Failed { trouble: PortError::TooSlow(_) } if seen => None,
+        StepOutcome::Failed { trouble: PortError::TooSlow(_) } if is_silence_observed => None,
         StepOutcome::Failed { trouble: error } => Some(error),
         _ => None,
     }
 }
 
 /// `Some` if a person ended the silence early; `Some(true)` if they also replaced it with an edited one.
-fn ended_by_person(turn: &CaseContext, owed: &SilenceDebt, view: &SilencesView) -> Option<bool> {
+fn detect_end_by_person(context: &CaseContext, owed: &SilenceDebt, view: &SilencesView) -> Option<bool> {
     let gone = view.find_by_id(owed.id.as_ref()?)?;
     let early = owed.shown_until.is_some_and(|shown| gone.ends_at < shown);
-    let tried_at = |key: &StepKey| turn.last_attempt(key).map(|attempt| attempt.at);
+    let tried_at = |key: &StepKey| context.last_attempt(key).map(|attempt| attempt.at);
     let by_us = tried_at(&END_SILENCE)
         .is_some_and(|off| off >= owed.debt.since && tried_at(&SET_SILENCE).is_none_or(|on| off >= on));
     let replaced = view.silences.iter().any(|other| other.active && other.edited && other.mark == owed.silence.mark);
     (early && !by_us).then_some(replaced)
 }
 
-/// Sets the silence while the node is out, and renews it when half of its lease is left. Nothing depends on its
+/// Sets the silence while the node is out, and renews it when half of its duration is left. Nothing depends on its
 /// success.
-pub(crate) fn hold_silence(turn: &mut CaseContext) {
-    let Some(rules) = &turn.view.rules.silences else {
+pub(crate) fn hold_silence(context: &mut CaseContext) {
+    let Some(rules) = &context.view.rules.silences else {
         // Silences have been disabled in the configuration since this one was set.
-        let _still_set = release_silence(turn);
+        let _still_set = release_silence(context);
         return;
     };
-    if turn.ensure_not_observe_only().is_err() {
+    if context.ensure_not_observe_only().is_err() {
         return;
     }
-    let until = time_after(turn.view.now, rules.lease.0);
-    let owed = match turn.case.owed.silence.clone() {
-        Some(owed) if owed.left || !needs_renewal(turn, &owed, rules) => return,
+    let until = time_after(context.view.now, rules.lease.0);
+    let owed = match context.case.owed.silence.clone() {
+        Some(owed) if owed.left || !needs_renewal(context, &owed, rules) => return,
         Some(owed) => owed,
-        None => record_silence_debt(turn, rules, until),
+        None => record_silence_debt(context, rules, until),
     };
     let action = StepAction::Silence { silence: owed.silence.clone(), until };
-    if turn.plan_step(&SET_SILENCE, action, SILENCE_SETTLE_TIME) {
+    if context.plan_step(&SET_SILENCE, action, SILENCE_SETTLE_TIME) {
         // Record the new end before the request, which may succeed even if its answer is lost.
-        turn.case.owed.silence = Some(Box::new(SilenceDebt { until: until.max(owed.until), ..*owed }));
+        context.case.owed.silence = Some(Box::new(SilenceDebt { until: until.max(owed.until), ..*owed }));
     }
 }
 
-fn record_silence_debt(turn: &mut CaseContext, rules: &SilenceRules, until: Time) -> Box<SilenceDebt> {
-    let node = turn.case.node.clone();
-    let mark = SilenceMark { cluster: rules.cluster.clone(), case: turn.case.id, node: node.clone() };
+fn record_silence_debt(context: &mut CaseContext, rules: &SilenceRules, until: Time) -> Box<SilenceDebt> {
+    let node = context.case.node.clone();
+    let mark = SilenceMark { cluster: rules.cluster.clone(), case: context.case.id, node: node.clone() };
     let SilenceRules { cluster_label, label, alertnames, .. } = rules.clone();
-    turn.record_event(JournalEvent::SilenceAsked { node, alertnames: alertnames.clone(), lease: rules.lease });
+    context.record_event(JournalEvent::SilenceAsked { node, alertnames: alertnames.clone(), lease: rules.lease });
     let owed = Box::new(SilenceDebt {
-        debt: new_debt(turn, "our own work raises these alarms"),
+        debt: new_debt(context, "our own work raises these alarms"),
         silence: DesiredSilence { mark, cluster_label, label, alertnames },
         until,
         id: None,
@@ -126,56 +130,59 @@ fn record_silence_debt(turn: &mut CaseContext, rules: &SilenceRules, until: Time
         told: false,
         left: false,
     });
-    turn.case.owed.silence = Some(owed.clone());
+    context.case.owed.silence = Some(owed.clone());
     owed
 }
 
 /// Whether the silence is not known to be set, is observed to be gone, or expires soon.
-fn needs_renewal(turn: &CaseContext, owed: &SilenceDebt, rules: &SilenceRules) -> bool {
-    let lost = silences_after_last_step(turn, owed)
+fn needs_renewal(context: &CaseContext, owed: &SilenceDebt, rules: &SilenceRules) -> bool {
+    let lost = silences_after_last_step(context, owed)
         .is_some_and(|view| view.active_silences(&owed.silence.mark).next().is_none());
     let ends = owed.shown_until.unwrap_or(owed.until);
-    lost || turn.completed_outcome(&SET_SILENCE).is_none() || age_at(ends, turn.view.now) <= rules.lease.0 / 2
+    lost || context.completed_outcome(&SET_SILENCE).is_none() || age_at(ends, context.view.now) <= rules.lease.0 / 2
 }
 
 /// Ends pitlane's silence, and drops the debt once it is observed to be over or has expired.
 ///
 /// # Errors
 /// The silence may still suppress alerts, at most until it expires.
-pub(crate) fn release_silence(turn: &mut CaseContext) -> Result<(), Wait> {
-    let Some(owed) = turn.case.owed.silence.clone() else { return Ok(()) };
+pub(crate) fn release_silence(context: &mut CaseContext) -> Result<(), Wait> {
+    let Some(owed) = context.case.owed.silence.clone() else { return Ok(()) };
     if owed.left {
-        turn.case.owed.silence = None;
+        context.case.owed.silence = None;
         return Ok(());
     }
-    let node = turn.case.node.clone();
+    let node = context.case.node.clone();
     let still = Wait::SilenceStillSet { node: node.clone(), until: owed.until };
-    if silences_after_last_step(turn, &owed)
+    if silences_after_last_step(context, &owed)
         .is_some_and(|view| view.active_silences(&owed.silence.mark).next().is_none())
     {
-        if may_still_take_effect(turn, &owed.debt, &SET_SILENCE) && last_set_error(turn, &owed, true).is_none() {
+        if may_still_take_effect(context, &owed.debt, &SET_SILENCE)
+            && last_silence_error(context, &owed, true).is_none()
+        {
             return Err(still);
         }
-        turn.case.owed.silence = None;
+        context.case.owed.silence = None;
         if owed.debt.seen {
-            turn.record_event(JournalEvent::SilenceGone { node });
+            context.record_event(JournalEvent::SilenceGone { node });
         }
         return Ok(());
     }
-    let planned = turn.plan_step(&END_SILENCE, StepAction::EndSilence { silence: owed.silence }, SILENCE_SETTLE_TIME);
-    if planned && !turn.was_tried_in_phase(&END_SILENCE) {
-        turn.record_event(JournalEvent::SilenceReturned { node });
+    let planned =
+        context.plan_step(&END_SILENCE, StepAction::EndSilence { silence: owed.silence }, SILENCE_SETTLE_TIME);
+    if planned && !context.was_tried_in_phase(&END_SILENCE) {
+        context.record_event(JournalEvent::SilenceReturned { node });
     }
-    let is_unknown = matches!(turn.view.seen.silences, Seen::Unknown { .. });
-    let unseen = turn.view.own_silences().err().filter(|_| is_unknown);
-    Err(turn.step_failure(&END_SILENCE).or(unseen).unwrap_or(still))
+    let is_unknown = matches!(context.view.seen.silences, Seen::Unknown { .. });
+    let unseen = context.view.own_silences().err().filter(|_| is_unknown);
+    Err(context.step_failure(&END_SILENCE).or(unseen).unwrap_or(still))
 }
 
 /// The silences in Alertmanager, if they were read after the last step on this silence.
-fn silences_after_last_step<'a>(turn: &CaseContext<'a>, owed: &SilenceDebt) -> Option<&'a SilencesView> {
-    let last_step = last_step_time(&turn.case, owed, turn.view.state);
-    let newer = turn.view.seen.silences.observed_at().is_some_and(|at| at > last_step);
-    turn.view.own_silences().ok().filter(|_| newer)
+fn silences_after_last_step<'a>(context: &CaseContext<'a>, owed: &SilenceDebt) -> Option<&'a SilencesView> {
+    let last_step = last_step_time(&context.case, owed, context.view.state);
+    let newer = context.view.seen.silences.observed_at().is_some_and(|at| at > last_step);
+    context.view.own_silences().ok().filter(|_| newer)
 }
 
 /// When a step on this silence was last tried, or else since when it is owed.
@@ -184,7 +191,8 @@ fn last_step_time(case: &Case, owed: &SilenceDebt, state: &StoredState) -> Time 
     [tried(&SET_SILENCE), tried(&END_SILENCE)].into_iter().flatten().fold(owed.debt.since, Time::max)
 }
 
-/// The time after which the silences must have been read for the next turn; `None` if no silence is owed.
+/// The time of the newest step on any owed silence; the next turn needs a reading of the silences that is newer. `None`
+/// if no silence is owed.
 pub(crate) fn silences_needed_since(state: &StoredState) -> Option<Time> {
     let of_case = |case: &Case| {
         let owed = case.owed.silence.as_ref().filter(|owed| !owed.left)?;
@@ -195,7 +203,7 @@ pub(crate) fn silences_needed_since(state: &StoredState) -> Option<Time> {
 
 /// The ids of pitlane's silences that no case owes: left by a lost store or a crashed process, or a case's duplicate.
 /// Silences that a person edited are excluded.
-pub(crate) fn leaked_silences(view: &DecisionView, turns: &[CaseContext]) -> BTreeSet<String> {
+pub(crate) fn leaked_silences(view: &DecisionView, contexts: &[CaseContext]) -> BTreeSet<String> {
     let (Some(rules), Ok(seen)) = (&view.rules.silences, view.own_silences()) else { return BTreeSet::new() };
     // A second pitlane in observe mode does not know the cases of the first, and must not end their silences.
     if view.rules.mode == AutomationMode::Observe {
@@ -204,7 +212,7 @@ pub(crate) fn leaked_silences(view: &DecisionView, turns: &[CaseContext]) -> BTr
     if view.seen.silences.observed_at().is_none_or(|at| age_at(view.now, at) > LEAK_READING_AGE_MAX) {
         return BTreeSet::new();
     }
-    let cases = || view.state.cases.iter().chain(turns.iter().map(|turn| &turn.case));
+    let cases = || view.state.cases.iter().chain(contexts.iter().map(|context| &context.case));
     let has_case = |silence: &ListedSilence| {
         let debts = cases().filter_map(|case| case.owed.silence.as_ref());
         debts.filter(|owed| owed.silence.mark == silence.mark).any(|owed| {

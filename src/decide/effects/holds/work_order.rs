@@ -31,84 +31,84 @@ const CLOSING_TRIES: u32 = 5;
 const TITLE_CHARS_MAX: usize = 150;
 
 /// Opens the work order, or reopens it for another repair attempt.
-pub fn open_work_order(turn: &mut CaseContext) -> Result<(), Wait> {
-    if turn.completed_outcome(&StepKey::OPEN_WORK_ORDER).is_none() {
-        turn.ensure_not_observe_only()?;
+pub(crate) fn open_work_order(context: &mut CaseContext) -> Result<(), Wait> {
+    if context.completed_outcome(&StepKey::OPEN_WORK_ORDER).is_none() {
+        context.ensure_not_observe_only()?;
     }
-    if turn.case.owed.work_order.is_none() {
-        turn.case.owed.work_order = Some(WorkOrderDebt {
-            since: turn.view.now,
+    if context.case.owed.work_order.is_none() {
+        context.case.owed.work_order = Some(WorkOrderDebt {
+            since: context.view.now,
             round: 1,
             ticket: None,
             why: String::new(),
             warning: None,
             warned: 0,
-            names: turn.case.faults.clone(),
+            names: context.case.faults.clone(),
         });
-        let title = compose_work_order(turn)?.title;
-        turn.record_event(JournalEvent::WorkOrderAsked { title });
+        let title = compose_work_order(context)?.title;
+        context.record_event(JournalEvent::WorkOrderAsked { title });
     }
-    if turn.completed_outcome(&StepKey::OPEN_WORK_ORDER).is_none() {
-        let order = compose_work_order(turn)?;
-        turn.plan_step(&StepKey::OPEN_WORK_ORDER, StepAction::OpenWorkOrder { order }, NEVER_AGAIN);
-        return Err(turn.step_failure(&StepKey::OPEN_WORK_ORDER).unwrap_or(Wait::WorkOrderPending));
+    if context.completed_outcome(&StepKey::OPEN_WORK_ORDER).is_none() {
+        let order = compose_work_order(context)?;
+        context.plan_step(&StepKey::OPEN_WORK_ORDER, StepAction::OpenWorkOrder { order }, NEVER_AGAIN);
+        return Err(context.step_failure(&StepKey::OPEN_WORK_ORDER).unwrap_or(Wait::WorkOrderPending));
     }
-    let opened = turn.completed_outcome(&StepKey::OPEN_WORK_ORDER).cloned();
-    if let (Some(debt), Some(StepOutcome::Done { ticket: Some(ticket) })) = (&mut turn.case.owed.work_order, opened)
+    let opened = context.completed_outcome(&StepKey::OPEN_WORK_ORDER).cloned();
+    if let (Some(debt), Some(StepOutcome::Done { ticket: Some(ticket) })) = (&mut context.case.owed.work_order, opened)
         && debt.ticket.is_none()
     {
         debt.ticket = Some(ticket.clone());
-        turn.record_event(JournalEvent::WorkOrderWritten { ticket });
+        context.record_event(JournalEvent::WorkOrderWritten { ticket });
     }
-    if !is_open_for_this_attempt(turn) {
-        turn.ensure_not_observe_only()?;
-        let (key, round) = reopen_step_and_attempt(turn);
-        let why = turn.case.owed.work_order.as_ref().map_or_else(String::new, |debt| debt.why.clone());
-        if !turn.was_tried_in_phase(&key) {
-            turn.record_event(JournalEvent::WorkOrderReopened { round, why: why.clone() });
+    if !is_open_for_this_attempt(context) {
+        context.ensure_not_observe_only()?;
+        let (key, round) = reopen_step_and_attempt(context);
+        let why = context.case.owed.work_order.as_ref().map_or_else(String::new, |debt| debt.why.clone());
+        if !context.was_tried_in_phase(&key) {
+            context.record_event(JournalEvent::WorkOrderReopened { round, why: why.clone() });
         }
         let text = format!("Not done yet: {why}.");
-        turn.plan_step(&key, StepAction::ReopenWorkOrder { round, text }, NEVER_AGAIN);
-        return Err(turn.step_failure(&key).unwrap_or(Wait::WorkOrderPending));
+        context.plan_step(&key, StepAction::ReopenWorkOrder { round, text }, NEVER_AGAIN);
+        return Err(context.step_failure(&key).unwrap_or(Wait::WorkOrderPending));
     }
-    comment_joined_faults(turn)
+    comment_joined_faults(context)
 }
 
 /// Adds a comment for each fault that joined the case after the work order was written, so that the technician fixes it
 /// in the same visit.
-fn comment_joined_faults(turn: &mut CaseContext) -> Result<(), Wait> {
-    let Some(debt) = &turn.case.owed.work_order else { return Ok(()) };
-    let Some(fault) = turn.case.faults.difference(&debt.names).next().cloned() else { return Ok(()) };
+fn comment_joined_faults(context: &mut CaseContext) -> Result<(), Wait> {
+    let Some(debt) = &context.case.owed.work_order else { return Ok(()) };
+    let Some(fault) = context.case.faults.difference(&debt.names).next().cloned() else { return Ok(()) };
     let key = StepKey::WorkOrder(WorkOrderStep::FaultJoined {
         class: fault.class.clone(),
         component: fault.component.clone(),
     });
-    if turn.completed_outcome(&key).is_some() {
-        if let Some(debt) = &mut turn.case.owed.work_order {
+    if context.completed_outcome(&key).is_some() {
+        if let Some(debt) = &mut context.case.owed.work_order {
             debt.names.insert(fault.clone());
         }
-        turn.record_event(JournalEvent::WorkOrderExtended { fault });
-        return comment_joined_faults(turn);
+        context.record_event(JournalEvent::WorkOrderExtended { fault });
+        return comment_joined_faults(context);
     }
-    turn.ensure_not_observe_only()?;
-    turn.plan_step(&key, StepAction::Comment { text: format!("Also: {fault}.") }, NEVER_AGAIN);
-    Err(turn.step_failure(&key).unwrap_or(Wait::WorkOrderPending))
+    context.ensure_not_observe_only()?;
+    context.plan_step(&key, StepAction::Comment { text: format!("Also: {fault}.") }, NEVER_AGAIN);
+    Err(context.step_failure(&key).unwrap_or(Wait::WorkOrderPending))
 }
 
 /// Comments on the ticket that the work was cancelled, and how to confirm that nobody works on the machine. Some
 /// technicians read nothing but the ticket.
-pub(crate) fn comment_cancellation(turn: &mut CaseContext) -> Result<(), Wait> {
+pub(crate) fn comment_cancellation(context: &mut CaseContext) -> Result<(), Wait> {
     let key = StepKey::WorkOrder(WorkOrderStep::Cancelled);
-    let Phase::HandedOver { cancelled: Some(cancelled), .. } = &turn.case.phase else { return Ok(()) };
-    if turn.completed_outcome(&StepKey::OPEN_WORK_ORDER).is_none() || turn.completed_outcome(&key).is_some() {
+    let Phase::HandedOver { cancelled: Some(cancelled), .. } = &context.case.phase else { return Ok(()) };
+    if context.completed_outcome(&StepKey::OPEN_WORK_ORDER).is_none() || context.completed_outcome(&key).is_some() {
         return Ok(());
     }
     let text = format!(
         "Called off by {}: {}. When nobody works on the machine any more: pitlane done {} --hands-off",
-        cancelled.by, cancelled.reason, turn.case.id
+        cancelled.by, cancelled.reason, context.case.id
     );
-    turn.plan_step(&key, StepAction::Comment { text }, NEVER_AGAIN);
-    Err(turn.step_failure(&key).unwrap_or(Wait::WorkOrderPending))
+    context.plan_step(&key, StepAction::Comment { text }, NEVER_AGAIN);
+    Err(context.step_failure(&key).unwrap_or(Wait::WorkOrderPending))
 }
 
 /// The ticket's status for the current repair attempt. `None` if the ticket is not opened or reopened yet, or if the
@@ -116,13 +116,14 @@ pub(crate) fn comment_cancellation(turn: &mut CaseContext) -> Result<(), Wait> {
 ///
 /// # Errors
 /// The ticket cannot be read, so a technician's "done" there would go unnoticed.
-pub fn work_order_status(turn: &CaseContext) -> Result<Option<WorkOrderStatus>, Wait> {
-    let (reopen, round) = reopen_step_and_attempt(turn);
+pub(crate) fn work_order_status(context: &CaseContext) -> Result<Option<WorkOrderStatus>, Wait> {
+    let (reopen, round) = reopen_step_and_attempt(context);
     let key = if round <= 1 { StepKey::OPEN_WORK_ORDER } else { reopen };
-    let Some(began) = turn.completed_outcome(&key).and_then(|_| turn.last_attempt(&key)).map(|step| step.at) else {
+    let Some(began) = context.completed_outcome(&key).and_then(|_| context.last_attempt(&key)).map(|step| step.at)
+    else {
         return Ok(None);
     };
-    match turn.view.seen.work_orders.get(&turn.case.id) {
+    match context.view.seen.work_orders.get(&context.case.id) {
         Some(Seen::Known { value, at }) => Ok((*at >= began).then_some(value.status)),
         Some(Seen::Unknown { why }) => {
             Err(Wait::CannotSee { source: ReadingSource::WorkOrder, why: UnseenReason::Unknown(why.clone()) })
@@ -132,53 +133,53 @@ pub fn work_order_status(turn: &CaseContext) -> Result<Option<WorkOrderStatus>, 
 }
 
 /// Whether a reading later than `since` shows the ticket as open or in progress.
-pub(crate) fn is_ticket_open_again(turn: &CaseContext, since: Time) -> bool {
+pub(crate) fn is_ticket_open_again(context: &CaseContext, since: Time) -> bool {
     matches!(
-        turn.view.seen.work_orders.get(&turn.case.id),
+        context.view.seen.work_orders.get(&context.case.id),
         Some(Seen::Known { value, at })
             if *at > since && matches!(value.status, WorkOrderStatus::Open | WorkOrderStatus::InProgress)
     )
 }
 
-fn reopen_step_and_attempt(turn: &CaseContext) -> (StepKey, u32) {
-    let round = turn.case.owed.work_order.as_ref().map_or(1, |debt| debt.round);
+fn reopen_step_and_attempt(context: &CaseContext) -> (StepKey, u32) {
+    let round = context.case.owed.work_order.as_ref().map_or(1, |debt| debt.round);
     (StepKey::WorkOrder(WorkOrderStep::Reopen { repair_attempt: round }), round)
 }
 
-fn is_open_for_this_attempt(turn: &CaseContext) -> bool {
-    let (key, round) = reopen_step_and_attempt(turn);
-    round <= 1 || turn.completed_outcome(&key).is_some()
+fn is_open_for_this_attempt(context: &CaseContext) -> bool {
+    let (key, round) = reopen_step_and_attempt(context);
+    round <= 1 || context.completed_outcome(&key).is_some()
 }
 
 /// Closes the work order, and drops the debt once the ticket system has confirmed that.
-pub fn close_work_order(turn: &mut CaseContext, text: &str) -> Result<(), Wait> {
-    if turn.case.owed.work_order.is_none() {
+pub(crate) fn close_work_order(context: &mut CaseContext, text: &str) -> Result<(), Wait> {
+    if context.case.owed.work_order.is_none() {
         return Ok(());
     }
     // A reopened ticket has to be closed again, so each repair attempt has its own step.
-    let round = turn.case.owed.work_order.as_ref().map_or(1, |debt| debt.round);
+    let round = context.case.owed.work_order.as_ref().map_or(1, |debt| debt.round);
     let key = StepKey::WorkOrder(WorkOrderStep::Close { repair_attempt: round });
-    if turn.completed_outcome(&key).is_some() {
-        turn.case.owed.work_order = None;
-        turn.record_event(JournalEvent::WorkOrderClosed);
+    if context.completed_outcome(&key).is_some() {
+        context.case.owed.work_order = None;
+        context.record_event(JournalEvent::WorkOrderClosed);
         return Ok(());
     }
-    if turn.failed_attempt_count(&key) >= CLOSING_TRIES
-        && age_at(turn.view.now, turn.case.phase.since()) >= CLOSING_TIMEOUT
+    if context.failed_attempt_count(&key) >= CLOSING_TRIES
+        && age_at(context.view.now, context.case.phase.since()) >= CLOSING_TIMEOUT
     {
-        let why = turn.step_failure(&key).map_or_else(String::new, |wait| wait.to_string());
-        let ticket = turn.case.owed.work_order.take().and_then(|debt| debt.ticket);
-        turn.record_event(JournalEvent::WorkOrderLeftOpen { ticket, why });
+        let why = context.step_failure(&key).map_or_else(String::new, |wait| wait.to_string());
+        let ticket = context.case.owed.work_order.take().and_then(|debt| debt.ticket);
+        context.record_event(JournalEvent::WorkOrderLeftOpen { ticket, why });
         return Ok(());
     }
-    turn.plan_step(&key, StepAction::CloseWorkOrder { text: text.to_owned() }, NEVER_AGAIN);
-    Err(turn.step_failure(&key).unwrap_or(Wait::WorkOrderPending))
+    context.plan_step(&key, StepAction::CloseWorkOrder { text: text.to_owned() }, NEVER_AGAIN);
+    Err(context.step_failure(&key).unwrap_or(Wait::WorkOrderPending))
 }
 
-fn compose_work_order(turn: &CaseContext) -> Result<WorkOrder, Wait> {
-    let policy = turn.view.case_policy(&turn.case)?;
-    let case = &turn.case;
-    let returns = recurring_faults(case, turn.view);
+fn compose_work_order(context: &CaseContext) -> Result<WorkOrder, Wait> {
+    let policy = context.view.case_policy(&context.case)?;
+    let case = &context.case;
+    let returns = recurring_faults(case, context.view);
     let fill = |text: &str| fill_work_order_text(text, case, &policy.class, &returns);
     let enough: Vec<_> = returns.iter().filter(|returned| returned.needs_replacement).collect();
     let replace: Vec<String> = enough.iter().map(|returned| returned.replacement_instruction()).collect();
@@ -199,7 +200,7 @@ fn compose_work_order(turn: &CaseContext) -> Result<WorkOrder, Wait> {
          If pitlane is gone, this gives everything back:\n{shell}",
         again = replace.iter().map(|line| format!("{line}\n")).collect::<String>(),
         state = match &case.phase {
-            Phase::Stranded { .. } if turn.view.cluster()?.is_online(&case.node) => format!(
+            Phase::Stranded { .. } if context.view.cluster()?.is_online(&case.node) => format!(
                 "{} has lost a storage, and other guests may run on it. Before you switch it off, ask",
                 case.node
             ),
@@ -217,7 +218,7 @@ fn compose_work_order(turn: &CaseContext) -> Result<WorkOrder, Wait> {
         node: case.node.clone(),
         title: match enough.first() {
             None if let (CaseOrigin::Person { reason, .. }, false) = (&case.origin, case.schedule.has_begun())
-                && turn.down_guests.is_some() =>
+                && context.down_guests.is_some() =>
             {
                 sanitize_title(reason)
             }
@@ -235,7 +236,8 @@ fn compose_work_order(turn: &CaseContext) -> Result<WorkOrder, Wait> {
     })
 }
 
-/// Ticket systems accept one line of about 250 characters as a title. The body has the full text.
+/// Reduces a text to one short line, because ticket systems accept about 250 characters as a title. The ticket's body
+/// has the full text.
 fn sanitize_title(text: &str) -> String {
     let line: String = text.chars().map(|c| if c.is_control() { ' ' } else { c }).collect();
     match line.char_indices().nth(TITLE_CHARS_MAX) {

@@ -17,13 +17,14 @@ const WARNINGS_MAX: u32 = 5;
 /// As a step's settle time, this means that a comment is written only once.
 const NEVER_AGAIN: Duration = Duration::MAX;
 
-/// `danger` is the currently observed danger, or `None` if it is over.
-pub(crate) fn warn_on_work_order(turn: &mut CaseContext, danger: Option<&Wait>) {
-    if turn.completed_outcome(&StepKey::OPEN_WORK_ORDER).is_none() {
+/// Comments on the work order when a danger appears and when it is over. `danger` is the currently observed danger, or
+/// `None` if there is none.
+pub(crate) fn warn_on_work_order(context: &mut CaseContext, danger: Option<&Wait>) {
+    if context.completed_outcome(&StepKey::OPEN_WORK_ORDER).is_none() {
         return;
     }
-    let (node, id) = (turn.case.node.clone(), turn.case.id);
-    let Some(order) = &mut turn.case.owed.work_order else { return };
+    let (node, id) = (context.case.node.clone(), context.case.id);
+    let Some(order) = &mut context.case.owed.work_order else { return };
     // A different danger gets its own comment.
     if order.warned < WARNINGS_MAX
         && let Some(what) = danger.map(Wait::to_string)
@@ -31,31 +32,31 @@ pub(crate) fn warn_on_work_order(turn: &mut CaseContext, danger: Option<&Wait>) 
     {
         order.warned += 1;
         order.warning = Some(what.clone());
-        turn.record_event(JournalEvent::WorkOrderWarned { what });
+        context.record_event(JournalEvent::WorkOrderWarned { what });
     }
-    let Some(order) = &turn.case.owed.work_order else { return };
+    let Some(order) = &context.case.owed.work_order else { return };
     let Some(what) = order.warning.clone() else { return };
     let number = order.warned;
     let key = StepKey::WorkOrder(WorkOrderStep::Warning(number));
-    if turn.completed_outcome(&key).is_none() {
+    if context.completed_outcome(&key).is_none() {
         let text = format!(
             "STOP: {what}. This order is about {node} and no other machine: if you have just switched off or unplugged \
              another one, switch it on again and say so. Do not switch {node} off, and take nothing out of it, before \
              you have asked: pitlane show {id}"
         );
-        turn.plan_step(&key, StepAction::Comment { text }, NEVER_AGAIN);
+        context.plan_step(&key, StepAction::Comment { text }, NEVER_AGAIN);
         return;
     }
     if danger.is_some() {
         return;
     }
     let over = StepKey::WorkOrder(WorkOrderStep::WarningOver(number));
-    if turn.completed_outcome(&over).is_none() {
+    if context.completed_outcome(&over).is_none() {
         let text = format!("Over: {what}. Before you switch {node} off, ask: pitlane show {id}");
-        turn.plan_step(&over, StepAction::Comment { text }, NEVER_AGAIN);
+        context.plan_step(&over, StepAction::Comment { text }, NEVER_AGAIN);
         return;
     }
-    if let Some(order) = &mut turn.case.owed.work_order {
+    if let Some(order) = &mut context.case.owed.work_order {
         order.warning = None;
     }
 }

@@ -8,7 +8,7 @@ use pitlane_model::owed::{GuestDebt, GuestLocation};
 use pitlane_model::time::age_at;
 use pitlane_model::wait::Wait;
 
-use super::guest::{MOVE_SETTLE_TIME, is_unlocked, set_location};
+use super::guest::{MOVE_SETTLE_TIME, is_unlocked, set_guest_location};
 use super::{missing_guests, move_retries};
 use crate::effects::guest_health::{self, restart};
 use crate::effects::return_home::{self, cpu_compatibility};
@@ -16,60 +16,60 @@ use crate::faults::whole_seconds;
 use crate::turn::CaseContext;
 
 /// Updates the location of each guest that the case has to return, and journals its arrival.
-pub(crate) fn track_migrations(turn: &mut CaseContext) -> Result<(), Wait> {
-    let cluster = turn.view.cluster()?;
-    let owed: Vec<(GuestId, GuestDebt)> = turn.case.owed.guests.iter().map(|(id, d)| (*id, d.clone())).collect();
+pub(crate) fn track_migrations(context: &mut CaseContext) -> Result<(), Wait> {
+    let cluster = context.view.cluster()?;
+    let owed: Vec<(GuestId, GuestDebt)> = context.case.owed.guests.iter().map(|(id, d)| (*id, d.clone())).collect();
     for (id, debt) in owed {
         let Some(guest) = cluster.guests.get(&id) else {
             // Do not wait for an unlisted guest. Whether it was deleted is determined before it has to return.
             if !debt.is_settled() {
-                let _ = missing_guests::track_missing_guest(turn, id);
+                let _ = missing_guests::track_missing_guest(context, id);
             }
             continue;
         };
-        missing_guests::reset_missing_count(turn, id);
-        cpu_compatibility::record_return_conditions(turn, id);
+        missing_guests::reset_missing_count(context, id);
+        cpu_compatibility::record_return_conditions(context, id);
         if guest.node == debt.home {
             if matches!(debt.at, GuestLocation::Away { .. } | GuestLocation::Returning { .. }) {
                 // If pitlane itself brought the guest back, that is already in the journal.
-                if !move_retries::failed_moves(turn, id).is_some_and(|tries| tries.given_up) {
-                    turn.record_event(JournalEvent::GuestBackOnNode { guest: id, name: debt.name });
+                if !move_retries::failed_moves(context, id).is_some_and(|tries| tries.given_up) {
+                    context.record_event(JournalEvent::GuestBackOnNode { guest: id, name: debt.name });
                 }
-                set_location(turn, id, GuestLocation::OnNode);
+                set_guest_location(context, id, GuestLocation::OnNode);
             }
             continue;
         }
-        // The guest was returning when the return was stopped, and did not reach its home node.
+        // The guest was on its way home when the case stopped returning guests, and it did not reach its home node.
         if let GuestLocation::Returning { since, .. } = &debt.at
-            && age_at(turn.view.now, *since) >= MOVE_SETTLE_TIME
-            && has_arrived(turn, id, guest)
+            && age_at(context.view.now, *since) >= MOVE_SETTLE_TIME
+            && has_arrived(context, id, guest)
         {
-            set_location(turn, id, GuestLocation::Away { node: guest.node.clone() });
+            set_guest_location(context, id, GuestLocation::Away { node: guest.node.clone() });
         }
-        record_arrival(turn, id, guest, &debt);
+        record_arrival(context, id, guest, &debt);
         // The drain does not wait for a frozen guest; the guest health check notifies operators.
-        let _ = guest_health::resume_if_frozen(turn, id, guest);
-        restart::restart_on_target(turn, id, guest, &debt);
+        let _ = guest_health::resume_if_frozen(context, id, guest);
+        restart::restart_on_target(context, id, guest, &debt);
     }
     Ok(())
 }
 
 /// Journals arrivals while pitlane is paused or the drain is cancelled, because running migrations still finish. It
 /// takes no step. The report counts a guest as locked or restarting until its arrival is journaled.
-pub(crate) fn observe_arrivals(turn: &mut CaseContext, paused: bool) {
-    let Ok(cluster) = turn.view.cluster() else { return };
-    let draining = matches!(turn.case.phase, Phase::Draining { .. });
-    let giving_back = matches!(turn.case.phase, Phase::GivingBack { .. });
-    if !(giving_back || draining && paused) {
+pub(crate) fn observe_arrivals(context: &mut CaseContext, is_paused: bool) {
+    let Ok(cluster) = context.view.cluster() else { return };
+    let draining = matches!(context.case.phase, Phase::Draining { .. });
+    let giving_back = matches!(context.case.phase, Phase::GivingBack { .. });
+    if !(giving_back || draining && is_paused) {
         return;
     }
-    for (id, debt) in turn.case.owed.guests.clone() {
+    for (id, debt) in context.case.owed.guests.clone() {
         let Some(guest) = cluster.guests.get(&id) else { continue };
         match (&debt.at, guest.node == debt.home) {
-            (GuestLocation::Leaving { to: Some(_), .. }, false) => record_arrival(turn, id, guest, &debt),
-            (_, false) if draining => record_arrival(turn, id, guest, &debt),
-            (GuestLocation::Returning { .. }, true) if giving_back && paused => {
-                return_home::observe_return(turn, id, guest, &debt)
+            (GuestLocation::Leaving { to: Some(_), .. }, false) => record_arrival(context, id, guest, &debt),
+            (_, false) if draining => record_arrival(context, id, guest, &debt),
+            (GuestLocation::Returning { .. }, true) if giving_back && is_paused => {
+                return_home::observe_return(context, id, guest, &debt)
             }
             _ => {}
         }
@@ -77,35 +77,37 @@ pub(crate) fn observe_arrivals(turn: &mut CaseContext, paused: bool) {
 }
 
 /// Records the arrival of a guest that is listed on a node other than its home node.
-fn record_arrival(turn: &mut CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) {
+fn record_arrival(context: &mut CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) {
     let arrived = match &debt.at {
-        GuestLocation::Leaving { since, .. } if has_arrived(turn, id, guest) => Some(age_at(turn.view.now, *since)),
+        GuestLocation::Leaving { since, .. } if has_arrived(context, id, guest) => {
+            Some(age_at(context.view.now, *since))
+        }
         // HA moved the guest before a turn saw it leave, so the move is timed from the start of maintenance.
-        GuestLocation::OnNode if has_arrived(turn, id, guest) => {
-            let since = turn.case.owed.maintenance.as_ref().map_or(turn.case.phase.since(), |debt| debt.since);
-            Some(age_at(turn.view.now, since))
+        GuestLocation::OnNode if has_arrived(context, id, guest) => {
+            let since = context.case.owed.maintenance.as_ref().map_or(context.case.phase.since(), |debt| debt.since);
+            Some(age_at(context.view.now, since))
         }
         _ => None,
     };
     if let Some(took) = arrived {
         let (name, to) = (debt.name.clone(), guest.node.clone());
-        turn.record_event(match &debt.at {
+        context.record_event(match &debt.at {
             GuestLocation::OnNode if !debt.ha => JournalEvent::MovedByOthers { guest: id, name, node: to.clone() },
             _ => JournalEvent::GuestArrived { guest: id, name, node: to.clone(), took: whole_seconds(took) },
         });
-        set_location(turn, id, GuestLocation::Away { node: to });
+        set_guest_location(context, id, GuestLocation::Away { node: to });
     }
 }
 
 /// Whether the guest is unlocked on an online node, and HA agrees if it manages the guest. A task that ended with OK
 /// does not prove arrival.
-fn has_arrived(turn: &CaseContext, id: GuestId, guest: &Guest) -> bool {
-    let ha_agrees = turn.view.ha_status().is_ok_and(|ha| {
+fn has_arrived(context: &CaseContext, id: GuestId, guest: &Guest) -> bool {
+    let ha_agrees = context.view.ha_status().is_ok_and(|ha| {
         ha.services.get(&id).is_none_or(|s| {
             s.node == guest.node && !s.command && !matches!(s.state.as_str(), "migrate" | "relocate" | "recovery")
         })
     });
     // A guest that is listed on an offline node has not arrived.
-    let is_online = turn.view.cluster().is_ok_and(|cluster| cluster.is_online(&guest.node));
+    let is_online = context.view.cluster().is_ok_and(|cluster| cluster.is_online(&guest.node));
     is_unlocked(guest) && ha_agrees && is_online
 }

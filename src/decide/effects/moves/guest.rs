@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::journal::JournalEvent;
-use pitlane_model::observed::{Guest, PowerState, PveTask, is_dated_since};
+use pitlane_model::observed::{Guest, PowerState, PveTask, is_task_dated_since};
 use pitlane_model::owed::{GuestDebt, GuestLocation};
 use pitlane_model::step::StepAction;
 use pitlane_model::step_key::StepKey;
@@ -39,20 +39,21 @@ pub(crate) struct MigrationTasks<'a> {
 }
 
 impl<'a> MigrationTasks<'a> {
-    /// When and why the move requested at `since` failed. `counted` is the time of the previous failure, which is
-    /// ignored.
-    pub(crate) fn failure_since(&self, since: Time, counted: Option<Time>) -> Option<(Time, &'a str)> {
-        let old = |at| counted.is_some_and(|counted| is_dated_since(counted, at));
-        self.last_failure.filter(|(at, _)| is_dated_since(*at, since) && !old(*at))
+    /// When and why the move requested at `requested_at` failed. The failure at the time `counted` was already counted
+    /// and is ignored.
+    pub(crate) fn failure_since(&self, requested_at: Time, counted: Option<Time>) -> Option<(Time, &'a str)> {
+        let old = |at| counted.is_some_and(|counted| is_task_dated_since(counted, at));
+        self.last_failure.filter(|(at, _)| is_task_dated_since(*at, requested_at) && !old(*at))
     }
 
     /// Whether the migration is running, or was requested or finished so recently that the cluster may not show it yet.
-    pub(crate) fn is_in_progress(&self, since: Time, counted: Option<Time>, now: Time) -> bool {
-        let arrived =
-            self.arrived.is_some_and(|at| is_dated_since(at, since) && is_within_last(now, at, MOVE_SETTLE_TIME));
+    pub(crate) fn is_in_progress(&self, requested_at: Time, previous_failure_at: Option<Time>, now: Time) -> bool {
+        let arrived = self
+            .arrived
+            .is_some_and(|at| is_task_dated_since(at, requested_at) && is_within_last(now, at, MOVE_SETTLE_TIME));
         self.running.is_some()
-            || (self.failure_since(since, counted).is_none()
-                && (arrived || is_within_last(now, since, MOVE_SETTLE_TIME)))
+            || (self.failure_since(requested_at, previous_failure_at).is_none()
+                && (arrived || is_within_last(now, requested_at, MOVE_SETTLE_TIME)))
     }
 }
 
@@ -68,7 +69,7 @@ pub(crate) fn migration_tasks<'a>(
     for task in tasks {
         match &task.ended {
             None => moving.running = Some(task),
-            Some(end) if !end.is_success() && is_dated_since(task.started, since) => {
+            Some(end) if !end.is_success() && is_task_dated_since(task.started, since) => {
                 moving.failed += 1;
                 if moving.last_failure.is_none_or(|(at, _)| end.at > at) {
                     moving.last_failure = Some((end.at, &end.status));
@@ -83,34 +84,34 @@ pub(crate) fn migration_tasks<'a>(
 
 /// Cancels a migration that takes too long, at most once a minute. Later turns observe what it left behind, and then
 /// retry or report it.
-pub(crate) fn cancel_if_overdue(turn: &mut CaseContext, id: GuestId, guest: &Guest, task: &PveTask) {
-    let elapsed = age_at(turn.view.now, task.started);
-    if elapsed <= migration_time_limit(turn, id, guest) {
+pub(crate) fn cancel_if_overdue(context: &mut CaseContext, id: GuestId, guest: &Guest, task: &PveTask) {
+    let elapsed = age_at(context.view.now, task.started);
+    if elapsed <= migration_time_limit(context, id, guest) {
         return;
     }
     let cancel = StepAction::CancelTask { upid: task.upid.clone(), on: task.node.clone(), guest: id };
-    let planned = turn.plan_step(&StepKey::CancelMigration(id), cancel, CANCEL_SETTLE_TIME);
+    let planned = context.plan_step(&StepKey::CancelMigration(id), cancel, CANCEL_SETTLE_TIME);
     if planned {
-        turn.record_event(JournalEvent::MoveCancelled { guest: id, after: whole_seconds(elapsed) });
+        context.record_event(JournalEvent::MoveCancelled { guest: id, after: whole_seconds(elapsed) });
     }
 }
 
 /// How long this guest's migration may take: the policy's limit, or several times what its size needs. The computed
 /// limit is never less than twice that need, or a large guest would never finish.
-fn migration_time_limit(turn: &CaseContext, id: GuestId, guest: &Guest) -> Duration {
-    if let Ok(policy) = turn.view.case_policy(&turn.case)
+fn migration_time_limit(context: &CaseContext, id: GuestId, guest: &Guest) -> Duration {
+    if let Ok(policy) = context.view.case_policy(&context.case)
         && let Some(within) = policy.respond.move_within
     {
         return within.0;
     }
-    let (packing, rates) = (&turn.view.rules.packing, turn.view.migration_rates());
+    let (packing, rates) = (&context.view.rules.packing, context.view.migration_rates());
     let share = rates.network_bandwidth(&guest.node, packing.configured_bandwidth(&guest.node))
         / u64::from(packing.slots_out.max(1));
     let rate = rates.stream.value.min(share).max(1);
-    let disks: u64 = turn.view.guest_detail(id).map_or(0, |detail| detail.bytes_to_copy());
+    let disks: u64 = context.view.guest_detail(id).map_or(0, |detail| detail.bytes_to_copy());
     let needs = Duration::from_secs(guest.memory_used / rate + disks / rate.min(rates.disk.value).max(1));
     let generous = MOVE_TIMEOUT_MIN + needs.saturating_mul(4);
-    generous.min(turn.view.rules.limits.migration_max.0.max(needs.saturating_mul(2)))
+    generous.min(context.view.rules.limits.migration_max.0.max(needs.saturating_mul(2)))
 }
 
 /// The wait for a guest that is locked without a running task, which a person has to investigate.
@@ -119,25 +120,27 @@ pub(crate) fn guest_locked_wait(id: GuestId, guest: &Guest, lock: &str) -> Wait 
     Wait::GuestLocked { guest: id, lock: lock.to_owned(), kind, node }
 }
 
-/// An unlocked guest is not in the middle of a migration, so it is on the node where the cluster lists it.
+/// Whether the guest has no lock. Then it is not in the middle of a migration, so it is on the node where the cluster
+/// lists it.
 pub(crate) fn is_unlocked(guest: &Guest) -> bool {
     guest.lock.is_none()
 }
 
-pub(crate) fn set_location(turn: &mut CaseContext, id: GuestId, at: GuestLocation) {
-    if let Some(debt) = turn.case.owed.guests.get_mut(&id) {
-        debt.at = at;
+pub(crate) fn set_guest_location(context: &mut CaseContext, id: GuestId, location: GuestLocation) {
+    if let Some(debt) = context.case.owed.guests.get_mut(&id) {
+        debt.at = location;
     }
 }
 
 /// Records the guest as owed. Must be called before the guest moves.
-pub(crate) fn record_guest_debt(turn: &mut CaseContext, id: GuestId, guest: &Guest, home: &NodeName) {
+pub(crate) fn record_guest_debt(context: &mut CaseContext, id: GuestId, guest: &Guest, home: &NodeName) {
     // Prefer the guest's own status to the cluster's list, which lags: a guest that a person has just shut down must
     // stay down.
-    let live = turn.view.guest_detail(id).ok().and_then(|detail| detail.live.as_ref()).map_or(guest.power, |l| l.power);
+    let live =
+        context.view.guest_detail(id).ok().and_then(|detail| detail.live.as_ref()).map_or(guest.power, |l| l.power);
     let was = if live == PowerState::Stopped { PowerState::Stopped } else { PowerState::Running };
-    let native = turn.view.guest_detail(id).is_ok_and(|detail| sees_host_processor(&detail.requirements));
-    turn.case.owed.guests.entry(id).or_insert_with(|| GuestDebt {
+    let native = context.view.guest_detail(id).is_ok_and(|detail| sees_host_processor(&detail.requirements));
+    context.case.owed.guests.entry(id).or_insert_with(|| GuestDebt {
         name: guest.name.clone(),
         kind: guest.kind,
         home: home.clone(),
@@ -159,12 +162,18 @@ pub(crate) fn is_recorded_on(debt: &GuestDebt, node: &NodeName) -> bool {
 }
 
 /// Leaves the guest on `node` without asking for a person's attention.
-pub(crate) fn leave_guest_on_node(turn: &mut CaseContext, id: GuestId, debt: &GuestDebt, node: &NodeName, why: &str) {
-    turn.record_event(JournalEvent::LeftThere { guest: id, name: debt.name.clone(), why: why.to_owned() });
-    set_location(turn, id, GuestLocation::Stays { node: Some(node.clone()), why: why.to_owned() });
+pub(crate) fn leave_guest_on_node(
+    context: &mut CaseContext,
+    id: GuestId,
+    debt: &GuestDebt,
+    node: &NodeName,
+    why: &str,
+) {
+    context.record_event(JournalEvent::LeftThere { guest: id, name: debt.name.clone(), why: why.to_owned() });
+    set_guest_location(context, id, GuestLocation::Stays { node: Some(node.clone()), why: why.to_owned() });
 }
 
-pub(crate) fn give_up_return(turn: &mut CaseContext, id: GuestId, debt: &GuestDebt, node: &NodeName, why: &str) {
-    turn.record_event(JournalEvent::StaysAway { guest: id, name: debt.name.clone(), why: why.to_owned() });
-    set_location(turn, id, GuestLocation::Stays { node: Some(node.clone()), why: why.to_owned() });
+pub(crate) fn give_up_return(context: &mut CaseContext, id: GuestId, debt: &GuestDebt, node: &NodeName, why: &str) {
+    context.record_event(JournalEvent::StaysAway { guest: id, name: debt.name.clone(), why: why.to_owned() });
+    set_guest_location(context, id, GuestLocation::Stays { node: Some(node.clone()), why: why.to_owned() });
 }

@@ -13,7 +13,7 @@ use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::time::age_at;
 use pitlane_model::wait::{ReadingSource, Wait};
 
-use super::guest::set_location;
+use super::guest::set_guest_location;
 use crate::turn::CaseContext;
 
 /// Longer than the end of a migration, a member's lag of a few seconds, or the gap in the list while its daemon
@@ -23,8 +23,8 @@ const MISSING_TIME_MIN: Duration = Duration::from_secs(60);
 const MISSING_READS_MIN: u32 = 4;
 
 /// Resets the count of turns in which the guest was missing.
-pub(crate) fn reset_missing_count(turn: &mut CaseContext, id: GuestId) {
-    if let Some(debt) = turn.case.owed.guests.get_mut(&id) {
+pub(crate) fn reset_missing_count(context: &mut CaseContext, id: GuestId) {
+    if let Some(debt) = context.case.owed.guests.get_mut(&id) {
         debt.missing = None;
     }
 }
@@ -34,14 +34,14 @@ pub(crate) fn reset_missing_count(turn: &mut CaseContext, id: GuestId) {
 ///
 /// # Errors
 /// The deletion is not certain yet, or cannot be observed.
-pub(crate) fn track_missing_guest(turn: &mut CaseContext, id: GuestId) -> Result<(), Wait> {
-    if let Err(wait) = check_guest_absent(turn, id) {
-        reset_missing_count(turn, id);
+pub(crate) fn track_missing_guest(context: &mut CaseContext, id: GuestId) -> Result<(), Wait> {
+    if let Err(wait) = check_guest_absent(context, id) {
+        reset_missing_count(context, id);
         return Err(wait);
     }
-    let now = turn.view.now;
-    let Some(debt) = turn.case.owed.guests.get_mut(&id) else { return Ok(()) };
-    let before = debt.missing.filter(|missing| turn.view.is_watched_since(missing.since));
+    let now = context.view.now;
+    let Some(debt) = context.case.owed.guests.get_mut(&id) else { return Ok(()) };
+    let before = debt.missing.filter(|missing| context.view.is_watched_since(missing.since));
     let missing = match before {
         // Cap the count, because every change causes a write to the store.
         Some(GuestAbsence { since, looks }) => GuestAbsence { since, looks: (looks + 1).min(MISSING_READS_MIN) },
@@ -53,20 +53,20 @@ pub(crate) fn track_missing_guest(turn: &mut CaseContext, id: GuestId) -> Result
     }
     let name = debt.name.clone();
     debt.missing = None;
-    turn.record_event(JournalEvent::GuestGone { guest: id, name });
-    set_location(turn, id, GuestLocation::Stays { node: None, why: "it no longer exists".to_owned() });
+    context.record_event(JournalEvent::GuestGone { guest: id, name });
+    set_guest_location(context, id, GuestLocation::Stays { node: None, why: "it no longer exists".to_owned() });
     Ok(())
 }
 
 /// Checks that no member lists the guest in this turn, and that the token would be allowed to see it.
-fn check_guest_absent(turn: &CaseContext, id: GuestId) -> Result<(), Wait> {
-    let view = turn.view;
+fn check_guest_absent(context: &CaseContext, id: GuestId) -> Result<(), Wait> {
+    let view = context.view;
     view.ensure_guests_visible()?;
     let (privilege, path) = ("VM.Audit", format!("/vms/{id}"));
     if !view.require_fresh(ReadingSource::Privileges, &view.seen.pve.privileges)?.has_privilege(privilege, &path) {
         return Err(Wait::MissingPrivilege { privilege: privilege.to_owned(), path });
     }
-    if view.second_snapshot(&turn.case.node)?.is_some_and(|second| second.guests.contains_key(&id)) {
+    if view.second_member_snapshot(&context.case.node)?.is_some_and(|second| second.guests.contains_key(&id)) {
         return Err(Wait::GuestMissing { guest: id });
     }
     match view.seen.pve.guests.get(&id) {

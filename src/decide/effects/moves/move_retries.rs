@@ -18,7 +18,8 @@ use crate::turn::CaseContext;
 const RETRY_PAUSE: Duration = Duration::from_secs(10);
 /// Limits the pause before a retry to 10 min 40 s.
 const DOUBLINGS_MAX: u32 = 6;
-/// These tries take about an hour. A move that stops the guest is tried only as often as the configured limit allows.
+/// The most tries for a move that keeps the guest running; they take about an hour. A move that stops the guest is
+/// tried only as often as the configured limit allows.
 const TRIES_MAX: u32 = 10;
 /// QEMU's message when a failed move has left a process on the target. The move that runs into it also removes it.
 const LEFTOVER_ERROR: &str = "already running";
@@ -35,28 +36,28 @@ pub(crate) enum MoveResult {
     NeverStarted,
 }
 
-/// Checks the move that the step `key` requested at `since`, and counts and journals it if it failed.
+/// Checks the move that the step `key` requested at `requested_at`, and counts and journals it if it failed.
 pub(crate) fn check_move(
-    turn: &mut CaseContext,
+    context: &mut CaseContext,
     id: GuestId,
     key: &StepKey,
-    moving: &MigrationTasks,
-    since: Time,
+    tasks: &MigrationTasks,
+    requested_at: Time,
 ) -> MoveResult {
-    let now = turn.view.now;
-    let counted = turn.case.owed.tries.get(&id).map(|tries| tries.last);
-    if moving.is_in_progress(since, counted, now) {
+    let now = context.view.now;
+    let counted = context.case.owed.tries.get(&id).map(|tries| tries.last);
+    if tasks.is_in_progress(requested_at, counted, now) {
         return MoveResult::InProgress;
     }
-    let (at, why) = match moving.failure_since(since, counted) {
+    let (at, why) = match tasks.failure_since(requested_at, counted) {
         Some((at, why)) => (at, why.to_owned()),
-        None if was_accepted(turn, key, since) => (now, NOT_LISTED.to_owned()),
+        None if was_move_accepted(context, key, requested_at) => (now, NOT_LISTED.to_owned()),
         None => return MoveResult::NeverStarted,
     };
-    turn.record_event(JournalEvent::MoveFailed { guest: id, error: why.clone() });
-    let phase = turn.case.phase.since();
+    context.record_event(JournalEvent::MoveFailed { guest: id, error: why.clone() });
+    let phase = context.case.phase.since();
     let fresh = FailedMigrations { phase, failed: 0, last: at, why: String::new(), cleared: false, given_up: false };
-    let tries = turn.case.owed.tries.entry(id).or_insert_with(|| fresh.clone());
+    let tries = context.case.owed.tries.entry(id).or_insert_with(|| fresh.clone());
     if tries.phase != phase {
         *tries = fresh;
     }
@@ -71,25 +72,26 @@ pub(crate) fn check_move(
 }
 
 /// Whether Proxmox accepted the request. If it did and the guest has not moved, the move failed.
-fn was_accepted(turn: &CaseContext, key: &StepKey, since: Time) -> bool {
-    turn.last_attempt(key)
-        .is_some_and(|attempt| attempt.at >= since && matches!(attempt.outcome, StepOutcome::Done { .. }))
+fn was_move_accepted(context: &CaseContext, key: &StepKey, requested_at: Time) -> bool {
+    context
+        .last_attempt(key)
+        .is_some_and(|attempt| attempt.at >= requested_at && matches!(attempt.outcome, StepOutcome::Done { .. }))
 }
 
 /// The guest's failed moves in the current phase.
-pub(crate) fn failed_moves<'a>(turn: &'a CaseContext, id: GuestId) -> Option<&'a FailedMigrations> {
-    turn.case.owed.tries.get(&id).filter(|tries| tries.phase == turn.case.phase.since())
+pub(crate) fn failed_moves<'a>(context: &'a CaseContext, id: GuestId) -> Option<&'a FailedMigrations> {
+    context.case.owed.tries.get(&id).filter(|tries| tries.phase == context.case.phase.since())
 }
 
-/// Whether the guest's next move may start. `down` means that every try stops the guest.
+/// Whether the guest's next move may start. `stops_guest` means that every try stops the guest.
 ///
 /// # Errors
-/// The move has failed often enough for a notice, which gives the time of the next try if there is one; or the guest
-/// had to be moved back.
-pub(crate) fn may_start_move(turn: &mut CaseContext, id: GuestId, down: bool) -> Result<bool, Wait> {
-    let Some(tries) = failed_moves(turn, id).cloned() else { return Ok(true) };
-    let report_after = turn.view.rules.limits.migration_tries_max;
-    let last = if down { report_after } else { TRIES_MAX.max(report_after) };
+/// The guest had to be moved back, or its move has failed so often that operators are told. The wait gives the time of
+/// the next try, if there is one.
+pub(crate) fn may_start_move(context: &mut CaseContext, id: GuestId, stops_guest: bool) -> Result<bool, Wait> {
+    let Some(tries) = failed_moves(context, id).cloned() else { return Ok(true) };
+    let report_after = context.view.rules.limits.migration_tries_max;
+    let last = if stops_guest { report_after } else { TRIES_MAX.max(report_after) };
     let fails = |next| Wait::MoveFails { guest: id, tries: tries.failed, error: tries.why.clone(), next };
     if tries.given_up && tries.failed == 0 {
         let help = format!("mend the cause; {} tries at once", retry_command(id));
@@ -97,12 +99,12 @@ pub(crate) fn may_start_move(turn: &mut CaseContext, id: GuestId, down: bool) ->
     }
     if tries.given_up || tries.failed >= last {
         if !tries.given_up {
-            give_up_move(turn, id, &tries, tries.failed > report_after);
+            give_up_move(context, id, &tries, tries.failed > report_after);
         }
         return Err(fails(None));
     }
     let next = next_try_time(&tries);
-    if next <= turn.view.now {
+    if next <= context.view.now {
         return Ok(true);
     }
     if tries.failed >= report_after { Err(fails(Some(next))) } else { Ok(false) }
@@ -115,21 +117,22 @@ fn next_try_time(tries: &FailedMigrations) -> Time {
     time_after(tries.last, RETRY_PAUSE.saturating_mul(2_u32.saturating_pow(tries.failed.min(DOUBLINGS_MAX))))
 }
 
-/// `people_expect_more` is set if an earlier notice said that the move would be retried.
-fn give_up_move(turn: &mut CaseContext, id: GuestId, tries: &FailedMigrations, people_expect_more: bool) {
-    if let Some(tries_of_guest) = turn.case.owed.tries.get_mut(&id) {
+/// Stops retrying the guest's move. `retry_was_announced` is set if an earlier notice said that the move would be
+/// retried.
+fn give_up_move(context: &mut CaseContext, id: GuestId, tries: &FailedMigrations, retry_was_announced: bool) {
+    if let Some(tries_of_guest) = context.case.owed.tries.get_mut(&id) {
         tries_of_guest.given_up = true;
     }
-    if people_expect_more {
-        let name = turn.case.owed.guests.get(&id).map_or_else(String::new, |debt| debt.name.clone());
+    if retry_was_announced {
+        let name = context.case.owed.guests.get(&id).map_or_else(String::new, |debt| debt.name.clone());
         let (tries, error) = (tries.failed, tries.why.clone());
-        turn.record_event(JournalEvent::MoveGivenUp { guest: id, name, tries, error });
+        context.record_event(JournalEvent::MoveGivenUp { guest: id, name, tries, error });
     }
 }
 
 /// Prevents further automatic moves of a guest that could not run on its target.
-pub(crate) fn forbid_further_moves(turn: &mut CaseContext, id: GuestId, why: String) {
-    let (phase, last) = (turn.case.phase.since(), turn.view.now);
+pub(crate) fn forbid_further_moves(context: &mut CaseContext, id: GuestId, why: String) {
+    let (phase, last) = (context.case.phase.since(), context.view.now);
     let tries = FailedMigrations { phase, failed: 0, last, why, cleared: false, given_up: true };
-    turn.case.owed.tries.insert(id, tries);
+    context.case.owed.tries.insert(id, tries);
 }

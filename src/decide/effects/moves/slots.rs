@@ -20,12 +20,12 @@ pub(crate) struct MigrationSlots {
 
 impl MigrationSlots {
     /// Counts the running migrations. Every migration off a source node takes a slot, including HA's.
-    pub(crate) fn count_running(turn: &CaseContext, moves: &[PlannedMigration]) -> Result<Self, Wait> {
-        let node = &turn.case.node;
+    pub(crate) fn count_running(context: &CaseContext, moves: &[PlannedMigration]) -> Result<Self, Wait> {
+        let node = &context.case.node;
         let mut slots = Self::default();
-        let others = turn.view.state.cases.iter().filter(|case| case.id != turn.case.id);
+        let others = context.view.state.cases.iter().filter(|case| case.id != context.case.id);
         // Use this turn's version of the case, so that a guest that has just arrived frees its slot.
-        for debt in others.chain([&turn.case]).flat_map(|case| case.owed.guests.values()) {
+        for debt in others.chain([&context.case]).flat_map(|case| case.owed.guests.values()) {
             let (from, to) = match &debt.at {
                 GuestLocation::Leaving { to: Some(to), .. } => (&debt.home, to),
                 GuestLocation::Returning { from, .. } => (from, &debt.home),
@@ -36,17 +36,17 @@ impl MigrationSlots {
             }
         }
         // Add the moves that other cases started in this turn. This case's own are already in its debts.
-        for (guest, (from, to)) in &turn.new_moves {
-            if !turn.case.owed.guests.contains_key(guest) {
+        for (guest, (from, to)) in &context.new_moves {
+            if !context.case.owed.guests.contains_key(guest) {
                 slots.occupy_slots(from, to);
             }
         }
         let sources: BTreeSet<&NodeName> = moves.iter().filter_map(|m| m.from.as_ref()).chain([node]).collect();
         for source in sources {
-            let detail = match turn.view.node_detail(source) {
+            let detail = match context.view.node_detail(source) {
                 Ok(detail) => detail,
                 Err(wait) if source == node => return Err(wait),
-                // The guests of an unread node wait until it is read; see `migration_tasks`.
+                // Skip a source node that was not read. Its guests do not move until it is read; see `migration_tasks`.
                 Err(_) => continue,
             };
             let running =
@@ -65,8 +65,8 @@ impl MigrationSlots {
     }
 
     /// Whether a slot is free on both the source and the target.
-    pub(crate) fn has_free_slot(&self, turn: &CaseContext, from: &NodeName, to: &NodeName) -> bool {
-        let packing = &turn.view.rules.packing;
+    pub(crate) fn has_free_slot(&self, context: &CaseContext, from: &NodeName, to: &NodeName) -> bool {
+        let packing = &context.view.rules.packing;
         let taken = |all: &BTreeMap<NodeName, u32>, node: &NodeName| all.get(node).copied().unwrap_or(0);
         taken(&self.out, from) < packing.slots_out && taken(&self.into, to) < packing.slots_in
     }

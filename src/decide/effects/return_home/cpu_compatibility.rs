@@ -15,53 +15,53 @@ use pitlane_model::wait::{ReadingSource, Wait};
 use crate::effects::moves::first_home::original_home;
 use crate::effects::moves::guest::HOME_NODE_TIMEOUT;
 use crate::ha::is_failback_disabled;
-use crate::placement::host_processor::{describe_features, missing_features, sees_host_processor};
+use crate::placement::host_processor::{describe_cpu_features, missing_cpu_features, sees_host_processor};
 use crate::placement::proxmox_version;
 use crate::turn::CaseContext;
 
 /// Records what the guest's return depends on, as soon as it is observed: whether it uses the host's processor, whether
 /// HA leaves it away from its home node, and whether another case had already moved it.
-pub(crate) fn record_return_conditions(turn: &mut CaseContext, id: GuestId) {
-    let first = turn.case.owed.guests.get(&id).and_then(|debt| original_home(turn, id, debt));
-    if let Some(debt) = turn.case.owed.guests.get_mut(&id) {
+pub(crate) fn record_return_conditions(context: &mut CaseContext, id: GuestId) {
+    let first = context.case.owed.guests.get(&id).and_then(|debt| original_home(context, id, debt));
+    if let Some(debt) = context.case.owed.guests.get_mut(&id) {
         debt.first_home = first;
-        if let Ok(rules) = turn.view.ha_rules() {
+        if let Ok(rules) = context.view.ha_rules() {
             debt.no_failback = debt.ha && is_failback_disabled(id, rules);
         }
     }
-    if turn.view.guest_detail(id).is_ok_and(|detail| sees_host_processor(&detail.requirements))
-        && let Some(debt) = turn.case.owed.guests.get_mut(&id)
+    if context.view.guest_detail(id).is_ok_and(|detail| sees_host_processor(&detail.requirements))
+        && let Some(debt) = context.case.owed.guests.get_mut(&id)
     {
         debt.native = true;
     }
 }
 
-fn home_has_older_packages(turn: &CaseContext, guest: &Guest, debt: &GuestDebt) -> bool {
-    match turn.case.worker() {
+fn home_has_older_packages(context: &CaseContext, guest: &Guest, debt: &GuestDebt) -> bool {
+    match context.case.worker() {
         Worker::Technician => false,
-        Worker::Helper(work) => guest.kind == GuestKind::Qemu && work.is_downgrade(&debt.home, &guest.node),
+        Worker::Helper(work) => guest.kind == GuestKind::Qemu && work.is_qemu_downgrade(&debt.home, &guest.node),
     }
 }
 
 /// Why the running guest must not migrate to its home node. A stopped guest may go anywhere.
 ///
 /// # Errors
-/// The processors are not known yet. After half an hour that is returned as an ordinary reason.
+/// The processors are not known yet. After half an hour this is no longer an error, but a reason not to migrate.
 pub(crate) fn home_incompatibility(
-    turn: &CaseContext,
+    context: &CaseContext,
     id: GuestId,
     guest: &Guest,
     debt: &GuestDebt,
 ) -> Result<Option<String>, Wait> {
-    let live = turn.view.guest_detail(id).ok().and_then(|detail| detail.live.as_ref());
+    let live = context.view.guest_detail(id).ok().and_then(|detail| detail.live.as_ref());
     if live.map_or(guest.power, |live| live.power) == PowerState::Stopped {
         return Ok(None);
     }
-    live_incompatibility(turn, id, guest, debt)
+    live_incompatibility(context, id, guest, debt)
 }
 
 fn live_incompatibility(
-    turn: &CaseContext,
+    context: &CaseContext,
     id: GuestId,
     guest: &Guest,
     debt: &GuestDebt,
@@ -69,34 +69,36 @@ fn live_incompatibility(
     if guest.kind != GuestKind::Qemu {
         return Ok(None);
     }
-    let (view, home) = (turn.view, &debt.home);
-    if home_has_older_packages(turn, guest, debt) {
+    let (view, home) = (context.view, &debt.home);
+    if home_has_older_packages(context, guest, debt) {
         return Ok(Some(format!("{home} has older packages than {}, where it runs", guest.node)));
     }
-    // The recorded value counts too, because a changed configuration does not affect a guest that is already running.
+    // Also use the recorded `cpu: host` setting, because a changed configuration does not affect a guest that is
+    // already running.
     let native = debt.native || view.guest_detail(id).is_ok_and(|detail| sees_host_processor(&detail.requirements));
-    let processor = |node| view.node_survey(&turn.case.node).ok()?.known_processor(node);
+    let processor = |node| view.node_survey(&context.case.node).ok()?.capabilities_with_cpu_flags(node);
     let why = match processor(&guest.node).zip(processor(home)) {
         Some((source, target)) => {
-            let missing = if native { missing_features(source, target) } else { Vec::new() };
-            let lacks = || (!missing.is_empty()).then(|| format!("lacks {}", describe_features(&missing)));
+            let missing = if native { missing_cpu_features(source, target) } else { Vec::new() };
+            let lacks = || (!missing.is_empty()).then(|| format!("lacks {}", describe_cpu_features(&missing)));
             let Some(reason) = proxmox_version::version_conflict(source, target).or_else(lacks) else {
                 return Ok(None);
             };
             format!("it {reason}")
         }
-        // For any other guest QEMU itself refuses an incompatible target, and the guest stays where it is.
+        // A guest without `cpu: host` needs no check: QEMU itself refuses an incompatible target, and the guest stays
+        // where it is.
         None if !native => return Ok(None),
-        None if age_at(view.now, turn.case.phase.since()) < HOME_NODE_TIMEOUT => {
-            return Err(unknown_processor_wait(turn, debt));
+        None if age_at(view.now, context.case.phase.since()) < HOME_NODE_TIMEOUT => {
+            return Err(unknown_processor_wait(context, debt));
         }
         None => "its processor cannot be seen".to_owned(),
     };
     Ok(Some(format!("{home} is unlike the node where it runs: {why}")))
 }
 
-fn unknown_processor_wait(turn: &CaseContext, debt: &GuestDebt) -> Wait {
-    let survey = match turn.view.node_survey(&turn.case.node) {
+fn unknown_processor_wait(context: &CaseContext, debt: &GuestDebt) -> Wait {
+    let survey = match context.view.node_survey(&context.case.node) {
         Ok(survey) => survey,
         Err(wait) => return wait,
     };
@@ -113,30 +115,33 @@ fn unknown_processor_wait(turn: &CaseContext, debt: &GuestDebt) -> Wait {
 ///
 /// # Errors
 /// A guest would meet an incompatible node, or that is not known.
-pub(crate) fn check_ha_failback(turn: &CaseContext) -> Result<(), Wait> {
-    let node = &turn.case.node;
-    if turn.case.owed.maintenance.is_none() || !turn.view.ha_status()?.is_maintenance_requested(node) {
+pub(crate) fn check_ha_failback(context: &CaseContext) -> Result<(), Wait> {
+    let node = &context.case.node;
+    if context.case.owed.maintenance.is_none() || !context.view.ha_status()?.is_maintenance_requested(node) {
         return Ok(());
     }
-    let cluster = turn.view.cluster()?;
-    let may_be_incompatible = |debt: &GuestDebt| match turn.case.worker() {
+    let cluster = context.view.cluster()?;
+    let may_be_incompatible = |debt: &GuestDebt| match context.case.worker() {
         Worker::Technician => debt.native,
         // During a round the home node may have older packages than the guest's present node.
         Worker::Helper(_) => true,
     };
-    for (id, debt) in
-        turn.case.owed.guests_to_return().filter(|(_, debt)| debt.ha && may_be_incompatible(debt) && &debt.home == node)
+    for (id, debt) in context
+        .case
+        .owed
+        .guests_to_return()
+        .filter(|(_, debt)| debt.ha && may_be_incompatible(debt) && &debt.home == node)
     {
         let Some(guest) = cluster.guests.get(&id).filter(|guest| guest.ha && &guest.node != node) else {
             continue;
         };
-        let rules = turn.view.ha_rules()?;
+        let rules = context.view.ha_rules()?;
         let brings = rules.resources.get(&id).is_some_and(|resource| resource.requested == "started")
             && !is_failback_disabled(id, rules);
-        if brings && home_has_older_packages(turn, guest, debt) {
+        if brings && home_has_older_packages(context, guest, debt) {
             return Err(Wait::HaFailbackToOlder { guest: id, node: node.clone() });
         }
-        if brings && let Some(why) = live_incompatibility(turn, id, guest, debt)? {
+        if brings && let Some(why) = live_incompatibility(context, id, guest, debt)? {
             return Err(Wait::HaFailbackCpuMismatch { guest: id, node: node.clone(), why });
         }
     }

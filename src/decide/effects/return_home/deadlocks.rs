@@ -9,10 +9,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::ids::GuestId;
 
-/// For each guest, the owed guests of which one has to leave before its home node has room for it.
+/// Maps each blocked guest to the guests that occupy its home node. One of them has to leave before there is room.
 pub(crate) type BlockedGuests = BTreeMap<GuestId, BTreeSet<GuestId>>;
 
-/// The lowest-numbered guest that waits only for guests that are deadlocked too, together with one of those.
+/// Finds the lowest-numbered guest whose blockers are all deadlocked too. Returns that guest and one of its blockers.
 pub(crate) fn find_deadlock(blocked: &BlockedGuests) -> Option<(GuestId, GuestId)> {
     let mut tied = blocked.clone();
     loop {

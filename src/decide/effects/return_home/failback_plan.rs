@@ -16,10 +16,10 @@ use pitlane_model::wait::Wait;
 
 use super::cpu_compatibility;
 use super::deadlocks::BlockedGuests;
-use crate::effects::moves::guest::{give_up_return, is_recorded_on, set_location};
+use crate::effects::moves::guest::{give_up_return, is_recorded_on, set_guest_location};
 use crate::effects::moves::slots::MigrationSlots;
 use crate::migratability;
-use crate::planner_input::{self, GuestDeparture, NodeRoom, PlacementRequest, ResourceNeed, room_at_home};
+use crate::planner_input::{self, GuestDeparture, NodeRoom, PlacementRequest, ResourceNeed, free_capacity_for_return};
 use crate::turn::CaseContext;
 
 pub(crate) const MANUAL_MAINTENANCE: &str = "a person keeps its node in HA maintenance";
@@ -32,25 +32,31 @@ pub(crate) struct FailbackProgress {
     pub not_ready: BTreeSet<GuestId>,
     /// Guests that have no room until others have left, and those other guests.
     pub blocked: BlockedGuests,
-    /// Counts only this case's migrations.
+    /// The running migrations of this case only.
     pub slots: MigrationSlots,
 }
 
 impl FailbackProgress {
+    /// Loads or makes the plan for the return, and computes the home nodes' free capacity.
+    ///
     /// # Errors
     /// Something that the plan needs is not observed.
-    pub(crate) fn from_turn(turn: &mut CaseContext) -> Result<Self, Wait> {
-        let homes: BTreeSet<NodeName> = turn.case.owed.guests_to_return().map(|(_, debt)| debt.home.clone()).collect();
-        let (view, mut rooms) = (turn.view_with_new_moves(), BTreeMap::new());
+    pub(crate) fn from_turn(context: &mut CaseContext) -> Result<Self, Wait> {
+        let homes: BTreeSet<NodeName> =
+            context.case.owed.guests_to_return().map(|(_, debt)| debt.home.clone()).collect();
+        let (view, mut rooms) = (context.view_with_new_moves(), BTreeMap::new());
         for home in homes {
-            let in_maintenance = turn.view.nodes_held_by_other_cases(&turn.case.node).contains(&home);
-            let left =
-                if in_maintenance { Err("it is in maintenance".to_owned()) } else { room_at_home(&home, &view)? };
+            let in_maintenance = context.view.nodes_held_by_other_cases(&context.case.node).contains(&home);
+            let left = if in_maintenance {
+                Err("it is in maintenance".to_owned())
+            } else {
+                free_capacity_for_return(&home, &view)?
+            };
             rooms.insert(home, left);
         }
-        let moves = plan_failback(turn, &rooms)?;
+        let moves = plan_failback(context, &rooms)?;
         let mut slots = MigrationSlots::default();
-        for (_, debt) in turn.case.owed.guests_to_return().filter(|(_, debt)| !debt.ha) {
+        for (_, debt) in context.case.owed.guests_to_return().filter(|(_, debt)| !debt.ha) {
             if let GuestLocation::Returning { from, .. } = &debt.at {
                 slots.record_started_move(from, &debt.home);
             }
@@ -65,11 +71,11 @@ impl FailbackProgress {
 
     /// Whether a move that has to end before this guest's is running or about to start. If no move is running at all,
     /// no guest waits.
-    pub(crate) fn has_pending_predecessor(&self, turn: &CaseContext, id: GuestId) -> bool {
+    pub(crate) fn has_pending_predecessor(&self, context: &CaseContext, id: GuestId) -> bool {
         let Some(planned) = self.moves.iter().find(|m| m.guest == id).filter(|_| !self.slots.is_idle()) else {
             return false;
         };
-        planned.after.iter().any(|other| match turn.case.owed.guests.get(other).map(|debt| &debt.at) {
+        planned.after.iter().any(|other| match context.case.owed.guests.get(other).map(|debt| &debt.at) {
             Some(GuestLocation::Returning { .. }) => true,
             Some(GuestLocation::Away { .. }) => {
                 !self.not_ready.contains(other) && self.position_in_plan(*other) != usize::MAX
@@ -90,15 +96,15 @@ impl FailbackProgress {
 /// Reuses the stored plan if it covers every guest that has to return, and otherwise makes a new one. A guest for which
 /// there is no room stays, with a notice.
 fn plan_failback(
-    turn: &mut CaseContext,
+    context: &mut CaseContext,
     rooms: &BTreeMap<NodeName, Result<NodeRoom, String>>,
 ) -> Result<Vec<PlannedMigration>, Wait> {
-    let Phase::GivingBack { course, .. } = &turn.case.phase else { return Ok(Vec::new()) };
+    let Phase::GivingBack { course, .. } = &context.case.phase else { return Ok(Vec::new()) };
     let known_plan = course.clone();
-    let cluster = turn.view.cluster()?;
+    let cluster = context.view.cluster()?;
     let mut request = PlacementRequest::default();
     let mut missing = false;
-    for (id, debt) in turn.case.owed.guests_to_return() {
+    for (id, debt) in context.case.owed.guests_to_return() {
         let Some(guest) = cluster.guests.get(&id) else { continue };
         let open = rooms.get(&debt.home).is_some_and(Result::is_ok);
         let there = guest.node != debt.home && is_recorded_on(debt, &guest.node);
@@ -106,13 +112,14 @@ fn plan_failback(
             continue;
         }
         // Skip a guest that cannot be observed, so that it does not hold up the others.
-        let Ok(detail) = turn.view.guest_detail(id) else { continue };
+        let Ok(detail) = context.view.guest_detail(id) else { continue };
         // Skip a guest whose home node is incompatible, or not known to be compatible.
-        if !matches!(cpu_compatibility::home_incompatibility(turn, id, guest, debt), Ok(None)) {
+        if !matches!(cpu_compatibility::home_incompatibility(context, id, guest, debt), Ok(None)) {
             continue;
         }
         // Skip a guest that is tied to its current node. It is reported when its own return is handled.
-        let Ok(Ok(how)) = migratability::failback_method(id, guest, detail, &debt.home, &turn.case.node, turn.view)
+        let Ok(Ok(how)) =
+            migratability::failback_method(id, guest, detail, &debt.home, &context.case.node, context.view)
         else {
             continue;
         };
@@ -123,20 +130,20 @@ fn plan_failback(
     if !missing {
         return Ok(known_plan);
     }
-    let placement = match planner_input::place_guests(&request, &turn.view_with_new_moves()) {
+    let placement = match planner_input::place_guests(&request, &context.view_with_new_moves()) {
         Ok(placement) => placement,
         // A planner error never blocks the return: the guests then return one by one, in the order of their ids.
         Err(Wait::NoPlan { .. }) => return Ok(known_plan),
         Err(wait) => return Err(wait),
     };
-    let debts: BTreeMap<GuestId, GuestDebt> = turn.case.owed.guests.clone();
+    let debts: BTreeMap<GuestId, GuestDebt> = context.case.owed.guests.clone();
     for (id, blockers) in &placement.left {
         let (Some(debt), Some(guest)) = (debts.get(id), cluster.guests.get(id)) else { continue };
-        let at_once = guest.lock.is_none() && guests_yet_to_leave(turn, &debt.home).is_empty();
+        let at_once = guest.lock.is_none() && guests_yet_to_leave(context, &debt.home).is_empty();
         if matches!(debt.at, GuestLocation::Away { .. }) && at_once {
             let why =
                 blockers.iter().find(|(node, _)| *node == debt.home).map_or("no room", |(_, refusal)| &refusal.why);
-            give_up_return(turn, *id, debt, &guest.node, why);
+            give_up_return(context, *id, debt, &guest.node, why);
         }
     }
     let moves = placement.hops.into_iter().filter_map(|hop| {
@@ -155,7 +162,7 @@ fn plan_failback(
         })
     });
     let moves: Vec<PlannedMigration> = moves.collect();
-    if let Phase::GivingBack { course, .. } = &mut turn.case.phase {
+    if let Phase::GivingBack { course, .. } = &mut context.case.phase {
         course.clone_from(&moves);
     }
     Ok(moves)
@@ -163,12 +170,12 @@ fn plan_failback(
 
 /// Adds the step that migrates the guest to its home node. Returns `true` if the migration starts in this turn.
 pub(crate) fn start_return_migration(
-    turn: &mut CaseContext,
+    context: &mut CaseContext,
     id: GuestId,
     guest: &Guest,
     debt: &GuestDebt,
-    how: MoveMethod,
-    settle: Duration,
+    method: MoveMethod,
+    settle_time: Duration,
 ) -> bool {
     let action = StepAction::Migrate {
         guest: id,
@@ -176,23 +183,23 @@ pub(crate) fn start_return_migration(
         kind: guest.kind,
         from: guest.node.clone(),
         to: debt.home.clone(),
-        how,
+        how: method,
     };
-    let planned = turn.plan_step(&StepKey::Return(id), action, settle);
+    let planned = context.plan_step(&StepKey::Return(id), action, settle_time);
     if !planned {
         return false;
     }
-    turn.record_event(JournalEvent::GoesHome { guest: id, name: debt.name.clone(), how });
-    let since = turn.view.now;
-    set_location(turn, id, GuestLocation::Returning { from: guest.node.clone(), since });
+    context.record_event(JournalEvent::GoesHome { guest: id, name: debt.name.clone(), how: method });
+    let since = context.view.now;
+    set_guest_location(context, id, GuestLocation::Returning { from: guest.node.clone(), since });
     true
 }
 
 /// The owed guests on this node that will leave it for their own home node, such as an HA guest for which room was
 /// made. Until they have left, a lack of room is expected.
-pub(crate) fn guests_yet_to_leave(turn: &CaseContext, home: &NodeName) -> BTreeSet<GuestId> {
-    let Ok(cluster) = turn.view.cluster() else { return BTreeSet::new() };
+pub(crate) fn guests_yet_to_leave(context: &CaseContext, home: &NodeName) -> BTreeSet<GuestId> {
+    let Ok(cluster) = context.view.cluster() else { return BTreeSet::new() };
     let there = |id: &GuestId| cluster.guests.get(id).is_some_and(|guest| &guest.node == home);
-    let others = turn.case.owed.guests_to_return().filter(|(id, debt)| &debt.home != home && there(id));
+    let others = context.case.owed.guests_to_return().filter(|(id, debt)| &debt.home != home && there(id));
     others.map(|(id, _)| id).collect()
 }

@@ -18,8 +18,8 @@ use super::cpu_compatibility;
 use super::failback_plan::{MANUAL_MAINTENANCE, start_return_migration};
 use super::home_storages::wait_for_storages;
 use crate::effects::guest_health::resume_if_frozen;
-use crate::effects::moves::guest::{give_up_return, is_unlocked, leave_guest_on_node, set_location};
-use crate::ha::{error_state_remedy, is_failback_disabled, may_stay_on};
+use crate::effects::moves::guest::{give_up_return, is_unlocked, leave_guest_on_node, set_guest_location};
+use crate::ha::{error_state_remedy, ha_lets_guest_stay, is_failback_disabled};
 use crate::migratability;
 use crate::turn::CaseContext;
 
@@ -28,39 +28,39 @@ const TWO_HA_CYCLES: Duration = Duration::from_secs(20);
 const NO_FAILBACK: &str = "its failback is off, so HA leaves it there";
 
 /// Why HA will not move this guest: a person has stopped it, or it is in the error state.
-pub(super) fn ha_refusal(turn: &CaseContext, id: GuestId, guest: &Guest) -> Result<Option<String>, Wait> {
-    let requested = turn.view.ha_rules()?.resources.get(&id).map(|resource| resource.requested.clone());
+pub(super) fn ha_refusal(context: &CaseContext, id: GuestId, guest: &Guest) -> Result<Option<String>, Wait> {
+    let requested = context.view.ha_rules()?.resources.get(&id).map(|resource| resource.requested.clone());
     Ok(match requested {
         Some(requested) if requested != "started" => Some(format!("HA has it as {requested}")),
-        _ => error_state_remedy(id, guest.kind, turn.view.ha_status()?)
+        _ => error_state_remedy(id, guest.kind, context.view.ha_status()?)
             .map(|how| format!("HA has it in state error, which only a person ends: {how}")),
     })
 }
 
 /// Advances the return of one HA guest.
 pub(super) fn return_ha_guest(
-    turn: &mut CaseContext,
+    context: &mut CaseContext,
     id: GuestId,
     guest: &Guest,
     debt: &GuestDebt,
 ) -> Result<(), Wait> {
-    let (now, ha) = (turn.view.now, turn.view.ha_status()?);
-    if turn.view.nodes_held_by_other_cases(&turn.case.node).contains(&debt.home) {
+    let (now, ha) = (context.view.now, context.view.ha_status()?);
+    if context.view.nodes_held_by_other_cases(&context.case.node).contains(&debt.home) {
         // Another case holds the home node, and will release it.
         return Ok(());
     }
-    if turn.case.owed.maintenance.is_none() && ha.is_maintenance_requested(&debt.home) {
-        give_up_return(turn, id, debt, &guest.node, MANUAL_MAINTENANCE);
+    if context.case.owed.maintenance.is_none() && ha.is_maintenance_requested(&debt.home) {
+        give_up_return(context, id, debt, &guest.node, MANUAL_MAINTENANCE);
         return Ok(());
     }
     // HA reports a frozen guest as started, and would leave it frozen.
-    resume_if_frozen(turn, id, guest)?;
+    resume_if_frozen(context, id, guest)?;
     let service = ha.services.get(&id);
     let moving_now = service.is_some_and(|s| s.target.is_some() || s.command || s.state != "started");
-    let refusal = ha_refusal(turn, id, guest)?;
-    if refusal.is_none() && is_failback_disabled(id, turn.view.ha_rules()?) {
+    let refusal = ha_refusal(context, id, guest)?;
+    if refusal.is_none() && is_failback_disabled(id, context.view.ha_rules()?) {
         if !moving_now && is_unlocked(guest) {
-            leave_guest_on_node(turn, id, debt, &guest.node, NO_FAILBACK);
+            leave_guest_on_node(context, id, debt, &guest.node, NO_FAILBACK);
         }
         return Ok(());
     }
@@ -68,63 +68,68 @@ pub(super) fn return_ha_guest(
     let brings = service.is_some_and(|s| [&s.maintenance_node, &s.target].contains(&&Some(debt.home.clone())));
     let GuestLocation::Returning { since, .. } = debt.at else {
         if brings {
-            turn.record_event(JournalEvent::HaBringsHome { guest: id, name: debt.name.clone() });
+            context.record_event(JournalEvent::HaBringsHome { guest: id, name: debt.name.clone() });
         }
-        set_location(turn, id, GuestLocation::Returning { from: guest.node.clone(), since: now });
+        set_guest_location(context, id, GuestLocation::Returning { from: guest.node.clone(), since: now });
         return Ok(());
     };
     if let Some(why) = refusal {
-        give_up_return(turn, id, debt, &guest.node, &why);
+        give_up_return(context, id, debt, &guest.node, &why);
         return Ok(());
     }
-    let within = turn.view.rules.limits.ha_return_within.0;
-    let patience = if brings || will_ha_fetch_guest(turn, id, &guest.node)? { within } else { TWO_HA_CYCLES };
+    let within = context.view.rules.limits.ha_return_within.0;
+    let patience = if brings || will_ha_move_guest_back(context, id, &guest.node)? { within } else { TWO_HA_CYCLES };
     if moving_now || !is_unlocked(guest) || age_at(now, since) < patience {
         return Ok(());
     }
-    if turn.attempt_count(&StepKey::Return(id)) >= turn.view.rules.limits.migration_tries_max {
-        give_up_return(turn, id, debt, &guest.node, "HA does not bring it home");
+    if context.attempt_count(&StepKey::Return(id)) >= context.view.rules.limits.migration_tries_max {
+        give_up_return(context, id, debt, &guest.node, "HA does not bring it home");
         return Ok(());
     }
-    wait_for_storages(turn, id, guest, debt)?;
+    wait_for_storages(context, id, guest, debt)?;
     let how = match migratability::failback_method(
         id,
         guest,
-        turn.view.guest_detail(id)?,
+        context.view.guest_detail(id)?,
         &debt.home,
-        &turn.case.node,
-        turn.view,
+        &context.case.node,
+        context.view,
     )? {
         Ok(how) => how,
         Err(no) => {
-            give_up_return(turn, id, debt, &guest.node, &no.why);
+            give_up_return(context, id, debt, &guest.node, &no.why);
             return Ok(());
         }
     };
-    if let Some(why) = cpu_compatibility::home_incompatibility(turn, id, guest, debt)? {
-        give_up_return(turn, id, debt, &guest.node, &why);
+    if let Some(why) = cpu_compatibility::home_incompatibility(context, id, guest, debt)? {
+        give_up_return(context, id, debt, &guest.node, &why);
         return Ok(());
     }
     let online = ha.nodes.get(&debt.home).is_some_and(|node| node.state == HaNodeState::Online);
-    if online && !may_stay_on(id, &debt.home, turn.view.cluster()?, ha, turn.view.ha_rules()?) {
-        // A guest that conflicts with it there may be about to leave, so wait before giving up.
+    if online && !ha_lets_guest_stay(id, &debt.home, context.view.cluster()?, ha, context.view.ha_rules()?) {
+        // HA's rules forbid the home node now, but the conflicting guest there may be about to leave. So wait before
+        // giving up.
         if age_at(now, since) >= within {
-            give_up_return(turn, id, debt, &guest.node, "HA's rules want it elsewhere");
+            give_up_return(context, id, debt, &guest.node, "HA's rules want it elsewhere");
         }
         return Ok(());
     }
-    start_return_migration(turn, id, guest, debt, how, within);
+    start_return_migration(context, id, guest, debt, how, within);
     Ok(())
 }
 
-/// Whether HA will move the guest away from `here` in its next cycle. It does if the guest once left another node for
-/// maintenance and that node is back, wherever the guest belongs.
-pub(super) fn will_ha_fetch_guest(turn: &CaseContext, id: GuestId, here: &NodeName) -> Result<bool, Wait> {
-    let ha = turn.view.ha_status()?;
+/// Whether HA will move the guest away from `current_node` in its next cycle. HA does so if the guest once left another
+/// node for maintenance and that node is back, even if it is not the guest's home.
+pub(super) fn will_ha_move_guest_back(
+    context: &CaseContext,
+    id: GuestId,
+    current_node: &NodeName,
+) -> Result<bool, Wait> {
+    let ha = context.view.ha_status()?;
     let back = ha.services.get(&id).and_then(|service| service.maintenance_node.as_ref());
     let Some((name, node)) = back.and_then(|name| Some((name, ha.nodes.get(name)?))) else {
         return Ok(false);
     };
     let open = node.state == HaNodeState::Online && !node.maintenance_requested;
-    Ok(open && name != here && !is_failback_disabled(id, turn.view.ha_rules()?))
+    Ok(open && name != current_node && !is_failback_disabled(id, context.view.ha_rules()?))
 }

@@ -1,5 +1,5 @@
 //! Guests return only when their storages are active on the home node. A node that has just booted needs a moment for
-//! that, and an aborted case has no proof that would have waited for it.
+//! that, and an aborted case skips the proving phase, which would have waited for it.
 
 use pitlane_model::ids::GuestId;
 use pitlane_model::observed::Guest;
@@ -10,7 +10,7 @@ use pitlane_model::wait::Wait;
 use crate::effects::moves::guest::HOME_NODE_TIMEOUT;
 use crate::ha::is_failback_disabled;
 use crate::migratability::MigrationTargets;
-use crate::placement::storages::{is_reporting, is_storage_down};
+use crate::placement::storages::{is_node_reporting, is_storage_down};
 use crate::turn::CaseContext;
 
 /// Waits up to half an hour for the guest's storages on its home node. If they are still down then, the guest stays
@@ -18,9 +18,14 @@ use crate::turn::CaseContext;
 ///
 /// # Errors
 /// One of the guest's storages is down on its home node.
-pub(super) fn wait_for_storages(turn: &CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) -> Result<(), Wait> {
-    match age_at(turn.view.now, turn.case.phase.since()) < HOME_NODE_TIMEOUT {
-        true => check_storages(turn, id, guest, debt),
+pub(super) fn wait_for_storages(
+    context: &CaseContext,
+    id: GuestId,
+    guest: &Guest,
+    debt: &GuestDebt,
+) -> Result<(), Wait> {
+    match age_at(context.view.now, context.case.phase.since()) < HOME_NODE_TIMEOUT {
+        true => check_home_storages_active(context, id, guest, debt),
         false => Ok(()),
     }
 }
@@ -30,31 +35,31 @@ pub(super) fn wait_for_storages(turn: &CaseContext, id: GuestId, guest: &Guest, 
 ///
 /// # Errors
 /// A storage of such a guest is down on the node.
-pub(crate) fn wait_for_ha_storages(turn: &CaseContext) -> Result<(), Wait> {
-    let node = &turn.case.node;
-    if turn.case.owed.maintenance.is_none() || !turn.view.ha_status()?.is_maintenance_requested(node) {
+pub(crate) fn wait_for_ha_storages(context: &CaseContext) -> Result<(), Wait> {
+    let node = &context.case.node;
+    if context.case.owed.maintenance.is_none() || !context.view.ha_status()?.is_maintenance_requested(node) {
         return Ok(());
     }
-    let guests = &turn.view.cluster()?.guests;
-    for (id, debt) in turn.case.owed.guests_to_return().filter(|(_, debt)| debt.ha && &debt.home == node) {
+    let guests = &context.view.cluster()?.guests;
+    for (id, debt) in context.case.owed.guests_to_return().filter(|(_, debt)| debt.ha && &debt.home == node) {
         if let Some(guest) = guests.get(&id).filter(|guest| guest.ha && &guest.node != node)
-            && !is_failback_disabled(id, turn.view.ha_rules()?)
+            && !is_failback_disabled(id, context.view.ha_rules()?)
         {
-            check_storages(turn, id, guest, debt)?;
+            check_home_storages_active(context, id, guest, debt)?;
         }
     }
     Ok(())
 }
 
-fn check_storages(turn: &CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) -> Result<(), Wait> {
-    let detail = match turn.view.guest_detail(id) {
+fn check_home_storages_active(context: &CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) -> Result<(), Wait> {
+    let detail = match context.view.guest_detail(id) {
         Ok(detail) => detail,
         Err(unread) if unread.needs_detailed_read() => return Err(unread),
         // A guest that cannot be read does not hold up the others.
         Err(_) => return Ok(()),
     };
-    let targets = MigrationTargets::for_failback(id, guest, detail, Some(&turn.case.node), turn.view)?;
-    let Some(home) = targets.node_offer(&debt.home).filter(|home| is_reporting(home.row)) else { return Ok(()) };
+    let targets = MigrationTargets::for_failback(id, guest, detail, Some(&context.case.node), context.view)?;
+    let Some(home) = targets.node_offer(&debt.home).filter(|home| is_node_reporting(home.row)) else { return Ok(()) };
     match targets.guest_needs().storages.iter().find(|storage| is_storage_down(&home, storage)) {
         Some(storage) => Err(Wait::StorageNotBack { node: debt.home.clone(), storage: (*storage).to_owned() }),
         None => Ok(()),

@@ -12,7 +12,7 @@ use crate::recovery::capacity::RecoveryCapacity;
 use crate::recovery::facts::RecoveryFacts;
 use crate::recovery::node_loss::NodeLosses;
 
-/// If any of these changes, all cards are made again.
+/// The inputs that the cards of all nodes depend on. If any of them changes, all cards are made again.
 #[derive(PartialEq)]
 pub(super) struct SharedInputs {
     /// Stands for the catalog's storages, jobs, privileges and machines, which change only with a new reading.

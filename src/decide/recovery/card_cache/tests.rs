@@ -52,7 +52,7 @@ fn backed_up_guest(id: u32, node: &NodeName, storage: &str) -> GuestRecoveryInfo
 
 impl TestCluster {
     /// Identical nodes without guests, and a backup job for all guests.
-    fn new(nodes: u32, memory_gib: u64, storage_gib: u64) -> Self {
+    fn new(node_count: u32, memory_gib: u64, storage_gib: u64) -> Self {
         let (mut catalog, now) = (RecoveryCatalog::default(), secs_after_noon(NOW));
         let capacity = NodeCapacity { cores: 32, memory: memory_gib * GIB, memory_used: 0, uptime: NOW };
         let mut row = NodeStatus { online: true, address: None, capacity: Some(capacity), storages: BTreeMap::new() };
@@ -78,14 +78,14 @@ impl TestCluster {
         rules.recovery.rates = vec![rate_to("tank", 200 << 20), rate_to("slow", 20 << 20)];
         let (seen, state, cache) = (observed_cluster(), StoredState::default(), CardCache::default());
         let mut cluster = Self { catalog, seen, state, rules, cache };
-        cluster.snapshot_mut().nodes = (1..=nodes).map(|number| (node_name(number), row.clone())).collect();
+        cluster.snapshot_mut().nodes = (1..=node_count).map(|number| (node_name(number), row.clone())).collect();
         cluster
     }
 
     /// Ten guests on each node: some restarted by HA, some moved, and some restored.
-    fn roomy(nodes: u32) -> Self {
-        let mut cluster = Self::new(nodes, 256, 1000);
-        for id in 0..nodes * 10 {
+    fn with_spare_capacity(node_count: u32) -> Self {
+        let mut cluster = Self::new(node_count, 256, 1000);
+        for id in 0..node_count * 10 {
             let guest = backed_up_guest(id, &node_name(id / 10 + 1), if id % 3 == 0 { "tank" } else { "ceph" });
             cluster.add_guest(GuestRecoveryInfo { ha: id % 3 == 1, ..guest });
         }
@@ -117,7 +117,7 @@ impl TestCluster {
         cached
     }
 
-    fn work_of_update(&mut self) -> (usize, usize) {
+    fn count_made_and_replanned(&mut self) -> (usize, usize) {
         self.update_and_compare("");
         (self.cache.last_work().cards_made, self.cache.last_work().guests_replanned)
     }
@@ -125,19 +125,19 @@ impl TestCluster {
 
 #[test]
 fn a_changed_guest_costs_the_cards_of_its_node_in_a_cluster_of_any_size() {
-    for nodes in [4, 20] {
-        let mut cluster = TestCluster::roomy(nodes);
-        assert_eq!(cluster.work_of_update(), (nodes as usize * 10, 0), "at first");
+    for node_count in [4, 20] {
+        let mut cluster = TestCluster::with_spare_capacity(node_count);
+        assert_eq!(cluster.count_made_and_replanned(), (node_count as usize * 10, 0), "at first");
         cluster.node_mut(&node_name(2)).capacity.as_mut().expect("reported").memory_used = 20 * GIB;
-        assert_eq!(cluster.work_of_update(), (0, 0), "only the usage changed");
+        assert_eq!(cluster.count_made_and_replanned(), (0, 0), "only the usage changed");
         cluster.add_guest(GuestRecoveryInfo { memory: 16 * GIB, ..backed_up_guest(900, &node_name(1), "tank") });
-        assert_eq!(cluster.work_of_update(), (11, 0), "created");
+        assert_eq!(cluster.count_made_and_replanned(), (11, 0), "created");
         cluster.add_guest(backed_up_guest(900, &node_name(2), "tank"));
-        assert_eq!(cluster.work_of_update(), (21, 0), "migrated");
+        assert_eq!(cluster.count_made_and_replanned(), (21, 0), "migrated");
         cluster.catalog.guests.remove(&GuestId(900));
-        assert_eq!(cluster.work_of_update(), (10, 0), "destroyed");
+        assert_eq!(cluster.count_made_and_replanned(), (10, 0), "destroyed");
         cluster.catalog.cluster.read_at = Some(secs_after_noon(NOW + 900));
-        assert_eq!(cluster.work_of_update(), (nodes as usize * 10, 0), "the backups were read again");
+        assert_eq!(cluster.count_made_and_replanned(), (node_count as usize * 10, 0), "the backups were read again");
     }
 }
 
@@ -150,9 +150,9 @@ fn a_guest_that_takes_the_last_room_turns_a_card_of_another_node_red_at_once() {
     assert_eq!(cluster.update_and_compare("without room")[0].red_findings[0].kind, FindingKind::CannotStart);
 }
 
-fn random_guest(id: u32, nodes: u32, rng: &mut StdRng) -> GuestRecoveryInfo {
+fn random_guest(id: u32, node_count: u32, rng: &mut StdRng) -> GuestRecoveryInfo {
     let storage = |rng: &mut StdRng| DISK_STORAGES[rng.random_range(0..DISK_STORAGES.len())].0;
-    let mut guest = backed_up_guest(id, &node_name(rng.random_range(1..=nodes)), storage(rng));
+    let mut guest = backed_up_guest(id, &node_name(rng.random_range(1..=node_count)), storage(rng));
     guest.memory = rng.random_range(1..=16) * GIB;
     guest.ha = rng.random_bool(0.3);
     guest.runs = rng.random_bool(0.9);
@@ -164,14 +164,14 @@ fn random_guest(id: u32, nodes: u32, rng: &mut StdRng) -> GuestRecoveryInfo {
         2 => guest.setup.disks.push(GuestDisk { backed_up: false, ..disk_on(storage(rng), "scsi1", 5) }),
         3 => guest.setup.hookscript = Some("tank:snippets/hook".to_owned()),
         4 => {
-            let missing_on = Some([node_name(rng.random_range(1..=nodes))].into());
+            let missing_on = Some([node_name(rng.random_range(1..=node_count))].into());
             let mapping = ResourceMapping { name: "gpu".to_owned(), shareable: false, missing_on };
             guest.setup.requirements.mappings.insert("hostpci0".to_owned(), mapping);
         }
         5 | 6 => guest.replicas.push(ReplicationJob {
             job: format!("{id}-0"),
             guest: guest.guest,
-            target: Some(node_name(rng.random_range(1..=nodes))),
+            target: Some(node_name(rng.random_range(1..=node_count))),
             disabled: false,
             synced: Some(secs_after_noon(NOW - rng.random_range(0..7200))),
             failed: 0,
@@ -182,9 +182,10 @@ fn random_guest(id: u32, nodes: u32, rng: &mut StdRng) -> GuestRecoveryInfo {
     guest
 }
 
-/// Mostly changes guests and usage, so that cached cards live through many changes.
-fn change_at_random(cluster: &mut TestCluster, nodes: u32, rng: &mut StdRng) {
-    let (node, guest) = (node_name(rng.random_range(1..=nodes)), GuestId(rng.random_range(0..nodes * 4)));
+/// Makes one random change to the cluster. Most affect only guests and usage, so that cached cards live through many
+/// changes.
+fn change_at_random(cluster: &mut TestCluster, node_count: u32, rng: &mut StdRng) {
+    let (node, guest) = (node_name(rng.random_range(1..=node_count)), GuestId(rng.random_range(0..node_count * 4)));
     let storage = DISK_STORAGES[rng.random_range(0..DISK_STORAGES.len())].0;
     match rng.random_range(0..40) {
         0 => cluster.node_mut(&node).online = rng.random_bool(0.5),
@@ -209,7 +210,7 @@ fn change_at_random(cluster: &mut TestCluster, nodes: u32, rng: &mut StdRng) {
             by: "alice".into(),
         }),
         7 => {
-            let votes = (1..=nodes).map(|number| (node_name(number), rng.random_range(1..4))).collect();
+            let votes = (1..=node_count).map(|number| (node_name(number), rng.random_range(1..4))).collect();
             let votes = CorosyncVotes { nodes: votes, qdevice: 0, qdevice_away: false };
             cluster.seen.pve.votes = Seen::known(votes, cluster.seen.at);
         }
@@ -224,7 +225,7 @@ fn change_at_random(cluster: &mut TestCluster, nodes: u32, rng: &mut StdRng) {
         20..25 => {
             cluster.catalog.guests.remove(&guest);
         }
-        _ => cluster.add_guest(random_guest(guest.0, nodes, rng)),
+        _ => cluster.add_guest(random_guest(guest.0, node_count, rng)),
     }
 }
 
@@ -233,10 +234,10 @@ fn cached_cards_equal_fresh_ones_after_any_changes() {
     let (mut cards, mut made, mut colours, mut kinds) = (0, 0, BTreeSet::new(), BTreeSet::new());
     for seed in 0..50 {
         let mut rng = StdRng::seed_from_u64(seed);
-        let nodes = rng.random_range(2..=6);
-        let mut cluster = TestCluster::new(nodes, rng.random_range(24..128), rng.random_range(30..200));
-        for id in 0..nodes * 3 {
-            cluster.add_guest(random_guest(id, nodes, &mut rng));
+        let node_count = rng.random_range(2..=6);
+        let mut cluster = TestCluster::new(node_count, rng.random_range(24..128), rng.random_range(30..200));
+        for id in 0..node_count * 3 {
+            cluster.add_guest(random_guest(id, node_count, &mut rng));
         }
         for step in 0..40 {
             let summaries = cluster.update_and_compare(&format!("seed {seed}, step {step}"));
@@ -244,7 +245,7 @@ fn cached_cards_equal_fresh_ones_after_any_changes() {
             made += cluster.cache.last_work().cards_made;
             colours.extend(summaries.iter().map(|card| card.colour));
             kinds.extend(summaries.iter().flat_map(|card| &card.red_findings).map(|finding| finding.kind));
-            change_at_random(&mut cluster, nodes, &mut rng);
+            change_at_random(&mut cluster, node_count, &mut rng);
         }
     }
     assert!(made < cards * 2 / 3, "{made} of {cards} cards were made: too few came from the cache");

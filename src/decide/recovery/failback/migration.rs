@@ -15,14 +15,14 @@ use crate::recovery::{adjustments, commands};
 /// Returns one piece of advice per source node and warning. HA guests are left out, because HA's rules place them.
 pub(crate) fn migration_advice(
     home: &NodeName,
-    away: &[(&GuestRestore, &Guest)],
+    guests_away: &[(&GuestRestore, &Guest)],
     facts: &RecoveryFacts,
 ) -> Vec<RecoveryInstruction> {
-    let recovered = away.iter().filter(|(restore, _)| restore.recovered_at().is_some());
+    let recovered = guests_away.iter().filter(|(restore, _)| restore.recovered_at().is_some());
     let (mut migrations, mut others) = (BTreeMap::<_, Vec<_>>::new(), Vec::new());
-    for (restore, row) in recovered.clone().filter(|(_, row)| !row.ha) {
-        let now = facts.guests.get(&restore.recovery_info.guest).filter(|now| now.node == row.node);
-        let guest = ReturningGuest { line: restore, row, current: now.unwrap_or(&restore.recovery_info), home, facts };
+    for (restore, listed) in recovered.clone().filter(|(_, listed)| !listed.ha) {
+        let now = facts.guests.get(&restore.recovery_info.guest).filter(|now| now.node == listed.node);
+        let guest = ReturningGuest { restore, listed, current: now.unwrap_or(&restore.recovery_info), home, facts };
         match guest.migration_obstacle() {
             Some(why) => others.push(guest.offline_move_advice(&why)),
             None => migrations.entry(guest.advice_heading()).or_default().extend(guest.migration_commands()),
@@ -33,14 +33,15 @@ pub(crate) fn migration_advice(
     first.into_iter().chain(migrations).chain(others).collect()
 }
 
-/// The commands skip guests that are already back on `home`, because there the volume with that name is in use again.
+/// Advice to delete the old cloud-init drives on `home`. The commands skip guests that are already back there, because
+/// their volume of that name is in use again.
 fn cloudinit_cleanup_advice<'l>(
     home: &NodeName,
     restores: impl Iterator<Item = &'l GuestRestore>,
     facts: &RecoveryFacts,
 ) -> Option<RecoveryInstruction> {
     let free = |restore: &GuestRestore| {
-        let volume = old_cloudinit_drive(restore, |storage| facts.cluster.is_shared(storage))?;
+        let volume = old_cloudinit_drive(restore, |storage| facts.cluster.is_storage_shared(storage))?;
         Some(format!(
             "test -e {} || pvesm free {}",
             commands::config_path(&restore.recovery_info, home),
@@ -55,8 +56,8 @@ fn cloudinit_cleanup_advice<'l>(
 }
 
 struct ReturningGuest<'a> {
-    line: &'a GuestRestore,
-    row: &'a Guest,
+    restore: &'a GuestRestore,
+    listed: &'a Guest,
     /// The guest's configuration on its current node, or else the one from before the fault.
     current: &'a GuestRecoveryInfo,
     home: &'a NodeName,
@@ -64,17 +65,18 @@ struct ReturningGuest<'a> {
 }
 
 impl ReturningGuest<'_> {
-    fn is_local(&self, storage: &str) -> bool {
-        !self.facts.cluster.is_shared(storage)
+    fn is_local_storage(&self, storage: &str) -> bool {
+        !self.facts.cluster.is_storage_shared(storage)
     }
 
     fn has_local_disks(&self) -> bool {
         let mut kept =
-            self.current.setup.disks.iter().filter(|disk| !self.line.restore_plan.without.contains(&disk.key));
-        kept.any(|disk| self.is_local(disk.storage_name()))
+            self.current.setup.disks.iter().filter(|disk| !self.restore.restore_plan.without.contains(&disk.key));
+        kept.any(|disk| self.is_local_storage(disk.storage_name()))
     }
 
-    /// A node that has just returned lists no storages yet; an empty list therefore does not mean that any is missing.
+    /// The guest's storages that its home node lacks. A node that has just returned lists no storages yet, and then
+    /// none counts as missing.
     fn storages_missing_at_home(&self) -> BTreeSet<String> {
         let at_home = self.facts.nodes.get(self.home).map(|row| &row.storages).filter(|all| !all.is_empty());
         let mut used = self.current.setup.disk_storages();
@@ -86,37 +88,37 @@ impl ReturningGuest<'_> {
     /// Why Proxmox would refuse the migration.
     fn migration_obstacle(&self) -> Option<String> {
         let setup = &self.current.setup;
-        let has_dropped_disks = !self.line.is_from_backup() && !self.line.restore_plan.without.is_empty();
+        let has_dropped_disks = !self.restore.is_from_backup() && !self.restore.restore_plan.without.is_empty();
         if !setup.devices.is_empty() {
             Some(format!("it uses {} of its node", format_list(&setup.devices)))
         } else if setup.has_snapshots && has_dropped_disks {
             Some(format!(
                 "its snapshots include {}, which {} lacks",
-                format_list(&self.line.restore_plan.without),
-                self.row.node
+                format_list(&self.restore.restore_plan.without),
+                self.listed.node
             ))
         } else {
             let mut missing = self.storages_missing_at_home().into_iter();
-            let storage = missing.find(|storage| !self.is_local(storage))?;
+            let storage = missing.find(|storage| !self.is_local_storage(storage))?;
             Some(format!("it uses storage {storage}, which {} lacks", self.home))
         }
     }
 
     /// Advice for a guest that Proxmox will not migrate. With shared disks it can be shut down and its configuration
     /// file moved.
-    fn offline_move_advice(&self, why: &str) -> RecoveryInstruction {
-        let (recovery_info, node, home) = (&self.line.recovery_info, &self.row.node, self.home);
-        let refusal = format!("Proxmox does not migrate {}: {why}.", recovery_info.id_and_name());
+    fn offline_move_advice(&self, obstacle: &str) -> RecoveryInstruction {
+        let (recovery_info, node, home) = (&self.restore.recovery_info, &self.listed.node, self.home);
+        let refusal = format!("Proxmox does not migrate {}: {obstacle}.", recovery_info.id_and_name());
         if self.has_local_disks() || !self.storages_missing_at_home().is_empty() {
             return RecoveryInstruction::new(format!("{refusal} It stays on {node} until you change that."), []);
         }
-        let (here, runs) = (commands::config_path(recovery_info, node), self.row.power == PowerState::Running);
+        let (here, runs) = (commands::config_path(recovery_info, node), self.listed.power == PowerState::Running);
         let mut block = vec![format!("test -e {here}")];
         block.extend(
             runs.then(|| format!("{} shutdown {} || true", recovery_info.kind.cli_command(), recovery_info.guest)),
         );
-        block.extend(commands::ensure_stopped_commands(recovery_info, node, false));
-        block.extend(self.eject_commands());
+        block.extend(commands::commands_to_ensure_stopped(recovery_info, node, false));
+        block.extend(self.commands_to_eject_cds());
         block.push(format!("mv {here} {}", commands::config_path(recovery_info, home)));
         block.extend(runs.then(|| format!("pvesh create {}/status/start", commands::api_path(recovery_info, home))));
         let text = format!(
@@ -126,24 +128,24 @@ impl ReturningGuest<'_> {
     }
 
     fn advice_heading(&self) -> String {
-        let warning = match (self.current.replicas.is_empty(), self.line.is_from_backup()) {
+        let warning = match (self.current.replicas.is_empty(), self.restore.is_from_backup()) {
             (true, _) => "",
             (false, true) => {
                 " Their replication jobs do not fit the restored disks, and are removed first; the old copies stay. Create the jobs again afterwards."
             }
             (false, false) => " That runs their replication, even a held one.",
         };
-        format!("When {} is proved healthy, these can go home.{warning} As root on {}:", self.home, self.row.node)
+        format!("When {} is proved healthy, these can go home.{warning} As root on {}:", self.home, self.listed.node)
     }
 
     fn migration_commands(&self) -> Vec<String> {
         let (id, home) = (self.current.guest, shell_word(self.home.as_str()));
         // Without `--force` a job is only marked for removal, which blocks the migration, and its cleanup deletes the
         // old disks.
-        let jobs = self.current.replicas.iter().filter(|_| self.line.is_from_backup());
+        let jobs = self.current.replicas.iter().filter(|_| self.restore.is_from_backup());
         let mut all: Vec<_> = jobs.map(|job| format!("pvesr delete {} --force", shell_word(&job.job))).collect();
-        all.extend(self.eject_commands());
-        let copies_disks = self.line.restore_plan.data != DataState::Whole || self.has_local_disks();
+        all.extend(self.commands_to_eject_cds());
+        let copies_disks = self.restore.restore_plan.data != DataState::Whole || self.has_local_disks();
         let (command, option) = match self.current.kind {
             GuestKind::Qemu if copies_disks => {
                 (format!("qm migrate {id} {home} --online --with-local-disks"), "targetstorage")
@@ -156,16 +158,17 @@ impl ReturningGuest<'_> {
         all
     }
 
-    /// A restore may have chosen a local storage that the old node does not have. Those disks go to one that the guest used there.
+    /// The `from:to` storage pairs for the migration home. A restore may have chosen a local storage that the old node
+    /// does not have. Those disks go to one that the guest used there.
     fn storage_mapping(&self) -> Option<String> {
-        let before = self.line.recovery_info.setup.disk_storages();
-        let target = before.iter().find(|storage| self.is_local(storage)).or(before.first())?;
+        let before = self.restore.recovery_info.setup.disk_storages();
+        let target = before.iter().find(|storage| self.is_local_storage(storage)).or(before.first())?;
         let pairs: Vec<_> = self.storages_missing_at_home().iter().map(|from| format!("{from}:{target}")).collect();
         (!pairs.is_empty()).then(|| shell_word(&pairs.join(",")))
     }
 
-    fn eject_commands(&self) -> impl Iterator<Item = String> {
-        let local = self.current.setup.discs.iter().filter(|(_, image)| self.is_local(storage_of(image)));
-        local.map(|(drive, _)| adjustments::eject_command(self.current, drive))
+    fn commands_to_eject_cds(&self) -> impl Iterator<Item = String> {
+        let local = self.current.setup.discs.iter().filter(|(_, image)| self.is_local_storage(storage_of(image)));
+        local.map(|(drive, _)| adjustments::command_to_eject_cd(self.current, drive))
     }
 }

@@ -20,21 +20,21 @@ use crate::view::DecisionView;
 
 pub(crate) fn old_volume_advice(
     restore: &GuestRestore,
-    row: &Guest,
+    listed_guest: &Guest,
     facts: &RecoveryFacts,
 ) -> Vec<RecoveryInstruction> {
     let current = facts.guests.get(&restore.recovery_info.guest);
     let Some(current) = current.filter(|_| has_left_home_node(restore) && restore.recovered_at().is_some()) else {
         return Vec::new();
     };
-    let guest = RecoveredGuest { line: restore, old: &restore.recovery_info, current, facts };
+    let guest = RecoveredGuest { restore, old: &restore.recovery_info, current, facts };
     let is_old = |disk: &&GuestDisk| restore.is_from_backup() || restore.restore_plan.without.contains(&disk.key);
     let old_disks = restore.recovery_info.setup.disks.iter().filter(|_| has_left_data_behind(restore)).filter(is_old);
     let (only_copies, outdated): (Vec<&GuestDisk>, Vec<_>) = old_disks.partition(|disk| guest.is_only_copy(disk));
-    let mut all: Vec<_> = only_copies.into_iter().filter_map(|disk| guest.only_copy_advice(disk)).collect();
+    let mut all: Vec<_> = only_copies.into_iter().filter_map(|disk| guest.advice_to_keep_disk(disk)).collect();
     all.extend(guest.unused_volume_advice());
-    all.extend(guest.leftover_advice(&outdated).map(|list| {
-        if current.node == row.node {
+    all.extend(guest.deletable_leftovers_advice(&outdated).map(|list| {
+        if current.node == listed_guest.node {
             return list;
         }
         let text = format!(
@@ -69,7 +69,7 @@ pub(crate) fn old_cloudinit_warnings(plan: &Plan, view: &DecisionView) -> Vec<Wa
 }
 
 struct RecoveredGuest<'a> {
-    line: &'a GuestRestore,
+    restore: &'a GuestRestore,
     /// The guest's configuration before the fault.
     old: &'a GuestRecoveryInfo,
     current: &'a GuestRecoveryInfo,
@@ -80,33 +80,35 @@ impl RecoveredGuest<'_> {
     /// Whether the old disk holds data that the recovered guest lacks. That includes a disk that was added after the
     /// backup was made.
     fn is_only_copy(&self, disk: &GuestDisk) -> bool {
-        !self.line.is_from_backup() || !disk.backed_up || self.current.setup.disks.iter().all(|new| new.key != disk.key)
+        !self.restore.is_from_backup()
+            || !disk.backed_up
+            || self.current.setup.disks.iter().all(|new| new.key != disk.key)
     }
 
-    fn is_shared(&self, volume: &str) -> bool {
-        self.facts.cluster.is_shared(storage_of(volume))
+    fn is_on_shared_storage(&self, volume: &str) -> bool {
+        self.facts.cluster.is_storage_shared(storage_of(volume))
     }
 
-    fn is_name_in_use(&self, volume: &str) -> bool {
+    fn is_volume_name_used(&self, volume: &str) -> bool {
         self.current.setup.disks.iter().any(|disk| disk.volume == volume)
     }
 
     /// Whether this name, in the guest's current configuration, would refer to the old volume and not to one of the
     /// same name on another node.
     fn is_visible_to_guest(&self, volume: &str) -> bool {
-        self.is_shared(volume) || self.current.node == self.old.node
+        self.is_on_shared_storage(volume) || self.current.node == self.old.node
     }
 
     fn location_suffix(&self, volume: &str) -> String {
-        if self.is_shared(volume) { String::new() } else { format!(" on {}", self.old.node) }
+        if self.is_on_shared_storage(volume) { String::new() } else { format!(" on {}", self.old.node) }
     }
 
-    fn only_copy_advice(&self, disk: &GuestDisk) -> Option<RecoveryInstruction> {
+    fn advice_to_keep_disk(&self, disk: &GuestDisk) -> Option<RecoveryInstruction> {
         let (old, GuestDisk { key, volume, .. }) = (self.old, disk);
-        if self.is_visible_to_guest(volume) && self.is_name_in_use(volume) {
+        if self.is_visible_to_guest(volume) && self.is_volume_name_used(volume) {
             return None;
         }
-        let is_replicated = disk.replicated && !self.is_shared(volume) && !old.replicas.is_empty();
+        let is_replicated = disk.replicated && !self.is_on_shared_storage(volume) && !old.replicas.is_empty();
         let copy = if disk.backed_up || is_replicated { "only current copy" } else { "only copy" };
         let mut text = format!(
             "KEEP {volume} ({}){}: it is the {copy} of {key} of {}.",
@@ -117,11 +119,11 @@ impl RecoveredGuest<'_> {
         if is_replicated {
             text.push_str(" A run of the guest's replication would delete it.");
         }
-        let attach = adjustments::attach_commands(old, [disk]);
+        let attach = adjustments::commands_to_attach_disks(old, [disk]);
         if attach.is_empty() {
             return Some(RecoveryInstruction::new(text, []));
         }
-        let (node, when) = match self.is_shared(volume) {
+        let (node, when) = match self.is_on_shared_storage(volume) {
             true => (&self.current.node, "that storage works"),
             false => (&old.node, "the guest is home"),
         };
@@ -140,9 +142,9 @@ impl RecoveredGuest<'_> {
     /// keeps the shared ones.
     fn unused_volume_advice(&self) -> Option<RecoveryInstruction> {
         let is_left = |volume: &&String| {
-            let is_dropped = self.line.is_from_backup()
-                || (self.line.restore_plan.way == RestoreMethod::Move && !self.is_shared(volume));
-            let is_listed = self.current.setup.unused.contains(*volume) || self.is_name_in_use(volume);
+            let is_dropped = self.restore.is_from_backup()
+                || (self.restore.restore_plan.way == RestoreMethod::Move && !self.is_on_shared_storage(volume));
+            let is_listed = self.current.setup.unused.contains(*volume) || self.is_volume_name_used(volume);
             is_dropped && !(is_listed && self.is_visible_to_guest(volume))
         };
         let left = self.old.setup.unused.iter().filter(is_left);
@@ -158,20 +160,20 @@ impl RecoveredGuest<'_> {
 
     /// Lists what can be deleted. After a start from a replica the old disks become the new replica; after a restore
     /// they belong to no guest.
-    fn leftover_advice(&self, disks: &[&GuestDisk]) -> Option<RecoveryInstruction> {
+    fn deletable_leftovers_advice(&self, disks: &[&GuestDisk]) -> Option<RecoveryInstruction> {
         let (old, now) = (self.old, self.current);
         let mut all: Vec<_> = disks.iter().filter_map(|disk| self.describe_outdated_disk(disk)).collect();
-        let drive = old_cloudinit_drive(self.line, |storage| self.facts.cluster.is_shared(storage));
+        let drive = old_cloudinit_drive(self.restore, |storage| self.facts.cluster.is_storage_shared(storage));
         all.extend(drive.filter(|_| now.node != old.node).map(|volume| format!("{volume} on {}", old.node)));
-        all.extend(self.line.is_from_backup().then(|| format!("the files {}.conf.parked-*", old.guest)));
+        all.extend(self.restore.is_from_backup().then(|| format!("the files {}.conf.parked-*", old.guest)));
         (!all.is_empty())
             .then(|| RecoveryInstruction::new(format!("Left over of {}: {}.", old.id_and_name(), all.join("; ")), []))
     }
 
     fn describe_outdated_disk(&self, disk: &GuestDisk) -> Option<String> {
-        let (old, now, in_use) = (self.old, self.current, self.is_name_in_use(&disk.volume));
+        let (old, now, in_use) = (self.old, self.current, self.is_volume_name_used(&disk.volume));
         let volume = format!("{} ({})", disk.volume, format_size(disk.bytes));
-        if self.is_shared(&disk.volume) {
+        if self.is_on_shared_storage(&disk.volume) {
             return (!in_use).then(|| format!("{volume}, with data that is newer than the backup"));
         }
         let live = |node: &NodeName| {

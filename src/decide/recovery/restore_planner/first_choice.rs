@@ -7,19 +7,20 @@ use pitlane_model::recovery::{RestoreMethod, RestorePlan};
 
 use super::RestorePlanner;
 use crate::placement::{ArrivalMethod, GuestNeeds};
-use crate::recovery::adjustments::has_storage;
+use crate::recovery::adjustments::node_can_use_storage;
 
 impl RestorePlanner<'_> {
     /// Whether the plan has neither obstacle nor doubt, and would be the same on each of `nodes` that has room.
-    pub(crate) fn is_same_on_all(&self, plan: &RestorePlan, nodes: &[&NodeName]) -> bool {
-        let (guest, capacity) = (self.will, self.capacity);
+    pub(crate) fn is_plan_node_independent(&self, plan: &RestorePlan, nodes: &[&NodeName]) -> bool {
+        let (guest, capacity) = (self.recovery_info, self.capacity);
         // A mapping names single nodes, and guests compete for its devices.
         if plan.obstacle.is_some() || !plan.doubts.is_empty() || !guest.setup.requirements.mappings.is_empty() {
             return false;
         }
         let starts_on_all = |needs: GuestNeeds| {
             nodes.iter().all(|node| {
-                capacity.unmet_requirement(&needs, node).is_none() && capacity.start_doubts(&needs, node).is_empty()
+                capacity.unmet_requirement(&needs, node).is_none()
+                    && capacity.possible_start_obstacles(&needs, node).is_empty()
             })
         };
         match (&plan.way, &plan.target) {
@@ -31,11 +32,11 @@ impl RestorePlanner<'_> {
             }
             (RestoreMethod::Restore { from, to, .. }, Some(target)) => {
                 let storages = guest.setup.disk_storages();
-                let has = |node: &NodeName, storage: &str| has_storage(node, storage, self.loss, self.facts);
+                let has = |node: &NodeName, storage: &str| node_can_use_storage(node, storage, self.loss, self.facts);
                 let is_like_target = |node: &NodeName| storages.iter().all(|name| has(node, name) == has(target, name));
                 guest.replicas.is_empty()
                     && storages.contains(to)
-                    && self.facts.cluster.is_shared(from)
+                    && self.facts.cluster.is_storage_shared(from)
                     && nodes.iter().all(|node| self.can_reach_backup(node, from) && is_like_target(node))
                     && starts_on_all(capacity.guest_needs_after_restore(guest))
             }
@@ -44,15 +45,15 @@ impl RestorePlanner<'_> {
     }
 
     /// Returns the planner's first choice of node, if it has room for this plan.
-    pub(crate) fn first_choice_with_room(&self, plan: &RestorePlan) -> Option<NodeName> {
+    pub(crate) fn preferred_node_with_room(&self, plan: &RestorePlan) -> Option<NodeName> {
         let node = match plan.way {
-            RestoreMethod::Ha => self.capacity.expected_ha_target(self.will)?,
+            RestoreMethod::Ha => self.capacity.expected_ha_target(self.recovery_info)?,
             _ => self.capacity.other_node_with_most_free_memory(&self.loss.node)?.clone(),
         };
         let has_disk_space = match &plan.way {
             RestoreMethod::Restore { to, .. } => self.best_restore_storage(&node) == Some(to),
             _ => true,
         };
-        (has_disk_space && self.capacity.memory_obstacle(self.will, &node).is_none()).then_some(node)
+        (has_disk_space && self.capacity.memory_obstacle(self.recovery_info, &node).is_none()).then_some(node)
     }
 }

@@ -15,40 +15,41 @@ const ROOT_DISK: &str = "rootfs";
 
 impl RestorePlanner<'_> {
     /// Plans the recovery of a guest without a usable replica.
-    pub(super) fn plan_move_or_restore(&self, lost: &[&GuestDisk]) -> RestorePlan {
-        let without = disk_keys(lost);
-        let reduced = self.will.without_disks(&without);
+    pub(super) fn plan_move_or_restore(&self, lost_disks: &[&GuestDisk]) -> RestorePlan {
+        let without = disk_keys(lost_disks);
+        let reduced = self.recovery_info.without_disks(&without);
         let is_worth_moving = reduced.setup.disks.iter().any(|disk| !disk.is_firmware_state())
-            && !lost.iter().any(|disk| disk.key == ROOT_DISK || is_worth_a_restore(disk))
+            && !lost_disks.iter().any(|disk| disk.key == ROOT_DISK || is_worth_a_restore(disk))
             && !without.iter().any(|key| self.failed.contains(key));
-        let moved = is_worth_moving.then(|| RestorePlanner { will: &reduced, ..*self }.plan_config_move());
+        let moved = is_worth_moving.then(|| RestorePlanner { recovery_info: &reduced, ..*self }.plan_config_move());
         let Some(mut moved) = moved.filter(|way| way.target.is_some()) else { return self.plan_restore() };
-        moved.notes.extend(lost.iter().map(|disk| describe_disk_loss(disk, "is in no backup")));
-        if lost.iter().any(|disk| disk.is_firmware_state()) && self.plan_restore().target.is_some() {
+        moved.notes.extend(lost_disks.iter().map(|disk| describe_disk_loss(disk, "is in no backup")));
+        if lost_disks.iter().any(|disk| disk.is_firmware_state()) && self.plan_restore().target.is_some() {
             moved.notes.push(format!(
                 "if it does not boot, stop it; pitlane recovery failed {} --reason WHY then plans a restore of the whole guest",
-                self.will.guest
+                self.recovery_info.guest
             ));
         }
         RestorePlan { without, ..moved }
     }
 
-    /// Prefers a current replica on a node that can run the guest; otherwise takes the newest, however old. Replication
-    /// jobs also omit shared disks.
-    pub(super) fn plan_replica_start(&self, lost: &[&GuestDisk]) -> Option<RestorePlan> {
-        let (copied, left_out): (Vec<&GuestDisk>, Vec<_>) =
-            lost.iter().partition(|disk| disk.replicated && !self.facts.cluster.is_shared(disk.storage_name()));
+    /// Plans a start from a replica. It prefers a current replica on a node that can run the guest; otherwise it takes
+    /// the newest, however old. Shared disks are never in a replica.
+    pub(super) fn plan_replica_start(&self, lost_disks: &[&GuestDisk]) -> Option<RestorePlan> {
+        let (copied, left_out): (Vec<&GuestDisk>, Vec<_>) = lost_disks
+            .iter()
+            .partition(|disk| disk.replicated && !self.facts.cluster.is_storage_shared(disk.storage_name()));
         if copied.is_empty() || left_out.iter().any(|disk| disk.key == ROOT_DISK) {
             return None;
         }
         let usable = |node: &NodeName| {
             *node != self.loss.node
                 && self.capacity.is_in_service(node)
-                && copied.iter().all(|disk| self.capacity.free_space(node, disk.storage_name()).is_some())
+                && copied.iter().all(|disk| self.capacity.free_storage_bytes(node, disk.storage_name()).is_some())
         };
-        let jobs = self.will.replicas.iter().filter(|job| !self.failed.contains(&job.job));
+        let jobs = self.recovery_info.replicas.iter().filter(|job| !self.failed.contains(&job.job));
         let without = disk_keys(&left_out);
-        let reduced = self.will.without_disks(&without);
+        let reduced = self.recovery_info.without_disks(&without);
         let needs = self.capacity.guest_needs(&reduced, ArrivalMethod::StartByHand);
         let max_lag = self.facts.view.rules.limits.recovery.replication_max_lag.0;
         let (synced, node, job) = jobs
@@ -69,9 +70,9 @@ impl RestorePlanner<'_> {
         Some(self.with_start_target(node, &needs, way))
     }
 
-    /// Chooses the replica, unless a backup has disks that the replica lacks, or the replica is late and the backup is
-    /// newer.
-    pub(super) fn choose_replica_or_restore(&self, replica: RestorePlan, lost: &[&GuestDisk]) -> RestorePlan {
+    /// Chooses between the replica and a restore. The restore wins if the backup has disks that the replica lacks. It
+    /// also wins if the replica is late and the backup is newer.
+    pub(super) fn choose_replica_or_restore(&self, replica: RestorePlan, lost_disks: &[&GuestDisk]) -> RestorePlan {
         let DataState::AsOf(synced) = replica.data else { return replica };
         let (mut restore, limits, behind) =
             (self.plan_restore(), &self.facts.view.rules.limits.recovery, age_at(self.at, synced));
@@ -79,7 +80,7 @@ impl RestorePlanner<'_> {
             DataState::AsOf(backup) => backup > synced && behind > limits.replication_max_lag.0,
             _ => behind > limits.backup_max_age.0,
         };
-        let restorable: Vec<_> = lost.iter().filter(|disk| is_worth_a_restore(disk)).collect();
+        let restorable: Vec<_> = lost_disks.iter().filter(|disk| is_worth_a_restore(disk)).collect();
         let why = match restorable.iter().find(|disk| replica.without.contains(&disk.key)) {
             _ if restore.target.is_none() || restorable.is_empty() => return replica,
             Some(disk) => format!("{} was never replicated", disk.key),
@@ -92,13 +93,13 @@ impl RestorePlanner<'_> {
 }
 
 /// Returns the finding for a guest that would be recovered with new EFI variables or a new TPM.
-pub(crate) fn firmware_state_finding(recovery_info: &GuestRecoveryInfo, way: &RestorePlan) -> Option<RecoveryFinding> {
-    let lost = |disk: &&GuestDisk| disk.is_firmware_state() && way.without.contains(&disk.key);
-    let lost: Vec<_> = recovery_info.setup.disks.iter().filter(lost).map(|disk| &disk.key).collect();
-    (!lost.is_empty()).then(|| RecoveryFinding {
+pub(crate) fn firmware_state_finding(recovery_info: &GuestRecoveryInfo, plan: &RestorePlan) -> Option<RecoveryFinding> {
+    let lost_disks = |disk: &&GuestDisk| disk.is_firmware_state() && plan.without.contains(&disk.key);
+    let lost_disks: Vec<_> = recovery_info.setup.disks.iter().filter(lost_disks).map(|disk| &disk.key).collect();
+    (!lost_disks.is_empty()).then(|| RecoveryFinding {
         kind: FindingKind::FirmwareStateLocal,
-        text: format!("its disks would survive its node, but {} would not", format_list(&lost)),
-        remedy: format!("move {} to shared storage (qm disk move)", it_or_them(&lost)),
+        text: format!("its disks would survive its node, but {} would not", format_list(&lost_disks)),
+        remedy: format!("move {} to shared storage (qm disk move)", it_or_them(&lost_disks)),
     })
 }
 

@@ -6,17 +6,18 @@ use pitlane_model::recovery::{DataState, RestorePlan};
 use pitlane_model::text::words::{format_list, format_size};
 
 use super::RestorePlanner;
-use crate::recovery::adjustments::has_storage;
+use crate::recovery::adjustments::node_can_use_storage;
 
 impl RestorePlanner<'_> {
-    /// Prefers a node on which the guest starts, then a storage that it used before, then the most free memory.
-    pub(super) fn find_restore_target(&self, store: &str) -> Option<(&NodeName, &String)> {
-        let needs = self.capacity.guest_needs_after_restore(self.will);
+    /// The node and storage to restore to. It prefers a node on which the guest starts, then a storage that the guest
+    /// used before, then the most free memory.
+    pub(super) fn find_restore_target(&self, backup_storage: &str) -> Option<(&NodeName, &String)> {
+        let needs = self.capacity.guest_needs_after_restore(self.recovery_info);
         let nodes = self.capacity.other_nodes_by_free_memory(&self.loss.node).into_iter();
         let mut best = None;
-        for node in nodes.filter(|node| self.can_reach_backup(node, store)) {
+        for node in nodes.filter(|node| self.can_reach_backup(node, backup_storage)) {
             let Some(storage) = self.best_restore_storage(node) else { continue };
-            let cannot_start = self.capacity.start_obstacle(self.will, &needs, node).is_some();
+            let cannot_start = self.capacity.start_obstacle(self.recovery_info, &needs, node).is_some();
             let drawbacks = (cannot_start, !self.has_disk_on(storage));
             if drawbacks == (false, false) {
                 return Some((node, storage));
@@ -32,54 +33,59 @@ impl RestorePlanner<'_> {
         // Some tokens see a backup storage only in the configuration, and not in the nodes' lists.
         let is_listed = self.facts.nodes.get(node).is_some_and(|row| row.storages.contains_key(storage_of(store)));
         self.facts.cluster.stores.get(store).is_some_and(|source| source.is_available_on(node))
-            && (!is_listed || has_storage(node, storage_of(store), self.loss, self.facts))
+            && (!is_listed || node_can_use_storage(node, storage_of(store), self.loss, self.facts))
     }
 
-    /// A storage must have room for the total size of the disks. One that the guest used before is preferred.
+    /// The node's storage to restore to. It must have room for all of the guest's disks; one that the guest used before
+    /// is preferred.
     pub(super) fn best_restore_storage(&self, node: &NodeName) -> Option<&String> {
-        let (stores, bytes) = (&self.facts.cluster.stores, self.will.restore_bytes());
-        let content = if self.will.kind == GuestKind::Lxc { "rootdir" } else { "images" };
+        let (stores, bytes) = (&self.facts.cluster.stores, self.recovery_info.restore_bytes());
+        let content = if self.recovery_info.kind == GuestKind::Lxc { "rootdir" } else { "images" };
         let takes_disks = |name: &&String| {
             stores.get(*name).is_some_and(|one| one.content.contains(content)) && !self.loss.storages.contains(*name)
         };
         let roomy = self.facts.nodes.get(node)?.storages.keys().filter(takes_disks).filter_map(|name| {
-            let free = self.capacity.free_space(node, name).filter(|free| *free >= bytes)?;
+            let free = self.capacity.free_storage_bytes(node, name).filter(|free| *free >= bytes)?;
             Some((self.has_disk_on(name), free, name))
         });
         roomy.max().map(|(.., name)| name)
     }
 
     fn has_disk_on(&self, storage: &str) -> bool {
-        self.will.setup.disks.iter().any(|disk| disk.storage_name() == storage)
+        self.recovery_info.setup.disks.iter().any(|disk| disk.storage_name() == storage)
     }
 
-    /// `to` is the storage that receives the restored disks.
-    pub(super) fn add_restore_losses(&self, way: &mut RestorePlan, node: &NodeName, to: &str) {
-        let (setup, mut lost) = (&self.will.setup, self.facts.lost_disks(self.will, self.loss));
-        let data = way.data;
+    /// Adds to the plan what the guest loses by a restore to `target_storage`.
+    pub(super) fn add_restore_losses(&self, plan: &mut RestorePlan, node: &NodeName, target_storage: &str) {
+        let (setup, mut lost) = (&self.recovery_info.setup, self.facts.lost_disks(self.recovery_info, self.loss));
+        let data = plan.data;
         let is_out_of_reach = |disk: &&GuestDisk| {
-            !self.will.is_in_backup(disk, data)
+            !self.recovery_info.is_disk_in_backup(disk, data)
                 && !lost.contains(disk)
-                && !has_storage(node, disk.storage_name(), self.loss, self.facts)
+                && !node_can_use_storage(node, disk.storage_name(), self.loss, self.facts)
         };
         let out_of_reach: Vec<_> = setup.disks.iter().filter(is_out_of_reach).collect();
         lost.extend(out_of_reach);
-        way.without =
-            lost.iter().filter(|disk| !self.will.is_in_backup(disk, data)).map(|disk| disk.key.clone()).collect();
-        way.notes.extend(
+        plan.without = lost
+            .iter()
+            .filter(|disk| !self.recovery_info.is_disk_in_backup(disk, data))
+            .map(|disk| disk.key.clone())
+            .collect();
+        plan.notes.extend(
             setup.disks.iter().filter_map(|disk| self.describe_restored_disk(disk, lost.contains(&disk), data)),
         );
         if !setup.unused.is_empty() {
-            way.notes.push(format!("no backup has its unused volumes: {}", format_list(&setup.unused)));
+            plan.notes.push(format!("no backup has its unused volumes: {}", format_list(&setup.unused)));
         }
         if setup.has_snapshots {
-            way.notes.push("it comes back without its snapshots".to_owned());
+            plan.notes.push("it comes back without its snapshots".to_owned());
         }
-        let in_the_way = |volume: &str| storage_of(volume) == to && self.facts.cluster.is_shared(to);
+        let in_the_way =
+            |volume: &str| storage_of(volume) == target_storage && self.facts.cluster.is_storage_shared(target_storage);
         if let Some((_, volume)) = setup.cloudinit.as_ref().filter(|(_, volume)| in_the_way(volume)) {
-            way.notes.push(format!("its block frees {volume}, which the restore generates again"));
+            plan.notes.push(format!("its block frees {volume}, which the restore generates again"));
         }
-        way.notes.push(
+        plan.notes.push(
             "its settings, tags, notes and firewall rules go back to those of the backup; its block shows what differs in its configuration"
                 .to_owned(),
         );
@@ -87,14 +93,14 @@ impl RestorePlanner<'_> {
 
     fn describe_restored_disk(&self, disk: &GuestDisk, is_lost: bool, data: DataState) -> Option<String> {
         let GuestDisk { key, volume, bytes, .. } = disk;
-        if disk.backed_up && !self.will.is_in_backup(disk, data) {
+        if disk.backed_up && !self.recovery_info.is_disk_in_backup(disk, data) {
             return Some(if is_lost {
                 format!("it comes back without {key}, which is newer than the backup")
             } else {
                 format!("its {key} is newer than the backup, but whole: its block attaches {volume} again")
             });
         }
-        let is_container = self.will.kind == GuestKind::Lxc;
+        let is_container = self.recovery_info.kind == GuestKind::Lxc;
         Some(match (is_lost, disk.backed_up) {
             (true, true) => return None,
             (true, false) if is_container => {

@@ -57,10 +57,10 @@ impl TurnSnapshot {
     }
 }
 
-fn merge_overlapping(mut all: Vec<FailurePeriod>) -> Vec<FailurePeriod> {
-    all.sort_by_key(|failure| failure.from);
+fn merge_overlapping(mut periods: Vec<FailurePeriod>) -> Vec<FailurePeriod> {
+    periods.sort_by_key(|failure| failure.from);
     let mut joined: Vec<FailurePeriod> = Vec::new();
-    for next in all {
+    for next in periods {
         match joined.last_mut().filter(|last| last.until.is_none_or(|until| next.from <= until)) {
             Some(last) => last.until = last.until.zip(next.until).map(|(one, other)| one.max(other)),
             None => joined.push(next),

@@ -39,7 +39,7 @@ use crate::text::sanitize::one_line;
 use crate::time::{Period, Time, age_at};
 use crate::verdict::Verdict;
 
-/// An assessment older than this is not shown as "safe to power off".
+/// How long an assessment that a node is "safe to power off" may be shown.
 pub const SAFE_FOR: Duration = Duration::from_secs(15);
 
 /// The minimum turn interval that the readiness check assumes. Even a turn that follows immediately needs time to
@@ -71,8 +71,8 @@ pub struct TurnSnapshot {
 
 impl TurnSnapshot {
     /// A snapshot of only the stored state, for a cluster that another instance leads.
-    pub fn from_stored_state(holder: String, state: StoredState, at: Time, turn_interval: Period) -> Self {
-        Self { state: Arc::new(state), turn_at: at, turn_interval, led_by: Some(holder), ..Self::before_first_turn() }
+    pub fn from_stored_state(lease_holder: String, state: StoredState, turn_at: Time, turn_interval: Period) -> Self {
+        Self { state: Arc::new(state), turn_at, turn_interval, led_by: Some(lease_holder), ..Self::before_first_turn() }
     }
 
     /// The cluster's members according to the last observation.
@@ -80,9 +80,13 @@ impl TurnSnapshot {
         self.observed.pve.first.last_value().map(|seen| seen.nodes.keys().cloned().collect()).unwrap_or_default()
     }
 
-    /// The check of the token's privileges, if they have been read.
-    pub fn token_rights(&self, needed: &[(&str, &str)]) -> Option<TokenRights> {
-        self.observed.pve.privileges.last_value().map(|privileges| TokenRights::from_privileges(privileges, needed))
+    /// Checks the Proxmox token's privileges. Returns `None` if they have not been read yet.
+    pub fn token_rights(&self, needed_privileges: &[(&str, &str)]) -> Option<TokenRights> {
+        self.observed
+            .pve
+            .privileges
+            .last_value()
+            .map(|privileges| TokenRights::from_privileges(privileges, needed_privileges))
     }
 
     /// A warning for each member whose pinned certificate was replaced or will be soon.
@@ -139,9 +143,9 @@ impl TurnSnapshot {
 }
 
 impl TurnSnapshot {
-    /// Like the check for powering off, but for removing this case's disks. Returns `None` if no disk is repaired in
-    /// place.
-    pub fn check_safe_to_pull(&self, case: CaseId, now: Time) -> Option<Result<Time, String>> {
+    /// Returns the time of a fresh assessment that this case's disks may be removed, or the reason why they may not.
+    /// Returns `None` if no disk is repaired in place.
+    pub fn check_safe_to_pull_disks(&self, case: CaseId, now: Time) -> Option<Result<Time, String>> {
         Some(match self.display.safe_to_pull.get(&case)? {
             Ok(at) if age_at(now, *at) <= SAFE_FOR && *at <= now => Ok(*at),
             Ok(at) => Err(format!("the last judgement is {} old", Period(age_at(now, *at)))),
@@ -194,8 +198,8 @@ pub struct ServiceStatus {
     pub blind: Option<String>,
     /// Why the last attempted turn ended without a decision.
     pub failing: Option<String>,
-    /// The instance that leads the cluster, if it is not this one. This one then accepts requests and alerts, and shows
-    /// the stored state.
+    /// The instance that leads the cluster, if it is another one. A non-leading instance still accepts requests and
+    /// alerts, and shows the stored state.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub led_by: Option<String>,
     /// The members that the last turn saw; empty if it could not observe the cluster.
@@ -293,7 +297,7 @@ pub struct CaseListEntry {
     /// The planned and the actual duration of the drain.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub took: Option<DrainTimes>,
-    /// The time box and the latest safe abort, set while something is owed.
+    /// The time limit of the maintenance and the latest safe abort. Set while the case has changes to undo.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub time_box: Option<TimeBox>,
 }
@@ -318,7 +322,7 @@ impl CaseListEntry {
         }
     }
 
-    /// Adds the time box as computed by the last turn.
+    /// Adds the maintenance's time limit, as computed by the last turn.
     #[must_use]
     pub fn with_time_box(self, display: &DisplayState) -> Self {
         Self { time_box: display.time_boxes.get(&self.id).copied(), ..self }
@@ -340,7 +344,7 @@ pub struct CaseView {
     pub safe_to_pull: Option<Result<Time, String>>,
     /// How many of the guests have left or returned, during a drain or a failback.
     pub progress: Option<MoveProgress>,
-    /// The time box as computed by the last turn, set while something is owed.
+    /// The maintenance's time limit, as computed by the last turn. Set while the case has changes to undo.
     #[serde(default)]
     pub time_box: Option<TimeBox>,
     /// The state of each check while the repair is being proved.

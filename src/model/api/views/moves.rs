@@ -21,24 +21,24 @@ pub struct GuestMove {
     pub to: Option<NodeName>,
     /// The planned start and end.
     pub expected: Option<(Time, Time)>,
-    /// `None` if the migration has not started, or only its end was observed.
+    /// When the migration began. `None` if it has not started, or only its end was observed.
     pub began: Option<Time>,
-    /// `None` until the migration has ended.
+    /// When the migration ended, or `None` until then.
     pub ended: Option<Time>,
     /// The migration failed and will be retried.
     pub failed: bool,
 }
 
 impl GuestMove {
-    fn new(guest: GuestId, name: &str, to: Option<&NodeName>) -> Self {
-        let (name, to) = (name.to_owned(), to.cloned());
-        Self { guest, name, to, expected: None, began: None, ended: None, failed: false }
+    fn new(guest: GuestId, name: &str, target: Option<&NodeName>) -> Self {
+        let (name, target) = (name.to_owned(), target.cloned());
+        Self { guest, name, to: target, expected: None, began: None, ended: None, failed: false }
     }
 }
 
 /// The migrations planned for the case's current phase, by pitlane and by HA.
 fn planned_moves(case: &Case) -> Vec<GuestMove> {
-    let ours = |step: &PlannedMigration| GuestMove::new(step.guest, &step.name, Some(&step.to));
+    let by_pitlane = |step: &PlannedMigration| GuestMove::new(step.guest, &step.name, Some(&step.to));
     let by_ha = |(id, debt): (&GuestId, &GuestDebt)| GuestMove::new(*id, &debt.name, None);
     match &case.phase {
         Phase::Draining { since, clearance, course, .. } => {
@@ -46,32 +46,32 @@ fn planned_moves(case: &Case) -> Vec<GuestMove> {
             let of_ha = case.owed.guests.iter().filter(|(id, _)| plan.ha.contains_key(id)).map(by_ha);
             // After replanning, the expected start times are unknown.
             if !course.is_empty() {
-                return course.iter().map(ours).chain(of_ha).collect();
+                return course.iter().map(by_pitlane).chain(of_ha).collect();
             }
             let began = case.took.map_or(*since, |took| took.since.max(*since));
             let at = |secs| time_after(began, Duration::from_secs(secs));
             let expected = |guest| plan.expected_timing(guest).map(|span| (at(span.begins), at(span.ends)));
-            let all = plan.moves.iter().map(ours).chain(of_ha);
+            let all = plan.moves.iter().map(by_pitlane).chain(of_ha);
             all.map(|one| GuestMove { expected: expected(one.guest), ..one }).collect()
         }
         Phase::GivingBack { course, .. } => {
             let away =
                 |debt: &GuestDebt| matches!(debt.at, GuestLocation::Away { .. } | GuestLocation::Returning { .. });
             let of_ha = case.owed.guests.iter().filter(|(_, debt)| debt.ha && away(debt)).map(by_ha);
-            of_ha.chain(course.iter().map(ours)).collect()
+            of_ha.chain(course.iter().map(by_pitlane)).collect()
         }
         _ => Vec::new(),
     }
 }
 
-/// Collects the migrations that these journal lines record. If `here` is set, the lines belong to the current phase,
-/// and migrations that are still to come are included.
+/// Collects the migrations that these journal lines record. With `include_planned`, which is meant for lines of the
+/// current phase, it adds the migrations that are still to come.
 pub fn collect_guest_moves<'a>(
     case: &Case,
     journal: impl Iterator<Item = &'a JournalLine>,
-    here: bool,
+    include_planned: bool,
 ) -> Vec<GuestMove> {
-    let planned = if here { planned_moves(case) } else { Vec::new() };
+    let planned = if include_planned { planned_moves(case) } else { Vec::new() };
     let mut all: BTreeMap<GuestId, GuestMove> = planned.into_iter().map(|one| (one.guest, one)).collect();
     for line in journal {
         let mut begins = |guest: GuestId, name: &str, to: Option<&NodeName>| {

@@ -30,12 +30,12 @@ pub struct NodeSummary {
     pub out: bool,
     /// The node's open case.
     pub case: Option<CaseId>,
-    /// The phase of that case.
+    /// The phase of the node's open case.
     #[serde(default)]
     pub phase: Option<PhaseName>,
-    /// `None` if the cluster does not report the node's capacity.
+    /// The node's guest count and memory use. `None` if the cluster does not report its capacity.
     pub load: Option<NodeLoad>,
-    /// `None` if the node has no OSDs or Ceph cannot be read.
+    /// How many of the node's OSDs are up. `None` if it has none or Ceph cannot be read.
     pub osds: Option<OsdCount>,
     /// The node's most recent fault within the last days.
     pub last_fault: Option<LastFault>,
@@ -200,12 +200,12 @@ impl TurnSnapshot {
     }
 }
 
-fn node_display_state(case: Option<&Case>, seen: bool) -> NodeDisplayState {
+fn node_display_state(case: Option<&Case>, is_online: bool) -> NodeDisplayState {
     match case {
         Some(case) if case.needs_a_person() => NodeDisplayState::NeedsPerson,
         Some(case) if case.is_holding_node() && case.in_place.is_some() => NodeDisplayState::DiskChange,
         Some(case) if case.is_holding_node() => NodeDisplayState::Out,
-        _ if !seen => NodeDisplayState::NotSeen,
+        _ if !is_online => NodeDisplayState::NotSeen,
         Some(Case { phase: Phase::Preparing { .. }, .. }) => NodeDisplayState::Waits,
         Some(Case { phase: Phase::Confirming { .. }, .. }) => NodeDisplayState::Watched,
         _ => NodeDisplayState::InService,

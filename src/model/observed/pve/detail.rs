@@ -39,7 +39,7 @@ pub struct GuestDetail {
     /// The MAC addresses of the network cards, in lower case.
     #[serde(default)]
     pub macs: BTreeSet<String>,
-    /// IP addresses in its configuration.
+    /// The IP addresses in the guest's configuration.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub addresses: BTreeSet<String>,
     /// The names of the snapshots that refer to each local volume.
@@ -66,9 +66,10 @@ pub struct GuestDetail {
 }
 
 impl GuestDetail {
-    /// The power state from the guest's own status if known, otherwise `listed` from the cluster's list, which lags.
-    pub fn current_power(&self, listed: PowerState) -> PowerState {
-        self.live.as_ref().map_or(listed, |live| live.power)
+    /// The power state from the guest's own status if known. Otherwise it is the one from the cluster's list, which
+    /// lags.
+    pub fn current_power(&self, listed_power: PowerState) -> PowerState {
+        self.live.as_ref().map_or(listed_power, |live| live.power)
     }
 
     /// Whether another node has the guest's disks, except for changes since the last replication run.

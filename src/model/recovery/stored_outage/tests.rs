@@ -16,7 +16,7 @@ const RELEASED: &str = concat!(
     r#""returned_at":"2026-12-25T18:39:25Z","closed":false}"#
 );
 
-/// One of its `lines`.
+/// One guest's restore in the layout of version 0.1.0, as an entry of an outage's `lines`.
 const RELEASED_RESTORE: &str = r#"{
     "will":{"guest":201,"name":"erp","kind":"qemu","node":"pve2","runs":true,"stopped_at":null,"ha":false,
         "template":false,"memory":2147483648,"pool":null,"owner":"acme",
@@ -27,12 +27,12 @@ const RELEASED_RESTORE: &str = r#"{
         "takes":"4m","basis":"as measured","data":{"as-of":"2026-12-25T00:00:00Z"},"obstacle":null,"notes":[]},
     "was_ha":true,"folder":"pve3","failed":["pbs"],"forecast":"5m","started_at":null,"running_since":null,"end":null}"#;
 
-fn time(text: &str) -> Time {
+fn parse_time(text: &str) -> Time {
     text.parse().expect("a time")
 }
 
-fn with_fields(released: &str, changes: &[&Value]) -> Value {
-    let mut document: Value = serde_json::from_str(released).expect("JSON");
+fn json_with_fields_replaced(base_json: &str, changes: &[&Value]) -> Value {
+    let mut document: Value = serde_json::from_str(base_json).expect("JSON");
     for (key, value) in changes.iter().flat_map(|fields| fields.as_object().expect("an object")) {
         document[key] = value.clone();
     }
@@ -48,7 +48,7 @@ fn an_outage_is_written_with_the_released_fields_in_their_order() {
 #[test]
 fn every_state_of_an_outage_is_read_and_written_unchanged() {
     let offline = |by: Option<&str>, proof_journaled| NodeAvailability::Offline {
-        since: time(EARLIER),
+        since: parse_time(EARLIER),
         seen_off_by: by.map(Person::from),
         proof_journaled,
     };
@@ -71,7 +71,7 @@ fn every_state_of_an_outage_is_read_and_written_unchanged() {
     ];
     for (availability_fields, availability) in &availabilities {
         for (response_fields, response) in &responses {
-            let document = with_fields(RELEASED, &[availability_fields, response_fields]);
+            let document = json_with_fields_replaced(RELEASED, &[availability_fields, response_fields]);
             let outage: Outage = serde_json::from_str(&document.to_string()).expect("an outage");
             assert_eq!((&outage.availability, &outage.response), (availability, response), "{document}");
             assert_eq!(serde_json::to_value(&outage).expect("JSON"), document);
@@ -81,7 +81,7 @@ fn every_state_of_an_outage_is_read_and_written_unchanged() {
 
 #[test]
 fn every_state_of_a_restore_is_read_and_written_unchanged() {
-    let (started_at, since) = (time(EARLIER), time(LATER));
+    let (started_at, since) = (parse_time(EARLIER), parse_time(LATER));
     let open_states = [
         (json!({}), RestoreProgress::Waiting),
         (json!({"started_at": EARLIER}), RestoreProgress::Started { at: started_at }),
@@ -101,7 +101,7 @@ fn every_state_of_a_restore_is_read_and_written_unchanged() {
         assert_eq!(round_trip_restore(&[&fields]), open);
         for (word, result) in results {
             let (started_at, running_since) = (open.started_at(), open.running_since());
-            let ended = RestoreProgress::Ended { result, at: time(LAST), started_at, running_since };
+            let ended = RestoreProgress::Ended { result, at: parse_time(LAST), started_at, running_since };
             let mut progress = round_trip_restore(&[&fields, &json!({"end": [word, LAST]})]);
             assert_eq!(progress, ended);
             progress.reopen_if_skipped();
@@ -112,8 +112,8 @@ fn every_state_of_a_restore_is_read_and_written_unchanged() {
 
 /// Reads a restore with these fields, checks that it is written back unchanged, and returns its state.
 fn round_trip_restore(changes: &[&Value]) -> RestoreProgress {
-    let restore = with_fields(RELEASED_RESTORE, changes);
-    let document = with_fields(RELEASED, &[&json!({"lines": [restore]})]);
+    let restore = json_with_fields_replaced(RELEASED_RESTORE, changes);
+    let document = json_with_fields_replaced(RELEASED, &[&json!({"lines": [restore]})]);
     let outage: Outage = serde_json::from_str(&document.to_string()).expect("an outage");
     let written = serde_json::to_value(&outage).expect("JSON");
     // The recovery info and the plan may gain fields; they are not converted here.

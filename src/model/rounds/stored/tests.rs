@@ -9,7 +9,7 @@ use crate::rounds::{RoundEnding, RoundWork};
 
 const AT: &str = "2026-03-02T08:56:18Z";
 
-fn at() -> Time {
+fn test_time() -> Time {
     AT.parse().expect("a time")
 }
 
@@ -18,20 +18,20 @@ fn plan_removing(package: &str) -> RoundPlan {
 }
 
 fn approved_plan() -> ApprovedRoundPlan {
-    let approval = PlanApproval { by: "anna".into(), at: at(), hash: PlanHash("0123abcd".into()), second: None };
+    let approval = PlanApproval { by: "anna".into(), at: test_time(), hash: PlanHash("0123abcd".into()), second: None };
     ApprovedRoundPlan { plan: plan_removing("old"), approval }
 }
 
-fn offer_approved_by(first: Option<&str>) -> PlanOffer {
-    PlanOffer { plan: plan_removing("new"), first_approver: first.map(Person::from) }
+fn offer_approved_by(first_approver: Option<&str>) -> PlanOffer {
+    PlanOffer { plan: plan_removing("new"), first_approver: first_approver.map(Person::from) }
 }
 
 fn stop_request() -> CaseCancellation {
-    CaseCancellation { by: "carl".into(), at: at(), reason: "enough".to_owned() }
+    CaseCancellation { by: "carl".into(), at: test_time(), reason: "enough".to_owned() }
 }
 
 /// A round in the layout of version 0.1.0, with every state at its beginning.
-fn released_text() -> String {
+fn released_round_json() -> String {
     let file = serde_json::to_string(&RoundFile::new("december", RoundWork::Upgrade)).expect("JSON");
     let states = r#""offer":null,"first_approver":null,"approved":null,"halt":null,"stop":null,"end":null"#;
     let rest = format!(r#""wait":null,"known_faults":[],"story":[{{"at":"{AT}","text":"Started."}}]"#);
@@ -39,10 +39,10 @@ fn released_text() -> String {
 }
 
 fn new_round() -> Round {
-    serde_json::from_str(&released_text()).expect("a round")
+    serde_json::from_str(&released_round_json()).expect("a round")
 }
 
-fn plan_states() -> [(Value, RoundPlanState); 7] {
+fn plan_states_with_json() -> [(Value, RoundPlanState); 7] {
     let (approved, offer) = (approved_plan(), plan_removing("new"));
     let change = |first| RoundPlanState::ChangeOffered { approved: approved_plan(), offer: offer_approved_by(first) };
     [
@@ -59,9 +59,9 @@ fn plan_states() -> [(Value, RoundPlanState); 7] {
     ]
 }
 
-fn statuses() -> [(Value, RoundStatus); 7] {
+fn statuses_with_json() -> [(Value, RoundStatus); 7] {
     let (halt, stop) = (RoundHalt { why: "an alarm".to_owned(), node: None, holds_jobs: true }, stop_request());
-    let ended = |how, stop_request| RoundStatus::Ended { end: RoundEnd { at: at(), how }, stop_request };
+    let ended = |how, stop_request| RoundStatus::Ended { end: RoundEnd { at: test_time(), how }, stop_request };
     [
         (json!({}), RoundStatus::Running),
         (json!({"halt": halt}), RoundStatus::Halted(halt.clone())),
@@ -75,14 +75,14 @@ fn statuses() -> [(Value, RoundStatus); 7] {
 
 #[test]
 fn a_round_is_written_with_the_released_fields_in_their_order() {
-    assert_eq!(serde_json::to_string(&new_round()).expect("JSON"), released_text());
+    assert_eq!(serde_json::to_string(&new_round()).expect("JSON"), released_round_json());
 }
 
 #[test]
 fn every_state_of_a_round_is_read_and_written_unchanged() {
-    for (plan_fields, plan) in &plan_states() {
-        for (status_fields, status) in &statuses() {
-            let mut document: Value = serde_json::from_str(&released_text()).expect("JSON");
+    for (plan_fields, plan) in &plan_states_with_json() {
+        for (status_fields, status) in &statuses_with_json() {
+            let mut document: Value = serde_json::from_str(&released_round_json()).expect("JSON");
             for (key, value) in [plan_fields, status_fields].into_iter().filter_map(Value::as_object).flatten() {
                 document[key] = value.clone();
             }
@@ -99,9 +99,9 @@ fn a_first_approval_counts_only_for_the_plan_that_was_offered() {
     plan.make_offer(plan_removing("new"));
     plan.record_first_approver("ben".into());
     plan.make_offer(plan_removing("new"));
-    assert_eq!(plan.offer(), Some(&offer_approved_by(Some("ben"))));
+    assert_eq!(plan.pending_offer(), Some(&offer_approved_by(Some("ben"))));
     plan.make_offer(plan_removing("another"));
-    assert_eq!(plan.offer().map(|offer| &offer.first_approver), Some(&None));
+    assert_eq!(plan.pending_offer().map(|offer| &offer.first_approver), Some(&None));
     plan.withdraw_change();
     assert_eq!(plan, RoundPlanState::Approved(approved_plan()));
 }
@@ -110,13 +110,13 @@ fn a_first_approval_counts_only_for_the_plan_that_was_offered() {
 fn a_stopped_round_keeps_its_request_and_has_neither_halt_nor_offer() {
     let mut round = new_round();
     round.plan = RoundPlanState::ChangeOffered { approved: approved_plan(), offer: offer_approved_by(Some("ben")) };
-    round.status.halt_for("an alarm".to_owned(), None);
+    round.status.halt_with_reason("an alarm".to_owned(), None);
     round.status.request_stop(stop_request());
     assert!(round.status.is_halted() && round.status.is_stopping());
 
-    let end = RoundEnd { at: at(), how: RoundEnding::Stopped };
+    let end = RoundEnd { at: test_time(), how: RoundEnding::Stopped };
     round.end_with(end.clone());
-    round.status.halt_for("another alarm".to_owned(), None);
+    round.status.halt_with_reason("another alarm".to_owned(), None);
     assert_eq!(round.status, RoundStatus::Ended { end, stop_request: Some(stop_request()) });
     assert_eq!(round.plan, RoundPlanState::ChangeAbandoned { approved: approved_plan(), first_approver: "ben".into() });
 }

@@ -45,20 +45,20 @@ impl SimApiCall<'_> {
                 format!("Method 'GET /nodes/{}/lxc/{id}/migrate' not implemented", self.executing_node),
             ));
         }
-        self.named_guest(kind)?;
+        self.guest_named_in_path(kind)?;
         let found = self.world.migration_preconditions(self.via, self.executing_node, id)?;
         Ok(SimResponse::from_data(match kind {
-            GuestKind::Qemu => self.qemu_preconditions(id, &found),
-            GuestKind::Lxc => self.lxc_preconditions(&found),
+            GuestKind::Qemu => self.qemu_preconditions_json(id, &found),
+            GuestKind::Lxc => self.lxc_preconditions_json(&found),
         }))
     }
 
-    fn qemu_preconditions(&self, id: GuestId, found: &SimPreconditions) -> Value {
+    fn qemu_preconditions_json(&self, id: GuestId, checks: &SimPreconditions) -> Value {
         let guest = self.world.guests.get(&id);
         // Proxmox also lists every allowed node in `not_allowed_nodes`, with an empty object.
         let mut obstacles: Map<String, Value> =
-            found.allowed.iter().map(|node| (node.to_string(), json!({}))).collect();
-        obstacles.extend(found.not_allowed.iter().map(|(node, why)| {
+            checks.allowed.iter().map(|node| (node.to_string(), json!({}))).collect();
+        obstacles.extend(checks.not_allowed.iter().map(|(node, why)| {
             let why = match why {
                 SimTargetObstacle::Storage(storage) => json!({ "unavailable_storages": [storage] }),
                 SimTargetObstacle::Unmapped(keys) => json!({ "unavailable-resources": keys }),
@@ -72,13 +72,13 @@ impl SimApiCall<'_> {
             passed_through.chain(self.world.local_resources(id, guest))
         });
         let mapped = guest.iter().flat_map(|guest| &guest.hardware.mapped).map(|(key, name)| {
-            let live = self.world.is_mapping_live(name).then(|| json!(1));
+            let live = self.world.is_mapping_live_migratable(name).then(|| json!(1));
             (key.clone(), json_object([("name", Some(json!(name))), ("live-migration", live)]))
         });
         let mapped: Map<String, Value> = mapped.collect();
         let mut preconditions = json!({
-            "running": u8::from(found.running),
-            "allowed_nodes": found.allowed, "not_allowed_nodes": obstacles,
+            "running": u8::from(checks.running),
+            "allowed_nodes": checks.allowed, "not_allowed_nodes": obstacles,
             "local_disks": disks, "local_resources": devices.collect::<Vec<_>>(),
             "mapped-resources": mapped.keys().collect::<Vec<_>>(), "mapped-resource-info": mapped,
         });
@@ -92,22 +92,22 @@ impl SimApiCall<'_> {
         preconditions
     }
 
-    fn lxc_preconditions(&self, found: &SimPreconditions) -> Value {
+    fn lxc_preconditions_json(&self, checks: &SimPreconditions) -> Value {
         // For containers, Proxmox does not check storages, and lists only the nodes that are really blocked.
-        let blocked = found.not_allowed.iter().filter_map(|(node, why)| match why {
+        let blocked = checks.not_allowed.iter().filter_map(|(node, why)| match why {
             SimTargetObstacle::Apart(conflicting) => {
                 Some((node.to_string(), self.blocking_resource_json(*conflicting)))
             }
             SimTargetObstacle::Storage(_) | SimTargetObstacle::Unmapped(_) => None,
         });
         json!({
-            "running": u8::from(found.running), "allowed-nodes": found.allowed,
+            "running": u8::from(checks.running), "allowed-nodes": checks.allowed,
             "not-allowed-nodes": blocked.collect::<Map<String, Value>>(),
         })
     }
 
-    fn blocking_resource_json(&self, conflicting: GuestId) -> Value {
-        json!({ "blocking-ha-resources": [{ "sid": self.world.service_id(conflicting), "cause": "resource-affinity" }] })
+    fn blocking_resource_json(&self, conflicting_guest: GuestId) -> Value {
+        json!({ "blocking-ha-resources": [{ "sid": self.world.ha_service_id(conflicting_guest), "cause": "resource-affinity" }] })
     }
 
     pub(crate) fn migrate_guest(&mut self, kind: GuestKind) -> CallResult {
@@ -125,7 +125,7 @@ impl SimApiCall<'_> {
             with_local_disks: self.params.is_true("with-local-disks"),
             restart: self.params.is_true("restart"),
         };
-        let by = self.calling_actor();
+        let actor = self.calling_actor();
         let guest = self.world.find_guest_on(self.executing_node, order.guest, Some(order.kind))?;
         // Proxmox checks for a lock before it checks whether the guest runs, so a locked guest is left for the
         // simulation to refuse.
@@ -140,10 +140,10 @@ impl SimApiCall<'_> {
             }
             _ => {}
         }
-        upid_response(self.world.request_migration(by, self.via, &order)?)
+        upid_response(self.world.request_migration(actor, self.via, &order)?)
     }
 
-    pub fn start_guest(&mut self, kind: GuestKind) -> CallResult {
+    pub(crate) fn start_guest(&mut self, kind: GuestKind) -> CallResult {
         self.refuse_root_only_options(&[
             "skiplock",
             "migratedfrom",
@@ -151,18 +151,18 @@ impl SimApiCall<'_> {
             "migration_type",
             "migration_network",
         ])?;
-        self.named_guest(kind)?;
-        let (by, id) = (self.calling_actor(), self.guest_id());
-        upid_response(self.world.start_guest(by, self.via, self.executing_node, id)?)
+        self.guest_named_in_path(kind)?;
+        let (actor, id) = (self.calling_actor(), self.guest_id());
+        upid_response(self.world.start_guest(actor, self.via, self.executing_node, id)?)
     }
 
     /// Resumes a paused guest, including one that a failed migration left paused.
-    pub fn resume_guest(&mut self, kind: GuestKind) -> CallResult {
+    pub(crate) fn resume_guest(&mut self, kind: GuestKind) -> CallResult {
         self.refuse_root_only_options(&["skiplock"])?;
-        let run = self.named_guest(kind)?.run;
-        let (by, id) = (self.calling_actor(), self.guest_id());
+        let run = self.guest_named_in_path(kind)?.run;
+        let (actor, id) = (self.calling_actor(), self.guest_id());
         if matches!(run, SimRunState::Postmigrate | SimRunState::Paused) {
-            return upid_response(self.world.start_guest(by, self.via, self.executing_node, id)?);
+            return upid_response(self.world.start_guest(actor, self.via, self.executing_node, id)?);
         }
         let kind = if kind == GuestKind::Qemu { "qmresume" } else { "vzresume" };
         let status = if run == SimRunState::Running {
@@ -170,36 +170,41 @@ impl SimApiCall<'_> {
         } else {
             format!("VM {id} qmp command 'cont' failed - VM {id} not running")
         };
-        upid_response(self.start_short_task(by, id, kind, &status, TaskEndAction::Nothing))
+        upid_response(self.start_short_task(actor, id, kind, &status, TaskEndAction::Nothing))
     }
 
-    pub fn shut_down_guest(&mut self, kind: GuestKind) -> CallResult {
+    pub(crate) fn shut_down_guest(&mut self, kind: GuestKind) -> CallResult {
         self.refuse_root_only_options(&["skiplock"])?;
-        self.named_guest(kind)?;
-        let (by, id) = (self.calling_actor(), self.guest_id());
-        upid_response(self.world.shut_down_guest(by, self.via, self.executing_node, id)?)
+        self.guest_named_in_path(kind)?;
+        let (actor, id) = (self.calling_actor(), self.guest_id());
+        upid_response(self.world.shut_down_guest(actor, self.via, self.executing_node, id)?)
     }
 
     /// Starts a task that takes one second.
     fn start_short_task(
         &mut self,
-        by: SimActor,
+        actor: SimActor,
         id: GuestId,
-        kind: &'static str,
+        task_type: &'static str,
         status: &str,
-        then: TaskEndAction,
+        end_action: TaskEndAction,
     ) -> Upid {
-        self.world.start_timed_task(by, self.executing_node, Some(id), TimedTask { kind, secs: 1, status, then })
+        self.world.start_timed_task(
+            actor,
+            self.executing_node,
+            Some(id),
+            TimedTask { kind: task_type, secs: 1, status, then: end_action },
+        )
     }
 
     /// Handles `DELETE …/tasks/UPID`.
-    pub fn cancel_task(&mut self) -> CallResult {
+    pub(crate) fn cancel_task(&mut self) -> CallResult {
         let upid = self.parse_upid()?;
         let task = self.world.find_task(self.via, self.executing_node, &upid)?;
         self.check_task_access(task, "Sys.Modify")?;
         let runs = task.is_running();
-        let by = self.calling_actor();
-        self.world.cancel_task(by, self.via, self.executing_node, &upid)?;
+        let actor = self.calling_actor();
+        self.world.cancel_task(actor, self.via, self.executing_node, &upid)?;
         Ok(SimResponse::from_data(Value::Null).with_delay(if runs { CANCEL_DELAY } else { Duration::ZERO }))
     }
 }

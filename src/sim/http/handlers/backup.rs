@@ -45,10 +45,10 @@ impl SimApiCall<'_> {
                 && self.token.has_privilege(&format!("/vms/{guest}"), &["VM.Backup"])
     }
 
-    fn backup_row(&self, backup: &GuestBackup, pbs: bool) -> Value {
+    fn backup_row(&self, backup: &GuestBackup, is_pbs: bool) -> Value {
         let lxc = self.world.guests.get(&backup.guest).is_some_and(|guest| guest.kind == GuestKind::Lxc);
         let subtype = if lxc { "lxc" } else { "qemu" };
-        let format = match (pbs, lxc) {
+        let format = match (is_pbs, lxc) {
             (true, false) => "pbs-vm",
             (true, true) => "pbs-ct",
             (false, false) => "vma.zst",

@@ -48,11 +48,11 @@ impl SimApiCall<'_> {
         Ok((ceph, view))
     }
 
-    /// Responds with the JSON that `show` renders. If Ceph is unreachable, the error is a ready response, not a
-    /// `SimRefusal`.
-    fn respond_from_ceph(&self, show: impl FnOnce(&SimCeph, &CephView) -> Value) -> CallResult {
+    /// Responds with the JSON that `render` returns. If Ceph is unreachable, returns `Ok` with an error response
+    /// instead of a `SimRefusal`.
+    fn respond_from_ceph(&self, render: impl FnOnce(&SimCeph, &CephView) -> Value) -> CallResult {
         Ok(match self.reach_ceph() {
-            Ok((ceph, view)) => SimResponse::from_data(show(ceph, &view)),
+            Ok((ceph, view)) => SimResponse::from_data(render(ceph, &view)),
             Err(answer) => answer,
         })
     }

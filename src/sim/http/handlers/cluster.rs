@@ -11,12 +11,12 @@ use crate::world::guest::ListedStatus;
 use crate::world::{SimGuest, SimNode};
 
 /// The size of every node's root disk in bytes. The value is arbitrary, because root disks are not simulated.
-const ROOT_DISK: u64 = 256 << 30;
+const ROOT_DISK_BYTES: u64 = 256 << 30;
 /// The size of a guest's first disk in bytes.
-pub(super) const GUEST_DISK: u64 = 32 << 30;
+pub(super) const GUEST_DISK_BYTES: u64 = 32 << 30;
 
 impl SimApiCall<'_> {
-    pub fn get_version(&self) -> CallResult {
+    pub(crate) fn get_version(&self) -> CallResult {
         let version = self.world.nodes.get(self.executing_node).map_or("9.2.11", |node| &node.version);
         let release = version.rsplit_once('.').map_or(version, |(release, _)| release);
         Ok(SimResponse::from_data(json!({ "version": version, "release": release, "repoid": REPO_ID })))
@@ -103,17 +103,17 @@ impl SimApiCall<'_> {
             ("level", known.then(|| json!(""))),
             ("maxcpu", sized.map(|()| json!(node.cores))),
             ("maxmem", sized.map(|()| json!(node.memory))),
-            ("maxdisk", sized.map(|()| json!(ROOT_DISK))),
+            ("maxdisk", sized.map(|()| json!(ROOT_DISK_BYTES))),
             ("cpu", used.map(|()| json!(self.cpu_load(name, node)))),
             ("mem", used.map(|()| json!(world.reported_memory_used(name, node)))),
-            ("disk", used.map(|()| json!(ROOT_DISK / 8))),
+            ("disk", used.map(|()| json!(ROOT_DISK_BYTES / 8))),
             ("uptime", used.map(|()| json!(node.uptime_secs(world.now)))),
         ])
     }
 
     /// Returns the node's CPU load from 0 to 1, assuming that each running guest uses a tenth of its vCPUs.
     pub(crate) fn cpu_load(&self, name: &NodeName, node: &SimNode) -> f64 {
-        let busy: u32 = self.world.running_on(name).map(|(_, guest)| guest.cpus).sum();
+        let busy: u32 = self.world.guests_running_on(name).map(|(_, guest)| guest.cpus).sum();
         (f64::from(busy) / 10.0 / f64::from(node.cores.max(1))).min(1.0)
     }
 
@@ -177,7 +177,7 @@ impl SimApiCall<'_> {
             ("mem", number(used)),
             ("memhost", number(if guest.kind == GuestKind::Qemu { used } else { 0 })),
             ("cpu", data.map(|()| json!(if up { 0.1 } else { 0.0 }))),
-            ("maxdisk", number(GUEST_DISK)),
+            ("maxdisk", number(GUEST_DISK_BYTES)),
             ("disk", number(0)),
             ("diskread", number(0)),
             ("diskwrite", number(0)),

@@ -1,11 +1,11 @@
-//! Handlers for guests as their own node reports them: without lag, but with a 500 error if the guest's configuration
-//! is on another node.
+//! Handlers for guests as their own node reports them, without lag. They return a 500 error if the guest's
+//! configuration is on another node.
 
 use pitlane_model::ids::GuestId;
 use pitlane_model::observed::GuestKind;
 use serde_json::{Map, Value, json};
 
-use super::cluster::GUEST_DISK;
+use super::cluster::GUEST_DISK_BYTES;
 use super::{config_digest, json_object};
 use crate::http::call::{CallResult, SimApiCall};
 use crate::http::response::SimResponse;
@@ -18,7 +18,7 @@ const CLOUDINIT_DRIVE: &str = "ide3";
 
 impl SimApiCall<'_> {
     /// Returns the guest named in the path, or an error if it is not on the node named in the path.
-    pub(crate) fn named_guest(&self, kind: GuestKind) -> Result<&SimGuest, SimRefusal> {
+    pub(crate) fn guest_named_in_path(&self, kind: GuestKind) -> Result<&SimGuest, SimRefusal> {
         self.world.find_guest_on(self.executing_node, self.guest_id(), Some(kind))
     }
 
@@ -40,7 +40,7 @@ impl SimApiCall<'_> {
 
     pub(crate) fn get_guest_status(&self, kind: GuestKind) -> CallResult {
         let id = self.guest_id();
-        let guest = self.named_guest(kind)?;
+        let guest = self.guest_named_in_path(kind)?;
         let mut current = self.guest_status_fields(id, guest);
         let state = self.guest_hastate(id);
         let ha = json_object([
@@ -58,7 +58,7 @@ impl SimApiCall<'_> {
         let mut state = json!({
             "vmid": id, "name": guest.name, "status": if up { "running" } else { "stopped" },
             "cpus": guest.cpus, "cpu": if up { 0.1 } else { 0.0 }, "maxmem": guest.memory, "mem": used,
-            "maxdisk": GUEST_DISK, "disk": 0, "netin": 0, "netout": 0,
+            "maxdisk": GUEST_DISK_BYTES, "disk": 0, "netin": 0, "netout": 0,
             "uptime": guest.uptime_secs(self.world.now),
         });
         match guest.kind {
@@ -96,13 +96,13 @@ impl SimApiCall<'_> {
 
     pub(crate) fn get_guest_config(&self, kind: GuestKind) -> CallResult {
         let id = self.guest_id();
-        let guest = self.named_guest(kind)?;
+        let guest = self.guest_named_in_path(kind)?;
         let mut config = match kind {
             GuestKind::Qemu => qemu_config(id, guest, self.volume_config_values(id, guest)),
             GuestKind::Lxc => lxc_config(id, guest, self.volume_config_values(id, guest)),
         };
         add_hardware(&mut config, guest, self.world);
-        self.add_address_and_image(id, &mut config);
+        self.add_ip_and_cd_image(id, &mut config);
         let identity = self.world.guest_identity(id, guest);
         if let Some((uuid, ctime)) = identity.uuid.zip(identity.ctime) {
             config["smbios1"] = json!(format!("uuid={uuid}"));
@@ -233,7 +233,7 @@ fn add_hardware(config: &mut Value, guest: &SimGuest, world: &SimCluster) {
         config["vga"] = json!("std,clipboard=vnc");
     }
     for (key, name) in &hardware.mapped {
-        let mediated = if world.is_mapping_live(name) { ",mdev=nvidia-660" } else { "" };
+        let mediated = if world.is_mapping_live_migratable(name) { ",mdev=nvidia-660" } else { "" };
         config[key] =
             json!(if key.starts_with("virtiofs") { name.clone() } else { format!("mapping={name}{mediated}") });
     }

@@ -106,7 +106,7 @@ impl SimApiCall<'_> {
             })
         }));
         rows.extend(ha.services.iter().map(|(id, service)| {
-            let sid = world.service_id(*id);
+            let sid = world.ha_service_id(*id);
             let (node, state) = (&service.node, service.state.crm_name());
             let resource = ha.resources.get(id);
             json!({
@@ -140,7 +140,7 @@ impl SimApiCall<'_> {
 
     fn ha_resource_row(&self, id: GuestId) -> Option<Value> {
         let resource = self.world.ha.resources.get(&id)?;
-        let sid = self.world.service_id(id);
+        let sid = self.world.ha_service_id(id);
         let kind = sid.split(':').next().unwrap_or_default().to_owned();
         let group = self.world.ha.node_rules.iter().find(|rule| self.has_ha_groups() && rule.guests.contains(&id));
         Some(json_object([
@@ -168,7 +168,7 @@ impl SimApiCall<'_> {
         }
         let ha = &self.world.ha;
         let sids = |guests: &mut dyn Iterator<Item = &GuestId>| {
-            guests.map(|guest| self.world.service_id(*guest)).collect::<Vec<_>>().join(",")
+            guests.map(|guest| self.world.ha_service_id(*guest)).collect::<Vec<_>>().join(",")
         };
         let nodes = ha.node_rules.iter().filter(|_| !self.has_ha_groups()).map(|rule| {
             json!({
@@ -243,7 +243,7 @@ pub(in crate::http) fn render_manager_status(world: &SimCluster) -> Value {
         ha.nodes.iter().map(|(name, member)| (name, node_state_name(member.state))).collect();
     let mut status = json!({
         "timestamp": ha.crm_at.as_second(), "node_status": nodes,
-        "service_status": ha.services.iter().map(|(id, s)| (world.service_id(*id), render_service_status(world, *id, s))).collect::<Map<_, _>>(),
+        "service_status": ha.services.iter().map(|(id, s)| (world.ha_service_id(*id), render_service_status(world, *id, s))).collect::<Map<_, _>>(),
     });
     if let Some(master) = &ha.master {
         status["master_node"] = json!(master);
@@ -287,7 +287,7 @@ fn render_service_status(world: &SimCluster, id: GuestId, service: &SimHaService
 fn render_lrm_results(world: &SimCluster, node: &NodeName) -> Value {
     let here = world.ha.services.iter().filter(|(_, service)| &service.node == node);
     let result = |(id, service): (&GuestId, &SimHaService)| {
-        let done = json!({ "sid": world.service_id(*id), "state": service.state.crm_name(), "exit_code": 0 });
+        let done = json!({ "sid": world.ha_service_id(*id), "state": service.state.crm_name(), "exit_code": 0 });
         (service_uid(world, *id), done)
     };
     here.map(result).collect::<Map<String, Value>>().into()
@@ -295,7 +295,7 @@ fn render_lrm_results(world: &SimCluster, node: &NodeName) -> Value {
 
 /// Returns a fixed `uid` for a service. Proxmox generates a new one for each command, but only its LRM reads it.
 fn service_uid(world: &SimCluster, id: GuestId) -> String {
-    config_digest(&world.service_id(id)).chars().take(22).collect()
+    config_digest(&world.ha_service_id(id)).chars().take(22).collect()
 }
 
 fn node_state_name(state: HaNodeState) -> &'static str {
@@ -319,6 +319,6 @@ fn lrm_mode_name(mode: LrmMode) -> &'static str {
 }
 
 /// Formats a time as in `Sat Nov 21 23:06:39 2026`.
-fn format_ha_time(at: Time) -> String {
-    at.strftime("%a %b %e %H:%M:%S %Y").to_string()
+fn format_ha_time(time: Time) -> String {
+    time.strftime("%a %b %e %H:%M:%S %Y").to_string()
 }

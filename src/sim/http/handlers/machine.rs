@@ -35,6 +35,6 @@ impl SimApiCall<'_> {
                 "families": ["inet"], "priority": 3,
             })
         });
-        Ok(SimResponse::from_data(self.interface_rows(cards.chain(self.storage_interface()).collect())))
+        Ok(SimResponse::from_data(self.interface_rows(cards.chain(self.storage_interface_row()).collect())))
     }
 }

@@ -20,12 +20,12 @@ use pitlane_model::text::hex;
 use serde_json::Value;
 
 /// Builds a JSON object without the absent values, because Proxmox omits unknown fields instead of writing `null`.
-pub(super) fn json_object<const N: usize>(members: [(&str, Option<Value>); N]) -> Value {
-    members.into_iter().filter_map(|(name, value)| Some((name.to_owned(), value?))).collect()
+pub(super) fn json_object<const N: usize>(fields: [(&str, Option<Value>); N]) -> Value {
+    fields.into_iter().filter_map(|(name, value)| Some((name.to_owned(), value?))).collect()
 }
 
 /// Returns a digest of 40 hex digits, like Proxmox's SHA-1 of a configuration file. It is a truncated SHA-256.
-pub(super) fn config_digest(of: &str) -> String {
+pub(super) fn config_digest(config_text: &str) -> String {
     use sha2::{Digest, Sha256};
-    hex::encode(&Sha256::digest(of)[..20])
+    hex::encode(&Sha256::digest(config_text)[..20])
 }

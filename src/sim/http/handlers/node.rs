@@ -20,13 +20,13 @@ const SERVICE_DESCRIPTIONS: [(&str, &str); 8] = [
 ];
 
 impl SimApiCall<'_> {
-    fn sim_node(&self) -> Result<&crate::world::SimNode, SimRefusal> {
+    fn executing_sim_node(&self) -> Result<&crate::world::SimNode, SimRefusal> {
         let missing = || SimRefusal::server_error(format!("no such cluster node '{}'", self.executing_node));
         self.world.nodes.get(self.executing_node).ok_or_else(missing)
     }
 
     pub(crate) fn get_node_status(&self) -> CallResult {
-        let node = self.sim_node()?;
+        let node = self.executing_sim_node()?;
         let used = self.world.reported_memory_used(self.executing_node, node);
         let free = node.memory - used;
         let load = self.cpu_load(self.executing_node, node);
@@ -55,7 +55,7 @@ impl SimApiCall<'_> {
     }
 
     /// Shuts the node down. The call returns null at once and starts no task; the machine is off a few seconds later.
-    pub fn shut_down_node(&mut self) -> CallResult {
+    pub(crate) fn shut_down_node(&mut self) -> CallResult {
         match self.params.get_text("command").as_deref() {
             Some("shutdown") => {
                 self.world.shut_down_node(SimActor::Pitlane, self.via, self.executing_node)?;
@@ -69,16 +69,16 @@ impl SimApiCall<'_> {
 
     /// Lists the QEMU machine versions that the node supports.
     pub(crate) fn get_machine_versions(&self) -> CallResult {
-        let rows = self.sim_node()?.machine.revisions.iter().map(|id| {
+        let rows = self.executing_sim_node()?.machine.revisions.iter().map(|id| {
             let version = id.rsplit('-').next().unwrap_or(id);
             json!({ "id": id, "type": if id.contains("q35") { "q35" } else { "i440fx" }, "version": version })
         });
         Ok(SimResponse::from_data(rows.collect::<Vec<_>>()))
     }
 
-    /// Returns `cards` and the node's bridges, filtered by the `type` parameter. A bridge is listed only if the token
-    /// has a privilege on it.
-    pub(crate) fn interface_rows(&self, cards: Vec<Value>) -> Vec<Value> {
+    /// Returns `nic_rows` and the node's bridges, filtered by the `type` parameter. A bridge is listed only if the
+    /// token has a privilege on it.
+    pub(crate) fn interface_rows(&self, nic_rows: Vec<Value>) -> Vec<Value> {
         let wanted = self.params.get_text("type");
         let bridges = self.world.nodes.get(self.executing_node).into_iter().flat_map(|node| &node.machine.bridges);
         let bridges = bridges
@@ -97,16 +97,16 @@ impl SimApiCall<'_> {
             Some("any_bridge" | "any_local_bridge") => row["type"] == "bridge",
             Some(kind) => row["type"] == kind,
         };
-        cards.into_iter().chain(bridges).filter(fits).collect()
+        nic_rows.into_iter().chain(bridges).filter(fits).collect()
     }
 
     pub(crate) fn get_node_time(&self) -> CallResult {
-        let time = self.world.now.as_second() + self.sim_node()?.clock_ahead;
+        let time = self.world.now.as_second() + self.executing_sim_node()?.clock_ahead;
         Ok(SimResponse::from_data(json!({ "time": time, "localtime": time, "timezone": "Etc/UTC" })))
     }
 
     pub(crate) fn get_node_services(&self) -> CallResult {
-        let rows = self.sim_node()?.services.iter().map(|(service, runs)| {
+        let rows = self.executing_sim_node()?.services.iter().map(|(service, runs)| {
             let known = SERVICE_DESCRIPTIONS.iter().find(|(name, _)| name == service);
             json!({
                 "service": service, "name": service,

@@ -8,8 +8,8 @@ use crate::world::served_storage::SHARED_CD_DRIVE;
 
 impl SimApiCall<'_> {
     /// Adds the storage's server fields to its row of `/storage`.
-    pub(crate) fn with_server_fields(&self, name: &str, mut row: Value) -> Value {
-        let Some(storage) = self.world.served.storages.get(name) else { return row };
+    pub(crate) fn with_server_fields(&self, storage_name: &str, mut row: Value) -> Value {
+        let Some(storage) = self.world.served.storages.get(storage_name) else { return row };
         let server_key =
             if matches!(storage.kind.as_str(), "iscsi" | "iscsidirect" | "zfs") { "portal" } else { "server" };
         let fields = [
@@ -26,7 +26,7 @@ impl SimApiCall<'_> {
     }
 
     /// Returns the node's interface on the storage network, if it has one.
-    pub(crate) fn storage_interface(&self) -> Option<Value> {
+    pub(crate) fn storage_interface_row(&self) -> Option<Value> {
         let address = self.world.served.node_addresses.get(self.executing_node)?;
         Some(json!({
             "iface": "vlan50", "type": "vlan", "active": 1, "method": "static", "method6": "manual",
@@ -34,7 +34,7 @@ impl SimApiCall<'_> {
         }))
     }
 
-    pub(crate) fn add_address_and_image(&self, id: GuestId, config: &mut Value) {
+    pub(crate) fn add_ip_and_cd_image(&self, id: GuestId, config: &mut Value) {
         if let Some(address) = self.world.served.guest_addresses.get(&id) {
             match config["net0"].as_str().filter(|card| card.starts_with("name=")) {
                 Some(of_container) => config["net0"] = json!(format!("{of_container},ip={address}/24")),

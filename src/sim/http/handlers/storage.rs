@@ -20,7 +20,7 @@ impl SimApiCall<'_> {
             let silent = self.world.is_report_expired(self.executing_node, name, node);
             let seen = node_storages(self.world, name).into_iter().filter(|(storage, _)| self.may_see_storage(storage));
             for (storage, has) in seen {
-                // When a node stops reporting, its storages' status expires at the same time as its own.
+                // When a node stops reporting, the status of its storages expires together with the node's status.
                 let silent = silent || node.listed_storage(&storage, has, self.world.now).inactive;
                 let free = has.free.filter(|_| !silent);
                 rows.push(json_object([
@@ -31,7 +31,7 @@ impl SimApiCall<'_> {
                     ("status", Some(json!(if silent { "unknown" } else { "available" }))),
                     ("shared", Some(json!(u8::from(has.shared)))),
                     ("plugintype", Some(json!(storage_type(has.shared)))),
-                    ("content", Some(json!(CONTENT))),
+                    ("content", Some(json!(STORAGE_CONTENT_TYPES))),
                     ("maxdisk", free.map(|free| json!(free * 2))),
                     ("disk", free.map(|free| json!(free))),
                 ]));
@@ -48,7 +48,7 @@ impl SimApiCall<'_> {
         let rows = seen.map(|(storage, has)| {
             let free = has.free.filter(|_| !has.inactive).unwrap_or(0);
             json!({
-                "storage": storage, "type": storage_type(has.shared), "content": CONTENT, "shared": u8::from(has.shared),
+                "storage": storage, "type": storage_type(has.shared), "content": STORAGE_CONTENT_TYPES, "shared": u8::from(has.shared),
                 "enabled": 1, "active": u8::from(!has.inactive), "total": free * 2, "used": free, "avail": free,
             })
         });
@@ -72,7 +72,7 @@ impl SimApiCall<'_> {
             let row = json_object([
                 ("storage", Some(json!(storage))),
                 ("type", Some(json!(storage_type(has.shared)))),
-                ("content", Some(json!(CONTENT))),
+                ("content", Some(json!(STORAGE_CONTENT_TYPES))),
                 ("digest", Some(json!(config_digest("storage.cfg")))),
                 ("shared", has.shared.then(|| json!(1))),
                 ("nodes", (on.len() < self.world.nodes.len()).then(|| json!(on.join(",")))),
@@ -104,13 +104,13 @@ fn storage_type(shared: bool) -> &'static str {
 }
 
 /// The content types of the nodes' storages, which hold only guest disks.
-const CONTENT: &str = "images,rootdir";
+const STORAGE_CONTENT_TYPES: &str = "images,rootdir";
 
 /// Returns a node's storages, including those that hold a guest's disk and are restricted to some nodes.
-pub(super) fn node_storages(world: &SimCluster, name: &NodeName) -> BTreeMap<String, StorageStatus> {
-    let mut found = world.nodes.get(name).map(|node| node.storages.clone()).unwrap_or_default();
+pub(super) fn node_storages(world: &SimCluster, node_name: &NodeName) -> BTreeMap<String, StorageStatus> {
+    let mut found = world.nodes.get(node_name).map(|node| node.storages.clone()).unwrap_or_default();
     for (storage, on) in world.guests.values().filter_map(|guest| guest.storage_on.as_ref()) {
-        if on.contains(name) {
+        if on.contains(node_name) {
             found.entry(storage.clone()).or_insert(StorageStatus { shared: true, free: None, inactive: false });
         }
     }

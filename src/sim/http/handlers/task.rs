@@ -77,7 +77,7 @@ impl SimApiCall<'_> {
     }
 
     pub(crate) fn get_task_status(&self) -> CallResult {
-        let task = self.named_task()?;
+        let task = self.task_named_in_path()?;
         self.check_task_access(task, "Sys.Audit")?;
         let mut status = self.common_task_fields(task);
         let ended = match &task.state {
@@ -88,13 +88,13 @@ impl SimApiCall<'_> {
         if let Some(exit_status) = ended {
             status["exitstatus"] = json!(exit_status);
         }
-        // Unlike the lists, this route splits off the token id for a running task too.
+        // Unlike the task lists, this route moves the token id from `user` to `tokenid` even for a running task.
         self.split_token_from_user(&mut status, task);
         Ok(SimResponse::from_data(status))
     }
 
     pub(crate) fn get_task_log(&self) -> CallResult {
-        let task = match self.named_task() {
+        let task = match self.task_named_in_path() {
             Ok(task) => task,
             // For a missing log, Proxmox returns success with a one-line error message as the log.
             Err(refusal) if refusal.text == "no such task" => {
@@ -111,7 +111,7 @@ impl SimApiCall<'_> {
     }
 
     /// Finds the task named in the path on the node named in the path.
-    pub(super) fn named_task(&self) -> Result<&SimTask, SimRefusal> {
+    pub(super) fn task_named_in_path(&self) -> Result<&SimTask, SimRefusal> {
         let upid = self.parse_upid()?;
         self.world.find_task(self.via, self.executing_node, &upid)
     }
@@ -193,7 +193,7 @@ impl SimApiCall<'_> {
         }
     }
 
-    fn to_node_clock(&self, task: &SimTask, second: i64) -> i64 {
-        second + self.world.nodes.get(&task.node).map_or(0, |node| node.clock_ahead)
+    fn to_node_clock(&self, task: &SimTask, unix_secs: i64) -> i64 {
+        unix_secs + self.world.nodes.get(&task.node).map_or(0, |node| node.clock_ahead)
     }
 }

@@ -12,18 +12,18 @@ impl SimCluster {
     ///
     /// # Errors
     /// The host bucket is unknown, or the monitors have no quorum and the command times out.
-    pub fn set_noout(&mut self, by: SimActor, host: &HostName, to: OnOff) -> Result<(), PortError> {
+    pub fn set_noout(&mut self, actor: SimActor, host: &HostName, state: OnOff) -> Result<(), PortError> {
         self.require_ceph_quorum()?;
         let known = self.ceph.as_ref().is_some_and(|c| c.hosts.contains_key(host));
         if !known {
             return Err(PortError::Refused(format!("Error EINVAL: no such bucket {host}")));
         }
-        self.check_noout_safety(by, host, to);
+        self.check_noout_safety(actor, host, state);
         let now = self.now;
         let Some(ceph) = &mut self.ceph else { return Ok(()) };
-        let kind = match to {
+        let kind = match state {
             OnOff::On => {
-                ceph.host_noout.entry(host.clone()).or_insert((by, now));
+                ceph.host_noout.entry(host.clone()).or_insert((actor, now));
                 "noout_on"
             }
             OnOff::Off => {
@@ -32,7 +32,7 @@ impl SimCluster {
                 "noout_off"
             }
         };
-        self.record_effect(by, kind, host);
+        self.record_effect(actor, kind, host);
         Ok(())
     }
 
@@ -40,10 +40,10 @@ impl SimCluster {
     ///
     /// # Errors
     /// The monitors have no quorum, so the command times out.
-    pub fn fail_mgr(&mut self, by: SimActor, mgr: &str) -> Result<(), PortError> {
+    pub fn fail_mgr(&mut self, actor: SimActor, mgr: &str) -> Result<(), PortError> {
         self.require_ceph_quorum()?;
-        self.check_kill_switch_for(by, "failing the Ceph manager");
-        self.record_effect(by, "fail_mgr", mgr);
+        self.check_kill_switch_for(actor, "failing the Ceph manager");
+        self.record_effect(actor, "fail_mgr", mgr);
         let alive: Vec<String> = self.ceph.as_ref().map_or_else(Vec::new, |c| {
             c.mgrs.iter().filter(|(_, n)| self.is_ceph_reachable_on(n)).map(|(m, _)| m.clone()).collect()
         });
@@ -66,16 +66,16 @@ impl SimCluster {
     }
 
     /// An operator sets or clears noout on a host.
-    pub fn human_sets_noout(&mut self, host: &HostName, to: OnOff) {
+    pub fn human_sets_noout(&mut self, host: &HostName, state: OnOff) {
         // The error is ignored: without quorum, the operator's command times out too.
-        let _ = self.set_noout(SimActor::Human, host, to);
+        let _ = self.set_noout(SimActor::Human, host, state);
     }
 
     /// An operator sets or clears a cluster-wide flag.
-    pub fn human_sets_flag(&mut self, flag: &str, to: OnOff) {
+    pub fn human_sets_flag(&mut self, flag: &str, state: OnOff) {
         let now = self.now;
         if let Some(ceph) = &mut self.ceph {
-            match to {
+            match state {
                 OnOff::On => {
                     ceph.flags.insert(flag.to_owned(), (SimActor::Human, now));
                 }
@@ -129,15 +129,15 @@ impl SimCluster {
     }
 
     /// Renames a monitor or manager, so that it is not named after its node.
-    pub fn rename_daemon(&mut self, old: &str, new: &str) {
+    pub fn rename_daemon(&mut self, old_name: &str, new_name: &str) {
         let Some(ceph) = &mut self.ceph else { return };
         for daemons in [&mut ceph.mons, &mut ceph.mgrs] {
-            if let Some(node) = daemons.remove(old) {
-                daemons.insert(new.to_owned(), node);
+            if let Some(node) = daemons.remove(old_name) {
+                daemons.insert(new_name.to_owned(), node);
             }
         }
-        for name in ceph.active_mgr.iter_mut().chain(&mut ceph.quorum_was).filter(|name| *name == old) {
-            new.clone_into(name);
+        for name in ceph.active_mgr.iter_mut().chain(&mut ceph.quorum_was).filter(|name| *name == old_name) {
+            new_name.clone_into(name);
         }
         ceph.quorum_was.sort();
     }

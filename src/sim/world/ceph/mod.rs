@@ -52,7 +52,7 @@ pub struct SimCeph {
     pub(crate) mons_since: Time,
     #[serde(rename = "last")]
     pub(crate) view_before_quorum_loss: Option<CephView>,
-    /// When a daemon last started, stopped or moved. PG states settle within [`SETTLED_AFTER_SECS`] of that.
+    /// When a daemon last started, stopped or moved. PG states settle within [`SETTLED_AFTER_SECS`] after this time.
     pub(crate) changed: Time,
     /// When noout was last cleared on each host. The down-out timer of its OSDs restarts then.
     pub(crate) noout_gone: BTreeMap<HostName, Time>,
@@ -124,7 +124,7 @@ const ELECTION_SHUTDOWN_SECS: u64 = 6;
 
 impl SimCeph {
     /// Returns when the next down OSD will be marked out, if any.
-    pub(crate) fn next_auto_out(&self) -> Option<Time> {
+    pub(crate) fn next_auto_out_time(&self) -> Option<Time> {
         self.osds.values().filter(|o| !o.up && o.r#in).filter_map(|o| self.auto_out_time(o)).min()
     }
 
@@ -151,9 +151,9 @@ impl SimCluster {
     pub(super) fn tick_ceph(&mut self) {
         let Some(mut ceph) = self.ceph.take() else { return };
         let before = (ceph.active_mgr.clone(), ceph.quorum_was.clone());
-        let mut changed = self.tick_mons(&mut ceph);
+        let mut changed = self.tick_mons_and_report_change(&mut ceph);
         if ceph.has_quorum() {
-            changed |= self.tick_osds(&mut ceph);
+            changed |= self.tick_osds_and_report_change(&mut ceph);
             self.tick_mgr(&mut ceph);
         }
         changed |= before != (ceph.active_mgr.clone(), ceph.quorum_was.clone());
@@ -176,7 +176,7 @@ impl SimCluster {
         self.nodes.get(node).is_some_and(|n| n.state == (SimNodeState::Off { clean: true }))
     }
 
-    fn tick_mons(&self, ceph: &mut SimCeph) -> bool {
+    fn tick_mons_and_report_change(&self, ceph: &mut SimCeph) -> bool {
         let lives = |mon: &str, node: &NodeName| self.is_ceph_reachable_on(node) && !ceph.stopped_mons.contains(mon);
         let alive: Vec<String> =
             ceph.mons.iter().filter(|(mon, node)| lives(mon, node)).map(|(mon, _)| mon.clone()).collect();
@@ -202,7 +202,7 @@ impl SimCluster {
         true
     }
 
-    fn tick_osds(&self, ceph: &mut SimCeph) -> bool {
+    fn tick_osds_and_report_change(&self, ceph: &mut SimCeph) -> bool {
         let now = self.now;
         let mut changed = false;
         let mut moved = false;
@@ -272,7 +272,7 @@ impl SimCluster {
         let settled =
             !ceph.reported_pg_states.is_empty() && age_at(self.now, ceph.changed).as_secs() > SETTLED_AFTER_SECS;
         if !settled && ceph.has_quorum() && ceph.mgr_lost.is_none() && ceph.active_mgr.is_some() {
-            ceph.reported_pg_states = ceph.pg_states(self.now);
+            ceph.reported_pg_states = ceph.count_pgs_by_state(self.now);
         }
     }
 }

@@ -10,7 +10,8 @@ use super::{SimCeph, SimOsd, SimPg};
 
 /// How long after an OSD goes down the PG states show it.
 const STATE_LAG_SECS: u64 = 6;
-/// When an OSD returns, its PGs look clean for a moment, peer from this many seconds on, and then become clean.
+/// The seconds from an OSD's return until its PGs start to peer. They look clean before that, and are clean again after
+/// peering.
 const PEERING_FROM_SECS: u64 = 1;
 const PEERING_UNTIL_SECS: u64 = 4;
 /// How long backfill takes, assuming that there is little data.
@@ -38,11 +39,18 @@ impl SimCeph {
         self.pools.iter().flat_map(|placed| &placed.pgs).filter(|pg| pg.acting.contains(&osd)).count()
     }
 
-    fn pick_osds(&self, pool: usize, pg: usize, size: usize, by_host: bool, from: &BTreeSet<OsdId>) -> Vec<OsdId> {
-        let mut order: Vec<(u64, OsdId)> = from
+    fn pick_osds(
+        &self,
+        pool_index: usize,
+        pg_index: usize,
+        replica_count: usize,
+        one_per_host: bool,
+        candidates: &BTreeSet<OsdId>,
+    ) -> Vec<OsdId> {
+        let mut order: Vec<(u64, OsdId)> = candidates
             .iter()
             .map(|id| {
-                let seed = (pool as u64) << 40 | (pg as u64) << 20 | u64::from(id.0);
+                let seed = (pool_index as u64) << 40 | (pg_index as u64) << 20 | u64::from(id.0);
                 (crate::world::SeededRng::new(seed).next_u64(), *id)
             })
             .collect();
@@ -51,7 +59,7 @@ impl SimCeph {
         let mut chosen = Vec::new();
         for (_, id) in order {
             let fresh = self.osds.get(&id).is_some_and(|osd| hosts.insert(&osd.host));
-            if chosen.len() < size && (fresh || !by_host) {
+            if chosen.len() < replica_count && (fresh || !one_per_host) {
                 chosen.push(id);
             }
         }
@@ -91,7 +99,7 @@ impl SimCeph {
     }
 
     /// Counts the PGs by state as the manager sees them, which lags the OSD map by a few seconds.
-    pub(super) fn pg_states(&self, now: Time) -> BTreeMap<String, u64> {
+    pub(super) fn count_pgs_by_state(&self, now: Time) -> BTreeMap<String, u64> {
         let mut states: BTreeMap<&str, u64> = BTreeMap::new();
         for placed in &self.pools {
             for pg in &placed.pgs {
@@ -116,7 +124,7 @@ impl SimCeph {
         if alive < osds.len() {
             return "active+undersized+degraded";
         }
-        // An OSD whose `since` is the epoch has been up from the start, and has not returned.
+        // An OSD whose `since` is the Unix epoch has been up from the start, so it does not count as having returned.
         let returned = osds.iter().filter(|o| o.up && o.since > Time::UNIX_EPOCH).map(|o| secs(&o)).min();
         match returned {
             Some(secs) if (PEERING_FROM_SECS..PEERING_UNTIL_SECS).contains(&secs) => "peering",

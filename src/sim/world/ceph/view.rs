@@ -85,7 +85,7 @@ impl SimCluster {
             hosts: members.iter().filter_map(|(node, hosts)| Some((node.clone(), single_host(hosts)?))).collect(),
             split: members.into_iter().filter(|(_, hosts)| hosts.len() > 1).collect(),
             weightless: BTreeSet::new(),
-            machines: daemon_nodes(ceph),
+            machines: nodes_by_daemon_name(ceph),
             noout_since: ceph.host_noout.iter().map(|(host, (_, since))| (host.clone(), *since)).collect(),
         }
     }
@@ -146,7 +146,7 @@ fn single_host(hosts: &BTreeSet<HostName>) -> Option<HostName> {
 }
 
 /// Returns the node of each monitor and manager that is not named after a node with OSDs.
-fn daemon_nodes(ceph: &SimCeph) -> BTreeMap<String, String> {
+fn nodes_by_daemon_name(ceph: &SimCeph) -> BTreeMap<String, String> {
     let named: BTreeSet<&str> = ceph.hosts.values().map(NodeName::as_str).collect();
     let of = |kind: &'static str, daemons: &BTreeMap<String, NodeName>| {
         let own = daemons.iter().filter(|(name, _)| !named.contains(name.as_str()));

@@ -14,16 +14,16 @@ const COUNTS_ALL_SINCE: [u32; 3] = [9, 1, 7];
 impl SimHaManager {
     /// Returns the nodes that HA currently prefers for a guest.
     ///
-    /// Only the online nodes with the highest priority in its node affinity rule count, and a non-strict rule falls
-    /// back to other nodes only if none of its own is online. Resource affinity rules are applied afterwards without a
-    /// fallback, so the result can be empty, and the guest then silently stays where it is.
+    /// Only the online nodes with the highest priority in the guest's node affinity rule count. A non-strict rule falls
+    /// back to other nodes only if none of its own is online. Resource affinity rules are applied afterwards, without a
+    /// fallback. So the result can be empty, and the guest then silently stays where it is.
     pub fn candidate_nodes(&self, guest: GuestId) -> BTreeSet<NodeName> {
         let mut left = self.highest_priority_nodes(guest, &self.online_nodes());
-        for peer in self.rule_peers(guest, AffinityKind::Apart) {
+        for peer in self.guests_sharing_rule(guest, AffinityKind::Apart) {
             left.retain(|node| !self.nodes_of_service(peer).contains(&node));
         }
         // Positive affinity rules are applied last, and consider only the nodes that remain.
-        let together = self.rule_peers(guest, AffinityKind::Together);
+        let together = self.guests_sharing_rule(guest, AffinityKind::Together);
         let places = together.into_iter().filter_map(|peer| self.nodes_of_service(peer).pop());
         if let Some(most) = most_frequent_node(places.filter(|node| left.contains(*node))).cloned() {
             left = [most].into();
@@ -32,11 +32,12 @@ impl SimHaManager {
     }
 
     /// Returns whether the rules let a guest without failback stay on `node`, even if they prefer another node.
-    pub(crate) fn may_stay(&self, guest: GuestId, node: &NodeName) -> bool {
+    pub(crate) fn may_guest_stay_on(&self, guest: GuestId, node: &NodeName) -> bool {
         let online = self.online_nodes();
         let listed = self.node_rule_of(guest).is_none_or(|rule| !rule.strict || rule.nodes.contains_key(node));
-        let beside =
-            |kind| self.rule_peers(guest, kind).into_iter().any(|other| self.nodes_of_service(other).contains(&node));
+        let beside = |kind| {
+            self.guests_sharing_rule(guest, kind).into_iter().any(|other| self.nodes_of_service(other).contains(&node))
+        };
         online.contains(node) && listed && (beside(AffinityKind::Together) || !beside(AffinityKind::Apart))
     }
 
@@ -49,11 +50,11 @@ impl SimHaManager {
         self.node_rules.iter().find(|r| r.guests.contains(&guest) && !self.broken.contains_key(&r.rule))
     }
 
-    fn highest_priority_nodes(&self, guest: GuestId, online: &BTreeSet<&NodeName>) -> BTreeSet<NodeName> {
-        let all = || online.iter().map(|n| (*n).clone()).collect();
+    fn highest_priority_nodes(&self, guest: GuestId, online_nodes: &BTreeSet<&NodeName>) -> BTreeSet<NodeName> {
+        let all = || online_nodes.iter().map(|n| (*n).clone()).collect();
         let Some(rule) = self.node_rule_of(guest) else { return all() };
         let listed: BTreeMap<&NodeName, i64> =
-            rule.nodes.iter().filter(|(n, _)| online.contains(n)).map(|(n, class)| (n, *class)).collect();
+            rule.nodes.iter().filter(|(n, _)| online_nodes.contains(n)).map(|(n, class)| (n, *class)).collect();
         match listed.values().max() {
             Some(top) => listed.iter().filter(|(_, class)| *class == top).map(|(n, _)| (*n).clone()).collect(),
             None if rule.strict => BTreeSet::new(),
@@ -62,7 +63,7 @@ impl SimHaManager {
     }
 
     /// Returns the other guests that share a valid affinity rule of this kind with `guest`.
-    fn rule_peers(&self, guest: GuestId, kind: AffinityKind) -> BTreeSet<GuestId> {
+    fn guests_sharing_rule(&self, guest: GuestId, kind: AffinityKind) -> BTreeSet<GuestId> {
         let valid = self
             .guest_rules
             .iter()
@@ -87,7 +88,7 @@ impl SimCluster {
         let load = |node: &NodeName| {
             let services = self.ha.services.keys().filter(|id| **id != guest && self.ha.is_managed(**id));
             let managed = services.filter(|id| self.ha.nodes_of_service(**id).contains(&node)).count();
-            let others = self.running_on(node).filter(|(id, _)| !self.ha.is_managed(**id)).count();
+            let others = self.guests_running_on(node).filter(|(id, _)| !self.ha.is_managed(**id)).count();
             managed + if self.ha_counts_all_guests() { others } else { 0 }
         };
         nodes.into_iter().min_by_key(|node| (load(node), node.clone()))
@@ -101,9 +102,9 @@ impl SimCluster {
     }
 }
 
-fn most_frequent_node<'a>(places: impl Iterator<Item = &'a NodeName>) -> Option<&'a NodeName> {
+fn most_frequent_node<'a>(nodes: impl Iterator<Item = &'a NodeName>) -> Option<&'a NodeName> {
     let mut counts: BTreeMap<&NodeName, usize> = BTreeMap::new();
-    for place in places {
+    for place in nodes {
         *counts.entry(place).or_default() += 1;
     }
     // Ties are broken by name.

@@ -10,13 +10,14 @@ use super::{CrmCommand, SimHaService, SimHaServiceState};
 
 /// How long a dead master's lock takes to expire, after which another node takes over.
 const MASTER_LOCK_SECS: u64 = 120;
-/// The time from a node's death to the state `fence`, and (below) to `recovery`. The CRM's loop adds up to 10 s.
+/// The seconds from a node's death until HA puts it in the state `fence`. `RECOVERY_SECS` is the same for `recovery`.
+/// The CRM's loop adds up to 10 s.
 const FENCE_SECS: u64 = 60;
 const RECOVERY_SECS: u64 = 130;
 
 impl SimCluster {
     pub(super) fn run_crm_pass(&mut self) {
-        if !self.ensure_master() {
+        if !self.try_ensure_master() {
             return;
         }
         self.ha.crm_at = self.now;
@@ -27,13 +28,13 @@ impl SimCluster {
         self.process_crm_commands();
         // HA sorts service ids as strings: `ct:9` before `vm:10`, and `vm:10` before `vm:9`.
         let mut services: Vec<GuestId> = self.ha.services.keys().copied().collect();
-        services.sort_by_cached_key(|guest| self.service_id(*guest));
+        services.sort_by_cached_key(|guest| self.ha_service_id(*guest));
         for guest in services {
             self.update_ha_service(guest);
         }
     }
 
-    fn ensure_master(&mut self) -> bool {
+    fn try_ensure_master(&mut self) -> bool {
         let able = |world: &Self, name: &NodeName| {
             world.nodes.get(name).is_some_and(|n| n.is_joined()) && world.has_quorum(name)
         };
@@ -64,14 +65,14 @@ impl SimCluster {
         while let Some(command) = self.ha.commands.pop_front() {
             self.mark_changed();
             let refusal = match &command {
-                CrmCommand::Maintenance { node, to: OnOff::On } => self.begin_maintenance(node),
+                CrmCommand::Maintenance { node, to: OnOff::On } => self.begin_maintenance_or_refuse(node),
                 CrmCommand::Maintenance { node, to: OnOff::Off } => {
                     if let Some(member) = self.ha.nodes.get_mut(node) {
                         member.requested = false;
                     }
                     None
                 }
-                CrmCommand::Move { guest, target } => self.accept_move(*guest, target),
+                CrmCommand::Move { guest, target } => self.accept_move_or_refuse(*guest, target),
             };
             if let Some(text) = refusal {
                 self.ha.log.push(text);
@@ -79,7 +80,7 @@ impl SimCluster {
         }
     }
 
-    fn begin_maintenance(&mut self, node: &NodeName) -> Option<String> {
+    fn begin_maintenance_or_refuse(&mut self, node: &NodeName) -> Option<String> {
         match self.ha.nodes.get_mut(node) {
             Some(member) if matches!(member.state, HaNodeState::Online | HaNodeState::Maintenance) => {
                 member.requested = true;
@@ -92,7 +93,7 @@ impl SimCluster {
         }
     }
 
-    fn accept_move(&mut self, guest: GuestId, target: &NodeName) -> Option<String> {
+    fn accept_move_or_refuse(&mut self, guest: GuestId, target: &NodeName) -> Option<String> {
         let online = self.ha.nodes.get(target).is_some_and(|m| m.state == HaNodeState::Online);
         if !online {
             return Some(format!("crm command error - node not online: migrate {guest} {target}"));
@@ -185,10 +186,12 @@ impl SimCluster {
         let Some(service) = self.ha.services.get(&guest).cloned() else { return };
         let home_state = self.ha.nodes.get(&service.node).map_or(HaNodeState::Unknown, |m| m.state);
         let next = match service.state {
-            SimHaServiceState::Started if requested == "started" && self.has_used_up_tries(guest) => {
+            SimHaServiceState::Started if requested == "started" && self.has_exhausted_start_attempts(guest) => {
                 Some(self.relocate_or_give_up(guest, service))
             }
-            SimHaServiceState::Started if requested == "started" => self.next_for_started(guest, &service, home_state),
+            SimHaServiceState::Started if requested == "started" => {
+                self.next_state_of_started_service(guest, &service, home_state)
+            }
             SimHaServiceState::Started => Some(SimHaService { state: SimHaServiceState::RequestStop, ..service }),
             SimHaServiceState::Stopped if requested == "started" => {
                 Some(SimHaService { state: SimHaServiceState::Started, ..service })
@@ -198,7 +201,9 @@ impl SimCluster {
                 Some(SimHaService { state: SimHaServiceState::Started, ..service })
             }
             SimHaServiceState::Recovery => self.recover_service(guest, &service),
-            SimHaServiceState::Migrate | SimHaServiceState::Relocate => self.next_after_migration(guest, &service),
+            SimHaServiceState::Migrate | SimHaServiceState::Relocate => {
+                self.next_state_after_migration(guest, &service)
+            }
             _ => None,
         };
         if let Some(next) = next {
@@ -207,7 +212,12 @@ impl SimCluster {
         }
     }
 
-    fn next_for_started(&mut self, guest: GuestId, service: &SimHaService, home: HaNodeState) -> Option<SimHaService> {
+    fn next_state_of_started_service(
+        &mut self,
+        guest: GuestId,
+        service: &SimHaService,
+        node_state: HaNodeState,
+    ) -> Option<SimHaService> {
         let leave = |target: NodeName, maintenance_node: Option<NodeName>| SimHaService {
             state: SimHaServiceState::Migrate,
             target: Some(target),
@@ -218,10 +228,10 @@ impl SimCluster {
         if let Some(target) = &service.command {
             // A `maintenance_node` from an earlier maintenance is kept, so HA later moves the guest back there. A
             // commanded migration does not record the current maintenance.
-            let earlier = service.maintenance_node.clone().filter(|_| home == HaNodeState::Online);
+            let earlier = service.maintenance_node.clone().filter(|_| node_state == HaNodeState::Online);
             return Some(leave(target.clone(), earlier));
         }
-        match home {
+        match node_state {
             HaNodeState::Maintenance => {
                 // `maintenance_node` is overwritten, so if a guest passes through two nodes in maintenance, only the
                 // last one gets it back.
@@ -246,7 +256,7 @@ impl SimCluster {
         &mut self,
         guest: GuestId,
         service: &SimHaService,
-        leave: impl Fn(NodeName, Option<NodeName>) -> SimHaService,
+        migrate_to: impl Fn(NodeName, Option<NodeName>) -> SimHaService,
     ) -> Option<SimHaService> {
         if service.maintenance_node.as_ref() == Some(&service.node) {
             // The guest is back on its node. Its `maintenance_node` stays set for another pass or two.
@@ -255,22 +265,22 @@ impl SimCluster {
             return Some(SimHaService { maintenance_node, ..service.clone() });
         }
         let failback = self.ha.resources.get(&guest).is_some_and(|r| r.failback);
-        if !failback && self.ha.may_stay(guest, &service.node) {
+        if !failback && self.ha.may_guest_stay_on(guest, &service.node) {
             return None;
         }
         let candidates = self.ha.candidate_nodes(guest);
         if let Some(back) = service.maintenance_node.as_ref().filter(|back| candidates.contains(*back)) {
-            return Some(leave(back.clone(), None));
+            return Some(migrate_to(back.clone(), None));
         }
         if candidates.contains(&service.node) {
             return None;
         }
-        self.choose_ha_target(guest).map(|target| leave(target, None))
+        self.choose_ha_target(guest).map(|target| migrate_to(target, None))
     }
 
-    /// Returns the service's state once its migration task has ended: `started` on the target, or on the source, to be
-    /// retried in the next pass.
-    fn next_after_migration(&self, guest: GuestId, service: &SimHaService) -> Option<SimHaService> {
+    /// Returns the service's state once its migration task has ended. After a success it is `started` on the target.
+    /// After a failure it is normally `started` on the source, and the next pass retries the migration.
+    fn next_state_after_migration(&self, guest: GuestId, service: &SimHaService) -> Option<SimHaService> {
         let worker = service.worker.as_ref()?;
         let good = match &self.tasks.iter().find(|t| &t.upid == worker).map(|t| &t.state) {
             Some(SimTaskState::Running) => return None,

@@ -21,9 +21,9 @@ pub(crate) struct FailedStarts {
 }
 
 impl SimCluster {
-    /// Tries to start the guest as the LRM does, and counts a failure.
+    /// Tries to start the guest as the LRM does, and counts the attempt if it fails.
     pub(super) fn start_by_ha(&mut self, guest: GuestId) {
-        if self.has_used_up_tries(guest) {
+        if self.has_exhausted_start_attempts(guest) {
             return;
         }
         if self.try_start_guest(SimActor::Ha, guest) {
@@ -33,7 +33,7 @@ impl SimCluster {
         }
     }
 
-    pub(super) fn has_used_up_tries(&self, guest: GuestId) -> bool {
+    pub(super) fn has_exhausted_start_attempts(&self, guest: GuestId) -> bool {
         self.ha.failed_starts.get(&guest).is_some_and(|failed| failed.tries >= TRIES_PER_NODE)
     }
 

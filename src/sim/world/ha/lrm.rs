@@ -43,37 +43,36 @@ impl SimCluster {
         }
     }
 
-    fn reset_if_watchdog_expired(&mut self, name: &NodeName) {
-        let Some(node) = self.nodes.get(name) else { return };
+    fn reset_if_watchdog_expired(&mut self, node_name: &NodeName) {
+        let Some(node) = self.nodes.get(node_name) else { return };
         let alone = node.cut.is_some() && age_at(self.now, node.cut_since).as_secs() >= WATCHDOG_SECS;
-        if alone && self.has_running_ha_guests(name) {
-            self.power_off_node(name, false);
-            self.node_boots(name);
+        if alone && self.has_running_ha_guests(node_name) {
+            self.power_off_node(node_name, false);
+            self.node_boots(node_name);
         }
     }
 
-    fn has_running_ha_guests(&self, name: &NodeName) -> bool {
-        self.ha
-            .services
-            .iter()
-            .any(|(id, s)| &s.node == name && self.guests.get(id).is_some_and(|g| &g.node == name && g.is_active()))
+    fn has_running_ha_guests(&self, node_name: &NodeName) -> bool {
+        self.ha.services.iter().any(|(id, s)| {
+            &s.node == node_name && self.guests.get(id).is_some_and(|g| &g.node == node_name && g.is_active())
+        })
     }
 
-    fn run_lrm_services(&mut self, name: &NodeName) {
+    fn run_lrm_services(&mut self, node_name: &NodeName) {
         let mine: Vec<GuestId> = self
             .ha
             .services
             .iter()
-            .filter(|(id, s)| &s.node == name && self.ha.is_managed(**id))
+            .filter(|(id, s)| &s.node == node_name && self.ha.is_managed(**id))
             .map(|(id, _)| *id)
             .collect();
         for guest in mine {
             let Some(service) = self.ha.services.get(&guest) else { continue };
             match service.state {
                 SimHaServiceState::Migrate | SimHaServiceState::Relocate if service.worker.is_none() => {
-                    self.start_ha_migration(name, guest);
+                    self.start_ha_migration(node_name, guest);
                 }
-                SimHaServiceState::Started => self.keep_running(guest, name),
+                SimHaServiceState::Started => self.keep_guest_running(guest, node_name),
                 SimHaServiceState::RequestStop => {
                     self.set_run_state(guest, SimRunState::Stopped);
                     if let Some(service) = self.ha.services.get_mut(&guest) {
@@ -85,11 +84,11 @@ impl SimCluster {
         }
     }
 
-    fn start_ha_migration(&mut self, from: &NodeName, guest: GuestId) {
+    fn start_ha_migration(&mut self, source_node: &NodeName, guest: GuestId) {
         let busy = self
             .tasks
             .iter()
-            .filter(|t| t.is_running() && t.by == SimActor::Ha && &t.node == from && t.guest.is_some())
+            .filter(|t| t.is_running() && t.by == SimActor::Ha && &t.node == source_node && t.guest.is_some())
             .count();
         let Some(g) = self.guests.get(&guest) else { return };
         let target = self.ha.services.get(&guest).and_then(|s| s.target.clone());
@@ -97,7 +96,7 @@ impl SimCluster {
         let call = SimMigrateCall {
             guest,
             kind: g.kind,
-            node: from.clone(),
+            node: source_node.clone(),
             target,
             online: true,
             with_local_disks: true,
@@ -110,11 +109,11 @@ impl SimCluster {
         }
     }
 
-    fn keep_running(&mut self, guest: GuestId, on: &NodeName) {
+    fn keep_guest_running(&mut self, guest: GuestId, node_name: &NodeName) {
         let Some(g) = self.guests.get(&guest) else { return };
         let wanted = self.ha.resources.get(&guest).is_some_and(|r| r.requested == "started");
         let at = g.node.clone();
-        if &at != on {
+        if &at != node_name {
             // A person moved the guest manually, so HA updates the service's node.
             if let Some(service) = self.ha.services.get_mut(&guest) {
                 service.node = at;

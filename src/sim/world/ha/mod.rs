@@ -162,7 +162,7 @@ impl SimHaManager {
             .find(|other| *other != guest && self.services.get(other).is_some_and(|s| &s.node == node))
     }
 
-    pub(super) fn request_state(&mut self, guest: GuestId, state: &'static str, now: Time) {
+    pub(super) fn request_guest_state(&mut self, guest: GuestId, state: &'static str, now: Time) {
         // The configured state changes about 7 s after the POST.
         if let Some(resource) = self.resources.get_mut(&guest) {
             resource.pending_state = Some((state.to_owned(), now + SignedDuration::from_secs(7)));
@@ -177,10 +177,10 @@ impl SimCluster {
     /// The member is down or has no quorum. Any other problem only appears in the master's log.
     pub fn set_maintenance(
         &mut self,
-        by: SimActor,
+        actor: SimActor,
         via: &NodeName,
         node: &NodeName,
-        to: OnOff,
+        state: OnOff,
     ) -> Result<(), SimRefusal> {
         if !self.nodes.get(via).is_some_and(|n| n.is_powered()) {
             return Err(SimRefusal::no_route());
@@ -188,33 +188,33 @@ impl SimCluster {
         if !self.has_quorum(via) {
             return Err(SimRefusal::no_quorum());
         }
-        self.check_maintenance_safety(by, node, to);
-        match to {
+        self.check_maintenance_safety(actor, node, state);
+        match state {
             OnOff::On => {
                 let now = self.now;
-                self.ha.maintenance_by.entry(node.clone()).or_insert((by, now));
-                self.record_effect(by, "maintenance_on", node);
+                self.ha.maintenance_by.entry(node.clone()).or_insert((actor, now));
+                self.record_effect(actor, "maintenance_on", node);
             }
             OnOff::Off => {
                 self.ha.maintenance_by.remove(node);
-                self.record_effect(by, "maintenance_off", node);
+                self.record_effect(actor, "maintenance_off", node);
             }
         }
-        self.ha.commands.push_back(CrmCommand::Maintenance { node: node.clone(), to });
+        self.ha.commands.push_back(CrmCommand::Maintenance { node: node.clone(), to: state });
         Ok(())
     }
 
     /// An operator sets or clears maintenance on a shell.
-    pub fn human_sets_maintenance(&mut self, node: &NodeName, to: OnOff) {
+    pub fn human_sets_maintenance(&mut self, node: &NodeName, state: OnOff) {
         if let Some(via) = self.find_quorate_member() {
             // This cannot fail, because the command runs on a member with quorum.
-            let _ = self.set_maintenance(SimActor::Human, &via, node, to);
+            let _ = self.set_maintenance(SimActor::Human, &via, node, state);
         }
     }
 
     /// An operator runs `arm-ha` or `disarm-ha`.
-    pub fn human_arms_ha(&mut self, to: OnOff) {
-        self.ha.armed = to == OnOff::On;
+    pub fn human_arms_ha(&mut self, state: OnOff) {
+        self.ha.armed = state == OnOff::On;
         self.mark_changed();
     }
 
@@ -223,25 +223,25 @@ impl SimCluster {
     }
 
     /// Starts an `hamigrate` task, which only queues a command and ends "OK" within seconds.
-    pub(super) fn queue_ha_migration(&mut self, by: SimActor, call: &SimMigrateCall) -> Upid {
+    pub(super) fn queue_ha_migration(&mut self, actor: SimActor, call: &SimMigrateCall) -> Upid {
         let id = call.guest;
         if let Some(conflicting) = self.ha.conflicting_guest_on(id, &call.target) {
             let text = format!(
                 "cannot migrate resource '{}' to node '{}': resource '{}' is on target in negative affinity",
-                self.service_id(id),
+                self.ha_service_id(id),
                 call.target,
-                self.service_id(conflicting)
+                self.ha_service_id(conflicting)
             );
             let short_task = TimedTask { kind: "hamigrate", secs: 1, status: &text, then: TaskEndAction::Nothing };
-            return self.start_timed_task(by, &call.node, Some(id), short_task);
+            return self.start_timed_task(actor, &call.node, Some(id), short_task);
         }
         self.ha.commands.push_back(CrmCommand::Move { guest: id, target: call.target.clone() });
         let short_task = TimedTask { kind: "hamigrate", secs: 2, status: "OK", then: TaskEndAction::Nothing };
-        self.start_timed_task(by, &call.node, Some(id), short_task)
+        self.start_timed_task(actor, &call.node, Some(id), short_task)
     }
 
     /// Returns the guest's HA service id, such as `vm:101` or `ct:200`.
-    pub(crate) fn service_id(&self, guest: GuestId) -> String {
+    pub(crate) fn ha_service_id(&self, guest: GuestId) -> String {
         match self.guests.get(&guest).map(|g| g.kind) {
             Some(GuestKind::Lxc) => format!("ct:{guest}"),
             _ => format!("vm:{guest}"),

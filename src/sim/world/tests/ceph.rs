@@ -6,16 +6,16 @@ use super::super::ceph::SimOsd;
 use super::*;
 use crate::world::build::new_pool;
 
-fn ceph_cluster(nodes: u32) -> SimCluster {
-    SimCluster::builder(nodes).with_ceph(2).build()
+fn ceph_cluster(node_count: u32) -> SimCluster {
+    SimCluster::builder(node_count).with_ceph(2).build()
 }
 
 fn ceph_view(world: &SimCluster) -> CephView {
     world.read_ceph().expect("Ceph answers")
 }
 
-fn osds_of_host(world: &SimCluster, of: &str) -> std::collections::BTreeSet<OsdId> {
-    ceph_view(world).osds_on_host(&host_name(of)).map(|(id, _)| *id).collect()
+fn osds_of_host(world: &SimCluster, host: &str) -> std::collections::BTreeSet<OsdId> {
+    ceph_view(world).osds_on_host(&host_name(host)).map(|(id, _)| *id).collect()
 }
 
 fn osd_by_id(world: &SimCluster, id: u32) -> &SimOsd {
@@ -26,7 +26,7 @@ fn osd_by_id(world: &SimCluster, id: u32) -> &SimOsd {
 fn a_healthy_cluster_is_clean_and_one_host_may_stop() {
     let world = ceph_cluster(3);
     let view = ceph_view(&world);
-    assert!(view.has_quorum() && view.unclean_pgs().is_empty() && view.checks.is_empty());
+    assert!(view.has_quorum() && view.unclean_pg_counts_by_state().is_empty() && view.checks.is_empty());
     let answer = world.query_ok_to_stop(&osds_of_host(&world, "pve2")).expect("answers");
     assert!(answer.ok && answer.ok_pgs > 0);
 }
@@ -62,8 +62,8 @@ fn osds_of_a_dead_host_are_up_for_half_a_minute_and_degraded_shows_later() {
     assert!(ceph_view(&world).osds[&OsdId(4)].up);
     let down = 20 + wait_until(&mut world, 30, |w| !ceph_view(w).osds[&OsdId(4)].up);
     assert!((25..=35).contains(&down), "down after {down} s");
-    assert!(ceph_view(&world).unclean_pgs().is_empty());
-    wait_until(&mut world, 10, |w| !ceph_view(w).unclean_pgs().is_empty());
+    assert!(ceph_view(&world).unclean_pg_counts_by_state().is_empty());
+    wait_until(&mut world, 10, |w| !ceph_view(w).unclean_pg_counts_by_state().is_empty());
     let codes: Vec<String> = ceph_view(&world).checks.keys().cloned().collect();
     for code in ["MON_DOWN", "OSD_DOWN", "OSD_HOST_DOWN", "PG_DEGRADED"] {
         assert!(codes.iter().any(|c| c == code), "{code} in {codes:?}");
@@ -77,11 +77,11 @@ fn with_its_manager_dead_everything_looks_clean_for_most_of_a_minute() {
     world.node_dies(&node_name(&dead));
     world.advance_secs(44);
     let view = ceph_view(&world);
-    assert!(!view.osds[&OsdId(0)].up && view.unclean_pgs().is_empty());
+    assert!(!view.osds[&OsdId(0)].up && view.unclean_pg_counts_by_state().is_empty());
     assert!(matches!(world.query_ok_to_stop(&osds_of_host(&world, "pve2")), Err(PortError::Refused(_))));
     world.advance_secs(10);
     let view = ceph_view(&world);
-    assert!(view.active_mgr != Some(dead) && !view.unclean_pgs().is_empty());
+    assert!(view.active_mgr != Some(dead) && !view.unclean_pg_counts_by_state().is_empty());
 }
 
 #[test]
@@ -108,7 +108,7 @@ fn noout_on_a_host_keeps_its_dead_osds_in() {
         assert_eq!(view.osds[&OsdId(6)].r#in, noout);
         // Once marked out, dead OSDs raise no health check, and PGs become clean if there is room for their copies.
         assert_eq!(view.checks.contains_key("OSD_DOWN"), noout);
-        assert_eq!(view.unclean_pgs().is_empty(), !noout);
+        assert_eq!(view.unclean_pg_counts_by_state().is_empty(), !noout);
     }
 }
 
@@ -126,7 +126,7 @@ fn clearing_noout_restarts_the_out_timer_and_returning_osds_are_marked_in() {
     world.node_boots(&node_name("pve4"));
     let back = wait_until(&mut world, 120, |w| osd_by_id(w, 6).up && osd_by_id(w, 6).r#in);
     assert!((70..=90).contains(&back), "a minute of boot, 18 s of OSD: {back} s");
-    wait_until(&mut world, 60, |w| ceph_view(w).unclean_pgs().is_empty());
+    wait_until(&mut world, 60, |w| ceph_view(w).unclean_pg_counts_by_state().is_empty());
 }
 
 #[test]
@@ -137,11 +137,11 @@ fn all_clean_is_shown_for_a_moment_before_the_returned_osds_peer() {
     world.advance_secs(60);
     world.node_boots(&node_name("pve3"));
     wait_until(&mut world, 120, |w| osd_by_id(w, 4).up);
-    assert!(ceph_view(&world).unclean_pgs().is_empty());
+    assert!(ceph_view(&world).unclean_pg_counts_by_state().is_empty());
     world.advance_secs(2);
-    assert!(ceph_view(&world).unclean_pgs().contains_key("peering"));
+    assert!(ceph_view(&world).unclean_pg_counts_by_state().contains_key("peering"));
     world.advance_secs(5);
-    assert!(ceph_view(&world).unclean_pgs().is_empty());
+    assert!(ceph_view(&world).unclean_pg_counts_by_state().is_empty());
 }
 
 #[test]
@@ -154,7 +154,7 @@ fn without_quorum_health_is_stale_and_only_the_empty_quorum_shows_it() {
     assert!(ceph_view(&world).has_quorum(), "the old quorum is listed for some seconds");
     world.advance_secs(30);
     let view = ceph_view(&world);
-    assert!(!view.has_quorum() && view.unclean_pgs().is_empty());
+    assert!(!view.has_quorum() && view.unclean_pg_counts_by_state().is_empty());
     assert!(world.query_ok_to_stop(&[OsdId(0)].into()).is_ok(), "it answers from old maps");
     let write = world.set_noout(SimActor::Human, &host_name("pve1"), OnOff::On);
     assert!(matches!(write, Err(PortError::TooSlow(_))));

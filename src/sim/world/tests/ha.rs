@@ -12,8 +12,8 @@ fn ha_cluster() -> SimCluster {
         .build()
 }
 
-fn switch_maintenance(world: &mut SimCluster, name: &str, to: OnOff) {
-    world.set_maintenance(SimActor::Pitlane, &node_name("pve3"), &node_name(name), to).expect("accepted");
+fn switch_maintenance(world: &mut SimCluster, name: &str, state: OnOff) {
+    world.set_maintenance(SimActor::Pitlane, &node_name("pve3"), &node_name(name), state).expect("accepted");
 }
 
 fn ha_service(world: &SimCluster, id: u32) -> &SimHaService {

@@ -22,13 +22,13 @@ fn host_name(name: &str) -> HostName {
 }
 
 /// Returns the migration request that pitlane would make: live for a VM, and with a restart for a container.
-fn migrate_call(world: &SimCluster, id: u32, to: &str) -> SimMigrateCall {
+fn migrate_call(world: &SimCluster, id: u32, target: &str) -> SimMigrateCall {
     let guest = &world.guests[&GuestId(id)];
     SimMigrateCall {
         guest: GuestId(id),
         kind: guest.kind,
         node: guest.node.clone(),
-        target: to.into(),
+        target: target.into(),
         online: guest.kind == GuestKind::Qemu,
         with_local_disks: false,
         restart: guest.kind == GuestKind::Lxc,
@@ -36,8 +36,8 @@ fn migrate_call(world: &SimCluster, id: u32, to: &str) -> SimMigrateCall {
 }
 
 /// Requests a migration as pitlane, through pve3.
-fn migrate_as_pitlane(world: &mut SimCluster, id: u32, to: &str) -> Result<pitlane_model::ids::Upid, SimRefusal> {
-    let call = migrate_call(world, id, to);
+fn migrate_as_pitlane(world: &mut SimCluster, id: u32, target: &str) -> Result<pitlane_model::ids::Upid, SimRefusal> {
+    let call = migrate_call(world, id, target);
     world.request_migration(SimActor::Pitlane, &node_name("pve3"), &call)
 }
 
@@ -52,13 +52,13 @@ fn task_status(world: &SimCluster, upid: &pitlane_model::ids::Upid) -> String {
     }
 }
 
-/// Advances time until `holds` is true and returns the seconds that took. Panics after `limit` seconds.
-fn wait_until(world: &mut SimCluster, limit: u64, holds: impl Fn(&SimCluster) -> bool) -> u64 {
-    for second in 0..=limit {
-        if holds(world) {
+/// Advances time until `condition` is true and returns the seconds that took. Panics after `limit_secs`.
+fn wait_until(world: &mut SimCluster, limit_secs: u64, condition: impl Fn(&SimCluster) -> bool) -> u64 {
+    for second in 0..=limit_secs {
+        if condition(world) {
             return second;
         }
         world.advance_secs(1);
     }
-    panic!("it did not come true within {limit} s");
+    panic!("it did not come true within {limit_secs} s");
 }

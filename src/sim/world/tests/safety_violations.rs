@@ -15,8 +15,8 @@ fn four_node_cluster() -> SimCluster {
         .build()
 }
 
-fn switch_maintenance(world: &mut SimCluster, name: &str, to: OnOff) {
-    let _ = world.set_maintenance(SimActor::Pitlane, &node_name("pve3"), &node_name(name), to);
+fn switch_maintenance(world: &mut SimCluster, name: &str, state: OnOff) {
+    let _ = world.set_maintenance(SimActor::Pitlane, &node_name("pve3"), &node_name(name), state);
 }
 
 #[test]

@@ -7,55 +7,55 @@ use pitlane_model::time::{Time, age_at};
 
 use super::{SiteFile, SiteRenderer, incident_path, maintenance_path};
 
-pub(crate) fn render_maintenance_page(view: &SiteRenderer, work: &PublicMaintenance) -> SiteFile {
-    let (words, latest) = (view.words, &work.latest);
+pub(crate) fn render_maintenance_page(renderer: &SiteRenderer, maintenance: &PublicMaintenance) -> SiteFile {
+    let (words, latest) = (renderer.words, &maintenance.latest);
     let main = html! {
-        div.head { h1 { (words.maintenance_title(work)) } (view.render_maintenance_tag(work)) }
+        div.head { h1 { (words.maintenance_title(maintenance)) } (renderer.render_maintenance_tag(maintenance)) }
         section.card {
-            (view.render_progress_steps(work))
+            (renderer.render_progress_steps(maintenance))
             p.big { (words.describe_stage(latest.stage)) }
-            @if !latest.stage.is_over() { (view.render_freshness(PromisedUpdate::for_maintenance(work, view.now))) }
+            @if !latest.stage.is_over() { (renderer.render_freshness(PromisedUpdate::for_maintenance(maintenance, renderer.now))) }
         }
         section.card {
             dl.facts {
-                @if latest.stage != MaintenanceStage::Postponed { (render_time_range(view, latest.begins, view.expected_end(work))) }
-                dt { (view.translate_key("status.you_notice")) } dd { (words.describe_harm(latest)) }
+                @if latest.stage != MaintenanceStage::Postponed { (render_time_range(renderer, latest.begins, renderer.expected_end(maintenance))) }
+                dt { (renderer.translate_key("status.you_notice")) } dd { (words.describe_harm(latest)) }
             }
-            @if !latest.stage.is_over() { div.row { a.btn href={ (work.case) ".ics" } { (view.translate_key("status.add_to_calendar")) } } }
+            @if !latest.stage.is_over() { div.row { a.btn href={ (maintenance.case) ".ics" } { (renderer.translate_key("status.add_to_calendar")) } } }
         }
         section.card {
-            h2 { (view.translate_key("status.timeline")) }
-            ol.list { @for update in work.updates().rev() { li {
-                small { (view.page_layout().render_moment(update.at)) } br;
+            h2 { (renderer.translate_key("status.timeline")) }
+            ol.list { @for update in maintenance.updates().rev() { li {
+                small { (renderer.page_layout().render_moment(update.at)) } br;
                 b { (words.describe_change(update)) } " "
                 @if update.change == MaintenanceChange::Effect { (words.describe_harm(update)) }
                 @else if !update.stage.is_over() { (words.describe_schedule(update).unwrap_or_default()) }
             } } }
         }
     };
-    view.render_page_file(&maintenance_path(work), &words.maintenance_title(work), main)
+    renderer.render_page_file(&maintenance_path(maintenance), &words.maintenance_title(maintenance), main)
 }
 
-pub(crate) fn render_incident_page(view: &SiteRenderer, incident: &StatusIncident) -> SiteFile {
-    let title = view.words.post_title(incident.latest);
+pub(crate) fn render_incident_page(renderer: &SiteRenderer, incident: &StatusIncident) -> SiteFile {
+    let title = renderer.words.post_title(incident.latest);
     let main = html! {
-        div.head { h1 { (title) } (view.render_incident_tag(incident)) }
-        @if incident.latest.is_open() { section.card { (view.render_incident_outlook(incident)) (view.render_freshness(incident.promised_update(view.now))) } }
+        div.head { h1 { (title) } (renderer.render_incident_tag(incident)) }
+        @if incident.latest.is_open() { section.card { (renderer.render_incident_outlook(incident)) (renderer.render_freshness(incident.promised_update(renderer.now))) } }
         section.card { dl.facts {
-            (render_time_range(view, incident.began, incident.resolved_at()))
-            dt { (view.translate_key("status.services")) } dd { (view.words.service_list(incident.latest)) }
+            (render_time_range(renderer, incident.began, incident.resolved_at()))
+            dt { (renderer.translate_key("status.services")) } dd { (renderer.words.service_list(incident.latest)) }
         } }
-        section.card { h2 { (view.translate_key("status.timeline")) } (view.render_posts(&incident.posts, usize::MAX)) }
+        section.card { h2 { (renderer.translate_key("status.timeline")) } (renderer.render_posts(&incident.posts, usize::MAX)) }
     };
-    view.render_page_file(&incident_path(incident), &title, main)
+    renderer.render_page_file(&incident_path(incident), &title, main)
 }
 
-fn render_time_range(view: &SiteRenderer, begins: Time, ends: Option<Time>) -> Markup {
+fn render_time_range(renderer: &SiteRenderer, begins: Time, ends: Option<Time>) -> Markup {
     html! {
-        dt { (view.translate_key("status.when")) }
+        dt { (renderer.translate_key("status.when")) }
         dd { @match ends {
-            Some(ends) => { b { (view.page_layout().render_time_window(begins, ends)) } br; (view.words.language.format_duration(age_at(ends, begins))) }
-            None => { b { (view.page_layout().render_moment(begins)) } }
+            Some(ends) => { b { (renderer.page_layout().render_time_window(begins, ends)) } br; (renderer.words.language.format_duration(age_at(ends, begins))) }
+            None => { b { (renderer.page_layout().render_moment(begins)) } }
         } }
     }
 }

@@ -11,7 +11,7 @@ use super::{SiteRenderer, incident_path, maintenance_path, statuspage};
 
 const ENTRIES_MAX: usize = 100;
 
-/// One update. Each has its own entry, so that feed readers show it as new.
+/// One update of a maintenance or an incident. Each has its own entry, so that feed readers show it as new.
 struct FeedEntry {
     id: String,
     at: Time,
@@ -21,48 +21,48 @@ struct FeedEntry {
     text: String,
 }
 
-pub(crate) fn render_atom_feed(view: &SiteRenderer) -> String {
-    let provider = &view.site.settings.provider;
+pub(crate) fn render_atom_feed(renderer: &SiteRenderer) -> String {
+    let provider = &renderer.site.settings.provider;
     // A `tag:` URI allows only the host before its date, so port and path go after the date.
     let (host, rest) =
         provider.site_id().split_at(provider.site_id().find([':', '/']).unwrap_or(provider.site_id().len()));
     let id = |name: &str| format!("tag:{host},2026:{}", format!("{rest}/{name}").trim_start_matches([':', '/']));
-    let entries = collect_feed_entries(view);
-    to_xml_document(html! { feed xmlns="http://www.w3.org/2005/Atom" "xml:lang"=(view.words.language.code) {
-        id { (id(&format!("feed/{}", view.words.language.code))) }
-        title { (provider.name) " · " (view.translate_key("status.status")) }
-        updated { (format_timestamp(entries.first().map_or(view.now, |entry| entry.at))) }
+    let entries = collect_feed_entries(renderer);
+    to_xml_document(html! { feed xmlns="http://www.w3.org/2005/Atom" "xml:lang"=(renderer.words.language.code) {
+        id { (id(&format!("feed/{}", renderer.words.language.code))) }
+        title { (provider.name) " · " (renderer.translate_key("status.status")) }
+        updated { (format_timestamp(entries.first().map_or(renderer.now, |entry| entry.at))) }
         author { name { (provider.name) } }
-        link rel="self" href=(view.absolute_url("feed.atom")) {}
-        link href=(view.absolute_url("index.html")) {}
+        link rel="self" href=(renderer.absolute_url("feed.atom")) {}
+        link href=(renderer.absolute_url("index.html")) {}
         @for one in entries.iter().take(ENTRIES_MAX) { entry {
             id { (id(&one.id)) }
             title { (one.title) }
             updated { (format_timestamp(one.at)) }
             category term=(one.category) {}
-            link href=(view.absolute_url(&one.path)) {}
+            link href=(renderer.absolute_url(&one.path)) {}
             content type="text" { (one.text) }
         } }
     } })
 }
 
-/// Returns the entries newest first.
-fn collect_feed_entries(view: &SiteRenderer) -> Vec<FeedEntry> {
-    let (words, mut all) = (view.words, Vec::new());
-    for work in &view.site.maintenances {
+/// Collects a feed entry for each maintenance update and each incident post, newest first.
+fn collect_feed_entries(renderer: &SiteRenderer) -> Vec<FeedEntry> {
+    let (words, mut all) = (renderer.words, Vec::new());
+    for work in &renderer.site.maintenances {
         all.extend(work.updates().enumerate().map(|(n, update)| FeedEntry {
             id: format!("maintenance/{}/{n}", work.case),
             at: update.at,
             title: format!("{} · {}", words.maintenance_title(work), words.describe_change(update)),
             category: match update.stage {
                 MaintenanceStage::Cancelled => "cancelled".to_owned(),
-                stage => statuspage::maintenance_status(stage).replace('_', "-"),
+                stage => statuspage::statuspage_maintenance_status(stage).replace('_', "-"),
             },
             path: maintenance_path(work),
             text: words.full_update_text(update),
         }));
     }
-    for incident in view.incidents {
+    for incident in renderer.incidents {
         all.extend(incident.posts.iter().map(|post| FeedEntry {
             id: format!("incident/{}/{}", post.incident, post.id),
             at: post.order,
@@ -77,30 +77,30 @@ fn collect_feed_entries(view: &SiteRenderer) -> Vec<FeedEntry> {
     all
 }
 
-pub(crate) fn render_maintenance_calendar(view: &SiteRenderer, works: &[PublicMaintenance]) -> String {
-    let settings = &view.site.settings;
+pub(crate) fn render_maintenance_calendar(renderer: &SiteRenderer, maintenances: &[PublicMaintenance]) -> String {
+    let settings = &renderer.site.settings;
     let event = |work: &PublicMaintenance| CalendarEvent {
         case: work.case,
         sequence: work.earlier.len(),
         update: work.latest,
         account: "public".to_owned(),
         objects: settings.services.iter().take(1).cloned().collect(),
-        summary: format!("{} · {}", settings.provider.name, view.words.maintenance_title(work)),
-        description: view.words.full_update_text(&work.latest),
-        link: view.absolute_url(&maintenance_path(work)),
+        summary: format!("{} · {}", settings.provider.name, renderer.words.maintenance_title(work)),
+        description: renderer.words.full_update_text(&work.latest),
+        link: renderer.absolute_url(&maintenance_path(work)),
     };
-    icalendar::render_icalendar(&settings.provider, &works.iter().map(event).collect::<Vec<_>>())
+    icalendar::render_icalendar(&settings.provider, &maintenances.iter().map(event).collect::<Vec<_>>())
 }
 
-pub(crate) fn render_status_badge(view: &SiteRenderer) -> String {
-    let level = view.site.service_level(None);
+pub(crate) fn render_status_badge(renderer: &SiteRenderer) -> String {
+    let level = renderer.site.service_level(None);
     let colour = match level {
         Level::Works => "#0d6b45",
         Level::Watching | Level::Maintenance => "#1f55c0",
         Level::Slow | Level::Partial => "#965000",
         Level::Down => "#b2231a",
     };
-    let words = view.words.headline(level);
+    let words = renderer.words.headline(level);
     let width = 7 * words.chars().count() + 16;
     to_xml_document(
         html! { svg xmlns="http://www.w3.org/2000/svg" width=(width) height="20" role="img" aria-label=(words) {

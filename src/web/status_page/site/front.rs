@@ -14,60 +14,60 @@ const HISTORY_DAYS: usize = 60;
 const POSTS_SHOWN: usize = 3;
 const PAST_SHOWN: usize = 5;
 
-pub(crate) fn render_front_page(view: &SiteRenderer) -> SiteFile {
-    let SiteRenderer { site, words, now, .. } = *view;
-    let (level, past) = (site.service_level(None), history::collect_past_events(view));
+pub(crate) fn render_front_page(renderer: &SiteRenderer) -> SiteFile {
+    let SiteRenderer { site, words, now, .. } = *renderer;
+    let (level, past) = (site.service_level(None), history::collect_past_events(renderer));
     let main = html! {
         section class={ "call " (level_mark(level).css_class()) } { (level_mark(level).render_icon()) div {
             h1 { (words.headline(level)) }
             @if let (None, Some(work)) = (site.open_incidents().next(), site.running_maintenances().next()) {
                 p { (words.describe_stage(work.latest.stage)) }
             }
-            (view.render_freshness(site.next_promised_update(now)))
+            (renderer.render_freshness(site.next_promised_update(now)))
         } }
         @for incident in site.open_incidents() { section.card {
-            div.head { h2 { a href=(incident_path(&incident)) { (words.post_title(incident.latest)) } } (view.render_incident_tag(&incident)) }
-            (view.render_incident_outlook(&incident))
-            (view.render_posts(&incident.posts, POSTS_SHOWN))
+            div.head { h2 { a href=(incident_path(&incident)) { (words.post_title(incident.latest)) } } (renderer.render_incident_tag(&incident)) }
+            (renderer.render_incident_outlook(&incident))
+            (renderer.render_posts(&incident.posts, POSTS_SHOWN))
         } }
         @for work in site.running_maintenances() { section.card {
-            div.head { h2 { a href=(maintenance_path(work)) { (words.maintenance_title(work)) } } (view.render_maintenance_tag(work)) }
-            (view.render_progress_steps(work))
-            p { (words.describe_end(view.expected_end(work), now)) " " (words.describe_harm(&work.latest)) }
+            div.head { h2 { a href=(maintenance_path(work)) { (words.maintenance_title(work)) } } (renderer.render_maintenance_tag(work)) }
+            (renderer.render_progress_steps(work))
+            p { (words.describe_end(renderer.expected_end(work), now)) " " (words.describe_harm(&work.latest)) }
         } }
-        (render_service_list(view))
-        (render_planned_work(view))
+        (render_service_list(renderer))
+        (render_planned_work(renderer))
         @if !past.is_empty() { section.card {
-            h2 { (view.translate_key("status.before")) }
+            h2 { (renderer.translate_key("status.before")) }
             (history::render_event_list(&past[..past.len().min(PAST_SHOWN)], ""))
         } }
     };
-    view.render_page_file("index.html", &words.headline(level), main)
+    renderer.render_page_file("index.html", &words.headline(level), main)
 }
 
-fn render_service_list(view: &SiteRenderer) -> Markup {
+fn render_service_list(renderer: &SiteRenderer) -> Markup {
     html! { section.card {
         div.head {
-            h2 { (view.translate_key("status.services")) }
-            small { (view.words.language.render_text("status.last_days", &[("n", &HISTORY_DAYS.to_string())])) }
+            h2 { (renderer.translate_key("status.services")) }
+            small { (renderer.words.language.render_text("status.last_days", &[("n", &HISTORY_DAYS.to_string())])) }
         }
-        ul.list { @for service in &view.site.settings.services { li {
-            @let level = view.site.service_level(Some(service));
-            div.head { b { (view.words.service_name(service)) } (level_mark(level).render_inline(&view.words.level_label(level))) }
-            (render_day_bars(view, service))
+        ul.list { @for service in &renderer.site.settings.services { li {
+            @let level = renderer.site.service_level(Some(service));
+            div.head { b { (renderer.words.service_name(service)) } (level_mark(level).render_inline(&renderer.words.level_label(level))) }
+            (render_day_bars(renderer, service))
         } } }
     } }
 }
 
 /// Renders one bar per day, taller for days with an incident.
-fn render_day_bars(view: &SiteRenderer, service: &str) -> Markup {
-    let (language, date) = (view.words.language, |at| view.words.time_zone().to_datetime(at).date());
-    let span = |incident: &StatusIncident| date(incident.began)..=date(incident.resolved_at().unwrap_or(view.now));
+fn render_day_bars(renderer: &SiteRenderer, service: &str) -> Markup {
+    let (language, date) = (renderer.words.language, |at| renderer.words.time_zone().to_datetime(at).date());
+    let span = |incident: &StatusIncident| date(incident.began)..=date(incident.resolved_at().unwrap_or(renderer.now));
     let incidents =
-        view.incidents.iter().filter(|incident| incident.posts.iter().any(|post| post.affects_service(service)));
+        renderer.incidents.iter().filter(|incident| incident.posts.iter().any(|post| post.affects_service(service)));
     let spans: Vec<_> = incidents.map(span).collect();
     let bad = |day: &Date| spans.iter().any(|span| span.contains(day));
-    let days: Vec<Date> = date(view.now).series((-1).day()).take(HISTORY_DAYS).collect();
+    let days: Vec<Date> = date(renderer.now).series((-1).day()).take(HISTORY_DAYS).collect();
     let named: Vec<_> = days.iter().copied().filter(bad).map(|day| language.format_date(day)).collect();
     let key = if named.is_empty() { "status.days_good" } else { "status.days_bad" };
     html! { svg.days role="img" aria-label=(language.render_text(key, &[("days", &named.join("; "))])) {
@@ -79,15 +79,15 @@ fn render_day_bars(view: &SiteRenderer, service: &str) -> Markup {
     } }
 }
 
-fn render_planned_work(view: &SiteRenderer) -> Markup {
+fn render_planned_work(renderer: &SiteRenderer) -> Markup {
     html! { section.card {
-        h2 { (view.translate_key("status.planned")) }
-        @if view.site.planned_maintenances().next().is_none() { p.dim { (view.translate_key("status.none_planned")) } }
-        @else { ul.list { @for work in view.site.planned_maintenances() { li {
-            b { a href=(maintenance_path(work)) { (view.words.maintenance_title(work)) } } br;
-            @if work.latest.stage == MaintenanceStage::Postponed { (view.words.describe_stage(MaintenanceStage::Postponed)) }
-            @else { (view.page_layout().render_time_window(work.latest.begins, work.latest.ends)) }
-            br; small { (view.words.describe_harm(&work.latest)) }
+        h2 { (renderer.translate_key("status.planned")) }
+        @if renderer.site.planned_maintenances().next().is_none() { p.dim { (renderer.translate_key("status.none_planned")) } }
+        @else { ul.list { @for work in renderer.site.planned_maintenances() { li {
+            b { a href=(maintenance_path(work)) { (renderer.words.maintenance_title(work)) } } br;
+            @if work.latest.stage == MaintenanceStage::Postponed { (renderer.words.describe_stage(MaintenanceStage::Postponed)) }
+            @else { (renderer.page_layout().render_time_window(work.latest.begins, work.latest.ends)) }
+            br; small { (renderer.words.describe_harm(&work.latest)) }
         } } } }
     } }
 }

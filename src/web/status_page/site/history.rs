@@ -16,9 +16,9 @@ pub(crate) struct PastEvent {
     summary: String,
 }
 
-/// Returns the events newest first.
-pub(crate) fn collect_past_events(view: &SiteRenderer) -> Vec<PastEvent> {
-    let (words, language) = (view.words, view.words.language);
+/// Collects the maintenances and incidents that are over, newest first.
+pub(crate) fn collect_past_events(renderer: &SiteRenderer) -> Vec<PastEvent> {
+    let (words, language) = (renderer.words, renderer.words.language);
     let event = |at, path, title, how: String| {
         let date = words.time_zone().to_datetime(at).date();
         PastEvent {
@@ -29,7 +29,7 @@ pub(crate) fn collect_past_events(view: &SiteRenderer) -> Vec<PastEvent> {
             summary: format!("{} · {how}", language.format_date(date)),
         }
     };
-    let works = view.site.maintenances.iter().filter(|work| work.latest.stage.is_over()).map(|work| {
+    let works = renderer.site.maintenances.iter().filter(|work| work.latest.stage.is_over()).map(|work| {
         let last = &work.latest;
         let (at, how) = match last.stage {
             MaintenanceStage::Cancelled => (last.at, words.describe_stage(last.stage)),
@@ -40,7 +40,7 @@ pub(crate) fn collect_past_events(view: &SiteRenderer) -> Vec<PastEvent> {
         };
         event(at, maintenance_path(work), words.maintenance_title(work), how)
     });
-    let incidents = view.incidents.iter().filter_map(|incident| {
+    let incidents = renderer.incidents.iter().filter_map(|incident| {
         let took = language.format_duration(age_at(incident.resolved_at()?, incident.began));
         let how = format!("{took} · {}", words.progress_label(incident.latest.progress));
         Some(event(incident.began, incident_path(incident), words.post_title(incident.latest), how))
@@ -50,25 +50,25 @@ pub(crate) fn collect_past_events(view: &SiteRenderer) -> Vec<PastEvent> {
     all
 }
 
-pub(crate) fn render_event_list(events: &[PastEvent], root: &str) -> Markup {
+pub(crate) fn render_event_list(events: &[PastEvent], root_path: &str) -> Markup {
     html! { ul.list { @for event in events {
-        li { b { a href={ (root) (event.path) } { (event.title) } } br; small { (event.summary) } }
+        li { b { a href={ (root_path) (event.path) } { (event.title) } } br; small { (event.summary) } }
     } } }
 }
 
 /// Renders one page per month, and an index that shows the newest month and links to the others.
-pub(crate) fn render_history_pages(view: &SiteRenderer) -> Vec<SiteFile> {
-    let (past, title) = (collect_past_events(view), view.translate_key("status.history"));
+pub(crate) fn render_history_pages(renderer: &SiteRenderer) -> Vec<SiteFile> {
+    let (past, title) = (collect_past_events(renderer), renderer.translate_key("status.history"));
     let months: Vec<&[PastEvent]> = past.chunk_by(|a, b| a.month == b.month).collect();
-    let name = |events: &[PastEvent]| view.words.language.format_month(events[0].month);
+    let name = |events: &[PastEvent]| renderer.words.language.format_month(events[0].month);
     let file = |events: &[PastEvent]| events[0].month.strftime("%Y-%m.html").to_string();
     let month = |events: &[PastEvent]| html! { h1 { (title) } section.card { h2 { (name(events)) } (render_event_list(events, "../")) } };
     let first = html! { @match months.split_first() {
         Some((newest, older)) => { (month(newest)) p.row { @for events in older { a.btn href=(file(events)) { (name(events)) } } } }
-        None => { h1 { (title) } section.card { p { (view.translate_key("status.none_before")) } } }
+        None => { h1 { (title) } section.card { p { (renderer.translate_key("status.none_before")) } } }
     } };
     let pages = months
         .iter()
-        .map(|events| view.render_page_file(&format!("history/{}", file(events)), &name(events), month(events)));
-    pages.chain([view.render_page_file("history/index.html", title, first)]).collect()
+        .map(|events| renderer.render_page_file(&format!("history/{}", file(events)), &name(events), month(events)));
+    pages.chain([renderer.render_page_file("history/index.html", title, first)]).collect()
 }

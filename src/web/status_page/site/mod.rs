@@ -1,5 +1,5 @@
-//! Renders every file of the status page from a [`StatusPageData`] and the current time. The listener and the static
-//! copy serve identical bytes.
+//! Renders every file of the status page from a [`StatusPageData`] and the current time. pitlane's public listener and
+//! the static copy at another site serve identical bytes.
 
 mod details;
 mod feeds;
@@ -22,19 +22,19 @@ use crate::public::PublicLayout;
 
 pub fn render_site_files(site: &StatusPageData, now: Time) -> StatusPageFiles {
     let incidents = site.incidents();
-    let view = SiteRenderer { site, incidents: &incidents, words: site.settings.default_wording(), now };
+    let renderer = SiteRenderer { site, incidents: &incidents, words: site.settings.default_wording(), now };
     let mut files = StatusPageFiles::from([
         (STATE_FILE.to_owned(), site.to_json().unwrap_or_default()),
-        ("badge.svg".to_owned(), feeds::render_status_badge(&view)),
+        ("badge.svg".to_owned(), feeds::render_status_badge(&renderer)),
     ]);
     files.extend(
         site.posts.iter().map(|post| (format!("{POSTS_DIR}/{}.json", post.id), post.to_json().unwrap_or_default())),
     );
-    files.extend(statuspage::render_statuspage_files(&view));
-    for language in view.all_languages() {
+    files.extend(statuspage::render_statuspage_files(&renderer));
+    for language in renderer.all_languages() {
         let translated =
-            SiteRenderer { words: StatusWording { language, ..view.words }, ..view }.render_language_files();
-        files.extend(translated.into_iter().map(|(path, text)| (view.language_prefix(language) + &path, text)));
+            SiteRenderer { words: StatusWording { language, ..renderer.words }, ..renderer }.render_language_files();
+        files.extend(translated.into_iter().map(|(path, text)| (renderer.language_prefix(language) + &path, text)));
     }
     files
 }
@@ -60,11 +60,11 @@ impl<'a> SiteRenderer<'a> {
             ("feed.atom".to_owned(), feeds::render_atom_feed(self)),
             ("maintenance.ics".to_owned(), feeds::render_maintenance_calendar(self, &self.site.maintenances)),
         ];
-        for work in &self.site.maintenances {
-            files.push(details::render_maintenance_page(self, work));
+        for maintenance in &self.site.maintenances {
+            files.push(details::render_maintenance_page(self, maintenance));
             files.push((
-                format!("m/{}.ics", work.case),
-                feeds::render_maintenance_calendar(self, std::slice::from_ref(work)),
+                format!("m/{}.ics", maintenance.case),
+                feeds::render_maintenance_calendar(self, std::slice::from_ref(maintenance)),
             ));
         }
         files.extend(self.incidents.iter().map(|incident| details::render_incident_page(self, incident)));
@@ -112,8 +112,8 @@ impl<'a> SiteRenderer<'a> {
         )
     }
 
-    /// Builds an absolute URL for feeds. It points to the remote copy if there is one, because the copy stays up when
-    /// this site is down.
+    /// Builds an absolute URL for feeds. If the status page has a static copy at another site, the URL points there,
+    /// because that copy stays up when pitlane is down.
     fn absolute_url(&self, path: &str) -> String {
         let settings = &self.site.settings;
         let base = settings.copy_url.as_ref().unwrap_or(&settings.provider.url);
@@ -121,8 +121,8 @@ impl<'a> SiteRenderer<'a> {
     }
 }
 
-fn maintenance_path(work: &PublicMaintenance) -> String {
-    format!("m/{}.html", work.case)
+fn maintenance_path(maintenance: &PublicMaintenance) -> String {
+    format!("m/{}.html", maintenance.case)
 }
 
 fn incident_path(incident: &StatusIncident) -> String {

@@ -40,32 +40,32 @@ impl SiteRenderer<'_> {
         }
     }
 
-    /// A skipped step gets no tick; urgent work, for example, is never announced.
-    pub(crate) fn render_progress_steps(&self, work: &PublicMaintenance) -> Markup {
-        let stage = work.latest.stage;
-        let reached = |step| work.updates().any(|update| update.stage == step);
+    /// Renders the stages of a maintenance as a progress bar. A skipped stage gets no tick; urgent work, for example,
+    /// is never announced.
+    pub(crate) fn render_progress_steps(&self, maintenance: &PublicMaintenance) -> Markup {
+        let stage = maintenance.latest.stage;
+        let reached = |step| maintenance.updates().any(|update| update.stage == step);
         let here = STEPS.iter().position(|step| *step == stage);
         html! { @if let Some(here) = here { ol.five { @for (n, step) in STEPS.into_iter().enumerate() {
-            @if reached(step) && (n < here || stage == MaintenanceStage::Done) { li.past { (self.words.step_label(step)) } }
-            @else if n == here { li.here aria-current="step" { (self.words.step_label(step)) } }
-            @else { li { (self.words.step_label(step)) } }
+            @if reached(step) && (n < here || stage == MaintenanceStage::Done) { li.past { (self.words.stage_label(step)) } }
+            @else if n == here { li.here aria-current="step" { (self.words.stage_label(step)) } }
+            @else { li { (self.words.stage_label(step)) } }
         } } } }
     }
 
-    /// The expected end, unless it is unknown or the promised update is overdue.
-    pub(crate) fn expected_end(&self, work: &PublicMaintenance) -> Option<Time> {
-        let late = PromisedUpdate::for_maintenance(work, self.now).is_some_and(|promise| promise.late);
-        let unknown = work.latest.stage.is_under_way() && work.latest.eta == EtaStatus::Unknown;
-        (!late && !unknown).then_some(work.latest.ends)
+    /// The expected end of a maintenance. `None` if it is unknown, or if the promised update is overdue.
+    pub(crate) fn expected_end(&self, maintenance: &PublicMaintenance) -> Option<Time> {
+        let late = PromisedUpdate::for_maintenance(maintenance, self.now).is_some_and(|promise| promise.late);
+        let unknown = maintenance.latest.stage.is_under_way() && maintenance.latest.eta == EtaStatus::Unknown;
+        (!late && !unknown).then_some(maintenance.latest.ends)
     }
 
-    pub(crate) fn render_maintenance_tag(&self, work: &PublicMaintenance) -> Markup {
-        match work.latest.stage {
-            stage if stage.is_under_way() => {
-                self.render_eta_tag(self.expected_end(work).map_or(EtaStatus::Unknown, |_| work.latest.eta))
-            }
-            MaintenanceStage::Done => StatusMark::Good.render_tag(&self.words.step_label(MaintenanceStage::Done)),
-            stage => StatusMark::Idle.render_tag(&self.words.step_label(stage)),
+    pub(crate) fn render_maintenance_tag(&self, maintenance: &PublicMaintenance) -> Markup {
+        match maintenance.latest.stage {
+            stage if stage.is_under_way() => self
+                .render_eta_tag(self.expected_end(maintenance).map_or(EtaStatus::Unknown, |_| maintenance.latest.eta)),
+            MaintenanceStage::Done => StatusMark::Good.render_tag(&self.words.stage_label(MaintenanceStage::Done)),
+            stage => StatusMark::Idle.render_tag(&self.words.stage_label(stage)),
         }
     }
 
@@ -86,17 +86,17 @@ impl SiteRenderer<'_> {
         }
     }
 
-    /// Shows the expected end of an open incident, and who leads the shift.
+    /// Shows the expected end of an open incident, and the name of the operator in charge.
     pub(crate) fn render_incident_outlook(&self, incident: &StatusIncident) -> Markup {
         html! { p.whole {
             @if incident.latest.service_level() > Level::Watching { b { (self.words.describe_end(incident.expected_end(self.now), self.now)) } " " }
-            @if let Some(lead) = self.site.shift_lead(self.now) { (self.words.describe_lead(lead)) }
+            @if let Some(lead) = self.site.shift_lead(self.now) { (self.words.describe_shift_lead(lead)) }
         } }
     }
 
-    /// Renders at most `max` posts, newest first.
-    pub(crate) fn render_posts(&self, posts: &[&StatusPost], max: usize) -> Markup {
-        html! { ol.list.whole { @for post in posts.iter().rev().take(max) { li {
+    /// Renders at most `max_posts` posts, newest first.
+    pub(crate) fn render_posts(&self, posts: &[&StatusPost], max_posts: usize) -> Markup {
+        html! { ol.list.whole { @for post in posts.iter().rev().take(max_posts) { li {
             small {
                 (self.page_layout().render_moment(post.at)) " · " (self.words.progress_label(post.progress))
                 @if let Some(lead) = &post.lead { " · " (lead) }

@@ -13,13 +13,13 @@ use super::{SiteFile, SiteRenderer, incident_path, maintenance_path};
 /// The same list limit as in Statuspage's API.
 const LISTED_MAX: usize = 50;
 
-pub(crate) fn render_statuspage_files(view: &SiteRenderer) -> Vec<SiteFile> {
-    let (site, provider) = (view.site, &view.site.settings.provider);
-    let components = components_json(view);
-    let of_incident = |one: &StatusIncident| incident_json(view, one, &components);
-    let of_work = |one: &PublicMaintenance| maintenance_json(view, one, &components);
-    let incidents: Vec<_> = view.incidents.iter().take(LISTED_MAX).map(of_incident).collect();
-    let unresolved: Vec<_> = view.incidents.iter().filter(|one| one.latest.is_open()).map(of_incident).collect();
+pub(crate) fn render_statuspage_files(renderer: &SiteRenderer) -> Vec<SiteFile> {
+    let (site, provider) = (renderer.site, &renderer.site.settings.provider);
+    let components = components_json(renderer);
+    let of_incident = |one: &StatusIncident| incident_json(renderer, one, &components);
+    let of_work = |one: &PublicMaintenance| maintenance_json(renderer, one, &components);
+    let incidents: Vec<_> = renderer.incidents.iter().take(LISTED_MAX).map(of_incident).collect();
+    let unresolved: Vec<_> = renderer.incidents.iter().filter(|one| one.latest.is_open()).map(of_incident).collect();
     let works: Vec<_> = site.maintenances.iter().rev().take(LISTED_MAX).map(of_work).collect();
     let active: Vec<_> = site.running_maintenances().map(of_work).collect();
     let upcoming: Vec<_> = site.planned_maintenances().map(of_work).collect();
@@ -30,9 +30,9 @@ pub(crate) fn render_statuspage_files(view: &SiteRenderer) -> Vec<SiteFile> {
         Level::Partial => "major",
         Level::Down => "critical",
     };
-    let status = json!({"indicator": indicator, "description": view.words.headline(site.service_level(None))});
+    let status = json!({"indicator": indicator, "description": renderer.words.headline(site.service_level(None))});
     let page = json!({
-        "id": page_id(view), "name": provider.name, "url": provider.url, "time_zone": provider.zone, "updated_at": view.now,
+        "id": page_id(renderer), "name": provider.name, "url": provider.url, "time_zone": provider.zone, "updated_at": renderer.now,
     });
     let summary = json!({
         "page": page, "status": status, "components": components, "incidents": unresolved, "scheduled_maintenances": current,
@@ -50,7 +50,7 @@ pub(crate) fn render_statuspage_files(view: &SiteRenderer) -> Vec<SiteFile> {
     files.into_iter().map(|(name, json)| (format!("api/v2/{name}.json"), json.to_string())).collect()
 }
 
-pub(crate) fn maintenance_status(stage: MaintenanceStage) -> &'static str {
+pub(crate) fn statuspage_maintenance_status(stage: MaintenanceStage) -> &'static str {
     match stage {
         MaintenanceStage::Announced | MaintenanceStage::Postponed => "scheduled",
         MaintenanceStage::Moving | MaintenanceStage::Working => "in_progress",
@@ -60,18 +60,18 @@ pub(crate) fn maintenance_status(stage: MaintenanceStage) -> &'static str {
 }
 
 /// Derives an ID that is stable for one status page and name, and differs between status pages.
-fn stable_id(view: &SiteRenderer, name: &str) -> String {
-    let hash = Sha256::digest(format!("{} {name}", view.site.settings.provider.site_id()));
+fn statuspage_object_id(renderer: &SiteRenderer, object_name: &str) -> String {
+    let hash = Sha256::digest(format!("{} {object_name}", renderer.site.settings.provider.site_id()));
     hex::encode(&hash[..6])
 }
 
-fn page_id(view: &SiteRenderer) -> String {
-    stable_id(view, "page")
+fn page_id(renderer: &SiteRenderer) -> String {
+    statuspage_object_id(renderer, "page")
 }
 
-fn components_json(view: &SiteRenderer) -> Vec<Value> {
+fn components_json(renderer: &SiteRenderer) -> Vec<Value> {
     let component = |(position, name): (usize, &String)| {
-        let status = match view.site.service_level(Some(name)) {
+        let status = match renderer.site.service_level(Some(name)) {
             Level::Works | Level::Watching => "operational",
             Level::Maintenance => "under_maintenance",
             Level::Slow => "degraded_performance",
@@ -80,23 +80,23 @@ fn components_json(view: &SiteRenderer) -> Vec<Value> {
         };
         // Clients expect `created_at`, but services have no creation date, so the epoch is used.
         json!({
-            "id": stable_id(view, &format!("service {name}")), "page_id": page_id(view), "name": name, "status": status,
-            "position": position, "created_at": Time::UNIX_EPOCH, "updated_at": view.now, "description": null,
+            "id": statuspage_object_id(renderer, &format!("service {name}")), "page_id": page_id(renderer), "name": name, "status": status,
+            "position": position, "created_at": Time::UNIX_EPOCH, "updated_at": renderer.now, "description": null,
             "showcase": true, "start_date": null, "group": false, "group_id": null, "only_show_if_degraded": false,
         })
     };
-    (1..).zip(&view.site.settings.services).map(component).collect()
+    (1..).zip(&renderer.site.settings.services).map(component).collect()
 }
 
-fn update_json(id: &str, incident: &str, status: &str, body: &str, at: Time) -> Value {
+fn incident_update_json(id: &str, incident_id: &str, status: &str, body: &str, at: Time) -> Value {
     json!({
-        "id": id, "incident_id": incident, "status": status, "body": body, "created_at": at, "updated_at": at,
+        "id": id, "incident_id": incident_id, "status": status, "body": body, "created_at": at, "updated_at": at,
         "display_at": at, "affected_components": null,
     })
 }
 
-fn incident_json(view: &SiteRenderer, incident: &StatusIncident, components: &[Value]) -> Value {
-    let (latest, words) = (incident.latest, view.words);
+fn incident_json(renderer: &SiteRenderer, incident: &StatusIncident, components: &[Value]) -> Value {
+    let (latest, words) = (incident.latest, renderer.words);
     let impact = match incident.worst_impact() {
         Impact::Slow => "minor",
         Impact::Partial => "major",
@@ -104,36 +104,48 @@ fn incident_json(view: &SiteRenderer, incident: &StatusIncident, components: &[V
     };
     let posts = incident.posts.iter().rev();
     let updates: Vec<_> = posts
-        .map(|post| update_json(&post.id, &post.incident, post.progress.name(), &words.full_post_text(post), post.at))
+        .map(|post| {
+            incident_update_json(&post.id, &post.incident, post.progress.name(), &words.full_post_text(post), post.at)
+        })
         .collect();
     let affected: Vec<_> =
         components.iter().filter(|one| one["name"].as_str().is_some_and(|name| latest.affects_service(name))).collect();
     let monitoring = incident.posts.iter().find(|post| post.progress == Progress::Monitoring);
     json!({
-        "id": incident.id(), "page_id": page_id(view), "name": words.post_title(latest), "status": latest.progress,
-        "impact": impact, "shortlink": view.absolute_url(&incident_path(incident)), "created_at": incident.began,
+        "id": incident.id(), "page_id": page_id(renderer), "name": words.post_title(latest), "status": latest.progress,
+        "impact": impact, "shortlink": renderer.absolute_url(&incident_path(incident)), "created_at": incident.began,
         "started_at": incident.began, "updated_at": latest.at, "monitoring_at": monitoring.map(|post| post.at),
         "resolved_at": incident.resolved_at(), "incident_updates": updates, "components": affected,
     })
 }
 
-fn maintenance_json(view: &SiteRenderer, work: &PublicMaintenance, components: &[Value]) -> Value {
-    let (latest, words, own) = (&work.latest, view.words, stable_id(view, &format!("maintenance {}", work.case)));
+fn maintenance_json(renderer: &SiteRenderer, maintenance: &PublicMaintenance, components: &[Value]) -> Value {
+    let (latest, words, own) = (
+        &maintenance.latest,
+        renderer.words,
+        statuspage_object_id(renderer, &format!("maintenance {}", maintenance.case)),
+    );
     let impact = match latest.harm {
         GuestHarm::Nothing => "none",
         GuestHarm::Restart => "minor",
         GuestHarm::Off => "major",
     };
-    let numbered = work.updates().enumerate();
+    let numbered = maintenance.updates().enumerate();
     let mut updates: Vec<_> = numbered
         .map(|(n, one)| {
-            update_json(&format!("{own}{n}"), &own, maintenance_status(one.stage), &words.full_update_text(one), one.at)
+            incident_update_json(
+                &format!("{own}{n}"),
+                &own,
+                statuspage_maintenance_status(one.stage),
+                &words.full_update_text(one),
+                one.at,
+            )
         })
         .collect();
     updates.reverse();
     json!({
-        "id": own, "page_id": page_id(view), "name": words.maintenance_title(work), "status": maintenance_status(latest.stage),
-        "impact": impact, "shortlink": view.absolute_url(&maintenance_path(work)), "created_at": work.earlier.first().unwrap_or(latest).at,
+        "id": own, "page_id": page_id(renderer), "name": words.maintenance_title(maintenance), "status": statuspage_maintenance_status(latest.stage),
+        "impact": impact, "shortlink": renderer.absolute_url(&maintenance_path(maintenance)), "created_at": maintenance.earlier.first().unwrap_or(latest).at,
         "started_at": latest.begins, "updated_at": latest.at, "monitoring_at": null,
         "resolved_at": latest.stage.is_over().then_some(latest.at), "scheduled_for": latest.begins,
         "scheduled_until": latest.ends, "incident_updates": updates, "components": components.first().as_slice(),

@@ -120,7 +120,7 @@ impl StorePort for FakeWebStore {
         Ok(AlertEpisodes::default())
     }
 
-    async fn commit(&self, _: &TurnDecision, _: Time) -> Result<(), CommitError> {
+    async fn commit_decision(&self, _: &TurnDecision, _: Time) -> Result<(), CommitError> {
         panic!("a front end committed a decision")
     }
 
@@ -209,7 +209,7 @@ impl ArchivePort for FakeWebStore {
         Ok(BTreeMap::new())
     }
 
-    async fn list_unreadable(&self, newest: usize) -> Result<UnreadableDeliveries, PortError> {
+    async fn list_unreadable_deliveries(&self, newest: usize) -> Result<UnreadableDeliveries, PortError> {
         let one = UnreadableDelivery { at: after_noon(0), why: "no JSON".into(), size: 5, beginning: "hello".into() };
         Ok(UnreadableDeliveries { count: 1, newest: vec![one; newest.min(1)] })
     }

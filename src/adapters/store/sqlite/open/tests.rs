@@ -138,7 +138,7 @@ fn a_commit_mark_next_to_a_schema_without_commit_count_is_overwritten() {
     drop(open_writable(dir.path()).expect("is upgraded"));
     assert_ne!(std::fs::read(&mark_file).expect("reads"), sevenfold);
 
-    // A mark without any database is still refused.
+    // A commit mark file without any database is still refused.
     std::fs::write(&mark_file, sevenfold).expect("writes");
     std::fs::remove_file(&file).expect("ours");
     assert!(matches!(open_writable(dir.path()), Err(StoreError::CommitsLost { found: 0, known: 7, .. })));

@@ -9,23 +9,23 @@ use super::*;
 use crate::store::sqlite::schema;
 
 async fn store_with_one_case() -> StoreFixture {
-    let bench = StoreFixture::new();
+    let fixture = StoreFixture::new();
     let decision = TurnDecision {
-        cases: vec![fan_case(1, confirming_phase())],
+        cases: vec![case_with_fan_fault(1, confirming_phase())],
         notes: vec![journal_entry(1, remark_event("first"))],
         steps: vec![comment_step(1, "comment/1")],
         ..TurnDecision::default()
     };
-    bench.commit(decision).await.expect("commits");
-    bench
+    fixture.commit(decision).await.expect("commits");
+    fixture
 }
 
 #[tokio::test]
 async fn a_backup_of_a_running_service_is_one_intact_private_file() {
-    let bench = store_with_one_case().await;
+    let fixture = store_with_one_case().await;
     let backup_dir = tempfile::tempdir().expect("a directory");
     let file = backup_dir.path().join("monday.db");
-    let found = create_backup(bench.dir.path(), &file).expect("copies");
+    let found = create_backup(fixture.dir.path(), &file).expect("copies");
     assert_eq!((found.cases, found.steps, found.journal.seq), (1, 1, 1));
     assert_eq!(inspect_file(&file).expect("whole"), found);
     let mode = fs::metadata(&file).expect("there").permissions().mode() & 0o777;
@@ -34,18 +34,18 @@ async fn a_backup_of_a_running_service_is_one_intact_private_file() {
     assert_eq!(names, ["monday.db"], "nothing else is left");
 
     let before = fs::read(&file).expect("reads");
-    let why = create_backup(bench.dir.path(), &file).expect_err("never overwrites").full_message();
+    let why = create_backup(fixture.dir.path(), &file).expect_err("never overwrites").full_message();
     assert!(why.contains("there already"), "{why}");
     assert_eq!(fs::read(&file).expect("reads"), before);
     // The service can still write afterwards.
-    bench.store().ingest_alerts(vec![alert_episode(1, 0, None)]).await.expect("writes");
+    fixture.store().ingest_alerts(vec![alert_episode(1, 0, None)]).await.expect("writes");
 }
 
 #[tokio::test]
 async fn backups_during_writes_are_consistent_snapshots() {
-    let bench = store_with_one_case().await;
+    let fixture = store_with_one_case().await;
     let backup_dir = tempfile::tempdir().expect("a directory");
-    let (dir, to) = (bench.dir.path().to_owned(), backup_dir.path().to_owned());
+    let (dir, to) = (fixture.dir.path().to_owned(), backup_dir.path().to_owned());
     let copies = tokio::task::spawn_blocking(move || {
         (0..10)
             .map(|n| create_backup(&dir, &to.join(format!("{n}.db"))).map(|found| found.episodes))
@@ -53,7 +53,7 @@ async fn backups_during_writes_are_consistent_snapshots() {
     });
     let mut written = 0;
     while !copies.is_finished() {
-        bench.store().ingest_alerts(vec![alert_episode(written, written, None)]).await.expect("writes");
+        fixture.store().ingest_alerts(vec![alert_episode(written, written, None)]).await.expect("writes");
         written += 1;
     }
     let copies: Vec<usize> = copies.await.expect("ends").into_iter().map(|found| found.expect("whole")).collect();
@@ -62,43 +62,44 @@ async fn backups_during_writes_are_consistent_snapshots() {
 
 #[tokio::test]
 async fn a_restored_store_is_paused_uses_new_numbers_and_keeps_what_was_there() {
-    let mut bench = store_with_one_case().await;
+    let mut fixture = store_with_one_case().await;
     let backup_dir = tempfile::tempdir().expect("a directory");
     let file = backup_dir.path().join("monday.db");
-    create_backup(bench.dir.path(), &file).expect("copies");
-    let error = restore_backup(bench.dir.path(), &file, time_at(50)).expect_err("a pitlane runs").full_message();
+    create_backup(fixture.dir.path(), &file).expect("copies");
+    let error =
+        restore_backup(fixture.dir.path(), &file, test_time_after_secs(50)).expect_err("a pitlane runs").full_message();
     assert!(error.contains("holds"), "{error}");
 
     // Another case is opened after the backup, and then the file is destroyed.
-    bench
-        .commit(TurnDecision { cases: vec![fan_case(2, confirming_phase())], ..TurnDecision::default() })
+    fixture
+        .commit(TurnDecision { cases: vec![case_with_fan_fault(2, confirming_phase())], ..TurnDecision::default() })
         .await
         .expect("commits");
-    bench.store = None;
-    fs::write(bench.dir.path().join(open::DATABASE_FILE), [7; 9000]).expect("writes");
-    let (found, old_store) = restore_backup(bench.dir.path(), &file, time_at(50)).expect("restores");
+    fixture.store = None;
+    fs::write(fixture.dir.path().join(open::DATABASE_FILE), [7; 9000]).expect("writes");
+    let (found, old_store) = restore_backup(fixture.dir.path(), &file, test_time_after_secs(50)).expect("restores");
     assert_eq!((found.cases, found.journal.seq), (1, 2));
     assert_eq!(fs::read(old_store.expect("kept")).expect("reads"), [7; 9000]);
 
-    bench.reopen_store();
-    let state = bench.store().load_state().await.expect("loads");
+    fixture.reopen_store();
+    let state = fixture.store().load_state().await.expect("loads");
     assert_eq!(state.cases.len(), 1);
     assert_eq!(state.next_case, 1002, "case 2 is somebody's key already");
     let pause = state.paused.expect("it begins paused");
     assert!(pause.reason.contains("restored"), "{}", pause.reason);
-    assert_eq!(bench.store().verify_journal().await.expect("whole").seq, 2);
+    assert_eq!(fixture.store().verify_journal().await.expect("whole").seq, 2);
     // The restored store can be reopened like any other.
-    bench.reopen_store();
+    fixture.reopen_store();
 }
 
 #[tokio::test]
 async fn a_corrupt_backup_is_not_restored_and_nothing_is_changed() {
-    let mut bench = store_with_one_case().await;
+    let mut fixture = store_with_one_case().await;
     let backup_dir = tempfile::tempdir().expect("a directory");
     let file = backup_dir.path().join("monday.db");
-    create_backup(bench.dir.path(), &file).expect("copies");
-    bench.store = None;
-    let now = fs::read(bench.dir.path().join(open::DATABASE_FILE)).expect("reads");
+    create_backup(fixture.dir.path(), &file).expect("copies");
+    fixture.store = None;
+    let now = fs::read(fixture.dir.path().join(open::DATABASE_FILE)).expect("reads");
     let good = fs::read(&file).expect("reads");
     let corrupt_copy = |name: &str, statement: &str| {
         let corrupt_file = backup_dir.path().join(name);
@@ -130,27 +131,27 @@ async fn a_corrupt_backup_is_not_restored_and_nothing_is_changed() {
     ] {
         let why = inspect_file(&corrupt_file).expect_err("not whole").full_message();
         assert!(why.contains(expected), "{}: {why}", corrupt_file.display());
-        restore_backup(bench.dir.path(), &corrupt_file, time_at(50)).expect_err("is not taken");
-        assert_eq!(fs::read(bench.dir.path().join(open::DATABASE_FILE)).expect("reads"), now, "{expected}");
+        restore_backup(fixture.dir.path(), &corrupt_file, test_time_after_secs(50)).expect_err("is not taken");
+        assert_eq!(fs::read(fixture.dir.path().join(open::DATABASE_FILE)).expect("reads"), now, "{expected}");
     }
-    bench.reopen_store();
+    fixture.reopen_store();
 }
 
 /// Imitates a crash after each step of a restore, by copying the directory then and opening the copy.
 #[tokio::test]
 async fn a_restore_that_ends_anywhere_leaves_the_old_store_the_new_one_or_one_that_is_refused() {
-    let bench = store_with_one_case().await;
+    let fixture = store_with_one_case().await;
     let backup_dir = tempfile::tempdir().expect("a directory");
     let file = backup_dir.path().join("monday.db");
-    create_backup(bench.dir.path(), &file).expect("copies");
-    bench.execute_raw_sql("PRAGMA wal_checkpoint(TRUNCATE)");
+    create_backup(fixture.dir.path(), &file).expect("copies");
+    fixture.execute_raw_sql("PRAGMA wal_checkpoint(TRUNCATE)");
     for id in 2..=9 {
-        let cases = vec![fan_case(id, confirming_phase())];
-        bench.commit(TurnDecision { cases, ..TurnDecision::default() }).await.expect("commits");
+        let cases = vec![case_with_fan_fault(id, confirming_phase())];
+        fixture.commit(TurnDecision { cases, ..TurnDecision::default() }).await.expect("commits");
     }
     // As after kill -9, most of the data is only in the write-ahead log.
     let killed = tempfile::tempdir().expect("a directory");
-    copy_all_files(bench.dir.path(), killed.path());
+    copy_all_files(fixture.dir.path(), killed.path());
     let mut moments: Vec<tempfile::TempDir> = Vec::new();
     let mut keep = || {
         let moment = tempfile::tempdir().expect("a directory");
@@ -158,17 +159,17 @@ async fn a_restore_that_ends_anywhere_leaves_the_old_store_the_new_one_or_one_th
         moments.push(moment);
     };
     let (_, old_store) =
-        backup::restore_backup_with_hook(killed.path(), &file, time_at(50), &mut keep).expect("restores");
+        backup::restore_backup_with_hook(killed.path(), &file, test_time_after_secs(50), &mut keep).expect("restores");
     let mut seen = Vec::new();
     for moment in &moments {
-        let store = super::open_store(moment.path(), bench.clock.clone());
+        let store = super::open_store(moment.path(), fixture.clock.clone());
         seen.push(match store {
             Err(why @ StoreError::CommitsLost { .. }) => {
                 let why = why.full_message();
                 assert!(why.contains("`pitlane store restore` was broken off: then run it again"), "{why}");
                 // Follow the message's advice: restoring again fixes the store.
-                restore_backup(moment.path(), &file, time_at(60)).expect("restores");
-                super::open_store(moment.path(), bench.clock.clone())
+                restore_backup(moment.path(), &file, test_time_after_secs(60)).expect("restores");
+                super::open_store(moment.path(), fixture.clock.clone())
                     .expect("opens")
                     .load_state()
                     .await
@@ -186,7 +187,8 @@ async fn a_restore_that_ends_anywhere_leaves_the_old_store_the_new_one_or_one_th
             }
         });
     }
-    // The steps are: link the old database, move its log, move the log's index, rename the new file, move the mark.
+    // The steps of a restore are: link the old database, move its log, move the log's index, rename the new file, move
+    // the commit mark file.
     assert_eq!(seen, ["old", "behind", "behind", "behind", "new"]);
 
     // The files that were moved aside form a complete store, including its log.
@@ -196,7 +198,7 @@ async fn a_restore_that_ends_anywhere_leaves_the_old_store_the_new_one_or_one_th
         let from = PathBuf::from(format!("{}{end}", old_store.display()));
         fs::copy(from, again.path().join(format!("{}{end}", open::DATABASE_FILE))).expect("copies");
     }
-    let old = super::open_store(again.path(), bench.clock.clone()).expect("opens").load_state().await.expect("loads");
+    let old = super::open_store(again.path(), fixture.clock.clone()).expect("opens").load_state().await.expect("loads");
     assert_eq!(old.cases.len(), 9);
 }
 
@@ -209,17 +211,17 @@ fn copy_all_files(from: &Path, to: &Path) {
 
 #[tokio::test]
 async fn a_backup_that_is_restored_twice_begins_with_other_numbers() {
-    let mut bench = store_with_one_case().await;
+    let mut fixture = store_with_one_case().await;
     let backup_dir = tempfile::tempdir().expect("a directory");
     let file = backup_dir.path().join("monday.db");
-    create_backup(bench.dir.path(), &file).expect("copies");
-    bench.store = None;
+    create_backup(fixture.dir.path(), &file).expect("copies");
+    fixture.store = None;
     let mut begun = BTreeSet::new();
     for turn in 0..3 {
-        restore_backup(bench.dir.path(), &file, time_at(50 + turn)).expect("restores");
-        bench.reopen_store();
-        begun.insert(bench.store().load_state().await.expect("loads").next_case);
-        bench.store = None;
+        restore_backup(fixture.dir.path(), &file, test_time_after_secs(50 + turn)).expect("restores");
+        fixture.reopen_store();
+        begun.insert(fixture.store().load_state().await.expect("loads").next_case);
+        fixture.store = None;
     }
     assert_eq!(begun, BTreeSet::from([1002, 2002, 3002]));
 }
@@ -235,24 +237,24 @@ fn a_backup_of_an_older_version_is_upgraded_when_it_is_restored() {
     let why = inspect_file(&file).expect_err("is older").full_message();
     assert!(why.contains("upgraded when it is restored"), "{why}");
     let state = tempfile::tempdir().expect("a directory");
-    let (found, old_store) = restore_backup(state.path(), &file, time_at(50)).expect("restores");
+    let (found, old_store) = restore_backup(state.path(), &file, test_time_after_secs(50)).expect("restores");
     assert_eq!((found.cases, found.commits, old_store), (0, Some(1), None));
     assert_eq!(fs::read(&file).expect("reads"), before, "the backup is only read");
-    super::open_store(state.path(), Arc::new(ManualClock(Mutex::new(time_at(60))))).expect("opens");
+    super::open_store(state.path(), Arc::new(ManualClock(Mutex::new(test_time_after_secs(60))))).expect("opens");
 
     Connection::open(&nothing).and_then(|conn| conn.execute_batch("VACUUM")).expect("a database of nothing");
-    restore_backup(state.path(), &nothing, time_at(51)).expect_err("is no store");
+    restore_backup(state.path(), &nothing, test_time_after_secs(51)).expect_err("is no store");
 }
 
 #[tokio::test]
 async fn what_root_restores_belongs_to_the_owner_of_the_directory() {
-    let bench = store_with_one_case().await;
-    let file = bench.dir.path().join("monday.db");
-    create_backup(bench.dir.path(), &file).expect("copies");
+    let fixture = store_with_one_case().await;
+    let file = fixture.dir.path().join("monday.db");
+    create_backup(fixture.dir.path(), &file).expect("copies");
     let state = tempfile::tempdir().expect("a directory");
     // Only root can chown; for other users the test runs on a directory of their own.
     let _ = chown(state.path(), Some(12345), Some(12346));
-    restore_backup(state.path(), &file, time_at(50)).expect("restores");
+    restore_backup(state.path(), &file, test_time_after_secs(50)).expect("restores");
     let owner = |path: &Path| fs::metadata(path).map(|about| about.uid()).expect("there");
     for name in [open::DATABASE_FILE, open::LOCK_FILE] {
         assert_eq!(owner(&state.path().join(name)), owner(state.path()), "{name}");

@@ -4,8 +4,8 @@ use super::*;
 
 #[tokio::test]
 async fn repeated_ticket_operations_take_effect_once() {
-    let bench = StoreFixture::new();
-    let board = bench.store().ticket_board();
+    let fixture = StoreFixture::new();
+    let board = fixture.store().ticket_board();
     let id = |subject: &str| StepId::new(CaseId(1), &subject.into());
     let order = WorkOrder {
         node: "pve1".into(),
@@ -22,18 +22,18 @@ async fn repeated_ticket_operations_take_effect_once() {
     }
     let status = async || match board.observe_work_order(CaseId(1)).await {
         Seen::Known { value, at } => {
-            assert_eq!(at, bench.clock.now());
+            assert_eq!(at, fixture.clock.now());
             value.status
         }
         other => panic!("{other:?}"),
     };
     assert_eq!(status().await, WorkOrderStatus::Open);
     let done = RequestKind::Done { case: CaseId(1), note: "new fan".into(), hands_off: false };
-    bench.store().submit_request(&operator_request("r1", done)).await.expect("stored");
+    fixture.store().submit_request(&operator_request("r1", done)).await.expect("stored");
     assert_eq!(status().await, WorkOrderStatus::Open, "asked, not yet accepted");
     let accepted = RequestReply::Accepted { case: Some(CaseId(1)) };
     let replies = BTreeMap::from([(RequestId::from("r1"), accepted)]);
-    bench.commit(TurnDecision { replies, ..TurnDecision::default() }).await.expect("commits");
+    fixture.commit(TurnDecision { replies, ..TurnDecision::default() }).await.expect("commits");
     assert_eq!(status().await, WorkOrderStatus::Done);
     board.reopen_work_order(&id("reopen/2"), CaseId(1), "it still rattles").await.expect("said");
     assert_eq!(status().await, WorkOrderStatus::Open);

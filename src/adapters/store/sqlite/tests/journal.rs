@@ -16,13 +16,13 @@ async fn verification_detects_every_kind_of_tampering() {
         ("DELETE FROM journal WHERE seq = 5", 4),
         ("UPDATE journal SET seq = -seq; UPDATE journal SET seq = 6 + seq", 1),
     ] {
-        let bench = StoreFixture::new();
-        bench.commit(five_entries()).await.expect("commits");
-        assert_eq!(bench.store().verify_journal().await.expect("whole").seq, 5);
-        bench.execute_raw_sql(&format!(
+        let fixture = StoreFixture::new();
+        fixture.commit(five_entries()).await.expect("commits");
+        assert_eq!(fixture.store().verify_journal().await.expect("whole").seq, 5);
+        fixture.execute_raw_sql(&format!(
             "DROP TRIGGER journal_is_not_changed; DROP TRIGGER journal_is_not_cut; {tampering}"
         ));
-        let found = open_store_read_only(bench.dir.path(), bench.clock.clone(), false)
+        let found = open_store_read_only(fixture.dir.path(), fixture.clock.clone(), false)
             .expect("opens beside the service")
             .verify_journal()
             .await;
@@ -31,19 +31,19 @@ async fn verification_detects_every_kind_of_tampering() {
             other => panic!("{tampering}: {other:?}"),
         }
         // Appending more entries does not hide the tampering.
-        bench.commit(five_entries()).await.expect("a broken journal must not keep flags from being given back");
-        assert!(bench.store().verify_journal().await.is_err(), "{tampering}");
+        fixture.commit(five_entries()).await.expect("a broken journal must not keep flags from being given back");
+        assert!(fixture.store().verify_journal().await.is_err(), "{tampering}");
     }
 }
 
 #[tokio::test]
 async fn the_journal_cannot_be_changed_by_mistake() {
-    let bench = StoreFixture::new();
-    bench
+    let fixture = StoreFixture::new();
+    fixture
         .commit(TurnDecision { notes: vec![journal_entry(1, remark_event("a line"))], ..TurnDecision::default() })
         .await
         .expect("commits");
-    let conn = Connection::open(bench.dir.path().join(open::DATABASE_FILE)).expect("opens");
+    let conn = Connection::open(fixture.dir.path().join(open::DATABASE_FILE)).expect("opens");
     for mistake in ["DELETE FROM journal", "UPDATE journal SET doc = ''"] {
         assert!(conn.execute_batch(mistake).is_err(), "{mistake}");
     }
@@ -52,7 +52,7 @@ async fn the_journal_cannot_be_changed_by_mistake() {
 #[test]
 fn a_reader_needs_a_database_that_is_there() {
     let dir = tempfile::tempdir().expect("a directory");
-    let refused = open_store_read_only(dir.path(), Arc::new(ManualClock(Mutex::new(time_at(0)))), false)
+    let refused = open_store_read_only(dir.path(), Arc::new(ManualClock(Mutex::new(test_time_after_secs(0)))), false)
         .err()
         .expect("nothing to read")
         .to_string();

@@ -51,7 +51,7 @@ impl Clock for ManualClock {
     }
 }
 
-fn time_at(secs: u64) -> Time {
+fn test_time_after_secs(secs: u64) -> Time {
     time_after("2026-03-01T10:00:00Z".parse().expect("a time"), Duration::from_secs(secs))
 }
 
@@ -65,13 +65,13 @@ struct StoreFixture {
 
 impl StoreFixture {
     fn new() -> Self {
-        let mut bench = Self {
+        let mut fixture = Self {
             dir: tempfile::tempdir().expect("a directory"),
-            clock: Arc::new(ManualClock(Mutex::new(time_at(0)))),
+            clock: Arc::new(ManualClock(Mutex::new(test_time_after_secs(0)))),
             store: None,
         };
-        bench.reopen_store();
-        bench
+        fixture.reopen_store();
+        fixture
     }
 
     fn reopen_store(&mut self) {
@@ -88,7 +88,7 @@ impl StoreFixture {
     }
 
     async fn commit(&self, decision: TurnDecision) -> Result<(), CommitError> {
-        self.store().commit(&decision, self.clock.now()).await
+        self.store().commit_decision(&decision, self.clock.now()).await
     }
 
     /// Runs SQL directly on the file, as somebody with shell access could.
@@ -99,14 +99,14 @@ impl StoreFixture {
     }
 }
 
-fn fan_case(id: u64, phase: Phase) -> Case {
+fn case_with_fan_fault(id: u64, phase: Phase) -> Case {
     let fault = FaultKey { node: "pve1".into(), class: "fan".into(), component: "FAN3".into() };
     Case {
         id: CaseId(id),
         node: "pve1".into(),
         policy: "fan".into(),
         origin: CaseOrigin::Alarm { fault: fault.clone() },
-        opened_at: time_at(0),
+        opened_at: test_time_after_secs(0),
         faults: BTreeSet::from([fault]),
         phase,
         owed: Owed::default(),
@@ -124,37 +124,37 @@ fn fan_case(id: u64, phase: Phase) -> Case {
 }
 
 fn confirming_phase() -> Phase {
-    Phase::Confirming { since: time_at(0) }
+    Phase::Confirming { since: test_time_after_secs(0) }
 }
 
-fn journal_entry(case: u64, what: JournalEvent) -> JournalEntry {
-    JournalEntry { at: time_at(1), case: Some(CaseId(case)), what }
+fn journal_entry(case_id: u64, event: JournalEvent) -> JournalEntry {
+    JournalEntry { at: test_time_after_secs(1), case: Some(CaseId(case_id)), what: event }
 }
 
 fn remark_event(text: &str) -> JournalEvent {
     JournalEvent::Remark { by: Person::from("anna"), text: text.into() }
 }
 
-fn comment_step(case: u64, subject: &str) -> Step {
+fn comment_step(case_id: u64, subject: &str) -> Step {
     Step {
-        id: StepId::new(CaseId(case), &subject.into()),
-        case: CaseId(case),
+        id: StepId::new(CaseId(case_id), &subject.into()),
+        case: CaseId(case_id),
         node: "pve1".into(),
         action: StepAction::Comment { text: "words".into() },
-        not_after: time_at(60),
+        not_after: test_time_after_secs(60),
     }
 }
 
 fn operator_request(id: &str, kind: RequestKind) -> OperatorRequest {
-    OperatorRequest { id: RequestId::from(id), by: Person::from("anna"), at: time_at(2), ask: kind }
+    OperatorRequest { id: RequestId::from(id), by: Person::from("anna"), at: test_time_after_secs(2), ask: kind }
 }
 
-fn alert_episode(alert: u64, start: u64, end: Option<u64>) -> AlertEpisode {
+fn alert_episode(alert_number: u64, start_secs: u64, end_secs: Option<u64>) -> AlertEpisode {
     AlertEpisode {
-        fingerprint: Fingerprint::from(alert.to_string()),
-        labels: Labels::from([("node", format!("pve{alert}"))]),
-        starts_at: time_at(start),
-        received_at: time_at(start + 1),
-        ends_at: end.map(time_at),
+        fingerprint: Fingerprint::from(alert_number.to_string()),
+        labels: Labels::from([("node", format!("pve{alert_number}"))]),
+        starts_at: test_time_after_secs(start_secs),
+        received_at: test_time_after_secs(start_secs + 1),
+        ends_at: end_secs.map(test_time_after_secs),
     }
 }
