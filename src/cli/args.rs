@@ -9,7 +9,8 @@ use clap::{Args, Parser, Subcommand};
 use clap_complete::{ArgValueCandidates, Shell};
 use pitlane_config::LogFormat;
 use pitlane_model::time::Period;
-pub(crate) use setup::{AuditCommand, ConfigCommand, DiscoverArgs, InitArgs, PolicyCommand, StoreCommand};
+pub(crate) use setup::InitArgs;
+pub use setup::{AuditCommand, ConfigCommand, DiscoverArgs, PolicyCommand, StoreCommand};
 
 use super::case_ref::CaseRef;
 use super::complete;
