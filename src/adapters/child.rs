@@ -93,7 +93,7 @@ pub(crate) async fn run_child(invocation: ChildInvocation<'_>) -> Result<ChildOu
         };
         let (both, ()) = tokio::join!(read_both, write_stdin(stdin, invocation.input));
         let (stdout, stderr) = both?;
-        // Reap the child only here: until then, no other process can reuse the group's ID.
+        // Reap the child only now. While it is not reaped, no other process can reuse the ID of its process group.
         let status = child.wait().await.map_err(ChildError::Read)?;
         Ok((status, stdout, stderr))
     };
@@ -103,7 +103,7 @@ pub(crate) async fn run_child(invocation: ChildInvocation<'_>) -> Result<ChildOu
     group.disarm();
     let rc = status.code().ok_or(ChildError::Killed)?;
     match rc {
-        // The program may use these exit codes itself; `timeout` adds its own message to them.
+        // Without a message from `timeout` on stderr, these exit codes come from the program itself.
         EXIT_NOT_FOUND | EXIT_NOT_EXECUTABLE if !stderr.starts_with("timeout: ") => {
             Ok(ChildOutput { rc, stdout, stderr })
         }

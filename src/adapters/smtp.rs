@@ -1,11 +1,11 @@
 //! Sends one mail to several recipients by SMTP. Shared by notices and work orders.
 //!
 //! A recipient who is refused permanently does not block the others, and the mail counts as delivered if anyone
-//! accepted it. Otherwise it would be resent forever, and mail servers block such senders.
+//! accepted it. Otherwise it would be resent forever, and mail servers block senders who do that.
 //!
 //! A mail that may have arrived is resent with the same `Message-ID`. Recipients who already accepted it are skipped
-//! for as long as this process runs. Nothing is sent unencrypted beyond loopback unless the configuration asks for it,
-//! and text from an alert's labels can never inject a header.
+//! for as long as this process runs. Connections to hosts other than loopback are encrypted, unless the configuration
+//! turns that off. Text from an alert's labels can never inject a header.
 
 mod connection;
 
@@ -115,8 +115,8 @@ impl From<SmtpError> for PortError {
                 Self::Unreachable(text)
             }
             SmtpError::BrokenAfterText | SmtpError::TooSlow(_) => Self::TooSlow(text),
-            // `SomeDeferred` does not map to `Unreachable`, because that holds up all other mail, and one full mailbox
-            // must not.
+            // `SomeDeferred` must not map to `Unreachable`. That error holds up all other mail, so one full mailbox
+            // would block everything.
             SmtpError::SomeDeferred(_)
             | SmtpError::NoStartTls
             | SmtpError::NoLogin(_)

@@ -20,8 +20,8 @@ pub(crate) fn sanitize_multiline(text: &str) -> String {
         .collect()
 }
 
-/// Truncates to `max_bytes` bytes of UTF-8, including a marker that says so. A limit in bytes holds however the
-/// receiving service counts characters.
+/// Truncates `text` to `max_bytes` bytes of UTF-8, including a marker that shows the cut. Counting bytes keeps the text
+/// within a service's length limit, no matter how that service counts characters.
 pub(crate) fn truncate_with_marker(text: &str, max_bytes: usize) -> String {
     const MARKER: &str = " … (cut)";
     if text.len() <= max_bytes {

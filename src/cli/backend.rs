@@ -1,5 +1,5 @@
-//! The work that needs adapters and no running service. The root crate implements it, so that the command line depends
-//! on no adapter and cannot act on a cluster.
+//! The interface for commands that use adapters directly, without a running service. The root crate implements it, so
+//! that the command line depends on no adapter and cannot act on a cluster.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -57,7 +57,8 @@ pub trait LocalBackend: Send + Sync {
     /// For `doctor`: queries the configured systems, and sends no notice.
     async fn diagnose_systems(&self, config: &ClusterConfig) -> Diagnosis;
 
-    /// Checks the certificate of each server that has a pin. The results are keyed by member name or configuration key.
+    /// Checks the certificate of each server whose fingerprint is pinned in the configuration. The results are keyed by
+    /// member name or configuration key.
     async fn check_certificate_pins(&self, config: &ClusterConfig) -> BTreeMap<String, PinState>;
 
     /// Observes the cluster once, in this process, and computes the verdict for one node or all. `location` is the
@@ -69,7 +70,8 @@ pub trait LocalBackend: Send + Sync {
         only_node: Option<&NodeName>,
     ) -> Result<Vec<VerdictWithPlan>, CliError>;
 
-    /// Computes recovery cards and plans from the store, without the service. Pass `config` if it is usable.
+    /// Computes recovery cards and plans from the store, without the service. `config` is `None` if the configuration
+    /// cannot be used.
     async fn offline_recovery_view(
         &self,
         location: &StoreLocation,
@@ -110,11 +112,12 @@ pub struct Diagnosis {
     pub systems: SystemChecks,
     /// Whether every BMC, Alertmanager and the customer list respond, keyed by configuration section.
     pub reachability: BTreeMap<String, Result<(), PortError>>,
-    /// The token's privileges on each path; `None` if the cluster does not respond.
+    /// The Proxmox API token's privileges on each path; `None` if the cluster does not respond.
     pub privileges: Option<TokenPrivileges>,
     /// The state of each pinned certificate, keyed by member name or configuration key.
     pub pins: BTreeMap<String, PinState>,
-    /// If the configured receiver gets no alerts, the names of the firing alerts about members.
+    /// The names of firing alerts about members that Alertmanager does not route to pitlane. It is filled only if the
+    /// configured receiver gets no alerts at all.
     pub unrouted_alerts: BTreeSet<String>,
 }
 
@@ -129,6 +132,6 @@ pub struct CommandOutput {
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct TicketCheckResult {
     pub saw: Vec<String>,
-    /// What is missing or wrong, and what to do.
+    /// One message for each thing that is missing or wrong, with its remedy.
     pub lacks: Vec<String>,
 }

@@ -14,9 +14,9 @@ use serde::Serialize;
 pub(crate) struct CalendarStatus {
     calendar: CalendarName,
     open: bool,
-    /// When it opens next, if it is closed.
+    /// When the calendar opens next, if it is closed.
     opens: Option<LocalMoment>,
-    /// When it closes, if it is open.
+    /// When the calendar closes, if it is open.
     closes: Option<LocalMoment>,
     /// The time until the calendar opens or closes.
     within: Option<Period>,

@@ -8,8 +8,10 @@ use pitlane_model::time::Time;
 
 use super::policy_test::PolicyTestOutcome;
 
-/// Runs the tests in one calendar test file. A test's missing calendar is reported only if `all_calendars_valid`;
-/// otherwise it may be an invalid calendar that was already reported.
+/// Runs the tests in one calendar test file.
+///
+/// A missing calendar is reported only if `all_calendars_valid` is set. Otherwise the calendar may be missing because
+/// its file is invalid, which was already reported.
 pub(super) fn run_calendar_tests(
     file_name: &str,
     text: &str,
@@ -45,7 +47,7 @@ fn find_mismatches(test: &CalendarTestCase, calendar: &Calendar) -> Result<Vec<S
     if test.expect.open.is_some_and(|expected| expected != open) {
         wrong.push(format!("open: expected {}, found {open}", !open));
     }
-    // If the calendar is open, `opens` means the opening after the current one.
+    // If the calendar is open now, `opens` is the time at which it opens again after it has closed.
     let span = calendar.find_open_span(now, |_| true);
     let closes = span.filter(|_| open).and_then(|span| span.closes);
     let opens =

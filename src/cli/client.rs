@@ -17,7 +17,7 @@ use super::exit::{CliError, CliExit};
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 /// The timeout for a response. It is longer than the 20 s within which the service responds or gives up.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(25);
-/// The limit on a response; even years of journal entries are smaller.
+/// The size limit of a response in bytes. Even years of journal entries are smaller.
 const RESPONSE_BYTES_MAX: usize = 64 << 20;
 
 pub(crate) struct ServiceClient {
@@ -232,7 +232,8 @@ fn parse_error_message(body: &[u8]) -> Option<String> {
 fn error_from_response(status: StatusCode, body: &[u8]) -> CliError {
     let message = parse_error_message(body).unwrap_or_else(|| status.to_string());
     let exit = match status {
-        // A wrong token is a usage error, so that a script does not mistake it for "this node may not leave".
+        // A wrong token gets the exit status of a usage error. With the status of a refusal, a script would read it as
+        // "this node may not leave".
         StatusCode::UNAUTHORIZED => CliExit::Usage,
         StatusCode::FORBIDDEN => CliExit::Refused,
         StatusCode::BAD_REQUEST | StatusCode::PAYLOAD_TOO_LARGE => CliExit::Usage,

@@ -25,8 +25,8 @@ pub fn handle_completion_request() {
     CompleteEnv::with_factory(command_for_completion).var(COMPLETE_ENV_VAR).complete();
 }
 
-/// The command definition to complete from. Options are hidden while the current word is empty, because a dozen of them
-/// would bury the node names.
+/// The command definition from which completions are generated. Options are hidden until the user has begun to type the
+/// word, because a dozen options would bury the node names.
 fn command_for_completion() -> Command {
     let index = std::env::var("_CLAP_COMPLETE_INDEX").ok().and_then(|index| index.parse().ok());
     let line: Vec<OsString> = std::env::args_os().skip_while(|arg| arg != "--").skip(1).collect();
@@ -86,7 +86,8 @@ fn try_fetch_from_service<T: FromJson>(path: &str) -> Option<T> {
     runtime.block_on(async { tokio::time::timeout(COMPLETION_TIMEOUT, client.get_json(path)).await.ok()?.ok() })
 }
 
-/// Parses the global options from the environment and the line being completed: `… -- pitlane --config FILE drain`.
+/// Parses the global options from the environment and from the line that is being completed. In `args`, that line
+/// follows `--`, as in `… -- pitlane --config FILE drain`.
 fn parse_global_args(args: impl Iterator<Item = OsString>) -> Option<GlobalArgs> {
     let line = args.skip_while(|arg| arg != "--").skip(1);
     let whole = CliArgs::command().ignore_errors(true).try_get_matches_from(line).ok()?;

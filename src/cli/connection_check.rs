@@ -38,7 +38,7 @@ pub(crate) async fn check_connections(global: &GlobalArgs, backend: &dyn LocalBa
         || matches!(&alertmanager, Some(Err(PortError::Refused(_))))
         || match &ceph {
             Some(Ok(found)) => !found.lacks.is_empty(),
-            // A refusal means that Ceph does not know the key.
+            // `Refused` means that Ceph does not know pitlane's key.
             Some(Err(why)) => matches!(why, PortError::Refused(_)),
             None => false,
         };
@@ -128,8 +128,8 @@ fn format_ceph_result(result: Option<&Result<CephRights, PortError>>) -> String 
     }
 }
 
-/// Formats one line for each member's helper. A failing helper does not fail the check: one working helper is enough to
-/// drain another node.
+/// Formats one line for each member's helper. A failing helper does not fail `config check --send`, because the helper
+/// on one member is enough to drain another member.
 fn format_helper_results(result: &[HelperTestResult]) -> String {
     let line = |(node, result): &HelperTestResult| match result {
         Err(why) => format!("helper: {}; to mend it, see docs/ACCESS.md#helper\n", why.message()),
@@ -142,7 +142,8 @@ fn format_helper_results(result: &[HelperTestResult]) -> String {
     result.iter().map(line).collect()
 }
 
-/// Formats the sensor coverage. Missing sensors do not fail the check, because few nodes have parts of every class.
+/// Formats which nodes the sensor queries cover. Missing sensors do not fail `config check --send`, because few nodes
+/// have every kind of hardware part.
 fn format_sensor_result(result: Option<&Result<SensorCoverage, PortError>>) -> String {
     match result {
         None => String::new(),

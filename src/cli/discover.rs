@@ -27,7 +27,7 @@ pub struct DiscoveredCluster {
     /// The number of HA-managed guests; `None` if the HA state could not be read.
     pub ha_guests: Option<usize>,
     pub ceph: DiscoveredCeph,
-    /// Each privilege, with its path, that a drain needs and the token lacks.
+    /// The privileges that a drain needs and the API token lacks, each with the Proxmox path on which it is needed.
     pub lacking: Vec<(String, String)>,
 }
 
@@ -63,7 +63,8 @@ pub enum DiscoveredCeph {
     Unclear { why: String },
 }
 
-/// What is already set up, so that the generated configuration can use it instead of explaining it in a comment.
+/// The files and settings that already exist. The generated configuration refers to them; for missing ones it has only
+/// an explanatory comment.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ExistingSetup {
     /// Whether `secrets/hand` and `known_hosts` exist.
@@ -76,7 +77,8 @@ pub(crate) struct ExistingSetup {
     pub policies: bool,
     /// The certificate fingerprints of members whose certificates are not signed by the cluster's authority.
     pub fingerprints: BTreeMap<String, String>,
-    /// Each member's URL, if the system's authorities trust all of their certificates; otherwise empty.
+    /// Each member's URL. It is empty unless this machine's certificate authorities trust the certificates of all
+    /// members.
     pub urls: BTreeMap<String, String>,
     /// The members' DNS domains.
     pub domains: BTreeSet<String>,
@@ -207,7 +209,8 @@ fn additional_endpoints(
     args: &DiscoverArgs,
     existing: &ExistingSetup,
 ) -> Vec<(NodeName, String)> {
-    // With the system's authorities, members that are discovered at runtime are not trusted, so list all of them.
+    // If certificates are checked against this machine's authorities, the service does not trust members that it
+    // discovers at runtime. So list every member as an endpoint.
     if !existing.urls.is_empty() {
         let others = existing.urls.iter().filter(|(node, _)| *node != discovered.member.as_str());
         return others.map(|(node, url)| (node.as_str().into(), url.clone())).collect();

@@ -1,4 +1,4 @@
-//! Hands each command to its module. Commands that only fetch and print one answer are written out here.
+//! Hands each command to its module. Commands that only fetch and print one response are implemented in this file.
 
 use std::path::PathBuf;
 

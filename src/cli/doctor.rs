@@ -23,7 +23,7 @@ use crate::ConfigCommand;
 struct DoctorFindings {
     works: Vec<String>,
     missing: Vec<String>,
-    /// Pinned certificates whose renewal is not imminent.
+    /// Findings about pinned certificates that will expire, but not soon.
     expiring: Vec<String>,
     too_much: Vec<String>,
     could_be_added: Vec<String>,
@@ -167,8 +167,8 @@ async fn check_external_systems(config: &ClusterConfig, backend: &dyn LocalBacke
     }
 }
 
-/// Describes how the policies in `dir` differ from the shipped ones. A directory from an earlier version lacks later
-/// changes.
+/// Describes how the policies in `dir` differ from the shipped ones. A directory that an earlier version of pitlane
+/// wrote lacks later changes to those policies.
 fn describe_differences_from_shipped(dir: &Path) -> Vec<String> {
     let (mut absent, mut other) = (Vec::new(), Vec::new());
     for (path, text) in shipped::POLICIES {

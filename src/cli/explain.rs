@@ -33,7 +33,8 @@ pub(crate) fn run_explain(file: &Path, node: Option<&str>, printer: Printer) -> 
         }
     }
     for node in nodes.iter().filter(|node| !recorded.observed.pve.nodes.contains_key(*node)) {
-        // Without this hint, "unknown" would look like a problem of the cluster instead of a gap in the recording.
+        // The recording has no details of this node, so some checks say "unknown". Explain that, or it would look like
+        // a problem of the cluster.
         printer.print_hint(&format!(
             "The recording holds no look at {node} itself, so the checks that need one cannot see; ask for a verdict of \
              it, or record while a case of it is open."

@@ -21,7 +21,8 @@ use super::progress::ProgressDisplay;
 use super::text::format_time_for_people;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
-/// How long the service may be unreachable before waiting fails. It may be restarting, which loses no request.
+/// How long `--wait` tolerates an unreachable service. The service may just be restarting, and a restart loses no
+/// request.
 pub(crate) const UNREACHABLE_MAX: Duration = Duration::from_secs(120);
 
 /// The state of the case that ends the wait.
@@ -48,8 +49,8 @@ pub(crate) async fn follow_case(
     }
 }
 
-/// Like `follow_case`, but without handling Ctrl-C. For a standalone drain, which does not continue after this process
-/// ends.
+/// Like `follow_case`, but does not handle Ctrl-C. It is used for a standalone drain, which does not continue after
+/// this process ends.
 pub(crate) async fn follow_standalone_case(
     client: &ServiceClient,
     id: CaseId,

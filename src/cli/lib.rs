@@ -85,8 +85,8 @@ pub fn report_error(global: &GlobalArgs, error: &CliError) -> CliExit {
     error.exit
 }
 
-/// Where the configuration says the state is stored. Of the files that the configuration refers to, only those needed
-/// to reach the database are read.
+/// Reads the store's location from the configuration. Files that the configuration refers to are read only if they are
+/// needed to reach the database.
 fn store_location(global: &GlobalArgs) -> Result<StoreLocation, CliError> {
     pitlane_config::find_store_location(&global.config, global.cluster.as_deref())
         .map_err(|text| CliError::new(CliExit::Usage, text))
@@ -104,8 +104,8 @@ fn parse_node_name(text: &str) -> Result<NodeName, CliError> {
     if (1..=63).contains(&text.len()) && text.chars().all(fine) {
         return Ok(NodeName::from(text));
     }
-    // Reject a name with a domain instead of shortening it: it may belong to another cluster with a node of the same
-    // name.
+    // Reject a name with a domain instead of removing the domain. It may name a node of another cluster that has the
+    // same short name.
     let named = |name: &&str| name.contains(|c: char| c.is_ascii_alphabetic()) && name.chars().all(fine);
     let example = text.split('.').next().filter(named);
     let example = example.unwrap_or("pve1");

@@ -79,8 +79,8 @@ pub(crate) fn run_policy_command(command: &PolicyCommand, config_path: &Path, pr
     }
 }
 
-/// Reads the policy and alert mapping settings. Returns the defaults if the path is the default one and no file exists
-/// there.
+/// Reads the settings for policies and for the alert mapping. Returns default settings if `config_path` is the default
+/// path and does not exist.
 fn read_policy_settings(config_path: &Path) -> Result<PolicySettings, Mistakes> {
     if config_path == Path::new(DEFAULT_CONFIG) && matches!(config_path.try_exists(), Ok(false)) {
         return Ok(PolicySettings::default());

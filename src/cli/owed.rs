@@ -38,7 +38,7 @@ pub(crate) async fn run_owed(
 async fn fetch_owed_from_service(global: &GlobalArgs, printer: Printer) -> Result<Option<Vec<OwedView>>, CliError> {
     let answer = match ServiceClient::new(global) {
         Ok(client) => client.get_json("/api/v1/owed").await,
-        // A missing token must not prevent the fallback to the database.
+        // Do not return this error yet. Even without an API token, the code below can fall back to the database.
         Err(stop) => Err(stop),
     };
     match answer {

@@ -50,8 +50,8 @@ struct ActualResult {
     why: String,
 }
 
-/// Runs test files, each against the policies in its own directory; without paths, runs the shipped tests. Warnings
-/// about likely slips are added to `notes`.
+/// Runs test files, each against the policies in its own directory. If `paths` is empty, runs the shipped tests.
+/// Warnings about likely mistakes are added to `notes`.
 ///
 /// # Errors
 /// A file cannot be read or contains mistakes.
@@ -127,8 +127,8 @@ fn read_test_file(path: &Path, mistakes: &mut Mistakes) -> Option<String> {
     pitlane_config::read_text_or_report(path, SourcePosition::START, mistakes)
 }
 
-/// Whether all policies of the directory are valid. An invalid one has already been reported, so it must not be
-/// reported as missing too.
+/// Whether all policies of the directory are valid. If not, a test's policy is not reported as missing: it may be an
+/// invalid policy that was already reported.
 #[derive(Clone, Copy, PartialEq)]
 enum AllPoliciesValid {
     Yes,
@@ -151,7 +151,8 @@ fn run_test_file(
         }
         return Vec::new();
     }
-    // The automation mode needs no override for these tests, because it matters only after a fault is confirmed.
+    // Only the alert mapping is overridden. The automation mode does not affect these tests, because it matters only
+    // after a fault is confirmed.
     rules.mapping = tests.mapping.to_mapping(None, &[]);
     let outcome = |test: &PolicyTestCase| PolicyTestOutcome {
         file: file_name.to_owned(),
@@ -222,7 +223,7 @@ fn evaluate_test(test: &PolicyTestCase, start_time: Time, test_file: &PolicyTest
             Err(_) => {}
         }
     }
-    // A fault whose policy opens no case must still be confirmed before it is reported.
+    // Some policies open no case and only report the fault. Their faults must be confirmed too, so check them here.
     for fault in &decision.display.faults {
         let policy = rules.find_policy(&fault.policy).filter(|policy| !policy.respond.action.needs_case());
         actual.confirmed |= policy.is_some_and(|policy| fault_confirmation(fault, policy, now).is_some());
@@ -369,7 +370,7 @@ mod tests {
         let put = |name: &str, text: &str| std::fs::write(dir.path().join(name), text).expect("writable");
         let fan = shipped::shipped_policy_text("fan").expect("it is shipped");
         let step = fan.lines().find(|line| line.trim_start().starts_with("- ")).expect("it has a checklist");
-        // This checklist line produces one note each time the policy is loaded.
+        // The `#3` in this checklist line causes one note each time the policy is loaded.
         put("fan.yaml", &fan.replacen(step, "    - clean fan #3", 1));
         let test = "policy: fan\nmembers: [pve1]\ntests:\n  - {name: a, alerts: [{labels: {a: b}, fires: [{from: \
                     0s}]}], at: 1m, expect: {unplaced: true}}\n";
@@ -444,7 +445,7 @@ mod tests {
                 "  - {{name: a, begins: 2026-01-12 02:00, alerts: [{{{WARNING_LABELS}, fires: [{{from: 0s}}]}}, {{{critical}, \
                  fires: [{{from: 20m}}]}}], at: {at}, expect: {{window: {window}, component: FAN1}}}}\n"
             ));
-            // Ignore the policy mismatch: the last alert matches the other policy on purpose.
+            // Ignore failures about which policy matched. The second alert is meant to match the other policy.
             wrong.into_iter().filter(|line| !line.starts_with("policy: ")).collect()
         };
         // The critical alert is one minute old, so it is not confirmed yet.

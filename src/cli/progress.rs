@@ -9,7 +9,8 @@ use pitlane_model::text::sanitize::{one_line, sanitize_for_terminal};
 
 use super::Printer;
 
-/// The wait reason gets its own line; next to the bar it would be cut off at 80 columns.
+/// The layout of the progress bar. The reason for waiting gets its own line, because next to the bar it would be cut
+/// off at 80 columns.
 const BAR_TEMPLATE: &str = "{prefix} [{bar:20}] {pos}/{len} guests\n{wide_msg}";
 const PLAIN_TEMPLATE: &str = "{prefix}\n{wide_msg}";
 
@@ -24,7 +25,8 @@ impl ProgressDisplay {
     pub(crate) fn new(printer: Printer) -> Self {
         let shown = !printer.json && std::io::stderr().is_terminal();
         let bar = shown.then(|| ProgressBar::new(0).with_style(bar_style(PLAIN_TEMPLATE)));
-        // If the terminal cannot move its cursor, the bar is hidden and would swallow the lines printed through it.
+        // The bar is hidden if the terminal cannot move its cursor. Do not use it then, because lines printed through a
+        // hidden bar are lost.
         Self { bar: bar.filter(|bar| !bar.is_hidden()), printer }
     }
 

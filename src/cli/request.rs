@@ -67,8 +67,8 @@ pub(crate) async fn request_and_await_reply(
     }
 }
 
-/// Has the service store the request, retrying once. If no attempt is confirmed, the error says whether it may have
-/// been stored anyway.
+/// Sends the request to the service, which stores it. A failed attempt is retried once. If neither attempt is
+/// confirmed, the error says whether the request may have been stored anyway.
 async fn submit_request(client: &ServiceClient, kind: &RequestKind) -> Result<RequestReceipt, CliError> {
     // Both attempts use one idempotency key, so the retry cannot create a second request.
     let key = format!("cli-{}", random_hex::<16>());
@@ -135,8 +135,8 @@ fn describe_closing_blocker(case: &Case) -> Option<String> {
     Some(format!("Not everything goes back yet: {what}.\nTo do: {remedy}."))
 }
 
-/// Aborts a drain, unless the node was handed over. After that a technician may be working on it, and only they know
-/// whether the work is done or never began.
+/// Aborts a drain, unless the node was handed over. After the hand-over a technician may be working on the node, and
+/// only the technician knows whether the work is done or never began.
 pub(crate) async fn run_undrain(
     client: &ServiceClient,
     case: &CaseRef,
@@ -159,7 +159,8 @@ pub(crate) async fn run_undrain(
     request_for_case(client, &CaseRef::Case(id), what, Some(wait), printer).await
 }
 
-/// Approves a plan. A hash prefix is expanded from the case, so that the request always carries the full hash.
+/// Approves a plan. The user may give a prefix of the plan's hash. The full hash is then looked up in the case, so that
+/// the request always carries all of it.
 pub(crate) async fn approve_plan(
     client: &ServiceClient,
     case: CaseId,
@@ -234,7 +235,8 @@ pub(crate) async fn request_drain(client: &ServiceClient, args: &DrainArgs, prin
     let request =
         RequestKind::Drain { node: NodeName::from(args.node.as_str()), reason: args.reason.clone(), yes: args.yes };
     let case = match request_and_await_reply(client, &request, wait_deadline.as_ref(), printer).await {
-        // The service could not even see whether the node is a member, so report "unknown" instead of a refusal.
+        // The verdict is unknown too, so the service refused because it could not see whether the node is a member.
+        // Exit with "unknown" instead of "refused".
         Err(error) if error.exit == CliExit::Refused && exit_for_verdict(&judged.verdict) == CliExit::Unseen => {
             return Err(CliError::new(CliExit::Unseen, error.text));
         }
@@ -275,7 +277,7 @@ mod tests {
         let description = include_str!("../../docs/openapi.yaml");
         let line = description.lines().find_map(|line| line.trim().strip_prefix("ask: {enum: ["));
         let names = line.expect("the list").trim_end_matches("]}").split(", ");
-        // The request `schedule` is made by `drain --at`.
+        // There is no `schedule` command; `drain --at` makes that request.
         let names = names.map(|name| if name == "schedule" { "drain" } else { name });
         let commands = crate::args::CliArgs::command();
         let without: Vec<&str> = names.filter(|name| commands.find_subcommand(name).is_none()).collect();

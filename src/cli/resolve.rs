@@ -186,11 +186,13 @@ fn format_occurrences(count: usize) -> String {
 struct CollectedAlerts {
     /// Each label set with the number of its occurrences.
     alerts: BTreeMap<Labels, usize>,
-    /// Label sets with a value that is not a string: the remaining labels, and the error message.
+    /// Alerts that have a label whose value is not a string. Each entry holds the alert's other labels and the error
+    /// message.
     unreadable: Vec<(Labels, String)>,
 }
 
-/// Collects the label sets at any depth of `json`. The labels of an alert group are skipped.
+/// Collects the labels of every alert, at any depth of `json`. The labels of an alert group itself do not count as an
+/// alert.
 fn collect_alerts(json: &Value) -> CollectedAlerts {
     let mut found = CollectedAlerts::default();
     collect_alerts_into(json, &mut found);
@@ -216,8 +218,8 @@ fn collect_alerts_into(json: &Value, collected: &mut CollectedAlerts) {
     }
 }
 
-/// Returns the labels with string values, and an error message for the first other value. An empty label counts as
-/// absent.
+/// Parses an alert's labels. Returns those whose values are strings, and an error message for the first value that is
+/// not a string. A label with an empty value counts as absent.
 fn parse_labels_with_error(json: &Value) -> Option<(Labels, Option<String>)> {
     let values =
         json.as_object().filter(|values| !values.values().any(|value| value.is_array() || value.is_object()))?;

@@ -190,8 +190,8 @@ async fn follow_round(client: &ServiceClient, api_path: &str, wait_for_end: bool
     }
 }
 
-/// Returns the whole view when the round begins, ends or starts to wait; otherwise one line for each node whose state
-/// changed.
+/// Describes the whole round when it begins, ends or starts to wait. Otherwise returns one line for each node whose
+/// state changed.
 fn describe_round_changes(view: &RoundView, previous: Option<&RoundView>) -> Option<String> {
     let same = |previous: &&RoundView| {
         view.end.is_none() && (view.waits_for.is_none() || view.waits_for == previous.waits_for)

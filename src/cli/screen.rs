@@ -1,4 +1,5 @@
-//! Adapts output to standard output: a terminal gets wrapped lines and colours, a pipe gets unwrapped plain text.
+//! Formats text according to where it goes: a terminal gets wrapped lines and colours, a pipe gets unwrapped plain
+//! text.
 
 use comfy_table::{ContentArrangement, Table, presets};
 use console::{Style, Term};

@@ -23,8 +23,8 @@ fn format_age(now: Time, past_time: Time) -> String {
 
 pub(crate) fn format_plan(assessment: &VerdictWithPlan) -> String {
     if let Some(disks) = &assessment.in_place {
-        // Show the plan for replacing disks without a drain first, because the case waits for it. The plan for a full
-        // drain follows as an alternative.
+        // The case is waiting to replace disks without a drain, so show that plan first. The plan for a full drain
+        // follows as an alternative.
         return format!(
             "The node's case serves disks in place.\n{}\nTo drain the whole node instead (pitlane drain {}):\n{}",
             format_plan(disks),
@@ -35,8 +35,8 @@ pub(crate) fn format_plan(assessment: &VerdictWithPlan) -> String {
     format_drain_plan(assessment)
 }
 
-/// Lists why the plan cannot begin. A plan is also shown when the verdict is no, and could be mistaken for a yes
-/// without this list.
+/// Lists why the plan cannot begin. A plan is shown even when the verdict is no; without this list, a reader could
+/// think that the node may leave.
 pub(crate) fn format_plan_blockers(assessment: &VerdictWithPlan) -> String {
     let VerdictWithPlan { verdict, plan, .. } = assessment.in_place.as_deref().unwrap_or(assessment);
     if plan.is_none() || verdict.is_clear() {
@@ -153,7 +153,7 @@ pub(crate) fn format_status(status: &ServiceStatus) -> String {
     if status.kill_file {
         out.push_str("The kill file is there: nothing new is begun until it is removed.\n");
     }
-    // Skip reasons that only repeat why the cluster cannot be seen; that was printed above.
+    // The reason why the cluster cannot be seen was printed above. Skip messages about alerts that only repeat it.
     let told = |why: &&String| status.blind.as_ref().is_none_or(|blind| !why.contains(blind));
     status.alerts_unseen.iter().filter(told).for_each(|why| out.push_str(&format_incomplete_alerts(why)));
     out.push_str(&format_alert_lines(status));

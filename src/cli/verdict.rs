@@ -39,7 +39,7 @@ pub(crate) fn format_full_verdict(verdict: &Verdict) -> String {
     for check in &verdict.checks {
         let mut reading = vec![check.reading.clone()];
         reading.extend(check.reasons.iter().map(ToString::to_string));
-        // For an unknown result, the reading and the reason are the same text.
+        // If a check's result is unknown, its reading and its reason are the same text. Show that text only once.
         reading.dedup();
         rows.add_row([
             check.name.to_string(),
@@ -72,7 +72,7 @@ struct MergedCause {
     /// Reasons with the same key are merged.
     key: String,
     kind: &'static str,
-    /// The sources that cannot be observed for this reason; empty for other kinds of reason.
+    /// If the cause is that something cannot be observed, these are the affected data sources. Empty for other causes.
     sources: Vec<ReadingSource>,
     text: String,
     remedies: Vec<String>,

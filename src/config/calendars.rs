@@ -22,7 +22,8 @@ pub const CALENDAR_TESTS_SUFFIX: &str = ".calendar.test.yaml";
 #[derive(Clone, Debug, Default)]
 pub(crate) struct CalendarSet {
     valid: BTreeMap<CalendarName, Calendar>,
-    /// The names of invalid calendar files. They were already reported and must not be reported as missing too.
+    /// The names of calendars whose files are invalid. These files were already reported, so the calendars must not be
+    /// reported as missing too.
     invalid: BTreeSet<String>,
 }
 
@@ -120,7 +121,7 @@ fn check_calendar(checker: &mut SectionChecker) {
             );
         }
     }
-    // An invalid list was already reported and does not count as empty.
+    // An invalid list does not count as empty here, because its mistake was already reported.
     let none = |list: &str| checker.get_list(list).is_empty() && (checker.has_valid(list) || !checker.is_written(list));
     if none("open") && none("also_open") {
         let text = "this calendar never opens, so nothing that names it would ever begin; add a window: open: [{days: [mon, \

@@ -1,7 +1,8 @@
-//! The groups of keys that several sections share for connecting to a server, and the checks of them.
+//! The connection settings that several sections share, and their checks.
 //!
-//! `ca_file` and `fingerprint` are declared in each section, because the published schema describes them differently
-//! in each. A section that flattens one of these groups denies unknown keys through its schema, since serde cannot.
+//! `ca_file` and `fingerprint` are not shared but declared in each section, because the published schema describes them
+//! differently in each. serde cannot reject unknown keys in a section that uses `flatten` to include shared settings,
+//! so the section's schema rejects them.
 
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -42,7 +43,8 @@ pub(super) fn check_login(section: &mut SectionChecker, url_key: &str) {
     section.forbid_both("user", "token_file");
 }
 
-/// Checks that `cert_file` and `key_file` are set together and match, and that the server is trusted in only one way.
+/// Checks that `cert_file` and `key_file` are set together and match. Also checks that `ca_file` and the fingerprint
+/// are not both set.
 pub(super) fn check_tls_keys(section: &mut SectionChecker, fingerprint_key: &str) {
     section.require_both_or_none("cert_file", "key_file");
     if let (Some(cert), Some(key)) = (section.get_str("cert_file"), section.get_str("key_file"))

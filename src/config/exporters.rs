@@ -1,9 +1,11 @@
 //! The labels and health metrics that common Prometheus exporters use for hardware parts.
 //!
-//! Unless a policy sets its own, it takes from here the labels that may name the broken part and the queries that prove
-//! the part healthy. Every query yields 1 for healthy and 0 for faulty. The last word in a selector, as in `{name}`, is
-//! the label that names the part; if the alert names a part, only such a query can prove it healthy. A selector that
-//! ends in `{node}` covers all parts of the node. See `docs/EXPORTERS.md`.
+//! These are the defaults for policies that do not set their own: the labels that may name the broken part, and the
+//! queries that prove the part healthy. Every query yields 1 for healthy and 0 for faulty.
+//!
+//! The last word in a query's selector, as in `{name}`, is the label that names the part. A selector that ends in
+//! `{node}` covers all parts of the node instead. If the alert names a part, only a query that names the part can prove
+//! it healthy. See `docs/EXPORTERS.md`.
 
 use pitlane_model::rules::SensorQuery;
 
@@ -15,7 +17,8 @@ struct PartClass {
     queries: &'static [&'static str],
 }
 
-/// In the queries, `>= 0` drops unavailable readings (NaN), which would otherwise count as faulty.
+/// The labels and queries of every known class of part. In the queries, `>= 0` drops unavailable readings (NaN), which
+/// would otherwise count as faulty.
 const CLASSES: [PartClass; 10] = [
     PartClass {
         name: "fan",
@@ -36,7 +39,8 @@ const CLASSES: [PartClass; 10] = [
             "redfish_chassis_temperature_sensor_health{sensor} == bool 1",
         ],
     },
-    // A power supply that was pulled out also reads as healthy; its presence is checked in the machine's parts list.
+    // These queries report a power supply as healthy even if it was pulled out. The machine's parts list is used to
+    // check that it is present.
     PartClass {
         name: "psu",
         labels: &["component", "name", "power_supply", "id"],
@@ -46,7 +50,7 @@ const CLASSES: [PartClass; 10] = [
             "redfish_chassis_power_powersupply_health{power_supply} == bool 1",
         ],
     },
-    // The kernel counts errors since boot, so its counter can prove the repair only after a reboot.
+    // The kernel's counter includes all memory errors since boot. It can therefore prove a repair only after a reboot.
     PartClass {
         name: "ecc",
         labels: &["component", "dimm", "name", "memory", "id", "controller"],
@@ -60,9 +64,9 @@ const CLASSES: [PartClass; 10] = [
             "node_edac_uncorrectable_errors_total{node} == bool 0",
         ],
     },
-    // These queries test whether the error count still grows. `increase` keeps a value for an hour after its counter is
-    // gone, so it is multiplied by the counter: the product is absent if the counter is gone, and 0 after a reboot
-    // reset it.
+    // The `increase` queries test whether the error count still grows. `increase` alone would keep its value for an
+    // hour after the counter is gone, so it is multiplied by the counter. The product is absent if the counter is gone,
+    // and 0 if a reboot has reset the counter.
     PartClass {
         name: "ecc-correctable",
         labels: &["component", "dimm", "name", "memory", "id", "controller"],
@@ -74,9 +78,9 @@ const CLASSES: [PartClass; 10] = [
             "(increase(node_edac_correctable_errors_total{node}[1h]) * node_edac_correctable_errors_total{node}) == bool 0",
         ],
     },
-    // Query all disks of the node, because a new disk often has another name. A disk that was only removed is detected
-    // elsewhere. The scripts that write SMART and controller values to text files may have stopped, so files older than
-    // two hours are ignored.
+    // Query all disks of the node, because a new disk often has another name. A disk that was removed but not replaced
+    // is detected elsewhere. SMART and controller values come from text files that scripts write. Files older than two
+    // hours are ignored, because the script may have stopped.
     PartClass {
         name: "disk",
         labels: &[
@@ -120,8 +124,9 @@ const CLASSES: [PartClass; 10] = [
             r#"node_zfs_zpool_state{state="online", zpool} == bool 1"#,
         ],
     },
-    // The kernel also removes a port from its bond when it drops off the bus, so compare with the largest bond size of
-    // the last week. `rate` keeps a value for a while after its counter is gone; `and` filters that out.
+    // When a port drops off the bus, the kernel also removes it from its bond, so the bond looks complete. The active
+    // ports are therefore compared with the largest bond size of the last week. `rate` keeps a value for a while after
+    // its counter is gone; the `and` drops such values.
     PartClass {
         name: "nic",
         labels: &["component", "master", "device", "interface", "port", "network_port", "id", "name"],
@@ -209,8 +214,8 @@ mod tests {
         );
     }
 
-    /// If a query's label were missing from `labels`, the part would have no name and the node's other parts would
-    /// prove it healthy.
+    /// Every label by which a query selects a part must be in the class's `labels`. Otherwise the broken part would get
+    /// no name, and the node's other parts could wrongly prove it healthy.
     #[test]
     fn every_label_that_a_query_asks_for_names_the_part() {
         for class in &CLASSES {

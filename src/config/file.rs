@@ -158,8 +158,8 @@ pub(crate) fn check_config_file(document: &CheckedDocument, mistakes: &mut Mista
     }
 }
 
-/// Tickets and silences are looked up by the cluster's name, so they require one, and it must be safe in every query
-/// language.
+/// Requires a cluster name if tickets or silences are configured, because they are looked up by that name. The name
+/// must be safe to use in every query language.
 fn check_cluster_name(file: &mut SectionChecker) {
     let tickets = file.get_str("tickets.kind").is_some_and(|kind| kind != "board");
     let user = if tickets { "tickets" } else { "alertmanager.silences" };

@@ -13,11 +13,11 @@ use serde::Deserialize;
 use super::mistakes::{Mistakes, SourcePosition};
 use super::pem;
 
-/// No configuration, secret or certificate file is larger than this.
+/// The size limit of a configuration, secret or certificate file.
 const MAX_FILE_BYTES: u64 = 4 << 20;
 
-/// The schema formats that mark a reference. Files with a format in `PRIVATE_FORMATS` should be readable only by the
-/// service.
+/// The schema formats of settings that refer to a path, a file or an environment variable. Files with a format in
+/// `PRIVATE_FORMATS` should be readable only by the service.
 pub(crate) const REFERENCE_FORMATS: [&str; 15] = [
     "path",
     "file",
@@ -27,10 +27,12 @@ pub(crate) const REFERENCE_FORMATS: [&str; 15] = [
     "api-token-file",
     "api-token-variable",
     "certificate-file",
-    // Like `certificate-file`, but a file without certificates is only noted; the system is then unreachable.
+    // Like `certificate-file`, but a file without certificates causes only a note. The outside system that needs the
+    // file is then unreachable.
     "authorities-file",
     "key-file",
-    // The following files are read again on renewal or by another program, so the path is kept instead of the contents.
+    // For the following formats the path is kept instead of the contents, because the file is read again after a
+    // renewal or by another program.
     "certificate-path",
     "chain-path",
     "key-path",
@@ -67,8 +69,8 @@ impl From<Pem> for Vec<u8> {
 /// The value that replaces a reference in the configuration.
 pub(crate) struct ResolvedReference {
     pub text: String,
-    /// A problem that is reported as a note and does not stop the start. The service may have a node in maintenance, so
-    /// it must start even if one component may not work.
+    /// A problem that is reported as a note and does not keep the service from starting. A node may be in maintenance,
+    /// so the service must start even if one of its components may not work.
     pub warning: Option<String>,
 }
 
@@ -99,7 +101,8 @@ pub(crate) fn resolve_reference(
             return parse_api_token(&text, name);
         }
         "api-token-file" => return parse_api_token(&read()?, &shown.to_string()),
-        // A template's secret may be a whole header, so it is treated like a password and not like a token.
+        // A secret for a template may be a whole HTTP header. It is therefore parsed like a password, without the
+        // stricter rules for a token.
         "secret-file" if key.ends_with("password_file") || key.contains("secret_files.") => {
             return parse_password(read()?.trim(), &path);
         }
@@ -145,7 +148,8 @@ pub(crate) fn resolve_reference(
     Ok(ResolvedReference { text, warning })
 }
 
-/// Reads certificates or keys. Comments in the file may have any encoding.
+/// Reads a PEM file with certificates or keys. Invalid UTF-8 is tolerated, because comments in the file may have any
+/// encoding.
 pub(crate) fn read_pem(path: &Path) -> Result<String, String> {
     let bytes = read_bytes(path, MAX_FILE_BYTES).map_err(|why| why.to_string())?;
     Ok(String::from_utf8_lossy(&encoding::strip_byte_order_mark(bytes)).into_owned())

@@ -21,7 +21,8 @@ use super::store::StoreBackupSettings;
 
 /// Keys that apply to the whole process and are allowed only in the fleet's file.
 const FLEET_ONLY_KEYS: [&str; 7] = ["state", "log", "http", "store", "clusters", "cluster_labels", "shared_budgets"];
-/// The one key allowed in both files. The fleet's kill file stops all clusters.
+/// The only key that is allowed both in the fleet's file and in a cluster's file. The fleet's kill file stops all
+/// clusters.
 const KEY_IN_BOTH_FILES: &str = "kill_file";
 
 /// The configuration of one process: a single cluster or a fleet.
@@ -31,7 +32,7 @@ pub enum ServiceConfig {
     Fleet {
         /// The settings that all clusters share, such as listener, log and state. It describes no cluster.
         front: Box<ClusterConfig>,
-        /// Sorted by name.
+        /// The configuration of each cluster, sorted by name.
         clusters: Vec<ClusterConfig>,
     },
 }
@@ -111,8 +112,8 @@ fn load_fleet(document: CheckedDocument, mistakes: &mut Mistakes) -> Option<Serv
         .map_err(|why| file.report_mistake("clusters", format!("cannot read {}: {why}", dir.display())))
         .ok()?;
     for (path, text) in files::find_misnamed_files(&paths) {
-        // `paris.yml` was probably meant as a cluster and is a mistake; `paris.yaml.txt` may be a backup copy and is
-        // only noted.
+        // A file like `paris.yml` was probably meant to be loaded, so it is reported as a mistake. A file like
+        // `paris.yaml.txt` may be a backup copy, so it causes only a note.
         match path.extension().is_some_and(|ending| ending == "yml") {
             true => file.report_mistake("clusters", text),
             false => file.add_note("clusters", text),

@@ -63,12 +63,16 @@ pub(crate) fn convert_by_format(schema: &Value, value: Value) -> Result<Value, S
     .map(|()| value)
 }
 
-/// For a value that is obviously a slip, returns the value to use instead and a note. The file is not refused: after an
-/// upgrade, a service with a node in maintenance must still start with a file that an older version accepted.
+/// Corrects a value whose intended meaning is obvious, such as a size without a unit. Returns the value to use and a
+/// note.
+///
+/// Such a value does not make the file invalid, because an older version may have accepted it. After an upgrade, a
+/// service with a node in maintenance must still start.
 pub(crate) fn correct_obvious_slip(schema: &Value, value: &Value) -> Option<(Value, String)> {
     let text = value.as_str()?;
     let (corrected, why) = match schema["format"].as_str()? {
-        // Proxmox gives sizes in MiB, and a bare 2048 cannot sensibly mean bytes.
+        // Read a small number without a unit as MiB, the unit that Proxmox uses. A size of 2048 cannot sensibly mean
+        // bytes.
         "size" if text.parse().is_ok_and(|count: u64| (1..1 << 20).contains(&count)) => {
             let corrected = format!("{text}MiB");
             let why = format!("{text} has no unit and counts as {corrected}; write that");
@@ -95,7 +99,8 @@ fn clamp_duration_with_note(text: &str, schema: &Value) -> Option<(String, Strin
 fn correct_page_url_with_note(text: &str, page_paths: &[Value]) -> Option<(String, String)> {
     let base = base_url(text, page_paths);
     let rest = text.strip_prefix(base).filter(|rest| !rest.trim_matches('/').is_empty())?;
-    // Keep the URL and only add a note: behind a proxy, the system may really be at a path named like one of its pages.
+    // The path looks like one of the system's web pages, but a proxy may really serve the system there. So keep the URL
+    // and only add a note.
     if !rest.contains(['?', '#']) && !rest.starts_with("/api") && !rest.starts_with("/redfish") {
         let why = format!(
             "{rest} is the address of a page, as a browser shows it, unless a proxy has it so; write only {base}"
@@ -140,7 +145,7 @@ fn validate_duration(text: &str, schema: &Value) -> Result<(), String> {
 }
 
 fn validate_url(text: &str, schema: &Value) -> Result<(), String> {
-    // Use the key's own example, because each system has its own usual port.
+    // Take the example URL from this setting's schema, because each system has its own usual port.
     let example = schema["examples"][0].as_str().unwrap_or("https://192.0.2.11:8006");
     let wrong = || format!("{:?} is no URL; write for example {example}", strip_credentials(text));
     let parsed: http::Uri = text.parse().map_err(|_| wrong())?;
@@ -163,7 +168,7 @@ fn base_url<'a>(text: &'a str, page_paths: &[Value]) -> &'a str {
     base
 }
 
-/// Strips user and password from a URL, because mistakes appear in logs and on pages.
+/// Strips the user and password from a URL. Error messages quote the URL, and they appear in logs and on web pages.
 fn strip_credentials(text: &str) -> &str {
     text.rsplit_once('@').map_or(text, |(_, host)| host)
 }

@@ -83,7 +83,7 @@ fn add_missing_setting_hints(config: &ClusterConfig, hints: &mut Vec<String>) {
     if config.tokens.is_empty() {
         hint("no tokens: nobody may ask, and no alert can be delivered");
     }
-    // In a fleet `site.clusters` is empty, because the fleet routes the alerts.
+    // This hint never appears in a fleet: `site.clusters` is empty there, because the fleet routes the alerts.
     let site = &config.rules.mapping.site;
     if let Some(name) = config.cluster.as_ref().filter(|_| !site.clusters.is_empty() && !site.configured) {
         hint(&format!(
@@ -93,7 +93,8 @@ fn add_missing_setting_hints(config: &ClusterConfig, hints: &mut Vec<String>) {
     }
 }
 
-/// Only the cluster knows its members, but node names that appear in several settings should match each other.
+/// Adds hints about node names that differ between settings. The settings can only be compared with each other, because
+/// the real members are known only to the cluster.
 fn add_node_name_hints(config: &ClusterConfig, hints: &mut Vec<String>) {
     let endpoints: BTreeSet<&str> = config.proxmox.iter().flat_map(|p| &p.endpoints).map(|e| e.node.as_str()).collect();
     let helpers: BTreeSet<&str> =
@@ -113,7 +114,8 @@ fn add_node_name_hints(config: &ClusterConfig, hints: &mut Vec<String>) {
         for name in endpoints.difference(&helpers) {
             hints.push(format!("hand.members lacks {name}, which is an endpoint; install the helper there, too"));
         }
-        // With a single endpoint the other members are discovered, so only report names that are nearly identical.
+        // If only one endpoint is configured, the other members are discovered at runtime. In that case, report a
+        // helper's node only if its name is nearly identical to the endpoint's.
         for name in helpers.difference(&endpoints).filter(|name| {
             endpoints.len() > 1
                 || closest_match(name, endpoints.iter().copied()).is_some_and(|e| is_spelt_alike(e, name))
@@ -121,7 +123,8 @@ fn add_node_name_hints(config: &ClusterConfig, hints: &mut Vec<String>) {
             hints.push(format!("hand.members names {name}, which is no endpoint; are the names spelt alike?"));
         }
     }
-    // One or two names are not a full list of members; the others are discovered.
+    // Treat the known names as the full list of members only if there are more than two. Otherwise the remaining
+    // members are discovered at runtime.
     let whole = known.len() > 2;
     let doubtful = |name: &str| {
         !known.contains(name)
@@ -135,8 +138,8 @@ fn add_node_name_hints(config: &ClusterConfig, hints: &mut Vec<String>) {
     }
 }
 
-/// Any health code is accepted, even one newer than pitlane. Point out likely typos, which would otherwise be noticed
-/// only during a drain.
+/// Adds hints about likely typos in Ceph health codes, which would otherwise be noticed only during a drain. Unknown
+/// codes are still accepted, because they may be newer than pitlane.
 fn add_health_code_hints(config: &ClusterConfig, hints: &mut Vec<String>) {
     for code in &config.rules.limits.ceph_benign {
         if ceph_codes::find_health_code(code).is_none()
@@ -176,7 +179,8 @@ fn is_quoted(text: &str) -> bool {
     text.len() > 2 && ['"', '\''].into_iter().any(|quote| text.starts_with(quote) && text.ends_with(quote))
 }
 
-/// The kill file is created with `touch` in an emergency, which is too late to learn that its directory is missing.
+/// Adds a hint if the kill file's directory is missing. Otherwise the operator would find out only in an emergency,
+/// when creating the file with `touch` fails.
 fn add_kill_file_hint(config: &ClusterConfig, hints: &mut Vec<String>) {
     let dir = match config.kill_files.first().and_then(|file| file.parent()) {
         Some(dir) if !dir.as_os_str().is_empty() => dir,

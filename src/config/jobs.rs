@@ -32,7 +32,8 @@ impl ClusterConfig {
     /// `/clusters/NAME` in a fleet.
     pub fn job_sheet_settings(&self, path_prefix: &str) -> JobSheetSettings {
         let root = self.http.public_url.as_deref().map(|url| url.trim_end_matches('/'));
-        // The API token serves as the secret: it is long, known to every instance, and never shown to users.
+        // The access codes of job sheets are derived from the Proxmox API token. It is a suitable secret: it is long,
+        // known to every instance, and never shown to users.
         let secret = self.proxmox.as_ref().map_or("", |proxmox| proxmox.api_token());
         let mut jobs = JobSheetSettings::new(secret, root.map(|root| format!("{root}{path_prefix}")));
         let JobSettings { phone, machines, photos, .. } = self.file.jobs.clone();

@@ -6,7 +6,7 @@
 //! To add a setting, add a field to the type of its section. That one type defines the syntax, the schema for editors
 //! and the value in use. A rule that spans several keys goes into the check function in the same file.
 
-// Reading a file: mistakes, string formats, referenced files and validation against the schema.
+// The following modules read a file, validate it against its schema and collect its mistakes.
 mod files;
 mod formats;
 pub mod mistakes;
@@ -18,7 +18,8 @@ pub mod wall_time;
 mod yaml_pitfalls;
 mod yaml_tree;
 
-// Separate files: tokens, ticket templates, calendars, policies, their tests, and the input of the offline planner.
+// The following modules handle files other than `pitlane.yaml`: tokens, ticket templates, calendars, policies, their
+// tests, and the input of the offline planner.
 pub mod calendar_test;
 pub mod calendars;
 pub mod planning;
@@ -32,7 +33,7 @@ pub mod texts;
 mod ticket_template;
 mod tokens;
 
-// `pitlane.yaml` and its sections.
+// The following modules define `pitlane.yaml` and its sections.
 mod alarms;
 mod bmc;
 mod cluster;
@@ -52,7 +53,8 @@ mod status_page;
 mod store;
 mod tickets;
 
-// The loaded configuration of one cluster or a fleet, hints about it, and the locations of the service and its state.
+// The following modules load the configuration of a cluster or a fleet, give hints about it, and locate the service and
+// its state.
 mod fleet;
 mod hints;
 mod load;

@@ -34,7 +34,8 @@ pub struct ClusterConfig {
     pub calendars: Vec<Calendar>,
     /// While one of these files exists, no new work is started.
     pub kill_files: Vec<PathBuf>,
-    /// Set if the mode is `act` but the setting `self` is missing.
+    /// The mistake to report if the mode is `act` but the section `self` is missing. That section says where pitlane
+    /// itself runs.
     pub missing_self: Option<Mistake>,
     /// Files that only the service should be able to read, each with the key that names it.
     pub private_files: Vec<(String, PathBuf)>,
@@ -120,7 +121,7 @@ pub(crate) fn build_cluster_config(mut document: CheckedDocument, mistakes: &mut
     let policies_dir = named("/policies");
     let (policies, mut calendars) = policy::load_policies_and_calendars(policies_dir.as_deref(), mistakes);
     if policies_dir.is_none() {
-        // The shipped calendars are only examples; no shipped policy refers to them.
+        // Drop the shipped calendars. They are only examples, and no shipped policy refers to them.
         calendars.clear();
     }
     notify::check_policy_channels(&policies, &document, mistakes);
@@ -182,7 +183,8 @@ fn build_rules(file: &ConfigFile, policies: Vec<Policy>, calendars: Vec<Calendar
     }
 }
 
-/// Reads the recovery limits. The model groups them in one type; in the file they are ordinary keys of `limits`.
+/// Reads the recovery limits. In the file they are ordinary keys of the section `limits`, while the model has a
+/// separate type for them.
 fn read_recovery_limits(file: &SectionChecker) -> RecoveryLimits {
     let required = match file.get("limits.require_backup") {
         Some(true) => BackupRequired::Yes,
@@ -191,8 +193,9 @@ fn read_recovery_limits(file: &SectionChecker) -> RecoveryLimits {
     RecoveryLimits { required, ..file.get("limits").unwrap_or_default() }
 }
 
-/// Detects mode `act` without `self`. No node is drained then, but the configuration is accepted, because a service
-/// that owes something must be able to start and undo it.
+/// Detects that the mode is `act` but the section `self` is missing. No node is drained in that state.
+///
+/// The configuration is still accepted, because the service must be able to start and undo the changes that it owes.
 fn find_missing_self_setting(document: &CheckedDocument, mistakes: &Mistakes) -> Option<Mistake> {
     let acts = document.json["mode"] == "act" && document.json.get("self").is_none();
     let text = "mode act needs to know where pitlane itself runs, and lets no node leave before; write self: {vmid: N}, {node: \

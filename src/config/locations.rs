@@ -1,5 +1,6 @@
-//! Finds the service's address and a cluster's file, policies and state. The command line uses this because it may not
-//! be allowed to read the secrets. Unrelated mistakes in the file are left to `config check`.
+//! Finds the service's address and a cluster's file, policies and state, without loading the whole configuration. The
+//! command line needs this, because its user may not be allowed to read the secrets. Unrelated mistakes in the file are
+//! left to `config check`.
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
@@ -87,7 +88,8 @@ impl PolicySettings {
     /// Reads the policy directory and the alert mapping from a configuration file.
     ///
     /// # Errors
-    /// All mistakes in the file, because the key `policies` itself may be misspelt.
+    /// The file has any mistake. Even a mistake in another key counts, because that key may be a misspelling of
+    /// `policies`.
     pub fn from_config_file(path: &Path) -> Result<Self, Mistakes> {
         let mut mistakes = Mistakes::default();
         let document = read_unresolved_config(path, &mut mistakes);
@@ -103,7 +105,7 @@ impl PolicySettings {
 /// # Errors
 /// The cluster name is missing or unknown.
 pub fn find_cluster_file(path: &Path, cluster: Option<&str>) -> Result<PathBuf, String> {
-    // The command that reads the file next reports its mistakes.
+    // Ignore the file's mistakes here. The command reports them when it reads the file.
     let Some(document) = read_unresolved_config(path, &mut Mistakes::default()) else { return Ok(path.to_owned()) };
     let dir = document.json["clusters"].as_str().map(|dir| parent_dir(path).join(dir));
     match (dir, cluster) {

@@ -14,8 +14,8 @@ use super::table::CsvTable;
 const NODE_HEADERS: [&str; 8] = ["node", "name", "host", "hostname", "server", "machine", "device", "system name"];
 const SERIAL_HEADERS: [&str; 7] =
     ["serial", "serial number", "serial no", "serial no.", "serialnumber", "service tag", "s/n"];
-/// The location columns, from the largest area to the smallest. Each has its accepted headers and the word that is put
-/// before a bare number.
+/// The location columns, from the largest area to the smallest. Each entry has the column's accepted headers and a
+/// prefix for cells that hold only a number, so that `14` becomes `rack 14`.
 const LOCATION_COLUMNS: [(&[&str], &str); 8] = [
     (&["place", "location"], ""),
     (&["site", "data center", "datacenter"], ""),

@@ -27,7 +27,8 @@ const REQUIRED_VARIABLES: [&str; 6] = ["title", "body", "urgency", "at", "sender
 /// Template variables that some notices lack.
 const OPTIONAL_VARIABLES: [&str; 4] = ["node", "case", "link", "to"];
 
-/// The key path of a template text, the text, and the format that it must have when rendered.
+/// One text of a notice template: its key path in the file, the text itself, and the format that it must have when
+/// rendered.
 type TemplatePart<'t> = (String, &'t str, RenderFormat);
 
 fn template_parts(template: &NoticeTemplate) -> Vec<TemplatePart<'_>> {
@@ -67,8 +68,8 @@ pub(crate) fn check_notice_template(template: &NoticeTemplate, file: &mut Sectio
     }
 }
 
-/// The settings that a channel must provide for this template: `token`, or names such as `values.topic`. Variables that
-/// the template can do without are not included.
+/// The settings that a channel must provide for this template: `token`, or names such as `values.topic`. A setting is
+/// required only if the template fails to render without it.
 pub(crate) fn required_settings(template: &NoticeTemplate) -> BTreeSet<String> {
     let mut needs = BTreeSet::new();
     for (_, text, form) in template_parts(template) {

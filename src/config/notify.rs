@@ -156,7 +156,7 @@ fn load_channel_template(channel: &mut SectionChecker) -> Option<Value> {
     serde_json::to_value(template).ok()
 }
 
-/// Checks that the channels named in policies exist; otherwise a page would be lost when it is needed.
+/// Checks that the channels named in policies exist. Otherwise an urgent notice to such a channel would be lost.
 pub(crate) fn check_policy_channels(policies: &[Policy], document: &CheckedDocument, mistakes: &mut Mistakes) {
     let channels = document.json["notify"]["channels"].as_object();
     let channels: Vec<&str> = channels.into_iter().flat_map(|all| all.keys().map(String::as_str)).collect();

@@ -13,7 +13,8 @@ use super::section::SectionChecker;
 
 /// The directory in which Linux lists the network interfaces.
 const INTERFACES_DIR: &str = "/sys/class/net";
-/// A machine with more interfaces is a hypervisor, whose bridges say nothing about where pitlane runs.
+/// The most network interfaces that are read. A machine with more is a hypervisor, and the addresses of its bridges say
+/// nothing about where pitlane runs.
 const INTERFACES_MAX: usize = 64;
 
 /// Where pitlane itself runs.

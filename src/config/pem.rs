@@ -1,5 +1,5 @@
-//! Validates certificates and keys when the configuration is read, so that TLS or ssh does not first reject them when
-//! they are needed.
+//! Validates certificates and keys when the configuration is read. Otherwise a bad one would be noticed only when TLS
+//! or ssh needs it.
 
 use std::path::Path;
 

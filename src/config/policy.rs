@@ -57,7 +57,7 @@ fn fill_derived_defaults(policy: &mut Value, calendar: Option<&Calendar>) {
     if let (Some(labels), Some(policy)) = (exporters::component_labels(&class_name), policy.as_object_mut()) {
         policy.entry("component_labels").or_insert(json!(labels));
     }
-    // A policy that opens no case may omit `prove` and `work_order`; these placeholders are then never used.
+    // A policy that opens no case may omit `prove` and `work_order`. Fill them with dummy values, which are never used.
     let prove = json!({"soak": policy["confirm"]["within"], "checks": ["alerts_clear"]});
     let order = json!({"title": "{{ node }}: {{ component }}"});
     for (path, key, value) in [
@@ -135,8 +135,10 @@ pub fn minimal_rules(policies: Vec<Policy>) -> Rules {
     }
 }
 
-/// Reads the policy and calendar files of a directory, without tests. Returns each file's path and text, sorted by
-/// name. An unreadable file has no text and is reported as a mistake. An empty result is reported too.
+/// Reads the policy and calendar files of a directory, but not their test files. Returns each file's path and text,
+/// sorted by name.
+///
+/// An unreadable file has no text and is reported as a mistake. A directory without any such files is reported too.
 fn read_policy_files(dir: &Path, mistakes: &mut Mistakes) -> Vec<(String, Option<String>)> {
     mistakes.switch_to_file(dir.display().to_string());
     let mut paths = match files::list_dir(dir) {

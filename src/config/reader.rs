@@ -23,7 +23,7 @@ pub struct CheckedDocument {
     pub root: YamlNode,
     /// Files that only the service should be able to read, each with the key that names it.
     pub private_files: Vec<(String, PathBuf)>,
-    /// The correct paths of keys that were misspelt.
+    /// For each misspelt key, the key path that was probably meant.
     pub misspelt: Vec<String>,
     valid: bool,
 }
@@ -34,7 +34,8 @@ impl CheckedDocument {
         if !self.valid {
             return None;
         }
-        // The schema is derived from the type, so this should not fail. If they ever disagree, report it as a mistake.
+        // Deserializing should not fail, because the document matches a schema that is derived from the type. If it
+        // fails anyway, report that as a mistake.
         let value = T::deserialize(&self.json);
         value.map_err(|error| mistakes.add_mistake(SourcePosition::START, format!("cannot be read: {error}"))).ok()
     }

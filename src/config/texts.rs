@@ -19,7 +19,7 @@ macro_rules! files {
     ($($name:literal),+ $(,)?) => { &[$(($name, include_str!(concat!("../../docs/texts/", $name, ".yaml")))),+] };
 }
 
-/// The shipped text files, each as its name without `.yaml` and its contents.
+/// The shipped translation files. Each entry is the file's name without `.yaml`, followed by its contents.
 pub const FILES: &[(&str, &str)] =
     files!("status.en", "status.fr", "status.de", "letters.en", "letters.fr", "letters.de");
 

@@ -170,7 +170,8 @@ fn strip_rest_path(url: &str) -> Option<&str> {
     Some(&url[..=at])
 }
 
-/// Reports a word that is listed for two statuses, because its meaning would depend on their order.
+/// Reports a status name that appears twice under `statuses`. Its meaning would otherwise depend on the order of the
+/// entries.
 fn check_unique_status_words(file: &mut SectionChecker) {
     if let Some(word) =
         file.get::<TicketStatusNames>("statuses").as_ref().and_then(TicketStatusNames::find_duplicate_status_name)

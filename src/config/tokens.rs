@@ -36,7 +36,8 @@ struct TokenEntry {
     clusters: Option<Vec<ClusterName>>,
 }
 
-/// The texts that a shell hashes in place of a token if the token generator is missing or the variable is misspelt.
+/// Blank texts that must not be accepted as tokens. A shell command hashes one of these by accident if the token
+/// generator is missing or the variable is misspelt.
 const EMPTY_TOKENS: [&str; 5] = ["", "\n", "\r\n", " ", " \n"];
 
 pub fn parse_tokens_file(text: &str, mistakes: &mut Mistakes) -> Vec<KnownToken> {
@@ -78,7 +79,8 @@ mod tests {
 
     #[test]
     fn the_hash_of_an_empty_token_is_refused_with_its_position() {
-        // The hashes that `TOKEN=$(missing-program); printf %s "$TOKEN" | sha256sum` prints, and the same with `echo`.
+        // These are the hashes of an empty token. They result from `TOKEN=$(missing-program); printf %s "$TOKEN" |
+        // sha256sum`, or from the same command with `echo`.
         for hash in [
             "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855",
             "E3:B0:C4:42:98:FC:1C:14:9A:FB:F4:C8:99:6F:B9:24:27:AE:41:E4:64:9B:93:4C:A4:95:99:1B:78:52:B8:55",

@@ -83,7 +83,8 @@ fn is_separator_position(line: &str, char_index: usize) -> bool {
     before.is_none_or(|c| matches!(c, ':' | '-' | ',' | '{' | '[' | '}' | ']'))
 }
 
-/// Finds the start of a value that needs quotes: it begins with `{{`, closes its `[` before its end, or contains `: `.
+/// Finds the start of a value that needs quotes. Such a value begins with `{{`, has more text after a leading `[…]`, or
+/// contains `: `.
 fn index_of_text_needing_quotes(line: &str) -> Option<usize> {
     let mut rest = line.trim_start();
     while let Some(item) = rest.strip_prefix("- ") {

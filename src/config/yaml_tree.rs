@@ -9,7 +9,7 @@ use granit_parser::{Event, Parser, ScalarStyle, ScanError};
 use super::mistakes::{Mistakes, SourcePosition};
 use super::yaml_pitfalls;
 
-/// No real configuration is nested more deeply than this.
+/// The limit on nesting depth. No real configuration is nested more deeply.
 const DEPTH_MAX: usize = 24;
 
 /// A YAML value with its position in the file.
@@ -17,7 +17,8 @@ const DEPTH_MAX: usize = 24;
 pub struct YamlNode {
     pub place: SourcePosition,
     pub kind: YamlValue,
-    /// An unquoted scalar is directly followed by a comment such as `#3`, which may have been meant as part of it.
+    /// Whether the node is an unquoted scalar that is followed by a comment such as `#3`. The author may have meant the
+    /// comment as part of the value.
     pub cut_by_comment: bool,
 }
 
@@ -174,8 +175,8 @@ impl<'a, I: granit_parser::BorrowedInput<'a>> TreeBuilder<'a, I> {
         }
     }
 
-    /// Whether the scalar just read is followed by `#` without a space. `#3` may be meant as a number, while `# 3` is
-    /// clearly a comment.
+    /// Whether the scalar just read is followed by a comment with a letter or digit directly after its `#`. `#3` may be
+    /// meant as a number, while `# 3` is clearly a comment.
     fn is_cut_by_comment(&self) -> bool {
         let rest = self.text.get(self.end..).unwrap_or_default().trim_start_matches(' ');
         rest.strip_prefix('#').is_some_and(|comment| comment.starts_with(char::is_alphanumeric))

@@ -1,8 +1,8 @@
 //! Looks at a machine's earlier cases: whether a part fails again after a repair, and how often a node was drained for
 //! an alarm.
 //!
-//! The result makes the work order ask for a replacement, and calls for a person if a node was drained too often. It
-//! opens no case and never affects returning a node to service.
+//! If a part fails again, the work order asks for a replacement. If a node was drained too often, a person is called
+//! in. This module opens no case and never affects returning a node to service.
 
 use std::time::Duration;
 
@@ -15,7 +15,8 @@ use pitlane_model::time::age_at;
 
 use super::view::DecisionView;
 
-/// The case's faults that an earlier case repaired within the policy's window.
+/// The case's faults that an earlier case already repaired. Only repairs within the period `memory.within` of the
+/// fault's policy count.
 pub(crate) fn recurring_faults(case: &Case, view: &DecisionView) -> Vec<RecurringFault> {
     let one = |fault: &FaultKey| {
         let memory = &view.fault_policy(case, fault).ok()?.memory;
@@ -39,8 +40,8 @@ pub(crate) fn recurring_faults(case: &Case, view: &DecisionView) -> Vec<Recurrin
     case.faults.iter().filter_map(one).collect()
 }
 
-/// How often an alarm drained the case's node within the window. `None` if no limit is configured or a person requested
-/// the case.
+/// How often the case's node was drained for an alarm within the period of the budget `attempts_per_node`. `None` if
+/// that budget is not configured or a person requested the case.
 pub(crate) fn count_recent_alarm_drains(case: Option<&Case>, view: &DecisionView) -> Option<u32> {
     let bound = view.rules.budgets.attempts_per_node.as_ref()?;
     let case = case.filter(|case| matches!(case.origin, CaseOrigin::Alarm { .. }))?;

@@ -1,5 +1,5 @@
-//! Prevents conclusions from the current time while that time is in doubt. The time itself is corrected before the
-//! decision gets it ([`pitlane_model::clock`]).
+//! Keeps decisions from relying on the current time while the machine's clock may be wrong. The time itself is
+//! corrected before the decision gets it ([`pitlane_model::clock`]).
 
 use pitlane_model::case::Case;
 use pitlane_model::case::schedule::WorkDate;
@@ -14,7 +14,8 @@ pub(super) fn is_time_unknown(view: &DecisionView) -> bool {
     view.seen.clock.unconfirmed && view.cluster().is_err()
 }
 
-/// Whether the work has missed its date. While the time is in doubt, the last result is kept.
+/// Whether the scheduled work has missed its date. While the clock may be wrong, the previous result is returned
+/// instead.
 pub(super) fn is_date_missed(date: WorkDate, case: &Case, view: &DecisionView) -> bool {
     if is_clock_trusted(view) && !is_time_unknown(view) {
         return date.is_missed(view.now);

@@ -163,8 +163,8 @@ fn open_alarm_case<'a>(id: CaseId, fault: &Fault, view: &'a DecisionView<'a>) ->
     context
 }
 
-/// Whether the case was aborted or found to be a false alarm, so that it ends regardless of further faults. Closing it
-/// suppresses the faults that it contains.
+/// Whether the case was aborted or found to be a false alarm. Such a case ends even if further faults appear. When it
+/// closes, the faults that it contains are suppressed.
 fn is_cancelled(case: &Case) -> bool {
     matches!(
         &case.phase,

@@ -29,7 +29,7 @@ pub(crate) struct AlarmStorm {
     pub policy: PolicyName,
     /// When the first fault began. This time identifies the storm for as long as it lasts.
     pub since: Time,
-    /// At least one fault is confirmed, so the storm is not a short failure of the sensors' network.
+    /// Whether at least one fault is confirmed. If so, the storm is more than a short failure of the sensors' network.
     pub confirmed: bool,
 }
 
@@ -76,8 +76,8 @@ pub(crate) fn find_storms(faults: &[Fault], rules: &Rules, now: Time) -> Vec<Ala
     groups.into_iter().flat_map(|((class, domain), all)| find_storms_in_group(class, domain, all, now)).collect()
 }
 
-/// Chains periods that began close together into one storm, however long the whole chain takes. A recovered node still
-/// links the periods before and after its own.
+/// Finds the storms among the fault periods of one class and domain. A period joins a chain if it began soon after the
+/// previous period, so a chain may be of any length. The period of a node that has recovered stays in the chain.
 fn find_storms_in_group(
     class: &str,
     domain: Option<&String>,
@@ -115,16 +115,16 @@ fn find_storms_in_group(
     chains.into_iter().filter_map(storm).collect()
 }
 
-/// Whether the chain of fault periods is a storm now. A storm begins when the policy's number of nodes is reached. It
-/// ends when at most one node is still affected, because that node may have a broken part after all.
+/// Whether the chain of fault periods is a storm now. A storm begins when as many nodes are affected as the policy
+/// specifies. It ends when at most one node is still affected, because that last node may really have a broken part.
 fn is_storm_active(chain: &[PolicyPeriod], now: Time) -> bool {
     let left: BTreeSet<&NodeName> =
         chain.iter().filter(|one| !is_period_over(one, now)).map(|one| &one.fault.key.node).collect();
     left.len() > 1 && has_reached_threshold(chain)
 }
 
-/// Whether the policy's number of nodes was ever affected at once. Uses a single pass, because a wrong alert rule can
-/// produce a hundred thousand periods.
+/// Whether as many nodes as the policy specifies were ever affected at once. Uses a single pass, because a wrong alert
+/// rule can produce a hundred thousand periods.
 fn has_reached_threshold(chain: &[PolicyPeriod]) -> bool {
     let mut last: BinaryHeap<Reverse<(Time, &NodeName)>> = BinaryHeap::new();
     let mut at_once: BTreeMap<&NodeName, usize> = BTreeMap::new();

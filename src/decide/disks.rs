@@ -61,7 +61,7 @@ fn find_disk_by_name(key: &FaultKey, view: &DecisionView) -> Result<OsdDisk, Wai
     if part.osds.is_empty() {
         return Err(Wait::NoOsdOn { node: key.node.clone(), disk: key.component.clone() });
     }
-    // Ceph decides which host the OSDs belong to.
+    // Check with Ceph that each OSD belongs to this node's host.
     for osd in &part.osds {
         find_disk_by_osd(key, *osd, view)?;
     }

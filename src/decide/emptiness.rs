@@ -12,7 +12,7 @@ use pitlane_model::wait::Wait;
 
 use super::view::DecisionView;
 
-/// Makes one observation that the node is empty.
+/// Checks that the node is empty in this turn, and returns a record of that observation.
 ///
 /// # Errors
 /// A guest is on the node, or that cannot be determined.
@@ -62,8 +62,8 @@ pub(crate) fn active_guests_on(snapshot: &ClusterSnapshot, node: &NodeName) -> B
         .collect()
 }
 
-/// The guests that went down with the case's node. After an orderly shutdown they are shown as stopped, so guests that
-/// were running count too, unless pitlane or their owner had stopped them.
+/// The guests that went down with the case's node. After an orderly shutdown of the node, Proxmox shows its guests as
+/// stopped. So a guest also counts if the case recorded it as running, unless pitlane or its owner has stopped it.
 pub(crate) fn stranded_guests(snapshot: &ClusterSnapshot, case: &Case) -> BTreeSet<GuestId> {
     let there = |id: &GuestId| snapshot.guests.get(id).is_some_and(|guest| guest.node == case.node);
     let ran = case.owed.guests.iter().filter(|(id, debt)| {

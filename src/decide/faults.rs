@@ -150,8 +150,8 @@ pub fn map_alert_to_fault<'a>(
     Ok((FaultKey { node, class: policy.class.clone(), component }, policy))
 }
 
-/// For each fault, when the last case that contained it was closed. An alert that was received earlier belongs to that
-/// case and opens no new one, even if it still fires after an abort.
+/// For each fault, when the last case that contained it was closed. An alert received before that time belongs to the
+/// closed case. It opens no new case, even if the case was aborted and the alert still fires.
 fn last_closed_by_fault(closed_cases: &[ClosedCase]) -> BTreeMap<&FaultKey, Time> {
     let mut closed = BTreeMap::new();
     for (key, at) in closed_cases.iter().flat_map(|case| case.faults.iter().map(|key| (key, case.closed_at))) {
@@ -180,7 +180,8 @@ pub fn fault_confirmation(fault: &Fault, policy: &Policy, now: Time) -> Option<J
     })
 }
 
-/// How often the fault's alerts began to fire within the policy's window, as far as Alertmanager showed that.
+/// How often the fault's alerts began to fire within the policy's window. Only firings that Alertmanager showed are
+/// counted.
 pub(crate) fn count_firings_in_window(fault: &Fault, policy: &Policy, now: Time) -> u32 {
     let window = jiff::SignedDuration::try_from(policy.confirm.within.0).unwrap_or(jiff::SignedDuration::MAX);
     let since = now.saturating_sub(window).unwrap_or(Time::MIN);

@@ -61,8 +61,9 @@ pub(crate) fn is_in_place_under_way(case: &Case) -> bool {
         }
 }
 
-/// Turns a service in place into a drain, with a new verdict, if a fault that needs the whole node is confirmed. Flags
-/// that are set stay set. If the faults are unknown nothing changes; the phase makes its own checks.
+/// Turns a service in place into a drain if a fault that needs the whole node is confirmed. The drain needs a new
+/// verdict, and flags that are set stay set. If the faults are unknown, this does nothing; the current phase checks for
+/// that itself.
 pub(crate) fn escalate_if_fault_requires(context: &mut CaseContext) {
     if !is_in_place_under_way(&context.case) {
         return;
@@ -81,7 +82,7 @@ pub(crate) fn escalate_if_fault_requires(context: &mut CaseContext) {
 /// disk, so it is reopened.
 pub(crate) fn escalate_to_drain(context: &mut CaseContext, why: &str) {
     context.case.in_place = None;
-    // Letting Ceph heal around one disk does not mean that the whole host should go down without noout.
+    // A request to let Ceph heal applied only to the disk. The drain takes the whole host down, so it needs noout.
     context.case.heal = false;
     context.case.phase = Phase::new_preparing(context.view.now);
     if let Some(order) = &mut context.case.owed.work_order {
@@ -110,7 +111,8 @@ pub(crate) fn find_disks_to_service(case: &Case, view: &DecisionView) -> Result<
     Ok(found)
 }
 
-/// The case's confirmed in-place faults; or all of them, if none is confirmed and no OSD is known yet.
+/// The case's confirmed faults whose policy asks for service in place. If none is confirmed and no OSD is known yet,
+/// the unconfirmed ones are returned instead.
 fn faults_to_service(
     case: &Case,
     known_repair: &InPlaceRepair,

@@ -23,13 +23,15 @@ mod renamed;
 
 pub(super) use renamed::adopt_new_part_names;
 
-/// Proxmox's parts list is read once a minute; this age allows for two missed reads.
+/// How long Proxmox's parts list stays valid. It is read once a minute, and this allows for two missed reads.
 const PROXMOX_FRESH_FOR: Duration = Duration::from_secs(150);
-/// A slow BMC takes seven minutes for one list, and the next read begins only then.
+/// How long a BMC's parts list stays valid. A slow BMC takes seven minutes to deliver a list, and the next read begins
+/// only after that.
 const BMC_FRESH_FOR: Duration = Duration::from_secs(900);
-/// A list's age is mentioned only from this age on; a younger one is as fresh as lists get.
+/// The age from which messages mention how old a parts list is. A younger list is as fresh as can be expected.
 const MENTION_AGE_FROM: Duration = Duration::from_secs(120);
-/// The kernel reserves a small and varying share of the memory. A missing module is more than this.
+/// By how many percent a part's size may shrink without counting as a difference. The kernel reserves a small and
+/// varying share of the memory; a missing memory module takes away more.
 const SHRINKS_PERCENT_MAX: u64 = 2;
 
 /// How long a list from this source stays valid.
@@ -94,7 +96,8 @@ fn merge_into_baseline(source: PartSource, recorded: &InventoryBaseline, current
     let mut parts = recorded.inventory.parts.clone();
     let differences = find_differences(source, recorded, current);
     for (key, is) in &current.parts {
-        // Do not record a replacement disk: it is recognised as one only while it is missing from the baseline.
+        // Do not add a replacement disk to the baseline. A disk is recognised as a replacement only if the baseline
+        // does not contain it.
         let stands_in =
             |difference: &PartDifference| matches!(difference, PartDifference::Replaced(serial) if *serial == key.slot);
         match parts.get(key) {
@@ -178,7 +181,7 @@ pub(super) fn compare_parts_with_baseline(case: &Case, view: &DecisionView) -> R
     }
 }
 
-/// The wait for a source that lists other kinds of parts but cannot report this kind.
+/// The wait for when a source cannot report parts of this `kind`, although it lists other kinds.
 pub(super) fn unreadable_kind_wait(source: PartSource, kind: PartKind, why: &str) -> Wait {
     let why = UnseenReason::Unknown(PortError::Refused(format!("{kind}: {why}")));
     Wait::CannotSee { source: reading_source(source), why }

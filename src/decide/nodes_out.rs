@@ -59,7 +59,7 @@ pub(crate) fn other_nodes_out(node: &NodeName, view: &DecisionView) -> Result<BT
 /// Too many nodes are out, or that cannot be determined.
 pub(crate) fn check_nodes_out_budget(node: &NodeName, view: &DecisionView) -> Result<(), Wait> {
     let (out, max) = (other_nodes_out(node, view)?, view.rules.budgets.nodes_out_max);
-    // Lowering the budget to zero does not stop a running drain while no other node is out.
+    // If no other node is out, a running drain continues even if the budget has been lowered to zero.
     if out.is_empty() || u32::try_from(out.len()).unwrap_or(u32::MAX) < max {
         return Ok(());
     }

@@ -47,7 +47,8 @@ const TITLE_MAX: usize = 160;
 pub(super) fn add_case_notices(context: &CaseContext, decision: &mut TurnDecision) {
     let case = &context.case;
     for entry in &context.journal {
-        // Only the first report of failed tries causes a notice. Giving up has its own.
+        // Send a notice only the first time that a guest's failed moves are reported. A separate notice is sent if
+        // pitlane gives the move up.
         let tries = context.view.rules.limits.migration_tries_max;
         if matches!(&entry.what, JournalEvent::Waits { wait: Wait::MoveFails { tries: n, .. } } if *n > tries) {
             continue;
@@ -58,7 +59,8 @@ pub(super) fn add_case_notices(context: &CaseContext, decision: &mut TurnDecisio
             Worker::Helper(work) => crate::rounds::notices::round_case_notice(&entry.what, case, work, usual),
         };
         if let Some(text) = text {
-            // A verdict's first reason changes every few minutes, so only one notice says that the node may not leave.
+            // The first reason in a verdict changes every few minutes. So do not repeat the notice that the node may
+            // not leave.
             let again = !matches!(
                 entry.what,
                 JournalEvent::Waits {
@@ -130,7 +132,8 @@ fn is_rebooting_in_round(node: &NodeName, view: &DecisionView) -> bool {
     // The alert keeps firing for a few minutes after the node is back.
     let online = view.cluster().is_ok_and(|cluster| cluster.is_online(node));
     works.any(|work| {
-        // While pitlane is paused the case calls nobody, so suppress the page only for the expected reboot time.
+        // While pitlane is paused, the case does not report a node that stays down. So suppress the page only for the
+        // expected duration of the reboot.
         let watched = view.paused_by().is_none() || age_at(view.now, work.since) < work.back_within.0;
         (matches!(work.stage, WorkStage::Rebooting { .. }) && watched) || (online && work.result.back_after.is_some())
     })
@@ -168,7 +171,7 @@ fn related_notice_ids(id: &NoticeId, view: &DecisionView, decision: &TurnDecisio
 pub(crate) fn draft_case_notice(context: &CaseContext, text: NoticeText) -> NoticeDraft {
     let policy = context.view.case_policy(&context.case).ok();
     let mode = policy.map_or(context.view.rules.mode, |policy| context.view.rules.effective_mode(policy));
-    // Even if the mode has changed to `observe`, a case that still owes something must reach people.
+    // A case that still owes something must send its notices, even if the mode has changed to `observe`.
     let mode = if context.case.owed.is_settled() { mode } else { mode.max(AutomationMode::Approve) };
     NoticeDraft {
         id: NoticeId::for_case(context.case.id, &text.subject),
@@ -394,7 +397,8 @@ pub(crate) fn add_notice(
     if over {
         // Mark this notice itself as ended too; otherwise the paging service would open a new incident for it.
         ends.push(id.clone());
-        // Paging channels that track incidents are told of the end, although they get no other non-urgent notices.
+        // Paging channels normally get only urgent notices. Those that track incidents also get this one, so that they
+        // learn that the incident is over.
         let pages = view.rules.notify.channels_for(Page, Some(&recipients));
         let open = pages.into_iter().filter(|name| view.rules.notify.incidents.contains(name));
         to.extend(open.filter(|name| !to.contains(name)).collect::<Vec<_>>());

@@ -65,8 +65,9 @@ pub fn room_making_candidates(
     planned.map(|planned| planned.guests_to_read).unwrap_or_default()
 }
 
-/// The case's policy after a person requests a drain of its node. An alarm that ended unconfirmed does not affect that
-/// drain, so its calendar and sensor do not apply.
+/// The policy that the case gets when a person requests a drain of its node. If the case's alarm ended before it was
+/// confirmed, the manual policy applies. The calendar and the sensor of the alarm's policy then play no part in the
+/// drain.
 pub(super) fn policy_of_manual_drain(case: &Case, view: &DecisionView) -> PolicyName {
     let is_quiet = |key| view.find_fault(key).is_ok_and(|fault| !fault.is_some_and(Fault::is_firing));
     let unconfirmed = matches!(case.phase, Phase::Confirming { .. }) && case.owed.is_settled();

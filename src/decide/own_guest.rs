@@ -18,7 +18,8 @@ pub(crate) fn find_own_guest<'a>(
         if own.declared == DeclaredLocation::Guest(*id) {
             return Ok(Some((*id, guest)));
         }
-        // Without own MAC addresses there is nothing to compare, so the guest's details are not needed.
+        // If pitlane knows none of its own MAC addresses, there is nothing to compare, and the guest's details are not
+        // needed.
         if !own.macs.is_empty() && !guest.template && !view.guest_detail(*id)?.macs.is_disjoint(&own.macs) {
             return Ok(Some((*id, guest)));
         }

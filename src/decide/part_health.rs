@@ -1,7 +1,8 @@
-//! Combines what the sources report about a faulty part: the metrics, and the machine's BMC.
+//! Combines what two sources report about a faulty part: the metrics, and the machine's BMC.
 //!
-//! A part is good if one source sees it and none reports it as bad. A source that cannot be read may know of a problem,
-//! so there is no good reading without it: a dead BMC blocks both "false alarm" and "proved".
+//! A part is good if one source sees it and none reports it as bad. Every source must be readable, because an
+//! unreadable one may know of a problem. So while the BMC is dead, an alarm cannot be dismissed as false and a repair
+//! cannot be proved.
 
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::fault::{Fault, FaultKey};
@@ -16,7 +17,7 @@ use super::view::DecisionView;
 /// Returns the part's current state, from every source that the policy names.
 ///
 /// # Errors
-/// No source sees the part, or one that should could not be read.
+/// No source sees the part, or one of the sources could not be read.
 pub(super) fn part_reading(
     fault: &FaultKey,
     query: &SensorQuery,

@@ -83,8 +83,8 @@ pub(crate) struct PriorPlan<'a> {
     pub moves: &'a [PlannedMigration],
     /// Guests whose target has stopped accepting them, with the reason.
     pub lost: &'a BTreeMap<GuestId, String>,
-    /// For each guest, the nodes at which its moves failed. Such a node is used only if it is already the guest's
-    /// target.
+    /// For each guest, the target nodes to which its moves have failed. Replanning may keep such a node as the guest's
+    /// target, but never chooses it anew.
     pub failed_at: &'a BTreeMap<GuestId, BTreeSet<NodeName>>,
     pub within: TargetScope,
 }

@@ -72,8 +72,8 @@ mod tests {
         }
     }
 
-    /// The text of the case's wait at this position in the queue. `starting_node` is a node whose drain begins in this
-    /// turn.
+    /// The message that says why `case` waits when it has `queue_position` in the queue. `starting_node` is a node
+    /// whose drain begins in this turn.
     fn queue_wait(
         case: Case,
         offline_nodes: &[&str],

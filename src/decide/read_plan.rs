@@ -85,8 +85,8 @@ pub(crate) fn plan_reads(state: &StoredState) -> ReadPlan {
     }
     read_plan.silences = silences_needed_since(state);
     if read_plan.avoid.is_empty() {
-        // No node is out, so avoid reading through the first one that may be drained. Avoiding more than one would
-        // leave a small cluster without a second member to confirm the state of the drained node.
+        // No node is out yet. Do not send queries to the first node that may be drained. Only one node is avoided,
+        // because a small cluster still needs two members to confirm the state of the drained node.
         let first = state.cases.iter().find(|case| read_plan.nodes.contains(&case.node));
         read_plan.avoid.extend(first.map(|case| case.node.clone()));
     }

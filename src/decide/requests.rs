@@ -157,8 +157,8 @@ fn request_drain<'a>(
                 // A manual drain of a faulty node is an emergency and does not wait for customers.
                 let sick = super::queue::is_queueable(&context.case) && context.case.in_place.is_none();
                 context.case.schedule.emergency |= sick && view.rules.public;
-                // Draining the next node of a round takes that node out of the round. Giving it a date leaves it in the
-                // round.
+                // If the case belongs to a round, a drain request takes it out of the round. A request that only sets a
+                // date leaves it in the round.
                 context.case.work.take_if(|_| matches!(request.ask, RequestKind::Drain { .. }));
                 // A new `--yes` applies to the current plan, so the earlier approval is dropped.
                 context.case.schedule.approved.take_if(|_| is_preapproved);
@@ -245,7 +245,8 @@ fn apply_request_to_case(
         RequestKind::Retire { reason, .. } => match context.case.phase {
             Phase::HandedOver { .. } | Phase::Stranded { .. } | Phase::Proving { .. } | Phase::GivingBack { .. } => {
                 let node = &context.case.node;
-                // HA would move guests back to an online node as soon as its maintenance mode ends.
+                // Refuse to retire a node that is online. HA would move guests back to it as soon as its maintenance
+                // mode ends.
                 if context.view.cluster().map_err(|wait| wait.to_string())?.is_online(node) {
                     return Err(format!("{node} is online; switch it off, or pitlane done {id}"));
                 }
@@ -298,7 +299,8 @@ fn is_node_out_of_service(phase: &Phase, view: &DecisionView, case: &Case) -> bo
     let offline = view.cluster().is_ok_and(|cluster| !cluster.is_online(&case.node));
     match phase {
         Phase::HandedOver { .. } | Phase::Stranded { .. } => true,
-        // A disk that never comes back must not keep noout set forever.
+        // The node also counts as out of service while an OSD of an in-place repair is down. Otherwise a disk that
+        // never comes back would keep noout set forever.
         Phase::Proving { .. } | Phase::GivingBack { .. } => offline || has_down_osds_in_place(view, case),
         Phase::Confirming { .. } | Phase::Preparing { .. } => offline,
         Phase::Draining { .. } | Phase::Closed { .. } => false,
@@ -348,7 +350,8 @@ pub(super) fn abort_case(context: &mut CaseContext, cancellation: CaseCancellati
     let id = context.case.id;
     // If the alarms cannot be observed, the case keeps all its faults.
     let _ = detach_unconfirmed_faults(context);
-    // The abort cancels only the scheduled work or the round's work. The faults get a case of their own.
+    // Aborting scheduled work or a round's work does not dismiss the node's faults. They are removed from this case and
+    // get a case of their own.
     let is_planned_work = match context.case.worker() {
         Worker::Technician => context.case.schedule.pending_date().is_some(),
         Worker::Helper(_) => true,

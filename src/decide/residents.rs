@@ -15,7 +15,8 @@ use super::migratability::{Migratability, guest_migratability};
 use super::planner_input::{GuestPlacement, free_capacity_of_targets};
 use super::view::DecisionView;
 
-/// Limits on the residents whose details are read, per node and in total, because each costs several API calls.
+/// The most residents per node whose details are read; `MAX_READS` limits the total. Each resident costs several API
+/// calls.
 const MAX_READS_PER_NODE: usize = 8;
 const MAX_READS: usize = 32;
 
@@ -41,9 +42,9 @@ pub(crate) fn movable_residents(
     Ok(all)
 }
 
-/// The guests on other nodes whose details should be read, because moving them might make room for a guest without a
-/// target. On each available node, these are the largest guests that are no larger than that guest. Those that were
-/// already read are left out.
+/// Returns the guests on other nodes whose details should be read, because moving them might make room for a guest that
+/// has no target. From each available node it picks the largest guests, but none with more memory than the largest
+/// guest that needs room. Guests whose details are already known are left out.
 ///
 /// # Errors
 /// A required fact cannot be observed.
@@ -78,7 +79,8 @@ fn candidate_residents<'a>(
     view: &'a DecisionView,
 ) -> Result<BTreeMap<GuestId, &'a Guest>, Wait> {
     let (open, _) = free_capacity_of_targets(leaving_node, view)?;
-    // A guest that this same case chose to make room, and that has not left yet, is still a candidate.
+    // A guest that a case must bring home is no candidate. The exception is a guest that the leaving node's own case
+    // chose to move and that has not moved yet.
     let owed = |id: &GuestId| {
         view.state.cases.iter().any(|case| {
             let debt = case.owed.guests.get(id);

@@ -66,8 +66,8 @@ pub fn explain_resolution(
     (tried, node)
 }
 
-/// Finds the member that the labels name, and records each try in `attempts` if it is given. Turns pass `None`, because
-/// they resolve every alert each time.
+/// Finds the member that the labels name. If `attempts` is given, each attempt is recorded in it. A turn passes `None`
+/// to save that work, because it resolves every alert again.
 fn search_node(
     labels: &Labels,
     rules: &Rules,
@@ -82,7 +82,8 @@ fn search_node(
     }
     let non_member = search.match_node_labels(labels, &rules.mapping);
     search.match_configured_map(labels, &rules.mapping);
-    // The label names a machine that is not a member. The host of the exporter that reported it does not identify it.
+    // A node label names a machine that is not a member, so reject the alert. The methods below would only find the
+    // member that runs the exporter.
     if let Some((label, value)) = non_member.filter(|_| search.found.is_none()) {
         search.misfit.get_or_insert(UnmappedReason::NotAMember { label, value });
     }
@@ -106,7 +107,8 @@ struct NodeSearch<'a> {
     /// The attempts so far; `None` if no explanation is wanted.
     tried: Option<&'a mut Vec<ResolveStep>>,
     found: Option<(NodeName, String)>,
-    /// The member, label and value, if a label has a member's name in a domain that is not configured for this cluster.
+    /// Set if a label has a member's name followed by a domain that is not configured for this cluster. It holds that
+    /// member, the label and the label's value.
     in_unknown_domain: Option<(NodeName, String, String)>,
     misfit: Option<UnmappedReason>,
 }

@@ -22,8 +22,8 @@ use super::time_box::is_clock_trusted;
 use super::turn::CaseContext;
 use super::view::DecisionView;
 
-/// A refusing verdict is reported only this long before the date. Earlier refusals are mostly caused by backups and
-/// other work.
+/// If the verdict refuses approved work, this is reported only when the work's date is at most this far away. Earlier
+/// refusals are mostly caused by backups and other work.
 const VERDICT_LEAD_TIME: Duration = Duration::from_secs(12 * 3600);
 
 /// Returns the time until the case's date, or zero if it has none.
@@ -58,8 +58,8 @@ pub(crate) fn ensure_date_reached(case: &Case, view: &DecisionView) -> Result<()
     }
 }
 
-/// Handles a verdict that refuses today. Work at a later date can still be approved, if the plan has a target for every
-/// guest.
+/// Decides whether work with a future date can continue although the verdict refuses a drain now. Such work can still
+/// be approved if its plan has a target for every guest.
 ///
 /// # Errors
 /// What the case waits for.
@@ -89,7 +89,8 @@ pub(crate) fn carry_over_approval(context: &mut CaseContext, plan: &Plan) {
     }
 }
 
-/// Stores which effects this approval covers. If the harm to guests has grown, the operator's waivers are dropped.
+/// Stores the harm and the warnings that this approval covers. If the harm to guests has grown, the operator must again
+/// allow the work for guests without a known owner.
 pub(crate) fn store_approved_effects(context: &mut CaseContext, plan: &Plan, approval: Option<&PlanApproval>) {
     let schedule = &context.case.schedule;
     let needed = schedule.pending_date().is_some() && covering_approval(&context.case, plan, context.view).is_none();
@@ -170,8 +171,8 @@ fn escalate_new_faults(context: &mut CaseContext) {
             && fault
                 .is_some_and(|fault| super::resolve::unknown_domain::is_confirmed_without_unknown_domains(fault, view));
         if emergency {
-            // The case becomes the alarm's: the checks for alarms apply, and the alarm's policy decides what may happen
-            // to guests.
+            // From here on the case counts as opened by the alarm. The checks for alarms apply, and the alarm's policy
+            // decides what may happen to guests.
             (context.case.origin, context.case.policy) =
                 (CaseOrigin::Alarm { fault: key.clone() }, policy.name.clone());
             (context.case.schedule.date, context.case.schedule.approved, context.case.work) = (None, None, None);

@@ -1,8 +1,8 @@
 //! Budgets shared with other clusters: whether one more node may go out of service, and which budget slots this cluster
 //! should hold.
 //!
-//! A slot counts whichever cluster holds it. If the slots cannot be read, the node is refused. A cluster that cannot
-//! observe its own nodes keeps its slots as they were.
+//! Each node that is out of service holds a slot, and the slots of all clusters count against the budget. If the slots
+//! cannot be read, no further node may leave. A cluster that cannot observe its own nodes keeps its slots unchanged.
 
 use std::collections::BTreeSet;
 
@@ -54,8 +54,8 @@ fn other_nodes_in_budget(
     taken.chain(here).filter(|one| *one != ours).collect()
 }
 
-/// Returns the slots that this cluster should hold once the decision is saved: for nodes that a case holds, and for
-/// nodes observed to be out.
+/// Returns the slots that this cluster should hold once the decision is saved. A node needs a slot if a case takes it
+/// out of service, or if it is observed to be out of service.
 pub(super) fn wanted_budget_slots(decision: &TurnDecision, view: &DecisionView) -> Vec<BudgetSlot> {
     let Some(shared) = &view.rules.shared else { return Vec::new() };
     let old = view.seen.places.last_value().map(Vec::as_slice).unwrap_or_default();

@@ -89,8 +89,8 @@ fn next_maintenance_update(
         },
         _ if stage.is_under_way() && !last.stage.is_under_way() => fresh,
         _ if stage != last.stage => same,
-        // Only a greater harm is published at once. A lesser one waits until the work begins, because a stopped guest
-        // may run again by then.
+        // If the expected harm to guests has grown, publish that at once. A reduction is published only when the work
+        // begins, because a guest that is stopped now may run again by then.
         _ if harm > last.harm => MaintenanceUpdate { change: MaintenanceChange::Effect, harm, ..same },
         _ if stage.is_under_way() && view.now >= last.ends => {
             let (eta, ends) = estimate_new_end(maintenance, case, view);
@@ -114,8 +114,8 @@ fn public_stage(case: &Case, last_stage: MaintenanceStage, view: &DecisionView) 
     }
 }
 
-/// The new end time to publish for late work. It is a real estimate only if the remaining work depends on no person and
-/// the last estimate was not missed. Otherwise it is the time of the next update.
+/// Returns the new end time to publish for work that is late. It is an estimate if the remaining work needs no person
+/// and the previous estimate was not missed. Otherwise the time of the next update is published in its place.
 fn estimate_new_end(maintenance: &PublicMaintenance, case: &Case, view: &DecisionView) -> (EtaStatus, Time) {
     let home = time_box::compute_time_box(case, view).and_then(|time_box| time_box.home);
     if let Some(home) = home.filter(|_| maintenance.latest.eta != EtaStatus::Late) {

@@ -39,9 +39,9 @@ pub(super) fn compute_time_box(case: &Case, view: &DecisionView) -> Option<TimeB
     let policy = view.case_policy(case).ok()?;
     let since = first_debt_time(case)?;
     let now = view.now;
-    // A round may have a longer soak than the policy's, so the time allowed grows by the difference.
+    // A round may have a longer soak than the policy. The time box then grows by the difference.
     let usual = Period(policy.respond.time_box.0 + case.soak_period(policy).0.saturating_sub(policy.prove.soak.0));
-    // Scheduled work has until its announced end.
+    // For scheduled work, the time box lasts until the announced end.
     let within = case.schedule.date.map_or(usual, |date| Period::secs(age_at(date.ends, since).as_secs()));
     let ends = time_after(since, within.0);
     let guests = estimate_migration_time(
@@ -102,8 +102,8 @@ pub(super) fn compute_time_box(case: &Case, view: &DecisionView) -> Option<TimeB
     })
 }
 
-/// Returns when the node will be empty by the approved forecast, delayed by the latest guest that has yet to start
-/// moving. `None` if there is no forecast or that time has passed.
+/// Returns when the node is expected to be empty. This is the approved plan's forecast, plus the longest delay among
+/// the guests that have not started to move. Returns `None` if there is no forecast or that time has passed.
 fn planned_empty_time(case: &Case, now: Time) -> Option<Time> {
     let Phase::Draining { since, clearance, .. } = &case.phase else { return None };
     let plan = clearance.plan();
@@ -129,7 +129,7 @@ pub(super) fn ensure_time_box_fits(case: &Case, plan: &Plan, view: &DecisionView
     if needs <= within { Ok(()) } else { Err(Wait::TimeBoxTooShort { needs, within }) }
 }
 
-/// Returns when the case took the first of the things that it still owes.
+/// Returns the time of the case's oldest open debt among noout, HA maintenance and the work order.
 fn first_debt_time(case: &Case) -> Option<Time> {
     let owed = &case.owed;
     let noout = owed.noout.as_ref().map(|(_, debt)| debt.since);
@@ -206,7 +206,8 @@ pub(super) fn abort_if_late(context: &mut CaseContext) {
     else {
         return;
     };
-    // A node that cannot be observed may be dead, and then no guest can return. Other code detects that.
+    // Abort only if the node is seen to be online. Otherwise it may be dead, and no guest could return to it. A dead
+    // node is detected elsewhere.
     let seen = context.view.cluster().is_ok_and(|cluster| cluster.is_online(&context.case.node));
     if !seen || !is_clock_trusted(context.view) {
         return;
@@ -254,8 +255,9 @@ fn overrun_policy(context: &CaseContext) -> Option<OnOverrun> {
     context.view.case_policy(&context.case).ok().map(|policy| policy.respond.on_overrun)
 }
 
-/// Whether pitlane's clock can be trusted. The members that were read must agree with it, and it must not have been
-/// changed since one last agreed. Machines under repair are ignored, because their clock may be the broken part.
+/// Whether pitlane's clock can be trusted. It must agree with the clocks of the members that were read, and it must not
+/// have been set since a member last confirmed it. Machines under repair are ignored, because their clock may be the
+/// broken part.
 pub(super) fn is_clock_trusted(view: &DecisionView) -> bool {
     let off = view.seen.clock_off.unsigned_abs().max(view.seen.clock.machine_ahead.unsigned_abs());
     let set = off > MAX_CLOCK_SKEW_SECS.unsigned_abs();

@@ -28,7 +28,7 @@ pub(super) struct CaseContext<'a> {
     /// The migrations that begin in this turn, including those of earlier cases. See
     /// [`CaseContext::view_with_new_moves`].
     pub new_moves: BTreeMap<GuestId, (NodeName, NodeName)>,
-    /// The number of alarm cases that have waited longer to begin.
+    /// The number of cases opened by alarms that have been waiting to begin for longer than this one.
     pub queue_position: usize,
     /// This turn's verdict and plan, if a verdict was computed.
     pub verdict_with_plan: Option<(Verdict, Option<Plan>)>,
@@ -95,14 +95,14 @@ impl<'a> CaseContext<'a> {
     fn is_step_due(&self, id: &StepId, settle_time: Duration) -> bool {
         let Some(last) = self.view.state.ledger.get(id) else { return true };
         let passed = age_at(self.view.now, last.at);
-        // The attempt dates from before our clock was set back, so its age is unknown. Every step is repeated, except a
-        // message that was sent.
+        // The last attempt lies in the future, so our clock was set back and the attempt's age is unknown. Repeat the
+        // step, unless it is a message that was already sent.
         if last.at > self.view.now {
             return settle_time != Duration::MAX || !matches!(last.outcome, StepOutcome::Done { .. });
         }
         match &last.outcome {
-            // It is unknown whether the step happened. This turn has observed the cluster since, so it is safe to
-            // repeat.
+            // It is unknown whether the step happened. Repeating it is safe, because this turn has observed the cluster
+            // after that attempt.
             StepOutcome::Owed | StepOutcome::Expired => true,
             StepOutcome::Done { .. } => passed >= settle_time,
             StepOutcome::Failed { .. } => {
@@ -112,8 +112,8 @@ impl<'a> CaseContext<'a> {
         }
     }
 
-    /// Fails if the mode has become `observe` while the case is open: then nothing more is taken from the cluster.
-    /// Giving back is always allowed.
+    /// Fails if the mode was changed to `observe` while the case is open. The case may then take on no new debts.
+    /// Undoing its earlier changes is always allowed.
     pub(crate) fn ensure_not_observe_only(&self) -> Result<(), Wait> {
         let policy = self.view.case_policy(&self.case)?;
         if self.view.rules.effective_mode(policy) == AutomationMode::Observe { Err(Wait::ObserveOnly) } else { Ok(()) }
@@ -163,7 +163,8 @@ impl<'a> CaseContext<'a> {
     /// Stores what the case waits for, and writes a journal entry if the reason is new.
     pub(crate) fn set_wait(&mut self, wait: Wait) {
         let old = self.case.wait.as_ref();
-        // A wait for a detailed read is never journaled, and is replaced by whatever that read shows.
+        // A wait that only asks for a detailed read is never written to the journal. It is replaced by the wait that
+        // results from that read.
         let same_depth = |old: &&Wait| old.needs_detailed_read() == wait.needs_detailed_read();
         let old = old.filter(same_depth);
         let known = old.is_some_and(|old| old.subject() == wait.subject());
@@ -171,8 +172,8 @@ impl<'a> CaseContext<'a> {
             old.is_some_and(|old| old.notification_key() == wait.notification_key() || wait.is_recovery_from(old));
         // Each guest that is not running gets its own journal entry, whatever else the case waits for.
         let apart = |wait: &Wait| matches!(wait, Wait::GuestFrozen { .. } | Wait::GuestDown { .. });
-        // When a journaled wait ends, the journal must show it. If nothing else was journaled in this turn, the next
-        // wait is journaled even if it normally is not.
+        // The journal must show when a recorded wait ends. If this turn has written no other entry, record the new wait
+        // even if waits of its kind are normally omitted.
         let ends = self.journal.is_empty() && old.is_some_and(|old| !old.is_omitted_from_journal() && !apart(old));
         if !known_to_people && !apart(&wait) && !wait.needs_detailed_read() && (!wait.is_omitted_from_journal() || ends)
         {

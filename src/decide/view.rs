@@ -29,10 +29,10 @@ use super::correlate::{self, AlarmStorm};
 use super::faults::{self, DerivedFaults};
 use super::resolve::ResolverCluster;
 
-/// The oldest list of alerts that is still used. It is twice the polling interval, so that one poll may be lost.
+/// The maximum age of the list of alerts. It is twice the polling interval, so that one poll may be lost.
 const ALARMS_MAX_AGE: Duration = Duration::from_secs(60);
 
-/// The oldest node survey that is still used: twice as long as one is cached. A survey holds nothing that changes
+/// The maximum age of a node survey. It is twice the time for which a survey is cached. Nothing in a survey changes
 /// within minutes.
 const SURVEY_MAX_AGE: Duration = Duration::from_secs(600);
 
@@ -78,7 +78,8 @@ impl<'a> DecisionView<'a> {
         reading.fresh_value(self.now, self.rules.limits.fresh_for.0).map_err(|why| Wait::CannotSee { source, why })
     }
 
-    /// Returns the first member's snapshot, but only with quorum: a member without it answers with old data.
+    /// Returns the cluster as the first queried member reports it. That member must have quorum, because otherwise it
+    /// answers with old data.
     pub(crate) fn cluster(&self) -> Result<&'a ClusterSnapshot, Wait> {
         require_quorum(self.require_fresh(ReadingSource::Cluster, &self.seen.pve.first)?)
     }
@@ -182,13 +183,14 @@ impl<'a> DecisionView<'a> {
     }
 
     pub(crate) fn find_fault(&self, key: &FaultKey) -> Result<Option<&Fault>, Wait> {
-        // Faults are sorted by key. The binary search matters, because a case may have a hundred thousand.
+        // Faults are sorted by key, so a binary search can be used. That matters because a case may have a hundred
+        // thousand faults.
         let faults = self.all_faults()?;
         Ok(faults.binary_search_by(|fault| fault.key.cmp(key)).ok().map(|at| &faults[at]))
     }
 
-    /// Returns a firing fault that keeps the case's node from returning to service: one of the case's own, or of a kind
-    /// that drains nodes.
+    /// Returns a firing fault that keeps the case's node from returning to service. A fault does that if it belongs to
+    /// the case, or if it is of a kind that drains nodes.
     pub(crate) fn first_blocking_fault(&self, case: &Case) -> Result<Option<&Fault>, Wait> {
         Ok(self.blocking_faults(case)?.into_iter().next())
     }

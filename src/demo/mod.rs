@@ -40,10 +40,10 @@ use crate::service::telemetry::ServiceMetrics;
 const DEFAULT_SPEED: f64 = 20.0;
 /// How often the simulated cluster is saved, so that a killed demo can resume.
 const SAVE_EVERY: Duration = Duration::from_millis(200);
-/// The most simulated time between two turns while the demo keeps serving. An observation of the cluster stays valid
-/// slightly longer.
+/// The maximum simulated time between two turns while the demo keeps serving after its scripted maintenance. It is
+/// slightly shorter than the time for which an observation stays valid.
 const FRESH_FOR: Duration = Duration::from_secs(10);
-/// The limit for listing cases. It is more than anybody opens in a demo.
+/// The maximum number of cases that the demo lists. Nobody opens that many in a demo.
 const CASES_MAX: usize = 1_000;
 const PVE_SECRET: &str = "simulated-secret";
 /// The API tokens of the demo's loopback listener. They protect only a simulation.

@@ -26,7 +26,8 @@ const WALK_SECS: u64 = 600;
 const CLEAN_SECS: u64 = 1200;
 /// How far simulated time jumps per turn during the soak, when nothing happens.
 const SOAK_SKIP_SECS: u64 = 10;
-/// Booting takes a minute; then the technician watches the display for a while.
+/// How long the technician waits after switching the machine on: a minute for the boot, and some time to watch the
+/// display.
 const BOOT_SECS: u64 = 150;
 
 pub(crate) struct DemoActors {

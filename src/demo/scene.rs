@@ -97,8 +97,8 @@ pub(crate) fn demo_rules() -> Rules {
     }
 }
 
-/// The expected end state: all guests on their home nodes and nothing held. The work order is on the built-in board, so
-/// the simulation has none.
+/// The expected end state: every guest is on its home node and nothing is owed. No work order is expected in the
+/// simulation, because the demo uses the built-in board.
 pub(crate) fn expected_end_state() -> AuditExpectations {
     AuditExpectations::default()
 }

@@ -16,11 +16,11 @@ use super::time::Time;
 pub const STEP_MIN: Duration = Duration::from_secs(10);
 /// Clocks that differ by no more than this agree.
 const TOLERANCE: Duration = Duration::from_secs(60);
-/// How often a correction is verified. It drifts, because a time service that slews the machine's clock also slews the
-/// monotonic clock.
+/// How often the members are asked again while pitlane corrects the machine's clock. The correction drifts, because a
+/// time service that gradually adjusts the machine's clock also adjusts the monotonic clock.
 const RECHECK_EVERY: Duration = Duration::from_secs(10 * 60);
 
-/// How reliable the time is that a decision receives.
+/// How far pitlane's time can be trusted in a decision.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ClockStatus {
@@ -68,7 +68,7 @@ pub struct ClockCorrection {
     /// The wall clock and the monotonic clock at the last reading.
     last: Option<(Time, Duration)>,
     machine_ahead: SignedDuration,
-    /// Since when, in pitlane's time, a confirmation by the members is outstanding.
+    /// Since when pitlane has been waiting for the members to confirm its time. This timestamp is in pitlane's time.
     in_doubt_since: Option<Time>,
     has_asked_members: bool,
     /// When the members last answered, by the monotonic clock.
@@ -110,11 +110,12 @@ impl ClockCorrection {
         if self.has_asked_members { is_due.then_some(ClockCheck::Repeated) } else { Some(ClockCheck::New) }
     }
 
-    /// Applies the members' answers: the seconds by which each is ahead of pitlane's time. `newest_stored` is the
-    /// latest timestamp in the store, which is known to be in the past.
+    /// Corrects pitlane's time from the members' clocks. `member_offsets_secs` says how far each member is ahead of
+    /// pitlane's time. `newest_stored` is the latest timestamp in the store, which is known to be in the past.
     ///
-    /// If the members and the machine disagree, the earlier time wins: a date that is reached late can still be kept,
-    /// but a letter about a missed date cannot be withdrawn. A time before `newest_stored` is rejected.
+    /// If the members and the machine disagree, the earlier time wins. A slow clock only delays scheduled work, but a
+    /// fast one could send a letter about a missed date, which cannot be withdrawn. A time before `newest_stored` is
+    /// rejected.
     pub fn apply_member_offsets(&mut self, member_offsets_secs: &[i64], newest_stored: Option<Time>) {
         self.has_asked_members = true;
         let Some(members) = common_clock_offset(member_offsets_secs) else { return };
@@ -131,8 +132,9 @@ impl ClockCorrection {
         let (since, lead) = (self.in_doubt_since.take(), members.saturating_sub(shift));
         self.misdated = match since {
             Some(from) if !shift.is_zero() => Some(MisdatedRange { from, to: now, secs: shift.as_secs() }),
-            // A machine without a clock battery resumes at the time at which it stopped. What it stored earlier may be
-            // older by the same amount.
+            // The machine's clock was behind when this process started. Without a clock battery, a machine resumes at
+            // the time at which it stopped. Timestamps stored before the start may therefore be older than they appear,
+            // by the same amount.
             Some(to) if self.answered_at.is_none() && lead.is_positive() && lead.unsigned_abs() > TOLERANCE => {
                 Some(MisdatedRange { from: Time::MIN, to, secs: -lead.as_secs() })
             }
@@ -146,7 +148,8 @@ impl ClockCorrection {
         ClockStatus {
             machine_ahead: self.machine_ahead.as_secs_f64().round() as i64,
             unconfirmed: self.answered_at.is_none(),
-            // The misdated range expires, because the same timestamps may later be issued again, this time correctly.
+            // Report the misdated range only for a limited time. Correct timestamps may later fall into the same range,
+            // and those must not be corrected.
             misdated: self
                 .misdated
                 .filter(|_| self.time_since_members_answered().is_some_and(|since| since < RECHECK_EVERY)),

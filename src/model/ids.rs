@@ -98,8 +98,8 @@ name! {
     BudgetName
 }
 name! {
-    /// A member of the Proxmox cluster, as `/cluster/status` spells it. Every observed guest holds one, so it is a
-    /// string type that stores up to 23 bytes inline and never allocates when it is cloned.
+    /// The name of a member of the Proxmox cluster, as `/cluster/status` spells it. Every observed guest holds such a
+    /// name, so cloning must be cheap. `SmolStr` stores up to 23 bytes inline and never allocates when it is cloned.
     NodeName(SmolStr)
 }
 name! {
@@ -123,8 +123,8 @@ name! {
     Upid
 }
 name! {
-    /// Alertmanager's hash of an alert's label set. Its 16 digits are stored inline, because the list of all alerts is
-    /// copied whenever one of them changes.
+    /// Alertmanager's hash of an alert's label set. The list of all alerts is copied whenever one alert changes. The 16
+    /// digits are stored inline to keep that copy cheap.
     Fingerprint(SmolStr)
 }
 
@@ -169,7 +169,8 @@ impl From<String> for NodeName {
 impl HostName {
     const DEVICE_CLASS_PREFIX: &str = "class ";
 
-    /// The name under which a device class is listed among the CRUSH buckets that have flags.
+    /// The `HostName` that stands for a device class. Flags can be set on device classes as well as on CRUSH buckets,
+    /// and pitlane lists both together.
     pub fn for_device_class(class: &str) -> Self {
         Self(format!("{}{class}", Self::DEVICE_CLASS_PREFIX))
     }

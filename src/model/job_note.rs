@@ -1,5 +1,5 @@
-//! The notes that the job sheet writes for the technician. The journal stores them as plain text, so this is the only
-//! place that writes or recognises that text, and it must never change.
+//! The notes that the job sheet writes for the technician. The journal stores them as plain text, so their wording must
+//! never change. Only this module writes or recognises that wording.
 
 use std::fmt;
 

@@ -1,7 +1,10 @@
 //! Notices are messages that pitlane sends to operators. `Page` wakes a person; `Tell` can wait until morning.
 //!
-//! A notice is stored in the commit that decides it, and then delivered at least once under the same ID. It never says
-//! that a machine is safe to touch, because that holds only for seconds and mail is kept for years.
+//! A notice is stored in the same commit as the decision to send it. It is then delivered at least once, always under
+//! the same ID.
+//!
+//! A notice never says that a machine is safe to touch. Such a statement is true only for seconds, but mail is kept for
+//! years.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -102,7 +105,8 @@ pub struct UndeliveredNotice {
 /// A channel that has been refusing notices or not answering for a long time.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FailingChannel {
-    /// The oldest undelivered notice, which identifies this period of failure.
+    /// The oldest notice that the channel has not received. Its ID distinguishes this period of failure from other
+    /// ones.
     pub first: NoticeId,
     pub trouble: PortError,
 }
@@ -117,7 +121,7 @@ pub fn retry_at(last_attempt: Time, failures: u32) -> Time {
 /// this takes two and a half minutes.
 pub const FAILING_AFTER_ATTEMPTS: u32 = 6;
 
-/// Which channels receive which notices, and on which guests the channels run.
+/// Which channels receive which notices, and on which nodes or guests the channels run.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NotifyRules {
     pub page: Vec<ChannelName>,

@@ -46,7 +46,8 @@ pub struct EmptyObservation {
     pub members: BTreeSet<NodeName>,
 }
 
-/// Proof that the node was seen empty twice, far enough apart, by as many members as could be asked.
+/// Proof that the node had no running guests in two observations that are at least `EMPTY_APART_MIN` apart. Each
+/// observation comes from as many members as could be asked.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(try_from = "StoredDrained", into = "StoredDrained")]
 pub struct DrainedProof {

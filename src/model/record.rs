@@ -21,7 +21,7 @@ pub trait Record: FromJson + ToJson {
         None
     }
 
-    /// Whether work on the record remains. Pending records can be selected without reading the others.
+    /// Whether the record stands for unfinished work. The store can select such records without reading the others.
     fn is_pending(&self) -> bool {
         false
     }

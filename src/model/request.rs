@@ -38,7 +38,8 @@ pub enum RequestKind {
         #[serde(default)]
         lasts: Option<Period>,
     },
-    /// Continues without the customers' missing answers. In an emergency, this also overrides the date and objections.
+    /// Continues the case although some customers have not answered. In an emergency, the case also ignores its
+    /// scheduled date and the customers' objections.
     Proceed {
         case: CaseId,
         reason: String,

@@ -29,7 +29,7 @@ use super::verdict::Verdict;
 pub struct StoredState {
     /// The open cases.
     pub cases: Vec<Case>,
-    /// The cases that closed within the retention period of faults, oldest first.
+    /// The recently closed cases, oldest first. They are included for as long as faults are retained.
     pub past: Vec<ClosedCase>,
     /// The earlier, closed cases of each node that has an open case, oldest first. They go as far back as any policy
     /// may need.
@@ -42,7 +42,8 @@ pub struct StoredState {
     pub ledger: AttemptLog,
     /// The number that the next case gets.
     pub next_case: u64,
-    /// The notices already issued, for open cases and within the retention period of faults.
+    /// The IDs of the notices that were already issued. The set covers open cases, and otherwise goes back as far as
+    /// faults are retained.
     #[serde(default)]
     pub told: BTreeSet<NoticeId>,
     /// The channels to which notices cannot be delivered.
@@ -103,7 +104,7 @@ pub struct ClosedCase {
     pub closed_at: Time,
     /// When the drain began, if there was one. The daily budget counts these.
     pub drained_at: Option<Time>,
-    /// The case was cancelled: its faults open no new case, although nothing was repaired.
+    /// The case was cancelled. Its faults do not open a new case, although they were not repaired.
     #[serde(default)]
     pub called_off: bool,
 }
@@ -153,8 +154,8 @@ pub struct TurnDecision {
     pub replies: BTreeMap<RequestId, RequestReply>,
     /// The change that a pause or resume request makes to the kill switch; `None` if there is no change.
     pub pause: Option<Option<OperatorPause>>,
-    /// pitlane's silences that no case owes, to be ended after the steps. They are not stored, because they can be
-    /// observed and ending one twice is harmless.
+    /// The IDs of silences that pitlane created and that no case owes. They are ended after the steps. The list is not
+    /// stored, because the next turn can observe them again and ending a silence twice is harmless.
     #[serde(default)]
     pub leaked: BTreeSet<String>,
     /// The slots in shared budgets that this cluster should hold. New ones are claimed before the commit, and others
@@ -172,7 +173,7 @@ pub struct TurnDecision {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct DisplayState {
     pub faults: Vec<Fault>,
-    /// The faults that closed cases have handled, for as long as they are stored.
+    /// The faults that closed cases have handled. A fault is listed for as long as it remains stored.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub repaired: Vec<Fault>,
     /// The first thousand unmapped alerts.
@@ -187,14 +188,14 @@ pub struct DisplayState {
     /// The plans of cases that have not begun, for which approval is requested.
     #[serde(default)]
     pub plans: BTreeMap<NodeName, Plan>,
-    /// For each handed-over case, when it was assessed as safe to switch off, or why it is not. It is shown for at most
-    /// 15 s.
+    /// For each handed-over case, either the time at which its node was found safe to switch off, or the reason why it
+    /// is not safe. A result is shown for at most 15 s.
     pub safe_to_power_off: BTreeMap<CaseId, Result<Time, String>>,
     /// The maintenance time limit of each case that has changes to undo.
     #[serde(default)]
     pub time_boxes: BTreeMap<CaseId, TimeBox>,
-    /// For each in-place repair, when it was assessed as safe to remove the disk, or why it is not. It is shown for at
-    /// most 15 s.
+    /// For each in-place repair, either the time at which the disk was found safe to remove, or the reason why it is
+    /// not safe. A result is shown for at most 15 s.
     #[serde(default)]
     pub safe_to_pull: BTreeMap<CaseId, Result<Time, String>>,
     /// The state of each check, for the cases in `Proving`.

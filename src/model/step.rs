@@ -1,8 +1,12 @@
 //! Steps are the actions that take the cluster from the observed to the desired state.
 //!
-//! A *setting* (a flag, a guest's location) can be observed and repeated, so its result need not be stored. A *message*
-//! (a work order, a comment) cannot: its ID is sent as idempotency key, and the attempt log records it. Every step has
-//! a `not_after`, because a late step may contradict a newer decision.
+//! A step that changes a *setting* (a flag, a guest's location) can be repeated, and its result can be observed. That
+//! result therefore need not be stored.
+//!
+//! A step that sends a *message* (a work order, a comment) can be neither observed nor repeated. Its ID is sent as
+//! idempotency key, and the attempt log records it.
+//!
+//! Every step has a deadline, `not_after`, because a late step may contradict a newer decision.
 
 use std::collections::BTreeMap;
 use std::fmt;

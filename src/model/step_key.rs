@@ -1,7 +1,7 @@
 //! The keys under which a case's steps are stored in the attempt log.
 //!
-//! A key's text is stored and is sent to ticket systems, so it must never change: a step under a new text counts as
-//! never tried. This is the only place that writes or parses it.
+//! A key's text is stored and is sent to ticket systems, so it must never change. If it did, pitlane would treat the
+//! step as never tried. Only this module writes or parses that text.
 
 use std::fmt;
 
@@ -135,7 +135,7 @@ fn on_off_text(state: OnOff) -> &'static str {
     }
 }
 
-/// Parses a stored text. The key always prints that same text again.
+/// Parses a stored key. Formatting the result always gives exactly `text` again.
 impl From<&str> for StepKey {
     fn from(text: &str) -> Self {
         parse_step_key(text).filter(|key| key.to_string() == text).unwrap_or_else(|| Self::Unknown(text.to_owned()))

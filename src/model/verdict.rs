@@ -68,7 +68,8 @@ pub enum CheckAnswer {
     Block,
     /// The data could not be read, which blocks the drain.
     Unknown,
-    /// The checked component is configured as absent and was observed to be absent.
+    /// The check does not apply: the configuration says that the checked component is absent, and the observation
+    /// confirms it.
     NotApplicable,
 }
 

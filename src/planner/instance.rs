@@ -18,7 +18,8 @@ pub type DeviceIndex = usize;
 
 /// Memory is counted in MiB, and network rates in Mbit/s.
 pub(crate) const MBIT_PER_MIB: f64 = 8.388_608;
-/// The share of its rate at which a migration still progresses while the guest is throttled for writing too fast.
+/// A guest that writes to its memory too fast is throttled during its migration. The migration then progresses at this
+/// share of its network rate.
 pub(crate) const THROTTLED_GAIN: f64 = 0.2;
 
 #[derive(Clone, Debug, PartialEq)]
@@ -135,8 +136,8 @@ pub struct PlannerGuest {
     pub devices: Vec<(DeviceIndex, i64)>,
     /// The only nodes that the guest may move to, in ascending order; `None` allows all.
     pub allowed: Option<Vec<NodeIndex>>,
-    /// The nodes on which the guest may restart after its node fails, in ascending order; `None` allows all. A rule
-    /// that is not strict binds HA only while one of its nodes is online.
+    /// The nodes on which HA may restart the guest after its node fails, in ascending order; `None` allows all. HA
+    /// obeys a non-strict affinity rule only while one of the rule's nodes is online.
     pub restarts: Option<Vec<NodeIndex>>,
     /// The guest's preferred nodes, in ascending order; empty if it has no preference.
     pub prefer: Vec<NodeIndex>,
@@ -228,7 +229,8 @@ impl PlannerInstance {
 }
 
 impl MoveCost {
-    /// The Mbit that are sent at best, at a constant `rate` in Mbit/s.
+    /// Returns how many Mbit the move sends at a constant `rate` in Mbit/s. This includes memory that is sent again
+    /// because the guest rewrote it.
     pub(crate) fn mbit_sent_at(&self, rate: f64) -> f64 {
         if self.memory == 0.0 {
             return self.disk;

@@ -46,9 +46,11 @@ pub fn plan_moves(inst: &PlannerInstance, options: &PlannerOptions) -> Result<Pl
     sorted::plan_in_name_order(inst, options, |inst, options| propose_and_check_plan(inst, inst, options))
 }
 
-/// Plans for a cluster that is observed repeatedly. Targets follow from `placement_input` alone, and start times and
-/// durations from `timing_input`. The two differ only in measured values (memory to send, rates). So the plan that a
-/// person approves has the same targets in every turn. In both inputs, nodes and guests must be sorted by name.
+/// Plans so that changing measurements do not change any guest's target. A plan that a person approves therefore has
+/// the same targets in every turn.
+///
+/// Targets are computed from `placement_input` alone. Start times and durations are computed from `timing_input`. The
+/// two inputs differ only in measured values (memory to send, rates). In both, nodes and guests must be sorted by name.
 ///
 /// # Errors
 /// The plan that was found did not pass the check.
@@ -117,8 +119,9 @@ fn propose_plan(
     PlannerResult { moves: table.moves, stops, left, fragile, forecast, guard_dirty: false, canary }
 }
 
-/// Schedules the moves. If HA moves guests, the timetable has two consecutive parts. The first holds the moves before
-/// the maintenance command. The second holds HA's moves, followed by pitlane's.
+/// Schedules the moves. If HA moves guests, the timetable has two consecutive parts. The first holds the moves that
+/// must end before the node is put into HA's maintenance mode. The second holds HA's moves, followed by pitlane's
+/// remaining moves.
 fn build_timetable(
     inst: &PlannerInstance,
     moves: &[OrderedMove],
@@ -141,8 +144,8 @@ fn build_timetable(
     whole
 }
 
-/// Returns the planned moves in an order that can be carried out. A move that fits into no order gets another target
-/// once, and is then given up.
+/// Returns the planned moves in an order that can be carried out. If a move fits into no order, one other target is
+/// tried for it. If that does not help, the move is cancelled.
 fn moves_in_order(board: &mut PlacementBoard, running_moves: &[(GuestIndex, NodeIndex)]) -> Vec<OrderedMove> {
     let mut turned: Vec<UnitIndex> = Vec::new();
     let mut given_up: Vec<UnitIndex> = Vec::new();
@@ -189,7 +192,8 @@ fn try_break_wait_cycle(
     false
 }
 
-/// Cancels the moves of stuck guests. Guests that needed their room are left behind, unless they fit elsewhere.
+/// Cancels the moves that fit into no order. A guest that needed the room freed by such a move stays where it is,
+/// unless it fits on another node.
 fn cancel_stuck_moves(board: &mut PlacementBoard, stuck_units: &[UnitIndex], abandoned_units: &mut Vec<UnitIndex>) {
     for unit in stuck_units.iter().copied() {
         board.unassign_unit(unit);

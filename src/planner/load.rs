@@ -1,7 +1,7 @@
-//! Each node's free resources and each guest's location: the bookkeeping that placement works on.
+//! Tracks each node's free resources and each guest's location while targets are chosen.
 //!
-//! A guest is either on one node or unassigned. That a moving guest counts on both nodes is a matter of timing, which
-//! `order` and `check` handle.
+//! Here a guest is either on one node or unassigned. During its move a guest uses resources on two nodes; the modules
+//! `order` and `check` account for that.
 
 use super::instance::{
     GuestIndex, NodeIndex, PlanKind, PlannerAffinityKind, PlannerInstance, PlannerMoveMethod, PlannerNodeRole,
@@ -42,8 +42,9 @@ impl AffinityIndex {
         let none = vec![Vec::new(); inst.guests.len()];
         let mut affinity = Self { apart: none.clone(), together: none.clone(), split: none };
         for (at, rule) in inst.rules.iter().enumerate().filter(|(_, rule)| rule.strict) {
-            // A keep-together rule binds only guests that are on the same node now; a split group stays split. A guest
-            // that will be shut down does not count, so the rest of its group is bound if the rest is on one node.
+            // A keep-together rule is enforced only if its guests are on the same node now. A group that is already
+            // split may stay split. Guests that will be shut down are ignored here: if the other guests share a node,
+            // the rule is enforced for them.
             let same =
                 |guests: &[GuestIndex]| guests.windows(2).all(|w| inst.guests[w[0]].node == inst.guests[w[1]].node);
             let stops = |g: &GuestIndex| inst.kind == PlanKind::Drain && inst.guests[*g].may_stop && inst.must_move(*g);
@@ -192,7 +193,8 @@ impl<'a> ClusterLoad<'a> {
         None
     }
 
-    /// Why `node` does not accept the guest under the current load. The guest itself may be on any other node.
+    /// Returns why `node` does not accept the guest under the current load, or `None` if it does. The guest may
+    /// currently be assigned to any other node.
     pub(crate) fn refusal_reason(
         &self,
         affinity: &AffinityIndex,

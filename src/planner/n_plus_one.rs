@@ -1,7 +1,8 @@
 //! N+1: checks whether the HA guests of any one node could restart elsewhere if that node failed.
 //!
-//! It tries worst fit and best fit, largest guest first. HA itself does no better, so a pass is meaningful. A failure
-//! may be wrong, but errs on the safe side.
+//! The check places the largest guest first, and tries two strategies: the node with the most room (worst fit) and the
+//! smallest gap (best fit). HA itself finds no better placement. The check may report a failure although a placement
+//! exists, which errs on the safe side.
 
 use std::cmp::Ordering;
 use std::collections::BinaryHeap;
@@ -93,7 +94,7 @@ struct RestartSearch<'a> {
     ha_guests: &'a HaGuests,
     load: &'a ClusterLoad<'a>,
     ties: &'a AffinityIndex,
-    /// Where guests with anti-affinity rules would restart in the current attempt.
+    /// The restart nodes chosen so far in the current attempt, for the guests that have anti-affinity rules.
     extra: Vec<(GuestIndex, NodeIndex)>,
     heap: BinaryHeap<NodeByFreeMemory>,
     skipped: Vec<NodeByFreeMemory>,

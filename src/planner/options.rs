@@ -2,10 +2,12 @@
 
 use super::instance::{GuestIndex, NodeIndex};
 
-/// How long to search if the first result is not good enough. The budget counts work, not seconds.
+/// How long the planner searches for a better plan if its first one is not good enough. The limit is counted in steps
+/// of work, not in seconds.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum SearchEffort {
-    /// Up to about a second for a crowded cluster, and a tenth of that for most.
+    /// The whole search budget. Planning takes up to about a second for a crowded cluster, and a tenth of a second for
+    /// most clusters.
     #[default]
     Full,
     /// A fiftieth of the full search budget, for the plan preview that is computed in every turn.
@@ -26,27 +28,31 @@ impl SearchEffort {
 #[derive(Clone, Debug, Default)]
 pub struct PlannerOptions {
     pub effort: SearchEffort,
-    /// Whether the smallest live-migrating guest outside HA moves first and alone.
+    /// Whether one guest moves first and alone, as a trial. It is the smallest guest that migrates live and is not
+    /// managed by HA.
     pub canary: bool,
     /// Guests that the earlier plan has already moved. They stay where they are.
     pub done: Vec<GuestIndex>,
-    /// Running moves. They count on both nodes, are waited for, and are never reversed.
+    /// The moves that are already running. Each uses resources on both its source and its target. The plan waits for
+    /// them and never reverses them.
     pub running: Vec<(GuestIndex, NodeIndex)>,
     /// The earlier plan's targets for guests that have not left yet. They are kept where they still fit.
     pub keep: Vec<(GuestIndex, NodeIndex)>,
     pub ha_moves: HaMoveModel,
 }
 
-/// Guests that Proxmox's HA manager moves, all at once and in its own order. Moves that make room come before them,
-/// because HA waits for no other move; pitlane's other moves run in parallel as slots allow.
+/// Describes the moves that Proxmox's HA manager makes. HA is asked for all of them at once and chooses their order.
+///
+/// HA waits for no other move, so moves that make room are scheduled before HA's. pitlane's other moves run in parallel
+/// with HA's, as far as migration slots are free.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct HaMoveModel {
     pub guests: Vec<GuestIndex>,
     /// How many migrations HA runs at a time from one node.
     pub workers: usize,
-    /// Seconds from the maintenance command to HA's first migration.
+    /// Seconds from putting the node into HA's maintenance mode until HA's first migration.
     pub delay: f64,
-    /// How many seconds longer than pitlane HA takes to start the next migration after one has ended.
+    /// The extra seconds that HA needs, compared with pitlane, to start the next migration after one has ended.
     pub pause: f64,
     /// Seconds from a migration's end until HA reports it.
     pub confirm_secs: f64,

@@ -1,8 +1,8 @@
-//! Determines which moves must wait for which, so that every instant is safe however long the moves really take.
+//! Determines which moves must wait for which, so that the plan is safe however long each move really takes.
 //!
-//! Only moves that make room create such dependencies. They are found by simulating the moves one by one, counting
-//! arrivals in full before other guests have left. So any interleaving is safe: a migration that takes three times as
-//! long as expected delays others but endangers no guest.
+//! A move waits only for moves that make room for it. To find them, the moves are simulated one by one. An arriving
+//! guest is counted in full, while the guests that leave its target are still counted there. So a migration that takes
+//! three times as long as expected delays others, but endangers no guest.
 
 use super::instance::{GuestIndex, NodeIndex, PlannerInstance};
 use super::load::{AffinityIndex, ClusterLoad};

@@ -9,11 +9,12 @@ pub struct PlannerResult {
     /// Guests that cannot move and are shut down instead.
     pub stops: Vec<GuestIndex>,
     pub left: Vec<UnplacedGuest>,
-    /// Remaining nodes whose loss could not be absorbed once the plan is done, with the guests that would find no place.
+    /// The remaining nodes that fail N+1 once the plan is done. Each is listed with the guests that could not restart
+    /// elsewhere if it failed.
     pub fragile: Vec<(NodeIndex, Vec<GuestIndex>)>,
     pub forecast: PlannerForecast,
-    /// Whether a move is held back if starting it would slow a guest down. It is `false` only if slowing down cannot be
-    /// avoided.
+    /// Whether a move is delayed if starting it would throttle a guest. This is `false` only if the plan cannot avoid
+    /// throttling.
     pub guard_dirty: bool,
     /// The guest that moves first and alone, if a canary was requested and a suitable guest exists.
     pub canary: Option<GuestIndex>,
@@ -38,8 +39,8 @@ pub struct PlannedMove {
 #[derive(Clone, Debug, PartialEq)]
 pub struct UnplacedGuest {
     pub guest: GuestIndex,
-    /// Every relevant node, with why it would not accept the guest after the plan's moves. Empty if the reason concerns
-    /// no particular node; `why` is then the only reason.
+    /// The nodes that were considered as targets, each with the reason why it would refuse the guest after the plan's
+    /// moves. The list is empty if the reason concerns no particular node; `why` is then the only reason.
     pub blockers: Vec<(NodeIndex, UnplacedReason)>,
     /// The main reason, for display.
     pub why: UnplacedReason,
@@ -55,7 +56,7 @@ pub enum UnplacedReason {
     Apart,
     Memory,
     Cpu,
-    /// The loss of one more node could not be absorbed.
+    /// After this move, the cluster could not restart the guests of one more failed node.
     NPlusOne,
     /// The guest must stay together with another one that cannot move.
     Together,
@@ -89,7 +90,7 @@ pub struct PlannerForecast {
     pub throttled: f64,
     /// The standard deviation of the remaining nodes' memory use, where 1 is a full node.
     pub imbalance: f64,
-    /// The number of remaining nodes whose loss could not be absorbed.
+    /// The number of remaining nodes whose guests could not all restart elsewhere if that node failed.
     pub n_plus_one_fails: usize,
     /// The number of guests that move only to make room.
     pub made_room: usize,

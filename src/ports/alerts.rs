@@ -27,7 +27,7 @@ pub trait AlarmPort: Send + Sync {
     /// After [`PortError::TooSlow`], the silence may have been set anyway.
     async fn set_silence(&self, silence: &DesiredSilence, until: Time) -> Result<(), PortError>;
 
-    /// Ends pitlane's silences that have this mark or ID. A silence that a person edited is left alone.
+    /// Ends those of pitlane's silences that match `selector`. A silence that a person edited is left alone.
     async fn end_silence(&self, selector: &SilenceSelector) -> Result<(), PortError>;
 }
 

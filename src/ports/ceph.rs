@@ -15,8 +15,8 @@ pub trait CephPort: Send + Sync {
     async fn observe_ceph(&self) -> Seen<CephView>;
     /// Asks `osd ok-to-stop` for all OSDs of the host together, as listed in the OSD tree.
     async fn check_host_ok_to_stop(&self, host: &HostName, view: &CephView) -> Seen<OkToStop>;
-    /// Asks `osd ok-to-stop` for exactly these OSDs together. An OSD that is not in the tree is refused here, because
-    /// Ceph would approve it.
+    /// Asks `osd ok-to-stop` for exactly these OSDs together. This method itself refuses an OSD that is missing from
+    /// the OSD tree, because Ceph would report it as safe to stop.
     async fn check_osds_ok_to_stop(&self, osds: &BTreeSet<OsdId>, view: &CephView) -> Seen<OkToStop>;
     async fn set_noout(&self, host: &HostName, state: OnOff) -> Result<(), PortError>;
     async fn fail_mgr(&self, mgr: &str) -> Result<(), PortError>;

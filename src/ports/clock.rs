@@ -1,5 +1,5 @@
-//! The clock of a running service. A cluster's turns, background tasks, adapters, store and pages all share it, so none
-//! of them sees a jump of the machine's clock that the members have not confirmed.
+//! The clock of a running service. A cluster's turns, background tasks, adapters, store and web pages all share it. It
+//! follows a jump of the machine's clock only if the members' clocks confirm the new time.
 
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
@@ -12,7 +12,8 @@ use pitlane_model::time::{Time, time_after};
 pub trait Clock: Send + Sync {
     fn now(&self) -> Time;
 
-    /// The time for which this clock has run, by a monotonic count. If `now` advances differently, the clock was set.
+    /// How long this clock has been running, measured by a monotonic clock. If `now` advances by a different amount,
+    /// the time was changed.
     fn monotonic_elapsed(&self) -> Duration {
         static STARTED_AT: std::sync::OnceLock<std::time::Instant> = std::sync::OnceLock::new();
         STARTED_AT.get_or_init(std::time::Instant::now).elapsed()
@@ -76,9 +77,9 @@ impl dyn Clock + '_ {
         self.as_corrected().and_then(CorrectedClock::due_check) == Some(ClockCheck::New)
     }
 
-    /// The latest time that it could be now, for judging the age of "safe to power off". A forward jump of the
-    /// machine's clock is added in full until the members were asked for their time, because the machine may have been
-    /// suspended.
+    /// Returns the latest possible current time, for judging whether a "safe to power off" message has expired. If the
+    /// machine's clock has jumped forward, the machine may have been suspended. So the whole jump is counted until the
+    /// members have been asked for their time.
     pub fn latest_possible_now(&self) -> Time {
         let ahead = self.as_corrected().filter(|_| self.needs_check()).map_or(0, |clock| clock.status().machine_ahead);
         time_after(self.now(), Duration::from_secs(u64::try_from(ahead).unwrap_or(0)))

@@ -18,7 +18,8 @@ pub trait SensorPort: Send + Sync {
 /// [`PortError::NotConfigured`]; a BMC that does not answer yields an unknown reading.
 #[async_trait]
 pub trait BmcPort: Send + Sync {
-    /// The most recent reading of power and locate LEDs, never from before the last [`BmcPort::set_locate_led`].
+    /// Returns the latest reading of the node's power state and locate LEDs. The reading is always newer than the last
+    /// call of [`BmcPort::set_locate_led`].
     async fn observe_bmc(&self, node: &NodeName) -> Seen<BmcView>;
     /// The most recent list of the parts that the BMC knows. A slow BMC takes minutes, so the list is read in the
     /// background and this yields [`PortError::NotYet`] until the first one is complete. The list names the kinds of

@@ -14,14 +14,16 @@ use serde::{Deserialize, Serialize};
 /// Tells whether this instance may decide for the cluster, and for how long. It is checked before each commit and
 /// immediately before each action.
 pub trait LeaseCheck: Send + Sync {
-    /// The fencing token for commits. With `None`, this instance may store alerts and requests but decides nothing.
+    /// The token that proves to the store that this instance holds the lease when it commits. With `None`, this
+    /// instance may store alerts and requests but decides nothing.
     fn fencing_token(&self) -> Option<FencingToken>;
 
     /// How much longer the lease is certainly valid; zero if it has expired or was never granted.
     fn time_left(&self) -> Duration;
 }
 
-/// A fencing token: the instance that holds a cluster, and how often the cluster's lease was taken before.
+/// Identifies one grant of a cluster's lease. It names the instance that holds the lease, and counts how often the
+/// lease was taken before.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FencingToken {
     /// Identifies one run of one process, and is never reused.
@@ -66,7 +68,8 @@ pub trait LeasePort: Send + Sync {
     /// Lists which instance currently holds each cluster, for display.
     async fn list_holders(&self) -> Result<Vec<LeaseHolder>, PortError>;
 
-    /// How long a lease lasts without renewal. Renew it after a third of this, and poll for a free one after a quarter.
+    /// How long a lease lasts without renewal. The holder should renew it after a third of this time. Other instances
+    /// should check whether it is free every quarter of this time.
     fn lease_duration(&self) -> Duration;
 }
 

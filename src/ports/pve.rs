@@ -32,8 +32,8 @@ pub trait PvePort: Send + Sync {
         BTreeMap::new()
     }
 
-    /// The seconds by which the clock of each member that answers in time is ahead of pitlane's. It makes one call each
-    /// to a few members.
+    /// Asks a few members for their time, with one call each. For each member that answers in time, returns how many
+    /// seconds its clock is ahead of pitlane's.
     async fn read_clock_offsets(&self, avoid: &BTreeSet<NodeName>, timeout: Duration) -> Vec<i64>;
 
     /// The last certificate check of each member with a pinned certificate. This makes no API call and does not wait.
@@ -49,7 +49,8 @@ pub trait PvePort: Send + Sync {
     /// fails: parts that could not be read are marked as unknown. No call is sent through a node in `avoid`.
     async fn survey_node(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> NodeSurvey;
 
-    /// Like `survey_node`, but waits for each list of backups as long as Proxmox does. Never call this within a turn.
+    /// Like `survey_node`, but waits for each list of backups until Proxmox itself times out. Never call this within a
+    /// turn.
     async fn survey_node_slowly(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> NodeSurvey;
 
     /// Reads the configuration for a guest's recovery info, in one call.
@@ -105,7 +106,7 @@ pub trait PvePort: Send + Sync {
     /// After [`PortError::TooSlow`], the migration may have started anyway.
     async fn migrate(&self, request: &MigrationRequest) -> Result<Upid, PortError>;
 
-    /// Cancels a task that pitlane started, on a best-effort basis. The next observation shows what it left behind.
+    /// Tries to cancel a task that pitlane started. The next observation shows the state in which the task ended.
     async fn cancel_task(&self, node: &NodeName, task: &Upid, avoided_node: &NodeName) -> Result<(), PortError>;
 
     /// Reads the first and last lines of a finished task's log. It is used only to measure migration speeds.

@@ -26,6 +26,7 @@ pub trait LiveQueries: Send + Sync {
     /// plan, and the plan is shown even if that read fails.
     async fn query_recovery(&self, query: &RecoveryQuery) -> Result<RecoveryView, PortError>;
 
-    /// Plans a round, which takes some seconds for every few nodes. The inner error says what is wrong with the file.
+    /// Plans the round that `file` describes. This takes several seconds, and longer with more nodes. The inner error
+    /// says what is wrong with the file.
     async fn plan_round(&self, file: &RoundFile) -> Result<Result<Round, String>, PortError>;
 }

@@ -25,8 +25,8 @@ impl dyn RecordPort + '_ {
         ))
     }
 
-    /// Stores the new ones among announcements that were read from a static export of the status page, and returns
-    /// their number. A stored announcement is never replaced.
+    /// Imports posts that were read from a static copy of the status page, and returns how many were new. A post that
+    /// is already stored is never replaced.
     ///
     /// # Errors
     /// Fails if the store cannot be read or written.
@@ -34,7 +34,7 @@ impl dyn RecordPort + '_ {
         let mut known: BTreeSet<String> =
             self.read_records::<StatusPost>(RecordFilter::All).await?.into_iter().map(|post| post.id).collect();
         let new = posts.into_iter().filter(|post| known.insert(post.id.clone()));
-        // Drop the author, because an exported status page cannot prove who wrote an announcement.
+        // Drop the author's name, because a static copy of the status page cannot prove who wrote a post.
         let writes: Vec<_> = new.map(|post| StatusPost { by: None, ..post }.to_write()).collect();
         let count = writes.len();
         if count > 0 {

@@ -27,9 +27,9 @@ pub trait StorePort: Send + Sync {
         self.load_state().await
     }
 
-    /// A counter that changes with every write by any process and is durable when returned. While it is unchanged,
-    /// [`StorePort::load_state`] and [`StorePort::load_episodes`] return the same data, except for what expires.
-    /// Returns `None` if this store has no such counter.
+    /// Reads a counter that changes whenever any process writes to the store. The returned value is already durable.
+    /// While it is unchanged, [`StorePort::load_state`] and [`StorePort::load_episodes`] return the same data, apart
+    /// from data that expires with time. Returns `None` if this store has no such counter.
     ///
     /// # Errors
     /// Fails like [`StorePort::load_state`] if the store rejects writes.
@@ -62,7 +62,7 @@ pub trait StorePort: Send + Sync {
         ended_at: Time,
     ) -> Result<IngestCounts, PortError>;
 
-    /// Durably stores a delivery that could not be parsed, for later inspection.
+    /// Durably stores an alert delivery that could not be parsed, for later inspection.
     async fn save_unreadable(&self, body: &[u8], reason: &str, received_at: Time) -> Result<(), PortError>;
 
     /// Stores measured migrations, once per task, and keeps the newest [`MEASURED_MAX`].
@@ -103,6 +103,6 @@ pub trait ArchivePort: Send + Sync {
     /// The sequence number of the journal's last entry, or 0 if it is empty.
     async fn last_journal_sequence(&self) -> Result<u64, PortError>;
     async fn read_attempt_log(&self, case: CaseId) -> Result<BTreeMap<StepId, StepAttempt>, PortError>;
-    /// The number of unreadable deliveries, and the newest of them.
+    /// Returns how many alert deliveries could not be parsed, and the newest of them.
     async fn list_unreadable_deliveries(&self, limit: usize) -> Result<UnreadableDeliveries, PortError>;
 }

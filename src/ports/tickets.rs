@@ -15,7 +15,7 @@ pub trait TicketPort: Send + Sync {
     /// Closes the case's work order. This succeeds if none was ever created.
     async fn close_work_order(&self, step_id: &StepId, case: CaseId, text: &str) -> Result<(), PortError>;
     /// Tells the adapter that this ticket was opened for the case, perhaps by an earlier process. It is called before
-    /// each observation. If the ticket system then does not show the ticket, the adapter knows that it did exist.
+    /// each observation. The adapter can then tell a ticket that has disappeared from one that was never created.
     async fn register_known_ticket(&self, _case: CaseId, _ticket: &TicketRef) {}
     async fn observe_work_order(&self, case: CaseId) -> Seen<WorkOrderView>;
 }

@@ -1,5 +1,5 @@
-//! Executes the committed steps. A failed step does not fail the turn: the next observation shows what is missing, and
-//! the attempt log determines when to retry.
+//! Executes the steps of a committed decision. A failed step does not fail the turn. The next observation shows what
+//! remains to be done, and the record of earlier attempts determines when the step is retried.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -11,8 +11,8 @@ use tracing::{Instrument, info, info_span, warn};
 
 use super::{Ports, lease};
 
-/// The timeout of one step. It is longer than the deadline of any adapter (Proxmox's own proxy gives up after 30 s,
-/// twice).
+/// The timeout of one step. It is longer than the deadline of any adapter. It also allows for two timeouts of Proxmox's
+/// own proxy, which gives up after 30 s.
 const ACTION_TIMEOUT: Duration = Duration::from_secs(75);
 
 /// Executes the steps one at a time, in order.
@@ -25,13 +25,14 @@ pub(crate) async fn execute_steps(ports: &Ports, steps: &[Step]) {
             warn!(case.id = %step.case, step.id = %step.id, "{} failed: {error}", step.id);
         }
         if let Err(error) = ports.store.record_step_outcome(&step.id, ports.clock.now(), &outcome).await {
-            // The step's outcome stays `Owed`, and the next turn observes whether it happened.
+            // The stored outcome of the step stays `Owed`. The next turn observes whether the step took effect.
             warn!(step.id = %step.id, "what became of {} could not be written down: {error}", step.id);
         }
     }
 }
 
-/// Ends pitlane's silences that no case owes. Failures are retried when the silence is next observed.
+/// Ends silences that pitlane created but that no case has recorded as a debt. If ending one fails, it is tried again
+/// when the silence is next observed.
 pub(crate) async fn end_leaked_silences(ports: &Ports, silence_ids: &BTreeSet<String>) {
     let Some(alarms) = &ports.alarms else { return };
     for id in silence_ids {

@@ -1,5 +1,7 @@
-//! Polls Alertmanager and writes the result to the store before the store is read, so that a decision sees one
-//! consistent state. An alert is never ended because a single poll, or only some instances, did not list it.
+//! Polls Alertmanager and stores the result before the alerts are loaded, so that a decision sees one consistent state.
+//!
+//! An alert's absence from a single poll is not enough to end it. Neither is its absence from only some of the
+//! Alertmanager instances.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::Ordering;
@@ -118,8 +120,8 @@ async fn poll_alerts_if_due(ports: &Ports, previous: &Observed) -> PollResult {
     }
 }
 
-/// Logs when polls become incomplete or complete again. While one Alertmanager does not answer, no absent alert counts
-/// as ended.
+/// Logs when an Alertmanager stops answering polls, and when all answer again. While one is silent, an alert that is
+/// missing from a poll is not treated as ended.
 fn log_completeness_change(current: &AlarmsView, before: &Observed) {
     let was = before.alarms.last_value().is_none_or(|before| before.whole);
     if was && !current.whole {

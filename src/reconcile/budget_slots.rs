@@ -81,8 +81,8 @@ async fn claim_slots(
     None
 }
 
-/// Whether the slot is for a drain that starts with this decision. Budgets limit only the start of drains, so a running
-/// drain gets its slot regardless of the limit.
+/// Whether the slot is for a drain that starts with this decision. Only such a drain is subject to the budget's limit.
+/// A drain that is already running always gets its slot.
 fn is_for_new_drain(slot: &BudgetSlot, state: &StoredState) -> bool {
     let held_before = |case: &&Case| Some(case.id) == slot.case && case.is_holding_node();
     slot.case.is_some() && !state.cases.iter().any(|case| held_before(&case))

@@ -1,5 +1,5 @@
-//! Compares pitlane's time with the members' clocks at startup and after the machine's clock has jumped. A quiet turn
-//! makes no such calls.
+//! Compares pitlane's time with the members' clocks at startup and after the machine's clock has jumped. Other turns do
+//! not ask the members for their time.
 
 use std::time::Duration;
 
@@ -9,8 +9,8 @@ use pitlane_model::time::Time;
 
 use super::{Ports, Reconciler};
 
-/// The usual timeout for asking the members for their time. A verdict must be ready in 15 s, of which the observation
-/// may take 11.
+/// The usual timeout for asking the members for their time. It is short because a verdict must be ready in 15 s, and
+/// observing the cluster may take 11 s.
 const SHORT_TIMEOUT: Duration = Duration::from_secs(3);
 /// The timeout for asking the members again, if they are reachable but did not answer within `SHORT_TIMEOUT`.
 const LONG_TIMEOUT: Duration = Duration::from_secs(10);
@@ -39,7 +39,7 @@ pub(super) async fn check_clock_if_jumped(ports: &Ports) {
 
 async fn correct_clock_from_members(ports: &Ports, timeout: Duration) {
     let Some(clock) = ports.clock.as_corrected() else { return };
-    // A normal load would prune old data by the very clock that is in doubt.
+    // Load the state read-only. A normal load deletes old data, and would judge its age by a clock that may be wrong.
     let state = ports.store.load_state_read_only().await.unwrap_or_default();
     let asked_at = (ports.clock.now(), ports.clock.monotonic_elapsed());
     let members_ahead = ports.pve.read_clock_offsets(&pitlane_decide::plan_reads(&state).avoid, timeout).await;

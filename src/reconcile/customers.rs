@@ -16,8 +16,8 @@ use super::{Ports, Reconciler, lease};
 
 /// The timeout for sending one letter. It is longer than the timeout of any adapter.
 const SEND_MAX: Duration = Duration::from_secs(60);
-/// A channel that takes this long to fail is skipped for the rest of the batch, because every letter would wait as
-/// long.
+/// If sending through a channel takes this long and then fails, the channel is skipped for the rest of the batch.
+/// Otherwise every letter would wait just as long.
 const HANGS_AFTER: Duration = Duration::from_secs(5);
 /// Letters older than this are not sent, except announcements, which are retried until another letter replaces them.
 const GIVE_UP_AFTER: Duration = Duration::from_secs(3 * 24 * 3600);
@@ -112,7 +112,7 @@ impl LetterBatch<'_> {
         let old = letter.update.stage != MaintenanceStage::Announced
             && age_at(self.ports.clock.now(), letter.update.at.max(letter.update.begins)) > GIVE_UP_AFTER;
         if old && self.ports.clock.as_corrected().is_some_and(|clock| clock.status().unconfirmed) {
-            // Neither send nor abandon the letter on the basis of a clock that no member has confirmed.
+            // The letter seems too old, but no member has confirmed the clock. Leave the letter pending.
             return Ok(());
         }
         letter.delivery.ended |= old || correspondence.last() != Some(stored);
@@ -160,7 +160,8 @@ impl LetterBatch<'_> {
             lease::run_within_lease(&*self.ports.lease, SEND_MAX, self.mailing.send_letter(route, &message)).await;
         let outcome = sent.unwrap_or_else(|error| RouteOutcome::Failed(error.to_string()));
         if matches!(outcome, RouteOutcome::Failed(_)) && began.elapsed() >= HANGS_AFTER {
-            // Use a generic message for the other letters, because the real error may name this customer.
+            // The channel's other letters fail with this generic message. The real error is not reused, because it may
+            // name this letter's customer.
             self.hanging.insert(route.channel.clone(), RouteOutcome::Failed("the channel does not answer".to_owned()));
             self.sender.hangs += 1;
         }

@@ -21,18 +21,20 @@ use super::lease;
 
 /// The timeout of one delivery. Every adapter has a shorter one of its own.
 const DELIVERY_MAX: Duration = Duration::from_secs(60);
-/// The outer timeout. It is longer than `DELIVERY_MAX`, so that a slow delivery reports its own error first.
+/// A second timeout around each delivery, used together with the lease check. It is longer than `DELIVERY_MAX`, so that
+/// a slow delivery reports its own error first.
 const OUTER_TIMEOUT: Duration = Duration::from_secs(2 * DELIVERY_MAX.as_secs());
 /// The maximum number of deliveries per channel in one batch; the rest follow in the next. The limit is per channel, so
 /// that a dead channel does not delay the others.
 const BATCH_MAX: usize = 50;
-/// How often the outbox is checked without a wake-up, which bounds the delay if one is lost.
+/// How often the outbox is checked when nothing wakes the delivery task. If a wake-up signal is lost, a notice is
+/// delayed by at most this time.
 const POLL_EVERY: Duration = Duration::from_secs(30);
 
 /// Delivers the notices of one cluster.
 pub struct NoticeDelivery {
     outbox: Arc<dyn NoticeOutbox>,
-    /// Replaced between deliveries when the configuration is reloaded.
+    /// The channels through which notices are sent. A configuration reload replaces them between two deliveries.
     channels: watch::Sender<Arc<NoticeChannels>>,
     clock: Arc<dyn Clock>,
     /// The lease is checked before each delivery.
@@ -118,7 +120,7 @@ impl NoticeDelivery {
             let channels = Arc::clone(&self.channels.borrow());
             let sending = send_with_timeout(channels.get(&channel_name), &channel_name, &notice);
             let Ok(sent) = lease::run_within_lease(&*self.lease, OUTER_TIMEOUT, sending).await else {
-                // The next leader sends the notice again, under the same ID.
+                // The lease has ended. The instance that takes it next sends the notice again, under the same ID.
                 return;
             };
             (self.on_result)(&channel_name, &sent);

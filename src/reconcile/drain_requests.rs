@@ -1,5 +1,5 @@
-//! Adds nodes with a pending drain request to the read plan. They have no case yet and would otherwise not be read, so
-//! the operator's first answer would be that nothing is known.
+//! Adds nodes with a pending drain request to the read plan. Such a node has no case yet, so it would not be read
+//! otherwise. The first reply to the operator would then only say that nothing is known about the node.
 
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::ReadPlan;
@@ -13,8 +13,8 @@ pub(super) fn add_requested_nodes(mut read_plan: ReadPlan, requests: &[OperatorR
     });
     let new: Vec<&NodeName> = drains.filter(|node| !read_plan.nodes.contains(*node)).collect();
     if read_plan.avoid.is_empty() {
-        // Calls are not sent through the node itself. Only one node is avoided, so that a small cluster keeps a second
-        // member to ask.
+        // Do not send API calls through the node that is to be drained. Avoid only the first such node, so that a small
+        // cluster still has a second member to ask.
         read_plan.avoid.extend(new.first().map(|node| (*node).clone()));
     }
     for node in new {

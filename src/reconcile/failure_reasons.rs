@@ -1,8 +1,8 @@
 //! Reads the logs of failed tasks before the decision, so that a notice says why a guest did not migrate or start,
 //! instead of "migration aborted".
 //!
-//! A new process finds the reasons again, because tasks stay listed for hours. If a log cannot be read, the task's exit
-//! status is used and nothing waits.
+//! The reasons are not stored. After a restart pitlane reads them again, because Proxmox lists tasks for hours. If a
+//! log cannot be read, the turn continues with the task's exit status as the reason.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -18,8 +18,8 @@ use super::Ports;
 
 /// Limits the logs read per turn: HA retries a failing action every ten seconds, each time in a new task.
 const LOGS_PER_TURN_MAX: usize = 4;
-/// The time for all logs of a turn together. It is short because the other readings must still be fresh for the
-/// decision.
+/// The timeout for reading all task logs of one turn. It is short, because the turn's other readings must still be
+/// fresh for the decision.
 const READ_TIMEOUT: Duration = Duration::from_secs(3);
 /// The number of tasks whose failure reasons are cached.
 const CACHED_REASONS_MAX: usize = 500;

@@ -1,7 +1,7 @@
-//! Detects that the process was suspended, and logs it to explain the gap. No decision depends on this, because
-//! readings that are too old are fetched again anyway.
+//! Detects that the process was suspended, and logs this to explain the gap in its activity. No decision depends on it,
+//! because readings that are too old are fetched again anyway.
 //!
-//! A clock jump is not reported here: the next observation detects it, and the turn logs it.
+//! A clock jump is not reported here. The next observation detects it, and the turn logs it.
 
 use std::time::{Duration, Instant};
 
@@ -18,7 +18,7 @@ impl Heartbeat {
     }
 
     /// Records a heartbeat, and returns a log message if more than `max_gap` has passed since the previous one. Callers
-    /// allow a long gap after a turn, but not after a sleep.
+    /// pass a large `max_gap` after a turn, which may be slow, and a small one after a sleep.
     pub(super) fn record_beat(&mut self, now: Instant, max_gap: Duration) -> Option<String> {
         let passed = now.duration_since(self.0);
         self.0 = now;

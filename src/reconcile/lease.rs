@@ -1,13 +1,15 @@
-//! Ties actions to the lease: none starts shortly before it ends, and a running one is cancelled when it ends.
+//! Runs actions only while this instance holds the lease. No action starts shortly before the lease ends, and a running
+//! action is cancelled when the lease ends.
 //!
-//! All actions of one holder have therefore ended before the next holder starts.
+//! All actions of one lease holder have therefore ended before the next holder starts.
 
 use std::time::Duration;
 
 use pitlane_model::seen::PortError;
 use pitlane_ports::LeaseCheck;
 
-/// No action starts with less lease time than this, because it would be cancelled before the answer arrives.
+/// An action starts only if at least this much of the lease is left. With less, it would be cancelled before its answer
+/// arrives.
 const LEASE_LEFT_MIN: Duration = Duration::from_secs(1);
 
 /// How often the lease is checked during an action. The clock may be set or the process stopped at any time.
@@ -28,7 +30,8 @@ pub(super) async fn run_within_lease<T>(
     action: impl Future<Output = T>,
 ) -> Result<T, PortError> {
     tokio::select! {
-        // Check the lease first: a process that resumes after being stopped must not send what it was about to send.
+        // Check the lease before the action. If the process was suspended, its lease may have expired, and the pending
+        // request must then not be sent.
         biased;
         () = wait_for_expiry(lease) => Err(PortError::TooSlow(
             "this instance's lease of the cluster ended meanwhile; it may have happened, whoever leads now looks".to_owned(),

@@ -62,7 +62,8 @@ use tokio_util::sync::CancellationToken;
 use tracing::{Instrument, error, info, info_span};
 use turn_gap::TurnGap;
 
-/// The minimum pause before a turn that was requested immediately, because outside systems need a moment to change.
+/// The minimum pause between turns, even if a turn asks for the next one at once. Outside systems need a moment to
+/// change.
 const TURN_PAUSE_MIN: Duration = Duration::from_secs(1);
 
 /// All outside systems that the loop uses.
@@ -73,7 +74,8 @@ pub struct Ports {
     pub ceph: Option<Arc<dyn CephPort>>,
     pub sensors: Option<Arc<dyn SensorPort>>,
     pub alarms: Option<Arc<dyn AlarmPort>>,
-    /// Set when a delivery dropped alerts. The next turn then polls Alertmanager, however recent the last poll is.
+    /// Set when Alertmanager left alerts out of a webhook delivery. The next turn then polls Alertmanager, however
+    /// recent the last poll is.
     pub alerts_missed: Arc<AtomicBool>,
     pub bmc: Option<Arc<dyn BmcPort>>,
     pub tickets: Arc<dyn TicketPort>,
@@ -113,7 +115,7 @@ pub struct Reconciler {
     recovery_refresh: tokio::sync::Mutex<recovery::LastRenewal>,
     /// The reasons why Proxmox tasks failed.
     reasons: tokio::sync::Mutex<failure_reasons::FailureReasons>,
-    /// The cheap poll that runs between turns.
+    /// Polls running migrations between turns, to notice when one ends.
     quick_look: tokio::sync::Mutex<MigrationWatch>,
     /// Detects a suspension of the process. `None` until the loop first waits between turns.
     heartbeat: Mutex<Option<Heartbeat>>,
@@ -220,8 +222,8 @@ impl Reconciler {
         }
     }
 
-    /// Publishes a turn's failure. Before the first turn it also loads the stored state, so that a process started on a
-    /// full disk does not appear to have no cases.
+    /// Shows a turn's failure in the front ends. If no turn has succeeded yet, this also loads the stored state for
+    /// display. Otherwise a process that was started on a full disk would appear to have no cases.
     async fn publish_failure(&self, turn_error: &TurnError) {
         self.snapshot.send_modify(|snapshot| Arc::make_mut(snapshot).failing = Some(turn_error.to_string()));
         let (inputs, has_turned) = (self.current_inputs(), self.snapshot.borrow().turn_at != Time::MIN);
@@ -272,8 +274,8 @@ impl Reconciler {
     }
 }
 
-/// Records no metrics. A read on an operator's request must not count as activity of the loop, or an open console would
-/// hide a hung loop.
+/// Discards all metrics. It is used for reads that an operator requests. If those counted as activity of the loop, an
+/// open console would hide that the loop hangs.
 struct NoMetrics;
 
 impl LoopMetrics for NoMetrics {

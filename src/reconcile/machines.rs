@@ -45,7 +45,8 @@ pub(super) async fn read_inventories(
             Some(seen) => NodeInventories { bmc: read_bmc_inventory(ports, node, timeout).await, ..seen.clone() },
             None => read_node_inventories(ports, node, &read_plan.avoid, off, now, timeout).await,
         };
-        // A configuration reload restarts the BMC's first read. Keep its previous list, which counts while it is fresh.
+        // After a configuration reload, the BMC adapter has no list of parts until it has read one again. Keep the
+        // previous list, which is used while it is still fresh.
         if let (
             Seen::Unknown { why: PortError::NotYet(_) },
             Some(NodeInventories { bmc: bmc @ Seen::Known { .. }, .. }),
@@ -58,7 +59,8 @@ pub(super) async fn read_inventories(
     join_all(answers).await.into_iter().collect()
 }
 
-/// Whether a newer BMC list is being read, because the current one predates the request or there is none yet.
+/// Whether the BMC's list of parts is still being read. That is so if there is no list yet, or if the list is older
+/// than the request for it.
 fn is_bmc_read_pending(inventories: &NodeInventories) -> bool {
     match &inventories.bmc {
         Seen::Known { at, .. } => *at < inventories.asked_at,

@@ -27,7 +27,7 @@ const TRIES_MAX: u8 = 2;
 pub(super) struct LogReader {
     /// The number of attempts to read each task's log. [`TRIES_MAX`] means that the log is not read again.
     tried: BTreeMap<Upid, u8>,
-    /// The stored measurements have been loaded into `tried`.
+    /// Whether the tasks of the stored measurements have been added to `tried`.
     has_loaded_store: bool,
 }
 
@@ -39,7 +39,8 @@ impl LogReader {
             return;
         }
         if !self.has_loaded_store {
-            // Without the stored measurements every log would be read again, so skip this batch.
+            // The stored measurements say which logs were already read. If they cannot be loaded, skip this batch
+            // instead of reading every log again.
             let Ok(learned) = ports.store.load_measurements().await else { return };
             self.tried.extend(learned.into_iter().map(|one| (one.task, TRIES_MAX)));
             self.has_loaded_store = true;

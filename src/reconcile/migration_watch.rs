@@ -34,8 +34,8 @@ impl MigrationWatch {
     pub(super) fn from_snapshot(snapshot: &TurnSnapshot) -> Self {
         let mut watch = Self::default();
         for case in &snapshot.state.cases {
-            // Only draining and giving back wait for a migration slot. In other phases a guest may stay owed for hours
-            // because a node is dead.
+            // Watch only cases that are draining or giving back, because only they wait for a free migration slot. In
+            // other phases, a guest may be away from its home for hours because a node is dead.
             let moves = matches!(case.phase, Phase::Draining { .. } | Phase::GivingBack { .. });
             // HA returns its guests by itself, under its own limit of parallel migrations.
             let own = |debt: &&GuestDebt| !(debt.ha && matches!(debt.at, GuestLocation::Returning { .. }));

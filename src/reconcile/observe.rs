@@ -25,7 +25,7 @@ use super::{Ports, alarms, budget_slots, clock_check, machines, recovery, rounds
 /// The timeout of each source. All readings must still be fresh when the slowest arrives, and `check` must answer
 /// within 15 s.
 pub(super) const SOURCE_TIMEOUT: Duration = Duration::from_secs(11);
-/// If two observations are further apart than this, the cluster no longer counts as continuously watched.
+/// If two observations are further apart than this, the period of uninterrupted observation starts again.
 const UNWATCHED_MAX: Duration = Duration::from_secs(120);
 const JUMP_SECS_MIN: u64 = STEP_MIN.as_secs();
 /// The alert history is loaded this far back, or as far as the longest confirmation window of any policy if that is
@@ -193,9 +193,11 @@ async fn observe_proxmox(ports: &Ports, read_plan: &ReadPlan, state: &StoredStat
         .unwrap_or(view)
 }
 
-/// Reads the cluster through an avoided node if it is the only one online. Otherwise, scheduled work on one of two
-/// nodes would hide the failure of the other. If another member is online but unreachable, the result is discarded,
-/// because pitlane could not observe a drain.
+/// Reads the cluster through a node that is normally avoided, and returns the result only if that node is the only one
+/// online. Without this, scheduled work on one node of a two-node cluster would hide the failure of the other.
+///
+/// If another member is online but pitlane cannot reach it, the result is discarded. pitlane would have no member
+/// through which to observe a drain.
 async fn observe_through_last_member(ports: &Ports, read_plan: &ReadPlan) -> Option<PveView> {
     let view = ports.pve.observe_cluster(&read_plan.nodes, &read_plan.guests, &BTreeSet::new()).await;
     let online = view.first.last_value()?.nodes.values().filter(|row| row.online).count();
@@ -242,7 +244,8 @@ async fn observe_ceph(ports: &Ports, rules: &Rules, read_plan: &ReadPlan, state:
                 osds.extend(seen.osds_on_host(host).map(|(id, _)| *id));
                 ceph.check_osds_ok_to_stop(&osds, seen).await
             };
-            // `ok-to-stop` hangs without a manager. Its own timeout keeps the monitors' answer from being lost with it.
+            // `ok-to-stop` hangs if Ceph has no manager. Give it a separate timeout, so that the state already read
+            // from the monitors is kept.
             let answer = match tokio::time::timeout_at(deadline, check).await {
                 Ok(answer) => answer,
                 Err(_) => timed_out_reading("Ceph's manager"),
@@ -261,8 +264,8 @@ async fn observe_ceph(ports: &Ports, rules: &Rules, read_plan: &ReadPlan, state:
     CephReadings { ceph: view, ok_to_stop, may_stop }
 }
 
-/// The OSDs that other cases have handed over or are about to. They are still up, but may stop right after Ceph has
-/// answered `ok-to-stop`.
+/// Returns the OSDs on nodes that other cases have handed over or are about to hand over. These OSDs are still up, but
+/// may stop right after Ceph has answered `ok-to-stop`.
 fn osds_of_other_cases(state: &StoredState, node: &NodeName, ceph: &CephView) -> BTreeSet<OsdId> {
     let others = state.cases.iter().filter(|case| &case.node != node && case.is_holding_node());
     let taken = others.flat_map(|case| match (&case.in_place, ceph.hosts.get(&case.node)) {
@@ -297,11 +300,12 @@ async fn read_sensors(
     state: &StoredState,
 ) -> BTreeMap<FaultKey, Seen<pitlane_model::observed::SensorReading>> {
     let Some(sensors) = &ports.sensors else {
-        // Without a source, the reading is "not found" rather than a failed read.
+        // If no Prometheus is configured, report every sensor as "not found" rather than as unreadable.
         let none = || PortError::NotFound("no Prometheus is configured".to_owned()).into();
         return read_plan.faults.iter().map(|fault| (fault.clone(), none())).collect();
     };
-    // Each fault is read with the sensor query of its own class's policy, which may differ from the case's policy.
+    // Read each fault's sensor with the query from the policy for that fault's class. That policy may differ from the
+    // case's policy.
     let query = |fault: &FaultKey| {
         let case = state.cases.iter().find(|case| case.node == fault.node)?;
         rules.policy_for_fault(&case.policy, &fault.class)?.sensor.as_ref()

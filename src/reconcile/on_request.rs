@@ -25,8 +25,8 @@ impl Reconciler {
         let mut read_plan = pitlane_decide::plan_reads(state);
         read_plan.nodes.insert(node.clone());
         read_plan.surveys.insert(node.clone());
-        // Send no calls through this node. It replaces the node that the loop would avoid, so that a three-node cluster
-        // keeps a second member to ask.
+        // Send no API calls through the node that is being assessed. Avoid it instead of the node that the loop would
+        // avoid, so that a three-node cluster still has two members to ask.
         if !state.cases.iter().any(|case| case.is_holding_node()) {
             read_plan.avoid = [node.clone()].into();
         }

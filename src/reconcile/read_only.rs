@@ -1,5 +1,7 @@
-//! The ports for commands that only read. A turn refuses to read a store that accepts no writes, because it could not
-//! save its decision. A verdict or a recovery plan saves nothing, and is needed most during such a failure.
+//! The ports for commands that only read. They can read the store even while it rejects writes.
+//!
+//! A turn stops in that situation, because it could not save its decision. A verdict or a recovery plan saves nothing,
+//! and is needed most during such a failure.
 
 use std::sync::Arc;
 
@@ -33,7 +35,7 @@ impl StorePort for ReadableStore {
         self.0.load_state_read_only().await
     }
 
-    /// An error is reported as an unknown write count, which turns caching off.
+    /// Returns `None` if the store's counter cannot be read. That turns caching off.
     async fn read_change_counter(&self) -> Result<Option<u64>, PortError> {
         Ok(self.0.read_change_counter().await.unwrap_or(None))
     }

@@ -18,19 +18,19 @@ use pitlane_ports::RecordPort;
 
 use super::{Ports, Reconciler, observe};
 
-/// The catalog is renewed, or loaded from the store, at most this often. During a drain the guest list changes in every
-/// turn.
+/// The minimum time between two renewals of the catalog, or two loads of it from the store. Without this limit, a drain
+/// would cause one in every turn, because the guest list keeps changing.
 const RENEWAL_INTERVAL_MIN: Duration = Duration::from_secs(50);
 
-/// A guest with less uptime than this may be a new guest that looks the same in the guest list. The value is longer
-/// than the interval of quiet turns.
+/// A guest with less uptime than this may have been recreated, even if its entry in the guest list is unchanged. The
+/// value is longer than the interval between the turns of an idle cluster.
 const JUST_STARTED_SECS: u64 = 120;
 
 /// When the recovery catalog was last renewed, and a hash of the guest list at that time.
 #[derive(Default)]
 pub(super) struct LastRenewal {
     renewed: Option<(Time, u64)>,
-    /// The time of the last outage request for which the backups were read.
+    /// When an outage last asked for the list of backups, as of the last renewal.
     request: Option<Time>,
     cards: CardCache,
 }
@@ -143,8 +143,8 @@ fn guest_list_hash(cluster: &ClusterSnapshot, state: &StoredState) -> u64 {
     hasher.finish()
 }
 
-/// Reads the recovery info in `read_plan`. Stops early when `should_stop` reports that an outage needs the backups,
-/// which must not wait for thousands of guest configurations.
+/// Reads the recovery info that `read_plan` lists. Stops early when `should_stop` reports that an outage needs the list
+/// of backups. That list must not be delayed by reading thousands of guest configurations.
 async fn read_recovery_info(
     ports: &Ports,
     read_plan: CatalogReadPlan,

@@ -1,4 +1,4 @@
-//! Readings for rounds: the nodes' software, the running tasks, and the observations that a round's plan needs.
+//! Reads what rounds need: the nodes' software, the running tasks, and the observations for planning a round.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +15,7 @@ use pitlane_model::time::{Time, age_at};
 use super::observe::{SOURCE_TIMEOUT, observe_all, timed_out_reading};
 use super::{Ports, StoreCache};
 
-/// The most ssh processes per turn. The remaining nodes are read in later turns.
+/// The maximum number of ssh processes per turn. Nodes beyond this limit are read in later turns.
 const SSH_CALLS_MAX: usize = 8;
 const SLOW_READS_MAX: usize = 3;
 
@@ -77,7 +77,8 @@ pub(super) async fn preview_round(
         Ok(round) => round,
         Err(wrong) => return Ok(Err(wrong)),
     };
-    // Each pass plans at least one node, unless its readings took too long.
+    // Limit the passes of the loop below. Each pass normally plans at least one node. A few extra passes allow for
+    // readings that were too old when they arrived.
     let mut passes_left = round.nodes.len() + SLOW_READS_MAX;
     loop {
         state.round = Some(round.clone());

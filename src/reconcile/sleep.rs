@@ -27,8 +27,8 @@ pub(super) async fn wait_for_first_turn(delay: Duration, wake: &Notify, stop: &C
     }
 }
 
-/// The longest time between two checks that a node or part is safe to switch off or pull. It is shorter than the time
-/// for which the result is displayed, with a margin for a slow turn.
+/// The maximum time between two checks that a node is safe to switch off, or a part is safe to pull. It is shorter than
+/// the time for which a "safe" result is displayed, so that even a slow turn renews the result before it expires.
 const SAFETY_RECHECK_MAX: Duration = SAFE_FOR.saturating_sub(Duration::from_secs(2));
 
 /// An estimate of how long a turn takes. A slow turn raises it for several later turns.
@@ -63,7 +63,7 @@ impl Reconciler {
         }
     }
 
-    /// Whether no migration runs whose end would have to be watched for.
+    /// Returns `true` if there is no running migration to poll between turns.
     pub async fn has_no_running_migration(&self) -> bool {
         self.quick_look.lock().await.is_idle()
     }
@@ -82,7 +82,8 @@ impl Reconciler {
         }
     }
 
-    /// Sleeps until the next turn, with regular heartbeats that tell a sleeping loop from one that hangs in a turn.
+    /// Sleeps until the next turn. Meanwhile it records regular heartbeats, so that a sleeping loop can be
+    /// distinguished from one that hangs in a turn.
     pub(super) async fn sleep_until_next_turn(&self, pause: Duration) {
         // The time that the last turn took does not count as a stall of the process.
         self.record_heartbeat(Duration::MAX);

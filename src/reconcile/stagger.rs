@@ -1,11 +1,12 @@
-//! Staggers the turns of many clusters in one process. Each cluster's offset within the turn interval follows from its
-//! name, so it is the same after every start. The offset never lengthens a pause, and a loop that is woken starts its
-//! turn at once.
+//! Spreads the turns of many clusters in one process over time. Each cluster runs its turns at its own offset within
+//! the turn interval. The offset is computed from the cluster's name, so it is the same after every start.
+//!
+//! The offset never lengthens a pause, and a loop that is woken starts its turn at once.
 
 use std::time::Duration;
 
-/// The clusters' first turns are spread over this time: short compared with the turn interval, and long enough for
-/// hundreds of clusters.
+/// The clusters' first turns are spread over this time. It is short compared with the turn interval, but long enough to
+/// separate hundreds of clusters.
 const FIRST_TURNS_WITHIN: Duration = Duration::from_secs(2);
 
 /// One cluster's offset, as a fraction of the turn interval. The default is for a single cluster, which needs no
@@ -15,8 +16,8 @@ pub struct TurnOffset(Option<f64>);
 
 impl TurnOffset {
     pub fn from_cluster_name(name: &str) -> Self {
-        // FNV-1a, followed by bit mixing: otherwise names that differ only in their last digit would get nearly the
-        // same offset.
+        // Hash the name with FNV-1a, and then mix the bits. Without the mixing, names that differ only in their last
+        // digit would get nearly the same offset.
         let hash_byte = |hash: u64, byte: u8| (hash ^ u64::from(byte)).wrapping_mul(0x0000_0100_0000_01b3);
         let mut hash = name.bytes().fold(0xcbf2_9ce4_8422_2325, hash_byte);
         hash = (hash ^ (hash >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);

@@ -1,4 +1,5 @@
-//! Reads who serves the cluster's storages and who uses them. A quiet turn reads none of it.
+//! Reads which servers provide the cluster's storages, and which guests use them. The turns of an idle cluster skip
+//! these reads.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -38,8 +39,8 @@ pub(super) async fn read_pve_and_storages(
     );
     let mut readings = StorageReadings { layout, ..StorageReadings::default() };
     let Some(cluster) = pve.first.last_value() else { return (pve, readings) };
-    // If the cluster was read through a member that should be avoided, it is the last one online, so it is used here
-    // too.
+    // The cluster is read through an avoided member only if that member is the last one online. In that case, read the
+    // storages through it too.
     let nobody = BTreeSet::new();
     let reader = match read_plan.avoid.contains(&cluster.member) {
         true => {
@@ -110,7 +111,8 @@ impl StorageReader<'_> {
         (id, self.reuse_or_read(self.previous.guests.get(&id), read).await)
     }
 
-    /// Reuses a recent reading. An older one is reused if the new read fails, as it does while a guest migrates.
+    /// Returns the previous reading if it is recent, and otherwise reads again. If that read fails, as it does while a
+    /// guest migrates, the previous reading is returned unless it is too old.
     async fn reuse_or_read<T: Clone>(
         &self,
         earlier: Option<&Seen<T>>,

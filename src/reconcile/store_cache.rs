@@ -1,7 +1,9 @@
-//! Caches the stored state until the next write to the store, so that a quiet turn reads nothing.
+//! Caches the stored state in memory until the next write to the store, so that the turns of an idle cluster need not
+//! load it.
 //!
-//! The store counts its writes. Each access first fetches that counter and reloads if it has changed. A store without a
-//! counter is read every time. The cache exists only in memory. The store caches the alert history itself.
+//! The store counts its writes. Each access first fetches that counter and reloads the state if it has changed. A store
+//! without a counter is read every time. The alert history is not cached here, because the store has its own cache for
+//! it.
 
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
@@ -26,8 +28,8 @@ impl<'a> From<&'a Ports> for CachePorts<'a> {
     }
 }
 
-/// The maximum age of the cache. Data that expires by time alone, such as a case from thirty days ago, may linger this
-/// much longer.
+/// The maximum age of the cache. Some data expires without a write, such as a thirty-day-old case. It may stay in the
+/// cache for this long after it expires.
 const KEPT_MAX: Duration = Duration::from_secs(600);
 
 #[derive(Default)]

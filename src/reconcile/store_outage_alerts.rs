@@ -1,9 +1,9 @@
-//! Urgent notices (pages) that bypass the outbox because the store cannot be read or written. A second outbox would be
-//! on the same disk.
+//! Sends urgent notices (pages) directly when the store cannot be read or written. The outbox is part of the store, and
+//! a second outbox would be on the same disk.
 //!
-//! They only say that pitlane has stopped, that it has resumed, or that it does not serve a cluster. They must never
-//! report anything else, because a decision that is not stored has not been made. A restarted process may send the same
-//! page again.
+//! These notices only say that pitlane has stopped, that it has resumed, or that it does not serve a cluster. They must
+//! never report a decision, because a decision counts only once it is stored. A restarted process may send the same
+//! notice again.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -21,23 +21,24 @@ use tracing::{info, warn};
 
 use super::delivery::NoticeDelivery;
 
-/// How long a failure may last before operators are paged. A full disk often has free space again soon.
+/// How long the store may fail before operators are paged. The delay is there because a full disk often has free space
+/// again soon.
 const GRACE_PERIOD: Duration = Duration::from_secs(60);
-/// The interval between checks, and the first pause before retrying a channel.
+/// How often the snapshot is checked for a store failure. It is also the pause before the first retry of a channel.
 const CHECK_EVERY: Duration = Duration::from_secs(10);
 /// The pause between retries doubles up to this limit, so that a refusing mail server is not contacted six times a
 /// minute.
 const PAUSE_MAX: Duration = Duration::from_secs(300);
 
-/// A period without a working store, and the channels that have not yet received the page.
+/// A period in which the store does not work, with the channels that have not yet received the urgent notice about it.
 struct StoreOutage {
     since: Instant,
-    /// The page and its outstanding channels; `None` during the grace period.
+    /// The urgent notice, and the channels that have not accepted it yet. It is `None` during the grace period.
     notice: Option<(Notice, BTreeSet<ChannelName>)>,
     next: RetrySchedule,
 }
 
-/// When to retry the channels that did not accept the page.
+/// When to retry the channels that did not accept the urgent notice.
 struct RetrySchedule {
     at: Instant,
     pause: Duration,
@@ -80,7 +81,7 @@ pub async fn watch_store_outages(
             snapshot.failing.clone()
         };
         let Some(why) = failing else {
-            // The channels that received the page are told of the recovery, again without the outbox.
+            // The store works again. Send that news directly to the channels that received the urgent notice.
             if let Some((page, left)) = outage.take().and_then(|outage| outage.notice) {
                 let channels: Vec<ChannelName> = page.to.iter().filter(|name| !left.contains(name)).cloned().collect();
                 let id = NoticeId(format!("{}/over", page.id));
@@ -119,8 +120,8 @@ pub async fn watch_store_outages(
     }
 }
 
-/// Pages that this process cannot serve one cluster of a fleet, retrying until every channel has accepted. Only a
-/// restart fixes this, so no recovery notice follows.
+/// Sends an urgent notice that this process cannot serve one of its clusters, and retries until every channel has
+/// accepted it. No recovery notice follows, because only a restart fixes the problem.
 pub async fn page_cluster_not_served(
     cluster: &ClusterName,
     reason: &str,

@@ -21,8 +21,8 @@ const REREAD_AFTER: Duration = Duration::from_secs(300);
 /// The shorter interval that applies if part of a survey could not be read.
 const RETRY_INCOMPLETE_AFTER: Duration = Duration::from_secs(60);
 
-/// The state of storages is read separately and often, because a container sent to a node without its storage stays
-/// down.
+/// How often the state of the storages is read again. The interval is short, because a container that is moved to a
+/// node without its storage does not start.
 const STORAGES_REREAD_AFTER: Duration = Duration::from_secs(30);
 /// The timeout for reading the state of storages. It is short, because the turn's other readings age meanwhile.
 const STORAGES_TIMEOUT: Duration = Duration::from_secs(8);

@@ -18,7 +18,8 @@ use tracing::{error, info, warn};
 use crate::migration_watch::MigrationWatch;
 use crate::{Ports, Reconciler, TurnError, TurnInputs, act, budget_slots, drain_requests, observe};
 
-/// The maximum number of newly unmapped alerts that one turn logs. The front ends show all of them.
+/// The maximum number of alerts that one turn logs as newly unmapped. The limit does not apply to the front ends, which
+/// show all unmapped alerts.
 const UNMAPPED_LOGGED_MAX: usize = 20;
 
 impl Reconciler {
@@ -84,8 +85,8 @@ impl Reconciler {
         self.snapshot.send_replace(Arc::new(snapshot));
     }
 
-    /// Logs when the cluster becomes unreadable or readable again, which would otherwise look like a quiet service.
-    /// Also logs clock jumps, which explain gaps between log lines.
+    /// Logs when the cluster becomes unreadable or readable again. Without this, the log of an unreadable cluster would
+    /// look like that of an idle one. Also logs clock jumps, which explain gaps between log lines.
     fn log_clock_and_visibility_changes(&self, observed: &Observed) {
         if let Some(secs) = observed.jumped {
             let way = if secs < 0 { "back" } else { "forward" };
@@ -148,7 +149,8 @@ fn new_snapshot(
 pub(crate) fn log_journal_entries(entries: &[JournalEntry]) {
     for entry in entries {
         match entry.case {
-            // Warn about clock problems, because reported durations may be wrong by the same amount.
+            // Log clock problems as warnings, because the durations that pitlane reports may be off by as much as the
+            // clock is.
             None if matches!(entry.what, JournalEvent::ClockJumped { .. } | JournalEvent::MachineClockWrong { .. }) => {
                 warn!("{}", entry.what);
             }

@@ -4,12 +4,14 @@
 
 use std::time::{Duration, Instant};
 
-/// The sustained minimum time between turns, however often the loop is woken.
+/// The minimum time between turns once a short burst of turns is over, however often the loop is woken.
 const TURNS_APART: Duration = Duration::from_millis(200);
-/// The gap within a short burst of turns. The alarms of one broken part arrive almost together.
+/// The pause between the turns of a short burst. It is small because the alarms of one broken part arrive almost
+/// together.
 const BURST_GAP: Duration = Duration::from_millis(10);
 const BURST_TURNS_MAX: f64 = 10.0;
-/// The longest pause after a slow turn. A pause as long as the turn leaves half of the CPU time for receiving alerts.
+/// After a slow turn, the loop pauses for as long as the turn took, up to this limit. That leaves half of the CPU time
+/// for receiving alerts.
 const PAUSE_MAX: Duration = Duration::from_secs(1);
 
 /// A token bucket for turns: a few may follow each other quickly, and further ones are spaced out.
@@ -23,7 +25,7 @@ impl TurnGap {
         Self { tokens: BURST_TURNS_MAX, at: now }
     }
 
-    /// How long to wait after a turn that ran from `began` until `now`.
+    /// How long to wait after a turn that ran from `turn_began` until `now`.
     pub(crate) fn pause_after_turn(&mut self, turn_began: Instant, now: Instant) -> Duration {
         let since = now.saturating_duration_since(self.at).as_secs_f64();
         self.tokens = (self.tokens + since / TURNS_APART.as_secs_f64()).min(BURST_TURNS_MAX);

@@ -36,7 +36,8 @@ pub(crate) struct ProcessContext {
     pub in_fleet: bool,
     /// The fleet's shared budgets, if it uses SQLite.
     pub sqlite_budgets: Option<Arc<dyn SharedBudgetPort>>,
-    /// The PostgreSQL database that instances share, and the watch on its leases; `None` with SQLite.
+    /// The PostgreSQL database that instances share, and the poller that reports who holds its leases; `None` with
+    /// SQLite.
     pub database: Option<(PostgresFleet, LeaseWatch)>,
     pub directory: alertmanager::SharedDirectory,
     pub stop: CancellationToken,

@@ -1,4 +1,5 @@
-//! Converts the connection keys of any configuration section to the settings of the network clients.
+//! Converts the connection settings of a configuration section, such as its certificates, into the settings of the
+//! network clients.
 
 use pitlane_cli::CliError;
 use pitlane_config::{ClientCertificateSettings, LoginSettings, Pem};

@@ -18,8 +18,8 @@ use super::connection::build_tls_trust;
 use super::{notify, usage_error};
 
 const READ_EVERY: Duration = Duration::from_secs(60);
-/// How long the last readable customer list stays in use. It is long, because the system that serves the list may run
-/// on the node that is down.
+/// How long the last loaded customer list stays in use while its source cannot be read. The time is long, because the
+/// system that serves the list may run on the node that is down.
 const STALE_LIST_MAX: Duration = Duration::from_secs(24 * 3600);
 
 /// Sets up letters to customers; `None` if no customers are configured.
@@ -39,8 +39,8 @@ pub fn build_letter_ports(
         let own = config.notify.channels.get(channel)?.smtp.as_ref()?.to.first();
         Some(CustomerRoute { channel: channel.clone(), address: settings.test_to.as_ref().or(own)?.clone() })
     });
-    // Use the Proxmox token as the secret for links in letters: every instance has it, and it never leaves the service.
-    // Links already sent stay valid if it changes.
+    // Use the Proxmox token as the secret for the links in letters. Every instance has the token, and customers never
+    // see it. Links that were already sent stay valid if the token changes.
     let secret = config.proxmox.as_ref().map_or("", |proxmox| proxmox.api_token()).to_owned();
     let letterhead = Letterhead { provider: public.to_provider(), texts: config.texts.clone(), secret };
     let channels = notify::build_customer_channels(config)?;

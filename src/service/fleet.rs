@@ -1,4 +1,5 @@
-//! The service's HTTP router: that of a single cluster, or that of a fleet with all of its clusters below it.
+//! Builds the service's HTTP router. It serves either a single cluster, or a fleet of several clusters with the routes
+//! of each.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -106,7 +107,8 @@ fn fleet_alert_router(
     let on_outcome = Arc::new(move |answer: &IntakeOutcome| {
         count_alert_delivery(&metrics, answer);
         if matches!(answer, IntakeOutcome::Truncated { .. }) {
-            // It is unknown which cluster's alerts were cut off, so make all of them poll.
+            // Alertmanager left alerts out of this delivery, and they could belong to any cluster. Make every cluster
+            // poll Alertmanager.
             for cluster_service in all.iter() {
                 cluster_service.context.alerts_missed.store(true, Ordering::SeqCst);
                 cluster_service.context.wake.notify_one();
@@ -126,7 +128,8 @@ fn fleet_alert_router(
     })
 }
 
-/// Builds the directory that assigns alerts to clusters. For a cluster that is not being served, the nodes are unknown.
+/// Builds the directory that assigns alerts to clusters. A cluster that could not be started is listed without its
+/// nodes, because they are unknown.
 fn build_alert_directory(
     service: &ServiceConfig,
     config: &ClusterConfig,

@@ -1,7 +1,7 @@
 //! Tracks whether this instance decides for a cluster, and runs the reconcile loop while it does.
 //!
-//! Each lease gets a new loop, which knows nothing of the previous one, as after a restart, and ends with the lease.
-//! The adapters and the displayed state outlive it.
+//! Each time the lease is acquired, a new loop starts, as if the process had restarted. That loop ends when the lease
+//! does. The adapters and the displayed state are kept from one loop to the next.
 
 use std::sync::{Arc, Mutex, MutexGuard};
 
@@ -32,7 +32,7 @@ pub(crate) struct Leadership {
     snapshot: watch::Sender<Arc<TurnSnapshot>>,
     /// Sends notices directly, bypassing the outbox, with or without the lease.
     pub direct_delivery: Arc<NoticeDelivery>,
-    /// The current configuration's setup for letters to customers.
+    /// What is needed to send letters to customers under the current configuration.
     pub mailing: watch::Sender<Option<Arc<LetterPorts>>>,
     current: Mutex<CurrentSetup>,
 }
@@ -45,13 +45,13 @@ struct CurrentSetup {
     term: Option<LeaderTerm>,
 }
 
-/// One reconcile loop, from acquiring the lease until its end.
+/// One period in which this instance holds the lease, with the reconcile loop that runs during it.
 #[derive(Clone)]
 pub(crate) struct LeaderTerm {
     pub reconciler: Arc<Reconciler>,
     delivery: Arc<NoticeDelivery>,
     stored: StoreHandles,
-    /// How often the cluster's loop had been asked to wake up when this instance began to lead.
+    /// The number of wake-up requests for the cluster at the time when this instance took the lease.
     wakes: u64,
 }
 
@@ -92,15 +92,15 @@ impl Leadership {
         term
     }
 
-    /// Marks the end of the term, once the lease is lost or released.
+    /// Records that this instance no longer leads the cluster. Call it once the lease is lost or released.
     pub(crate) fn end_term(&self) {
         self.lock_setup().term = None;
         self.context.metrics.set_leading(false);
         self.clear_observations(Some("the lease of the cluster ended".to_owned()));
     }
 
-    /// Clears the observations from the displayed snapshot. The stored state is kept, since an old view is better than
-    /// none.
+    /// Clears the observations from the snapshot that the front ends display. The stored state stays in the snapshot,
+    /// because outdated data is more useful than an empty view.
     fn clear_observations(&self, failure_reason: Option<String>) {
         self.snapshot.send_modify(|snapshot| {
             let state = snapshot.state.clone();

@@ -47,7 +47,8 @@ pub(crate) async fn run_lease_loop(
             Ok(LeaseState { holder: Some(holder), wakes: wake_count }) => {
                 standby.refresh_standby_view(holder, wake_count).await
             }
-            // The watched state may be outdated; the database decides which instance gets the lease.
+            // The last poll showed the lease as free, but another instance may have taken it since. The database
+            // decides who gets it.
             Ok(LeaseState { holder: None, wakes: wake_count }) => {
                 match cluster_store.database.leases().try_acquire(&cluster_store.cluster).await {
                     Ok(Some(lease)) => {
@@ -81,9 +82,10 @@ struct StandbyState<'a> {
     shared: &'a SharedClusterStore,
     leadership: &'a Leadership,
     context: &'a ClusterContext,
-    /// The last logged lease holder or error, so that it is not logged again.
+    /// The lease holder or error that was logged last. It is kept to avoid logging the same one again.
     logged: Option<String>,
-    /// `None` if no stored state is being displayed, or it may be outdated.
+    /// Describes the stored state that is being displayed. It is `None` if no state is displayed, or if that state may
+    /// be outdated.
     loaded: Option<LoadedStateInfo>,
 }
 
@@ -197,7 +199,8 @@ async fn lead_under_lease(
         warn!("cluster {cluster} could not be given up ({trouble}); it is free when its lease is over");
     }
     if matches!(end, TermEnd::Broken) {
-        // Wait, so that a standby instance gets the lease first.
+        // This instance's loop has failed. Wait before trying to take the lease again, so that a standby instance can
+        // take it first.
         sleep(lease_duration).await;
     }
 }
@@ -206,10 +209,10 @@ async fn join_all_tasks(tasks: &mut JoinSet<()>) {
     while tasks.join_next().await.is_some() {}
 }
 
-/// Renews the lease until `work` completes. A renewal in flight is always awaited.
+/// Keeps renewing the lease until `work` completes. A renewal that has begun is always allowed to finish.
 ///
 /// # Errors
-/// The reason why the lease was lost.
+/// The lease was lost. The error gives the reason.
 async fn renew_lease_during<T>(
     lease: &dyn Lease,
     lease_duration: Duration,

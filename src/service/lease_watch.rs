@@ -25,7 +25,7 @@ pub(crate) struct LeaseState {
 
 type LeasePollResult = Result<BTreeMap<ClusterName, LeaseState>, PortError>;
 
-/// The latest state of all leases. Cheap to clone; each clone receives every later state.
+/// Receives the latest polled state of all leases. It is cheap to clone, and each clone receives every later state.
 #[derive(Clone)]
 pub(crate) struct LeaseWatch(watch::Receiver<Option<Arc<LeasePollResult>>>);
 
@@ -46,8 +46,8 @@ impl LeaseWatch {
         Self(receiver)
     }
 
-    /// Waits for the next poll result that this receiver has not read, and returns the cluster's lease state. A cluster
-    /// that was never led has the default state.
+    /// Waits for the next poll result that this receiver has not read, and returns the cluster's lease state. If the
+    /// cluster's lease was never taken, this is the default state.
     ///
     /// # Errors
     /// The database did not answer.

@@ -1,4 +1,4 @@
-//! Implements the commands that the command line runs in its own process, without a service.
+//! Implements the commands that need no running service. They run in the process of the command-line client.
 
 use std::collections::BTreeMap;
 use std::path::Path;

@@ -123,8 +123,8 @@ pub(crate) async fn drain_standalone(global: &GlobalArgs, args: &DrainArgs) -> C
              without --standalone",
         ));
     }
-    // Budgets that several clusters share are kept by the process that serves those clusters. It would have to be
-    // stopped for a standalone drain, so refuse the drain.
+    // Refuse a standalone drain if the cluster shares budgets with others. The service of those clusters tracks the
+    // budgets, and it would have to be stopped for a standalone drain.
     if config.rules.shared.is_some() {
         return Err(usage_error(
             "this cluster shares budgets with others, so it is drained by their service: drain without --standalone",
@@ -185,7 +185,7 @@ pub(crate) struct ClusterContext {
     pub cluster: Option<ClusterName>,
     /// Handles to the store that work without the cluster's lease: for reading, and for saving alerts and requests.
     pub stored: StoreHandles,
-    /// In a fleet, assigns each alert to its cluster.
+    /// The directory that assigns each alert to its cluster. It is used only in a fleet.
     pub directory: alertmanager::SharedDirectory,
     pub clock: Arc<dyn Clock>,
     pub metrics: Arc<ServiceMetrics>,

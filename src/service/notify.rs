@@ -44,7 +44,7 @@ pub(crate) fn build_channels(
 }
 
 /// A notifier that prefixes each notice's title and id with the cluster's name. Each cluster numbers its own cases, so
-/// "case 7" alone would be ambiguous. Mail adds the name by itself.
+/// "case 7" alone would be ambiguous. The mail adapter adds the name itself.
 struct ClusterNotifier {
     cluster: ClusterName,
     inner: Arc<dyn Notifier>,

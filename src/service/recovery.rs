@@ -16,8 +16,8 @@ use pitlane_reconcile::{Reconciler, load_recovery_catalog};
 use super::store_handles::{self, StoreHandles};
 use super::{SystemClock, standalone};
 
-/// Computes recovery cards and plans without the service. If `config` gives access to the cluster, the cluster is
-/// observed once, because the store knows nothing that happened after the service stopped.
+/// Computes recovery cards and plans without the service. If `config` gives access to the cluster, this also observes
+/// the cluster once. The store alone would only show the state at the time when the service stopped.
 ///
 /// # Errors
 /// The store cannot be read.

@@ -38,9 +38,11 @@ use crate::service::systemd;
 use crate::service::telemetry::ServiceMetrics;
 use crate::service::{self, Adapters, ClusterService, FleetParts};
 
-/// The capacity of the queue of reload requests. Further ones would only get the same result.
+/// The maximum number of reload requests that wait in the queue. More are not needed, because they would all get the
+/// same result.
 const QUEUED_RELOADS_MAX: usize = 4;
-/// How long a caller waits for a reload. Only a hung disk takes longer. Shorter than the HTTP request deadline.
+/// How long a caller waits for a reload to finish. A reload takes longer only if the disk hangs. This timeout is
+/// shorter than the deadline of an HTTP request.
 const RELOAD_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// The settings that take effect only after a restart.
@@ -96,7 +98,8 @@ impl FixedSettings {
         .collect()
     }
 
-    /// Describes a change in the set of clusters, which rules out the whole reload; `None` if the set is the same.
+    /// Describes which clusters `new` adds or removes, or returns `None` if it has the same ones. Any such change
+    /// causes the whole reload to be refused.
     fn describe_cluster_set_change(&self, new: &Self) -> Option<String> {
         let (old, new) = match (&self.clusters, &new.clusters) {
             (None, None) => return None,
@@ -186,7 +189,7 @@ pub(crate) struct Reloader {
     pub path: PathBuf,
     pub fixed: FixedSettings,
     pub cluster_services: Arc<Vec<ClusterService>>,
-    /// `None` for a single cluster.
+    /// The parts of the service that belong to the whole fleet; `None` if it serves a single cluster.
     pub fleet_parts: Option<FleetParts>,
     pub clock: Arc<dyn Clock>,
     pub replace: RouterReplacer,
@@ -266,7 +269,8 @@ impl Reloader {
         reload.status.send_replace(in_force);
     }
 
-    /// Returns a mistake for each new configuration that points to a different cluster while a case is open.
+    /// Returns an error message for each cluster that has an open case and whose new configuration describes a
+    /// different cluster.
     async fn find_forbidden_cluster_switches(&self, new_setups: &[NewClusterSetup]) -> Vec<String> {
         let mut mistakes = Vec::new();
         for (cluster_service, new) in self.cluster_services.iter().zip(new_setups) {
@@ -284,8 +288,10 @@ impl Reloader {
         mistakes
     }
 
+    /// Builds everything that the new configuration needs, without applying it.
+    ///
     /// # Errors
-    /// All mistakes in the configuration, one message each.
+    /// The configuration is invalid. There is one message for each mistake.
     fn build_configuration(&self) -> Result<NewConfiguration, Vec<String>> {
         let mistake = |stop: CliError| vec![stop.text];
         let service = pitlane_config::load_service_config(&self.path)

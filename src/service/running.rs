@@ -37,7 +37,8 @@ pub(crate) struct RunningService {
 /// The parts of a fleet that belong to no single cluster.
 #[derive(Clone)]
 pub(crate) struct FleetParts {
-    /// Stores the alerts that match no cluster. With SQLite, its file lock also locks the fleet.
+    /// The store for alerts that match no cluster. With SQLite, its file lock also keeps a second process from serving
+    /// the fleet.
     pub refused: StoreHandles,
     pub metrics: Arc<ServiceMetrics>,
     /// The clusters that cannot be served, each with the reason.
@@ -164,8 +165,8 @@ impl RunningService {
         }
     }
 
-    /// Lets running turns finish, so that no step is interrupted. A turn that exceeds the timeout is abandoned, which
-    /// is as safe as a crash because every step is saved before it is executed.
+    /// Lets running turns finish, so that no step is interrupted. A turn that exceeds the timeout is abandoned. pitlane
+    /// recovers from that as it does from a crash, because every step is saved before it is executed.
     pub(crate) async fn shut_down(self) -> CliExit {
         self.stop.cancel();
         let ended = futures::future::join_all(self.tasks.into_iter().map(all_finish_without_panic));

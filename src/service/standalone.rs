@@ -80,7 +80,8 @@ pub(crate) async fn compute_verdicts(
     }
     let judged: Vec<VerdictWithPlan> =
         stream::iter(checks).buffered(CONCURRENT_NODES).try_collect().await.map_err(|why| unseen(&why))?;
-    // Alertmanager is not queried here, so keep only the verdict for a manual drain.
+    // This command does not query Alertmanager. So return only the verdict for a drain that an operator requests, and
+    // not one for an alarm.
     Ok(judged.iter().map(|one| VerdictWithPlan { in_place: None, ..one.for_manual_drain().clone() }).collect())
 }
 
@@ -126,8 +127,8 @@ pub(super) fn build_standalone_ports(config: &ClusterConfig, stored: StoreHandle
     Ok(wiring::build_adapters(&config, &context)?.ports_with_store(&context.stored))
 }
 
-/// Asks Proxmox whether the cluster has Ceph, which a minimal configuration does not say. If that is unclear, assumes
-/// that it has.
+/// Asks Proxmox whether the cluster has Ceph, because a minimal configuration does not say so. If the answer is
+/// unclear, Ceph is assumed to be present.
 async fn detect_ceph_setup(config: &ClusterConfig, clock: Arc<dyn Clock>) -> CephSetup {
     let settings = config.proxmox.as_ref().and_then(|proxmox| wiring::proxmox_settings(proxmox).ok());
     let Some(pve) = settings.and_then(|settings| ProxmoxAdapter::with_https(settings, clock).ok()) else {

@@ -1,5 +1,5 @@
-//! One cluster's store behind its ports, together with the lease under which it writes. The store is either a local
-//! SQLite file or a PostgreSQL database that several instances share.
+//! The handles through which one cluster's store is used, together with the lease that permits writing. The store is
+//! either a local SQLite file or a PostgreSQL database that several instances share.
 
 use std::sync::Arc;
 
@@ -21,7 +21,8 @@ use super::{failure_error, usage_error};
 /// The cluster name under which alerts that match no cluster are stored. No real cluster can have it.
 const NO_CLUSTER: &str = "*";
 
-/// One cluster's store, as each of its ports, with the lease that permits writing. Cheap to clone.
+/// One handle for each port that a cluster's store implements, and the lease that permits writing. It is cheap to
+/// clone.
 #[derive(Clone)]
 pub(crate) struct StoreHandles {
     pub store: Arc<dyn StorePort>,
@@ -100,7 +101,8 @@ impl SharedClusterStore {
         self.handles_with_lease(Arc::new(NoLease)).map_err(usage_error)
     }
 
-    /// Returns handles that are bound to this lease; they never write under a later one.
+    /// Returns store handles that write only while this `lease` is valid. Acquiring the lease again later does not make
+    /// them valid again.
     ///
     /// # Errors
     /// The cluster has no name.
@@ -169,7 +171,8 @@ fn postgres_settings(database: &PostgresSettings) -> Result<PostgresOptions, Sto
     })
 }
 
-/// A lease holder id for this run: the host name and process id for operators, and a random part that makes it unique.
+/// Returns an id for this process as a lease holder. The id contains the host name and process id, which help operators
+/// find the process. A random part makes it unique.
 fn new_holder_id() -> String {
     let host = std::fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default();
     let host = host.trim().split('.').next().filter(|host| !host.is_empty()).unwrap_or("pitlane").to_owned();

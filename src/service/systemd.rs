@@ -76,7 +76,7 @@ pub(crate) fn notify_stopping() {
 pub(crate) fn notify_reloading() {
     match NotifyState::monotonic_usec_now() {
         Ok(now) => notify_systemd(&[NotifyState::Reloading, now]),
-        // Send nothing: systemd requires the timestamp in a reload notification.
+        // Without a timestamp, skip the reload notification, because systemd requires one in it.
         Err(error) => tracing::warn!(error = %error, "the clock for systemd cannot be read: {error}"),
     }
 }

@@ -1,7 +1,8 @@
-//! pitlane's own telemetry: log lines on stderr, and metrics for Prometheus.
+//! pitlane's own telemetry: log lines on stderr, and metrics for Prometheus. Logs, metrics and the journal are
+//! independent of each other.
 //!
-//! The two are independent of each other and of the journal. Metric labels come from enums; the only free-form label is
-//! `node`, so that operators can inhibit their own alerts with `pitlane_node_maintenance`.
+//! The values of metric labels come from enums, except for the label `node`. That label lets operators use
+//! `pitlane_node_maintenance` to inhibit their own alerts about a node in maintenance.
 
 mod backups;
 mod logging;
@@ -81,7 +82,8 @@ impl ServiceMetrics {
         Self::for_cluster(None)
     }
 
-    /// The metrics of a fleet's process itself, without the loop's gauges, which each cluster exports.
+    /// Creates the metrics for a process that serves a fleet. They omit the gauges of the loop, because each cluster
+    /// exports its own.
     ///
     /// # Errors
     /// As for [`ServiceMetrics::new`].
@@ -199,8 +201,8 @@ impl ServiceMetrics {
         prometheus::TextEncoder::new().encode_to_string(&self.registry.gather()).unwrap_or_default()
     }
 
-    /// Records whether this instance leads the cluster. If not, resets the cluster's gauges: they would never be
-    /// updated, and a node in maintenance would inhibit alerts forever.
+    /// Records whether this instance leads the cluster. If it does not, the cluster's gauges are reset, because nothing
+    /// would update them. A stale gauge that shows a node in maintenance would inhibit that node's alerts forever.
     pub(crate) fn set_leading(&self, is_leader: bool) {
         self.leads.set(i64::from(is_leader));
         if !is_leader {

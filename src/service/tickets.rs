@@ -18,8 +18,7 @@ use super::connection::{build_client_certificate, build_tls_trust};
 use super::notify::build_smtp_config;
 use super::{failure_error, usage_error};
 
-/// The timeout for checking the ticket configuration. It is shorter than the time for which the caller of a reload
-/// waits.
+/// The timeout for checking the ticket system's configuration. It is shorter than the timeout of a reload request.
 const CONFIG_CHECK_TIMEOUT: Duration = Duration::from_secs(10);
 /// The timeout for the full setup check, which makes about ten requests.
 const SETUP_CHECK_TIMEOUT: Duration = Duration::from_secs(60);
@@ -29,7 +28,8 @@ pub(crate) struct TicketSetup {
     team: TeamBackend,
     /// An empty router if no webhook is configured.
     pub hook: Router,
-    /// The external system, whose configuration can be checked; `None` for the board alone or for mail.
+    /// The external ticket system, for checking its configuration. It is `None` if work orders go only to the board, or
+    /// are sent by mail.
     pub ticket_system: Option<Arc<TeamTickets>>,
 }
 
@@ -84,8 +84,8 @@ pub(crate) fn build_ticket_setup(
     Ok(TicketSetup { team: TeamBackend::System(team), hook, ticket_system })
 }
 
-/// Returns and logs the configured items that the ticket system lacks, so that they are found at startup instead of
-/// during a drain.
+/// Checks that everything the configuration names exists in the ticket system, and returns and logs what is missing.
+/// This reveals such mistakes at startup instead of during a drain.
 pub(crate) async fn find_ticket_configuration_problems(team_tickets: &TeamTickets) -> Vec<String> {
     let problems = match tokio::time::timeout(CONFIG_CHECK_TIMEOUT, team_tickets.check_configuration()).await {
         Ok(problems) => problems,

@@ -73,8 +73,9 @@ pub(crate) fn page_for_unserved_clusters(
     Ok(())
 }
 
-/// Finds state directories of clusters without a configuration file, most likely after a rename. Their debts would
-/// otherwise be ignored silently. Returns an error message for each, keyed by cluster name.
+/// Finds state directories whose cluster has no configuration file, most likely because it was renamed. Without this
+/// check, nobody would notice the debts stored there. Returns an error message for each directory, keyed by cluster
+/// name.
 pub(crate) fn find_orphaned_state_dirs(fleet_state_dir: &Path, clusters: &[ClusterConfig]) -> BTreeMap<String, String> {
     let Ok(dirs) = std::fs::read_dir(cluster_state_dir(fleet_state_dir, "")) else { return BTreeMap::new() };
     let mut left = BTreeMap::new();
@@ -95,8 +96,9 @@ pub(crate) fn find_orphaned_state_dirs(fleet_state_dir: &Path, clusters: &[Clust
     left
 }
 
-/// Releases the shared budget slots held by clusters that are no longer configured; nothing else would release them.
-/// With several instances it only logs those slots, because another instance may have a newer configuration.
+/// Releases the shared budget slots of clusters that are no longer configured, because nothing else would release them.
+/// If several instances share the database, the slots are only logged. Another instance may have a newer configuration
+/// that includes those clusters.
 pub(crate) async fn release_orphaned_slots(
     service: &ServiceConfig,
     fleet_parts: &FleetParts,

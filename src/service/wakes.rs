@@ -1,7 +1,8 @@
-//! Wakes the loop of a cluster that this instance leads when another instance has stored an alert or request for it.
+//! Polls the database for alerts and requests that other instances have stored. If one concerns a cluster that this
+//! instance leads, that cluster's loop is woken.
 //!
-//! What this instance stores itself wakes the loop twice: at once, and through this poll. That is harmless, because an
-//! idle turn is cheap.
+//! An alert or request that this instance stores itself wakes the loop twice: at once, and again through this poll.
+//! That is harmless, because an idle turn is cheap.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -59,8 +60,8 @@ pub(crate) async fn poll_wake_counters(
 struct LastWakeCounts(BTreeMap<ClusterName, u64>);
 
 impl LastWakeCounts {
-    /// Stores the cluster's `wake_count`, and returns whether it differs from the previous poll. The first poll
-    /// compares with the count when this instance took the lease.
+    /// Stores the cluster's `wake_count`, and returns whether it has changed since the previous poll. On the first poll
+    /// it is compared with `count_at_term_start`, the count at the time when this instance took the lease.
     fn update_and_check_changed(&mut self, cluster: ClusterName, count_at_term_start: u64, wake_count: u64) -> bool {
         self.0.insert(cluster, wake_count).unwrap_or(count_at_term_start) != wake_count
     }

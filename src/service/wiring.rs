@@ -31,7 +31,7 @@ const HELPER_REQUEST_TIMEOUT: Duration = Duration::from_secs(60);
 /// The adapters for all external systems. They last until the configuration is reloaded, and are shared by the
 /// cluster's successive loops.
 pub(crate) struct Adapters {
-    /// The ports, with the store handles that need no lease.
+    /// The ports to all outside systems. Their store handles work without the lease.
     ports: Ports,
     tickets: TicketSetup,
     jobs: JobSheetSettings,
@@ -223,8 +223,9 @@ pub(super) fn proxmox_settings(proxmox: &ProxmoxSettings) -> Result<pve::Proxmox
     Ok(settings)
 }
 
-/// How members that are discovered at runtime are trusted: by the configured CA file or pins. The system's authorities
-/// are never enough, because they do not prove that a machine belongs to this cluster.
+/// Returns how to verify the certificates of members that are discovered at runtime: by the configured CA file or by
+/// pinned fingerprints. The system's authorities are never enough, because they do not prove that a machine belongs to
+/// this cluster.
 fn trust_for_discovered_members(proxmox: &ProxmoxSettings) -> Result<DiscoveryTrust, CliError> {
     if let Some(file) = &proxmox.ca_file {
         return Ok(DiscoveryTrust::CaFile(file.clone()));

@@ -1,7 +1,7 @@
 //! Access control: the one middleware that checks requests against the table that `Routes` builds.
 //!
-//! A route that is not in the table is refused. The table gives the right needed to reach a route; a stored request
-//! also needs the right that [`AccessRight::required_for`] returns for it.
+//! A route that is not in the table is refused. The table gives the right needed to reach a route. To submit a request
+//! for the next turn, the caller also needs the right that [`AccessRight::required_for`] returns for that request.
 
 use std::sync::Arc;
 
@@ -19,7 +19,8 @@ use super::rate_limit::{PeerAddress, RateLimiter};
 /// The credentials and the right that a route requires.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum RouteAccess {
-    /// No credentials: the route shows nothing about the cluster, or checks a secret of its own.
+    /// The route needs no credentials. Either it shows nothing about the cluster, or its handler checks a secret
+    /// itself.
     Open,
     /// A bearer token or a known certificate.
     Api(AccessRight),
@@ -58,8 +59,8 @@ impl AccessGate {
     }
 }
 
-/// Looks up a route. For an unsupported method it uses another method's entry, so that only authorized callers get the
-/// 405 response.
+/// Returns the access that a route requires. If the path has no entry for `method`, its entry for another method is
+/// used. That way, only authorized callers get the 405 (Method Not Allowed) response.
 fn find_route_access(table: &[AccessEntry], method: &Method, path: &str) -> Option<RouteAccess> {
     let method = if method == Method::HEAD { "GET" } else { method.as_str() };
     let here = || table.iter().filter(|entry| entry.path == path);
@@ -73,7 +74,7 @@ pub(crate) async fn enforce_access(
     next: Next,
 ) -> Response {
     let Some(path) = request.extensions().get::<MatchedPath>().map(|path| path.as_str().to_owned()) else {
-        // No route matched, and the 404 response reveals nothing.
+        // No route matched. The 404 response reveals nothing, so it needs no access check.
         return next.run(request).await;
     };
     match authorize_request(&gate, &table, &request, &path) {

@@ -53,7 +53,8 @@ const JOURNAL_PAGES_MAX: usize = 20;
 /// The most characters of an alert label in the status response.
 const LABEL_MAX: usize = 1_000;
 
-/// The most unreadable alert webhook requests in one response; each includes up to 4 KiB of its body.
+/// How many unreadable requests to the alert webhook one response lists at most. Each comes with up to 4 KiB of its
+/// body.
 const UNREADABLE_MAX: usize = 100;
 
 type JsonResult<T> = Result<Json<T>, HttpRefusal>;
@@ -105,8 +106,8 @@ pub(crate) async fn build_status(web_state: &WebState, caller: &Caller) -> Servi
     }
 }
 
-/// Hides the configuration's mistakes and keys from a caller who may see only some clusters, because the configuration
-/// covers the whole fleet.
+/// Hides details of the configuration, such as its mistakes and the settings that need a restart, from a caller who may
+/// see only some clusters. Those details concern the whole fleet.
 fn redact_config_for_caller(config: ActiveConfig, caller: &Caller) -> ActiveConfig {
     if caller.clusters.is_none() {
         return config;
@@ -165,7 +166,7 @@ pub(crate) async fn fresh_verdict(web_state: &WebState, node: &str) -> Result<Ve
     }
 }
 
-/// Refuses a verdict about a node that does not exist, because its checks would only mislead.
+/// Refuses a verdict about a node that is not a member. The results of its checks would be misleading.
 fn require_member(verdict_with_plan: VerdictWithPlan, web_state: &WebState) -> Result<VerdictWithPlan, HttpRefusal> {
     let node = &verdict_with_plan.verdict.node;
     if !verdict_with_plan.verdict.blocking_reasons().iter().any(|why| matches!(why, Wait::NotAMember { .. })) {
@@ -248,8 +249,8 @@ async fn build_case_view(
         Phase::Draining { .. } | Phase::GivingBack { .. } => collect_guest_moves(&case, here, true),
         _ => Vec::new(),
     };
-    // Clone the snapshot instead of holding the guard: a second `borrow()` deadlocks if a turn publishes while the
-    // first is held.
+    // Clone the snapshot, so that its guard is released at once. If the guard were held while a turn publishes a new
+    // snapshot, a second `borrow()` would deadlock.
     let (snapshot, latest) = (web_state.last_turn.borrow().clone(), web_state.clock.latest_possible_now());
     Ok(CaseView {
         now,

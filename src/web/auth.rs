@@ -42,6 +42,8 @@ impl AcceptedTokens {
         Self { tokens, secure: uses_tls }
     }
 
+    /// Returns the caller to whom `token` belongs.
+    ///
     /// # Errors
     /// [`HttpRefusal::WrongToken`] if the token is unknown.
     pub(crate) fn identify_caller(&self, token: &str) -> Result<Caller, HttpRefusal> {
@@ -69,8 +71,10 @@ impl Caller {
         self.clusters.as_ref().is_none_or(|open| open.contains(cluster))
     }
 
+    /// Checks that the caller's role has `right`.
+    ///
     /// # Errors
-    /// [`HttpRefusal::NotAllowed`] if the caller's role lacks `right`.
+    /// [`HttpRefusal::NotAllowed`] if it does not.
     pub(crate) fn require_right(&self, right: AccessRight) -> Result<(), HttpRefusal> {
         if self.role.has_right(right) {
             return Ok(());

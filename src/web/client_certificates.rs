@@ -1,6 +1,6 @@
-//! Authentication by TLS client certificate. A certificate is optional, because people use tokens. One that is signed
-//! by the configured authority and carries a configured name gets the role of that name; every other client needs a
-//! token.
+//! Authentication by TLS client certificate. A certificate is optional, because people use tokens. A client gets a role
+//! if its certificate is signed by the configured authority and carries a name that is configured for that role. Every
+//! other client needs a token.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -21,7 +21,8 @@ pub struct CertificateClients {
 }
 
 impl CertificateClients {
-    /// Takes the names in certificates (DNS names or addresses), each with the client that it identifies.
+    /// Builds the list from pairs of a certificate name (a DNS name or an address) and the client that this name
+    /// identifies.
     ///
     /// # Errors
     /// [`ServerTlsError::ClientName`] if a name is invalid.

@@ -23,20 +23,21 @@ use super::recent_verdicts::RecentVerdicts;
 
 /// How many journal entries are read at once.
 const PAGE_SIZE: usize = 100;
-/// Proxies close connections that are idle for a minute.
+/// How often an idle stream sends a keep-alive message. Proxies close connections that are idle for a minute.
 const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(15);
 
 #[derive(Deserialize)]
 pub(crate) struct EventsQuery {
-    /// The stream starts after this entry; by default, with the next entry that is written.
+    /// The stream starts after this journal entry. If it is absent, the stream starts with the next entry that is
+    /// written.
     after: Option<u64>,
 }
 
 struct JournalFollower {
     archive: Arc<dyn ArchivePort>,
     last_turn: watch::Receiver<Arc<TurnSnapshot>>,
-    /// Dropped when the configuration is reloaded. That ends the stream, so the client must reconnect with a token that
-    /// is still valid.
+    /// Points to state that the router owns, which is dropped when the configuration is reloaded. The stream then ends,
+    /// so the client must reconnect with a token that is still valid.
     router_alive: Weak<RecentVerdicts>,
     after: u64,
     buffered: VecDeque<JournalLine>,
@@ -76,7 +77,8 @@ impl JournalFollower {
                 self.after = line.seq;
                 return Some(line);
             }
-            // Mark the turn as seen before reading the journal, so that a turn in between is not missed.
+            // Mark the last turn as seen before reading the journal. A turn that ends during the read then still wakes
+            // this stream.
             self.last_turn.mark_unchanged();
             let page = self.archive.read_journal(None, self.after, PAGE_SIZE).await.ok()?;
             self.buffered.extend(page.into_iter().map(JournalLine::from));

@@ -34,11 +34,11 @@ use crate::access_table::RouteAccess::{Api, Open, Page};
 use crate::json::Json;
 use crate::routes::Routes;
 
-/// The error for a cluster's API route that was requested without a cluster name.
+/// The error text for a request that calls one cluster's API route without naming the cluster.
 const CLUSTER_MISSING: &str =
     "such address of the fleet; name a cluster: pitlane --cluster NAME, or /clusters/NAME before the address";
 
-/// The most unreadable alert webhook requests in one response.
+/// How many unreadable requests to the alert webhook one response lists at most.
 const UNREADABLE_MAX: usize = 100;
 
 /// The router and state of one cluster in the fleet.
@@ -138,8 +138,8 @@ async fn get_clusters(State(fleet_context): State<FleetWebContext>, caller: Call
     Json(visible_cluster_summaries(&fleet_context, &caller))
 }
 
-/// Reports ready while at least one cluster is healthy; otherwise one cluster's outage would take the process out of
-/// service for all. `/api/v1/clusters` and each cluster's own `/readyz` give the details.
+/// Reports ready while at least one cluster is healthy. If all had to be healthy, an outage of one cluster would take
+/// the process out of service for the others too. `/api/v1/clusters` and each cluster's own `/readyz` give the details.
 async fn get_fleet_readiness(State(fleet_context): State<FleetWebContext>) -> (StatusCode, String) {
     let now = fleet_context.clock.now();
     let all = fleet_context.members.len();

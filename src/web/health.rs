@@ -1,7 +1,8 @@
 //! Health endpoints. Live means that the process responds; ready means that the loop runs and can observe the cluster.
 //!
-//! A service that cannot observe the cluster looks like an idle one, so it reports not ready. It still reports live: a
-//! restart would not help, and its pages and webhook are needed most at that time.
+//! A service that cannot observe the cluster reports not ready, because from outside it would otherwise look merely
+//! idle. It still reports live, so that it is not restarted. A restart would not help, and its pages and webhook are
+//! needed most at that time.
 
 use axum::extract::State;
 use axum::http::{StatusCode, header};

@@ -1,4 +1,5 @@
-//! JSON responses. Unlike axum's `Json`, this uses the writers that the model has already compiled.
+//! JSON responses. Unlike axum's `Json`, this wrapper serializes through the model crate's `ToJson`, so the
+//! serialization code is not compiled again in this crate.
 
 use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};

@@ -79,9 +79,10 @@ pub struct WebContext {
     pub wake: Arc<Notify>,
     pub registry: prometheus::Registry,
     pub access: Arc<AcceptedTokens>,
-    /// Survives a configuration reload, so that a reload does not reset the limits on wrong tokens and live queries.
+    /// The rate limiter. It is kept across configuration reloads, so that a reload does not reset the limits on wrong
+    /// tokens and live queries.
     pub rate_limiter: Arc<RateLimiter>,
-    /// `None` if there is no configuration file to reload.
+    /// The port through which the configuration is reloaded, or `None` if there is no configuration file.
     pub configuration: Option<Arc<dyn ConfigPort>>,
     /// The settings for the technicians' job sheets.
     pub jobs: Arc<JobSheetSettings>,
@@ -156,7 +157,8 @@ fn cluster_routes() -> Routes<WebState> {
         .post("/api/v1/news/shifts", Api(Operate), status_page::api::post_shift)
         .post("/api/v1/news/merge", Api(Operate), status_page::api::post_merged_posts)
         .post("/api/v1/reload", Api(Operate), requests::post_reload)
-        // Each kind of request is checked for its own right when it is submitted.
+        // The right to view is enough to reach this handler. The handler then checks the right that the submitted
+        // request needs.
         .post("/api/v1/requests", Api(View), requests::post_request)
         .get("/api/v1/requests/{request}", Api(View), requests::get_request_reply)
         .get("/metrics", Api(View), health::get_metrics)

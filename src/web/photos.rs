@@ -1,5 +1,5 @@
-//! Stores the technicians' photos as files in one directory per case. They are removed after the case has left the
-//! store.
+//! Stores the technicians' photos as files in one directory per case. A case's photos are removed after the case has
+//! been deleted from the store.
 
 use std::io::Write;
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
@@ -15,7 +15,7 @@ use super::WebState;
 use super::error::HttpRefusal;
 use super::extract::Path;
 
-/// The most bytes of one photo; the largest from a phone are smaller.
+/// The size limit for one photo, in bytes. Even the largest photos from a phone fit within it.
 pub(crate) const SIZE_MAX: usize = 20 << 20;
 /// The most bytes of one upload form.
 pub(crate) const FORM_MAX: usize = 100 << 20;
@@ -107,7 +107,8 @@ async fn store_next_photo(form: &mut Multipart, dir: &FilePath) -> Result<Option
     stored.map(Some).map_err(unstored)
 }
 
-/// Writes a temporary file, and gives it the next free number only when it is complete.
+/// Writes a photo to a temporary file first. Only the complete file gets its final name, which has the next free number
+/// in `dir`.
 fn write_photo_file(dir: &FilePath, extension: &str, bytes: &[u8]) -> std::io::Result<String> {
     std::fs::DirBuilder::new().recursive(true).mode(0o700).create(dir)?;
     let temporary = dir.join(format!("half-{}", pitlane_ports::random_hex::<8>()));

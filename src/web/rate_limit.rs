@@ -1,12 +1,14 @@
-//! Rate limits. An address may send ten wrong tokens at once, then one every six seconds; while it is over that limit,
+//! Rate limits. An address may send ten wrong tokens at once, then one every six seconds. While it is over that limit,
 //! its tokens are refused whether right or wrong. At most two live queries of the cluster run at once. Each person also
 //! has a limit, which only a runaway script reaches.
 //!
-//! Not limited are requests that cost no more than a refusal (probes, the login page, requests without a token) and
-//! alert deliveries, which are bounded by size instead because Alertmanager drops a delivery that gets a 429.
+//! Probes, the login page and requests without a token have no rate limit, because answering them costs no more than
+//! refusing them. Alert deliveries have only a size limit, because Alertmanager drops a delivery that gets a 429.
 //!
-//! All memory use here is bounded. A caller who recently authenticated from an address is never locked out there:
-//! somebody guessing tokens behind the same proxy must not keep an operator from calling off a drain.
+//! A caller who recently authenticated from an address is never locked out there. Otherwise somebody who guesses tokens
+//! behind the same proxy could keep an operator from calling off a drain.
+//!
+//! All memory use here is bounded.
 
 use std::collections::HashMap;
 use std::net::{IpAddr, Ipv4Addr};
@@ -20,7 +22,8 @@ use tokio::sync::{Semaphore, SemaphorePermit};
 use super::auth::{AcceptedTokens, Caller};
 use super::error::HttpRefusal;
 
-/// A client's IP address. IPv6 addresses are reduced to their /64 prefix, which one customer usually holds whole.
+/// A client's IP address. IPv6 addresses are reduced to their /64 prefix, because one client usually controls all
+/// addresses with that prefix.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct PeerAddress(IpAddr);
 
@@ -50,8 +53,8 @@ pub(crate) struct BucketRate {
     pub per_sec: f64,
 }
 
-/// The limit per person. Ten console tabs send one request per second, a waiting command two, and a fast script about
-/// fifty.
+/// The request limit per person. For comparison, ten console tabs together send one request per second, a CLI command
+/// that waits for a result sends two, and a fast script sends about fifty.
 pub(crate) const PERSON_RATE: BucketRate = BucketRate { burst: 500.0, per_sec: 100.0 };
 pub(crate) const WRONG_TOKEN_RATE: BucketRate = BucketRate { burst: 10.0, per_sec: 1.0 / 6.0 };
 
@@ -61,7 +64,8 @@ const PEERS_MAX: usize = 4096;
 const TRUSTED_FOR: Duration = Duration::from_secs(3600);
 /// The most authenticated callers tracked per address.
 const TRUSTED_MAX: usize = 64;
-/// Beyond this many people, idle ones are dropped. Names accumulate because the limiter outlives configuration reloads.
+/// The most people whose request rate is tracked. Beyond that number, idle people are dropped. The limiter is kept
+/// across configuration reloads, so the names of removed users would otherwise pile up.
 const PEOPLE_MAX: usize = 1024;
 
 #[derive(Debug)]
@@ -95,7 +99,7 @@ impl TokenBucket {
 #[derive(Debug)]
 struct PeerState {
     wrong_tokens: TokenBucket,
-    /// The callers who authenticated from this address, each with the latest time.
+    /// The callers who authenticated from this address, each with the time at which they last did so.
     trusted: Vec<(String, Instant)>,
 }
 
@@ -124,7 +128,7 @@ struct LimiterState {
 impl LimiterState {
     fn peer_state(&mut self, peer: PeerAddress, now: Instant) -> &mut PeerState {
         if self.peers.len() >= PEERS_MAX && !self.peers.contains_key(&peer) {
-            // Drop the older half at once, so that this sort is rare.
+            // Drop the older half of the addresses at once, so that they rarely have to be sorted.
             let mut times: Vec<Instant> = self.peers.values().map(|at| at.wrong_tokens.at).collect();
             times.sort_unstable();
             let middle = times[times.len() / 2];
@@ -171,8 +175,8 @@ impl RateLimiter {
         let locked_out = peer_record.wrong_tokens.left < 1.0;
         let secs = ((1.0 - peer_record.wrong_tokens.left) / WRONG_TOKEN_RATE.per_sec).ceil().max(1.0) as u64;
         match accepted_tokens.identify_caller(token) {
-            // Never lock out alert deliveries: a lost alert is a lost page, and another program at Alertmanager's
-            // address may be sending a wrong token.
+            // Never lock out alert deliveries, because a lost alert means that nobody is paged. The wrong tokens may
+            // come from another program at Alertmanager's address.
             Ok(caller) if caller.role == Role::Alerts => Ok(caller),
             Ok(caller) if locked_out && !peer_record.trusted.iter().any(|(name, _)| *name == caller.name.0) => {
                 Err(HttpRefusal::TooOften { secs })
@@ -308,7 +312,7 @@ mod tests {
         let count = |caller: Caller| (0..5000).filter(|_| limiter.count_request(&caller).is_ok()).count();
         let (alice, sender) = (count(caller("alice", Role::Operate)), count(caller("am", Role::Alerts)));
         assert!((500..2500).contains(&alice) && sender == 5000, "{alice} {sender}");
-        // On a slow machine her bucket has partly refilled, so drain it again.
+        // On a slow machine Alice's token bucket has partly refilled by now, so empty it again.
         let again = || limiter.count_request(&caller("alice", Role::Operate));
         assert!((0..5000).any(|_| matches!(again(), Err(HttpRefusal::TooOften { .. }))));
         assert!(limiter.count_request(&caller("bob", Role::Read)).is_ok(), "each has their own");

@@ -1,5 +1,5 @@
-//! Caches the last verdict of each node for the overview. While somebody views it, old verdicts are refreshed one node
-//! at a time; otherwise the cluster gets no extra queries.
+//! Caches the last verdict of each node for the overview page. While somebody views that page, old verdicts are
+//! refreshed one node at a time. While nobody does, the cache causes no queries to the cluster.
 
 use std::collections::BTreeMap;
 use std::sync::Mutex;
@@ -50,7 +50,8 @@ pub(crate) fn refresh_old_verdicts(web_state: &WebState, nodes: &[NodeSummary]) 
     tokio::spawn(async move {
         let _busy = RefreshGuard(&web_state.recent_verdicts);
         for node in due {
-            // Stop at the first error, such as no free query slot: verdicts that users request have priority.
+            // Stop at the first error, for example when the limit on live queries is reached. Verdicts that users
+            // request have priority over this refresh.
             if super::api::fresh_verdict(&web_state, node.as_str()).await.is_err() {
                 break;
             }

@@ -24,12 +24,13 @@ use super::error::HttpRefusal;
 use super::extract::Path;
 use crate::json::Json;
 
-/// The most characters of a reason, a note or similar text, as in the forms. Carriage returns, which browsers add to
-/// line breaks, are not counted.
+/// The most characters of a reason, a note or similar text. The console's forms have the same limit. Carriage returns,
+/// which browsers add to line breaks, are not counted.
 const TEXT_MAX: usize = 4_000;
 const KEY_MAX: usize = 200;
 
-/// How long a form waits for its reply; short enough that the user does not wonder about the delay.
+/// How long a form's handler waits for the turn's reply to the request. The time is short, so that the page does not
+/// seem to hang.
 const REPLY_WITHIN: Duration = Duration::from_secs(5);
 const REPLY_POLL_INTERVAL: Duration = Duration::from_millis(250);
 
@@ -116,7 +117,7 @@ pub(crate) async fn wait_for_reply(web_state: &WebState, receipt: &RequestReceip
                 return reply;
             }
             if let Ok(Err(_)) = tokio::time::timeout(REPLY_POLL_INTERVAL, turns.changed()).await {
-                tokio::time::sleep(REPLY_POLL_INTERVAL).await; // The loop has stopped.
+                tokio::time::sleep(REPLY_POLL_INTERVAL).await; // The loop has stopped, so waiting for a turn returns at once. Sleep instead.
             }
         }
     };

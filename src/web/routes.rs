@@ -45,7 +45,8 @@ impl<S: Clone + Send + Sync + 'static> Routes<S> {
         self
     }
 
-    /// Gives access to a route of the `webhooks` that are passed to [`Self::into_guarded_router`].
+    /// Adds a webhook's path to the access table. The route itself is part of the `webhooks` router that is passed to
+    /// [`Self::into_guarded_router`].
     pub(crate) fn allow_webhook(mut self, path: &'static str, access: RouteAccess) -> Self {
         self.table.push(AccessEntry { method: "POST", path, access });
         self
@@ -63,13 +64,15 @@ impl<S: Clone + Send + Sync + 'static> Routes<S> {
         self.map_router(|router| router.layer(DefaultBodyLimit::max(max_body_bytes)).layer(timeout))
     }
 
-    /// Changes the router, for example to add a fallback. A route that is added this way is closed to everybody.
+    /// Changes the router, for example to add a fallback. A route that is added this way is not in the access table, so
+    /// every request to it is refused.
     pub(crate) fn map_router(mut self, change: impl FnOnce(Router<S>) -> Router<S>) -> Self {
         self.router = change(self.router);
         self
     }
 
-    /// Puts the access check in front of these routes and of `webhooks`, which adapters build.
+    /// Returns one router with these routes and the routes of `webhooks`, all behind the access check. The adapters
+    /// build the `webhooks` router.
     pub(crate) fn into_guarded_router(self, state: S, gate: AccessGate, webhooks: Router) -> Router {
         let guard = from_fn_with_state(RouteGuard { gate, table: self.table.into() }, enforce_access);
         self.router.layer(guard.clone()).with_state(state).merge(webhooks.layer(guard))

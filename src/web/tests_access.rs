@@ -215,8 +215,8 @@ async fn a_rate_limited_client_gets_retry_after() {
     assert!(last.headers().contains_key("content-security-policy"), "hardened as every answer");
 }
 
-/// The templates escape all text. Only four files bypass the escaping: two for built-in drawings, and the two layouts
-/// for an already rendered page.
+/// The templates escape all text, and only four files may bypass that. Two of them insert built-in drawings. The other
+/// two are the layouts, which insert a page that is already rendered.
 #[test]
 fn no_page_bypasses_html_escaping() {
     let root = std::path::Path::new(env!("CARGO_MANIFEST_DIR"));

@@ -85,8 +85,8 @@ async fn untrusted_names_are_escaped_on_every_page_and_sheet() {
     }
 }
 
-/// Returns a request kind's API name and form path. The exhaustive match forces a new kind to have both; `cli::ask`
-/// does the same for the CLI command.
+/// Returns a request kind's API name and form path. The match is exhaustive, so a new kind does not compile until it
+/// has both. `cli::ask` ensures in the same way that each kind has a CLI command.
 fn api_name_and_form_path(kind: &RequestKind) -> (&'static str, &'static str) {
     match kind {
         RequestKind::Drain { .. } => ("drain", "/drain"),

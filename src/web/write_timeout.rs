@@ -1,5 +1,5 @@
-//! A write timeout for connections, because a client that sends a request and never reads would keep the response in
-//! memory.
+//! A write timeout for connections. Without it, the response to a client that never reads would stay in memory
+//! indefinitely.
 
 use std::io;
 use std::pin::Pin;

@@ -13,7 +13,8 @@ use serde::Deserialize;
 use serde::de::{self, DeserializeSeed, SeqAccess, Visitor};
 use serde_json::Value;
 
-/// The most alerts in one body. The largest real bodies measured have 10,000 in 4.6 MB; 64 MiB hold about 150,000.
+/// The maximum number of alerts in one HTTP body. The largest real bodies that were measured have 10,000 alerts in 4.6
+/// MB. A body of 64 MiB holds about 150,000.
 const ALERTS_MAX: usize = 200_000;
 
 /// No real alert starts before this. Go's zero time, which is earlier, means "not set".
@@ -108,8 +109,8 @@ impl RawAlert {
         if labels.is_empty() { Err("it has no labels".into()) } else { Ok(labels) }
     }
 
-    /// Returns the alert's own fingerprint, or computes one as Prometheus does if it is missing or implausible. It is
-    /// used as a store key and in the log.
+    /// Returns the fingerprint that came with the alert. If it is missing or implausible, computes one as Prometheus
+    /// does. The fingerprint is used as a key in the store and appears in the log.
     fn valid_fingerprint(&self, labels: &Labels) -> Fingerprint {
         let could_be =
             |value: &&str| (1..=FINGERPRINT_MAX).contains(&value.len()) && value.bytes().all(|b| b.is_ascii_graphic());

@@ -25,7 +25,7 @@ pub type HasNode = Arc<dyn Fn(&Labels) -> Option<bool> + Send + Sync>;
 #[derive(Clone, Default)]
 pub struct ClusterDirectory {
     pub clusters: BTreeMap<ClusterName, HasNode>,
-    /// Labels that may name a cluster, in order.
+    /// The names of the alert labels that may hold a cluster's name. The first one that an alert has is used.
     pub labels: Vec<String>,
 }
 
@@ -84,7 +84,7 @@ impl ClusterDirectory {
     /// Whether the alert belongs to `own_cluster` and to no other.
     ///
     /// # Errors
-    /// That cannot be decided yet.
+    /// The alert may belong to a cluster whose members are not known yet.
     fn is_alert_for_cluster(&self, own_cluster: &ClusterName, labels: &Labels) -> Result<bool, String> {
         if self.find_cluster_label(labels).is_none()
             && self.clusters.get(own_cluster).is_some_and(|has| has(labels) == Some(false))

@@ -1,8 +1,8 @@
 //! Turns a webhook body into durably stored alerts and wakes the loop. It never calls Proxmox and never decides.
 //!
-//! Alertmanager repeats a delivery that it considers failed, after a 4xx forever. So the answer is 200 once the
-//! delivery is stored, whatever it contains; 503 if it could not be stored; and 413 only for a body larger than any
-//! real alert group.
+//! Alertmanager repeats a delivery that it considers failed. After a 4xx response it does so forever. So the response
+//! is 200 once the delivery is stored, whatever it contains, and 503 if it could not be stored. Only a body that is
+//! larger than any real alert group gets 413.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -126,7 +126,8 @@ impl WebhookIntake {
             self.discard_body(0, body).await;
             return Err(IntakeOutcome::TooLarge);
         }
-        // Reserve the whole size before reading: two bodies that each need the other's share would both fail late.
+        // Reserve memory for the whole body before reading it. Otherwise two bodies could each take part of the memory
+        // budget, and both fail halfway through.
         let mut room = match self.reserve_bytes(content_length) {
             Ok(room) => vec![room],
             Err(busy) => {

@@ -55,7 +55,7 @@ pub fn parse_delivery(body: &[u8], received_at: Time) -> Result<ParsedDelivery, 
         let (parsed, known) = (ParsedDelivery::default(), HashMap::new());
         DeliveryBuilder { received_at, keep_raw_text, parsed, known }
     };
-    // A script that posts a file also sends the byte order mark that an editor put in it.
+    // Strip a byte order mark. An editor may add one to a file, which a script then posts unchanged.
     let unmarked = encoding::has_byte_order_mark(body).then(|| encoding::strip_byte_order_mark(body.to_vec()));
     let body = unmarked.as_deref().unwrap_or(body);
     // Validating the whole body as UTF-8 once is faster than validating each of its strings.
@@ -164,7 +164,8 @@ impl<'de> Visitor<'de> for EnvelopeVisitor<'_> {
 fn episode_from_alert(alert: &RawAlert, received_at: Time) -> Result<AlertEpisode, String> {
     let episode = alert.to_firing_episode(received_at)?;
     match alert.status.as_str() {
-        // While an alert fires, `endsAt` is Go's zero time, or the time at which it would resolve by itself.
+        // Ignore `endsAt` while the alert fires. It is then either Go's zero time or the time at which the alert would
+        // resolve by itself.
         Some("firing") => Ok(episode),
         // Without an end time, the alert counts as ended when it was received.
         Some("resolved") => {
@@ -197,7 +198,7 @@ mod tests {
     fn each_alerts_own_status_and_end_time_count() {
         for (status, ends_at, ended) in [
             ("firing", "0001-01-01T00:00:00Z", None),
-            // The time at which the alert would resolve by itself.
+            // For a firing alert, `endsAt` only says when it would resolve by itself.
             ("firing", "2026-03-01T10:05:00Z", None),
             ("resolved", "2026-03-01T09:30:00+00:00", Some("2026-03-01T09:30:00Z")),
             // Without an end time, the alert ends when it is received.

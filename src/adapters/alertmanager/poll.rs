@@ -1,5 +1,6 @@
-//! Polls every Alertmanager instance for its firing alerts. The instances of a pair do not share alerts, so the result
-//! is their union: an alert fires if any instance lists it, and is known to be absent only if all of them answer.
+//! Polls every Alertmanager instance for its firing alerts. Redundant instances do not share alerts, so the result is
+//! the union of their lists. An alert fires if any instance lists it. It is known to be absent only if all instances
+//! answer.
 
 use std::collections::BTreeMap;
 use std::io::{BufReader, Read};
@@ -148,7 +149,8 @@ impl Alertmanagers {
 
 #[async_trait]
 impl AlarmPort for Alertmanagers {
-    /// The result is dated at the start of the poll; anything listed later is left to the next poll.
+    /// Polls all instances and merges their lists. The result carries the time at which the poll began; later changes
+    /// are left to the next poll.
     async fn poll_alerts(&self) -> Seen<AlarmsView> {
         let at = self.clock.now();
         let answers = join_all(self.instances.iter().map(|instance| self.poll_instance(instance, at))).await;

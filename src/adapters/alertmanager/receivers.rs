@@ -23,8 +23,8 @@ impl Alertmanagers {
     /// The instance lists its receivers, and the configured one is not among them.
     pub(super) async fn check_receiver(&self, instance: &AlertmanagerInstance) -> Result<(), PollError> {
         let Some(wanted) = &self.receiver else { return Ok(()) };
-        // An empty list means unknown: a proxy may allow only the alerts path, and every Alertmanager has at least one
-        // receiver.
+        // An empty list means that the receivers could not be read, since every Alertmanager has at least one. For
+        // example, a proxy may allow only the path for alerts.
         let names = tokio::time::timeout(self.client.deadline / 3, self.fetch_receiver_names(instance)).await;
         let mut names = names.ok().flatten().unwrap_or_default();
         if names.is_empty() || names.contains(wanted) {

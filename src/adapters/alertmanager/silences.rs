@@ -1,9 +1,9 @@
-//! Manages our silences in Alertmanager. The instances of a pair share silences, so one that answers is enough to
-//! create one. All are read, and of two versions of a silence the newer one counts.
+//! Manages pitlane's silences in Alertmanager. Redundant instances share silences, so one reachable instance is enough
+//! to create a silence. All instances are read, and if they list different versions of a silence, the newer one counts.
 //!
-//! A silence is looked up by its mark before it is created, so a process that restarts before the response does not
-//! create a second one. Silences that somebody else created or edited are never touched. A request is not repeated on a
-//! second instance if the first may have carried it out.
+//! Each of pitlane's silences has a mark in its comment. It is looked up by that mark before it is created, so a
+//! process that restarts before the response arrives does not create a duplicate. Silences that somebody else created
+//! or edited are never touched. A request is not repeated on a second instance if the first may have carried it out.
 
 use std::collections::BTreeMap;
 
@@ -176,7 +176,7 @@ impl Alertmanagers {
     }
 
     async fn find_own_silences(&self) -> Result<FoundSilences, PortError> {
-        // An instance that hangs must leave time for the calls to the others.
+        // Wait for only a third of the deadline, so that a hanging instance leaves time for calls to the others.
         let limit = self.client.deadline / 3;
         let reads = self.instances.iter().map(|member| async move {
             let answer = tokio::time::timeout(limit, self.fetch_own_silences(member)).await;

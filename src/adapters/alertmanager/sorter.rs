@@ -66,7 +66,7 @@ impl AlertInbox for FleetInbox {
             sum.known += episodes.known;
         }
         if let Some(why) = later {
-            // Alertmanager repeats the whole delivery, so the refused alerts are saved then.
+            // This error makes Alertmanager repeat the whole delivery. Saving the refused alerts is left to that retry.
             return Err(PortError::Unreachable(why));
         }
         self.save_refused_alerts(&refused).await?;

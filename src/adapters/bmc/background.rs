@@ -12,7 +12,8 @@ use pitlane_model::time::Period;
 use pitlane_ports::Clock;
 use tokio_util::task::AbortOnDropHandle;
 
-/// How long the first result counts as pending. A faulty node's drain waits no longer than this for a slow BMC.
+/// How long the result is reported as pending while the first read is still running. The drain of a faulty node waits
+/// no longer than this for a slow BMC.
 const FIRST_RESULT_WAIT: Duration = Duration::from_secs(120);
 
 /// Holds the last result and the read in progress. Dropping it aborts the read, so a stopping service waits for no BMC.

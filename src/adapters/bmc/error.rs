@@ -11,7 +11,7 @@ use crate::child::ChildError;
 
 #[derive(Debug, thiserror::Error)]
 pub enum BmcError {
-    // Configuration errors
+    // --- Configuration errors ---
     #[error("the BMC's address {0} cannot be asked")]
     Address(String),
     #[error("the client for a BMC: {0}")]
@@ -23,7 +23,7 @@ pub enum BmcError {
     #[error("the BMC shows {0} systems; name one of them with system:")]
     SeveralSystems(usize),
 
-    // Transport errors
+    // --- Transport errors ---
     #[error("asking the BMC for {path}: {failure}")]
     Call { path: String, failure: HttpCallError },
     #[error("the BMC gave no answer within {0:?}")]
@@ -33,7 +33,7 @@ pub enum BmcError {
     #[error("running {program}")]
     Program { program: &'static str, source: ChildError },
 
-    // Errors in the response
+    // --- Errors in the response ---
     #[error("the BMC does not accept our account ({status} for {path})")]
     Unauthorised { path: String, status: StatusCode },
     #[error("the BMC wants a licence for {path}{why}")]

@@ -8,7 +8,8 @@ use std::sync::{Arc, Mutex, Weak};
 
 use pitlane_model::locks::MutexExt;
 
-/// Held for one request and its response. The lock is fair, so a long parts list does not delay an LED switch for long.
+/// A lock that is held for one request and its response. Waiters get it in order, so a request to switch an LED does
+/// not wait until a whole parts list has been read.
 pub(super) type BmcLock = tokio::sync::Mutex<()>;
 
 static LOCKS_BY_ADDRESS: Mutex<BTreeMap<String, Weak<BmcLock>>> = Mutex::new(BTreeMap::new());

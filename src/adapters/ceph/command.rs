@@ -19,7 +19,7 @@ pub enum CephCommand {
     /// Reads on which machines the `mon`, `mgr` or `mds` daemons run. Used only for daemons that are not named after
     /// their host.
     Metadata(&'static str),
-    /// Reads how many placement groups each OSD holds. Used only if `ok-to-stop` counted none.
+    /// Reads how many placement groups each OSD holds. It is needed when `ok-to-stop` reports no placement groups.
     OsdDf,
     /// Asks whether these OSDs may stop together. Separate answers per OSD would prove nothing about a host.
     OkToStop(BTreeSet<OsdId>),

@@ -48,8 +48,8 @@ impl CephError {
         let stderr = output.stderr.as_str();
         let (command, text) = (command.to_owned(), last_error_line(stderr));
         let connecting = stderr.contains("error connecting to the cluster");
-        // Do not match on the word "keyring": the client warns if its configured keyring is missing, and then continues
-        // with the one that we passed.
+        // The word "keyring" in stderr does not prove a keyring error. Ceph's client also warns if the keyring in its
+        // own configuration is missing, and then continues with the one that pitlane passed.
         match output.rc {
             13 if connecting => Self::KeyUnknown,
             13 => Self::Denied { command, text },

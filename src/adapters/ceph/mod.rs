@@ -1,13 +1,13 @@
-//! Ceph, through its command-line client and a restricted key: reading the status, asking `ok-to-stop` for a host's
-//! OSDs together, setting `noout` on one host, and failing over the manager.
+//! Talks to Ceph through its command-line client and a restricted key. It reads the status, asks `ok-to-stop` for all
+//! OSDs of a host together, sets `noout` on one host, and fails over the manager.
 //!
-//! It must never: trust an answer without checking the monitors' quorum in the same poll (without quorum they report
-//! old health, even `HEALTH_OK`); ask about OSDs or name buckets that are not in the tree (Ceph approves what does not
-//! exist); write a value that is already set; or rely on an exit code when it can read the result back.
+//! Every poll must check the monitors' quorum. Without quorum they report an old health status, even `HEALTH_OK`.
+//! Commands may name only OSDs and buckets that are in the CRUSH tree, because Ceph also approves ones that do not
+//! exist. A value that is already set must not be written again. Where a result can be read back, that counts instead
+//! of the exit code.
 //!
-//! It needs exactly these capabilities:
-//! `mon 'allow r, allow command "osd set-group" with flags=noout, allow command "osd unset-group" with flags=noout,
-//! allow command "mgr fail"' mgr 'allow r'`.
+//! The key needs exactly these capabilities: `mon 'allow r, allow command "osd set-group" with flags=noout, allow
+//! command "osd unset-group" with flags=noout, allow command "mgr fail"' mgr 'allow r'`.
 
 mod command;
 mod error;
@@ -159,13 +159,13 @@ impl CephClient {
         }
     }
 
-    /// Runs all polled commands in one client process instead of five. Returns nothing on a failure, because single
-    /// calls give better errors.
+    /// Runs all five polled commands in one client process. On a failure it returns no answers. The commands are then
+    /// run one by one, which gives better error messages.
     async fn prefetch_answers(&self, deadline: Instant) -> PrefetchedAnswers {
         let Ok(Ok(_mine)) = timeout_at(deadline, self.call_permit.acquire()).await else {
             return PrefetchedAnswers::new();
         };
-        // Leave half of the time for single calls.
+        // Leave half of the time for running the commands one by one, in case the batch fails.
         let limit = deadline.saturating_duration_since(Instant::now()) / 2;
         let answers = timeout_at(Instant::now() + limit, self.runner.run_batch(&POLLED_COMMANDS, limit)).await;
         POLLED_COMMANDS.iter().map(CephCommand::command_line).zip(answers.ok().flatten().unwrap_or_default()).collect()
@@ -190,7 +190,7 @@ impl CephClient {
         let MapCache { rules, metadata, .. } = self.rules_and_metadata(&dump, &mut prefetched, deadline).await?;
         let status: CephStatusResponse =
             self.query_unless_prefetched(&mut prefetched, &CephCommand::Status, deadline).await?;
-        // Most clusters have no filesystem.
+        // Skip `fs dump` if the status lists no filesystem, as in most clusters.
         let filesystems = match status.serves_no_filesystem() {
             true => None,
             false => Some(self.query_unless_prefetched(&mut prefetched, &CephCommand::FsDump, deadline).await?),
@@ -250,7 +250,8 @@ impl CephClient {
         if let Some(cached) = cached.filter(|cached| Some(&cached.map_version) == map_version.as_ref()) {
             return Ok(cached);
         }
-        // The prefetched status would predate these calls, and the status must come last, so drop it.
+        // Drop the prefetched status so that it is read again. The status must be read last, because its quorum
+        // confirms the earlier answers.
         prefetched.remove(&CephCommand::Status.command_line());
         let rules = self.query_json(&CephCommand::CrushRules, deadline).await?;
         let metadata = self.query_json(&CephCommand::OsdMetadata, deadline).await?;
@@ -282,7 +283,7 @@ impl CephClient {
 
     async fn run_ok_to_stop(&self, osds: BTreeSet<OsdId>) -> Result<OkToStop, CephError> {
         let deadline = Instant::now() + self.timeouts.ok_to_stop;
-        // Without quorum Ceph still approves, so check that first.
+        // Check the quorum first, because Ceph approves `ok-to-stop` even without quorum.
         self.require_quorum(deadline).await?;
         let command = CephCommand::OkToStop(osds.clone());
         let answer = loop {
@@ -307,8 +308,8 @@ impl CephClient {
         Ok(OkToStop { asked: osds, ok, ok_pgs, bad_pgs, empty })
     }
 
-    /// Whether these OSDs hold no placement groups, according to `osd df`. `ok-to-stop` also counts none for OSDs that
-    /// do not exist.
+    /// Whether these OSDs exist and hold no placement groups, according to `osd df`. `ok-to-stop` cannot show this,
+    /// because it reports no placement groups for nonexistent OSDs too.
     async fn are_osds_empty(&self, osds: &BTreeSet<OsdId>, deadline: Instant) -> bool {
         let Ok(answer) = self.query_json::<OsdDfResponse>(&CephCommand::OsdDf, deadline).await else { return false };
         let pgs = |id: &OsdId| answer.nodes.iter().find(|osd| osd.id == i64::from(id.0)).map(|osd| osd.pgs);
@@ -333,8 +334,8 @@ impl CephClient {
         if self.has_noout(host, deadline).await? == (state == OnOff::On) {
             return Ok(());
         }
-        // Setting the flag requires a host bucket, because Ceph would also accept `default`, `hdd` or `osd.4`. Clearing
-        // it needs no such check.
+        // Before setting the flag, check that the name is a host bucket. Ceph itself would also accept names such as
+        // `default`, `hdd` or `osd.4`. Clearing the flag needs no such check.
         if state == OnOff::On {
             let tree: OsdTreeResponse = self.query_json(&CephCommand::OsdTree, deadline).await?;
             if !hosts::is_host_bucket(&tree, host) {

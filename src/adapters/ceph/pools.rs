@@ -6,11 +6,13 @@ use super::command::CephCommand;
 use super::error::CephError;
 use super::wire::{OsdDumpResponse, RawCrushRule, RawPool, RawRuleStep};
 
-/// The failure domain of a rule that has no single one. No bucket type has this name, so it never equals `host`.
+/// The placeholder for a CRUSH rule that has no single failure domain. No bucket type has this name, so it is never
+/// mistaken for `host`.
 const MIXED: &str = "mixed";
 
 /// # Errors
-/// A pool's rule or erasure profile is not in the map. Guessing its copies could lose data.
+/// A pool's CRUSH rule or erasure profile is missing. The pool's redundancy is not guessed, because a wrong guess could
+/// lose data.
 pub(crate) fn parse_pools(dump: &OsdDumpResponse, rules: &[RawCrushRule]) -> Result<Vec<CephPool>, CephError> {
     dump.pools.iter().map(|pool| parse_pool(pool, dump, rules)).collect()
 }
@@ -52,15 +54,16 @@ fn rule_device_class(steps: &[RawRuleStep]) -> Option<String> {
     takes.all(|other| other.is_some_and(|(_, other)| other == class)).then(|| class.to_owned())
 }
 
-/// Returns the bucket type that no two copies share.
+/// Returns a CRUSH rule's failure domain, which is the bucket type that no two copies share, and a limit on copies.
 ///
-/// `choose rack, chooseleaf host` spreads over hosts (several per rack). `choose host, choose 2 osd` puts two copies on
-/// a host, so it is `osd`, while `choose host, choose 1 osd` is `host`. In a rule with several `take` steps (fast disks
-/// for the first copy and slow ones for the rest, or one site after another) each part chooses independently, so each
-/// may put as many copies on a host as it would alone.
+/// For `choose rack, chooseleaf host` the failure domain is `host`, since a rack may hold several copies. For `choose
+/// host, choose 2 osd` it is `osd`, since two copies share a host. For `choose host, choose 1 osd` it is `host`.
 ///
-/// The second value is how many copies one bucket of the step above may hold, if the rule gives a number: `choose 3
-/// host, choose 2 osd` puts two on a host, however many OSDs it has.
+/// The limit is how many copies one bucket of the step above may hold, if the rule gives a number. For example, `choose
+/// 3 host, choose 2 osd` puts two copies on a host, however many OSDs it has.
+///
+/// A rule may have several `take` steps, such as one for fast disks and one for slow disks, or one per site. Each of
+/// these parts chooses independently, so their limits per host are added up.
 fn failure_domain_and_copy_limit(steps: &[RawRuleStep]) -> (String, Option<u32>) {
     let parts = steps.split(|step| step.op == "take").skip(1).filter(|part| !part.is_empty());
     let parts: Vec<(String, Option<u32>)> = parts.map(failure_domain_of_take).collect();

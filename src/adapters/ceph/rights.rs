@@ -41,7 +41,8 @@ impl CephClient {
                 self.is_command_allowed(&command).await.map_err(|error| error.to_string()),
             );
         }
-        // Without read access to the manager map, the client would search for a manager until it is killed.
+        // Test access to the manager only if the key may read from the monitors. Otherwise Ceph's client cannot read
+        // the manager map, and searches for a manager until it is killed.
         let mgr = match reads {
             true => self.is_command_allowed(&CephCommand::OsdDf).await.map_err(|error| error.to_string()),
             false => Err("only a key that may read from the monitors finds the manager".to_owned()),

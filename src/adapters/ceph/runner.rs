@@ -1,7 +1,8 @@
 //! Runs Ceph's command-line client as a child process. It is behind a trait, so that tests can replay recordings.
 //!
-//! Each process costs 0.3 s of Python. In return, a hang can be killed (`--connect-timeout` covers only connecting), no
-//! library has to be linked, and the key alone limits what is allowed.
+//! The client is written in Python, and each process costs 0.3 s. In return, a hanging call can be killed, whereas
+//! `--connect-timeout` covers only connecting. Also, no library has to be linked, and the key alone limits what is
+//! allowed.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -29,8 +30,9 @@ pub trait CephRunner: Send + Sync {
     /// Only if there is no exit code; a code other than 0 is returned as output.
     async fn run_command(&self, command: &CephCommand, limit: Duration) -> Result<CephOutput, CephError>;
 
-    /// Runs several read commands in one process, and returns their outputs in order. Returns `None` if any of them
-    /// failed or the runner does not support it; single runs then give better errors.
+    /// Runs several read commands in one process, and returns their outputs in order. Returns `None` if any command
+    /// failed or the runner does not support batches. The caller then runs the commands one by one, which gives better
+    /// error messages.
     async fn run_batch(&self, _: &[CephCommand], _limit: Duration) -> Option<Vec<CephOutput>> {
         None
     }

@@ -13,8 +13,8 @@ use super::wire::{
 };
 use crate::ceph::hosts::short_host_name;
 
-/// The longest gap between observations after which a new flag still counts as just set. Idle turns observe once a
-/// minute; after a longer gap the flag may be as old as the gap.
+/// A new noout flag counts as just set only if the previous observation is at most this old. After a longer gap, the
+/// time at which it was set is unknown. Idle turns observe once a minute.
 const MAX_OBSERVATION_GAP: Duration = Duration::from_secs(300);
 
 /// Tracks when noout appeared on each host, which Ceph does not record.
@@ -41,7 +41,8 @@ impl NooutTracker {
     }
 }
 
-/// Returns the daemons that are not named after a machine with OSDs, by kind, each with its address if the map has one.
+/// Returns the daemons whose name matches no machine with OSDs, grouped by kind. Each comes with its address, if Ceph's
+/// map of those daemons lists one.
 pub(crate) fn unlocated_daemon_addresses_by_kind(
     quorum: &QuorumStatusResponse,
     mgrs: &MgrDumpResponse,

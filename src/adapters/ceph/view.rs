@@ -100,8 +100,9 @@ fn cluster_flags(dump: &OsdDumpResponse) -> BTreeSet<String> {
     dump.flags_set.clone().unwrap_or_else(from_text)
 }
 
-/// Returns the flags of buckets, of single OSDs (key `osd.4`) and of device classes (key `class hdd`); no bucket has
-/// such a name. pitlane sets flags only on buckets, so the other two kinds were always set by an operator.
+/// Returns the flags of buckets, single OSDs and device classes in one map. OSDs have keys such as `osd.4`, and classes
+/// keys such as `class hdd`, which cannot clash with a bucket's name. pitlane sets flags only on buckets, so flags on
+/// OSDs and classes always come from an operator.
 fn bucket_osd_and_class_flags(dump: &OsdDumpResponse) -> BTreeMap<HostName, BTreeSet<String>> {
     const GROUP: [&str; 4] = ["noup", "nodown", "noin", "noout"];
     let of_class = dump.device_class_flags.iter().map(|(class, f)| (HostName::for_device_class(class).0, f.clone()));

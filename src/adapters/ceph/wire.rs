@@ -1,7 +1,10 @@
-//! Ceph's JSON formats, for releases 16 to 20. Fields that pitlane does not need may be missing or new, but those that
-//! decisions depend on are required: a missing list of OSDs is an error, never an empty list. Two things are
-//! deliberately not read: the OSD map summary in `status` (flat in 16, nested before; the tree and the dump have more
-//! detail) and the overall health level.
+//! Ceph's JSON formats, for releases 16 to 20.
+//!
+//! Fields that pitlane does not need may be missing or new. Fields that decisions depend on are required: a missing
+//! list of OSDs is an error, never an empty list.
+//!
+//! The overall health level is deliberately not read. Neither is the OSD map summary in `status`, which is flat in
+//! release 16 and nested before. `osd tree` and `osd dump` have more detail than that summary.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,8 +1,9 @@
 //! Calls the root helper `pitlane-hand` on the members, over SSH with a forced command, for what Proxmox's API cannot
 //! do.
 //!
-//! It must never: go through a node that is to be avoided (it may be failing, and its answer unreliable); ask another
-//! member after one has refused; or trust a member that reports a different name than the one we connected to.
+//! A call never goes through a node that the caller asks to avoid, because that node may be failing and its answer
+//! unreliable. After one member has refused a request, no other member is asked. A member is trusted only if it reports
+//! the name that is configured for its address.
 //!
 //! The script itself is `src/adapters/helper/pitlane-hand`; its header lists the verbs and the exit codes.
 
@@ -71,7 +72,8 @@ impl HelperShowResponse {
         let garbled = |why: String| HelperError::BadResponse { member: member.node.clone(), why };
         let snapshot: Self = serde_json::from_str(stdout.trim()).map_err(|e| garbled(e.to_string()))?;
         match snapshot.node.as_deref() {
-            // With mixed-up addresses we might unknowingly go through the very node that is to be avoided.
+            // Check the member's name. If the configured addresses were mixed up, the call could otherwise go through
+            // the node that is to be avoided.
             Some(name) if name == member.node.as_str() => Ok(snapshot),
             Some(other) => Err(garbled(format!("it calls itself {other}; are the addresses mixed up?"))),
             None => Err(garbled("it does not know its own name".to_owned())),

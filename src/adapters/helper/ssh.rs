@@ -25,7 +25,7 @@ pub struct HelperConfig {
     pub user: String,
     /// The members, in the order in which they are tried.
     pub members: Vec<HelperMember>,
-    /// The deadline for one call to one member. The helper gives each of its up to four tools 15 s, but a healthy
+    /// The deadline for one call to one member. The helper runs up to four tools and allows each 15 s, but a healthy
     /// member answers in two seconds.
     pub call_timeout: Duration,
     /// The deadline for one request, across all members that are tried.

@@ -1,7 +1,9 @@
-//! Sends a notice to a chat or paging service, as its template specifies. It counts as sent only if the response is the
-//! service's documented success, because many services report errors with a 2xx status.
+//! Sends a notice to a chat or paging service, as the service's template specifies. The notice counts as sent only if
+//! the response matches what the service documents as success. A 2xx status is not enough, because many services report
+//! errors with one.
 //!
-//! If notices open incidents at the service, a notice that ends an issue closes those incidents and opens no new one.
+//! At some services, notices open incidents. There, a notice that reports the end of a problem closes that problem's
+//! incidents and opens no new one.
 
 use std::collections::BTreeMap;
 
@@ -212,8 +214,8 @@ impl ServiceChannel {
     }
 }
 
-/// Removes the title from the start of the body, because services show it separately. In a fleet, the title is prefixed
-/// with the cluster's name.
+/// Removes the title from the start of the body, because services show it separately. In a fleet, `title` begins with
+/// the cluster's name, so only its end has to match.
 fn body_without_title<'a>(body: &'a str, title: &str) -> &'a str {
     body.split_once("\n\n").filter(|(first, _)| title.ends_with(first)).map_or(body, |(_, rest)| rest)
 }

@@ -45,8 +45,8 @@ impl MailChannel {
 impl Notifier for MailChannel {
     async fn send_notice(&self, notice: &Notice) -> Result<(), PortError> {
         for RefusedRecipient { who, why } in self.send_notice_mail(notice).await? {
-            // The other recipients have the notice, so it counts as delivered. Retrying this mailbox forever would only
-            // get us blocked.
+            // The other recipients have the notice, so it counts as delivered. Retrying the refused mailbox forever
+            // would only make the mail server block pitlane.
             tracing::error!(notice.id = %notice.id, "{who} did not take notice {}, others did: {why}", notice.id);
         }
         Ok(())
@@ -76,8 +76,8 @@ impl CustomerChannel for MailChannel {
     }
 }
 
-/// Whether the server refused us as a sender, not the recipient. A server that does not relay for us says so per
-/// recipient; the address is then valid, and another server may accept it.
+/// Whether the reply rejects pitlane as a sender, rather than the recipient's address. A server that refuses to relay
+/// reports that as an error for each recipient. The address is then valid, and another server may accept it.
 fn is_sender_refused(server_reply: &str) -> bool {
     let server_reply = server_reply.to_lowercase();
     !server_reply.contains("5.1.1")

@@ -1,8 +1,8 @@
 //! Finds what in a guest's configuration binds it to its node, without any I/O.
 //!
-//! Proxmox's preconditions are not enough: 8.x has none for containers, a locked guest has none at all, and they never
-//! check bind mounts. A storage that our token cannot see counts as local, so that the migration is refused rather than
-//! tried.
+//! Proxmox's own check of migration preconditions is not enough. It never covers bind mounts, it is unavailable for
+//! locked guests, and 8.x lacks it for containers. A storage that pitlane's token cannot see counts as local, so that
+//! the migration is refused rather than tried.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -58,8 +58,8 @@ const NODE: &str = "NODE";
 const VMID: u32 = 999_999_999;
 const UPID: &str = "UPID:NODE:0000012B:00043B30:6B02228B:qmigrate:100:pitlane@pve!ctl:";
 
-/// Returns every call with every optional parameter. Calls and parameters that are never sent to an 8.4 node appear
-/// only for version 9.
+/// Returns an example of every call, with all optional parameters set. Calls and parameters that an 8.4 node never gets
+/// are included only if `newest_version` is 9.
 pub fn example_calls(newest_version: PveMajorVersion) -> Vec<UntypedCall> {
     let nine = newest_version == PveMajorVersion::Nine;
     let upid = UPID.parse().expect("the name of a task, see above");

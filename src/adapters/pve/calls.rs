@@ -119,11 +119,12 @@ pub(crate) fn node_disks(node: &str) -> PveCall<Vec<DiskRow>> {
 pub(crate) fn node_network(node: &str) -> PveCall<Vec<NetworkRow>> {
     PveCall::on_node(Method::GET, node, &["network"])
 }
-/// Lists bridges and virtual networks, on both 8.4 and 9.x. One on which the token lacks SDN.Audit is omitted.
+/// Lists bridges and virtual networks, on both 8.4 and 9.x. Proxmox omits those for which the token lacks the privilege
+/// SDN.Audit.
 pub(crate) fn node_bridges(node: &str) -> PveCall<Vec<NetworkRow>> {
     node_network(node).with_param("type", "any_bridge")
 }
-/// Lists the storages that guests can use. The node checks each of them for this request.
+/// Lists the storages that guests can use. This request makes the node check each storage.
 pub(crate) fn node_storages(node: &str) -> PveCall<Vec<super::wire::StorageStatusRow>> {
     PveCall::on_node(Method::GET, node, &["storage"])
         .with_param("enabled", "1")
@@ -212,7 +213,8 @@ pub fn shutdown_guest(at: GuestOnNode<'_>, secs_max: u32) -> PveCall<PerlString>
 
 // --- Tasks ---
 
-/// Selects which tasks of a node to list. `source` is always sent, because without it Proxmox omits running tasks.
+/// Selects which tasks of a node to list. The request always includes the API parameter `source`, because Proxmox
+/// otherwise omits running tasks.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct TaskFilter {
     /// Lists only running tasks.

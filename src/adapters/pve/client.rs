@@ -1,10 +1,12 @@
-//! Sends a [`PveCall`] to a suitable member of the cluster, within the limits, and decodes the response.
+//! Sends a [`PveCall`] to a suitable member of the cluster, and decodes the response.
 //!
-//! It picks the allowed endpoints in order, waits for one of the two call slots of the executing node, and makes one
-//! attempt. It tries the next endpoint only if the request was certainly not sent. So a changing request is sent at
-//! most once, every call ends within its deadline, and the node under maintenance is never the entry point. A changing
-//! request that fails after it may have been sent returns [`PveError::OutcomeUnknown`], and the caller must check its
-//! effect.
+//! The client goes through the allowed endpoints in order; the node under maintenance is never one of them. A node
+//! executes at most two of pitlane's calls at once, so the client first waits for one of these two call slots. It then
+//! makes one attempt, and tries the next endpoint only if the request was certainly not sent. Every call ends within
+//! its deadline.
+//!
+//! A request that changes something is therefore sent at most once. If it fails after it may have been sent, the error
+//! is [`PveError::OutcomeUnknown`], and the caller must check whether it took effect.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -82,7 +84,7 @@ pub struct PveResponse<T> {
     pub value: T,
     /// The total number of rows, if the response was limited.
     pub total: Option<u64>,
-    /// The member that was asked. Its quorum decides whether the response counts.
+    /// The member that was asked. The response can be trusted only if that member has quorum.
     pub via: String,
 }
 
@@ -194,7 +196,8 @@ impl PveClient {
         let _place = slot.map_err(|_| too_slow())?; // the semaphore is never closed
         let send = || timeout_at(until, self.transport.send_request(endpoint, request.clone()));
         let first = send().await.map_err(|_| too_slow())?;
-        // The server closes idle connections without notice; a read is safe to repeat.
+        // Repeat a read once if the connection was closed, because the server closes idle connections without warning.
+        // Reads are safe to repeat.
         if call.is_read() && matches!(first, Err(TransportError { failure: HttpCallError::Closed(_), .. })) {
             return send().await.map_err(|_| too_slow());
         }

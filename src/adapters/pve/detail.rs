@@ -84,7 +84,8 @@ pub(crate) fn task_from_row(member: &NodeName, row: &wire::TaskRow) -> Option<Pv
     Some(PveTask { upid: Upid(row.upid.0.clone()), node, kind: name.kind, guest, started, ended })
 }
 
-/// Returns a guest's state from its own status or, to save a call per guest, from its row in the node's list.
+/// Converts a guest's status to its live state. `row` is either the guest's own status response or its row in the
+/// node's guest list. Using the list saves one call per guest.
 pub(crate) fn live_state(kind: GuestKind, row: &wire::GuestRow) -> GuestLiveState {
     let owned = |text: &Option<wire::PerlString>| text.as_ref().map(|text| text.0.clone());
     GuestLiveState {
@@ -134,7 +135,8 @@ pub fn guest_detail(
     if let Some(preconditions) = preconditions {
         add_preconditions(&mut detail, &mut devices, preconditions);
     }
-    // A container's preconditions do not mention disks, so assume that a snapshot includes all of them.
+    // Proxmox's migration preconditions do not list a container's disks. So if the container has a snapshot, assume
+    // that it includes all local disks.
     if let (GuestKind::Lxc, Some(parent)) = (kind, config.get("parent")) {
         let mounts = detail.local_disks.keys().map(|volume| (volume.clone(), [parent.to_owned()].into()));
         detail.snapshots = mounts.collect();
@@ -150,8 +152,8 @@ fn add_preconditions(
 ) {
     super::requirements::record_nodes_lacking_mappings(&mut detail.requirements, preconditions);
     devices.extend(preconditions.local_resources.iter().map(|device| device.0.clone()));
-    // A mapped device that supports live migration does not bind the guest; whether a target has it is reported per
-    // node.
+    // A mapped device that supports live migration does not tie the guest to its node. Proxmox reports separately for
+    // each target node whether it has the device.
     for (key, mapped) in preconditions.mapped_resource_info.iter() {
         if mapped.live_migration == Some(wire::PerlBool(true)) {
             devices.remove(key);
@@ -163,7 +165,8 @@ fn add_preconditions(
             continue;
         }
         let snapshots: BTreeSet<String> = disk.referenced_in_snapshot.keys().cloned().collect();
-        // A saved memory state is copied even if a snapshot refers to it.
+        // Do not record snapshots for a volume with saved RAM. A migration copies such a volume even if a snapshot
+        // refers to it.
         if !snapshots.is_empty() && !is_flag_set(disk.is_vmstate) {
             detail.snapshots.insert(volume.clone(), snapshots);
         }

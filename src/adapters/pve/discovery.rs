@@ -1,9 +1,10 @@
-//! Discovers members that are not configured from the cluster's own list, and uses those that can be trusted.
+//! Reads the cluster's member list to discover members that are not in pitlane's configuration, and uses those that can
+//! be trusted.
 //!
-//! The list is accepted only from a member with quorum, which has presented a trusted certificate before it is asked
-//! anything. The API token is never sent to an address that cannot be verified in the same way: an untrusted member is
-//! not used, and that is reported. The system's certificate authorities are not enough here, because they prove a name
-//! and not that the machine belongs to this cluster.
+//! The list is accepted only from a member that has quorum and has presented a trusted certificate. The API token is
+//! sent to a discovered member only if its certificate can be verified in the same way. Any other member is reported
+//! and not used. The system's certificate authorities are not enough here: they prove a name, but not that the machine
+//! belongs to this cluster.
 
 use std::{
     collections::BTreeMap,

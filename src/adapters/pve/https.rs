@@ -26,7 +26,8 @@ const IDLE_CONNECTION_MAX: Duration = Duration::from_secs(4);
 /// Limits of a connection.
 #[derive(Debug, Clone, Copy)]
 pub struct PveConnectionLimits {
-    /// The connect timeout. If a dead member stays silent, the next one is tried only after this.
+    /// The connect timeout. If a dead member does not respond at all, this is how long it takes until the next member
+    /// is tried.
     pub connect: Duration,
     /// The largest body that is read. `/cluster/resources` takes about 450 bytes per guest, so 32 MiB allow 70,000
     /// guests.
@@ -39,7 +40,7 @@ impl Default for PveConnectionLimits {
     }
 }
 
-/// An endpoint's HTTP client and, for a discovered endpoint, its address and trust.
+/// An endpoint's HTTP client. For a discovered endpoint, it also holds the address and the certificates to trust.
 struct EndpointClient {
     client: Arc<HttpClient>,
     discovered: Option<(SocketAddr, TlsTrust)>,
@@ -54,7 +55,7 @@ pub struct HttpsTransport {
 
 impl HttpsTransport {
     /// # Errors
-    /// [`PveError::Setup`] when the trust of an endpoint cannot be loaded.
+    /// [`PveError::Setup`] when an endpoint's trusted certificates cannot be loaded.
     pub fn new<'a>(
         endpoints: impl IntoIterator<Item = (&'a PveEndpoint, &'a TlsTrust)>,
         limits: PveConnectionLimits,

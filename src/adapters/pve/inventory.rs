@@ -1,7 +1,8 @@
 //! Reads a node's parts as its running system lists them.
 //!
-//! It returns all three lists or none, because a missing list would look like vanished parts. The read is slow (one
-//! smartctl per disk), so it is done rarely and has its own deadline.
+//! The disks, the network interfaces and the node's status must all be read, or the whole read fails. A missing list
+//! would look as if parts had vanished. The read runs smartctl once per disk and is slow, so it is done rarely and has
+//! its own deadline.
 
 use std::collections::{BTreeMap, BTreeSet};
 

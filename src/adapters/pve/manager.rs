@@ -7,7 +7,7 @@ use pitlane_model::seen::PortError;
 use super::views::{guest_id_from_sid, is_flag_set, time_from_secs};
 use super::wire::{ManagerStatusResponse, PerlBool, PerlShortString, RawServiceStatus};
 
-/// The initial entry for a node, before any list has described it.
+/// The initial HA state of a node, before the manager's status fills it in.
 const UNKNOWN_NODE: HaNode =
     HaNode { state: HaNodeState::Unknown, maintenance_requested: false, lrm: None, lrm_at: None };
 

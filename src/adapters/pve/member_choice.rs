@@ -20,8 +20,8 @@ use super::{
     wire::ClusterStatusResponse,
 };
 
-/// The next member is asked after the observation's deadline divided by this number. Healthy members answer within a
-/// tenth of a second.
+/// The observation's deadline divided by this number is how long a member may take before the next member is asked too.
+/// Healthy members answer within a tenth of a second.
 const HEAD_START_DIVISOR: u32 = 5;
 
 /// A member and its cluster status, with which an observation starts.
@@ -75,7 +75,8 @@ impl ObservationReader<'_> {
         let answer = self.call_before_deadline(calls::cluster_status(), &route.only_through(&endpoint.node)).await;
         let PveResponse { value: status, via, .. } = answer.map_err(error_without_member)?;
         self.pve.discover_members(&status);
-        // A wrong name or a load balancer could route us through the very node that is under maintenance.
+        // Check which node answered. With a wrongly configured name or a load balancer, it could be the node that is
+        // under maintenance.
         let local = status.member_rows().find(|row| views::is_flag_set(row.local)).and_then(|row| row.name.as_deref());
         if let Some(name) = local.filter(|name| *name != via) {
             let why = format!("the address configured for {via} is answered by {name}");

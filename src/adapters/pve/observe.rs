@@ -27,7 +27,8 @@ use super::{
     wire::HaGroupRow,
 };
 
-/// The deadline for reading the HA master's release, which only refines a forecast.
+/// The deadline for reading the Proxmox release of the HA master node. It is short because the release only makes a
+/// forecast more accurate.
 const RELEASE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// A reading, and the time at which it was requested.
@@ -151,8 +152,9 @@ impl ObservationReader<'_> {
         Ok((views::build_ha_rules(&resources, &rules, &groups, &options), at))
     }
 
-    /// Adds to the rules which guests HA's basic scheduler counts. That depends on the release of the HA master. If the
-    /// release cannot be read quickly, the behaviour of releases since March 2026 is assumed.
+    /// Records in `rules` whether HA's basic scheduler counts all guests or only HA-managed ones. That depends on the
+    /// Proxmox release of the HA master node. If the release cannot be read quickly, the scheduler is assumed to count
+    /// all guests, as in releases since March 2026.
     async fn add_scheduler_counting_mode(
         &self,
         mut rules: Seen<HaRules>,

@@ -155,7 +155,8 @@ impl ObservationReader<'_> {
         ensure_not_offline(&guest.node, context.snapshot)?;
         let at_node = GuestOnNode { node: guest.node.as_str(), kind: guest.kind, vmid: id.0 };
         let at = self.pve.clock.now();
-        // A live migration keeps the hardware that the guest was started with, whatever was configured since.
+        // For a running VM, read the configuration that it was started with. A live migration keeps that hardware and
+        // ignores later changes.
         let migrates_live =
             guest.kind == GuestKind::Qemu && guest.power != pitlane_model::observed::PowerState::Stopped;
         let config = if migrates_live { calls::guest_running_config(at_node) } else { calls::guest_config(at_node) };
@@ -200,8 +201,8 @@ impl ObservationReader<'_> {
     async fn read_preconditions(&self, guest: GuestOnNode<'_>) -> Result<Option<PreconditionsResponse>, PortError> {
         match self.call_before_deadline(calls::migration_preconditions(guest), &self.route).await {
             Ok(answer) => Ok(Some(answer.value)),
-            // 8.x has no preconditions for containers. A locked guest has none at all, and its lock is reported
-            // elsewhere.
+            // Proxmox 8.x has no migration preconditions for containers, and no version has them for a locked guest.
+            // The lock is reported elsewhere.
             Err(PveError::NotImplemented { .. }) => Ok(None),
             Err(e) if matches!(e.refusal_reason(), Some(PveRefusal::Locked)) => Ok(None),
             Err(e) => Err(e.into()),

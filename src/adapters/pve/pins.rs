@@ -13,7 +13,8 @@ use pitlane_net::tls::{TlsTrust, fetch_pin_state};
 
 use super::endpoint::PveEndpoint;
 
-/// Certificates change every few weeks at most, and each check costs a member one TLS handshake.
+/// How often the pinned certificates are checked. They change every few weeks at most, and each check costs a member
+/// one TLS handshake.
 const CHECK_INTERVAL: Duration = Duration::from_secs(3600);
 
 #[derive(Clone, Default)]

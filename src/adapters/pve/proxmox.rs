@@ -43,8 +43,8 @@ pub struct ProxmoxMember {
 /// How one cluster is reached.
 #[derive(Debug, Clone)]
 pub struct ProxmoxOptions {
-    /// The members, in the order in which they are tried. With only one there is no second snapshot, and no access
-    /// while it is under maintenance.
+    /// The members, in the order in which they are tried. With only one member, the cluster's state cannot be compared
+    /// with a second member's view. The cluster is then also unreachable while that member is under maintenance.
     pub members: Vec<ProxmoxMember>,
     /// Which discovered members are trusted.
     pub discovery_trust: DiscoveryTrust,
@@ -87,7 +87,7 @@ impl ProxmoxAdapter {
     /// Creates an adapter that uses HTTPS. Nothing is sent yet.
     ///
     /// # Errors
-    /// [`PveError::Setup`] when a trust cannot be loaded.
+    /// [`PveError::Setup`] when a member's trusted certificates cannot be loaded.
     pub fn with_https(settings: ProxmoxOptions, clock: Arc<dyn Clock>) -> Result<ProxmoxAdapter, PveError> {
         let with_trust = settings.members.iter().map(|member| (member_endpoint(member), &member.trust));
         let with_trust: Vec<(PveEndpoint, &TlsTrust)> = with_trust.collect();
@@ -184,7 +184,8 @@ impl PvePort for ProxmoxAdapter {
             guest.kind,
             &self.client.send_call(&calls::guest_config(at), &route).await?.value,
         );
-        // A locked guest has no preconditions. Its card then says that the nodes of its device mappings are unknown.
+        // Proxmox returns no migration preconditions for a locked guest. The guest's card then says that it is unknown
+        // which nodes have its mapped devices.
         if !setup.requirements.mappings.is_empty()
             && let Ok(preconditions) = self.client.send_call(&calls::migration_preconditions(at), &route).await
         {

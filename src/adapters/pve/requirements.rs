@@ -58,7 +58,7 @@ fn required_files(config: &RawGuestConfig) -> BTreeMap<String, FileRole> {
     let discs = drives.filter(|drive| drive.is_cdrom() && drive.storage_name().is_some());
     let role = |volume| if is_cloudinit_drive(volume) { FileRole::CloudInitDrive } else { FileRole::CdImage };
     let mut files: BTreeMap<_, _> = discs.map(|drive| (drive.volume.to_owned(), role(drive.volume))).collect();
-    // The snippets are used only if the guest has a cloud-init drive.
+    // The cloud-init snippets in `cicustom` are used only if the guest has a cloud-init drive.
     if files.values().any(|role| *role == FileRole::CloudInitDrive) {
         let snippets = config.get("cicustom").into_iter().flat_map(|value| value.split(','));
         let volumes = snippets.filter_map(|part| Some(part.split_once('=')?.1));

@@ -1,8 +1,8 @@
-//! Reads the backups, replication jobs and processors for the verdict on one node.
+//! Reads a survey: the backups, replication jobs and processors that the verdict on one node needs.
 //!
-//! Shared storages are read through a member that stays in service, and a node's own storages on that node. Each part
-//! is known or unknown independently, so that a hanging backup server does not hide the processors. An idle turn never
-//! reads a survey.
+//! Shared storages are read through a member that stays in service. A node's own storages are read on that node. Each
+//! part of the survey can fail on its own, so that a hanging backup server does not hide the processors. An idle turn
+//! never reads a survey.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -217,7 +217,8 @@ impl SurveyReader<'_> {
             self.call_before_deadline(&bridges, self.listed_until),
             self.call_before_deadline(&storages, self.listed_until),
         );
-        // A list that this version or token does not provide stays empty, and is then not checked.
+        // If the Proxmox version or the token cannot provide the machine versions or the bridges, that list stays
+        // empty. Guests are not checked against an empty list.
         let machine = status.map(|status| {
             let mut machine = NodeCapabilities {
                 revisions: machines.into_iter().flatten().map(|row| row.id.0).collect(),
@@ -454,7 +455,8 @@ mod tests {
     fn shared_storages_are_spread_over_the_members() {
         let online: BTreeSet<NodeName> = ["pve1", "pve2", "pve3"].map(NodeName::from).into();
         let (leaving, two, three) = ("pve1".into(), "pve2".into(), "pve3".into());
-        // The local storages in between do not advance the rotation.
+        // Shared storages are assigned to the members in rotation. The local storages listed between them must not
+        // affect that rotation.
         let all = stores_from_json(
             r#"[{"storage":"a","type":"pbs"},{"storage":"own","type":"dir"},{"storage":"b","type":"pbs"},
                 {"storage":"c","type":"pbs"},{"storage":"far","type":"dir","nodes":"pve9"},{"storage":"d","type":"pbs"}]"#,

@@ -8,8 +8,8 @@ use pitlane_model::seen::PortError;
 
 use super::{calls, client::MemberRoute, proxmox::ProxmoxAdapter, upid};
 
-/// A migration logs about thirty lines at its start, and then one or two per second. Of a log longer than `HEAD_LINES`
-/// plus `TAIL_LINES`, only both ends are read.
+/// How many lines are read from the start of a long log. If a log has more than `HEAD_LINES` plus `TAIL_LINES` lines,
+/// its middle is skipped. A migration logs about thirty lines at its start, and then one or two per second.
 const HEAD_LINES: u32 = 100;
 const TAIL_LINES: u32 = 400;
 /// Lines are cut to this length; no meaningful line is longer.

@@ -1,8 +1,9 @@
 //! Checks the members' own guest lists for requested guests that are missing from the cluster's resource list.
 //!
-//! The result is [`PortError::NotFound`] only if every online member was asked and none has the guest. If a member does
-//! not answer or does list the guest, or the token may not see all guests, it is another error, from which nothing
-//! follows. The check runs only for missing guests, and last, so that it delays no other read.
+//! The result is [`PortError::NotFound`] only if every online member was asked and none has the guest. A different
+//! error is returned if a member does not answer, if a member lists the guest, or if the token may not see all guests.
+//! Such an error does not prove that the guest is gone. The check runs only for missing guests. It runs last, so that
+//! it delays no other read.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -61,8 +61,8 @@ pub(crate) fn build_ha_rules(
     out
 }
 
-/// Whether HA's basic scheduler counts only HA-managed guests. It does before release 9.1.7, the first with ha-manager
-/// 5.1.2 or later.
+/// Whether HA's basic scheduler counts only HA-managed guests in this Proxmox release. That is true before 9.1.7, which
+/// is the first release with ha-manager 5.1.2 or later.
 pub(crate) fn scheduler_counts_only_ha_guests(release: &str) -> bool {
     let numbers: Vec<u32> = release.split(['.', '-', '~']).map_while(|n| n.parse().ok()).collect();
     !numbers.is_empty() && numbers < vec![9, 1, 7]
@@ -106,9 +106,9 @@ pub(crate) fn build_votes(members: &[wire::ClusterMemberRow], qdevice: &wire::Qd
     CorosyncVotes { nodes, qdevice: of_qdevice, qdevice_away: qdevice.is_configured() && !qdevice.is_casting_vote() }
 }
 
-/// Converts the token's permissions. Proxmox omits a path on which nothing is granted, so a privilege on the parent
-/// path would seem to apply even if it does not propagate. The paths that pitlane needs are therefore always listed
-/// explicitly.
+/// Converts the token's permissions, and adds an explicit entry for each path that pitlane needs. Proxmox omits a path
+/// on which nothing is granted. Without an entry, that path would seem to inherit even those privileges of its parent
+/// that do not propagate.
 pub(crate) fn build_privileges(permissions: &wire::PermissionsResponse) -> TokenPrivileges {
     let of = |privileges: &wire::PerlMap<PerlBool>| privileges.keys().cloned().collect::<BTreeSet<String>>();
     let mut granted: BTreeMap<_, _> =

@@ -170,8 +170,9 @@ impl PrometheusClient {
     /// One bad reading makes the result bad. A failed query prevents a good result, because it might have reported a
     /// problem. A query without samples is ignored.
     ///
-    /// If a query selects the alert's part by name, only such a query can report the part healthy. The reason is that a
-    /// node's remaining parts still look fine when one drops off the bus.
+    /// Some queries select the alert's part by name, and others cover the whole node. If the policy has a query of the
+    /// first kind, only that kind can report the part healthy. A query for the whole node still looks fine after a part
+    /// has disappeared.
     async fn read_all_queries(
         &self,
         fault: &FaultKey,
@@ -216,7 +217,8 @@ impl PrometheusClient {
         }
         let fallback = self.naming.fallback_query(promql, &fault.node).ok_or(SensorError::NoSample)?;
         match self.fetch_samples(&template::fill_placeholders(&fallback, fault)?).await {
-            // A join that works with the label `node` may be invalid with another label.
+            // The fallback query uses another label than `node`, which can make a PromQL join invalid. So treat a
+            // refused query as having no samples.
             Err(SensorError::Refused(_)) => Err(SensorError::NoSample),
             result => evaluate_samples(&result?, self.clock.now()),
         }
@@ -251,8 +253,8 @@ fn extract_samples(response: QueryResponse) -> Result<Vec<SampleRow>, SensorErro
         let why = response.error.unwrap_or_else(|| "it did not say why".to_owned());
         return Err(SensorError::Refused(why.chars().filter(|c| !c.is_control()).take(200).collect()));
     }
-    // A front end for several servers flags a partial result, or warns, if one of them did not respond. Such a result
-    // is not used.
+    // A proxy in front of several metrics servers marks the result as partial, or adds a warning, if one of them did
+    // not respond. Such a result is not used.
     if response.partial {
         return Err(bad_response("it is partial: some of the storage did not answer"));
     }

@@ -9,8 +9,8 @@ use pitlane_model::rules::NodeMapping;
 /// The label matcher by which policies select a node's samples.
 const NODE_MATCHER: &str = r#"node="{{ node }}""#;
 
-/// The ways in which a sample may identify its node other than by the label `node`, taken from the `mapping` for
-/// alerts.
+/// The ways to find a node's samples if they have no label `node`. They come from the `mapping` setting, which also
+/// matches alerts to nodes.
 #[derive(Default)]
 pub(super) struct NodeMatchers {
     labels: Vec<String>,

@@ -98,7 +98,8 @@ pub(crate) fn query_for_all_parts(template: &str) -> String {
 fn resolve_placeholder<'a>(name: &str, fault: &'a FaultKey) -> Result<(&'static str, &'a str), QueryTemplateError> {
     match name {
         "node" => Ok(("node", fault.node.as_str())),
-        // An empty value also matches series without that label, so the query would return other parts.
+        // Refuse an empty component. In PromQL an empty value also matches series that lack the label, so the query
+        // would return other parts.
         "component" if fault.component.is_empty() => Err(QueryTemplateError::NoComponent),
         "component" => Ok(("component", &fault.component)),
         other => Err(QueryTemplateError::UnknownPlaceholder(other.chars().take(40).collect())),

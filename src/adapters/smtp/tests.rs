@@ -120,8 +120,8 @@ fn password_login() -> MailLogin {
     MailLogin::Password { user: "pitlane".into(), password: "secret".into() }
 }
 
-/// Starts a mail server that accepts only the login in `valid_token`, and then every mail. Returns its port and the
-/// lines it received.
+/// Starts a mail server that accepts only the login in `valid_token`. After that login it accepts every mail. Returns
+/// the server's port and the lines that it receives.
 async fn start_xoauth2_server(valid_token: Arc<Mutex<String>>) -> (u16, Arc<Mutex<Vec<String>>>) {
     let listener = TcpListener::bind("127.0.0.1:0").await.expect("a free port");
     let port = listener.local_addr().expect("bound").port();
@@ -157,8 +157,8 @@ async fn start_xoauth2_server(valid_token: Arc<Mutex<String>>) -> (u16, Arc<Mute
 async fn a_token_is_read_anew_for_each_letter() {
     let dir = tempfile::tempdir().expect("a directory");
     let file = dir.path().join("token");
-    // Base64 of user=pitlane and auth=Bearer with the token, each followed by \x01: XOAUTH2 as Google and Microsoft
-    // define it.
+    // This is the XOAUTH2 login as Google and Microsoft define it. It is the Base64 of user=pitlane and of auth=Bearer
+    // with the token, each followed by \x01.
     let coded = |last: &str| format!("dXNlcj1waXRsYW5lAWF1dGg9QmVhcmVyIHRva2VuLT{last}");
     let good = Arc::new(Mutex::new(coded("EBAQ==")));
     let (port, received) = start_xoauth2_server(good.clone()).await;

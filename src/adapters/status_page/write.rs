@@ -67,8 +67,8 @@ pub fn lock_directory(dir: &Path) -> Option<File> {
     File::open(dir).ok().filter(|dir| dir.lock().is_ok())
 }
 
-/// Creates a directory that everyone can read. rsync copies permissions to the web server, and the service's umask
-/// would deny it access.
+/// Creates a directory that everyone can read. rsync copies the permissions to the web server. With the permissions
+/// from pitlane's umask, the web server could not read the directory.
 fn create_public_dir(dir: &Path) -> io::Result<()> {
     fs::create_dir_all(dir)?;
     // Ignore errors: some file systems have no permissions.

@@ -1,5 +1,5 @@
-//! Slots in the budgets that clusters share, for every database. In these statements `?1` is the cluster that holds the
-//! slot.
+//! Stores the slots that nodes hold in budgets that several clusters share. The SQL here serves every supported
+//! database. In these statements `?1` is the cluster that holds the slot.
 
 use pitlane_model::ids::{BudgetName, CaseId, ClusterName, NodeName};
 use pitlane_model::rules::shared_budget::BudgetSlot;

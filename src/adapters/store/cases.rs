@@ -139,7 +139,7 @@ impl CaseRow {
         };
         let drained_at = match stored_drain_start {
             Some(first) => {
-                // Validate the old value, because the new checksum would otherwise cover up its corruption.
+                // Validate the stored timestamp. If it were corrupt, the row's new checksum would hide that.
                 parse_timestamp(&what, &first)?;
                 Some(first)
             }

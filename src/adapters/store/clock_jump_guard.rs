@@ -20,7 +20,7 @@ pub(super) struct ClockJumpGuard {
 }
 
 impl ClockJumpGuard {
-    /// The `meta` keys under which the two fields are stored.
+    /// The keys under which `checked_at` and `paused_until` are stored in the `meta` table.
     pub(super) const KEYS: [&str; 2] = ["kept_asked_at", "kept_rests_until"];
 
     /// Returns whether data may be deleted at `now`, and the state to store for the next check.

@@ -18,23 +18,27 @@ use super::sql::{SqlDatabase, SqlTransaction, TransactionMode};
 /// All rows are read again this often, to find what the change log misses: corruption, and edits by other programs.
 const FULL_READ_INTERVAL: Duration = Duration::from_secs(600);
 
-/// The most changed keys that a log reports. Beyond this, one scan is cheaper than a lookup for each.
+/// The maximum number of changed keys that a change log reports. With more changes, reading all rows is cheaper than
+/// looking up each key.
 pub(super) const CHANGED_KEYS_MAX: usize = 20_000;
 
 /// A position in a database's log of changed alert rows.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ChangeCursor {
     pub(super) position: u64,
-    /// Tells apart equal positions in different histories, such as before and after a database was restored.
+    /// Identifies the database history to which `position` belongs. The same position can occur again, for example
+    /// after the database is restored.
     pub(super) history: String,
 }
 
 /// The alert rows that changed between an earlier transaction and this one.
 #[derive(Default)]
 pub struct EpisodeChanges {
-    /// The keys of at least all rows that were inserted, updated or deleted; `None` if the log cannot tell.
+    /// The keys of all rows that were inserted, updated or deleted, and possibly of other rows too. `None` if the
+    /// change log cannot tell which rows changed.
     pub(super) keys: Option<Vec<EpisodeKey>>,
-    /// Where the next read continues; `None` if there is no log to follow, so that nothing may be cached.
+    /// The position at which the next read of the change log continues. `None` if there is no change log; the alerts
+    /// must then not be cached.
     pub(super) cursor: Option<ChangeCursor>,
 }
 
@@ -151,8 +155,8 @@ impl EpisodeWindow {
         merged.extend(rows);
         merged.retain(|episode| expired_end(episode).is_none());
         merged.shrink_to_fit();
-        // Advance `complete_after` only to the end of the last dropped alert, because a concurrent caller may ask with
-        // a slightly earlier `since`.
+        // Advance `complete_after` to the end of the last dropped alert, not to `since`. The cache can then still serve
+        // a concurrent caller whose `since` is slightly earlier.
         let complete_after = last_expired.map_or(self.complete_after, |end| end.max(self.complete_after));
         Self { episodes: merged.into(), complete_after }
     }

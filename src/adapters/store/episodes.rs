@@ -98,7 +98,7 @@ pub(super) fn load_episodes_by_key(
     tx: &mut dyn SqlTransaction,
     keys: &[EpisodeKey],
 ) -> Result<Vec<AlertEpisode>, StoreError> {
-    /// Limits the unparsed rows that are in memory at once.
+    /// How many keys are looked up at once. This limits the number of unparsed rows in memory.
     const KEYS_PER_BATCH: usize = 256;
     let find = |key: &EpisodeKey| {
         query!(
@@ -124,7 +124,7 @@ pub(super) fn sort_key(episode: &AlertEpisode) -> (Time, &Fingerprint) {
 
 /// Runs a DELETE statement that returns fingerprint and starts_at, and adds the deleted keys to the change log.
 pub(super) fn delete_episodes(tx: &mut dyn SqlTransaction, delete_query: SqlQuery) -> Result<(), StoreError> {
-    // A row with an unreadable key was never loaded, so its deletion needs no entry.
+    // A row with an unreadable key was never loaded, so its deletion needs no entry in the change log.
     let key = |row: &SqlRow| {
         Some(EpisodeKey { fingerprint: row.get_text(0).ok()?.into(), starts_at: row.get_text(1).ok()?.parse().ok()? })
     };
@@ -144,9 +144,9 @@ enum PendingChange {
 }
 
 impl EpisodeBatch {
-    /// Loads and locks the stored rows that incoming alerts may affect. For each fingerprint, those are the rows that
-    /// had not ended before its earliest start in `keys`. Rows are locked in fingerprint order, so that two instances
-    /// cannot deadlock.
+    /// Loads and locks the stored rows that incoming alerts may affect. For each fingerprint in `keys`, it finds the
+    /// earliest start time, and loads the rows that had not ended before that time. Rows are locked in fingerprint
+    /// order, so that two instances cannot deadlock.
     fn load_for_update(
         tx: &mut dyn SqlTransaction,
         keys: impl Iterator<Item = EpisodeKey>,
@@ -200,8 +200,8 @@ impl EpisodeBatch {
         for (episode, change) in self.0.values() {
             match change {
                 PendingChange::None => {}
-                // A plain INSERT: if another instance has just inserted the row, this transaction is retried, so each
-                // alert counts as new only once.
+                // This INSERT deliberately fails if another instance has just inserted the row. The transaction is then
+                // retried, so each alert counts as new only once.
                 PendingChange::New => tx.execute(bind_episode(
                     "INSERT INTO episodes (cluster, fingerprint, starts_at, ends_at, received_at, labels, seal)
                      VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)",

@@ -1,9 +1,10 @@
 //! The journal's hash chain: each entry carries a SHA-256 hash of the previous hash and its own contents.
 //!
 //! The chain reveals an entry that was changed, removed or inserted. It cannot reveal that the whole journal was
-//! replaced; to detect that, keep a copy of the head that a verification returns somewhere else.
+//! replaced. To detect that, keep a copy of the journal's head outside the store. The head is the last entry's number
+//! and hash, and a verification returns it.
 //!
-//! If a retention period is configured, entries are deleted from the oldest on. The hash of the last deleted entry is
+//! If a retention period is configured, the oldest entries are deleted first. The hash of the last deleted entry is
 //! kept, so that the rest can still be verified.
 
 use pitlane_model::journal::JournalEntry;

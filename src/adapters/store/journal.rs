@@ -16,14 +16,15 @@ use super::sql::{SqlRow, SqlTransaction, query};
 /// detected.
 const HEAD_KEY: &str = "journal_head";
 
-/// The `meta` key of the last deleted entry. SQLite's trigger on the table uses the same key.
+/// The key under which the `meta` table records the last deleted entry. SQLite's trigger on the `journal` table uses
+/// the same key.
 const BEGIN_KEY: &str = "journal_begin";
 
 /// How many entries are read per query when verifying the whole journal.
 const PAGE_SIZE: usize = 2_000;
 
-/// Appends entries to the journal. They follow the recorded head, not the last row, so that a truncation stays
-/// detectable.
+/// Appends entries to the journal. The hash chain continues from the head that is recorded in `meta`, not from the
+/// table's last row. So if rows were cut off the end, that stays detectable.
 pub(crate) fn append_entries(
     tx: &mut dyn SqlTransaction,
     meta: &mut MetaTable,
@@ -140,9 +141,11 @@ pub(crate) fn verify_chain(
     }
 }
 
-/// Finds up to `limit` of the oldest entries that may be deleted, and returns the last one's number and their count.
-/// The search stops at an entry that is not older than `cutoff` or belongs to an open case. The journal's new beginning
-/// is set in `meta`, which must be saved before the entries are deleted.
+/// Finds up to `limit` of the oldest entries that may be deleted. Returns the number of the last such entry, and how
+/// many there are. The search stops at the first entry that dates from `cutoff` or later, or that belongs to an open
+/// case.
+///
+/// The journal's new beginning is set in `meta`. The caller must save `meta` before it deletes the entries.
 ///
 /// # Errors
 /// [`StoreError::Journal`] if the entries break the chain; they are kept as evidence.

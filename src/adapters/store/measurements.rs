@@ -6,7 +6,8 @@ use super::documents::{format_timestamp, from_json, to_json};
 use super::error::StoreError;
 use super::sql::{SqlTransaction, query};
 
-/// Stores the first measurement of each task, and deletes all but the newest `MEASURED_MAX`.
+/// Stores the measurements, except those whose migration task already has one. Only the newest `MEASURED_MAX`
+/// measurements are kept.
 pub(super) fn save_measurements(
     tx: &mut dyn SqlTransaction,
     measurements: &[MeasuredMigration],

@@ -1,6 +1,8 @@
-//! The `meta` table of single values, such as the pause, the next case number and both ends of the journal.
+//! The `meta` table of single values, such as whether pitlane is paused, the next case number, and where the journal
+//! begins and ends.
 //!
-//! One checksum covers all entries together, because a pause with a corrupt key would otherwise go unnoticed.
+//! One checksum covers all entries together. Otherwise an entry with a corrupt key would just seem absent, and a pause
+//! could be lost unnoticed.
 
 use std::collections::BTreeMap;
 

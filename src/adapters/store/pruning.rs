@@ -33,7 +33,7 @@ pub struct RetentionPeriods {
     pub journal: Option<Duration>,
 }
 
-/// Whether the last pruning was at least an hour ago. Setting the clock back only delays the next one.
+/// Whether the last pruning was at least an hour ago. If the clock is set back, the next pruning is merely delayed.
 pub(crate) fn is_pruning_due(meta: &MetaTable, now: Time) -> bool {
     let last = meta.get(PRUNED_AT).and_then(|text| text.parse::<Time>().ok());
     last.is_none_or(|last| now >= time_after(last, PRUNE_INTERVAL))
@@ -63,8 +63,8 @@ macro_rules! old {
 
 const EXPIRED_EPISODES: [(&str, &str); 2] = [
     old!("episodes", "fingerprint, starts_at", "episodes WHERE cluster = ?1 AND ends_at < ?2"),
-    // Also expire alerts whose end was never delivered. A label set fires only once at a time, so a later row with the
-    // same labels proves that the earlier one has ended.
+    // Also expire alerts whose end was never delivered. Two alerts with the same labels cannot fire at the same time. A
+    // later row with the same labels therefore proves that the earlier alert has ended.
     old!(
         "episodes",
         "fingerprint, starts_at",
@@ -101,13 +101,14 @@ pub(crate) fn prune_expired(
     if !more {
         meta.set(PRUNED_AT, Some(format_timestamp(now)));
     }
-    // Write `meta` first: an SQLite trigger refuses to delete journal entries beyond the beginning that is recorded
-    // there.
+    // Write `meta` before deleting. It records where the journal now begins, and an SQLite trigger allows deleting only
+    // the entries before that point.
     meta.save_changes(tx)?;
     deletions.into_iter().try_for_each(|delete| tx.execute(delete))
 }
 
-/// Updates the stored clock jump guard, and returns whether long-term data may be deleted at `now`.
+/// Checks whether the clock has jumped, and stores the state for the next check. Returns whether long-term data may be
+/// deleted at `now`.
 fn update_clock_jump_guard(meta: &mut MetaTable, now: Time) -> bool {
     let time = |meta: &MetaTable, key| meta.get(key).and_then(|text| text.parse().ok());
     let [asked, rests] = ClockJumpGuard::KEYS;

@@ -6,8 +6,8 @@ use pitlane_model::locks::MutexExt;
 use pitlane_model::rates::{MeasuredMigration, MigrationRates};
 use pitlane_model::time::Time;
 
-/// The rates computed from the measurements and the hour in which that was done, so that each turn need not recompute
-/// them.
+/// Caches the migration rates, so that not every turn recomputes them from the measurements. The number is the hour in
+/// which they were computed.
 #[derive(Default)]
 pub(super) struct RatesCache(Mutex<Option<(i64, MigrationRates)>>);
 

@@ -54,7 +54,7 @@ pub(crate) fn unanswered_requests_query() -> SqlQuery {
     query!("SELECT id, at, doc, seal FROM requests WHERE cluster = ?1 AND replied_at IS NULL ORDER BY at, id")
 }
 
-/// Parses rows with the columns id, at, doc and seal.
+/// Parses rows of the `requests` table. The columns are `id`, `at`, `doc` and the checksum `seal`.
 pub(crate) fn parse_requests(rows: &[SqlRow]) -> Result<Vec<OperatorRequest>, StoreError> {
     let one = |row: &SqlRow| {
         let (id, at, doc) = (row.get_text(0)?, row.get_text(1)?, row.get_text(2)?);

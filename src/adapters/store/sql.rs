@@ -83,7 +83,7 @@ impl From<i64> for SqlValue {
     }
 }
 
-/// Saturates at `i64::MAX`: no stored row has a larger number.
+/// Numbers above `i64::MAX` become `i64::MAX`. This is harmless, because no stored row has a larger number.
 impl From<u64> for SqlValue {
     fn from(number: u64) -> Self {
         Self::Number(i64::try_from(number).unwrap_or(i64::MAX))
@@ -193,7 +193,8 @@ pub trait SqlTransaction {
     /// Signals that this transaction stores input for a decision. Other instances see the signal after the commit.
     fn request_wake(&mut self) {}
 
-    /// Logs that this transaction inserts, updates or deletes these alert rows. Every such statement must be logged.
+    /// Logs the keys of the alert rows that this transaction inserts, updates or deletes. It must be called for every
+    /// statement that changes alert rows.
     fn log_episode_changes(&mut self, keys: Vec<EpisodeKey>);
 
     /// Lists the alert rows that changed since the cursor `after`. It must be the first call in a reading transaction.
@@ -242,6 +243,6 @@ pub trait SqlDatabase: Send + Sync + 'static {
     /// See [`pitlane_ports::StorePort::read_change_counter`].
     fn write_count(&self) -> impl Future<Output = Result<Option<u64>, StoreError>> + Send;
 
-    /// Whether it is known without a query that no stored alert has changed since `cursor`.
+    /// Returns `true` if the stored alerts are known to be unchanged since `cursor`. It does not query the database.
     fn is_latest_change(&self, cursor: &ChangeCursor) -> bool;
 }

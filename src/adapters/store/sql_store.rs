@@ -137,7 +137,8 @@ impl<D: SqlDatabase> SqlStore<D> {
         let keep = *self.shared.retention.lock_ignoring_poison();
         let forget = move |tx: &mut dyn SqlTransaction| pruning::prune_expired(tx, keep, now);
         match self.run_transaction(TransactionMode::Decide, "forgetting what is old", forget).await {
-            // Without the lease there is nothing to do: its holder prunes.
+            // `Fenced` means that this instance does not hold the lease. Pruning is then left to the instance that
+            // does.
             Ok(()) | Err(StoreError::Fenced(_)) => {}
             Err(error) => tracing::warn!("old entries could not be forgotten: {}", error.full_message()),
         }
@@ -163,8 +164,8 @@ impl<D: SqlDatabase> SqlStore<D> {
 impl<D: SqlDatabase> StorePort for SqlStore<D> {
     async fn load_state(&self) -> Result<StoredState, PortError> {
         let now = self.shared.clock.now();
-        // Counting the writes fails while the disk refuses them. That keeps the loop from making a decision that could
-        // not be saved.
+        // This call fails while the disk refuses writes. The load then fails too, so the loop makes no decision that it
+        // could not save.
         self.shared.database.write_count().await?;
         let (mut state, pruning_due) = self.read_state_and_pruning_due(now).await?;
         if pruning_due {

@@ -121,7 +121,8 @@ fn parse_closed_cases(rows: &[SqlRow]) -> Result<Vec<ClosedCase>, StoreError> {
 /// owes nothing. Checksums of cases closed over 30 days ago are checked only by `pitlane store verify`.
 #[derive(Deserialize)]
 struct ArchivedCaseDoc {
-    /// Required: a document without faults is corrupt, and would make a node's failure count too low.
+    /// This field has no default on purpose. A document without it is corrupt, and accepting it would undercount the
+    /// node's failures.
     faults: BTreeSet<FaultKey>,
     phase: ArchivedPhaseDoc,
     origin: ArchivedOriginDoc,

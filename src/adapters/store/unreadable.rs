@@ -7,16 +7,16 @@ use super::documents::{format_timestamp, parse_timestamp};
 use super::error::StoreError;
 use super::sql::{SqlRow, SqlTransaction, query};
 
-/// How much of one delivery is stored: enough to recognise what it was.
+/// How many bytes of an unreadable alert delivery are stored; enough to recognise what it was.
 const BYTES_MAX: usize = 64 * 1024;
 
 /// How many of the newest deliveries are kept; at most 64 MiB in total.
 const ROWS_MAX: i64 = 1000;
 
-/// How much of a body is displayed.
+/// How many bytes of an unreadable delivery's body are displayed.
 const SHOWN_BYTES_MAX: usize = 4 * 1024;
 
-/// The part of a body that is stored.
+/// Cuts a delivery's body to the length that is stored.
 pub(crate) fn truncate_body(body: &[u8]) -> &[u8] {
     &body[..body.len().min(BYTES_MAX)]
 }

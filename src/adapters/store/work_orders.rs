@@ -73,7 +73,8 @@ impl<D: SqlDatabase> TicketBoard<D> {
         let (step_id, text, at) = (step_id.clone(), text.to_owned(), self.clock.now());
         let write = move |tx: &mut dyn SqlTransaction| update_work_order_if_exists(tx, &step_id, case, kind, &text, at);
         match (self.database.run_transaction(TransactionMode::Decide, "writing on a work order", write).await?, kind) {
-            // Closing a work order that was never opened succeeds: the case was aborted before that step.
+            // Closing succeeds even if the case has no work order. That happens if the case was aborted before its work
+            // order was opened.
             (true, _) | (false, UpdateKind::Close) => Ok(()),
             (false, _) => {
                 Err(PortError::Refused(format!("case {case} has no work order on the board; open one first")))

@@ -69,7 +69,7 @@ impl TicketPort for CachedTickets {
     }
 
     async fn close_work_order(&self, key: &StepId, case: CaseId, text: &str) -> Result<(), PortError> {
-        // Drop the cached entry: a closed ticket is not read again.
+        // Remove the ticket from the cache, because pitlane does not read it again after closing it.
         self.lock_cache().remove(&case);
         self.inner.close_work_order(key, case, text).await
     }

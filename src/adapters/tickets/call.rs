@@ -1,4 +1,4 @@
-//! One HTTP call to a ticket system, and the errors that its status code alone reveals.
+//! Makes one HTTP call to a ticket system, and detects the errors that can be recognised from the status code alone.
 
 use std::time::Duration;
 

@@ -1,14 +1,17 @@
-//! The logic shared by all ticket systems: exactly one ticket per case, found again after any crash.
+//! The logic shared by all ticket systems: exactly one ticket per case, found again after any crash. A ticket is tied
+//! to its case by a correlation id, which is stored in a field of the ticket.
 //!
-//! Opening a ticket searches all statuses, creates one if needed, reads it back, resolves duplicates and then corrects
-//! its status and title. No known system can reject a duplicate, so the lowest-numbered ticket with the case's
-//! correlation id counts, and pitlane's other ones are cancelled with a comment. A call whose response is lost has an
-//! unknown outcome, so the next attempt searches first. Changes are confirmed by reading them back.
+//! To open a ticket, pitlane searches for it in all statuses, creates it if needed and reads it back. It then resolves
+//! duplicates and corrects the status and title. No known system can reject a duplicate. So the lowest-numbered ticket
+//! with the correlation id is the case's ticket, and the others that pitlane created are cancelled with a comment. A
+//! call whose response is lost has an unknown outcome, so the next attempt searches first. Changes are confirmed by
+//! reading them back.
 //!
-//! Search results may be minutes old, and may be empty for an account that is not valid. A ticket's state is therefore
-//! read by its number, and a ticket that was opened but cannot be found is unknown rather than closed or absent.
+//! Search results may be minutes old, and may be empty if the account is not valid. A ticket's state is therefore read
+//! by its number. If a ticket was opened but cannot be found, its state is unknown; it does not count as closed or
+//! absent.
 //!
-//! A ticket without the case's id is never closed, cancelled or reopened.
+//! pitlane closes, cancels or reopens a ticket only if it has the case's correlation id.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -40,18 +43,19 @@ pub struct ExternalTicket {
     pub url: Option<String>,
 }
 
-/// Where a ticket carries its case's correlation id.
+/// Where a ticket carries the correlation id, the text that ties it to its case.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CaseLink {
-    /// In the system's correlation field. Only such a ticket counts as the case's ticket.
+    /// The id is in the ticket's correlation field. Only such a ticket counts as the case's ticket.
     Id,
-    /// Only in the title: pitlane created the ticket, but the system did not store the field.
+    /// The id is only in the ticket's title: pitlane created the ticket, but the system did not store the correlation
+    /// field.
     TitleOnly,
 }
 
 /// The contents of a ticket to create.
 pub struct NewTicket<'a> {
-    /// The correlation id.
+    /// The correlation id, which ties the ticket to its case.
     pub id: &'a str,
     pub case: CaseId,
     pub title: String,
@@ -62,9 +66,10 @@ pub struct NewTicket<'a> {
 /// Where to search for the correlation id.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SearchScope {
-    /// Only in the correlation field, which is cheap enough for every poll.
+    /// Search only the correlation field. This is cheap enough for every poll.
     Field,
-    /// In titles too, to find tickets that lost the field. Used before any change.
+    /// Search the titles too, to find tickets whose correlation field was lost. This search is made before any change
+    /// to a ticket.
     FieldAndTitle,
 }
 
@@ -98,13 +103,15 @@ pub trait TicketSystem: Send + Sync {
     async fn set_correlation_id(&self, number: &str, correlation_id: &str) -> Result<(), TicketError>;
     async fn set_status(&self, number: &str, status: TargetStatus, text: &str) -> Result<(), TicketError>;
     async fn add_comment(&self, number: &str, receipt: &str, text: &str) -> Result<(), TicketError>;
-    /// Whether the ticket has a comment with this receipt, the marker of the step that posted it.
+    /// Whether a comment on the ticket contains `receipt`. A receipt is a marker that identifies the step that posted
+    /// the comment.
     async fn has_comment(&self, number: &str, receipt: &str) -> Result<bool, TicketError>;
     /// Changes the ticket's title.
     async fn set_title(&self, number: &str, title: &str) -> Result<(), TicketError>;
     /// Checks that everything the configuration names exists in the system. Returns one message per problem.
     async fn check_configuration(&self) -> Vec<String>;
-    /// An additional read-only check for an operator's test: reports configured terms that the system does not know.
+    /// Reports configured terms, such as status names, that the ticket system does not know. This additional check only
+    /// reads, and runs when an operator tests the setup.
     async fn check_configured_terms(&self, _survey: &mut TicketSetupReport) -> Result<(), TicketError> {
         Ok(())
     }
@@ -125,8 +132,8 @@ pub trait TicketSystem: Send + Sync {
 #[derive(Clone)]
 struct OpenedTicket {
     name: String,
-    /// `None` if the number cannot be derived from the name and no search has returned the ticket since this process
-    /// started.
+    /// The ticket's identifier in the API, if known. It is derived from the ticket's name, or else learned from a
+    /// search since this process started.
     number: Option<String>,
 }
 
@@ -364,7 +371,8 @@ impl TeamTickets {
                 Ok(ticket) if ticket.case_link == CaseLink::Id => {
                     return Ok(to_work_order_view(ExternalTicket { name, ..ticket }));
                 }
-                // The ticket is deleted, inaccessible or has lost its field. Search for another with the id.
+                // The ticket is deleted, is inaccessible or has lost its correlation field. Search for another ticket
+                // with the same correlation id.
                 Ok(_) | Err(TicketError::NoTicket(_)) => {}
                 Err(other) => return Err(other),
             }
@@ -388,8 +396,8 @@ impl TicketPort for TeamTickets {
 
     async fn reopen_work_order(&self, key: &StepId, case: CaseId, text: &str) -> Result<(), PortError> {
         let ticket = self.require_case_ticket(case).await?;
-        // The comment is written last, so it proves that this step has run. If it exists, any later status change is
-        // the technician's and must stay.
+        // This step writes its comment last, so an existing comment proves that the step has already run. The
+        // technician may have changed the status since then, and that change must not be undone.
         if self.api.has_comment(&ticket.number, &comment_marker_for_step(key)).await? {
             return Ok(());
         }

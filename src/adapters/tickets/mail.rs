@@ -49,7 +49,8 @@ impl MailTickets {
         let key_of = |key: &StepId| format!("{}\n{key}", self.cluster);
         let mail = OutgoingMail {
             key: &key_of(key),
-            // The thread's root is the step that opens the work order, so this must match that step's id.
+            // Every mail of a case replies to the mail that opened the work order. This key must therefore match the id
+            // of the opening step.
             thread: Some(&key_of(&StepId::new(case, &StepKey::OPEN_WORK_ORDER))),
             subject: &format!("{title} [{id}]"),
             body: &format!("{}\n\n{}\n\n{id}\n", text.trim_end(), how_to_report_done(case)),
@@ -60,7 +61,8 @@ impl MailTickets {
         if missed.is_empty() {
             return Ok(());
         }
-        // The mail reached the other recipients. Note on the work order whom it did not reach.
+        // Some recipients were refused, but the others got the mail. List the refused ones in a comment on the work
+        // order.
         let all: Vec<String> = missed.iter().map(|RefusedRecipient { who, why }| format!("{who} ({why})")).collect();
         let text = format!("Mail did not reach {}. The others have it.", all.join(", "));
         tracing::error!(case = %case, "case {case}: {text}");

@@ -41,8 +41,8 @@ impl TicketPort for MirroredTickets {
     }
 
     async fn register_known_ticket(&self, case: CaseId, ticket: &TicketRef) {
-        // A ticket opened before the team's system was configured exists only on the board. Query the board only for
-        // references in its own format.
+        // A ticket that was opened before the team's system was configured exists only on the board, so do not register
+        // it with the team's system. Ask the board only if the reference has the board's format.
         let of_the_board = ticket.has_board_format()
             && matches!(self.board.observe_work_order(case).await, Seen::Known { value, .. } if value.ticket == *ticket);
         if !of_the_board {
@@ -50,9 +50,11 @@ impl TicketPort for MirroredTickets {
         }
     }
 
-    /// Reads only the team's ticket system. A technician's "done" on the built-in board is not lost, because it arrives
-    /// as a request. The board is not read, because it does not learn of the team's "done" and its ticket would look
-    /// reopened.
+    /// Reads only the team's ticket system.
+    ///
+    /// The board does not learn when a ticket is marked "done" in the team's system, so reading the board would make
+    /// the work order look reopened. A technician's "done" on the board is not lost, because it reaches the loop as a
+    /// request.
     async fn observe_work_order(&self, case: CaseId) -> Seen<WorkOrderView> {
         self.team.observe_work_order(case).await
     }

@@ -26,8 +26,10 @@ pub use mirrored::MirroredTickets;
 use pitlane_model::api::call_catalog::{CallEffect, ExternalCall, ExternalSystem};
 pub use rt::{RequestTracker, RtConfig};
 
-/// Lists the calls that pitlane can make to ticket systems. A template's paths are the operator's own; the
-/// configuration rejects a template that deletes anything but its own session.
+/// Lists the calls that pitlane can make to ticket systems.
+///
+/// For templates only the HTTP methods are listed, because the operator chooses the paths. A template may delete only
+/// its own session; the configuration rejects any other deletion.
 pub fn list_ticket_system_calls() -> Vec<ExternalCall> {
     let mut all = rt::RtCall::list_calls();
     for method in ["GET", "POST", "PUT", "PATCH"] {

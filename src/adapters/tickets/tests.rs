@@ -147,7 +147,7 @@ async fn a_read_is_cached_until_it_expires_or_the_system_signals_a_change() {
     // A change made by pitlane invalidates the cached entry.
     polled.reopen_work_order(&work_order_step_id(), CASE, "x").await.expect("up");
     assert_eq!(lookups().await, 4);
-    // A failed read is retried sooner, but not in every turn.
+    // A failed read is cached too, but for a shorter time than a successful one.
     team.down.store(true, SeqCst);
     polled.invalidate_cache();
     assert_eq!(lookups().await, 5);

@@ -1,5 +1,5 @@
-//! Privileges that individual features need. Proxmox hides what a token may not see, so without them a feature fails
-//! silently.
+//! Checks the Proxmox privileges that individual features need. A feature fails silently if its privilege is missing,
+//! because Proxmox just hides what a token may not see.
 
 use pitlane_config::ClusterConfig;
 use pitlane_model::api::rights::missing_optional_privileges;
@@ -42,8 +42,8 @@ pub(crate) fn find_lacking_privileges(config: &ClusterConfig, privileges: &Token
     if !has("Datastore.Allocate", "/storage") {
         let pair = [("VM.Backup", "/vms"), ("Datastore.AllocateSpace", "/storage")];
         let absent: Vec<_> = pair.into_iter().filter(|(privilege, path)| !has(privilege, path)).collect();
-        // Listing backups takes two privileges. If only one was granted, the operator evidently wants backups checked,
-        // so the other is needed.
+        // Listing backups takes both of these privileges. If exactly one was granted, the operator evidently wants
+        // backups to be checked. The other one then counts as needed.
         let needed = requires_backups(config) || absent.len() == 1;
         for (privilege, path) in absent {
             add(needed, &format!("{privilege} on {path}: backups are not observable"), BACKUPS_REMEDY);

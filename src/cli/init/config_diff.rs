@@ -4,7 +4,8 @@
 use pitlane_config::{ConfigFile, Mistakes, parse_document};
 use serde_json::Value;
 
-/// The settings, other than the endpoints, that `init` discovers or creates files for.
+/// The keys of the settings whose values `init` discovers or whose files it creates. The endpoints are compared
+/// separately.
 const DISCOVERED_KEYS: [&str; 8] = [
     "self",
     "policies",
@@ -28,7 +29,8 @@ pub(crate) fn differing_config_keys(existing_config: &str, discovered_config: &s
     if needs_endpoint_update(value_at_dotted_key(&existing_config, key), value_at_dotted_key(&discovered_config, key)) {
         keys.push(key);
     }
-    // Domains that the operator configured are more likely to match the alerts than the output of `hostname -d`.
+    // Report the domains only if none are configured. The operator's domains are more likely to match the alerts than
+    // those discovered with `hostname -d`.
     let key = "mapping.domains";
     if value_at_dotted_key(&existing_config, key).is_null() && !value_at_dotted_key(&discovered_config, key).is_null() {
         keys.push(key);
@@ -54,8 +56,8 @@ fn contains_settings(existing: &Value, discovered: &Value) -> bool {
     }
 }
 
-/// Whether the configured endpoints need an update. They do if a member's address changed, or if only one is configured
-/// and a second was discovered. More are not needed, because any member lists all others.
+/// Whether the configured endpoints need an update. They do if a member's address changed, or if only one endpoint is
+/// configured and a second was discovered. Two endpoints are enough, because any member lists all the others.
 fn needs_endpoint_update(existing: &Value, discovered: &Value) -> bool {
     let [existing, discovered] = [existing, discovered].map(|list| list.as_array().map_or(&[][..], Vec::as_slice));
     discovered.iter().any(|new| match existing.iter().find(|old| old["node"] == new["node"]) {

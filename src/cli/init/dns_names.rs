@@ -38,7 +38,7 @@ pub(crate) async fn find_trusted_urls(
     let mut checks = Vec::new();
     for (node, url) in &urls {
         let args = discover_args_for_url(config_dir, url);
-        // Check which member responds: a shared name may lead to a different one.
+        // Check that the expected member responds. A DNS name that several members share may lead to another one.
         checks.push(
             async move { backend.discover_cluster(&args).await.is_ok_and(|found| found.member.as_str() == node) },
         );
@@ -47,7 +47,7 @@ pub(crate) async fn find_trusted_urls(
     if all_trusted { urls } else { BTreeMap::new() }
 }
 
-/// The arguments for reaching `url` with this machine's certificate authorities.
+/// Builds the discovery arguments that connect to `url` and trust this machine's certificate authorities.
 pub(crate) fn discover_args_for_url(config_dir: &ConfigDir, url: &str) -> DiscoverArgs {
     DiscoverArgs {
         endpoint: url.to_owned(),

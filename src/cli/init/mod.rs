@@ -168,7 +168,7 @@ async fn perform_setup(
     Ok(CliExit::Done)
 }
 
-/// Warns when the first of the pinned certificates will expire.
+/// Prints a warning with the expiry date of the pinned certificate that expires first.
 async fn warn_about_pin_expiry(global: &GlobalArgs, backend: &dyn LocalBackend, printer: Printer) {
     let Ok(service) = pitlane_config::load_service_config(&global.config) else { return };
     let Ok(config) = service.find_cluster(global.cluster.as_deref()) else { return };
@@ -220,7 +220,8 @@ async fn ensure_ssh_key(config_dir: &ConfigDir) -> Result<String, CliError> {
     Ok(line.trim().to_owned())
 }
 
-/// Assembles the script for the member. Its header comment stays first, for whoever reads it there.
+/// Assembles the script that runs on the member. The template's header comment stays at the top, so that anyone who
+/// opens the script sees it first.
 fn assemble_script(template: &str, variable_assignments: &str) -> String {
     let (comment, rest) = template.split_once("set -eu\n").unwrap_or(("", template));
     let (_, shared) = CLUSTER_SCRIPT.split_once('\n').unwrap_or(("", CLUSTER_SCRIPT));
@@ -232,7 +233,7 @@ fn setup_script_variables(ssh_public_key: &str, needs_token: bool) -> String {
     let token = if needs_token { TOKEN_NAME } else { "" };
     let host = std::fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default();
     let here: String = host.trim().chars().filter(|c| c.is_ascii_alphanumeric() || *c == '-').collect();
-    // Derive the installation's id from its key, because host names need not be unique.
+    // Derive the id of this pitlane installation from its public SSH key, because host names need not be unique.
     let id = hex::encode(&Sha256::digest(ssh_public_key)[..4]);
     format!(
         "TOKEN={token}\nHERE={}\nID={id}\nKEY={}\nHELPER={}\n",
@@ -306,7 +307,7 @@ fn save_setup_files(config_dir: &ConfigDir, sections: &BTreeMap<String, String>)
     Ok(())
 }
 
-/// How to reach the cluster: through the address that the user gave, or else the first member's.
+/// Chooses the member through which the cluster is discovered: the one that the user named, or else the first one.
 fn choose_discovery_endpoint(
     config_dir: &ConfigDir,
     sections: &BTreeMap<String, String>,

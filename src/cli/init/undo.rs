@@ -44,8 +44,8 @@ pub(crate) async fn run_init_undo(
         (Some(file), _) => crate::input::read_text(file)?,
         (None, Some(member)) => {
             ask_for_confirmation(member, QUESTION, args.yes)?;
-            // Remove the local token before running the script. The script revokes that token as its first action, so
-            // it is useless even if a later part fails.
+            // Remove the local API token file before running the script. The script revokes the token first, so the
+            // token is useless even if the script fails later.
             config_dir.remove_file("secrets/proxmox")?;
             run_script_on_member(member, &script).await?
         }

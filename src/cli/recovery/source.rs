@@ -41,8 +41,8 @@ impl RecoverySource<'_> {
                     .find_cluster(self.global.cluster.as_deref())
                     .map_err(|why| CliError::new(CliExit::Usage, why))?,
             ),
-            // Continue without the configuration. On a laptop, it may refer to secret files that exist only on
-            // pitlane's own, failed machine.
+            // Continue without the configuration. This command may be running on a laptop because pitlane's machine has
+            // failed, and the secret files may exist only on that machine.
             Err(_) => {
                 printer.print_hint(
                     "The configuration cannot be used (pitlane config check says why): the cluster is not asked, and the \

@@ -19,7 +19,8 @@ use super::client::ServiceClient;
 use super::{CliError, CliExit, CliResult, GlobalArgs, LocalBackend, Printer};
 
 const NEWS_PATH: &str = "/api/v1/news";
-/// The most bytes of status page posts sent in one request; below the service's limit for a body.
+/// The most bytes of status page posts that are sent in one request. It is below the service's size limit for a request
+/// body.
 const MERGE_MAX: usize = 60_000;
 const POSTS_SHOWN: usize = 10;
 const RESOLVED_SHOWN: usize = 3;
@@ -97,7 +98,7 @@ fn post_into_static_copy(
     printer: Printer,
 ) -> Result<(), CliError> {
     let (mut site, now) = (read_static_copy(static_copy, printer)?, Time::now());
-    // Round to milliseconds, because some feed readers reject more digits.
+    // Round the time to milliseconds, because some feed readers reject more digits.
     let now = now.round(jiff::Unit::Millisecond).unwrap_or(now);
     let post = draft
         .to_post(&site, random_hex::<ID_BYTES>(), now)

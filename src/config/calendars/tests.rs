@@ -30,7 +30,8 @@ fn a_good_file_becomes_a_calendar() {
     let calendar = mistakes.into_result(calendar).expect("a good file");
     assert_eq!(calendar.zone.to_string(), "Europe/Berlin");
     let opens = calendar.next_opening("2026-12-23T12:00:00Z".parse().expect("an instant"));
-    // The 23rd is a Wednesday, and the calendar is then closed until New Year. The next Monday or Friday is 4 January.
+    // 23 December is a Wednesday, and the calendar stays closed from then until New Year. It opens on Mondays and
+    // Fridays, so the next opening is on 4 January.
     assert_eq!(opens, Some("2027-01-04T06:00:00Z".parse().expect("an instant")));
 }
 

@@ -1,7 +1,8 @@
 //! Reads the customer list, as CSV or JSON.
 //!
-//! Other programs write the list, so no mistake in it stops the service. An unreadable row or cell is noted and
-//! skipped. A maintenance that depends on it then waits, because a guest has no owner or a customer was not reached.
+//! Other programs write the list, so mistakes in it never stop the service. An unreadable row or cell is noted and
+//! skipped. A maintenance that needs the skipped data then waits, because a guest has no owner or a customer was not
+//! reached.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -165,7 +166,7 @@ impl CustomerListReader {
         }
     }
 
-    /// Returns one route to `address` for each mail server.
+    /// Returns one route to the mail address for each configured mail server.
     fn parse_mail_routes(&self, address: &str) -> Result<Vec<CustomerRoute>, String> {
         let address = address.trim_start_matches("mailto:").trim_matches(['<', '>']);
         if !address.is_ascii() || address.parse::<lettre::Address>().is_err() {
@@ -218,7 +219,8 @@ impl<'a> CustomerRow<'a> {
     }
 }
 
-/// Converts a JSON list of objects to a table whose columns are the keys. A row's position is its number in the list.
+/// Converts a JSON list of objects to a table whose columns are the objects' keys. Each object's number in the list
+/// serves as the position of its row.
 fn table_from_json(text: &str) -> Result<CsvTable, String> {
     fn json_cell_text(value: &Value) -> String {
         match value {

@@ -1,4 +1,4 @@
-//! Converts a parsed instance file to the planner's types, and reports every inconsistency in it.
+//! Converts the offline planner's parsed input file to the planner's types, and reports every inconsistency in it.
 
 use std::collections::HashMap;
 
@@ -9,14 +9,14 @@ use pitlane_planner::instance::{
 
 use super::wire::{GuestFile, InstanceFile, NodeFile, NodeStateFile};
 
-/// A mistake in an instance file: the dotted key path, and a message that says what to write.
+/// A mistake in the planner's input file: the dotted key path, and a message that says what to write.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct InstanceMistake {
     pub path: String,
     pub text: String,
 }
 
-/// Larger numbers are rejected: they suggest a wrong unit.
+/// The upper limit for sizes in MiB. Larger numbers are rejected, because they suggest a wrong unit.
 const MIB_MAX: f64 = 1e12;
 
 /// Maps a name to its index in the list.
@@ -96,8 +96,8 @@ pub(crate) fn convert_instance(file: &InstanceFile) -> Result<PlannerInstance, V
     })
 }
 
-/// The mistakes found so far. Key paths are passed as closures and built only for a mistake, because there are many
-/// guests.
+/// The mistakes found so far. The methods take key paths as closures, so that a path is built only when there is a
+/// mistake. That saves time in a file with many guests.
 struct InstanceMistakes(Vec<InstanceMistake>);
 
 impl InstanceMistakes {

@@ -1,4 +1,4 @@
-//! The file formats of the offline planner: it reads an instance and writes a plan.
+//! The file formats of the offline planner. Its input file is called an instance, and its output is a plan.
 //!
 //! An instance is first parsed by serde alone, which is fast but stops at the first mistake. Only after a mistake is it
 //! parsed again, slowly, to report all mistakes with line and column.
@@ -18,8 +18,8 @@ use super::yaml_tree;
 /// The most mistakes reported for one file; that is enough to show a pattern.
 const MAX_REPORTED_MISTAKES: usize = 40;
 
-/// The largest file, in bytes, that is parsed again with positions, which takes forty times its size in memory. For a
-/// larger file only serde's first error is reported.
+/// The size limit, in bytes, for parsing a file a second time to locate all its mistakes. That parse needs forty times
+/// the file's size in memory. For a larger file only serde's first error is reported.
 const REPARSE_BYTES_MAX: usize = 8 << 20;
 
 /// # Errors
@@ -61,8 +61,9 @@ fn find_all_mistakes(text: &str, error: &serde_json::Error) -> Vec<(SourcePositi
     }
     let mut all = Mistakes::default();
     parse_document::<InstanceFile>(text, &mut all);
-    // The schema reader rejects every null, but an instance allows some, so drop those mistakes. If none remain, use
-    // serde's error: it also checks pairs, which the schema cannot describe.
+    // The schema check rejects every null, but the planner's input allows null in some places, so drop those mistakes.
+    // If no mistake remains, report serde's error. Only serde checks two-element lists such as a guest's disks, which
+    // the schema cannot describe.
     let is_allowed_null =
         |mistake: &Mistake| mistake.is_null_value && NULLABLE_PATHS.iter().any(|path| mistake.key_path.contains(path));
     let mistakes_found = all.as_slice().iter().filter(|one| !is_allowed_null(one));

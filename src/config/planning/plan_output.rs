@@ -11,7 +11,8 @@ pub fn plan_to_json(instance: &PlannerInstance, result: &PlannerResult) -> Value
         let after: Vec<&str> = m.after.iter().map(|at| guest(*at)).collect();
         json!({"guest": guest(m.guest), "to": node(m.to), "wave": m.wave, "after": after})
     });
-    // Shutdowns come last, when all other guests are safe: they free no room that a move waits for.
+    // Shutdowns come last in the plan, when all other guests are safe. No move has to wait for the room that a shutdown
+    // frees.
     let stops = result.stops.iter();
     let stops = stops.map(|at| json!({"guest": guest(*at), "action": "stop", "wave": 0, "after": []}));
     let unplaced = result.left.iter().map(|left| {

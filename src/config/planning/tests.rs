@@ -74,8 +74,8 @@ fn only_the_first_mistake_of_a_large_file_is_reported() {
     assert!(said.contains("invalid type: integer `0`"), "{said}");
 }
 
-/// The planner's sample inputs in `tests/data/planner`. Each comes with the highest allowed ratio of its plan's total
-/// duration to the lower bound.
+/// The planner's sample inputs in `tests/data/planner`, each with a factor. The plan may take at most that factor times
+/// the lower bound on its duration.
 const PUBLIC_INSTANCES: [(&str, f64); 6] = [
     ("p1-n3-u50", 1.03),
     ("p2-n8-u70", 1.03),

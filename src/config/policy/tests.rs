@@ -218,8 +218,10 @@ fn a_sensor_has_one_query_or_a_list_of_them() {
     assert!(wrong.to_string().contains("sensor.promql needs a text"), "{wrong}");
 }
 
-/// A query for all fans of a node reports "healthy" once the broken fan is no longer listed. Only disks are queried
-/// that way, because a new disk has another name and a missing disk is detected elsewhere.
+/// A sensor query must name the part. A query for all fans of a node would report "healthy" as soon as the broken fan
+/// is no longer listed.
+///
+/// Disks are the only exception: a new disk has another name, and a missing disk is detected elsewhere.
 #[test]
 fn every_shipped_sensor_asks_for_the_part_by_its_name() {
     let mut mistakes = Mistakes::default();

@@ -14,7 +14,8 @@ use crate::{Mistakes, cluster_hints, load_cluster_config, policy};
 const TOKEN: &str = "pitlane@pve!ctl=12345678-1234-1234-1234-123456789abc";
 const PROXMOX: &str = "proxmox: {endpoints: [{node: pve1, url: 'https://192.0.2.11:8006'}], token_file: token}\n";
 
-/// Loads a token file with this content. Returns the notes if the token was found, otherwise the mistakes.
+/// Loads a configuration whose API token file contains `bytes`. Returns the notes if loading succeeds, otherwise the
+/// mistakes.
 fn token_file_messages(bytes: &[u8]) -> String {
     let dir = tempfile::tempdir().expect("a directory");
     fs::write(dir.path().join("pitlane.yaml"), PROXMOX).expect("writable");
@@ -183,8 +184,8 @@ fn a_slip_in_a_number_or_an_address_is_corrected_and_noted() {
     assert_eq!((config.rules.packing.node_reserve, config.rules.limits.fresh_for), (2 << 30, Period::mins(2)));
 }
 
-/// A file that looks wrong causes just a note if only one outside system needs it. The connections to the other systems
-/// then keep working.
+/// If a secret or certificate file looks wrong and only one outside system needs it, it causes just a note. The
+/// connections to the other systems then keep working.
 #[test]
 fn a_secret_or_an_authority_that_looks_wrong_keeps_nothing_else_from_starting() {
     let files = [
@@ -233,7 +234,7 @@ fn lookalike_spaces_and_quotes_are_reported_with_their_position() {
         ],
         |text| load_config_and_format_mistakes(text, &[]),
     );
-    // If the character can simply be removed, the cleaned value is used and a note is added.
+    // If an invisible character can simply be removed from a value, the cleaned value is used and a note is added.
     assert_each_reported_once(
         good,
         &[

@@ -1,4 +1,4 @@
-//! Tests channels with a template, and mail without a password.
+//! Tests the settings of notification channels that use a template, and of mail servers that need no password.
 
 use pitlane_model::ids::GuestId;
 use pitlane_model::notice::ChannelHost;
@@ -55,7 +55,7 @@ fn template_mistakes_are_reported_with_their_position() {
         &[
             ("title|cut", "titel|cut", "gateway.yaml:3:7: body: it cannot be filled"),
             ("{{ title|cut(160) }}", "{{ title }} x", "it is no JSON when it is filled"),
-            // This variant is valid JSON only if the notice has a link.
+            // After this edit, the template renders valid JSON only for notices that have a link.
             ("{% if link %}, ", ", {% if link %}", "it is no JSON when it is filled"),
             ("service: the gateway", "servce: x", "did you mean service?"),
         ],

@@ -1,4 +1,5 @@
-//! Ceph needs a majority of its monitors, and each pool needs `min_size` copies. Without them every write of its guests hangs.
+//! Works out whether Ceph keeps working without a node. Ceph needs a majority of its monitors, and each pool needs
+//! `min_size` copies. Otherwise every write of the affected guests hangs.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -24,8 +25,10 @@ pub(crate) enum CephStoppage {
     },
 }
 
-/// Returns a wait if Ceph's monitors would lose their majority without the node. They are counted from the quorum,
-/// because Ceph's own `mon ok-to-stop` says yes for a monitor that it does not know.
+/// Returns a wait if Ceph's monitors would lose their majority without the node.
+///
+/// pitlane counts the monitors in the quorum itself. Ceph's `mon ok-to-stop` is not enough, because it says yes for a
+/// monitor that it does not know.
 pub(super) fn obstacle_to_power_off(node: &NodeName, view: &DecisionView) -> Result<Option<Wait>, Wait> {
     if !view.has_ceph() {
         return Ok(None);
@@ -75,7 +78,8 @@ pub(crate) fn stoppages_by_failed_node<'a>(
                 .filter(|(host, _)| !is_lost(host))
                 .map(|(_, osds)| max_copies_on_host(pool, *osds))
                 .sum();
-            // A dead node's OSDs are marked out after ten minutes, long before their copies are rebuilt.
+            // If the node is offline and placement groups are inactive, assume that one copy is still missing. Ceph
+            // marks a dead node's OSDs out after ten minutes, long before their copies are rebuilt.
             let rebuilds = has_inactive_pgs && nodes.get(*node).is_some_and(|row| !row.online);
             let left =
                 copies_after_host_losses(pool, lost).min(room).min(pool.size.saturating_sub(u32::from(rebuilds)));
@@ -159,7 +163,7 @@ mod tests {
         assert_eq!(shards_on_host("shelf", None, 3, 2), 2, "somebody's own bucket type may lie below the host");
     }
 
-    /// The cluster has NVMe disks everywhere, and one node with hard disks for an archive pool.
+    /// The test cluster has NVMe disks in every node. One node also has hard disks for an archive pool.
     #[test]
     fn osds_of_another_class_hold_nothing_of_a_pool() {
         let osd = |class: Option<&str>| Osd {

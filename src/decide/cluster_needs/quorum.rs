@@ -52,7 +52,8 @@ pub(crate) fn votes_after_leaving(node: &NodeName, view: &DecisionView) -> Resul
     // Another node that is handed over still votes, but may be switched off at any moment.
     let off = view.nodes_off_for_other_cases(node);
     let count = VoteCount::from_votes(votes, |other| other != node && !off.contains(other) && cluster.is_online(other));
-    // If the quorum device's daemon is stopped on the queried member, its votes appear only in corosync's own count.
+    // If the quorum device's daemon is stopped on the queried member, the device's votes are not listed. They are still
+    // part of the total that corosync expects, so add the difference as missing votes.
     let counted =
         view.require_fresh(ReadingSource::Helper, &view.seen.helper).ok().and_then(|helper| helper.votes_expected);
     let unlisted = counted.unwrap_or(0).saturating_sub(count.total);

@@ -6,12 +6,12 @@ use pitlane_model::recovery::RecoveryRules;
 
 use super::storage_servers::ServerHost;
 
-/// Storage types that have one server named in the configuration, or that pitlane checks in another way. Shared LVM is
-/// on a SAN.
+/// Storage types that are not suspected of keeping copies on the members. Each either has one server named in the
+/// configuration, or is checked by pitlane in another way. Shared LVM is included because its data is on a SAN.
 const WITHOUT_OWN_COPIES: [&str; 9] = ["nfs", "cifs", "iscsi", "iscsidirect", "zfs", "lvm", "lvmthin", "rbd", "cephfs"];
 
 /// Whether the storage may keep its copies on the members. A shared directory or a third-party plugin could be
-/// anything, so it counts until the configuration says who serves it.
+/// anything. pitlane assumes that it keeps copies there, unless the configuration declares its server.
 pub(crate) fn may_store_data_on_members(storage_name: &str, store: &StorageDefinition, rules: &RecoveryRules) -> bool {
     let declared = rules.served_outside.contains(storage_name)
         || rules.served_by.contains_key(storage_name)

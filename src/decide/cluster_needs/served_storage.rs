@@ -1,4 +1,5 @@
-//! Running guests, on any node, need the server of their storage: a member that exports a pool, or a guest that is a NAS.
+//! Running guests depend on the server of their storage, whichever node they run on. That server may be a member that
+//! exports a pool, or a guest that acts as a NAS.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -34,10 +35,10 @@ impl ServedStorage<'_> {
         self.guest.is_none_or(|id| stopping_guests.contains(&id) || is_container(id))
     }
 
-    /// Why the storage must stay available, if running guests use it.
+    /// The wait that names the running guests that use the storage; `None` if no running guest uses it.
     ///
     /// # Errors
-    /// No guest is known to use it, but some guest could not be read.
+    /// No guest is known to use the storage, but at least one guest could not be read.
     pub(crate) fn obstacle_to_interruption(&self, node: &NodeName, view: &DecisionView) -> Result<Option<Wait>, Wait> {
         let (mut disks, mut cd_images, mut unread) = (Vec::new(), Vec::new(), None);
         let possible = running_guests(view.cluster()?).filter(|(id, guest)| {
@@ -86,8 +87,8 @@ pub(crate) fn storages_served_on<'a>(node: &NodeName, view: &DecisionView<'a>) -
     Ok(find_served_storages(node, &view.seen.pve, &view.seen.storage, view.rules))
 }
 
-/// Checks that no guest which the drain stops serves a storage in use. This runs in each turn of a drain, because a
-/// guest may have started on such a storage since the verdict.
+/// Checks that the drain does not stop a guest that serves a storage in use. The check runs in each turn of a drain,
+/// because another guest may have begun to use such a storage since the verdict.
 ///
 /// # Errors
 /// Running guests would lose a storage, or that cannot be determined.

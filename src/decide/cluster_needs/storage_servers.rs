@@ -22,7 +22,8 @@ pub(crate) enum ServerHost {
 }
 
 impl ServerHost {
-    /// Accepts a port, as in an iSCSI portal, and a prefix length, as in a guest's configuration.
+    /// Parses an address or a host name. A port (as in an iSCSI portal) or a prefix length (as in a guest's
+    /// configuration) is dropped.
     pub(crate) fn parse(text: &str) -> Self {
         let text = text.trim().split('/').next().unwrap_or_default();
         let host = match text.strip_prefix('[') {

@@ -102,7 +102,8 @@ fn why_customer_holds_work(
         true => owner.rule.silence,
         false => owner.rule.silence.max(NoAnswerRule::Ask),
     };
-    // The operator's waiver covers only the question and the answer that existed when it was given.
+    // An operator may waive the wait for customers' answers. The waiver does not cover a question or an answer that
+    // came after it.
     let waived = silence != NoAnswerRule::Wait
         && asked.zip(case.schedule.waived_at).is_some_and(|(correspondence, at)| {
             correspondence.question_letter().update.at <= at
@@ -116,8 +117,8 @@ fn why_customer_holds_work(
     }
 }
 
-/// Whether the customer's letter was accepted for delivery early enough: by the notice period promised to the customer,
-/// and by the time of the last reminder.
+/// Whether the customer's letter was accepted for delivery early enough before the work. It must meet two deadlines:
+/// the notice period promised to the customer, and the time at which the last reminder is due.
 fn was_notified_in_time(owner: &GuestOwner, correspondence: &Correspondence) -> bool {
     let Period(notice) = owner.customer.notice.max(owner.rule.announce.iter().min().copied()).unwrap_or_default();
     correspondence.accepted_at().is_some_and(|at| time_after(at, notice) <= correspondence.newest.update.begins)

@@ -138,8 +138,8 @@ fn current_guest_effects(last_letter: &CustomerLetter, audience: Option<&Affecte
     for (id, before) in &last_letter.guests {
         let now =
             guests.entry(*id).or_insert(GuestEffect { harm: GuestHarm::Nothing, off_for: None, ..before.clone() });
-        // Keep the harm from the previous letter if the guest has only lost its owner's tag, or is off in the middle of
-        // its restart.
+        // A guest may only seem less affected than in the previous letter: it may have lost its owner's tag, or be off
+        // in the middle of its restart. In that case keep the effect that the previous letter stated.
         if now.harm < before.harm && (audience.unowned.contains(id) || last_letter.update.stage.is_under_way()) {
             *now = before.clone();
         }
@@ -147,8 +147,10 @@ fn current_guest_effects(last_letter: &CustomerLetter, audience: Option<&Affecte
     guests
 }
 
-/// The occasion for a reminder, if one is due. Customers who have answered get only the last reminder. A reduced impact
-/// is also reported only at a reminder's time, so that stopping a guest for an hour causes no letters.
+/// The occasion for a reminder, if one is due. Customers who have answered get only the last reminder.
+///
+/// If the work affects a customer less than announced, that is reported only when a reminder is due. Otherwise stopping
+/// a guest for an hour would cause letters.
 fn due_reminder(
     correspondence: &Correspondence,
     guests: &GuestEffects,

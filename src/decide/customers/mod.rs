@@ -29,8 +29,8 @@ pub(super) fn inform_customers(context: &mut CaseContext, decision: &mut TurnDec
     let muted =
         context.ensure_not_observe_only().is_err() && time_until_date(&context.case, context.view.now) > Duration::ZERO;
     decision.display.outlooks.extend(customer_outlook(context).map(|outlook| (context.case.id, outlook)));
-    // If work waits for its date and no operator made a request, only the time can have changed. So publish nothing
-    // while the time is unknown.
+    // While work waits for its date and no operator has made a request, only the passing of time can cause an update.
+    // So publish nothing while the current time is unknown.
     let is_waiting = matches!(context.case.phase, Phase::Preparing { .. }) && context.view.state.requests.is_empty();
     if !context.view.rules.public || muted || (is_waiting && is_time_unknown(context.view)) {
         return;

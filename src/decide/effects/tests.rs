@@ -90,7 +90,8 @@ fn a_move_that_was_asked_for_a_moment_ago_has_time_to_show() {
     assert_eq!(evacuate_after_request(60), (leaving(NOW), 1), "it never began, and is asked for again");
 }
 
-/// Whether a drain sets HA maintenance in a cluster that uses HA, if its plan does or does not include it.
+/// Whether a drain sets HA maintenance in a cluster that uses HA. `plan_has_maintenance` says whether the drain's plan
+/// includes that step.
 fn drain_sets_maintenance(plan_has_maintenance: bool) -> bool {
     let (state, mut seen) = (StoredState::default(), observed_cluster());
     let rules = Rules { helper: HelperSetup::Installed, ..test_rules() };
@@ -188,7 +189,8 @@ fn check_repeated_move(
     (context.case.owed.tries.remove(&GUEST), context.journal.len())
 }
 
-/// The failure seems to precede its request here, because tasks are dated in whole seconds of the node's clock.
+/// Tasks are dated in whole seconds of the node's clock. So in this test the failure appears to be earlier than the
+/// request.
 #[test]
 fn a_move_that_fails_at_once_tells_why_and_counts_once() {
     let at_once = || vec![migration_task(NOW - 61, Some((NOW - 61, "storage 'iso' is not online")))];

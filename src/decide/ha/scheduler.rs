@@ -10,7 +10,7 @@ use pitlane_model::observed::{AffinityKind, GuestKind, HaRules, HaScheduler, Res
 use super::forecast::HaForecast;
 use super::{allowed_by_node_rules, ha_resource_id};
 
-/// A model of HA's `basic` scheduler, with the running guests' locations before HA moves any.
+/// A model of HA's `basic` scheduler. It starts from where the running guests are before HA moves any of them.
 pub(crate) struct BasicScheduler<'a> {
     rules: &'a HaRules,
     /// For each HA guest, its current node and, while it moves, its target.

@@ -27,7 +27,7 @@ const FAILURE_PHRASES: [&str; 14] = [
     "can't",
     "error",
 ];
-/// How many lines above the error that quotes a failed command are searched for that command's own output.
+/// An error may quote a failed command. This many lines above the error are searched for the command's own output.
 const OUTPUT_LINES: usize = 6;
 
 /// The last specific error in the log, if there is one.

@@ -105,7 +105,8 @@ impl LogParser {
         let memory = self.memory_transfer().filter(|sent| sent.millis <= all);
         let disks = if is_log_truncated { None } else { self.disk_transfer() };
         let wire = [memory, disks].into_iter().flatten().fold(0u64, |all, sent| all.saturating_add(sent.millis));
-        // The fixed overhead is the total minus the transfers, so it is known only if every transfer's duration is.
+        // The fixed overhead is the total time minus the time of the transfers. It can be computed only if the duration
+        // of every transfer is known.
         let whole = !self.copied && (memory.is_some() || !self.live) && (disks.is_some() || self.drives.is_empty());
         let fixed_ms = if whole { all.checked_sub(wire) } else { None };
         self.dirty.sort_unstable();

@@ -10,9 +10,9 @@ use super::{MigrationObstacle, MigrationTargets, choose_move_method, node_bindin
 use crate::cluster_needs::served_storage::obstacle_to_restart;
 use crate::view::DecisionView;
 
-/// Returns how the guest can migrate to `home`, or why it cannot. The facts about storages and nodes come from the
-/// survey made for `case_node`. Processors are not compared here, because the one that the guest started on is stored
-/// with its debt.
+/// Returns how the guest can migrate to `home`, or why it cannot. The facts about storages and nodes are those that
+/// were read for `case_node`. The caller compares the processors, because the guest's debt records the processor that
+/// it started on.
 ///
 /// # Errors
 /// A required fact cannot be observed.

@@ -31,11 +31,11 @@ pub(crate) fn node_binding_in_any_state(needs: &GuestNeeds, detail: &GuestDetail
     ))
 }
 
-/// Returns the first thing that binds a running guest to its node. The survey of `survey_node` supplies the storage
-/// types.
+/// Returns the first thing that binds a running guest to its node. The storage types come from the facts that were read
+/// for `survey_node`.
 ///
 /// # Errors
-/// A storage type matters and cannot be observed.
+/// The result depends on a storage's type, and that type cannot be observed.
 pub(crate) fn node_binding_while_running(
     needs: &GuestNeeds,
     detail: &GuestDetail,

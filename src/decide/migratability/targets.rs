@@ -45,8 +45,9 @@ impl<'a> MigrationTargets<'a> {
         Ok(Self { round, ..Self::new(id, guest, detail, view.node_survey(leaving_node).ok(), view)? })
     }
 
-    /// Creates the check for a migration back to the home node. `case_node` is the node whose survey is used, if any.
-    /// The caller compares the host processor, because it knows which one the guest started on.
+    /// Creates the check for a migration back to the home node. If `case_node` is given, the check uses the facts about
+    /// storages and nodes that were read for it. The caller compares the host processor, because it knows which one the
+    /// guest started on.
     ///
     /// # Errors
     /// The cluster cannot be observed.
@@ -77,14 +78,14 @@ impl<'a> MigrationTargets<'a> {
         Ok(Self { needs, row, detail, cluster, survey, round: None, moved_by_ha: false })
     }
 
-    /// Adapts the check to a migration by HA, which forces a replicated guest to any node unless it has snapshots. The
-    /// verdict checks the host processor separately.
+    /// Adapts the check to a migration by HA. HA can move a replicated guest even to a node without its replica, unless
+    /// the guest has snapshots. The host processor is not compared, because the verdict checks it separately.
     pub(crate) fn with_ha_migration(mut self) -> Self {
         (self.moved_by_ha, self.needs.compares_host_processor) = (true, false);
         self
     }
 
-    /// Adapts the check to a restart by HA, which follows if the node that the guest moves to fails.
+    /// Adapts the check to a restart by HA. HA would restart the guest if its new node failed.
     pub(crate) fn with_ha_restart(mut self) -> Self {
         self.needs.arrival = ArrivalMethod::StartByHa;
         self.with_ha_migration()

@@ -61,8 +61,8 @@ pub(super) fn planned_work_notice(event: &JournalEvent, case: &Case) -> Option<N
     })
 }
 
-/// Notices about the upcoming date and the customers' answers. They do not come from the journal, because a case has
-/// only one wait, which could hide them.
+/// Notices about the upcoming date and the customers' answers. They are not derived from the journal: a case reports
+/// only one wait at a time, so another wait could hide these problems.
 pub(super) fn planned_date_notices(context: &CaseContext) -> Vec<NoticeText> {
     let (case, view) = (&context.case, context.view);
     let open = case.schedule.pending_date().is_some_and(|date| !is_date_missed(date, case, view));
@@ -96,7 +96,8 @@ pub(super) fn planned_date_notices(context: &CaseContext) -> Vec<NoticeText> {
     if missing && view.rules.customers.as_ref().is_some_and(|rules| left <= rules.call_before.0) {
         all.push(to_call("calls", "answers of customers are missing"));
     }
-    // Customers were promised this date, so page also for a wait that needs no operator at other times.
+    // The date that customers were promised has come, and the work has not begun. So page even for a wait that normally
+    // needs no operator.
     if let Some(wait) =
         case.wait.as_ref().filter(|wait| left.is_zero() && wait.is_open_ended() && !wait.is_omitted_from_journal())
     {

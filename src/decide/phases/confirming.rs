@@ -17,8 +17,8 @@ use crate::part_health;
 use crate::turn::CaseContext;
 
 pub(super) fn run_confirming(context: &mut CaseContext) -> Result<Phase, Wait> {
-    // A case that returns to this phase after a disk repair on the running node still holds noout, so watch for the
-    // node's death.
+    // A case can return to this phase after a disk was repaired on the running node. It then still holds noout, so it
+    // must notice if the node dies.
     if !context.case.owed.is_settled()
         && let Ok(Some(died)) = detect_node_death(context)
     {
@@ -58,8 +58,8 @@ pub(super) fn dismiss_false_alarm(context: &mut CaseContext) -> Result<Option<Ph
     }
     for key in &context.case.faults {
         let policy = context.view.fault_policy(&context.case, key)?;
-        // If the case owes something, its disk was already replaced on the running node. The new disk has been proved
-        // and needs no check.
+        // In this phase a case has debts only if it has already replaced a disk on the running node. The new disk has
+        // passed the proof and needs no check.
         let served = !context.case.owed.is_settled();
         if policy.respond.action == FaultResponse::InPlace && !served {
             // A disk that has dropped off its bus raises no alarm either, so check that it works.

@@ -28,7 +28,8 @@ pub(super) fn run_draining(context: &mut CaseContext) -> Result<Phase, Wait> {
     if let (Phase::Draining { empty, .. }, Err(wait)) = (&mut context.case.phase, &next)
         && !matches!(wait, Wait::EmptyNotConfirmed { .. })
     {
-        // Any other wait discards the first empty observation, because the node must stay empty between the two.
+        // The node must be observed empty twice, and stay empty in between. So any other wait discards the first
+        // observation.
         *empty = None;
     }
     // The silence comes last, so that an unresponsive Alertmanager delays nothing else. A disk repair on the running
@@ -92,7 +93,7 @@ fn advance_drain(context: &mut CaseContext) -> Result<Phase, Wait> {
         took.until = Some(emptied);
         took.total_secs = Some(age_at(context.view.now, context.case.phase.since()).as_secs());
         let took = *took;
-        // A plan without a forecast had no guest to move.
+        // Journal the drain's duration only if it had a forecast. A plan without guests to move has none.
         if took.planned.is_some() {
             context.record_event(JournalEvent::DrainTimed { node: node.clone(), took });
         }
@@ -139,8 +140,9 @@ fn hand_over_in_place(context: &mut CaseContext) -> Result<Phase, Wait> {
     Ok(context.handed_over_phase(Handover::InPlace { osds, beside }, None))
 }
 
-/// Returns the first observation of the empty node if it is old enough, and records `current` as the first if there is
-/// none. It is stored in the case, so even a process that restarts every few seconds makes progress.
+/// Returns the first observation of the empty node, once enough time has passed since then. If there is no first
+/// observation yet, `current` is recorded as the first. It is stored in the case, so even a process that restarts every
+/// few seconds makes progress.
 fn confirm_first_empty_read(context: &mut CaseContext, current: &EmptyObservation) -> Result<EmptyObservation, Wait> {
     let apart = context.view.rules.limits.empty_apart.0;
     let Phase::Draining { empty, .. } = &mut context.case.phase else { return Ok(current.clone()) };

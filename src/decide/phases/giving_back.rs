@@ -30,7 +30,7 @@ pub(super) fn run_giving_back(context: &mut CaseContext) -> Result<Phase, Wait> 
     let Phase::GivingBack { why, .. } = &context.case.phase else { return Err(Wait::Technician) };
     let why = why.clone();
     adopt_original_homes(context);
-    // Only closing the case waits for the LED and the silence, so their results are checked last.
+    // The LED and the silence must delay nothing but the closing of the case, so their results are checked last.
     let led_result = switch_off_locate_leds(context);
     let silence = release_silence(context);
     if let CaseEnding::Retired { .. } = why {
@@ -104,7 +104,8 @@ fn stop_return_on_relapse(context: &mut CaseContext) -> Result<Option<Phase>, Wa
     Ok(Some(Phase::new_preparing(context.view.now)))
 }
 
-/// Whether no release of a flag has been tried, and no guest is on the node or returning to it.
+/// Whether the node is still drained: pitlane has not tried to release any flag, and no guest is on the node or
+/// returning to it.
 fn is_still_drained(context: &CaseContext) -> Result<bool, Wait> {
     let coming =
         context.case.owed.guests_to_return().any(|(_, debt)| matches!(debt.at, GuestLocation::Returning { .. }));

@@ -29,7 +29,8 @@ use crate::view::DecisionView;
 pub(super) fn run_handed_over(context: &mut CaseContext) -> Result<Phase, Wait> {
     let in_place = matches!(&context.case.phase, Phase::HandedOver { handover: Handover::InPlace { .. }, .. });
     let halfway = matches!(&context.case.phase, Phase::HandedOver { handover: Handover::Halfway, .. });
-    // The node still has its guests. If it dies they are stranded, and the work on a single disk is over.
+    // During a service in place, or after an unfinished drain, the node still has guests. If it dies, they are
+    // stranded, and any service in place ends.
     if (in_place || halfway)
         && let Ok(Some(died)) = detect_node_death(context)
     {
@@ -39,7 +40,8 @@ pub(super) fn run_handed_over(context: &mut CaseContext) -> Result<Phase, Wait> 
         add_newly_failed_disks(context);
     }
     let drained = matches!(&context.case.phase, Phase::HandedOver { handover: Handover::Drained { .. }, .. });
-    // A dead node that is switched on for a test must stay empty, and Ceph must wait when it is switched off again.
+    // A node that died may be switched on for a test. No guest may move to it then, and Ceph must not rebalance when it
+    // is switched off again.
     let on_again = matches!(&context.case.phase, Phase::HandedOver { handover: Handover::Died { .. }, .. })
         && context.view.cluster().is_ok_and(|cluster| cluster.is_online(&context.case.node));
     // If the node has left the cluster, no flag can be set for it and it is unknown whether it is empty.
@@ -64,10 +66,10 @@ pub(super) fn run_handed_over(context: &mut CaseContext) -> Result<Phase, Wait> 
         false => drop(release_silence(context)),
     }
     let claim = match obtain_done_claim(context) {
-        // Dangers are reported only until the work is done: a second failure must not keep a repaired node from
-        // returning.
+        // Report dangers only until the technician says "done". After that, a second failure must not keep the repaired
+        // node from returning.
         Err(wait) => {
-            // A danger is reported before a flag that cannot be set, because a technician is at the machine.
+            // A danger takes priority over a failure to set a flag, because a technician is at the machine.
             let danger = match second_failure::find_second_failure(&context.case, context.view) {
                 Ok(None) if !(in_place || halfway) => match obstacle_to_power_off(&context.case.node, context.view) {
                     Ok(None) => unexpected_guests_wait(context),
@@ -83,7 +85,8 @@ pub(super) fn run_handed_over(context: &mut CaseContext) -> Result<Phase, Wait> 
             }
             flags_held?;
             danger?;
-            // The ticket system's error comes after the dangers, because it may last for days and would hide them.
+            // An error of the ticket system is reported only after the dangers. It may last for days, and would
+            // otherwise hide them.
             work_order_result?;
             return Err(match (&context.case.in_place, wait) {
                 (Some(parts), Wait::Technician) if in_place => {

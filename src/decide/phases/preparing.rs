@@ -80,8 +80,8 @@ pub(super) fn run_preparing(context: &mut CaseContext) -> Result<Phase, Wait> {
 
     let mode = context.view.rules.effective_mode(policy);
     let is_automatic = mode == AutomationMode::Act && matches!(context.case.origin, CaseOrigin::Alarm { .. });
-    // The configuration forbids combining act mode with a second person. Even so, a plan that needs two approvals never
-    // starts without them.
+    // The configuration does not allow act mode together with the requirement that a second person approves. Check it
+    // here as well, so that a plan that needs two approvals can never start without them.
     let needs_no_approval =
         is_automatic && !policy.respond.second_person && !unknown_domain::needs_approval(&context.case, context.view);
     if mode == AutomationMode::Observe {
@@ -118,8 +118,8 @@ fn check_not_in_storm(case: &Case, view: &DecisionView) -> Result<(), Wait> {
     if let Some(storm) = view.storms.iter().find(|storm| !storm.faults.is_disjoint(&case.faults)) {
         return Err(Wait::CorrelatedAlarms { class: storm.class.clone(), nodes: storm.nodes.clone() });
     }
-    // The last case of an ended storm is alone only because the others were dismissed first. It starts only if its
-    // alert still fires; otherwise it is about to be dismissed too.
+    // A storm can end because all its other cases were dismissed as false alarms. The remaining case starts only if its
+    // alert still fires. Otherwise it is about to be dismissed too.
     let held_up = matches!(case.wait, Some(Wait::CorrelatedAlarms { .. } | Wait::Paused { .. }));
     let correlates = view.case_policy(case)?.correlate.is_some();
     let mut fires = false;

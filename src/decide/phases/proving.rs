@@ -23,9 +23,10 @@ use crate::part_health;
 use crate::time_box::MAX_SOAK_AFTER_ABORT;
 use crate::turn::CaseContext;
 
-/// A larger clock offset disturbs corosync and Ceph's monitors.
+/// The largest clock offset that the proof accepts. A larger one disturbs corosync and Ceph's monitors.
 const CLOCK_OFF_MAX_SECS: i64 = 5;
-/// An alert rule with a range of 30 minutes and the same `keep_firing_for` fires this long after the repair.
+/// How long an alert may keep firing after the repair. An alert rule that looks back 30 minutes and has a
+/// `keep_firing_for` of 30 minutes needs this long to clear.
 const MAX_ALARM_AFTER_REPAIR: Duration = Duration::from_secs(3600);
 /// The services that a node needs to work as a cluster member.
 const REQUIRED_SERVICES: [&str; 5] = ["corosync", "pve-cluster", "pvedaemon", "pveproxy", "pvestatd"];
@@ -172,7 +173,8 @@ fn set_soak_start(context: &mut CaseContext, since: Option<Time>) {
 fn handle_failed_check(context: &mut CaseContext, check: ProofCheck, failure: ProofFailure) -> Result<Phase, Wait> {
     let now = context.view.now;
     let Phase::Proving { good_since, since, .. } = &context.case.phase else { return Err(Wait::NodeNotBack) };
-    // Count from the node's return: the claim may be hours older, and a booting machine needs time.
+    // Measure the time limit from the node's return, because a booting machine needs time. The technician may have said
+    // "done" hours earlier.
     let patience_over = age_at(now, *since) >= context.view.rules.limits.proof_patience.0;
     let (text, goes_back) = match failure {
         // The data for the check has not been read yet; the next turn reads it.
@@ -364,7 +366,8 @@ fn check_osd_count(context: &CaseContext) -> Result<(), ProofFailure> {
 
 fn check_host_osds_up(context: &CaseContext) -> Result<(), ProofFailure> {
     if let Phase::Proving { handover: Handover::InPlace { osds, beside }, cancelled, .. } = &context.case.phase {
-        // After a cancellation a removed OSD is the operator's concern; only the remaining OSDs have to work.
+        // If the work was cancelled, only the OSDs that still exist have to work. Replacing a removed OSD is left to
+        // the operator.
         let none = BTreeSet::new();
         let beside = if cancelled.is_some() { &none } else { beside };
         return in_place::check_osds_back(&context.case, osds, beside, context.view).map(|_| ()).map_err(|wait| {

@@ -32,7 +32,8 @@ pub(super) fn lost_storages<'t>(context: &'t CaseContext) -> Result<Vec<&'t Stri
     Ok(context.case.parts.storages.iter().filter(|name| is_inactive(name) && !has_failed_everywhere(name)).collect())
 }
 
-/// Asks the node's own report, because after a quick reboot the cluster's list still shows the state from before it.
+/// Whether the node itself reports the storage as down. The cluster's list is not used, because after a quick reboot it
+/// still shows the state from before the reboot.
 fn node_reports_storage_down(context: &CaseContext, storage: &str) -> bool {
     let inventory = context.view.seen.inventory.get(&context.case.node).and_then(|seen| seen.proxmox.last_value());
     inventory.is_some_and(|inventory| inventory.storages_down.contains(storage))

@@ -4,7 +4,8 @@
 use super::host_processor::{describe_cpu_features, missing_visible_flags, sees_host_processor};
 use super::{GuestNeeds, NodeOffer, UnmetRequirement};
 
-// The CPU flags, in Linux's spelling, that each of Proxmox's generic levels adds to the previous one.
+// Each of the next four constants is one of Proxmox's generic CPU levels. It lists the flags that the level adds to the
+// previous one, as Linux spells them.
 const V2: &[&str] = &["popcnt", "pni", "sse4_1", "sse4_2", "ssse3"];
 const AES: &[&str] = &["aes"];
 const V3: &[&str] = &["avx", "avx2", "bmi1", "bmi2", "f16c", "fma", "abm", "movbe", "xsave"];
@@ -15,8 +16,8 @@ const LEVELS: [&[&str]; 4] = [V2, AES, V3, V4];
 const GENERIC_MODELS: [(&str, usize); 6] =
     [("kvm64", 0), ("qemu64", 0), ("x86-64-v2", 1), ("x86-64-v2-AES", 2), ("x86-64-v3", 3), ("x86-64-v4", 4)];
 
-/// Name prefixes of Intel's and AMD's models, the more specific first, with the number of levels that each includes at
-/// least.
+/// Prefixes of the names of Intel's and AMD's CPU models, the more specific first. Each number says how many entries of
+/// [`LEVELS`] such a model needs at least.
 const VENDOR_MODELS: [(&str, usize); 18] = [
     ("Nehalem", 1),
     ("Westmere", 2),
@@ -44,7 +45,8 @@ pub(super) fn check_cpu_model(guest: &GuestNeeds, node: &NodeOffer) -> Option<Un
     let generic = GENERIC_MODELS.iter().find(|(name, _)| *name == model);
     let known = generic.or_else(|| VENDOR_MODELS.iter().find(|(name, _)| model.starts_with(name)));
     let of_model = LEVELS[..known.map_or(0, |(_, levels)| *levels)].iter().copied().flatten().copied();
-    // QEMU and Linux name some features differently, so an added flag counts only if the guest's current node lists it.
+    // The guest's configuration may add flags to the model. QEMU and Linux name some of them differently, so such a
+    // flag is checked only if the guest's current node lists it under that name.
     let added = guest.requirements.cpu_flags.iter().map(String::as_str).filter(|_| source.is_some());
     let missing = of_model
         .chain(added)

@@ -13,7 +13,8 @@ pub(super) fn check_resource_mappings(guest: &GuestNeeds, node: &NodeOffer) -> O
             remedy(&mapping.name),
         ));
     }
-    // Warn only for a start after a failure: for a migration Proxmox checks the mapping itself, before anything moves.
+    // The nodes of a mapping may be unknown. Warn about that only for a start after a failure. Before a migration,
+    // Proxmox checks the mapping itself.
     let (key, mapping) = mappings().find(|(_, mapping)| mapping.missing_on.is_none() && guest.is_after_failure())?;
     Some(UnmetRequirement::new_possible(
         format!("may not be in the mapping {} of {key}", mapping.name),

@@ -9,10 +9,11 @@ use pitlane_model::observed::{Guest, GuestKind, MemoryUse, NodeCapacity};
 use pitlane_model::rules::PackingRules;
 use pitlane_model::text::words::format_size;
 
-/// Divides a node's memory to give the share that stays free, for the page cache and for growth between two readings.
+/// A node keeps its memory divided by this number free. That headroom is for the page cache, and for guests that grow
+/// between two readings.
 const HEADROOM_DIVISOR: u64 = 100;
-/// Divides a guest's memory size into steps. Its use is rounded up to a whole step, so that a plan does not change with
-/// each reading.
+/// A guest's memory use is rounded up to a multiple of its memory size divided by this number. The rounding keeps a
+/// plan from changing with each reading.
 const USE_ROUNDING_STEPS: u64 = 8;
 
 /// A node's free memory under both limits, in bytes. A negative value means that it is already too full.
@@ -36,8 +37,8 @@ pub(crate) struct MemoryDemand {
 }
 
 impl MemoryDemand {
-    /// The demand of a guest on a node other than its home node. It may grow there, so its full share counts even if it
-    /// uses less.
+    /// The demand of a guest on a node other than its home node. The guest's use may grow there, so it counts with at
+    /// least [`share_of_size_limit`], even if it uses less now.
     pub(crate) fn for_arrival(kind: GuestKind, configured_bytes: u64, used_bytes: u64, packing: &PackingRules) -> Self {
         let part = (configured_bytes / USE_ROUNDING_STEPS).max(1);
         let used_bytes = used_bytes.div_ceil(part).saturating_mul(part).min(configured_bytes);
@@ -63,7 +64,8 @@ impl MemoryRoom {
         let reported = MemoryUse::from_capacity(capacity);
         let MemoryUse { bytes, steady, host, .. } = *measured.unwrap_or(&reported);
         let held = bytes.saturating_sub(packing.reclaimable_memory);
-        // Without overcommit, the limit by size alone protects a node whose own use is within its reserve.
+        // Without overcommit, guests cannot exceed the limit by size. Headroom is then needed only for the memory that
+        // the host itself uses beyond its reserve.
         let beyond_reserve =
             host.saturating_sub_unsigned(packing.node_reserve.saturating_add(packing.reclaimable_memory));
         let at_risk =
@@ -112,7 +114,8 @@ impl MemoryRoom {
         self.by_size + self.free_beyond_size_limit().min(0)
     }
 
-    /// How much more is really free than the limit by size allows. Negative if real use is the lower limit.
+    /// The free memory by real use minus the free memory by configured size. It is negative if real use is the tighter
+    /// limit.
     pub(crate) fn free_beyond_size_limit(&self) -> i128 {
         let exact = self.by_use - self.by_size;
         if exact < 0 { exact - self.rounding } else { (exact - self.rounding).max(0) }

@@ -32,9 +32,10 @@ pub(crate) struct GuestNeeds<'a> {
     /// The node that the guest leaves. `source_machine` is what is known of that node's processor and packages.
     pub source: &'a NodeName,
     pub source_machine: Option<&'a NodeCapabilities>,
-    /// Storages that must be active on the target, limited to those that the token is known to see.
+    /// Storages that must be active on the target. A storage is included only if the API token is known to be able to
+    /// see it.
     pub storages: BTreeSet<&'a str>,
-    /// Bridges that must exist on the target, limited to those that the token is known to see.
+    /// Bridges that must exist on the target. A bridge is included only if the API token is known to be able to see it.
     pub bridges: BTreeSet<&'a str>,
     /// Devices and paths of the guest's node that no other node can provide.
     pub devices: Vec<&'a str>,
@@ -97,7 +98,8 @@ impl<'a> GuestNeeds<'a> {
         }
     }
 
-    /// The needs for a start on the guest's existing disks. `arrival` is one of the two starts after a failure.
+    /// What the guest needs in order to start on its existing disks after a failure. `arrival` is `StartByHand` or
+    /// `StartByHa`.
     pub(crate) fn for_recovery(
         recovery_info: &'a GuestRecoveryInfo,
         cluster: &'a ClusterSetup,

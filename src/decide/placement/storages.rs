@@ -47,7 +47,8 @@ pub(crate) fn active_storages(node_status: &NodeStatus) -> BTreeSet<&str> {
     node_status.storages.iter().filter(|(_, storage)| !storage.inactive).map(|(name, _)| name.as_str()).collect()
 }
 
-/// Whether the node's storage rows are meaningful. They are all unknown if it is offline or its status daemon hangs.
+/// Whether the node reports its status to the cluster. If it is offline or its status daemon hangs, the cluster's list
+/// shows all its storages as unknown.
 pub(crate) fn is_node_reporting(node_status: &NodeStatus) -> bool {
     node_status.online && node_status.capacity.is_some()
 }

@@ -34,8 +34,8 @@ const WORKERS_DEFAULT: u32 = 4;
 const HA_START_DELAY_SECS: f64 = 25.0;
 /// How often HA's worker checks whether a migration has ended. Only then does it start the next one.
 const HA_POLL_SECS: f64 = 5.0;
-/// The time from the end of HA's migration until pitlane sees HA confirm it: half of the worker's 5 s, the manager's 10
-/// s and pitlane's 10 s.
+/// The time from the end of HA's migration until pitlane sees HA confirm it. It is half the sum of three polling
+/// intervals: 5 s for HA's worker, 10 s for HA's manager and 10 s for pitlane.
 const HA_CONFIRM_SECS: f64 = 12.5;
 /// The time from a migration's end until the next is requested. Migrations are polled once a second, and a turn
 /// follows.
@@ -113,7 +113,8 @@ impl LivePlanInput {
             Some(_) => PlannerNodeRole::Open,
             None => PlannerNodeRole::Closed,
         };
-        // A node that accepts no guests only needs a capacity for the guests that it already has.
+        // A node that accepts no guests still needs a memory capacity in the planner's input, to hold the guests that
+        // it already has.
         let of_closed = row.capacity.map_or(0, |c| c.memory.saturating_sub(packing.node_reserve));
         // The planner supports one memory limit. For a return, real use is checked before each move instead, because it
         // changes as guests leave.
@@ -175,8 +176,8 @@ impl LivePlanInput {
             Some(_) => true,
             None => observed_guest.power != PowerState::Stopped,
         };
-        // A staying guest's real use is already in its node's figure. Counting it here would change the plan with every
-        // reading.
+        // A guest that stays on its node counts with its configured size only. Its real use is already part of the
+        // node's measured use, and counting it here would change the plan with every reading.
         let is_owed = view
             .state
             .cases
@@ -331,7 +332,7 @@ impl LivePlanInput {
         };
     }
 
-    /// Relaxes N+1 from required to preferred.
+    /// Changes N+1 from a requirement that the planner must meet to a preference.
     pub(super) fn prefer_n_plus_one(&mut self) {
         for inst in [&mut self.placing, &mut self.timing] {
             inst.params.n_plus_one = PlannerNPlusOne::Preferred;

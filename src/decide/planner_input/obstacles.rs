@@ -31,7 +31,8 @@ impl LivePlanInput {
                 .collect();
             blockers.sort_by(|a, b| (a.0, &a.1).cmp(&(b.0, &b.1)));
             if blockers.is_empty() {
-                // The reason applies to no particular node, or only the guest's home node is relevant.
+                // The planner named no individual nodes. Give its general reason for the home node if the guest is
+                // returning, and otherwise for every other node.
                 let there = &self.placing.guests[left.guest];
                 let why = self.describe_obstacle(left.guest, there.home.unwrap_or(there.node), left.why, &free);
                 let counts = |at: &NodeIndex| there.home.map_or(*at != there.node, |home| *at == home);

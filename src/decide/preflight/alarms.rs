@@ -20,7 +20,7 @@ pub(super) fn check_alarms(context: &CheckContext) -> VerdictCheck {
     match context.case {
         None => not_applicable("no alarm asks for it"),
         Some(case) if matches!(case.origin, CaseOrigin::Person { .. }) => not_applicable("a person asks for it"),
-        // The alarm was checked when the case first changed something.
+        // A case with debts has already passed this check, before it made its first change to the cluster.
         Some(case) if !case.owed.is_settled() => not_applicable("the node is leaving already"),
         Some(Case { phase: Phase::GivingBack { .. }, .. }) => not_applicable("the alarm's case is closing"),
         Some(case) => {

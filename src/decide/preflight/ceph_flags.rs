@@ -36,7 +36,8 @@ fn evaluate_ceph_flags(context: &CheckContext) -> Result<CheckResult, Wait> {
             result.add_warning(Wait::ForeignFlag { flag: flag.clone() });
         }
     }
-    // A noout on a rack, a device class or a single OSD belongs to no member's host, but a person set it, so warn.
+    // Warn about a noout on a rack, a device class or a single OSD. It is not the flag of any member's host, but a
+    // person has set it.
     let members: BTreeSet<_> = ceph.node_buckets().map(|(_, host)| host).collect();
     let own = context.view.crush_host_unless_split(context.node)?;
     for (place, flags) in ceph.host_flags.iter().filter(|(place, _)| !members.contains(place)) {

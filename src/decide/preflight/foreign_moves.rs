@@ -33,7 +33,8 @@ fn evaluate_foreign_moves(context: &CheckContext) -> Result<CheckResult, Wait> {
         }
     }
     let mut result = CheckResult::new(format!("{} on the way elsewhere", format_count(elsewhere.len(), "guest")));
-    // If the case has already changed something, guests that HA brings here are a result of its own return.
+    // If the case has debts, HA is bringing guests here because the case had begun to give the node back. Those moves
+    // do not block the drain.
     let ours_to_come = context.case.is_some_and(|case| !case.owed.is_settled());
     for guest in here.into_iter().filter(|_| !ours_to_come) {
         result.add_blocker(Wait::MovedHere { guest, node: context.node.clone() });

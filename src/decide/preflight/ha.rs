@@ -37,7 +37,8 @@ fn evaluate_ha(context: &CheckContext) -> Result<CheckResult, Wait> {
         result.add_blocker(Wait::HaDead { who: "HA's manager (CRM)".to_owned() });
     }
     for (node, state) in ha.nodes.iter().filter(|(_, n)| n.state == HaNodeState::Online && dead(n.lrm_at)) {
-        // A node that never ran an HA guest has an idle LRM without a timestamp, which is fine.
+        // On a node that never ran an HA guest, HA's worker (LRM) is idle and has no timestamp. That worker is not
+        // dead.
         if state.lrm_at.is_some() {
             result.add_blocker(Wait::HaDead { who: format!("HA's worker (LRM) of {node}") });
         }
@@ -56,7 +57,8 @@ fn evaluate_ha(context: &CheckContext) -> Result<CheckResult, Wait> {
             let (out, max) = (other_nodes_in_maintenance(context)?, helper.nodes_max.max(1));
             if out.len() >= max as usize {
                 let out = out.into_iter().collect();
-                // If the budget would not allow more nodes either, report the budget instead of the helper's limit.
+                // The helper limits how many nodes may be in HA maintenance. If the budget is at least as strict as
+                // that limit, report the budget instead.
                 let budget_allows = context.view.rules.budgets.nodes_out_max > max;
                 result.add_blocker(if budget_allows {
                     Wait::HelperLimit { out, max }

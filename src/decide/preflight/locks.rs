@@ -50,8 +50,8 @@ fn evaluate_locks(context: &CheckContext) -> Result<CheckResult, Wait> {
     Ok(result)
 }
 
-/// Tells a lock that a task holds from one that a dead task left behind. A backup task for many guests names none of
-/// them.
+/// The wait for a locked guest. It distinguishes a lock that a running task holds from one that a dead task left
+/// behind. A running task that names no guest may hold the lock too, because a backup task for many guests names none.
 fn wait_for_locked_guest(context: &CheckContext, id: GuestId, guest: &Guest, lock: &str, detail: &NodeDetail) -> Wait {
     let (lock, kind, node) = (lock.to_owned(), guest.kind, guest.node.clone());
     let about = |of: Option<GuestId>| of.is_none() || of == Some(id);

@@ -50,8 +50,8 @@ fn evaluate_host_ok_to_stop(context: &CheckContext) -> Result<CheckResult, Wait>
     Ok(result)
 }
 
-/// Whether Ceph said yes without counting any placement group, although these OSDs should hold some. It does that for
-/// OSDs that are already down. New and emptied OSDs hold none, so that answer is fine for them.
+/// Whether Ceph answered "ok to stop" without counting any placement group, although these OSDs should hold some. Ceph
+/// answers like that for OSDs that are already down. For new or emptied OSDs a count of zero is correct.
 pub(super) fn is_pg_count_suspiciously_zero(osds: &BTreeSet<OsdId>, answer: &OkToStop, ceph: &CephView) -> bool {
     let clean = ceph.unclean_pg_counts_by_state().is_empty();
     let should_hold = |id: &OsdId| {

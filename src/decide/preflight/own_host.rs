@@ -1,8 +1,8 @@
 //! Checks whether pitlane itself runs on the node, where a drain would move or stop it in the middle of its work. Its
 //! location is declared in the configuration, and verified against the MAC addresses of the node's guests.
 //!
-//! pitlane moves itself only in a round: it is paused during the last part of that migration, and could not react if it
-//! failed.
+//! pitlane migrates its own guest only in a round. It avoids that otherwise, because the guest is paused at the end of
+//! the migration, and pitlane could not react to a failure.
 
 use pitlane_model::case::{Case, Worker};
 use pitlane_model::ids::GuestId;

@@ -12,8 +12,8 @@ pub(super) fn check_quorum(context: &CheckContext) -> VerdictCheck {
 
 fn evaluate_quorum(context: &CheckContext) -> Result<CheckResult, Wait> {
     let cluster = context.view.cluster()?;
-    // Of three nodes only one may be left to ask. The result is still certain, because an offline node is refused
-    // whatever a second member says.
+    // If the node is offline in a cluster of three, there may be no second member to ask. None is needed: an offline
+    // node is refused whatever a second member says.
     if cluster.nodes.get(context.node).is_some_and(|row| !row.online)
         && context.view.second_member_snapshot(context.node).is_err()
     {

@@ -71,7 +71,8 @@ fn evaluate_recoverability(context: &CheckContext, cards: &[RecoverabilityCard])
     for (lack, guests) in lacking {
         report(Wait::NoGoodBackup { guests, lack });
     }
-    // A replica is no backup, because it copies every mistake. So it never blocks a drain and never replaces a backup.
+    // A replica does not count as a backup, because it copies every mistake. So problems with replication are only
+    // warnings, and never block a drain.
     if let Some(why) = replicas_unseen {
         result.add_warning(Wait::ReplicationUnseen { why: why.clone() });
     }

@@ -56,7 +56,8 @@ pub(super) fn check_window(context: &CheckContext, own_policy: Result<&Policy, W
     }
 }
 
-/// Says how long the window stays open or closed. That changes in every turn, so it is not part of a reason.
+/// Describes how long the window stays open or closed. The text changes in every turn, so it is kept out of the reasons
+/// for a refusal.
 fn describe_window(calendar: &Calendar, now: Time) -> String {
     let name = &calendar.name;
     let left = |then: Time| Period::secs(age_at(then, now).as_secs());
@@ -129,7 +130,8 @@ pub(crate) fn find_open_window(
     Err(soonest.map_or(unsure, |(_, closed)| closed))
 }
 
-/// From when this calendar allows work of this duration, and the wait until then. `None` if it may begin at once.
+/// The time at which the calendar next allows work of this duration, and the wait to report until then. `None` if the
+/// work may begin at once.
 pub(crate) fn next_opening_and_wait(calendar: &Calendar, work_duration: Duration, now: Time) -> Option<(Time, Wait)> {
     let fits = calendar.find_open_span(now, |span| span.duration() >= work_duration).map(|span| span.opens);
     if fits == Some(now) {

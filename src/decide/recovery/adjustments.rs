@@ -93,7 +93,8 @@ impl GuestAdjuster<'_> {
         all
     }
 
-    /// The unused volumes that the new node lacks. Replication copies unused volumes too, so a replica has them.
+    /// The guest's unused volumes that its new node cannot reach. If the guest is restored from a replica, local
+    /// volumes are left out, because replication copies unused volumes too.
     fn unreachable_unused_volumes(&self) -> impl Iterator<Item = &String> {
         let is_replica = matches!(self.restore.restore_plan.way, RestoreMethod::Replica { .. });
         self.recovery_info.setup.unused.iter().filter(move |volume| {
@@ -102,8 +103,9 @@ impl GuestAdjuster<'_> {
         })
     }
 
-    /// Removes the entry of a volume that the node lacks, which would make migrations and replication fail. `--delete
-    /// unused0` would also free the volume.
+    /// The command that removes an unused volume from the guest's configuration. An entry for a volume that the node
+    /// lacks would make migrations and replication fail. The command edits the file, because `--delete unused0` would
+    /// also free the volume.
     fn command_to_forget_volume(&self, volume: &str) -> String {
         let script = shell_word(&format!("\\|^unused[0-9]*: {volume}$|d"));
         format!("sed -i {script} {}", commands::config_path(self.recovery_info, self.node))

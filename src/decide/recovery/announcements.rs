@@ -27,8 +27,8 @@ use super::{backup_reading, power_off_evidence};
 use crate::preflight::channels_hosted_on_node;
 use crate::view::DecisionView;
 
-/// The margin added to an estimate or, while the end is unknown, the time until the next message. It doubles with each
-/// message, up to 16 hours.
+/// The margin that is added to an estimated end. While the end is unknown, it is the time until the next message
+/// instead. It doubles with each message, up to 16 hours.
 const MARGIN: Duration = Duration::from_secs(15 * 60);
 
 pub(crate) fn announce_outage(
@@ -76,7 +76,8 @@ pub(crate) fn announce_outage(
     decision.notes.extend(written.map(|what| JournalEntry { at: view.now, case: Some(case), what }));
 }
 
-/// Returns the forecast without the guests whose commands may not be run yet.
+/// Returns the forecast that may be announced to customers. It omits waiting guests whose recovery commands may not be
+/// run yet, and those that the outage no longer affects.
 pub(crate) fn announceable_forecast(
     outage: &Outage,
     earlier_outages: &[Outage],
@@ -104,7 +105,7 @@ fn latest_recovery_time<'a>(
         .try_fold(Time::MIN, |last, restore| Some(last.max(*recovery_times.get(&restore.recovery_info.guest)?)))
 }
 
-/// Returns the end time to announce, or `None` if the last of the `announcements` still holds.
+/// Returns a new end time to announce, or `None` if the last of the `announcements` is still correct.
 fn next_announced_end(
     announcements: &[(EtaStatus, Time)],
     estimate: Option<Time>,

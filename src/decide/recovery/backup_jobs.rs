@@ -28,8 +28,8 @@ pub(crate) fn is_job_enabled_on(job: &BackupJob, node: &NodeName) -> bool {
     job.enabled && job.node.as_ref().is_none_or(|only| only == node)
 }
 
-/// The finding if no suitable backup job covers the guest. With `has_good_backup`, a missing job is no finding, because
-/// another program may make the backups.
+/// Returns a finding if no suitable backup job covers the guest. If the guest has a good backup (`has_good_backup`), a
+/// missing job is not reported, because another program may make the backups.
 pub(crate) fn backup_job_finding(
     recovery_info: &GuestRecoveryInfo,
     loss: &LostResources,

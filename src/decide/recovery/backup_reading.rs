@@ -13,14 +13,14 @@ use pitlane_model::time::{Period, Time, age_at, format_timestamp, is_within_last
 
 use super::facts::RecoveryFacts;
 
-/// Proxmox waits two minutes for a backup server. After this time the last list is used, and the plan says how old it
-/// is.
+/// The longest wait for fresh backup lists. Proxmox itself waits two minutes for a backup server. When this time is up,
+/// the last list is used, and the plan says how old it is.
 const WAIT_MAX: Period = Period::mins(3);
 /// How often the lists are read while guests wait for a restore: a running backup may finish, or a backup server may be
 /// repaired.
 const REREAD_EVERY: Duration = Duration::from_secs(3 * 60);
 
-/// The time of the newest outage request for a new reading of the backups.
+/// The latest time at which any outage asked for the backup lists to be read again.
 pub fn backups_requested_at(state: &StoredState) -> Option<Time> {
     state.outages.iter().filter_map(|outage| outage.backups_requested_at).max()
 }

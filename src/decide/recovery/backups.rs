@@ -18,7 +18,7 @@ use super::ownership::{BackupOwner, BackupOwnership};
 /// What a failure takes away: a node with all its local storages, and the shared `storages`.
 pub(crate) struct LostResources {
     pub node: NodeName,
-    /// Shared storages whose server is that node.
+    /// The shared storages that the lost node serves.
     pub served: BTreeSet<String>,
     pub storages: BTreeSet<String>,
 }
@@ -137,7 +137,8 @@ impl BackupStores<'_> {
             (.., Some((copy, BackupFlaw::Broken))) => LastBackup::Broken { found: to_found_backup(copy, now) },
             (.., Some((copy, BackupFlaw::ForeignKey))) => LastBackup::ForeignKey { found: to_found_backup(copy, now) },
             (.., Some((copy, flaw))) => LastBackup::AtRisk { found: to_found_backup(copy, now), why: flaw.to_string() },
-            // A backup on an unlisted storage at risk would not count, but reporting "none" could be wrong.
+            // A storage that could not be listed may hold a backup, even if that storage would be lost with the guest.
+            // Report that as unknown instead of claiming that no backup exists.
             (.., None) => unseen(false).unwrap_or(LastBackup::Missing),
         }
     }
@@ -182,7 +183,8 @@ impl BackupStores<'_> {
         } else if !allows("Datastore.AllocateSpace", &storage) {
             Some(format!("our token lacks Datastore.AllocateSpace on {storage}"))
         } else {
-            // If the privilege is missing for all guests, name `/vms`, so that all get the same text.
+            // If the privilege is missing for all guests, the message names the path `/vms`, so that it is the same for
+            // every guest.
             let path = if allows("VM.Backup", "/vms") { &vm } else { "/vms" };
             (!allows("VM.Backup", &vm)).then(|| format!("our token lacks VM.Backup on {path}"))
         }

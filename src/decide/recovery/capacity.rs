@@ -22,7 +22,7 @@ pub(crate) struct RecoveryCapacity<'a> {
     memory: BTreeMap<&'a NodeName, MemoryRoom>,
     /// Bytes reserved for planned restores, by storage and, for a local storage, by node.
     reserved_bytes: BTreeMap<(String, Option<NodeName>), u64>,
-    /// For each node and device mapping, a guest that uses a whole device of that mapping there.
+    /// Maps a node and a Proxmox device mapping to a guest that occupies a whole device of that mapping on that node.
     device_users: BTreeMap<(NodeName, String), GuestId>,
     pub ha: Rc<HaRestarts<'a>>,
 }
@@ -127,7 +127,8 @@ impl<'a> RecoveryCapacity<'a> {
         'a: 'w,
     {
         let mut needs = GuestNeeds::for_recovery(recovery_info, self.facts.cluster, arrival);
-        // A storage that a guest serves becomes available when that guest is recovered.
+        // If another guest serves a storage, do not require that storage now. It becomes available once its server is
+        // recovered.
         needs.storages.retain(|storage| !self.facts.servers.contains_key(storage));
         let manual = self.facts.view.rules.find_policy(&MANUAL_POLICY.into());
         needs.local_snippets.retain(|_| !manual.is_some_and(|policy| policy.respond.hookscripts_everywhere));

@@ -23,7 +23,7 @@ use super::facts::RecoveryFacts;
 use super::restore_planner::RestorePlanner;
 use super::{cards, plan};
 
-/// The cards of one cluster's last catalog update. It changes only the cost of an update, never its result.
+/// The cards from a cluster's last catalog update. The cache makes an update cheaper and never changes its result.
 #[derive(Default)]
 pub struct CardCache {
     shared_inputs: Option<SharedInputs>,
@@ -35,7 +35,8 @@ pub struct CardCache {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct CardWork {
     pub cards_made: usize,
-    /// How many guests of cached nodes had to be planned again, because they do not fit every node or room is short.
+    /// How many guests had to be planned again although their node's cards were cached. That happens if a guest does
+    /// not fit every node, or if room is short.
     pub guests_replanned: usize,
 }
 
@@ -91,8 +92,8 @@ impl CardCache {
             let made = NodeCards::new(node, guests_hash, &others.collect::<Vec<_>>(), &capacity, facts);
             work.cards_made += made.summaries.len();
             summaries.extend_from_slice(&made.summaries);
-            // Cache the cards only if replaying their plans gives the same result; otherwise a later replay could not
-            // confirm the order of recovery.
+            // Later updates validate cached cards by replaying their plans. So cache these cards only if a replay
+            // confirms them now.
             if made.are_plans_unchanged(&capacity, facts, &mut 0) {
                 self.nodes.insert(node.clone(), made);
             } else {
@@ -129,9 +130,11 @@ impl NodeCards {
         Self { guests_hash, loss, at, plans, summaries }
     }
 
-    /// Whether the cached plans still hold with the current capacity. It replays both passes of
-    /// [`plan::complete_restore_plans`]: each guest alone, which decides the order, and each after the guests before
-    /// it. Guests that needed the planner are added to `replanned_count`.
+    /// Whether the cached plans still hold with the current capacity.
+    ///
+    /// This replays both passes of [`plan::complete_restore_plans`]. The first plans each guest as if it were alone,
+    /// which decides the order of recovery. The second plans each guest with the capacity that the earlier guests
+    /// leave. `replanned_count` is increased for each guest that had to be planned again.
     fn are_plans_unchanged(
         &self,
         capacity: &RecoveryCapacity,
@@ -168,8 +171,8 @@ fn has_same_recovery_rank(one: &RestorePlan, other: &RestorePlan) -> bool {
     rank(one) == rank(other)
 }
 
-/// Whether both plans lead to the same colour, red findings and recovery times. Any doubt makes a card yellow, whatever
-/// its text.
+/// Whether both plans lead to the same colour, red findings and recovery times. The texts of the doubts are not
+/// compared, because any doubt makes a card yellow.
 fn has_same_findings(plan: &RestorePlan, other: &RestorePlan) -> bool {
     let RestorePlan { way, takes, basis, without, obstacle, remedy, doubts, target: _, data: _, notes: _ } = plan;
     (way, takes, basis, without) == (&other.way, &other.takes, &other.basis, &other.without)

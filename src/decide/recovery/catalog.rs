@@ -54,8 +54,8 @@ pub struct CatalogReadings {
 
 impl CatalogReadPlan {
     pub fn new(catalog: &RecoveryCatalog, cluster: &ClusterSnapshot, state: &StoredState, now: Time) -> Self {
-        // A guest that reappears or is read for the first time already has backups, and its card would be red until
-        // they are listed.
+        // Read the backups at once if a guest reappears or is read for the first time. It may already have backups, and
+        // its card would be red until they are listed.
         let is_back = |(id, listed): (&GuestId, &Guest)| {
             let setup = &catalog.cluster;
             (setup.destroyed_guests.contains_key(id) || setup.unread_guests.contains(id))
@@ -93,8 +93,8 @@ impl CatalogReadPlan {
     }
 }
 
-/// Whether the guest's configuration can be read now. While a guest is being created, cloned or migrated, it is
-/// incomplete.
+/// Whether the guest's configuration can be read now. The configuration is incomplete while the guest is being created,
+/// cloned or migrated.
 fn is_config_readable(listed: &Guest, cluster: &ClusterSnapshot) -> bool {
     cluster.is_online(&listed.node)
         && listed.power != PowerState::Unknown
@@ -202,8 +202,9 @@ pub(crate) fn inactive_storages(node: &NodeName, cluster: &ClusterSnapshot) -> B
         .collect()
 }
 
-/// Files each node's local backups under `NAME@NODE`. A survey uses the plain storage name for its own node, and omits
-/// offline nodes.
+/// Stores the backups of a node-local storage under the key `NAME@NODE`. A survey lists only one node's local backups,
+/// under the plain storage name. It omits offline nodes, so their entries are taken from `old_setup` and marked as
+/// unreachable.
 fn key_stores_by_node(
     mut stores: BTreeMap<String, StorageDefinition>,
     node: &NodeName,
@@ -230,8 +231,8 @@ fn key_stores_by_node(
     stores
 }
 
-/// Moves the backup lists from the storages to the guests. For a storage that did not answer, the guests keep what it
-/// listed last.
+/// Moves the backup lists from the storages to the guests. If a storage did not answer, the guests keep the backups
+/// that it listed last time.
 fn assign_backups_to_guests(RecoveryCatalog { cluster, guests }: &mut RecoveryCatalog) {
     let silent =
         |name: &String| cluster.stores.get(name).is_some_and(|store| matches!(store.backups, Seen::Unknown { .. }));
@@ -249,7 +250,8 @@ fn assign_backups_to_guests(RecoveryCatalog { cluster, guests }: &mut RecoveryCa
             let Some((recovery_info, owner)) = recovery_info.zip(owners.get(&backup.guest)) else {
                 continue;
             };
-            // Backups are counted per category, so that unusable ones cannot push out usable ones.
+            // The limit on kept backups applies to each category separately, so that unusable backups cannot push out
+            // usable ones.
             let ownership = discriminant(&owner.classify_backup(&backup, Some(store)));
             let category = (backup.guest, ownership, backup.is_unfinished(), backup.verified, backup.key.clone());
             let count = counts.entry(category).or_default();

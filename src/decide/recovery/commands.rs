@@ -22,8 +22,8 @@ pub(crate) fn shell_block(node: &NodeName, commands: impl IntoIterator<Item = St
     block
 }
 
-/// The shell block that recovers one guest. `is_listed` means that its configuration file is still in the folder of
-/// `restore.folder`. `has_stale_lock` means that a dead task left its lock.
+/// Returns the shell block that recovers one guest. `is_listed` means that the guest's configuration file is still in
+/// the directory of the node `restore.folder`. `has_stale_lock` means that a task died and left the guest locked.
 pub(crate) fn recovery_shell_block(
     restore: &GuestRestore,
     target: &NodeName,
@@ -37,7 +37,8 @@ pub(crate) fn recovery_shell_block(
     let (old, lost) =
         (config_path(recovery_info, &restore.folder), facts.lost_disks(recovery_info, &facts.loss_in_outage(outage)));
     let mut all = Vec::from_iter(outage.is_node_offline().then(|| command_to_assert_offline(&outage.node)));
-    // A disk may have been moved to a safer storage since the configuration was saved.
+    // Check that the lost disks are still in the guest's configuration. A disk may have been moved to a safer storage
+    // since pitlane saved that configuration.
     let checked =
         lost.iter().enumerate().filter(|(n, disk)| *n == 0 || restore.restore_plan.without.contains(&disk.key));
     all.extend(checked.filter(|_| is_listed && restore.failed.is_empty()).map(|(_, disk)| {
@@ -60,7 +61,8 @@ pub(crate) fn recovery_shell_block(
         all.extend(commands_to_park_config(restore, &restore.folder, outage).into_iter().filter(|_| is_listed));
         all.extend(commands_to_free_cloudinit(recovery_info, to));
         all.push(command_to_restore_backup(recovery_info.kind, &id.to_string(), to));
-        // Check again that the node is offline: the restore may have taken hours, and its own disks are newer.
+        // Check again that the failed node is offline. The restore may have taken hours, and if the node is back, its
+        // disks are newer than the backup.
         all.extend(outage.is_node_offline().then(|| command_to_assert_offline(&outage.node)));
     } else {
         all.extend((&restore.folder != target).then(|| format!("mv {old} {}", config_path(recovery_info, target))));
@@ -70,7 +72,8 @@ pub(crate) fn recovery_shell_block(
     shell_block(target, all)
 }
 
-/// The rest of a block that stopped after the guest had reached `node`. `None` if only the start is left.
+/// Returns the commands that finish a recovery whose shell block stopped after the guest had reached `node`. Returns
+/// `None` if the guest only has to be started.
 pub(crate) fn remaining_shell_block(
     restore: &GuestRestore,
     node: &NodeName,
@@ -145,8 +148,8 @@ pub(crate) fn parked_config_path(
     )
 }
 
-/// The parked file with the configuration from before the failure. After failed tries there may be several parked
-/// files.
+/// The path of the parked (renamed) file that holds the guest's configuration from before the failure. Failed attempts
+/// may have parked several files; the oldest is the right one.
 pub(crate) fn first_parked_config_path(restore: &GuestRestore, outage: &Outage) -> String {
     if restore.failed.is_empty() {
         return parked_config_path(&restore.recovery_info, &restore.folder, outage, 0);
@@ -195,8 +198,8 @@ pub(crate) fn commands_to_ensure_stopped(
     stop_first.then(|| format!("pvesh create {status}/stop || true")).into_iter().chain([check]).collect()
 }
 
-/// Checks that all replicated disks have the same snapshot, whose name holds its time. Disks are sent one after
-/// another, so a failure in between leaves them at different times.
+/// Returns commands that check that all replicated disks have the same snapshot. A snapshot's name contains its time.
+/// Replication sends the disks one after another, so a failure in between leaves them with data from different times.
 fn assert_same_snapshot_commands(
     recovery_info: &GuestRecoveryInfo,
     job: &str,
@@ -227,8 +230,8 @@ fn assert_same_snapshot_commands(
     all
 }
 
-/// The command that restores the backup into a free ID. The option that overwrites a guest would free its old disks and
-/// replicas before the first byte is copied.
+/// Returns the command that restores the backup under a free guest ID. It never overwrites an existing guest, because
+/// Proxmox would delete that guest's disks and replicas before copying any data.
 pub(crate) fn command_to_restore_backup(kind: GuestKind, guest_id: &str, target_storage: &str) -> String {
     match kind {
         GuestKind::Qemu => format!("qmrestore \"$backup\" {guest_id} --storage {}", shell_word(target_storage)),

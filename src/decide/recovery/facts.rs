@@ -17,7 +17,7 @@ pub(crate) struct RecoveryFacts<'a> {
     pub guests: &'a BTreeMap<GuestId, GuestRecoveryInfo>,
     pub cluster: &'a ClusterSetup,
     pub nodes: &'a BTreeMap<NodeName, NodeStatus>,
-    /// For each storage that a guest of this cluster serves, that guest.
+    /// Maps a storage's name to the guest that serves it, for the storages that a guest of this cluster serves.
     pub servers: BTreeMap<&'a str, &'a GuestRecoveryInfo>,
     pub losses: NodeLosses<'a>,
 }

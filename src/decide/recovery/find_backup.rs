@@ -60,9 +60,9 @@ fn commands_for_newest_backup(
     commands
 }
 
-/// The earliest time at which a backup can belong to this guest. A guest that pitlane saw appear may have been restored
-/// from an older backup. So the time of its appearance counts in only two situations: it reuses another guest's ID, or
-/// it has no UUID or MAC address to check.
+/// The earliest time at which a backup can belong to this guest. This is the time at which pitlane saw the guest
+/// appear, but only if the guest reuses another guest's ID or has no UUID or MAC address to check. Otherwise there is
+/// no limit, because the guest may have been restored from an older backup.
 fn earliest_backup_time(recovery_info: &GuestRecoveryInfo) -> Option<Time> {
     let identity = &recovery_info.setup.identity;
     let is_new = recovery_info.history.predecessor.is_some() || identity.uuid_or_macs().is_empty();

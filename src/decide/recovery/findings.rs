@@ -124,7 +124,8 @@ impl CardInputs<'_> {
             BackupFlaw::Doubtful(why) => {
                 Some(format!("a newer backup on {} may be another guest's: {why}", copy.store))
             }
-            // The guest has an older good backup of its own, so somebody else is still writing backups under its ID.
+            // The newer backup is another guest's, although this guest has an older good one. So somebody else is still
+            // writing backups under this guest's ID.
             BackupFlaw::Foreign(why) if self.choice.best.is_some() => {
                 Some(format!("a newer backup on {} is another guest's: {why}", copy.store))
             }
@@ -199,7 +200,8 @@ impl CardInputs<'_> {
     fn unreplicated_disk_finding(&self) -> Option<RecoveryFinding> {
         let RestorePlanner { recovery_info, facts, .. } = self.planner;
         recovery_info.replicas.first()?;
-        // A disk that is also excluded from backups is disposable, such as swap or a cache.
+        // Ignore a disk that is excluded from both replication and backups. It holds disposable data, such as swap or a
+        // cache.
         let disk =
             recovery_info.setup.disks.iter().find(|disk| {
                 !disk.replicated && disk.backed_up && !facts.cluster.is_storage_shared(disk.storage_name())

@@ -19,7 +19,8 @@ pub(crate) const HA_RESTART_TIMEOUT: Duration = Duration::from_secs(600);
 /// The time at which each guest runs again, where it is known.
 pub(crate) type RecoveryForecast = BTreeMap<GuestId, Time>;
 
-/// When each backup server is free (`None`: unknown). The key `None` stands for the operator who runs the commands.
+/// For each backup server, the time at which it is free for the next restore; the value is `None` if that time is
+/// unknown. The entry with the key `None` holds the time at which the operator is free to run the next commands.
 type RestoreQueues<'a> = BTreeMap<Option<&'a String>, Option<Time>>;
 
 /// Forecasts the recovery, assuming that the operators continue at `now`. The restores of `earlier_outages` run first.
@@ -94,8 +95,8 @@ fn backup_server<'a>(restore: &'a GuestRestore, facts: &RecoveryFacts<'a>) -> Op
     facts.cluster.stores.get(from).and_then(|store| store.base.as_ref()).or(Some(from))
 }
 
-/// Whether `restore` must wait for `other`: all guests need `other`, or it serves a storage of `restore`, or it comes
-/// earlier in the owner's start order.
+/// Whether the guest of `restore` must wait for the guest of `other`. It must if all guests need that guest, if that
+/// guest serves one of its storages, or if that guest comes earlier in the owner's start order.
 pub(crate) fn must_wait_for(restore: &GuestRestore, other: &GuestRestore, facts: &RecoveryFacts) -> bool {
     let serves =
         |storage: &str| facts.servers.get(storage).is_some_and(|server| server.guest == other.recovery_info.guest);

@@ -12,8 +12,8 @@ use pitlane_model::time::{Time, age_at};
 const DESTROYED_GUEST_RETENTION: Duration = Duration::from_secs(30 * 24 * 3600);
 const FORMER_NAMES_KEPT: usize = 5;
 
-/// Adds the known history to `current`, which has only name, kind and identity. Returns `true` if it is the guest whose
-/// recovery info is stored under `id`.
+/// Fills in the history of `current`, which so far has only its name, kind and identity. Returns `true` if `current` is
+/// the same guest as the one whose recovery info is stored under `id`.
 pub(crate) fn fill_guest_history(id: GuestId, current: &mut KnownGuest, catalog: &RecoveryCatalog, now: Time) -> bool {
     let known = catalog.guests.get(&id).map(KnownGuest::from);
     let earlier = known.as_ref().or(catalog.cluster.destroyed_guests.get(&id));
@@ -45,11 +45,13 @@ pub(crate) fn fill_guest_history(id: GuestId, current: &mut KnownGuest, catalog:
     false
 }
 
-/// Whether both records describe one guest; `None` if that cannot be told. If the ID stayed listed, they do unless
-/// there is evidence against it. If the ID was free in between, evidence for it is needed.
+/// Whether both records describe the same guest; `None` if that is unknown. If the ID was in use the whole time, the
+/// guest counts as the same unless there is evidence against it. If the ID was free in between, it counts as the same
+/// only with evidence.
 fn is_same_guest(earlier: &KnownGuest, current: &KnownGuest) -> Option<bool> {
     let same = earlier.identity.is_same_guest(&current.identity);
-    // `pct set --net0` without `hwaddr` gives a container a new MAC address. Its earlier backups become doubtful.
+    // A container with the same name counts as the same guest even if its MAC address has changed, because `pct set
+    // --net0` without `hwaddr` assigns a new one. Its earlier backups then count as doubtful.
     let is_container = earlier.kind == GuestKind::Lxc && current.kind == GuestKind::Lxc;
     if is_container && earlier.gone_at.is_none() && earlier.name == current.name {
         return Some(true);

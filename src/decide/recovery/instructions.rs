@@ -214,8 +214,8 @@ impl InstructionBuilder<'_> {
         let cluster = self.facts.view.cluster().ok();
         let row = cluster.and_then(|cluster| cluster.guests.get(&id));
         let unlisted = cluster.is_some() && row.is_none();
-        // Once the guest's own disks are back, a recovery from a backup or replica is outdated unless it is already
-        // running.
+        // Once the guest's own disks are back, they are newer than any backup or replica. A recovery from such a copy
+        // then continues only if it is already running.
         let goes_on = |row: &&Guest| {
             self.outage.affects_guest(recovery_info)
                 || restore.restore_plan.backup_or_replica_id().is_none()
@@ -261,8 +261,8 @@ impl InstructionBuilder<'_> {
         (GuestRestoreState::Waits, advice)
     }
 
-    /// The next action for an HA guest. Moving its configuration file would stop HA for the whole cluster, so no
-    /// command does that.
+    /// The next action for a guest that HA manages. It never moves the guest's configuration file, because that would
+    /// stop HA for the whole cluster.
     fn next_action_for_ha(&self, restore: &GuestRestore) -> (GuestRestoreState, RecoveryInstruction) {
         let (recovery_info, view) = (&restore.recovery_info, self.facts.view);
         let state = guest_ha_state(recovery_info.guest, self.facts);

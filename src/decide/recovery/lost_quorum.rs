@@ -1,8 +1,8 @@
 //! Advice for a cluster that has lost quorum: run `pvecm expected`, once an operator has confirmed that every missing
 //! member is off.
 //!
-//! Without quorum no other evidence counts. A member that is only cut off may have quorum on its side, or get it with
-//! the same command.
+//! Without quorum, only that confirmation proves that a member is off. A member that is merely cut off from the network
+//! may still have quorum with other members, or may be given quorum with the same command.
 
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::ClusterSnapshot;

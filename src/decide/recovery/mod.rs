@@ -78,7 +78,7 @@ pub fn decide_catalog_update(
 ) -> TurnDecision {
     let (view, mut out) = (DecisionView::new(state, observed, rules), TurnDecision::default());
     if readings.survey.is_some() || readings.layout.is_some() {
-        // All cards depend on the storages, jobs and machines that were just read.
+        // Clear the cache, because every card depends on the storages, jobs and machines that were just read.
         *cards = CardCache::default();
     }
     let Some(mut new) = catalog::updated_catalog(old_catalog, readings, &view) else { return out };
@@ -120,7 +120,8 @@ pub fn build_recovery_view(
     }
 }
 
-/// The saved member list may predate a node's failure, and no plan may send a guest to that node.
+/// Returns a copy of the catalog in which the dead nodes of open outages are offline. The saved member list may be
+/// older than a node's failure, and no plan may send a guest to a dead node.
 fn with_dead_nodes_offline(catalog: &RecoveryCatalog, state: &StoredState) -> RecoveryCatalog {
     let mut catalog = catalog.clone();
     for outage in state.outages.iter().filter(|outage| outage.is_node_offline() && !outage.response.is_closed()) {

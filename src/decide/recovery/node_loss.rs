@@ -16,7 +16,7 @@ use crate::cluster_needs::quorum::VoteCount;
 use crate::cluster_needs::storage_servers::{ServerCandidate, ServerFinder, ServerHost, StorageServer};
 use crate::view::DecisionView;
 
-/// What the cluster would lose with each single node.
+/// For each node, what the cluster would lose if only that node failed.
 pub(crate) struct NodeLosses<'a> {
     pub servers: BTreeMap<&'a str, StorageServer>,
     pub votes: Option<&'a CorosyncVotes>,
@@ -100,7 +100,8 @@ fn nodes_critical_for_quorum<'a>(
     view: &DecisionView,
 ) -> BTreeMap<&'a NodeName, VoteCount> {
     let online = |node: &NodeName| nodes.get(node).is_some_and(|row| row.online);
-    // A cluster that has quorum without a node has survived that node's failure, perhaps with lowered expected votes.
+    // Skip offline nodes while the cluster has quorum. It has already survived their failure, perhaps because the
+    // expected votes were lowered.
     let open = nodes.keys().filter(|node| online(node) || view.cluster().is_err());
     let counts = open.map(|node| (node, VoteCount::from_votes(votes, |other| other != node && online(other))));
     counts.filter(|(_, count)| !count.has_majority()).collect()
@@ -144,14 +145,15 @@ pub(crate) fn add_served_storages(loss: &mut LostResources, facts: &RecoveryFact
     }
 }
 
-/// Whether a guest that serves a storage loses its data. It cannot start elsewhere if it uses a device of its node;
-/// with local disks it needs a current replica.
+/// Whether a guest that serves a storage loses its data in this failure. It does if it uses a device of its node,
+/// because it then cannot start elsewhere. It also does if it loses a disk that has no current replica.
 pub(crate) fn is_server_data_lost(server: &GuestRecoveryInfo, loss: &LostResources, facts: &RecoveryFacts) -> bool {
     let is_hit = server.node == loss.node || server.has_disk_on(&loss.storages);
     let has_replica = server.replicas.iter().any(|job| job.is_current());
     let mut lost = facts.lost_disks(server, loss);
     lost.retain(|disk| !disk.is_firmware_state());
-    // A passed-through disk controller keeps its data on the node, even if it is a mapped device.
+    // The data behind a passed-through disk controller stays on the node. So every PCI device ties the guest to its
+    // node, even one that is assigned through a device mapping.
     let is_tied = |key: &String| key.starts_with("hostpci") || !server.setup.requirements.mappings.contains_key(key);
     let all_replicated =
         lost.iter().all(|disk| has_replica && disk.replicated && !facts.cluster.is_storage_shared(disk.storage_name()));
@@ -167,7 +169,8 @@ fn disk_servers_on_same_node<'f>(
     servers.filter(|server| server.node == recovery_info.node && server.guest != recovery_info.guest)
 }
 
-/// Adjusts the plan's data age: shared disks are only as recent as the replica from which their server starts.
+/// Adjusts how old the guest's data is after the recovery. If the guest that serves its shared disks starts from a
+/// replica, those disks are only as recent as that replica.
 pub(crate) fn with_server_replica_age(
     plan: RestorePlan,
     recovery_info: &GuestRecoveryInfo,
@@ -185,8 +188,8 @@ pub(crate) fn with_server_replica_age(
     }
 }
 
-/// Whether the recovery time cannot be forecast: the guest waits for quorum or for Ceph, or HA tries to start it before
-/// an operator has started the server of its disks.
+/// Whether the guest's recovery time is impossible to forecast. That is so if the guest waits for quorum or for Ceph.
+/// It is also so if HA tries to start the guest before an operator has started the guest that serves its disks.
 pub(crate) fn has_no_forecast(
     recovery_info: &GuestRecoveryInfo,
     plan: &RestorePlan,

@@ -1,4 +1,4 @@
-//! Notices about red cards, outages and the vendor.
+//! Notices about red cards, outages and the hardware vendor's support ticket.
 
 use pitlane_model::ids::NodeName;
 use pitlane_model::journal::JournalEvent;
@@ -19,7 +19,8 @@ use crate::view::DecisionView;
 
 /// The most findings listed in one notice and in the journal.
 const FINDINGS_MAX: usize = 20;
-/// The subject of the notice that resolves the incidents opened by an outage's pages.
+/// The last part of the subject of the notice that says that an outage is over. That notice resolves the incidents that
+/// the outage's urgent notices opened.
 const OVER_SUBJECT: &str = "over";
 
 fn add_recovery_notice(

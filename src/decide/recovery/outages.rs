@@ -26,7 +26,8 @@ use crate::view::DecisionView;
 /// How long an outage must last before it is reported. Corosync occasionally drops a member for a few seconds, and
 /// storages are listed late after a boot.
 const ANNOUNCE_AFTER: Duration = Duration::from_secs(60);
-/// Proxmox lists a storage as available for this long after its last report.
+/// How long Proxmox still lists a storage as available after the storage last reported. A storage outage is backdated
+/// by this time.
 const STORAGE_STATUS_TTL: Duration = Duration::from_secs(300);
 /// If no operator has begun the recovery, guests that are still off this long after the node's return are assumed to be
 /// off on purpose.
@@ -216,7 +217,8 @@ fn track_power_off_proof(outage: &mut Outage, view: &DecisionView, decision: &mu
     }
 }
 
-/// Writes a journal entry when the cause is gone, and another when no guest is down. Either can come first.
+/// Writes one journal entry when the cause of the outage is gone, and another when no guest is down any more. Either
+/// can come first.
 fn track_outage_end(outage: &mut Outage, facts: &RecoveryFacts, decision: &mut TurnDecision) {
     let (view, node) = (facts.view, outage.node.clone());
     if outage.is_cause_present() {

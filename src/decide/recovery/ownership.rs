@@ -76,7 +76,8 @@ impl BackupOwner {
         [&self.guest.name].into_iter().chain(&self.guest.history.former_names).map(String::as_str).collect()
     }
 
-    /// Classifies a backup by its time. The guest appeared between the last poll without it and the first poll with it.
+    /// Classifies a backup by comparing its time with the time at which the guest appeared. The guest appeared between
+    /// the last poll that did not list it and the first poll that did.
     fn classify_by_first_sighting(&self, backup: &GuestBackup, notes_subject: NotesSubject) -> BackupOwnership {
         let KnownGuest { name, identity, created_at, history, .. } = &self.guest;
         let Some(seen_at) = created_at.filter(|at| backup.at < *at) else { return BackupOwnership::Own };

@@ -11,9 +11,11 @@ use pitlane_model::time::age_at;
 
 use crate::view::DecisionView;
 
-/// The watchdog resets a node about 70 s after its last update. HA itself waits for this duration.
+/// How long to wait until the watchdog has certainly reset a node. The reset comes about 70 s after the watchdog's last
+/// update, but HA itself waits this long.
 const WATCHDOG_RESET_TIME: Duration = Duration::from_secs(120);
-/// A BMC is read in the background, so its answer is one turn old.
+/// The maximum age of a BMC's power state that still counts as evidence. A BMC is read in the background, so its answer
+/// is already one turn old when it is used.
 const POWER_STATE_MAX_AGE: Duration = Duration::from_secs(90);
 
 /// `Ok` if the source proves that the node is off. Both variants hold the explanation for the operator.
@@ -56,7 +58,8 @@ pub(crate) fn may_run_recovery_commands(outage: &Outage, view: &DecisionView) ->
 fn watchdog_evidence(outage: &Outage, view: &DecisionView) -> EvidenceResult {
     let ha = view.ha_status().map_err(|wait| wait.to_string())?;
     let in_service = ha.nodes.get(&outage.node).is_some_and(|node| node.lrm == Some(LrmMode::Active));
-    // If the node was back between two observations, its local resource manager has written a newer timestamp.
+    // The node may have come back briefly between two observations. Its HA local resource manager has then written a
+    // newer timestamp, so count from that.
     let since = outage
         .availability
         .offline_since()

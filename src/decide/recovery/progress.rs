@@ -23,7 +23,7 @@ use super::restore_planner::set_restore_time;
 /// How long a guest must be listed as running to count as recovered. A moved guest keeps its last status from the dead
 /// node until its new node reports, and nodes report every 10 s.
 const MIN_RUNNING_TIME: Duration = Duration::from_secs(20);
-/// Turns are 10 s apart, so a shorter restore cannot be timed.
+/// The shortest restore whose duration is measured. Turns are 10 s apart, which is too coarse to time a shorter one.
 const MIN_MEASURED_RESTORE: Duration = Duration::from_secs(60);
 /// If the node was not observed for longer than this, it may have been back in between.
 pub(crate) const MAX_OBSERVATION_GAP: Duration = Duration::from_secs(600);
@@ -62,8 +62,8 @@ pub(crate) fn update_outage(
 pub(crate) fn update_outage_cause(outage: &mut Outage, cluster: &ClusterSnapshot, facts: &RecoveryFacts) {
     let (node, before) = (outage.node.clone(), (outage.is_node_offline(), outage.storages.clone()));
     if cluster.is_online(&node) {
-        // The node was off, so a storage that was declared lost may have been repaired. From here on, Proxmox's status
-        // counts.
+        // The node is back after being offline, so a storage that an operator declared lost may have been repaired.
+        // Drop the declarations and rely on the status that Proxmox reports.
         if outage.is_node_offline() {
             outage.declared.clear();
         }
@@ -76,7 +76,8 @@ pub(crate) fn update_outage_cause(outage: &mut Outage, cluster: &ClusterSnapshot
                 .collect();
             outage.storages = &inactive_storages(&node, cluster) & &used;
         } else if !outage.response.is_reported() {
-            // The node's status daemon hangs: the storages only looked inactive because their rows expired first.
+            // The node reports no status at all, so its status daemon hangs. Its storages only looked inactive because
+            // their status expired before the node's did.
             outage.storages.clear();
         }
     } else if !outage.is_node_offline() {
@@ -90,7 +91,8 @@ pub(crate) fn update_outage_cause(outage: &mut Outage, cluster: &ClusterSnapshot
             outage.unpaged_since.get_or_insert(facts.view.now);
         }
     }
-    // A storage that only an operator declared lost may have been repaired since.
+    // Once the outage is over, add no guests because of a storage that only an operator declared lost. That storage may
+    // have been repaired since.
     if outage.over_at.is_none()
         || outage.is_node_offline()
         || outage.storages != before.1
@@ -150,8 +152,8 @@ fn guest_info_at_fault(id: GuestId, listed_guest: &Guest, facts: &RecoveryFacts)
     }
 }
 
-/// Updates one guest's progress. Returns the guest as Proxmox lists it, but only in the turn in which it is confirmed
-/// as recovered.
+/// Updates one guest's progress. In the turn that confirms the guest's recovery, it returns the guest as Proxmox lists
+/// it; in other turns it returns `None`.
 fn track_guest_recovery<'c>(
     restore: &mut GuestRestore,
     is_affected: bool,

@@ -18,8 +18,8 @@ use crate::view::DecisionView;
 /// How long a finding must stay fixed before it can alert again. It is longer than a week, so that a backup or replica
 /// that is late on a daily or weekly schedule alerts only once.
 const REALERT_AFTER: Duration = Duration::from_secs(8 * 24 * 3600);
-/// The grace period after a case closes. A replication job that failed while its target was down retries within half an
-/// hour.
+/// How long after a case closes the cluster still counts as disturbed. A replication job that failed while its target
+/// node was down needs up to half an hour to retry.
 const SETTLE_TIME: Duration = Duration::from_secs(3600);
 
 pub(crate) fn alert_on_red_cards(
@@ -33,7 +33,8 @@ pub(crate) fn alert_on_red_cards(
     all.iter().for_each(|card| *counts.cards.entry(card.colour).or_default() += 1);
     decision.records.extend((counts != view.state.card_counts).then(|| counts.to_write()));
 
-    // When alerting becomes possible, findings that were only written to the journal are sent too.
+    // When paging has just become possible, forget which findings were reported. They were only written to the journal,
+    // and must now be sent too.
     let pages = view.rules.mode != AutomationMode::Observe && !view.rules.notify.page.is_empty();
     if !std::mem::replace(&mut catalog.cluster.pages, pages) && pages {
         catalog.guests.values_mut().for_each(|recovery_info| recovery_info.paged.clear());
@@ -65,7 +66,8 @@ pub(crate) fn alert_on_red_cards(
     notices::notify_red_cards(&turned_red, view, decision);
 }
 
-/// Whether a node is out of service or recently was. Operators learn of that by other means.
+/// Whether a node is out of service or recently was. New findings that depend on other nodes are then not alerted,
+/// because operators already know the cause.
 fn is_cluster_disturbed(view: &DecisionView) -> bool {
     view.state.cases.iter().any(|case| case.is_holding_node())
         || view.state.past.iter().any(|case| age_at(view.now, case.closed_at) < SETTLE_TIME)

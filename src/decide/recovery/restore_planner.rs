@@ -19,7 +19,8 @@ use super::rates::estimate_restore_time;
 use super::{backup_jobs, commands, ha_restarts};
 use crate::placement::{ArrivalMethod, GuestNeeds, UnmetRequirement};
 
-/// HA waits two minutes for the dead node's lock.
+/// The time that HA needs to restart a guest of a dead node. It includes the two minutes that HA waits for that node's
+/// lock.
 const HA_RESTART_TIME: Period = Period::mins(3);
 /// The time that an operator needs to paste the commands and see the guest start.
 const MANUAL_START_TIME: Period = Period::mins(1);

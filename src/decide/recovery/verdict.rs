@@ -1,6 +1,8 @@
-//! Builds the recovery cards of a verdict: what is left of each guest if the node, or the guest's storage, were lost at
-//! this moment. They use the verdict's own readings and work without a recovery catalog. If there is one, it adds each
-//! guest's history and the backup lists that take longer to read than a verdict can wait.
+//! Builds the recovery cards of a verdict. A card says what would be left of a guest if its node or its storage were
+//! lost now.
+//!
+//! The cards use the verdict's own readings, so they need no recovery catalog. If a catalog exists, it adds each
+//! guest's history, and the backup lists that are too slow to read for a verdict.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -23,7 +25,8 @@ use super::rates::estimate_restore_time;
 use crate::cluster_needs::served_storage::storages_served_by;
 use crate::view::DecisionView;
 
-/// The recovery catalog's backup lists are read every 15 minutes, and reading them may take several more.
+/// The maximum age of a backup list that a verdict takes from the recovery catalog. The catalog's lists are read every
+/// 15 minutes, and reading them may take several minutes more.
 const SLOW_LIST_MAX_AGE: Duration = Duration::from_secs(20 * 60);
 
 /// Returns the cards of a node's guests, without templates.
@@ -126,8 +129,8 @@ impl SlowBackupLists {
         })
     }
 
-    /// The storages, and the guest's backups on the slow ones. `None` for a guest that was not in the recovery catalog
-    /// when the lists were read.
+    /// Returns all storages, and the guest's backups on the storages that were too slow for the survey. Returns `None`
+    /// if the guest was not in the recovery catalog when the backup lists were read.
     fn backups_of_guest(
         &self,
         id: GuestId,

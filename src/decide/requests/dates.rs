@@ -86,8 +86,8 @@ pub(super) fn set_work_date(context: &mut CaseContext, operator: Person, date: W
     };
     let known_faults = context.case.faults.iter().filter(confirmed).cloned().collect();
     let schedule = &mut context.case.schedule;
-    // Setting the first date drops an earlier approval: approving sends the letters, and the operator had not seen
-    // them.
+    // Setting the first date drops an earlier approval. Approving scheduled work sends letters to customers, and the
+    // earlier approver had not seen those letters.
     if let (None, Phase::Preparing { approval, .. }) = (schedule.date, &mut context.case.phase) {
         *approval = None;
     }

@@ -1,4 +1,5 @@
-//! Refuses old requests. One that was delayed by a crash or a full disk was meant for a cluster state that may be gone.
+//! Refuses requests that are too old. If a crash or a full disk delayed a request, the cluster may have changed since
+//! the operator made it.
 
 use pitlane_model::request::{OperatorRequest, REQUEST_VALID_FOR};
 use pitlane_model::time::{age_at, format_timestamp};

@@ -1,6 +1,6 @@
-//! Detects alerts that use one host name in two domains, if no domain is configured for this cluster. One of the
-//! machines belongs to another site, so neither alert is acted on until a domain is configured. A single domain is no
-//! reason for doubt.
+//! Detects alerts that use the same host name with two different domains. One of the two machines must belong to
+//! another site, so pitlane acts on neither alert. The check applies only while no domain is configured for this
+//! cluster. A host name that appears with only one domain is accepted.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -8,15 +8,15 @@ use pitlane_model::text::address;
 
 use super::{MemberMatch, ResolverCluster, find_member};
 
-/// The default port of the manager's Prometheus module.
+/// The default port of the Ceph manager's Prometheus module.
 const CEPH_MANAGER_PORT: &str = ":9283";
 
-/// Returns the Ceph health check that the alert reports. `ceph_health_detail` has one series for the cluster, and none
-/// per host.
+/// Returns the Ceph health check that the alert reports, if any. Such an alert concerns no single host, because the
+/// metric `ceph_health_detail` covers the whole cluster.
 pub(super) fn ceph_health_check(labels: &Labels) -> Option<&str> {
     let name = labels.get("name").filter(|_| labels.get("ceph_daemon").is_none())?;
-    // A newer Ceph may have codes that pitlane does not know. No other metric of the manager has an upper-case `name`
-    // label.
+    // Also accept a name that only looks like a health code, because a newer Ceph may have codes that pitlane does not
+    // know. No other metric of the Ceph manager has an upper-case `name` label.
     let looks_like_a_code = name.contains('_') && name.chars().all(|c| c.is_ascii_uppercase() || c == '_');
     (ceph_codes::find_health_code(name).is_some() || looks_like_a_code && is_from_ceph_manager(labels)).then_some(name)
 }
@@ -27,8 +27,9 @@ pub(super) fn is_from_cluster_exporter(labels: &Labels) -> bool {
     labels.get("ceph_daemon").is_some() || has_node_id(labels) || is_from_ceph_manager(labels)
 }
 
-/// Returns the member that runs the exporter, if the alert names its subject by `ceph_daemon` or `id`. A node label
-/// that repeats this member describes the scrape target, and does not contradict the subject.
+/// Returns the member on which the exporter runs, but only if the alert names the affected OSD or node in its
+/// `ceph_daemon` or `id` label. A node label that names the exporter's member then only describes the scrape target, so
+/// it is not a conflict.
 pub(super) fn exporter_host(labels: &Labels, cluster: ResolverCluster) -> Option<NodeName> {
     let osd = labels.get("ceph_daemon").and_then(OsdId::from_daemon_name);
     let names_an_osd = osd.zip(cluster.ceph).is_some_and(|(osd, ceph)| ceph.osds.contains_key(&osd));
@@ -47,8 +48,8 @@ fn has_node_id(labels: &Labels) -> bool {
     labels.get("id").is_some_and(|id| id.starts_with("node/"))
 }
 
-/// Whether the alert comes from the Ceph manager's exporter. Ceph's rules named `CephNode…` do not: they read
-/// node_exporter, whose `instance` is the machine itself.
+/// Whether the alert comes from the Ceph manager's exporter. Alerts named `CephNode…` are excluded: Ceph's rules derive
+/// them from node_exporter, whose `instance` is the affected machine.
 fn is_from_ceph_manager(labels: &Labels) -> bool {
     let rule = labels.get("alertname").unwrap_or_default();
     let is_cephs_rule = labels.get("type") == Some("ceph_default") && !rule.starts_with("CephNode");

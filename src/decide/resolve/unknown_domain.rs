@@ -28,8 +28,8 @@ pub(crate) fn needs_approval(case: &Case, view: &DecisionView) -> bool {
     forgotten || unknown_domain_warning(case, view).is_some()
 }
 
-/// A plan warning if the case rests on an alert from an unknown domain. There is none if the other alerts alone would
-/// drain the node.
+/// Returns a warning for the plan if the case depends on an alert from an unknown domain. Returns `None` if the other
+/// alerts alone would drain the node.
 pub(crate) fn unknown_domain_warning(case: &Case, view: &DecisionView) -> Option<Wait> {
     if !matches!(case.origin, CaseOrigin::Alarm { .. }) {
         return None;

@@ -1,5 +1,5 @@
-//! Decides whether the next node of a round may begin. It is checked before the node's case is opened, in every turn
-//! until its guests leave, and once more before its work.
+//! Decides whether the next node of a round may begin. The checks run before the node's case is opened, then in every
+//! turn until the node's guests leave, and once more before the work on the node starts.
 
 use pitlane_model::case::{Case, PlanApproval};
 use pitlane_model::ids::NodeName;
@@ -38,7 +38,8 @@ pub(crate) fn ensure_no_other_case_first(
         time_until_date(other, turn.view.now) <= needs && !matches!(other.wait, Some(Wait::DateMissed { .. }))
     };
     let others = cases.iter().map(|other| &other.case).filter(|other| !other.belongs_to_round());
-    // A case that is due soon is named first, because skipping the node would not avoid it.
+    // Prefer to report a case that is due soon. The round would have to wait for that case even if an operator skipped
+    // this node.
     let first = others.filter(|other| &other.node == node || comes_soon(other)).min_by_key(|other| !comes_soon(other));
     let Some(first) = first else { return Ok(()) };
     let (case, node) = (first.id, first.node.clone());
@@ -48,8 +49,9 @@ pub(crate) fn ensure_no_other_case_first(
     })
 }
 
-/// Checks the mode, the first node's soak and the round's window. `case` is the node's case, if open; a date or an
-/// emergency that an operator gave it overrides the window.
+/// Checks that the mode allows work, that the first node's soak is over, and that the round's time window is open.
+/// `case` is the node's open case, if any. The window does not apply if an operator gave that case a date or declared
+/// it an emergency.
 pub(crate) fn ensure_may_begin_now(turn: &RoundContext, node: &NodeName, case: Option<&Case>) -> Result<(), Wait> {
     let (round, view) = (&turn.round, turn.view);
     let policy = view
@@ -134,7 +136,8 @@ fn node_unfit_wait(round: &Round, node: &NodeName, reason: String) -> Wait {
     Wait::NodeUnfit { round: round.name().to_owned(), node: node.clone(), why: reason }
 }
 
-/// Returns the round's approval as the approval of a node's drain plan, unless that plan has a new kind of downtime.
+/// Derives an approval of a node's drain plan from the approval of its round. Returns `None` if the plan causes a kind
+/// of downtime that was not approved for the round.
 pub(crate) fn approval_from_round(case: &Case, plan: &Plan, view: &DecisionView) -> Option<PlanApproval> {
     let approved = view.state.round.as_ref().filter(|_| case.belongs_to_round())?.plan.approved_plan()?;
     let covered = approved.plan.downtime.covers_downtime(&PlannedDowntime::from_plan(plan, view.cluster().ok()));

@@ -111,7 +111,8 @@ fn open_round_case<'a>(turn: &mut RoundContext<'a>, node: &NodeName, work: NodeW
         CaseContext::new(view, new_case(id, node, MANUAL_POLICY.into(), origin, Phase::new_preparing(view.now), view));
     case.case.work = Some(Box::new(work));
     case.record_event(JournalEvent::PersonOpened { node: node.clone(), by, reason });
-    // The round checks whether the case may begin from the next turn on, when the node's details have been read.
+    // Hold the new case back for this turn, because the node's details have not been read yet. From the next turn on,
+    // the round checks whether the case may begin.
     case.held_back = Some(wait_for_unread_source(ReadingSource::Node));
     if let Some(entry) = round.node_mut(node) {
         entry.cases.push(id);

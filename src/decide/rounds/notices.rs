@@ -1,5 +1,5 @@
-//! Notices about rounds. Rounds run at night, so a person is paged only if a node is out and cannot continue, or goes
-//! down.
+//! Notices about rounds. Rounds run at night, so they page a person only if a node goes down, or if the work is stuck
+//! while a node is out of service.
 
 use pitlane_model::case::Case;
 use pitlane_model::journal::JournalEvent;

@@ -21,8 +21,8 @@ pub(crate) fn halt_on_cluster_changes(turn: &mut RoundContext, cases: &[CaseCont
     if !turn.round.plan.was_approved() {
         return;
     }
-    // Alarms of the node being worked on are ignored: a reboot raises some, and the node's own proof waits until they
-    // end.
+    // Ignore alarms of the node that is being worked on. Its reboot raises some, and its case stays in the proving
+    // phase until they end.
     let at_work = |key: &FaultKey| {
         cases
             .iter()
@@ -55,7 +55,7 @@ pub(crate) fn halt_on_cluster_changes(turn: &mut RoundContext, cases: &[CaseCont
     }
 }
 
-/// Whether the fault has cleared for so long that firing again counts as a new alarm.
+/// Whether the fault's alerts ended so long ago that a new one counts as a new alarm.
 fn is_fault_cleared(key: &FaultKey, view: &DecisionView) -> bool {
     let cleared = |fault: &Fault| {
         let quiet = fault.quiet_since().zip(view.rules.find_policy(&fault.policy));
@@ -64,8 +64,8 @@ fn is_fault_cleared(key: &FaultKey, view: &DecisionView) -> bool {
     view.find_fault(key).is_ok_and(|fault| fault.is_none_or(cleared))
 }
 
-/// Detaches unrepaired faults from a closed case, where they would count as resolved. If no technician came, the case
-/// keeps only the faults that its reboot raised.
+/// Removes unrepaired faults from a closed case, because the faults of a closed case count as resolved. If no
+/// technician was called, the case keeps only the faults that the node's reboot raised.
 fn detach_unrepaired_faults(case: &mut CaseContext) {
     let unrepaired = !case.case.is_open() && case.last_attempt(&StepKey::OPEN_WORK_ORDER).is_none();
     let Some(work) = case.case.work.as_ref().filter(|_| unrepaired) else { return };
@@ -114,8 +114,8 @@ fn record_closed_case(turn: &mut RoundContext, case: &CaseContext, work: &NodeWo
     }
 }
 
-/// The halt that a journal event calls for, if any: its kind and its reason. `is_node_skipped` means that an operator
-/// gave the node up and expects that some guests do not return.
+/// Returns the kind of halt and its reason, if this journal event should halt the round. `is_node_skipped` means that
+/// an operator gave up on the node and expects that some guests will not return.
 fn halt_kind_and_reason(event: &JournalEvent, is_node_skipped: bool) -> Option<(StopOn, String)> {
     let sentence = || event.to_string().trim_end_matches('.').to_owned();
     Some(match event {

@@ -74,8 +74,8 @@ pub(super) fn check_reboot_starts(context: &CaseContext, work: &mut NodeWork) ->
     ))
 }
 
-/// Whether the current stage of the work has taken too long. A job may take twice the time allowed for a reboot, and so
-/// may the wait before it.
+/// Whether the current stage of the work has taken too long. The limit is twice the time allowed for a reboot. It
+/// applies to a job and, separately, to the wait before the job.
 pub(super) fn is_work_overdue(context: &CaseContext, work: &NodeWork) -> bool {
     age_at(context.view.now, work.since.max(context.case.phase.since())) >= work.back_within.0.saturating_mul(2)
 }

@@ -1,4 +1,5 @@
-//! Controls a round's own case before that case is decided: holds it back, aborts it, or hands it over to an alarm.
+//! Controls the case that a round has opened, before the turn decides that case. The round may hold the case back,
+//! abort it, or turn it into a repair if an alarm fires.
 
 use pitlane_model::case::{CaseEnding, CaseOrigin, Phase};
 use pitlane_model::journal::JournalEvent;
@@ -59,7 +60,8 @@ fn control_begun_case(turn: &mut RoundContext, case: &mut CaseContext) -> Result
     }
     let jobs_held = turn.round.status.current_halt().is_some_and(|halt| halt.holds_jobs);
     if let Some(stop) = turn.round.status.stop_request().cloned().filter(|_| not_begun || jobs_held) {
-        // The abort is refused only if the node has died, and then its case has already alerted an operator.
+        // The result can be ignored. The abort is refused only if the node has died, and the case has then already
+        // alerted an operator.
         drop(abort_case(case, stop));
     } else if case.case.active_helper_work().is_some() && !convert_to_alarm_case(turn, case) {
         if jobs_held {

@@ -21,11 +21,12 @@ pub(crate) fn plan_round_reads(state: &StoredState, read_plan: &mut ReadPlan) {
     let Some(round) = &state.round else { return };
     if round.latest_plan().is_none() {
         read_plan.software.extend(round.remaining_nodes().map(|entry| (entry.node.clone(), MAX_AGE_PLANNING)));
-        // On a slow cluster, an observation of several nodes is already stale when it ends.
+        // If the last reading was stale, read only one node at a time. On a slow cluster, reading several nodes takes
+        // so long that the result is already stale.
         let at_once = if round.wait.as_ref().is_some_and(Wait::is_about_stale_reading) { 1 } else { NODES_PER_READ };
         let unplanned = round.remaining_nodes().filter(|entry| entry.plan.is_none()).take(at_once);
         read_plan.nodes.extend(unplanned.map(|entry| entry.node.clone()));
-        // Any one survey includes the versions of all members.
+        // Make sure that at least one node is surveyed. A single survey is enough to learn the versions of all members.
         read_plan.surveys.extend(
             read_plan.nodes.iter().cloned().chain(round.remaining_nodes().take(1).map(|entry| entry.node.clone())),
         );

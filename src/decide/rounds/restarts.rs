@@ -16,9 +16,9 @@ pub(super) fn member_uptimes(cluster: &ClusterSnapshot) -> BTreeMap<NodeName, u6
     known.filter(|(_, secs)| *secs > 0).collect()
 }
 
-/// Whether the node has restarted, which it has if its uptime is shorter than the time since it was done. That time
-/// comes from the other members' uptimes, which clock changes do not affect. `elapsed_by_clock` is the fallback if they
-/// have all restarted too.
+/// Whether the node has restarted since the round finished it. It has if its uptime is shorter than the time that has
+/// passed since then. That time is measured by the other members' uptimes, which clock changes do not affect. If they
+/// have all restarted too, `elapsed_by_clock` is used.
 pub(super) fn has_restarted(
     node: &NodeName,
     uptimes_when_done: &BTreeMap<NodeName, u64>,

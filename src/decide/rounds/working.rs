@@ -28,7 +28,7 @@ const JOB_SETTLE_TIME: Duration = Duration::from_secs(30);
 const CALL_DELAY_MAX: Duration = Duration::from_secs(120);
 /// The most tries to start a job; together they take about ten minutes.
 const TRIES_MAX: u32 = 8;
-/// Network links and bonds need a few seconds to come up after a boot.
+/// How long the node's network bridges may take to appear after a boot. Links and bonds need a few seconds to come up.
 const BRIDGES_WITHIN: Duration = Duration::from_secs(120);
 
 pub(crate) fn run_helper_work(context: &mut CaseContext, mut work: NodeWork) -> Result<Phase, Wait> {
@@ -38,7 +38,8 @@ pub(crate) fn run_helper_work(context: &mut CaseContext, mut work: NodeWork) -> 
     };
     let was_stuck = work.is_stuck();
     let progress = advance_work_stage(context, &mut work, flags_held);
-    // Drop an earlier cancellation: whoever requested it did not know of this new failure.
+    // The work has just become stuck, so drop any earlier cancellation. The person who cancelled did not know of this
+    // failure.
     if let (false, true, Phase::HandedOver { cancelled, .. }) = (was_stuck, work.is_stuck(), &mut context.case.phase) {
         *cancelled = None;
     }
@@ -50,7 +51,8 @@ pub(crate) fn run_helper_work(context: &mut CaseContext, mut work: NodeWork) -> 
     let busy = Wait::HelperWorking { node: node.clone(), doing: work.describe_activity() };
     context.case.work = Some(Box::new(work.clone()));
     if work.stage != WorkStage::Over {
-        // The node's own failure is reported first, once. After that, a second failure takes priority.
+        // In the turn in which this node's work fails, report that failure. In other turns, a second failure in the
+        // cluster takes priority.
         let second = second_failure::find_second_failure(&context.case, context.view)
             .ok()
             .flatten()
@@ -185,7 +187,8 @@ impl NodeWorker<'_, '_> {
             (JobState::Ended, Some(code)) => format!("ended with code {code}"),
             _ => "was cut off".to_owned(),
         };
-        // The packages that the failed job did install count towards the reboot after the next try.
+        // Record the packages that the failed job did install. They count when pitlane decides, after the next try,
+        // whether the node needs a reboot.
         let arrived = installs.into_iter().filter(|(name, version)| self.software.packages.get(name) == Some(version));
         self.work.result.installed.extend(arrived);
         self.work.result.lines.clone_from(lines);
@@ -213,7 +216,7 @@ impl NodeWorker<'_, '_> {
             }
             _ => self.request_job(job)?,
         }
-        // The job's time limit counts from the call that reaches the node.
+        // Restart the job's time limit with each request, so that it counts from the request that reaches the node.
         self.work.since = now;
         failing.map_or(
             Err(Wait::HelperWorking { node: self.turn.case.node.clone(), doing: self.work.describe_activity() }),

@@ -64,8 +64,8 @@ impl<'a> DecisionView<'a> {
         }
     }
 
-    /// Like [`DecisionView::crush_host`], but returns `None` if the node's OSDs are spread over several hosts. One
-    /// check reports that, so the others need not.
+    /// Like [`DecisionView::crush_host`], but returns `None` instead of an error if the node's OSDs are spread over
+    /// several hosts. One check of the verdict reports that problem, so the other checks need not repeat it.
     pub(crate) fn crush_host_unless_split(&self, node: &NodeName) -> Result<Option<&'a HostName>, Wait> {
         match self.crush_host(node) {
             Err(Wait::HostSplit { .. }) => Ok(None),
@@ -85,7 +85,8 @@ impl<'a> DecisionView<'a> {
         match self.seen.may_stop.get(node) {
             Some(seen) => {
                 let answer = self.require_fresh(ReadingSource::OkToStop, seen)?;
-                // If Ceph was asked before the last disk was found, the next observation asks about all of them.
+                // The answer counts only if it covers all of these OSDs. If a failed disk was found after Ceph was
+                // asked, wait for the next observation, which asks about all of them.
                 if osds.is_subset(&answer.asked) {
                     Ok(answer)
                 } else {
@@ -122,11 +123,12 @@ impl<'a> DecisionView<'a> {
         Err(Wait::PgsUnclean { states: format_list(unclean.iter().map(|(state, n)| format!("{n} {state}"))) })
     }
 
-    /// Checks that the placement groups are clean, except for copies missing on other hosts. If this node's OSDs are
-    /// all up and another host's are down, waiting does not help and this node's noout protects nothing.
+    /// Checks that the placement groups are clean, but tolerates copies that are missing on other hosts. If this node's
+    /// OSDs are all up and another host's are down, waiting would not help, and keeping noout on this node would
+    /// protect nothing.
     ///
     /// # Errors
-    /// Some are not clean, or Ceph cannot be observed.
+    /// Some placement groups are not clean, or Ceph cannot be observed.
     pub(crate) fn ensure_pgs_clean_for_node(&self, node: &NodeName) -> Result<(), Wait> {
         // If the node's own OSDs are unknown, all placement groups must be clean.
         let Ok(Some(own)) = self.crush_host_unless_split(node) else { return self.ensure_pgs_clean() };
@@ -198,8 +200,8 @@ impl<'a> DecisionView<'a> {
         let member = members.find(|(name, row)| name.as_str() == machine || row.address.as_deref() == Some(machine));
         Ok(match member {
             Some((member, _)) => Some(member == node || self.nodes_off_for_other_cases(node).contains(member)),
-            // A host name that is no member's is a separate machine. An unknown address proves nothing: it may be a
-            // member's in another network.
+            // If the host name matches no member, the daemon runs on a separate machine. An unknown IP address proves
+            // nothing, because it may be a member's address in another network.
             None if host.is_some() && machine.parse::<IpAddr>().is_err() => Some(false),
             None => None,
         })

@@ -48,8 +48,8 @@ pub fn merge_delivered(known: &[&AlertEpisode], episode: &AlertEpisode) -> Merge
     };
     let superseded_at = |one: &AlertEpisode| match end {
         _ if same.is_none() && one.starts_at < start => Some(start),
-        // Two Prometheus servers saw the same firing begin at different times, so the later record ends at its own
-        // start.
+        // The other episode began during this one, so two Prometheus servers reported the same firing with different
+        // start times. End the later episode at its own start.
         Some(end) if start < one.starts_at && one.starts_at < end => Some(one.starts_at),
         _ => None,
     };
@@ -86,9 +86,11 @@ fn with_inferred_end(episode: &AlertEpisode, next_start: Time) -> AlertEpisode {
     AlertEpisode { ends_at: Some(next_start + INFERRED_END_OFFSET), ..episode.clone() }
 }
 
-/// Finds episodes that still fire although their label set has started again, each with that later start. Older
-/// versions stored such episodes. This is only for sites without an Alertmanager to poll, whose list is more reliable.
-/// `all` must be sorted by start.
+/// Finds episodes that are still marked as firing although a later episode of the same label set has begun. Each is
+/// returned with the start of that later episode. `episodes` must be sorted by start.
+///
+/// Older versions of pitlane stored such episodes. Use this only if there is no Alertmanager to poll, because
+/// Alertmanager's own list is more reliable.
 pub fn find_superseded_firing(episodes: &[AlertEpisode]) -> Vec<(EpisodeKey, Time)> {
     let mut next: HashMap<&Fingerprint, Time> = HashMap::with_capacity(episodes.len());
     let mut superseded = Vec::new();
@@ -99,8 +101,8 @@ pub fn find_superseded_firing(episodes: &[AlertEpisode]) -> Vec<(EpisodeKey, Tim
     superseded
 }
 
-/// Marks an end time as inferred from another episode. Reported ends are whole milliseconds; inferred ones have this
-/// offset added.
+/// The offset that is added to an end time that was inferred from another episode. Reported ends are whole
+/// milliseconds, so the offset tells the two kinds apart.
 const INFERRED_END_OFFSET: SignedDuration = SignedDuration::from_nanos(1);
 
 fn is_inferred_end(end: Time) -> bool {

@@ -107,9 +107,9 @@ impl AlertEpisode {
         self.ends_at = self.ends_at.max(delivery.ends_at);
     }
 
-    /// Whether this firing has ended, but an Alertmanager received the alert as firing after that end. This happens
-    /// when one peer loses contact with Prometheus and resolves an alert that the other still lists. A listing older
-    /// than the end is ignored.
+    /// Whether this episode has ended, but an Alertmanager received the alert as firing after that end. This happens
+    /// when one of two Alertmanagers loses contact with Prometheus and resolves an alert that the other still lists. A
+    /// listing older than the end is ignored.
     pub fn is_reopened_by(&self, listed: &ListedAlert) -> bool {
         self.ends_at.is_some_and(|end| listed.updated_at > end)
     }

@@ -15,11 +15,11 @@ use crate::time::{Period, Time};
 
 /// The creator's name that Alertmanager shows for pitlane's silences.
 pub const CREATED_BY: &str = "pitlane";
-/// The shortest duration of a silence. A shorter one could expire before a failed renewal is retried. One longer than
-/// `LEASE_MAX` would outlast its purpose.
+/// The shortest allowed duration of a silence. A shorter silence could expire before a failed renewal is retried.
+/// `LEASE_MAX` is the upper limit, so that a silence does not last long after the work.
 pub const LEASE_MIN: Period = Period::mins(10);
 pub const LEASE_MAX: Period = Period::hours(4);
-/// The number of alert names is limited because Alertmanager compares each of them with every alert.
+/// The maximum number of alert names in a silence. Alertmanager compares each name with every alert.
 pub const ALERTNAMES_MAX: usize = 50;
 
 /// What may be silenced while a node is out, and for how long at a time.
@@ -174,7 +174,8 @@ pub struct SilenceDebt {
     pub debt: Debt,
     /// The silence as it was requested, regardless of later configuration changes.
     pub silence: DesiredSilence,
-    /// The latest end ever requested. After it, the silence has expired even if Alertmanager cannot be read.
+    /// The latest end time that pitlane has ever requested for the silence. After that time the silence is known to
+    /// have expired, even if Alertmanager cannot be read.
     pub until: Time,
     /// Alertmanager's ID for the silence, once it has been observed.
     pub id: Option<String>,

@@ -10,15 +10,16 @@ use super::labels::Labels;
 /// The label that names the cluster when only one cluster is configured.
 pub const CLUSTER_LABEL: &str = "cluster";
 
-/// How alerts identify this site. An empty set excludes no alert.
+/// The label values and domains by which this site's alerts are recognized. If one of the sets is empty, alerts are not
+/// checked against it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AlertSite {
     /// The values that the `cluster` label has in this site's alerts.
     pub clusters: BTreeSet<String>,
     /// The DNS domains of this site's members.
     pub domains: BTreeSet<String>,
-    /// Whether the configuration sets the values of the `cluster` label explicitly. If so, operators need no hint about
-    /// them.
+    /// Whether the configuration sets the values of the `cluster` label explicitly. If it does not, operators may be
+    /// shown a hint about these values.
     #[serde(rename = "said", default)]
     pub configured: bool,
 }
@@ -39,7 +40,8 @@ impl AlertSite {
     }
 }
 
-/// `pve1.Paris.example.org` → `paris.example.org`; `None` for a name alone and for an address.
+/// Returns the domain of a host name in lower case: `paris.example.org` for `pve1.Paris.example.org`. Returns `None`
+/// for an IP address or a name without a domain.
 pub fn domain_of_host(host: &str) -> Option<String> {
     let host = host.trim_end_matches('.');
     let domain = host.split_once('.').map(|(_, domain)| domain.to_ascii_lowercase())?;

@@ -37,7 +37,7 @@ pub enum ExternalSystem {
     Prometheus,
     Alertmanager,
     RequestTracker,
-    /// A ticket system that a template describes.
+    /// A ticket system whose calls are defined by a template.
     TicketTemplate,
     Mail,
     /// A webhook that receives notices.
@@ -89,7 +89,7 @@ impl fmt::Display for CallEffect {
 }
 
 impl ExternalCall {
-    /// Creates a catalog entry without parameters. Its privilege is `anybody` if the call needs none.
+    /// Creates a catalog entry without parameters. Pass `anybody` as `privilege` if the call needs no privilege.
     pub fn new(
         system: ExternalSystem,
         method: impl fmt::Display,

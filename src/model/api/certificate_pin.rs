@@ -30,8 +30,9 @@ impl PinState {
         }
     }
 
-    /// Whether pitlane has lost access to the server, or soon will unless somebody acts. Self-signed certificates are
-    /// exempt from the expiry check: no authority renews them, and a pin ignores their dates.
+    /// Whether pitlane has lost access to the server, or soon will unless somebody acts. The expiry of a self-signed
+    /// certificate does not count: no authority renews such a certificate, and a pinned certificate is accepted even
+    /// after it expires.
     pub fn is_access_ending(&self, now: Time) -> bool {
         self.needs_attention(now) && !matches!(self, Self::Matches { self_signed: true, .. })
     }

@@ -7,7 +7,7 @@ use serde::Serialize;
 use crate::ids::NodeName;
 use crate::text::words::{format_count, format_list};
 
-/// Which nodes the sensor queries of the policies cover.
+/// Shows for which nodes Prometheus has the sensor data that the policies query.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct SensorCoverage {
     /// The number of policies that query Prometheus.
@@ -16,7 +16,7 @@ pub struct SensorCoverage {
     pub gaps: Vec<CoverageGap>,
 }
 
-/// Nodes for which the same policies have no sample.
+/// A group of nodes for which Prometheus has no data for the queries of certain policies.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct CoverageGap {
     pub policies: BTreeSet<String>,

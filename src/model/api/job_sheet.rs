@@ -71,8 +71,8 @@ impl JobSheetSettings {
 }
 
 impl MachineDetails {
-    /// Splits the serial number into the part shown on the sheet and the end that the technician must read from the
-    /// machine.
+    /// Splits the serial number in two. The job sheet shows the first part; the technician must read the last
+    /// characters from the machine.
     pub fn split_serial(&self) -> Option<(&str, &str)> {
         let serial = self.serial.as_deref()?.trim();
         let (at, _) = serial.char_indices().rev().nth(SERIAL_TYPED - 1)?;

@@ -25,8 +25,8 @@ pub(crate) const DESTRUCTIVE_PRIVILEGES: [(&str, &str); 12] = [
 /// The destructive privileges that Proxmox requires for listing backups.
 const BACKUP_PRIVILEGES: [&str; 2] = ["VM.Backup", "Datastore.AllocateSpace"];
 
-/// Privileges without which a drain works, but less well. Each entry has the alternative privileges, the path, and the
-/// consequence of lacking them.
+/// Optional privileges: a drain works without them, but less well. Each entry lists the privileges of which one is
+/// enough, their path, and what happens without them.
 pub(crate) const OPTIONAL_PRIVILEGES: [(&[&str], &str, &str); 3] = [
     (
         &["Datastore.Audit", "Datastore.AllocateSpace"],
@@ -85,7 +85,7 @@ impl TokenRights {
         }
     }
 
-    /// Removes the two privileges needed to list backups from `too_much`.
+    /// Accepts the two destructive privileges that are needed to list backups, by removing them from `too_much`.
     pub fn allow_backup_privileges(&mut self) {
         self.too_much.retain(|line| !self.needed_for_backups.contains(line));
     }

@@ -19,9 +19,10 @@ pub use text::{CalendarDate, ClockTime, NamedTimeZone};
 use super::ids::CalendarName;
 use super::time::{Period, Time, age_at, time_after};
 
-/// The first search horizon, long enough for any calendar that opens once a week.
+/// How many days ahead the first search for an opening looks. That is enough for any calendar that opens once a week.
 const NEAR_DAYS: u32 = 9;
-/// The full search horizon, for calendars that open only a few days a year. A later opening counts as never.
+/// How many days ahead the second search for an opening looks, for calendars that open only a few days a year. A
+/// calendar that opens later than that counts as never opening.
 pub const FAR_DAYS: u32 = 400;
 
 /// One `NAME.calendar.yaml`.
@@ -141,14 +142,14 @@ pub struct CalendarClosure {
     pub calendar: CalendarName,
     /// The next opening; `None` if there is none within [`FAR_DAYS`].
     pub opens: Option<LocalMoment>,
-    /// How long the work takes. Set only if the calendar opens earlier, but not for long enough.
+    /// How long the work takes. Set only if an earlier opening was skipped because it is too short for the work.
     pub needs: Option<Period>,
     /// The reason for the closed day, if the calendar gives one.
     pub why: Option<String>,
 }
 
 impl CalendarClosure {
-    /// A key that identifies this closure and does not change from turn to turn.
+    /// Identifies this `CalendarClosure` by a key that stays the same from turn to turn.
     pub(crate) fn stable_key(&self) -> String {
         let opens = self.opens.as_ref().map_or_else(|| "never".to_owned(), |opens| opens.at.to_string());
         format!("{}/{opens}", self.calendar)
@@ -223,7 +224,7 @@ impl Calendar {
             })
     }
 
-    /// The entry that closes this local day, if there is one.
+    /// The entry in the calendar's closed days that covers this local date, if any.
     fn closed_entry_for(&self, day: civil::Date) -> Option<&ClosedDays> {
         self.closed.iter().find(|closed| (closed.day.0..=closed.until.0).contains(&day))
     }
@@ -242,14 +243,15 @@ impl Calendar {
     /// counts.
     pub fn find_open_span(&self, at: Time, predicate: impl Fn(&OpenSpan) -> bool) -> Option<OpenSpan> {
         let near = self.open_spans(at, NEAR_DAYS);
-        // A span that reaches the end of the short horizon has an unknown length, so it is skipped here.
+        // Skip a span that is still open at the end of the first search, because its length is unknown.
         let found = near.into_iter().filter(|span| span.closes.is_some()).find(&predicate);
         found.or_else(|| {
             self.open_spans(at, FAR_DAYS).into_iter().map(|span| self.extend_cut_off_span(span)).find(predicate)
         })
     }
 
-    /// Recomputes a span that the search horizon cut off, starting the search at the span's beginning.
+    /// Looks for the end of a span that was still open when the search ended, by searching again from the span's
+    /// beginning.
     fn extend_cut_off_span(&self, span: OpenSpan) -> OpenSpan {
         let again = || self.open_spans(span.opens, FAR_DAYS).into_iter().next();
         if span.closes.is_some() { span } else { again().unwrap_or(span) }

@@ -228,7 +228,7 @@ fn is_open_by_reference(calendar: &Calendar, local_time: civil::DateTime) -> boo
 
 proptest::prop_compose! {
     fn any_hours()(from in 0_u32..96, length in 1_u32..=96) -> OpeningHours {
-        // Multiples of a quarter of an hour, at most one day long.
+        // A generated window begins and ends on a quarter of an hour, and lasts at most one day.
         let shown = |quarter: u32| format!("{:02}:{:02}", quarter / 4, quarter % 4 * 15);
         let to = if from + length <= 96 { from + length } else { from + length - 96 };
         let to = if to == from { from + 1 } else { to };
@@ -260,7 +260,7 @@ proptest::prop_compose! {
                 .collect(),
             also_open: extra.into_iter().map(|(d, hours)| ExtraWindow { day: day(d), hours, why: None }).collect(),
         };
-        // Not a whole minute, because a turn can happen at any time.
+        // Add seven seconds, so that the time is not a whole minute. A turn can happen at any time.
         (calendar, parse_time(around) + jiff::SignedDuration::from_secs(offset * 60 / 2 + 7))
     }
 }

@@ -41,7 +41,7 @@ pub struct Case {
     pub wait: Option<Wait>,
     /// Whether the journal already records that the maintenance exceeded its time limit.
     pub overran: bool,
-    /// The journal already records that it is too late to cancel the work in time.
+    /// Whether the journal already records that a cancellation can no longer restore everything within the time box.
     #[serde(default)]
     pub late: bool,
     /// A person chose to let Ceph heal: noout is released although OSDs are down.
@@ -109,7 +109,7 @@ pub enum Phase {
         since: Time,
         approval: Option<PlanApproval>,
         shown: Option<PlanHash>,
-        /// Guests on other nodes that are read in detail because they might be moved to make room.
+        /// Guests on other nodes that might be moved to make room. Their details are therefore read.
         #[serde(default)]
         room: BTreeSet<GuestId>,
     },
@@ -259,8 +259,9 @@ impl Case {
         !matches!(self.phase, Phase::Closed { .. })
     }
 
-    /// The time from which tasks and reboots are attributed to this case. Planned work is opened weeks ahead, so its
-    /// actual start counts, less one minute for clock skew between the members.
+    /// The time from which tasks and reboots are attributed to this case. Scheduled work may be opened weeks ahead, so
+    /// the time at which the work began is used if it is known. One minute is subtracted from that time, because the
+    /// members' clocks may differ.
     pub fn active_since(&self) -> Time {
         let begun = self.schedule.begun_at.and_then(|at| at.checked_sub(jiff::SignedDuration::from_mins(1)).ok());
         begun.map_or(self.opened_at, |at| at.max(self.opened_at))
@@ -273,14 +274,14 @@ impl Case {
         }
     }
 
-    /// Whether the case is part of a round. Use this to search for such cases; where behaviour differs between a
-    /// round's and a technician's case, match on [`Case::worker`].
+    /// Whether the case is part of a round. Use this only to find such cases. Code that treats a round's case
+    /// differently from a technician's should match on [`Case::worker`].
     pub fn belongs_to_round(&self) -> bool {
         matches!(self.worker(), Worker::Helper(_))
     }
 
-    /// Whether the case's drain counts against the daily limit. That limit is reserved for faulty nodes; the drains of a
-    /// round were approved together.
+    /// Whether the case's drain counts against the daily limit on drains. The drains of a round do not count, because
+    /// they were approved together and the limit is meant for faulty nodes.
     pub fn counts_against_daily_limit(&self) -> bool {
         match self.worker() {
             Worker::Technician => true,
@@ -316,8 +317,8 @@ impl Case {
         }
     }
 
-    /// Whether the case is blocked on an approval. A case that waits for its time or for another node can be approved,
-    /// but does not ask for it.
+    /// Whether a missing approval is what blocks the case. This is false for a case that waits for its date or for
+    /// another node, although such a case can already be approved.
     pub fn needs_approval(&self) -> bool {
         let asks = matches!(self.wait, Some(Wait::Approval { .. } | Wait::SecondPerson { .. }));
         asks && self.approvable_plan().is_some()
@@ -337,7 +338,8 @@ impl Case {
     pub fn is_holding_node(&self) -> bool {
         match self.phase {
             Phase::Confirming { .. } | Phase::Preparing { .. } | Phase::Closed { .. } => false,
-            // An unreachable ticket system keeps the case open, but the node is already available for guests.
+            // If only the work order is still owed, the node is already back in service. The case may stay open just
+            // because the ticket system is unreachable.
             Phase::GivingBack { .. } => !self.owed.is_settled_except_work_order(),
             _ => true,
         }

@@ -1,4 +1,5 @@
-//! A machine's parts before the work, and the differences that operators and the proof have found since.
+//! The inventory of a machine's parts before the work, and the differences that operators or the checks of the proving
+//! phase have found since.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,10 +12,11 @@ use crate::time::Time;
 /// What a case stores about its machine's hardware.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct CaseHardware {
-    /// The inventory before the drain, from each source that was readable then. Other sources cannot be compared.
+    /// The inventory from before the drain, for each source that could be read then. Only these sources can be compared
+    /// after the repair.
     #[serde(default)]
     pub baseline: BTreeMap<PartSource, InventoryBaseline>,
-    /// Differences that a person explained.
+    /// Differences from the baseline that a person has accepted as intended.
     #[serde(default, with = "pairs")]
     pub accepted: BTreeMap<PartKey, AcceptedDifference>,
     /// Sources that an operator excluded from the comparison, for example because the controller was replaced too.
@@ -35,7 +37,7 @@ pub struct CaseHardware {
     /// An operator's statement that the missing OSDs will not return.
     #[serde(default)]
     pub osds_given_up: Option<AcceptedDifference>,
-    /// The baseline has been recorded in the journal.
+    /// Whether the journal already records the baseline.
     #[serde(default)]
     pub told: bool,
 }
@@ -56,13 +58,13 @@ pub struct AcceptedDifference {
 }
 
 impl CaseHardware {
-    /// The machine's serial number according to its BMC. This may be the mainboard's, which is not printed on every
-    /// label.
+    /// The machine's serial number according to its BMC. This may be the mainboard's serial number, which is not always
+    /// printed on the machine's label.
     pub fn machine_serial(&self) -> Option<&str> {
         let boards = &self.baseline.get(&PartSource::Bmc)?.inventory.parts;
         let boards = boards.iter().filter(|(key, part)| key.kind == PartKind::Board && part.serial.is_some());
         let boards: Vec<(&PartKey, &HardwarePart)> = boards.collect();
-        // Power supplies and risers are also listed as boards.
+        // The BMC also lists power supplies and risers as boards, so prefer the entry for the machine itself.
         let own = boards.iter().find(|(key, _)| key.slot.ends_with("FRU Device"));
         own.or(boards.first().filter(|_| boards.len() == 1))?.1.serial.as_deref()
     }

@@ -18,12 +18,12 @@ use crate::time::{Period, Time, age_at, time_after};
 #[serde(default)]
 pub struct WorkSchedule {
     pub date: Option<WorkDate>,
-    /// Faults that an operator knows about. They do not start the work before its date.
+    /// Faults that an operator already knows about. These faults do not make the work start before its date.
     pub known_faults: BTreeSet<FaultKey>,
     pub approved: Option<ApprovedEffect>,
-    /// When an operator allowed the work to proceed without the answers that were missing then.
+    /// When an operator allowed the work to proceed although some customers had not answered yet.
     pub waived_at: Option<Time>,
-    /// Guests without a known owner for which the operator allowed the work to proceed.
+    /// Guests that have no known owner to ask. An operator has allowed the work to proceed anyway.
     pub waived_guests: BTreeSet<GuestId>,
     /// The work does not wait for any customer. The journal records the reason.
     pub emergency: bool,

@@ -26,7 +26,8 @@ pub struct AnswerHistory {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CustomerAnswer {
     pub at: Time,
-    /// The number of the letter that first announced the date being answered; see [`CustomerLetter::question`].
+    /// Identifies what the customer answered: it is the number of the letter that first announced that date. See
+    /// [`CustomerLetter::question`].
     pub question: usize,
     /// The start of the work that the answer refers to.
     pub begins: Time,
@@ -54,7 +55,8 @@ pub struct AnswerLink {
     pub case: Option<CaseId>,
 }
 
-/// Records that a link was fetched, possibly by a mail scanner. The ledger shows it, but no decision depends on it.
+/// Records that a link was fetched, possibly by a mail scanner. Operators can see this record, but no decision depends
+/// on it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LinkOpened {
     pub customer: CustomerId,

@@ -34,7 +34,8 @@ pub struct BusinessHours<'a> {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Holiday {
     Once(Date),
-    /// The same date each year or, with `weekday`, the first such weekday on or after that date.
+    /// A holiday on the same date each year. If `weekday` is set, the holiday is the first such weekday on or after
+    /// that date.
     Yearly {
         month: i8,
         day: i8,
@@ -54,8 +55,9 @@ impl<'a> BusinessHours<'a> {
         BUSINESS_HOURS.contains(&local.hour()) && self.is_working_day(local.date())
     }
 
-    /// The latest time, no later than `at`, at which a reminder should be sent: on a working day, between the start of
-    /// business and the start of the last business hour. An early reminder is better than a late one.
+    /// Returns the latest time at or before `at` that is suitable for a reminder. A suitable time is on a working day,
+    /// between the start of business and the start of the last business hour. The search goes backwards, because an
+    /// early reminder is better than a late one.
     pub fn latest_reminder_time(&self, at: Time) -> Option<Time> {
         let days = self.zone.to_datetime(at).date().series((-1).day()).take(31);
         let hour = |day: Date, hour| self.zone.to_timestamp(day.at(hour, 0, 0, 0)).ok();
@@ -141,7 +143,8 @@ mod tests {
         for (country, at, expected) in [
             ("DE", "2027-03-24T10:30:00Z", "2027-03-24T10:30:00Z"),
             ("DE", "2027-03-24T20:00:00Z", "2027-03-24T17:00:00Z"),
-            // The night after Easter Monday. Good Friday is a working day in France.
+            // In the night after Easter Monday, the last working day is Thursday in Germany. In France it is Good
+            // Friday.
             ("DE", "2027-03-30T03:00:00Z", "2027-03-25T17:00:00Z"),
             ("FR", "2027-03-30T03:00:00Z", "2027-03-26T17:00:00Z"),
             ("US", "2027-11-25T12:00:00Z", "2027-11-24T17:00:00Z"),

@@ -59,8 +59,9 @@ impl<'a> Correspondence<'a> {
         all
     }
 
-    /// The answer that currently applies. "Read" applies to one date and effect. An objection holds until the date
-    /// changes or the customer agrees. A request for a call holds until the next answer.
+    /// The customer's answer that currently applies. The answer "Read" is valid only while the announced date and the
+    /// effect on the customer's guests stay the same. An objection holds until the date changes or the customer agrees.
+    /// A request for a call holds until the next answer.
     pub fn current_answer(&self) -> Option<&'a CustomerAnswer> {
         let mut since_read = self.answers.iter().rev().take_while(|answer| answer.choice != AnswerChoice::Read);
         let asked_about = self.question_letter().update.begins;
@@ -70,7 +71,8 @@ impl<'a> Correspondence<'a> {
         objection.or(self.answers.last().filter(counts))
     }
 
-    /// When a relay first accepted a letter with the current date and effect.
+    /// When a mail relay or gateway first accepted a letter that announces the current date and the current effect on
+    /// the customer's guests.
     pub fn accepted_at(&self) -> Option<Time> {
         self.letters_of_current_question().find_map(|letter| letter.delivery.accepted_at())
     }
@@ -104,7 +106,7 @@ impl<'a> Correspondence<'a> {
         WorkDate { begins: self.newest.update.begins, ends: self.newest.update.ends }
     }
 
-    /// The letter that first announced the current date and effect.
+    /// The first letter that announced the current date of the work and its current effect on the customer's guests.
     pub fn question_letter(&self) -> &'a CustomerLetter {
         self.letters_of_current_question().next().unwrap_or(self.newest)
     }

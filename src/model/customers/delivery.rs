@@ -16,7 +16,8 @@ pub struct LetterDelivery {
     #[serde(rename = "aboard")]
     pub channels_on_node: BTreeSet<ChannelName>,
     pub tries: Vec<RouteAttempt>,
-    /// Every route was tried without a reliable acceptance.
+    /// Every route was tried, but the letter was not accepted by any channel that runs outside the node under
+    /// maintenance.
     pub exhausted: bool,
     /// No more attempts are made: the letter was accepted, replaced by a newer one, or given up.
     pub ended: bool,
@@ -100,7 +101,7 @@ impl LetterDelivery {
         }
     }
 
-    /// When a channel that does not run on the node accepted the letter.
+    /// When the letter was accepted by a channel. Channels that run on the node under maintenance do not count.
     pub fn accepted_at(&self) -> Option<Time> {
         let enough = |last: &&RouteAttempt| {
             last.outcome == RouteOutcome::Accepted && !self.channels_on_node.contains(&last.route.channel)
@@ -112,8 +113,8 @@ impl LetterDelivery {
         self.tries.iter().filter(|last| matches!(last.outcome, RouteOutcome::Bounced(_)))
     }
 
-    /// Whether the route's address bounced on any channel. Another relay would accept the invalid address and hide the
-    /// problem.
+    /// Whether mail to the route's address bounced on any channel. Such an address is not tried again, because another
+    /// relay would accept it and hide the problem.
     fn has_address_bounced(&self, route: &CustomerRoute) -> bool {
         self.bounced_attempts().any(|last| last.route.address == route.address)
     }

@@ -41,14 +41,14 @@ pub struct Customer {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CustomerRoute {
     pub channel: ChannelName,
-    /// Empty if the channel is dedicated to this customer.
+    /// The customer's address on the channel. Empty if the channel leads only to this customer.
     pub address: String,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CustomerList {
     pub customers: BTreeMap<CustomerId, Customer>,
-    /// The guests whose owners the list names directly.
+    /// The owners of those guests that the customer list itself assigns to customers.
     pub guests: BTreeMap<GuestId, BTreeSet<CustomerId>>,
 }
 

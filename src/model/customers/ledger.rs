@@ -1,4 +1,5 @@
-//! Views of customers for operators: the ledger of a case, letter previews, and all data stored about one customer.
+//! What operators see about customers: the ledger (each customer's letters and answers in one case), letter previews,
+//! and all data stored about one customer.
 
 use serde::{Deserialize, Serialize};
 
@@ -16,7 +17,8 @@ pub struct CustomerLedger {
     pub case: CaseId,
     /// The customers; those who need the operator's attention come first.
     pub customers: Vec<CustomerLedgerRow>,
-    /// The number of affected customers who get no letter, taken from [`CustomerOutlook`] until the work begins.
+    /// The number of customers who have guests on the node but get no letter. It is taken from [`CustomerOutlook`]
+    /// until the work begins.
     pub undisturbed: usize,
     pub unowned: Vec<GuestId>,
     /// Why the customer list could not be read.
@@ -124,7 +126,7 @@ impl CustomerLedger {
         }
     }
 
-    /// Sentences that count the customers by status and name what is unknown.
+    /// Sentences that say how many customers have each contact status, and which information is missing.
     pub fn summary_sentences(&self) -> Vec<String> {
         let alike = self.customers.chunk_by(|a, b| a.standing == b.standing);
         let statuses = format_list(alike.map(|some| format!("{} {}", some.len(), some[0].standing)));

@@ -20,7 +20,8 @@ pub struct CustomerLetter {
     pub case: CaseId,
     /// The sequence number, counted from 0 for each customer and case.
     pub number: usize,
-    /// The number of the letter that first announced this date and effect. An answer applies to one such question.
+    /// The number of the first letter that announced this date and this effect on the customer's guests. Letters with
+    /// the same value ask the same question, so one answer applies to all of them.
     pub question: usize,
     /// When the first letter to this customer about this case was written. It is part of message IDs, because case
     /// numbers restart if the store is lost.
@@ -59,10 +60,10 @@ pub struct GuestEffect {
     pub harm: GuestHarm,
     /// For a restart: how long the guest is down each time.
     pub off_for: Option<Period>,
-    /// For an outage: the state of the data with which the guest is recovered.
+    /// For an outage: how recent the guest's data is after the recovery.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub data: Option<DataState>,
-    /// For an outage: what else the recovery cannot restore.
+    /// For an outage: the disks and settings that the guest loses in the recovery.
     #[serde(default, skip_serializing_if = "RecoveryLosses::is_empty")]
     pub losses: RecoveryLosses,
 }
@@ -117,7 +118,7 @@ impl LetterOccasion {
         matches!(self, Self::Outage | Self::OutageUpdate | Self::Recovered)
     }
 
-    /// The occasion's name, which is also the suffix of its text keys.
+    /// The occasion's name. The keys of the letter texts for this occasion end in this name.
     pub fn name(self) -> &'static str {
         match self {
             Self::Announced => "announced",

@@ -24,7 +24,8 @@ const TOKEN_LEN: usize = 32;
 pub struct Letterhead {
     pub provider: HostingProvider,
     pub texts: Arc<Translations>,
-    /// Tokens are derived from this secret, so a resent letter has the same link and the store needs only hashes.
+    /// The secret from which the tokens in customers' links are derived. A letter that is sent again therefore has the
+    /// same link, and the store needs only the tokens' hashes.
     pub secret: String,
 }
 
@@ -172,8 +173,8 @@ impl LetterWording<'_> {
         })
     }
 
-    /// The calendar entry. It links to the public page, because calendars are shared with people who should not be able
-    /// to answer.
+    /// The calendar entry for the work. It links to the public status page instead of the customer's page, because a
+    /// calendar may be shared with people who must not answer for the customer.
     pub fn calendar_event(&self) -> CalendarEvent {
         let CustomerLetter { case, number, update, customer, guests, .. } = self.letter;
         CalendarEvent {

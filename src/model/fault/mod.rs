@@ -1,8 +1,8 @@
 //! A fault is what is broken, identified by node, class and component. Alerts are only evidence of it.
 //!
-//! Two exporters that see one broken fan raise two alerts, and a rule that puts the health into a label changes the
-//! fingerprint between warning and critical. A fault is therefore keyed on the broken part, with its alert episodes
-//! attached.
+//! One broken part can cause several alerts. Two exporters may report the same fan, and an alert that has the part's
+//! health in a label gets a new fingerprint when it goes from warning to critical. A fault is therefore identified by
+//! the broken part, and holds the episodes of all its alerts.
 
 pub mod recurring;
 
@@ -59,8 +59,9 @@ impl Fault {
         if self.is_firing() { None } else { self.episodes.iter().filter_map(|e| e.ends_at).max() }
     }
 
-    /// How many times the part failed since `since`. This is a lower bound, because Alertmanager hides alerts that come
-    /// and go between two flushes. The count is per fingerprint, so two alerts about one failure count once.
+    /// How many times the part failed since `since`. Episodes are counted for each fingerprint separately, so that two
+    /// alerts about one failure count once. The result is a lower bound, because Alertmanager does not report an alert
+    /// that starts and ends between two of its notifications.
     pub fn count_failures_since(&self, since: Time) -> usize {
         let mut starts: BTreeMap<&Fingerprint, Vec<Time>> = BTreeMap::new();
         for episode in self.episodes.iter().filter(|e| e.starts_at >= since) {

@@ -21,7 +21,7 @@ use crate::wait::Wait;
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(tag = "noted")]
 pub enum JournalEvent {
-    // Events about opening a case.
+    // The events below concern the opening of a case.
     #[serde(rename = "alarm-opened")]
     AlarmOpened { node: NodeName, fault: FaultKey },
     #[serde(rename = "person-opened")]
@@ -37,11 +37,12 @@ pub enum JournalEvent {
     ConfirmedFlapping { fault: FaultKey, episodes: u32, within: Period },
     #[serde(rename = "false-alarm")]
     FalseAlarm { reading: String },
-    /// A part that was repaired before fails again. `enough` means that it is to be replaced.
+    /// A part that was repaired before fails again. `enough` is true if the part has failed so often that it is to be
+    /// replaced.
     #[serde(rename = "came-again")]
     FaultRecurred { fault: FaultKey, times: u32, within: Period, cases: Vec<CaseId>, enough: bool },
 
-    // Events about plans, approvals and replacing disks while the node stays in service.
+    // The events below concern plans, approvals and replacing disks while the node stays in service.
     /// A plan was made. `stops`, the number of guests to shut down, is `None` in entries that were written without this
     /// count.
     #[serde(rename = "planned")]
@@ -80,7 +81,7 @@ pub enum JournalEvent {
     #[serde(rename = "osd-replaced")]
     OsdReplaced { gone: Vec<OsdId>, new: Vec<OsdId> },
 
-    // Events about scheduled work and customers.
+    // The events below concern scheduled work and customers.
     #[serde(rename = "scheduled")]
     Scheduled { by: Person, begins: Time, ends: Time, reason: String },
     #[serde(rename = "approval-carried")]
@@ -96,10 +97,11 @@ pub enum JournalEvent {
     #[serde(rename = "customers-unknown")]
     CustomersUnknown { why: String },
 
-    // Events while a node is being drained.
+    // The events below occur while a node is being drained.
     #[serde(rename = "parts-listed")]
     PartsListed { sources: Vec<(PartSource, usize)>, blind: Vec<(PartSource, String)> },
-    /// Another policy also confirms an alarm of the case, and that policy's calendar is open.
+    /// The case may begin now, because another policy also confirms one of its alarms and that policy's calendar is
+    /// open.
     #[serde(rename = "begins-sooner")]
     BeginsSooner { policy: PolicyName },
     #[serde(rename = "drain-begins")]
@@ -138,7 +140,7 @@ pub enum JournalEvent {
     GuestResumed { guest: GuestId, name: String, node: NodeName },
     #[serde(rename = "runs-again")]
     RunsAgain { guest: GuestId, name: String },
-    /// The guest cannot start on the node to which it was moved.
+    /// The guest is moved back, because it cannot start on the node to which it was moved.
     #[serde(rename = "brought-back")]
     BroughtBack { guest: GuestId, name: String, from: NodeName, to: NodeName, why: String },
     #[serde(rename = "retried")]
@@ -162,7 +164,7 @@ pub enum JournalEvent {
     MaintenanceSetByOthers { node: NodeName },
     #[serde(rename = "noout-theirs")]
     NooutSetByOthers { host: HostName },
-    /// A person set `noout` after Ceph had acknowledged that pitlane cleared its own flag.
+    /// Somebody else set `noout` after pitlane had cleared its own flag. pitlane leaves the new flag in place.
     #[serde(rename = "noout-set-again")]
     NooutSetAgain { host: HostName },
     #[serde(rename = "outgrown")]
@@ -172,7 +174,7 @@ pub enum JournalEvent {
     #[serde(rename = "took")]
     DrainTimed { node: NodeName, took: DrainTimes },
 
-    // Events during the repair and the health checks after it.
+    // The events below occur during the repair and the health checks after it.
     #[serde(rename = "handed-over")]
     HandedOver { node: NodeName },
     #[serde(rename = "work-order-asked")]
@@ -196,7 +198,8 @@ pub enum JournalEvent {
     SilenceTakenOver { node: NodeName, changed: bool },
     #[serde(rename = "silence-lapsed")]
     SilenceLapsed { node: NodeName },
-    /// A person extended the silence, and Alertmanager does not answer.
+    /// pitlane cannot end its silence, because Alertmanager does not answer. A person has extended that silence to
+    /// `until`.
     #[serde(rename = "silence-outlives")]
     SilenceCannotBeEnded { node: NodeName, until: Time },
     #[serde(rename = "claimed-done")]
@@ -210,13 +213,13 @@ pub enum JournalEvent {
     Cancelled { by: Person, reason: String },
     #[serde(rename = "called-off-halfway")]
     CalledOffHalfway { by: Person, reason: String },
-    /// The case was aborted while the machine was already back and being proved.
+    /// A person aborted the case during the health checks that follow the repair.
     #[serde(rename = "called-off-proving")]
     CalledOffProving { by: Person, reason: String },
     #[serde(rename = "overrun")]
     TimeBoxOverrun { time_box: Period },
-    /// The last moment has come at which an abort can restore everything within the maintenance's time limit. `choose`
-    /// means that the policy requires a person to decide.
+    /// This is the last moment at which aborting the case still restores everything within its time box. `choose` is
+    /// true if the policy requires a person to decide.
     #[serde(rename = "last-safe-abort")]
     LastSafeAbort { within: Period, ends: Time, way_back: Period, choose: bool },
     #[serde(rename = "node-back")]
@@ -236,7 +239,7 @@ pub enum JournalEvent {
     #[serde(rename = "proved")]
     Proved { soak: Period },
 
-    // Events while changes are undone and the case is closed.
+    // The events below occur while changes are undone and the case is closed.
     #[serde(rename = "return-begins")]
     ReturnBegins { why: CaseEnding },
     #[serde(rename = "return-stopped")]
@@ -275,7 +278,7 @@ pub enum JournalEvent {
     /// handles the guest.
     #[serde(rename = "left-there")]
     LeftThere { guest: GuestId, name: String, why: String },
-    /// The guest was stopped away from its home node, where pitlane never stops guests.
+    /// Somebody else stopped the guest while it was away from its home node. It returns home stopped.
     #[serde(rename = "stopped-by-owner")]
     StoppedByOwner { guest: GuestId, name: String, node: NodeName },
     #[serde(rename = "stays-down")]
@@ -290,7 +293,7 @@ pub enum JournalEvent {
     #[serde(rename = "closed")]
     Closed { ending: CaseEnding, took: Period, stay: usize },
 
-    // Events about notices, operators' requests and pitlane itself.
+    // The events below concern notices, operators' requests and pitlane itself.
     #[serde(rename = "paged")]
     Paged { fault: FaultKey, nobody: bool },
     #[serde(rename = "recorded")]
@@ -325,7 +328,7 @@ pub enum JournalEvent {
     #[serde(rename = "machine-clock-right")]
     MachineClockRight,
 
-    // Events of rolling updates (rounds).
+    // The events below concern rolling updates (rounds).
     #[serde(rename = "round-started")]
     RoundStarted { round: String, by: Person, work: String, nodes: usize },
     #[serde(rename = "round-refused")]
@@ -365,7 +368,7 @@ pub enum JournalEvent {
     #[serde(rename = "other-kernel")]
     OtherKernel { node: NodeName, runs: String, expected: String },
 
-    // Events about red cards, outages and vendors.
+    // The events below concern red cards, outages and vendors.
     #[serde(rename = "red-card")]
     RedCard { guests: Vec<GuestId>, finding: String },
     #[serde(rename = "restore-tried")]

@@ -1,4 +1,4 @@
-//! Parts of journal sentences that take more than a format string.
+//! Builds the parts of journal sentences that need more logic than a format string.
 
 use crate::customers::LetterOccasion;
 use crate::observed::PartSource;

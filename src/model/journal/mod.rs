@@ -1,4 +1,5 @@
-//! The journal: a record for people, written by the decisions themselves, and fit to be read to a customer.
+//! The journal tells people what pitlane decided and did. The code that makes a decision also writes its entry. Every
+//! entry must be suitable for reading to a customer.
 //!
 //! To add an event, add a variant in `event.rs`. The compiler then asks for its sentence in `message.rs`.
 

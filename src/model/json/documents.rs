@@ -74,7 +74,7 @@ impl_from_and_to_json!(
     VendorCase,
 );
 
-// The type of the state file that belongs to the static copy of the status page.
+// The static copy of the status page stores this type in its state file.
 impl_from_and_to_json!(StatusPageData);
 
 // Bodies of API requests.

@@ -1,4 +1,4 @@
-//! Pretty printing as a step on finished text, so that no type needs a second writer for it.
+//! Pretty-prints JSON by indenting compact text. This way no type needs a second serializer for indented output.
 
 /// Indents compact JSON exactly as `serde_json::to_string_pretty` does.
 pub fn indent_json(compact: &str) -> String {

@@ -1,8 +1,9 @@
-//! The alerts that Alertmanager currently lists, which complement the changes delivered by its webhook.
+//! The alerts that Alertmanager currently lists. They complement the changes that its webhook delivers.
 //!
-//! A listed alert is firing, but a missing one proves nothing: a restart empties the list, and an Alertmanager that
-//! does not answer may hold alerts that the others lack. Absence is therefore counted over complete polls. The count is
-//! kept in memory only and restarts with the process.
+//! A listed alert is firing, but a missing alert may be firing too. A restart empties the list, and an Alertmanager
+//! that does not answer may hold alerts that the others lack. pitlane therefore counts how many polls in a row missed
+//! an alert, using only polls that every instance answered. This count is kept in memory and starts again when pitlane
+//! restarts.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -107,8 +108,8 @@ mod tests {
         ListedAlert { episode, updated_at: at_second(0), suppressed: false }
     }
 
-    /// Runs polls given as (second, complete, lists the fan alert), and returns whether the alert counts as ended after
-    /// each. It is stored as firing throughout.
+    /// Runs the polls and returns, after each one, whether the fan alert counts as ended. A poll is given as its time
+    /// in seconds, whether it is complete, and whether it lists the alert. The alert is stored as firing throughout.
     fn alert_ended_after_each_poll(poll_results: &[(u64, bool, bool)]) -> Vec<bool> {
         let firing = [fan_alert().episode.key()].into();
         let mut before = None;

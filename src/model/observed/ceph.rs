@@ -1,5 +1,5 @@
-//! The observed state of Ceph. Decisions use health codes and states, because severities mislead: losing two of three
-//! copies is only HEALTH_WARN.
+//! The observed state of Ceph. Decisions use health codes and states instead of severities. Severities mislead: Ceph
+//! reports the loss of two of three copies only as HEALTH_WARN.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -173,14 +173,14 @@ pub fn is_host_level_or_above(failure_domain: &str) -> bool {
 #[serde(rename_all = "kebab-case")]
 pub enum PoolKind {
     Replicated,
-    /// `data`: shards needed to read (k).
+    /// An erasure-coded pool. `data` is the number of shards needed to read an object, which Ceph calls k.
     Erasure {
         data: u32,
     },
 }
 
-/// The answer of `osd ok-to-stop` for a set of OSDs. It covers availability, not redundancy, and it also approves OSDs
-/// that do not exist and hosts that are already down.
+/// The answer of `osd ok-to-stop` for a set of OSDs. Ceph checks only that the data stays available, not that it stays
+/// redundant. It also approves OSDs that do not exist and hosts that are already down.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OkToStop {
     pub asked: BTreeSet<OsdId>,

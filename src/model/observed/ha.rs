@@ -13,11 +13,13 @@ pub struct HaView {
     /// HA has not been disarmed with `disarm-ha`.
     pub armed: bool,
     pub master: Option<NodeName>,
-    /// When the CRM last wrote its status. After 30 s Proxmox reports "old timestamp - dead?".
+    /// When HA's cluster resource manager (CRM) last wrote its status. If that is more than 30 s ago, Proxmox reports
+    /// "old timestamp - dead?".
     pub crm_at: Option<Time>,
     pub nodes: BTreeMap<NodeName, HaNode>,
     pub services: BTreeMap<GuestId, HaService>,
-    /// Nodes whose local resource manager last reported itself as active. Only these are reset when they lose quorum.
+    /// The nodes whose local HA resource manager last reported itself as active. Only these nodes are reset by their
+    /// watchdog when they lose quorum.
     #[serde(default)]
     pub watchdogs: BTreeSet<NodeName>,
 }
@@ -68,8 +70,9 @@ pub enum LrmMode {
     Other,
 }
 
-/// An HA guest as the CRM sees it. One reading of "on the source, no target" does not mean that a migration failed:
-/// there are gaps between the queued command, the state change and the task.
+/// A guest as HA's cluster resource manager (CRM) sees it. A migrating guest can briefly appear on its source node
+/// without a target, because the queued command, the state change and the task follow each other with gaps. One such
+/// reading does not mean that the migration failed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HaService {
     pub node: NodeName,
@@ -102,7 +105,7 @@ pub struct DatacenterOptions {
     /// How HA chooses among the nodes that its rules allow (`crs: ha=`).
     #[serde(default)]
     pub scheduler: HaScheduler,
-    /// The basic scheduler counts only HA-managed guests, as in ha-manager before 5.1.2.
+    /// True if the basic scheduler counts only the guests that HA manages. ha-manager does so before version 5.1.2.
     #[serde(default)]
     pub counts_managed_only: bool,
     /// Migrations that HA runs at a time from one node; `None`: Proxmox's default.

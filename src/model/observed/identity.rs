@@ -6,7 +6,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::time::Time;
 
-/// The parts of a configuration that a restore keeps and a new guest does not have.
+/// The configuration values that identify a guest. A restored guest keeps them, while a new guest with the same ID does
+/// not share them.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(default)]
 pub struct GuestIdentity {

@@ -96,7 +96,8 @@ pub struct HardwarePart {
 pub struct BmcView {
     /// The power state; `None` if the BMC does not report it.
     pub power: Option<OnOff>,
-    /// The state of each readable locate LED. An LED that is absent cannot be lit or cannot be read back.
+    /// The state of each locate LED that can be read. An LED has no entry if it cannot be lit or its state cannot be
+    /// read.
     #[serde(with = "pairs")]
     pub lit: BTreeMap<LocateTarget, OnOff>,
 }
@@ -106,7 +107,7 @@ pub struct BmcView {
 #[serde(rename_all = "kebab-case")]
 pub enum LocateTarget {
     Chassis,
-    /// A bay, as the BMC's inventory names it.
+    /// The bay of one part, named as in the BMC's inventory.
     Part(PartKey),
 }
 

@@ -15,7 +15,8 @@ pub type AddressSet = BTreeSet<String>;
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct StorageReadings {
     pub layout: Seen<ClusterLayout>,
-    /// The interface addresses of the nodes that are read in detail. Read only if a storage has a server.
+    /// The interface addresses of the nodes that are read in detail. They are read only if the configuration of some
+    /// storage names a server.
     pub interfaces: BTreeMap<NodeName, Seen<AddressSet>>,
     /// The storages of every running guest. Read only if a node that is read in detail, or a guest on it, provides a
     /// storage.

@@ -21,8 +21,8 @@ const STEPS: u64 = 128;
 pub struct MemoryUse {
     /// Bytes that guests, OSDs, ZFS's cache and the system hold.
     pub bytes: u64,
-    /// `bytes` rounded up and insensitive to small changes. Plans use it, so that an approval stays valid across
-    /// readings.
+    /// The value of `bytes`, rounded up. It stays the same when `bytes` changes only a little. Plans use this value, so
+    /// that small changes between readings do not invalidate an approval.
     pub steady: u64,
     /// Bytes used by everything other than guests. Negative if guests share pages (KSM).
     pub host: i64,
@@ -57,8 +57,8 @@ impl MemoryUse {
     fn from_reading(previous: Option<&Self>, capacity: NodeCapacity, guest_bytes: i64, now: Time) -> Self {
         let reported = i64::try_from(capacity.memory_used).unwrap_or(i64::MAX);
         let earlier = previous.map_or(&[][..], |previous| &previous.recent_guest_sums);
-        // The node's reported memory use may be as old as any of the recent guest totals, so it may still include a
-        // guest that has since left.
+        // The node's report lags, so it may still include the memory of a guest that has left. It can therefore
+        // correspond to any of the recent totals of guest memory.
         let largest = earlier.iter().map(|(_, sum)| *sum).fold(guest_bytes, i64::max);
         let (least, most) = (reported - largest, reported - guest_bytes);
         let host = previous.map_or(most, |previous| previous.host.clamp(least, most));
@@ -83,8 +83,8 @@ mod tests {
 
     const MIB: u64 = 1 << 20;
 
-    /// Applies readings taken 10 s apart on a node with 128 GiB. Each is the MiB that the node reports and the MiB of
-    /// its guests.
+    /// Applies readings taken 10 s apart on a node with 128 GiB. Each reading is a pair in MiB: the memory use that the
+    /// node reports, and the memory of its guests.
     fn apply_readings(readings: &[(u64, u64)]) -> Vec<MemoryUse> {
         let mut all: Vec<MemoryUse> = Vec::new();
         for (n, (reported, guests)) in (0..).zip(readings) {

@@ -98,7 +98,7 @@ pub struct Observed {
     /// The customer list, read while a case is open. It is left out of bug reports.
     #[serde(skip)]
     pub customers: Seen<Arc<CustomerList>>,
-    /// The installed software of the nodes that a round asks about, no older than the round allows.
+    /// The installed software of the nodes that a round asks about. The round also sets how old each reading may be.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub software: BTreeMap<NodeName, Seen<crate::rounds::software::NodeSoftware>>,
     /// The running tasks of all members, read while a round has a case.
@@ -115,7 +115,8 @@ pub struct Observed {
     /// Why the backup of pitlane's store is failing, if it is.
     #[serde(default)]
     pub backup_fails: Option<StoreBackupFailure>,
-    /// Since when this process has observed without a gap. Earlier good readings are not trusted.
+    /// Since when this process has observed the cluster without a gap. A good reading from before this time is not
+    /// trusted.
     pub watching_since: Time,
     /// Since when this process has been unable to observe the cluster.
     #[serde(default)]
@@ -126,7 +127,7 @@ pub struct Observed {
     /// Seconds by which pitlane's clock jumped since the previous observation; negative if it went back.
     #[serde(default)]
     pub jumped: Option<i64>,
-    /// The sum of the clock's jumps, in seconds, since a member last agreed with it.
+    /// The total seconds by which pitlane's clock has jumped since it last matched the clock of a member.
     #[serde(default)]
     pub clock_off: i64,
     /// How `at` relates to the machine's clock.
@@ -218,7 +219,8 @@ pub struct ReadPlan {
     /// Nodes whose backups, replication and processors are to be read.
     #[serde(default)]
     pub surveys: BTreeSet<NodeName>,
-    /// When a silence that is owed was last changed. Readings from before that time are too old.
+    /// The silences must be read at or after this time. It is the time of the last change to a silence that a case
+    /// owes.
     #[serde(default)]
     pub silences: Option<Time>,
     /// Nodes whose software is to be read, and how old a reading may be.

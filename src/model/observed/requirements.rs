@@ -34,7 +34,8 @@ pub enum FileRole {
     CdImage,
     /// A drive that Proxmox regenerates at each start.
     CloudInitDrive,
-    /// Named by `cicustom`, and read whenever the cloud-init drive is generated.
+    /// A snippet file that the guest's `cicustom` option names. Proxmox reads it whenever it generates the cloud-init
+    /// drive.
     CloudInitSnippet,
     HookScript,
 }

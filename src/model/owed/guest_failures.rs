@@ -14,7 +14,8 @@ pub struct FailedMigrations {
     /// When the last migration failed. `why` holds its error.
     pub last: Time,
     pub why: String,
-    /// One attempt only cleaned up after a broken migration and is not counted.
+    /// True if one attempt failed on a process that an earlier migration had left on the target. Such an attempt
+    /// removes the process, so it is not counted as a failure.
     #[serde(default)]
     pub cleared: bool,
     /// The migration is not retried unless an operator asks for it.
@@ -39,6 +40,6 @@ pub enum GuestProblem {
     /// The migration aborted at the last moment: QEMU still exists but does not run the guest.
     Frozen,
     Down,
-    /// The guest is off, as far as is known because its owner or the guest itself shut it down.
+    /// The guest is off. As far as pitlane knows, its owner or the guest itself shut it down.
     Off,
 }

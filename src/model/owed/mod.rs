@@ -1,8 +1,9 @@
 //! The changes that pitlane made to the cluster and has to undo.
 //!
-//! A debt is stored in the commit that plans its step, before the step runs. After a crash in between, the next turn
-//! finds the change either made or never made, and handles both. What somebody else set earlier is never a debt, so
-//! pitlane never clears it.
+//! A debt is stored before the step that makes the change runs, in the same commit as that step. If pitlane crashes
+//! after the commit, the change may or may not have been made. The next turn handles both possibilities.
+//!
+//! A setting that somebody else made earlier is never a debt, so pitlane never clears it.
 
 mod guest_failures;
 pub mod undo_commands;
@@ -41,8 +42,8 @@ pub struct Owed {
     /// For each step that an operator asked to retry, the number of earlier attempts that are disregarded.
     #[serde(rename = "forgiven", default, skip_serializing_if = "BTreeMap::is_empty")]
     pub disregarded_attempts: BTreeMap<StepId, u32>,
-    /// For each unreachable node, since when it has not answered during `GivingBack`. This covers other nodes on which
-    /// a moved guest is or belongs.
+    /// The other nodes that are unreachable during `GivingBack`, each with the time since which it has not answered. A
+    /// node is tracked only if a moved guest is on it or has to return to it.
     #[serde(rename = "silent", default, skip_serializing_if = "BTreeMap::is_empty")]
     pub unreachable_nodes: BTreeMap<NodeName, Time>,
 }
@@ -52,12 +53,12 @@ pub struct Owed {
 pub struct Debt {
     pub since: Time,
     pub reason: String,
-    /// When holding the setting any longer raises an alarm.
+    /// The time at which the setting counts as overdue if pitlane still holds it.
     pub alarm_at: Time,
     /// The setting was observed in the cluster at least once. Otherwise it may never have been made.
     pub seen: bool,
-    /// One of pitlane's attempts may have taken effect. While this is false, a setting that appears was made by
-    /// somebody else.
+    /// True if one of pitlane's attempts to make the setting may have taken effect. If this is false and the setting
+    /// appears, somebody else made it.
     #[serde(default)]
     pub unsure: bool,
 }
@@ -77,11 +78,13 @@ pub struct GuestDebt {
     /// The guest's failback is off, so HA leaves it where maintenance mode put it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub no_failback: bool,
-    /// The node to which the guest finally belongs, if another case had moved it to `home` before this case began.
+    /// The guest's original home node, to which it finally returns. It is set only if another case had moved the guest
+    /// to `home` before this case began.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub first_home: Option<NodeName>,
     pub at: GuestLocation,
-    /// Set while no member lists the guest in consecutive observations. `None` if it is listed or that is unknown.
+    /// How long the guest has been missing from every member's list without interruption. `None` if the guest is
+    /// listed, or if it is unknown whether it is listed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub missing: Option<GuestAbsence>,
 }

@@ -1,4 +1,4 @@
-//! Shell commands that restore what a case owes, for use when pitlane itself is unavailable. They run as root on any
+//! Shell commands that undo a case's changes, for use when pitlane itself is unavailable. They run as root on any
 //! member.
 
 use super::{GuestDebt, GuestLocation, Owed};
@@ -8,10 +8,11 @@ use crate::text::sanitize::sanitize_name;
 use crate::text::sanitize::shell_word;
 use crate::time::format_timestamp;
 
-/// The commands in a safe order: noout first (only once the OSDs are up), then HA, then the guests.
+/// The commands that undo a case's changes, in a safe order: noout first (only once the OSDs are up), then HA, then the
+/// guests.
 ///
-/// They use `pvesh`, which works from any member and does not consume the rest of a pasted block. `ssh` does consume
-/// it, and since Proxmox 9 the members do not know each other's host keys by name.
+/// The commands use `pvesh`, which works from any member. `ssh` is avoided for two reasons. It would read the remaining
+/// pasted lines as its own input. Also, since Proxmox 9 the members do not know each other's host keys by name.
 pub fn commands_to_undo(node: &NodeName, owed: &Owed) -> Vec<String> {
     let mut lines = Vec::new();
     let name = shell_word(node.as_str());
@@ -29,8 +30,8 @@ pub fn commands_to_undo(node: &NodeName, owed: &Owed) -> Vec<String> {
         let home = shell_word(debt.first_home.as_ref().unwrap_or(&debt.home).as_str());
         let bring = format!("ha-manager crm-command migrate {}:{guest} {home}", ha_service_type(debt.kind));
         let name = sanitize_name(&debt.name);
-        // HA's migrate commands are printed only as shell comments: until HA uses the node again, it silently drops
-        // every command that names it.
+        // HA's migrate commands are printed only as shell comments, because it is too early to run them. HA silently
+        // drops every command that names the node until it uses that node again.
         lines.push(match (debt.no_failback, &debt.first_home) {
             (true, _) => format!("# HA leaves guest {guest} ({name}) where it is: failback is off; else: {bring}"),
             (false, Some(_)) => {

@@ -10,7 +10,7 @@ use crate::observed::{ClusterSnapshot, GuestKind, PowerState};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PlanEffect {
-    /// Every guest that is on the node, or makes room for one.
+    /// The guests on the drained node, and the guests that move off other nodes to make room for them.
     pub guests: BTreeMap<GuestId, AffectedGuest>,
     /// The nodes that receive guests or make room, except those that HA chooses.
     pub nodes: BTreeMap<NodeName, NodeMemoryChange>,
@@ -59,7 +59,8 @@ impl PlanEffect {
                 let new = NodeMemoryChange { memory: there.memory, before, after: before };
                 effect.nodes.entry(step.to.clone()).or_insert(new).after += memory;
             }
-            // A guest that makes room leaves a node other than the drained one.
+            // `step.from` is set only for a guest that leaves another node to make room there. That node's memory use
+            // changes too.
             let left = step.from.as_ref().and_then(|from| Some((from, cluster?.nodes.get(from)?.capacity?)));
             if let Some((from, there)) = left {
                 let before = there.memory_used;
@@ -69,7 +70,7 @@ impl PlanEffect {
             }
         }
         for id in plan.ha.keys() {
-            // HA also migrates containers with a restart.
+            // A running container restarts even when HA migrates it.
             let fate = match known(id) {
                 Some(guest) if guest.power == PowerState::Stopped => GuestFate::WasOff,
                 Some(guest) if guest.kind == GuestKind::Lxc => GuestFate::Restarts,

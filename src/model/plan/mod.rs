@@ -57,7 +57,8 @@ impl Plan {
         let stays: BTreeSet<GuestId> = self.stays.keys().copied().collect();
         let stops: BTreeSet<GuestId> = self.stops.keys().copied().collect();
         let what = (&self.node, self.maintenance, &self.noout, moves, &self.ha, stops, stays, warnings);
-        // `in_place` is hashed only if it is set, so that approvals of drains stored by older versions stay valid.
+        // An empty `in_place` is left out of the hash. This keeps the hash of a drain the same as in older versions, so
+        // their stored approvals stay valid.
         let bytes = match self.in_place.is_empty() {
             true => serde_json::to_vec(&what),
             false => serde_json::to_vec(&(what, &self.in_place)),
@@ -100,7 +101,8 @@ pub struct PlannedMigration {
     pub kind: GuestKind,
     pub to: NodeName,
     pub how: MoveMethod,
-    /// For a guest that only makes room: the node that it leaves and later returns to.
+    /// The node that the guest leaves and later returns to. It is set only if the guest moves to make room for another
+    /// guest.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub from: Option<NodeName>,
     /// The guests whose migrations must end before this one starts, which limits concurrency. This is not part of the

@@ -1,7 +1,7 @@
 //! Migration speeds in this cluster: measurements of single migrations, and the figures derived from them.
 //!
-//! Each figure is either measured or a documented default, and records which. Nothing here may decide whether something
-//! is safe: a wrong figure must only make a forecast wrong.
+//! Each figure records whether it was measured or is a documented default. The figures must never decide whether
+//! something is safe. The only effect of a wrong figure must be a wrong forecast.
 
 mod summary;
 #[cfg(test)]
@@ -71,7 +71,8 @@ pub struct MigrationRates {
     /// The network limit of each source node in bytes per second: the combined rate of migrations that slowed each
     /// other down. Without an entry, no limit was observed and the configured value applies.
     pub wires: BTreeMap<NodeName, RateEstimate>,
-    /// The combined rate in bytes per second that was seen to leave a node, whether or not it was the limit.
+    /// The observed total rate of the migrations that leave one node together, in bytes per second. The network may be
+    /// able to carry more.
     pub carried: Option<RateEstimate>,
     /// Bytes per second at which local disks are copied.
     pub disk: RateEstimate,
@@ -99,7 +100,8 @@ pub const STREAM_DEFAULT: u64 = 500 << 20;
 /// The payload rate of Gigabit Ethernet, 112 MiB/s, assumed for an unknown network. It is the slowest network on which
 /// Proxmox is run, so the first forecast errs on the long side.
 pub const WIRE_DEFAULT: u64 = 112 << 20;
-/// The sequential write rate of an ordinary disk, 200 MiB/s, which is less than a 10 Gbit/s network carries.
+/// The default rate for copying local disks: 200 MiB/s, the sequential write rate of an ordinary disk. On a 10 Gbit/s
+/// network, the disk is the bottleneck.
 const DISK_DEFAULT: u64 = 200 << 20;
 /// The default rate at which a guest dirties its memory. An idle Linux guest dirties a few MiB per second, which
 /// changes a forecast by only a few per cent.
@@ -113,7 +115,7 @@ const SETUP_MS_DEFAULT: u64 = 7_000;
 const RESTART_MS_DEFAULT: u64 = 30_000;
 /// The default overhead of an offline migration, as measured on a real Proxmox 9.2.11.
 const OFFLINE_MS_DEFAULT: u64 = 3_000;
-/// The seconds of a drain in which nothing moves yet: a few turns, and HA's reaction time.
+/// The seconds that a drain spends without moving a guest. They cover a few turns and the time that HA takes to react.
 const DRAIN_OVERHEAD_SECS: u64 = 35;
 /// The measurement window that is reported while nothing has been measured.
 const WINDOW_DAYS: u32 = 30;
@@ -151,9 +153,13 @@ impl MigrationRates {
         self.wires.get(source).copied()
     }
 
-    /// A node's network bandwidth in bytes per second, in each direction. The first available of these is used: its
-    /// measured limit, the configured value, another node's limit (a cluster has one network). Failing those, it is the
-    /// highest rate seen plus the rate of one more migration, so that plans try for more.
+    /// A node's network bandwidth in bytes per second, in each direction.
+    ///
+    /// The node's measured limit is preferred, then the configured value. The next choice is another node's limit,
+    /// because all nodes share one network.
+    ///
+    /// If none of these is known, the result is the highest rate seen plus the rate of one migration, and at least
+    /// `WIRE_DEFAULT`. The addition lets plans try one more parallel migration.
     pub fn network_bandwidth(&self, node: &NodeName, configured_bytes_per_sec: Option<u64>) -> u64 {
         let measured = self.observed_network_limit(node).map(|wire| wire.value);
         let others = || self.wires.values().map(|wire| wire.value).max();
@@ -166,9 +172,11 @@ impl MigrationRates {
         self.dirties.get(&guest).copied().unwrap_or(self.dirty.value)
     }
 
-    /// The forecast in seconds for moves that the planner predicts to take `predicted_secs`. It is padded until enough
-    /// was measured. On a real Proxmox 9.2.11, a first drain took 81 s instead of 23 s, because the loop must observe
-    /// each end and HA moves its guests at its own pace.
+    /// The forecast in seconds for moves that the planner predicts to take `predicted_secs`. The prediction is padded
+    /// until enough migrations have been measured.
+    ///
+    /// The padding is needed because pitlane must observe the end of each migration, and HA moves its guests at its own
+    /// pace. On a real Proxmox 9.2.11, a first drain took 81 s instead of the predicted 23 s.
     pub fn padded_forecast_secs(&self, predicted_secs: f64) -> u64 {
         let secs = predicted_secs.ceil() as u64;
         match usize::try_from(self.migrations) {

@@ -1,8 +1,8 @@
 //! Condenses many measurements into the figures of one cluster.
 //!
-//! The figures are medians weighted by size and age, so that neither one stalled migration nor last month's network
-//! dominates. A migration that shared the network shows less than a stream can carry, so those that ran alone are
-//! preferred. Failed migrations are never measured.
+//! The figures are medians weighted by size and age. This keeps a single stalled migration or an old measurement from
+//! dominating. Migrations that ran alone are preferred, because sharing the network slows a migration down. Failed
+//! migrations are never measured.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -20,7 +20,7 @@ const MIGRATIONS_MIN: usize = 10;
 const HALF_LIFE_DAYS: u64 = 7;
 /// Caps a measurement's weight at 16 GiB, so that one huge guest cannot dominate.
 const WEIGHT_BYTES_MAX: u64 = 16 << 30;
-/// The number of samples needed to determine a stream's rate or a network's limit.
+/// The number of measurements needed to determine the rate of a single migration or the limit of a node's network.
 const ALONE_MIN: usize = 3;
 /// A migration counts as having run alone if its `concurrent_percent` is at most this. 100 stands for one other
 /// migration sharing its network the whole time.
@@ -56,7 +56,7 @@ pub(super) fn compute_rates(measurements: &[MeasuredMigration], now: Time) -> Mi
     rates.disk = of(&|_| true, &|one| one.disks?.rate, 50).unwrap_or(rates.disk);
     rates.dirty = of(&live, &|one| one.dirty, 50).unwrap_or(rates.dirty);
     rates.dirties = dirty_rates_by_guest(&counted);
-    // Use the 90th percentile, because an average does not tell how long one guest may be down.
+    // The downtime is the 90th percentile. An average would hide how long the slower guests are down.
     rates.downtime_ms = of(&live, &|one| one.downtime_ms, 90).unwrap_or(rates.downtime_ms);
     rates.setup_ms = of(&live, &|one| one.fixed_ms, 50).unwrap_or(rates.setup_ms);
     rates.restart_ms = of(&container, &|one| one.fixed_ms, 50).unwrap_or(rates.restart_ms);
@@ -159,7 +159,8 @@ fn single_stream_rate(streams: &[MemoryStream]) -> Option<RateEstimate> {
     weighted_quantile(streams.iter().map(|one| (one.rate, one.weight)).collect(), 75)
 }
 
-/// The network limit of each node whose parallel migrations were clearly slower than a single one: their combined rate.
+/// Estimates each node's network limit as the combined rate of its parallel migrations. A node gets an entry only if
+/// those migrations were clearly slower than a migration that runs alone.
 fn network_limits(streams: &[MemoryStream], single_stream_rate: RateEstimate) -> BTreeMap<NodeName, RateEstimate> {
     let limited = |one: &&MemoryStream| {
         let each_alone = u128::from(single_stream_rate.value) * u128::from(100 + one.same_source_percent) / 100;

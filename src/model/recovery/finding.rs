@@ -62,7 +62,7 @@ impl FindingKind {
         self < Self::BackupsUnseen
     }
 
-    /// Whether this finding may be caused only by another node being out.
+    /// Whether this kind of finding can appear merely because another node is out of service.
     pub fn depends_on_other_nodes(self) -> bool {
         matches!(
             self,

@@ -31,7 +31,8 @@ pub struct GuestHistory {
     /// For each disk key, the last reading at which that disk was not included in backups.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub added_disks: BTreeMap<String, Time>,
-    /// When the configuration was last read outside the hourly reading of all guests.
+    /// When this guest's configuration was last read individually. The hourly reading of all guests does not update
+    /// this time.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub setup_read_at: Option<Time>,
 }

@@ -16,8 +16,8 @@ use crate::status_page::maintenance::EtaStatus;
 use crate::text::words::{format_count, format_list};
 use crate::time::{Period, Time, age_at, format_timestamp};
 
-/// An outage of one node or its storage. `decide` keeps it from the first observation until the failback is done; the
-/// journal keeps the guests' outcomes.
+/// An outage of one node or its storage. `decide` keeps this record from the first observation until the guests are
+/// back on their home node (the failback). The outcome for each guest remains in the journal.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(from = "StoredOutage", into = "StoredOutage")]
 pub struct Outage {
@@ -26,7 +26,7 @@ pub struct Outage {
     pub availability: NodeAvailability,
     /// The storages of the node's guests that the node cannot use.
     pub storages: BTreeSet<String>,
-    /// The storages that an operator declared lost, whatever Proxmox lists.
+    /// The storages that an operator declared lost. They count as lost even if Proxmox lists them as working.
     pub declared: BTreeSet<String>,
     pub response: OutageResponse,
     /// When a failure was first seen for which nobody has been paged yet.
@@ -35,7 +35,7 @@ pub struct Outage {
     pub seen_at: Time,
     pub case: Option<CaseId>,
     pub lines: Vec<GuestRestore>,
-    /// Restores that depend on backups wait for a backup list that is not older than this.
+    /// When this outage requested a new reading of the backups. Restores that depend on backups wait for that reading.
     pub backups_requested_at: Option<Time>,
     /// The end estimates published on the status page, oldest first.
     pub posted: Vec<(EtaStatus, Time)>,
@@ -51,13 +51,14 @@ pub struct GuestRestore {
     /// The guest's recovery info from before the failure.
     pub recovery_info: GuestRecoveryInfo,
     pub restore_plan: RestorePlan,
-    /// HA managed the guest at the time of the failure. `recovery_info.ha` is cleared when HA gives the guest up.
+    /// True if HA managed the guest at the time of the failure. `recovery_info.ha` cannot tell this, because it is
+    /// cleared when HA gives the guest up.
     pub was_ha: bool,
     /// The node whose directory held the guest's configuration file when the restore was planned.
     pub folder: NodeName,
     /// The backups and replicas that operators tried without success.
     pub failed: Vec<String>,
-    /// The planned downtime, as estimated when the commands were first released.
+    /// The guest's expected downtime, as estimated when operators were first allowed to run its restore commands.
     pub forecast: Option<Period>,
     pub progress: RestoreProgress,
 }
@@ -122,7 +123,8 @@ impl Outage {
         self.is_node_offline() || recovery_info.has_disk_on(&self.storages)
     }
 
-    /// Whether only the failback remains. A further failure of the node is then a new outage.
+    /// Whether the only remaining work is to return the guests to their home node (the failback). If the node fails
+    /// again in this state, a new outage begins.
     pub fn only_failback_remains(&self) -> bool {
         self.over_at.is_some() && self.returned_at.is_some()
     }

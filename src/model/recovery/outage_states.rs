@@ -12,8 +12,8 @@ pub enum NodeAvailability {
         since: Time,
         /// The operator who verified that the machine is off.
         seen_off_by: Option<Person>,
-        /// Whether the journal last recorded proof that the guests do not run. The proof itself is evaluated in each
-        /// turn.
+        /// True if the journal currently says that the node's guests are proved not to run. Each turn evaluates the
+        /// proof itself again.
         proof_journaled: bool,
     },
 }
@@ -51,7 +51,8 @@ impl NodeAvailability {
         }
     }
 
-    /// Counts the node as offline only from `now`, because it may have been back while it was not observed.
+    /// Resets the start of the offline period to `now`, and forgets who confirmed that the machine is off. The node may
+    /// have been online while pitlane was not observing it.
     pub fn restart_offline_period(&mut self, now: Time) {
         if let Self::Offline { since, seen_off_by, .. } = self {
             *since = now;
@@ -107,7 +108,7 @@ impl OutageResponse {
         *self = Self::Closed { begun_by: self.begun_by().cloned() };
     }
 
-    /// Returns a closed outage to the state in which it was closed.
+    /// Returns a closed outage to the state that it had before it was closed.
     pub fn reopen(&mut self) {
         if let Self::Closed { begun_by } = self {
             *self = begun_by.take().map_or(Self::Reported, |by| Self::Begun { by });

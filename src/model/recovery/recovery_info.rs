@@ -16,7 +16,7 @@ use crate::record::Record;
 use crate::text::sanitize::sanitize_name;
 use crate::time::{Period, Time};
 
-/// The recovery info of all guests. It is too large for the state of each turn and is read on demand.
+/// The recovery info of all guests. It is too large to load in every turn, so it is read on demand.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct RecoveryCatalog {
     pub cluster: ClusterSetup,
@@ -93,7 +93,8 @@ pub struct ClusterSetup {
     /// The last observed state of Ceph, used while Ceph does not answer.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ceph: Option<CephView>,
-    /// The time of the last reminder to test a restore, or of the first reading.
+    /// When operators were last reminded to test a restore. Before the first reminder, this is the time of the first
+    /// reading.
     pub reminded_at: Option<Time>,
     /// Whether operators are paged, which requires a channel and a mode other than `observe`.
     pub pages: bool,

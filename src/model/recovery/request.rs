@@ -8,8 +8,8 @@ use crate::time::Period;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", tag = "recovery")]
 pub enum RecoveryRequest {
-    /// Confirms the outage, which opens its case and informs the customers. `storages` are treated as lost, whatever
-    /// Proxmox lists.
+    /// Confirms the outage. This opens its case and informs the customers. The `storages` count as lost even if Proxmox
+    /// lists them as working.
     Begin {
         node: NodeName,
         #[serde(default)]

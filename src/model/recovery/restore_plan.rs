@@ -19,8 +19,8 @@ pub struct RestorePlan {
     /// The basis of the estimated duration of a restore.
     pub basis: Option<String>,
     pub data: DataState,
-    /// The keys of the disks whose data is not recovered at all. Always serialized, because readers of a replica's plan
-    /// expect it.
+    /// The keys of the disks whose data is not recovered at all. The field is serialized even when it is empty, because
+    /// readers expect it in a plan that recovers from a replica.
     #[serde(default)]
     pub without: Vec<String>,
     /// Why the guest cannot start on its target. An operator has to fix that, so the commands do not start the guest.
@@ -91,8 +91,9 @@ impl RestorePlan {
         Self::new(RestoreMethod::None { why: reason }, None, DataState::Unknown)
     }
 
-    /// Identifies the backup or replica that the plan uses, if any. A move that drops disks can fail in the same way,
-    /// and is identified by its first dropped disk.
+    /// Identifies the backup or replica that the plan uses, so that an operator can mark it as failed. A
+    /// `RestoreMethod::Move` that leaves disks behind can be marked as failed too. Its ID is the key of the first such
+    /// disk.
     pub fn backup_or_replica_id(&self) -> Option<&String> {
         match &self.way {
             RestoreMethod::Replica { job, .. } => Some(job),

@@ -3,17 +3,19 @@
 use super::RestoreResult;
 use crate::time::Time;
 
-/// The state of one guest's restore. Until it ends it follows the cluster's resource list, and can also go backwards.
+/// The state of one guest's restore. Until the restore ends, the state is derived from the cluster's resource list, so
+/// it can also return to an earlier variant.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RestoreProgress {
     /// The guest's configuration file is where it was when the restore was planned, and the guest does not run.
     Waiting,
     /// The guest's configuration file has moved, and the guest does not run yet.
     Started { at: Time },
-    /// The guest is listed as running, but not yet for long enough. `started_at` is `None` if it runs where it was.
+    /// The guest is listed as running, but not yet for long enough to count as recovered. `started_at` is `None` if its
+    /// configuration file has not moved.
     Running { started_at: Option<Time>, since: Time },
-    /// The restore has ended. Its earlier times are kept, because they measure its duration and a skipped restore can
-    /// be reopened.
+    /// The restore has ended. `started_at` and `running_since` are kept to measure its duration, and to reopen it if it
+    /// was skipped.
     Ended { result: RestoreResult, at: Time, started_at: Option<Time>, running_since: Option<Time> },
 }
 
@@ -80,7 +82,7 @@ impl RestoreProgress {
         }
     }
 
-    /// Returns a skipped restore to the state in which it was skipped.
+    /// Returns a skipped restore to the state that it had before it was skipped.
     pub fn reopen_if_skipped(&mut self) {
         if let Self::Ended { result: RestoreResult::Skipped, started_at, running_since, .. } = *self {
             *self = Self::unfinished_from_times(started_at, running_since);

@@ -132,14 +132,15 @@ impl RecoveryView {
         self.cards.iter().filter(|card| card.colour == colour).count()
     }
 
-    /// Each distinct finding with its guests: those of red cards first, then by severity.
+    /// Each distinct finding with the guests that have it. Findings that make a card red come first. Each group is
+    /// sorted by severity.
     pub fn grouped_findings(&self) -> Vec<(CardColour, &RecoveryFinding, Vec<GuestId>)> {
         group_findings(self.cards.iter().map(|card| (card.guest, card.colour, card.findings.as_slice())))
     }
 }
 
-/// Groups the findings of cards, each given as its guest, colour and findings: those of red cards first, then by
-/// severity.
+/// Lists each distinct finding with the guests that have it. Each card is given as its guest, colour and findings.
+/// Findings that make a card red come first. Each group is sorted by severity.
 pub fn group_findings<'a>(
     cards: impl Iterator<Item = (GuestId, CardColour, &'a [RecoveryFinding])>,
 ) -> Vec<(CardColour, &'a RecoveryFinding, Vec<GuestId>)> {

@@ -1,4 +1,4 @@
-//! What a case held and for how long, according to its journal.
+//! Reads from a case's journal what the case set or opened, and how long each item stayed in place.
 
 use std::fmt;
 

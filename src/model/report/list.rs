@@ -31,7 +31,7 @@ pub struct CaseSummary {
     /// When the case was closed; `None` while it is open.
     pub closed_at: Option<Time>,
     pub ending: String,
-    /// The time from the first debt taken to the last one released; zero if there was none.
+    /// The time from the case's first debt until its last debt was undone. It is zero if the case had no debts.
     pub held_for: Period,
     /// The number of promises with a known result. `kept` counts those that were kept.
     pub promised: usize,
@@ -101,7 +101,7 @@ impl fmt::Display for CaseReportList {
         for one in &self.cases {
             let opened = one.opened_at.map_or_else(|| "-".to_owned(), format_timestamp);
             let ending = if one.closed_at.is_none() { "open still" } else { &one.ending };
-            // Escape the ending, because it may contain text that a person wrote.
+            // The text that describes how the case ended is escaped, because a person may have written part of it.
             let ending = escape_markdown(ending).replace('|', "\\|");
             let took = one.total_duration(self.until);
             let (case, node, held, kept, all) = (one.case, &one.node, one.held_for, one.kept, one.promised);

@@ -193,7 +193,8 @@ fn evaluate_promise(activity: &str, promised: Period, actual: Period) -> Promise
     PromisedDuration { what: activity.to_owned(), promised, by: None, took: Some(actual), kept: Some(in_time) }
 }
 
-/// The tolerance for a promise: 5 % of it, between 15 s and one minute. An end is only observed by the next turn.
+/// How much longer than promised an activity may take: 5 % of the promised time, but between 15 s and one minute. The
+/// tolerance is needed because pitlane notices the end of an activity only in the next turn.
 fn promise_tolerance(promised: Period) -> Duration {
     (promised.0 / 20).clamp(Duration::from_secs(15), Duration::from_secs(60))
 }
@@ -242,7 +243,7 @@ fn collect_promises(entries: &[JournalEntry], end: Time, is_case_closed: bool) -
         let in_time = by.map_or(took.0 <= promised.0 + promise_tolerance(promised), |by| {
             end <= time_after(by, promise_tolerance(promised))
         });
-        // While the case is open, the promise can be broken but not yet kept.
+        // An open case that is still within the promised time has no result yet, because it may still overrun.
         let (took, in_time) = if is_case_closed || !in_time { (Some(took), Some(in_time)) } else { (None, None) };
         all.push(PromisedDuration { what, promised, by, took, kept: in_time });
     }

@@ -33,7 +33,8 @@ impl Round {
         measured.filter(|took| *took < 3 * guess).max().unwrap_or(guess) + guests_round_trip_time(node)
     }
 
-    /// When the soak of the first nodes ends; `None` if they are not done yet.
+    /// When the soak time that follows the round's first nodes ends. The round file's `first` sets the number of these
+    /// nodes and the soak time. Returns `None` if they are not done yet.
     pub fn first_soak_end(&self) -> Option<Time> {
         let last_of_the_first = *self.completion_times().get(self.file.first.nodes.checked_sub(1)?)?;
         Some(time_after(last_of_the_first, self.file.first.soak.0))

@@ -34,7 +34,7 @@ use super::report::TimelineEntry;
 use super::time::Time;
 use super::wait::Wait;
 
-/// A rolling update. Only the turns write it, and a cluster has at most one that is unfinished.
+/// A rolling update. This record is written only during a turn. A cluster has at most one unfinished round.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(from = "StoredRound", into = "StoredRound")]
 pub struct Round {
@@ -125,7 +125,7 @@ pub enum RoundRequest {
 /// The configuration that applies to rounds.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct RoundRules {
-    /// The key for `pitlane-work` is configured.
+    /// True if the SSH key for `pitlane-work` (`work_key`) is configured. Rounds cannot run without it.
     pub allowed: bool,
     pub calendars: Vec<Calendar>,
 }

@@ -38,7 +38,7 @@ pub struct PlannedDowntime(pub BTreeMap<GuestId, DowntimeKind>);
 #[serde(rename_all = "kebab-case")]
 pub enum DowntimeKind {
     Restart,
-    /// A container restarts, and will not start on a node that lacks its hook script.
+    /// A container with a hook script restarts. It will not start on a node that lacks the script.
     RestartWithHook,
     /// A container that is down while its disks are copied.
     Copy,

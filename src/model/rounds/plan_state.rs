@@ -6,8 +6,8 @@ use super::RoundPlan;
 use crate::case::PlanApproval;
 use crate::ids::Person;
 
-/// A round's plan on its way to approval. A node that would get other packages leads to a changed plan, which needs an
-/// approval of its own.
+/// The approval state of a round's plan. If a node would get other packages than the approved ones, the plan changes
+/// and needs a new approval.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub enum RoundPlanState {
     /// The nodes are still being read.
@@ -21,7 +21,7 @@ pub enum RoundPlanState {
         approved: ApprovedRoundPlan,
         offer: PlanOffer,
     },
-    /// The round ended while a changed plan had the first of two approvals.
+    /// The round ended while a changed plan had only the first of its two required approvals.
     ChangeAbandoned {
         approved: ApprovedRoundPlan,
         first_approver: Person,
@@ -64,7 +64,8 @@ impl RoundPlanState {
         self.approved_plan().is_some()
     }
 
-    /// Offers a plan for approval. A first approval is kept only if the same plan is on offer already.
+    /// Offers a plan for approval. If the previous offer has the first of two approvals, that approval is kept only if
+    /// the plan is the same.
     pub fn make_offer(&mut self, plan: RoundPlan) {
         if self.pending_offer().is_some_and(|offer| offer.plan == plan) {
             return;

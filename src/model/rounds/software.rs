@@ -130,8 +130,8 @@ pub fn upstream_version(version: &str) -> &str {
     version.split(['-', '+', '~']).next().unwrap_or(version)
 }
 
-/// Extracts the release from a kernel package's name. Returns `None` for series metapackages and
-/// `proxmox-kernel-helper`.
+/// Extracts the kernel release from a package name. Returns `None` for `proxmox-kernel-helper` and for metapackages
+/// that stand for a whole kernel series.
 pub fn kernel_release(package: &str) -> Option<&str> {
     let release = package.strip_prefix("proxmox-kernel-").or_else(|| package.strip_prefix("pve-kernel-"))?;
     Some(release.trim_end_matches("-signed")).filter(|release| release.ends_with("-pve"))

@@ -12,7 +12,8 @@ pub enum RoundStatus {
     Running,
     /// No further node is drained until an operator resumes the round.
     Halted(RoundHalt),
-    /// The round ends once the current node is back in service. A halt can still hold back that node's job.
+    /// The round ends once the current node is back in service. If `halt` is set, it can still keep the job on that
+    /// node from starting.
     Stopping {
         request: CaseCancellation,
         halt: Option<RoundHalt>,
@@ -29,7 +30,8 @@ pub struct RoundHalt {
     pub why: String,
     /// The node whose failure is the only cause of the halt. `skip` or `again` for that node resumes the round.
     pub node: Option<NodeName>,
-    /// The work itself may be the cause, so no further job is started even on a node that is already drained.
+    /// True if the round's own work may have caused the halt. No further job is started then, even on a node that is
+    /// already drained.
     pub holds_jobs: bool,
 }
 
@@ -84,7 +86,8 @@ impl RoundStatus {
         self.round_end().is_some()
     }
 
-    /// Halts the round. An earlier halt that is not tied to a node stays until the round is resumed.
+    /// Halts the round. This replaces an earlier halt only if that halt was caused by one node's failure. Any other
+    /// halt stays until the round is resumed.
     pub fn halt_with_reason(&mut self, reason: String, failed_node: Option<NodeName>) {
         if self.current_halt().is_some_and(|earlier| earlier.node.is_none()) {
             return;
@@ -97,7 +100,7 @@ impl RoundStatus {
         }
     }
 
-    /// Extends the present halt to the job of a node that is already drained.
+    /// Makes the current halt also keep a job from starting on a node that is already drained.
     pub fn hold_jobs(&mut self) {
         if let Self::Halted(halt) | Self::Stopping { halt: Some(halt), .. } = self {
             halt.holds_jobs = true;

@@ -1,5 +1,5 @@
-//! The stored form of a round. Released versions wrote its states as separate fields, and every version must open
-//! their records, so the states are converted on reading and writing.
+//! The stored form of a round. Released versions store a round's states as separate fields, and every version must be
+//! able to read those records. The state enums are therefore converted to and from these fields.
 
 use std::collections::BTreeSet;
 

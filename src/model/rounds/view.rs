@@ -88,7 +88,8 @@ impl RoundView {
         let runs = !round.status.has_ended();
         let case = round.current_case(open_cases);
         let RoundBlocker { what, remedy, needs_a_person } = RoundBlocker::for_round(round, case, open_cases);
-        // Scheduled work ends by itself, and a first plan is forecast as if it were approved now.
+        // In general, no end is forecast while the round needs a person. A wait for scheduled work is forecast, because
+        // it ends by itself. A wait for the first approval is forecast as if the approval came now.
         let has_an_end = match round.wait {
             Some(Wait::PlannedWorkFirst { .. }) => true,
             Some(Wait::RoundApproval { .. }) => !round.plan.was_approved(),

@@ -55,7 +55,7 @@ impl RoundBlocker {
         }
     }
 
-    /// What blocks the cases of the other nodes for which `case` is waiting.
+    /// If `case` waits for other nodes to return to service, reports what keeps those nodes from returning.
     fn for_nodes_that_are_out(case: &Case, cases: &[Case]) -> Option<Self> {
         let out = awaited_nodes(case);
         let mut holders = cases.iter().filter(|other| out.contains(&&other.node) && awaited_nodes(other).is_empty());
@@ -65,7 +65,7 @@ impl RoundBlocker {
         })
     }
 
-    /// The blocker if `case` waits for nodes that are out of service without a case that would bring them back.
+    /// Reports a blocker if `case` waits for nodes that are out of service and that no case will bring back.
     fn for_lost_nodes(case: &Case, cases: &[Case]) -> Option<Self> {
         let is_held = |node: &NodeName| cases.iter().any(|other| &other.node == node && other.is_holding_node());
         let lost: Vec<&NodeName> = awaited_nodes(case).into_iter().filter(|node| !is_held(node)).collect();
@@ -77,7 +77,7 @@ impl RoundBlocker {
     }
 }
 
-/// Whether the case needs a person, including a technician after a failed proof.
+/// Whether the case needs an operator, or needs a technician because the node failed its health checks.
 pub(super) fn is_case_stuck(case: &Case) -> bool {
     case.needs_a_person() || case.wait == Some(Wait::Technician)
 }

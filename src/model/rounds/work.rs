@@ -60,7 +60,8 @@ pub enum WorkStage {
         why: String,
         at_reboot: bool,
     },
-    /// The work is finished and the usual proof follows. If that fails, a technician gets a work order.
+    /// The work is finished, and the case goes on to its usual health checks. If they fail, a technician gets a work
+    /// order.
     Over,
 }
 
@@ -87,7 +88,7 @@ pub enum HelperJobKind {
 pub struct WorkResult {
     /// The upgrade or the script succeeded.
     pub job_done: bool,
-    /// When the reboot after the job was requested. It is set once the reboot has happened.
+    /// When the reboot after the job was requested. The field stays `None` until the node has actually rebooted.
     pub rebooted_at: Option<Time>,
     /// The versions of the node's QEMU packages, as last seen fully installed.
     pub hypervisor: PackageVersions,

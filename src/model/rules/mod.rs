@@ -69,7 +69,7 @@ impl Rules {
     }
 
     /// The policy for a fault of `class` within a case. The case's own policy applies if its class matches. Otherwise
-    /// the first policy of that class does, and if there is none, the case's policy after all.
+    /// the first policy of that class applies. If no policy has that class, the case's own policy is the fallback.
     pub fn policy_for_fault(&self, case_policy: &PolicyName, class: &str) -> Option<&Policy> {
         let own = self.find_policy(case_policy);
         own.filter(|policy| policy.class == class)
@@ -187,7 +187,7 @@ pub struct AttemptLimit {
 }
 
 impl AttemptLimit {
-    /// By default a node is drained at most three times in 30 days. If that did not fix the machine, a fourth drain
+    /// By default a node is drained at most three times in 30 days. If three repairs did not fix the machine, a fourth
     /// will not either.
     pub(crate) fn default_limit() -> Option<Self> {
         Some(Self { max: 3, within: Period::hours(30 * 24) })

@@ -334,8 +334,8 @@ pub struct SensorQuery {
     pub bmc: bool,
 }
 
-/// The schema's default for `bmc`, which applies if a policy omits it. Bug reports of older versions deserialize to
-/// `false`.
+/// Tells the JSON schema that `bmc` is true if a policy file omits it. serde's own default is `false`, which applies to
+/// bug reports from older versions that lack the field.
 fn default_true() -> bool {
     true
 }

@@ -18,7 +18,8 @@ pub struct HostingProvider {
 }
 
 impl HostingProvider {
-    /// The base URL without its scheme. It is part of IDs, because case numbers are unique only within a cluster.
+    /// The base URL without its scheme. Public IDs include it, because a case number alone is unique only within one
+    /// cluster.
     pub fn site_id(&self) -> &str {
         self.url.split_once("://").map_or(&self.url, |(_, site)| site)
     }

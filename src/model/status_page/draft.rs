@@ -13,7 +13,8 @@ use crate::text::words::format_list;
 use crate::time::{Period, Time, time_after};
 
 const NEXT_WITHIN: Duration = Duration::from_secs(15 * 60);
-/// A time of day further ahead than this is rejected, because it has more likely just passed.
+/// A time of day such as `14:20` is rejected if its next occurrence is further ahead than this. The author more likely
+/// meant a time that has just passed than that time tomorrow.
 const CLOCK_AHEAD_MAX: Duration = Duration::from_secs(20 * 3600);
 
 /// A status page message as a person submits it. Omitted fields keep their values from the incident's last message.

@@ -15,7 +15,7 @@ pub struct PublicMaintenance {
     pub latest: MaintenanceUpdate,
 }
 
-/// One change of a maintenance, with its complete state from then on.
+/// One update of a maintenance. It holds the maintenance's complete state, not only what changed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MaintenanceUpdate {
     pub at: Time,

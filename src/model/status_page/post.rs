@@ -14,15 +14,15 @@ pub const ID_BYTES: usize = 6;
 /// The years 2000 to 2200 as Unix time.
 const PLAUSIBLE_SECONDS: std::ops::Range<i64> = 946_684_800..7_258_118_400;
 
-/// One update of an incident, with its complete state from then on.
+/// One update of an incident. It holds the incident's complete state, not only what changed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StatusPost {
     pub id: String,
     /// The id of the incident's first post.
     pub incident: String,
     pub at: Time,
-    /// The sort key: `at`, or just after the newest post that the author knew, so that a laptop's wrong clock cannot
-    /// reorder posts.
+    /// The time by which posts are sorted. It is `at`, moved if necessary to just after the newest post that the author
+    /// had seen. This way a wrong clock on the author's laptop cannot reorder posts.
     pub order: Time,
     /// The title. If it is `None`, one is generated from the services.
     pub title: Option<String>,

@@ -10,7 +10,8 @@ use crate::record::Record;
 use crate::state::TurnDecision;
 use crate::time::{Time, age_at};
 
-/// The first reminder is sent this long before the promised time, or in the last third of a shorter period.
+/// The first reminder is sent this long before an update is due. If a third of the time between the last post and the
+/// due time is shorter, that third is used instead.
 const REMIND_AHEAD: Duration = Duration::from_secs(300);
 /// A failure to upload the status page's static copy is only logged until it has lasted this long.
 const COPY_GRACE_PERIOD: Duration = Duration::from_secs(300);
@@ -45,7 +46,8 @@ struct ReminderCause {
     key: String,
     /// When the cause began. This is part of the notice's ID.
     since: Time,
-    /// Whether a reminder should be sent. If not, the cause only keeps an earlier reminder open.
+    /// Whether a reminder should be sent now. If this is false, none is sent, but a reminder that was already sent for
+    /// this cause stays open.
     due: bool,
     urgency: NoticeUrgency,
     title: String,

@@ -10,8 +10,7 @@ pub fn is_deceptive_char(c: char) -> bool {
         || matches!(c, '\u{61c}' | '\u{200b}'..='\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2060}'..='\u{206f}' | '\u{feff}')
 }
 
-/// Reduces a label value to one short line. Two different component names may become equal this way; they then count as
-/// one fault.
+/// Reduces a label value to one short line. If this makes the names of two components equal, their faults count as one.
 pub fn sanitize_name(text: &str) -> String {
     text.chars()
         .map(|c| if is_deceptive_char(c) { ' ' } else { c })

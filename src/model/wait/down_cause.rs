@@ -6,8 +6,8 @@ use serde::{Deserialize, Serialize};
 
 const NOT_STARTED: &str = "nothing has started it again";
 
-/// Why a guest that should run is down. It is stored and published as its sentence; a stored sentence that is not
-/// recognised is read as `StartFailed`, which prints it unchanged.
+/// Why a guest that should run is down. The cause is stored and published as an English sentence. A stored sentence
+/// that is not recognised is read as `StartFailed`, which prints it unchanged.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(from = "String", into = "String")]
 pub enum GuestDownCause {

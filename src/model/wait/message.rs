@@ -15,7 +15,7 @@ use crate::time::{format_in_days, format_timestamp};
 impl fmt::Display for Wait {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            // Alarms
+            // The reasons below concern alarms.
             Self::AlarmNotListed { fault } => {
                 write!(f, "Alertmanager does not list {fault}, so the alarm that was delivered may be an old one")
             }
@@ -36,7 +36,7 @@ impl fmt::Display for Wait {
             }
             Self::SecondFailure { what, .. } => write!(f, "a second failure while the node is out: {what}"),
 
-            // Verdicts, privileges and approvals
+            // The reasons below concern verdicts, privileges and approvals.
             Self::Verdict { reasons } => write!(f, "may not leave now: {}", summarize_reasons(reasons)),
             Self::NotInPlaceNow { reasons } => {
                 write!(f, "no disk may be taken out now: {}", summarize_reasons(reasons))
@@ -57,7 +57,7 @@ impl fmt::Display for Wait {
             ),
             Self::OutsideApproval { guest } => write!(f, "moving guest {guest} is not part of what was approved"),
 
-            // Budgets and calendars
+            // The reasons below concern budgets and calendars.
             Self::NodesOut { out, max } => write!(f, "already out: {} (at most {max} at once)", format_list(out)),
             Self::SharedBudgetSpent { budget, out, max } => write!(
                 f,
@@ -83,7 +83,7 @@ impl fmt::Display for Wait {
                 f.write_str("our clock and the members' do not agree, so nobody can say whether the calendar is open")
             }
 
-            // Ceph
+            // The reasons below concern Ceph.
             Self::CephNoQuorum { have, monitors } => write!(f, "Ceph has {have} of {monitors} monitors in quorum"),
             Self::CephUnexpected { presence } => write!(f, "Ceph is not as declared: {presence}"),
             Self::CephHealth { code, summary } => write!(f, "Ceph reports {code}: {summary}"),
@@ -153,7 +153,7 @@ impl fmt::Display for Wait {
                 "only disks are being served; {node} works on with its guests aboard and must not be switched off"
             ),
 
-            // Planned work and customers
+            // The reasons below concern planned work and customers.
             Self::Scheduled { begins } => write!(f, "the work is planned for {}", format_timestamp(*begins)),
             Self::DateMissed { begins, .. } => {
                 write!(f, "the work could not begin at {}, and has no new date", format_timestamp(*begins))
@@ -179,7 +179,7 @@ impl fmt::Display for Wait {
                 write!(f, "no owner is known of {}, which the work interrupts", format_guest_ids(guests))
             }
 
-            // Guests that cannot leave, or cannot run on their target
+            // The reasons below concern guests that cannot leave their node, or cannot run on their target.
             Self::NoTarget { guest, blockers, .. } => {
                 write!(f, "no node can take guest {guest} ({})", describe_blockers(blockers))
             }
@@ -237,7 +237,7 @@ impl fmt::Display for Wait {
                 format_guest_ids(guests)
             ),
 
-            // HA and the root helper
+            // The reasons below concern HA and the root helper.
             Self::HaDisarmed => f.write_str("HA is disarmed"),
             Self::HaDead { who } => write!(f, "{who} has not reported for more than 30 s"),
             Self::HaNoCandidate { guest, why, .. } => write!(f, "HA has no place for guest {guest}: {why}"),
@@ -286,7 +286,7 @@ impl fmt::Display for Wait {
                 format_list(out)
             ),
 
-            // Cluster members and quorum
+            // The reasons below concern cluster members and quorum.
             Self::CannotSee { source, why } => write!(f, "cannot see {source}: {why}"),
             Self::NoQuorum { member } => write!(f, "{member} has no quorum; what it shows may be old"),
             Self::QuorumAtRisk { votes_left, votes_total } => {
@@ -314,7 +314,7 @@ impl fmt::Display for Wait {
             }
             Self::PitlaneOnNode { node, command } => f.write_str(&describe_pitlane_on_node(node, command.is_some())),
 
-            // The plan and its migrations
+            // The reasons below concern the plan and its migrations.
             Self::NoSpareCapacity { lost, guests } => {
                 write!(f, "afterwards a loss of {lost} would leave {} without a place", format_guest_ids(guests))
             }
@@ -350,7 +350,7 @@ impl fmt::Display for Wait {
                 write!(f, "guest {guest} is in no list; it is looked for again before it is given up")
             }
 
-            // Backups and replication
+            // The reasons below concern backups and replication.
             Self::BackupsUnseen { why, .. } => write!(f, "backups are not observable: {why}"),
             Self::NoGoodBackup { guests, lack } => write!(f, "{} {lack}", format_guest_ids(guests)),
             Self::ReplicationUnseen { why } => write!(f, "replication is not observable: {why}"),
@@ -358,7 +358,7 @@ impl fmt::Display for Wait {
                 write!(f, "replication of {} {ill}", format_guest_ids(guests))
             }
 
-            // Rounds
+            // The reasons below concern rounds.
             Self::RoundApproval { hash, news, second, .. } => write!(
                 f,
                 "plan {} of the round needs {}{}",
@@ -393,7 +393,7 @@ impl fmt::Display for Wait {
                 "without maintenance HA would move guest {guest} live from newer packages to the older ones of {node}"
             ),
 
-            // Storage that the members serve
+            // The reasons below concern storage that the members serve.
             Self::NodeServesStorage { node, storage, disks, cd_images } => write!(
                 f,
                 "{node} serves storage {storage}, which holds {}",
@@ -423,7 +423,7 @@ impl fmt::Display for Wait {
                 "the configuration says that {server} serves storage {storage}, and the cluster has no {server}"
             ),
 
-            // Repair and proof
+            // The reasons below concern the repair and the health checks after it.
             Self::Technician => f.write_str("the technician has the node"),
             Self::DisksWithTechnician { osds } => {
                 write!(f, "the technician has {}; the node works on", format_osd_ids(osds))

@@ -1,4 +1,4 @@
-//! Parts of messages that take more than a format string.
+//! Builds the parts of wait messages that need more logic than a format string.
 
 use super::Wait;
 use crate::ids::{GuestId, NodeName};

@@ -32,8 +32,8 @@ use crate::ids::NodeName;
 use crate::seen::{PortError, UnseenReason};
 
 impl Wait {
-    /// Whether this wait continues the incident of `previous_wait`: the nodes that were offline are back, and only
-    /// their OSDs are still down.
+    /// Whether this wait is a later stage of the failure that `previous_wait` reports. That is so if the nodes that
+    /// were offline are back, and only their OSDs are still down.
     pub fn is_recovery_from(&self, previous_wait: &Self) -> bool {
         match (self, previous_wait) {
             (

@@ -6,7 +6,7 @@ impl Wait {
     /// The kind of reason without its fields. It is the metric label, and equals the tag in the stored JSON.
     pub fn name(&self) -> &'static str {
         match self {
-            // Alarms
+            // The reasons below concern alarms.
             Self::AlarmNotListed { .. } => "alarm-not-listed",
             Self::UnknownDomain { .. } => "unknown-domain",
             Self::Unconfirmed { .. } => "unconfirmed",
@@ -15,7 +15,7 @@ impl Wait {
             Self::CorrelatedAlarms { .. } => "correlated",
             Self::SecondFailure { .. } => "second-failure",
 
-            // Verdicts, privileges and approvals
+            // The reasons below concern verdicts, privileges and approvals.
             Self::Verdict { .. } => "verdict",
             Self::NotInPlaceNow { .. } => "not-in-place-now",
             Self::MissingPrivilege { .. } => "missing-privilege",
@@ -27,7 +27,7 @@ impl Wait {
             Self::SecondPerson { .. } => "second-person",
             Self::OutsideApproval { .. } => "outside-approval",
 
-            // Budgets and calendars
+            // The reasons below concern budgets and calendars.
             Self::NodesOut { .. } => "nodes-out",
             Self::SharedBudgetSpent { .. } => "shared-budget-spent",
             Self::DomainOut { .. } => "domain-out",
@@ -39,7 +39,7 @@ impl Wait {
             Self::OutsideWindow { .. } => "outside-window",
             Self::ClocksDisagree => "clock-unsure",
 
-            // Ceph
+            // The reasons below concern Ceph.
             Self::CephNoQuorum { .. } => "ceph-no-quorum",
             Self::CephUnexpected { .. } => "ceph-unexpected",
             Self::CephHealth { .. } => "ceph-health",
@@ -70,7 +70,7 @@ impl Wait {
             Self::OsdMissing { .. } => "osd-missing",
             Self::ServedInPlace { .. } => "served-in-place",
 
-            // Planned work and customers
+            // The reasons below concern planned work and customers.
             Self::Scheduled { .. } => "scheduled",
             Self::DateMissed { .. } => "date-missed",
             Self::WorkNotAnnounced { .. } => "customers-not-asked",
@@ -79,7 +79,7 @@ impl Wait {
             Self::HarmNotAnnounced { .. } => "harm-not-announced",
             Self::OwnerUnknown { .. } => "owner-unknown",
 
-            // Guests that cannot leave, or cannot run on their target
+            // The reasons below concern guests that cannot leave their node, or cannot run on their target.
             Self::NoTarget { .. } => "no-target",
             Self::TargetInDoubt { .. } => "target-in-doubt",
             Self::StorageNotBack { .. } => "storage-not-back",
@@ -100,7 +100,7 @@ impl Wait {
             Self::HomeIsOlder { .. } => "home-is-older",
             Self::FailbackCpuMismatch { .. } => "no-way-home",
 
-            // HA and the root helper
+            // The reasons below concern HA and the root helper.
             Self::HaDisarmed => "ha-disarmed",
             Self::HaDead { .. } => "ha-dead",
             Self::HaNoCandidate { .. } => "ha-no-candidate",
@@ -119,7 +119,7 @@ impl Wait {
             Self::NoHelper { .. } => "no-hand",
             Self::HelperLimit { .. } => "helper-limit",
 
-            // Cluster members and quorum
+            // The reasons below concern cluster members and quorum.
             Self::CannotSee { .. } => "cannot-see",
             Self::NoQuorum { .. } => "no-quorum",
             Self::QuorumAtRisk { .. } => "quorum-after",
@@ -134,7 +134,7 @@ impl Wait {
             Self::OwnLocationUnset => "self-unset",
             Self::PitlaneOnNode { .. } => "self-on-node",
 
-            // The plan and its migrations
+            // The reasons below concern the plan and its migrations.
             Self::NoSpareCapacity { .. } => "no-spare-for",
             Self::NoPlan { .. } => "no-plan",
             Self::NoCanary => "no-canary",
@@ -151,13 +151,13 @@ impl Wait {
             Self::GuestMoving { .. } => "guest-moving",
             Self::GuestMissing { .. } => "guest-missing",
 
-            // Backups and replication
+            // The reasons below concern backups and replication.
             Self::BackupsUnseen { .. } => "backups-unseen",
             Self::NoGoodBackup { .. } => "no-good-backup",
             Self::ReplicationUnseen { .. } => "replication-unseen",
             Self::ReplicationUnhealthy { .. } => "replication-ill",
 
-            // Rounds
+            // The reasons below concern rounds.
             Self::RoundApproval { .. } => "round-approval",
             Self::RoundHalted { .. } => "round-halted",
             Self::FirstSoak { .. } => "first-soak",
@@ -173,7 +173,7 @@ impl Wait {
             Self::BridgesMissing { .. } => "bridges-missing",
             Self::HaFailbackToOlder { .. } => "ha-brings-to-older",
 
-            // Storage that the members serve
+            // The reasons below concern storage that the members serve.
             Self::NodeServesStorage { .. } => "node-serves-storage",
             Self::GuestServesStorage { .. } => "guest-serves-storage",
             Self::StorageGoesOffline { .. } => "storage-goes-offline",
@@ -181,7 +181,7 @@ impl Wait {
             Self::StorageServersHidden => "storage-servers-hidden",
             Self::StorageServerMissing { .. } => "storage-server-missing",
 
-            // Repair and proof
+            // The reasons below concern the repair and the health checks after it.
             Self::Technician => "technician",
             Self::DisksWithTechnician { .. } => "disks-with-technician",
             Self::HandsOffPending => "hands-off",

@@ -21,7 +21,7 @@ use crate::time::{Period, Time};
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(tag = "wait")]
 pub enum Wait {
-    // Alarms
+    // The reasons below concern alarms.
     #[serde(rename = "alarm-not-listed")]
     AlarmNotListed { fault: FaultKey },
     #[serde(rename = "unknown-domain")]
@@ -40,7 +40,7 @@ pub enum Wait {
     #[serde(rename = "second-failure")]
     SecondFailure { what: String, of: Option<FailedNodes> },
 
-    // Verdicts, privileges and approvals
+    // The reasons below concern verdicts, privileges and approvals.
     #[serde(rename = "verdict")]
     Verdict { reasons: Vec<Wait> },
     #[serde(rename = "not-in-place-now")]
@@ -63,15 +63,15 @@ pub enum Wait {
     #[serde(rename = "outside-approval")]
     OutsideApproval { guest: GuestId },
 
-    // Budgets and calendars
+    // The reasons below concern budgets and calendars.
     #[serde(rename = "nodes-out")]
     NodesOut { out: Vec<NodeName>, max: u32 },
     #[serde(rename = "shared-budget-spent")]
     SharedBudgetSpent { budget: BudgetName, out: Vec<(ClusterName, NodeName)>, max: u32 },
     #[serde(rename = "domain-out")]
     DomainOut { domain: String, out: NodeName },
-    /// Two drains could start in this turn, but neither plan assumes that the other node is out. So this one waits for
-    /// the drain of `first`.
+    /// Two drains could start in this turn, but each plan assumes that the other node stays in service. This case
+    /// therefore waits for the drain of `first`.
     #[serde(rename = "one-by-one")]
     OtherDrainFirst { first: NodeName },
     /// The case is not evaluated yet, because no node may leave now. The field `before` counts the cases that have
@@ -83,8 +83,8 @@ pub enum Wait {
     /// Alarms have already drained this node as often as is allowed within `within`.
     #[serde(rename = "attempts-spent")]
     NodeDrainLimit { node: NodeName, count: u32, max: u32, within: Period },
-    /// The drain and the return would take longer than the policy's time limit (`time_box`), and the policy says
-    /// `back_out`.
+    /// The drain and the return would take longer than the policy's time limit (`time_box`). The policy is set to
+    /// cancel a case that would overrun (`back_out`).
     #[serde(rename = "time-box-too-short")]
     TimeBoxTooShort { needs: Period, within: Period },
     /// The calendar is closed, or does not stay open for as long as the drain takes.
@@ -97,7 +97,7 @@ pub enum Wait {
     #[serde(rename = "clock-unsure")]
     ClocksDisagree,
 
-    // Ceph
+    // The reasons below concern Ceph.
     #[serde(rename = "ceph-no-quorum")]
     CephNoQuorum { have: usize, monitors: usize },
     #[serde(rename = "ceph-unexpected")]
@@ -160,7 +160,7 @@ pub enum Wait {
     #[serde(rename = "served-in-place")]
     ServedInPlace { node: NodeName },
 
-    // Planned work and customers
+    // The reasons below concern planned work and customers.
     #[serde(rename = "scheduled")]
     Scheduled { begins: Time },
     #[serde(rename = "date-missed")]
@@ -178,7 +178,7 @@ pub enum Wait {
     #[serde(rename = "owner-unknown")]
     OwnerUnknown { guests: Vec<GuestId> },
 
-    // Guests that cannot leave, or cannot run on their target
+    // The reasons below concern guests that cannot leave their node, or cannot run on their target.
     /// No node can take the guest. If `help` is set, it replaces the standard remedy.
     #[serde(rename = "no-target")]
     NoTarget {
@@ -235,7 +235,7 @@ pub enum Wait {
     #[serde(rename = "no-way-home")]
     FailbackCpuMismatch { guests: Vec<GuestId> },
 
-    // HA and the root helper
+    // The reasons below concern HA and the root helper.
     #[serde(rename = "ha-disarmed")]
     HaDisarmed,
     #[serde(rename = "ha-dead")]
@@ -290,7 +290,7 @@ pub enum Wait {
     #[serde(rename = "helper-limit")]
     HelperLimit { out: Vec<NodeName>, max: u32 },
 
-    // Cluster members and quorum
+    // The reasons below concern cluster members and quorum.
     #[serde(rename = "cannot-see")]
     CannotSee { source: ReadingSource, why: UnseenReason },
     #[serde(rename = "no-quorum")]
@@ -321,7 +321,7 @@ pub enum Wait {
     #[serde(rename = "self-on-node")]
     PitlaneOnNode { node: NodeName, command: Option<String> },
 
-    // The plan and its migrations
+    // The reasons below concern the plan and its migrations.
     #[serde(rename = "no-spare-for")]
     NoSpareCapacity { lost: NodeName, guests: Vec<GuestId> },
     /// The planner's result failed validation. This is a bug in pitlane, and the plan is never executed.
@@ -356,14 +356,14 @@ pub enum Wait {
     OldCloudinitDrive { guest: GuestId, node: NodeName, volume: String },
     #[serde(rename = "guests-not-home")]
     GuestsNotHome { guests: Vec<GuestId> },
-    /// The guest changed nodes between two reads of one observation; the next observation finds it.
+    /// The guest moved to another node while the observation was being made. The next observation will find it.
     #[serde(rename = "guest-moving")]
     GuestMoving { guest: GuestId },
     /// The guest is in no list. One observation is not enough to treat it as deleted.
     #[serde(rename = "guest-missing")]
     GuestMissing { guest: GuestId },
 
-    // Backups and replication
+    // The reasons below concern backups and replication.
     #[serde(rename = "backups-unseen")]
     BackupsUnseen {
         why: String,
@@ -377,7 +377,7 @@ pub enum Wait {
     #[serde(rename = "replication-ill")]
     ReplicationUnhealthy { guests: Vec<GuestId>, ill: ReplicationProblem },
 
-    // Rounds
+    // The reasons below concern rounds.
     /// The round's plan needs an approval. `news` describes how the plan differs from the approved one; it is empty for
     /// the first plan.
     #[serde(rename = "round-approval")]
@@ -388,7 +388,7 @@ pub enum Wait {
     FirstSoak { until: Time },
     #[serde(rename = "other-case-first")]
     OtherCaseFirst { case: CaseId, node: NodeName },
-    /// The round's next node has planned work, which may be months away.
+    /// The round waits for work that is already scheduled on its next node. That work may be months away.
     #[serde(rename = "planned-work-first")]
     PlannedWorkFirst { round: String, case: CaseId, node: NodeName, begins: Time },
     /// A Proxmox task on `node` is restarting services. Proxmox's guided restart of Ceph is such a task.
@@ -413,7 +413,7 @@ pub enum Wait {
     #[serde(rename = "ha-brings-to-older")]
     HaFailbackToOlder { guest: GuestId, node: NodeName },
 
-    // Storage that the members serve
+    // The reasons below concern storage that the members serve.
     /// The node serves a storage that is in use. `disks` and `cd_images` list the running guests, on any node, that
     /// have a disk or a CD image on it.
     #[serde(rename = "node-serves-storage")]
@@ -434,7 +434,7 @@ pub enum Wait {
     #[serde(rename = "storage-server-missing")]
     StorageServerMissing { storage: String, server: String },
 
-    // Repair and proof
+    // The reasons below concern the repair and the health checks after it.
     #[serde(rename = "technician")]
     Technician,
     #[serde(rename = "disks-with-technician")]

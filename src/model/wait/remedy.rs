@@ -22,7 +22,7 @@ impl Wait {
 
     fn format_remedy(&self, case: CaseArgument) -> String {
         match self {
-            // Alarms
+            // The reasons below concern alarms.
             Self::AlarmNotListed { fault } => format!(
                 "see whether it still fires, and alertmanager.receiver; pitlane drain {} --when-clear goes without it",
                 fault.node
@@ -43,7 +43,7 @@ impl Wait {
                  {case} --reason WHY gives everything back"
             ),
 
-            // Verdicts, privileges and approvals
+            // The reasons below concern verdicts, privileges and approvals.
             Self::Verdict { reasons } | Self::NotInPlaceNow { reasons } => {
                 reasons.first().map(|first| first.format_remedy(case)).unwrap_or_default()
             }
@@ -60,7 +60,7 @@ impl Wait {
             ),
             Self::OutsideApproval { .. } => "look at the new plan and approve it".to_owned(),
 
-            // Budgets and calendars
+            // The reasons below concern budgets and calendars.
             Self::NodesOut { .. } => {
                 "wait until it is back, or raise the budget; members that are meant to be off go into \
                  budgets.spare_nodes"
@@ -81,7 +81,7 @@ impl Wait {
             Self::OutsideWindow { shut } => calendar_remedy(shut),
             Self::ClocksDisagree => "mend the clock: chronyc tracking, here and on the members".to_owned(),
 
-            // Ceph
+            // The reasons below concern Ceph.
             Self::CephNoQuorum { .. } | Self::MonQuorumAtRisk { .. } => {
                 "bring the missing monitors back first".to_owned()
             }
@@ -119,7 +119,7 @@ impl Wait {
             Self::OsdMissing { .. } => "bring it up, or make a new OSD on the new disk; ceph osd tree".to_owned(),
             Self::ServedInPlace { node } => format!("to switch it off, pitlane drain {node} first"),
 
-            // Planned work and customers
+            // The reasons below concern planned work and customers.
             Self::DateMissed { node, .. } => {
                 format!("pitlane drain {node} --at TIME, or pitlane abort {case} --reason WHY")
             }
@@ -146,7 +146,7 @@ impl Wait {
                  --reason WHY"
             ),
 
-            // Guests that cannot leave, or cannot run on their target
+            // The reasons below concern guests that cannot leave their node, or cannot run on their target.
             Self::NoTarget { help, .. } => {
                 help.as_deref().unwrap_or("free memory or vCPUs elsewhere, or shut the guest down").to_owned()
             }
@@ -196,7 +196,7 @@ impl Wait {
                 "know that they stay there until they are shut down, or give them a named processor model".to_owned()
             }
 
-            // HA and the root helper
+            // The reasons below concern HA and the root helper.
             Self::HaDisarmed => "ha-manager crm-command arm-ha, or POST /cluster/ha/status/arm-ha".to_owned(),
             Self::HaDead { .. } => "systemctl status pve-ha-crm pve-ha-lrm on that node".to_owned(),
             Self::HaNoCandidate { help, .. } => {
@@ -243,7 +243,7 @@ impl Wait {
                 out.len() + 1
             ),
 
-            // Cluster members and quorum
+            // The reasons below concern cluster members and quorum.
             Self::CannotSee { source, why } => {
                 if why.is_first_read_pending() {
                     "wait; a slow controller takes minutes".to_owned()
@@ -278,7 +278,7 @@ impl Wait {
             }
             Self::PitlaneOnNode { command, .. } => pitlane_on_node_remedy(command.as_deref()),
 
-            // The plan and its migrations
+            // The reasons below concern the plan and its migrations.
             Self::NoPlan { .. } => {
                 "report it, with the file of `pitlane explain`; move guests by hand meanwhile".to_owned()
             }
@@ -299,7 +299,7 @@ impl Wait {
                 format!("if that is not done yet, as root on {node}: pvesm free {volume}")
             }
 
-            // Backups and replication
+            // The reasons below concern backups and replication.
             Self::BackupsUnseen { unanswered, .. } => BackupProblem::unlisted_backups_remedy(*unanswered).to_owned(),
             Self::NoGoodBackup { lack, .. } => lack.remedy().to_owned(),
             Self::ReplicationUnseen { .. } => "look with pvesr status on the node".to_owned(),
@@ -307,7 +307,7 @@ impl Wait {
                 "see pvesr status on the node; pvesr schedule-now JOB runs it at once".to_owned()
             }
 
-            // Rounds
+            // The reasons below concern rounds.
             Self::RoundApproval { round, hash, .. } => format!(
                 "read it with pitlane round show {round}, then pitlane round approve {round} --plan {}",
                 hash.short_form()
@@ -345,7 +345,7 @@ impl Wait {
                  node-maintenance disable {node}"
             ),
 
-            // Storage that the members serve
+            // The reasons below concern storage that the members serve.
             Self::NodeServesStorage { disks, cd_images, .. } | Self::GuestServesStorage { disks, cd_images, .. } => {
                 served_storage_remedy(disks, cd_images).to_owned()
             }
@@ -358,7 +358,7 @@ impl Wait {
             Self::StorageServersHidden => "give the token Datastore.Audit on /storage".to_owned(),
             Self::StorageServerMissing { .. } => "correct recovery.served_by or recovery.served_by_node".to_owned(),
 
-            // Repair and proof
+            // The reasons below concern the repair and the health checks after it.
             Self::Technician => format!("pitlane done {case} when the work is done"),
             Self::DisksWithTechnician { .. } => format!("pitlane done {case} when the disk is served"),
             Self::HandsOffPending => format!("pitlane done {case} --hands-off when nobody works on the machine"),

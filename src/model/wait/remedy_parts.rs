@@ -11,7 +11,7 @@ use crate::step_key::StepKey;
 
 pub(super) const NOTHING_TO_DO: &str = "nothing; pitlane goes on by itself";
 
-/// What a command in a remedy shows as its case.
+/// The case argument of a command in a remedy: a case number or a placeholder.
 #[derive(Clone, Copy)]
 pub(super) enum CaseArgument {
     Number(CaseId),
@@ -38,8 +38,8 @@ fn format_retry_command(case: CaseArgument, guest: GuestId) -> String {
     format!("pitlane retry {case} {guest}")
 }
 
-/// The stored `help` with the case number filled in, or else the standard remedy. Only the whole retry command is
-/// replaced, so a name that contains `CASE` stays intact.
+/// The remedy for a guest that cannot migrate: `help` with the case number filled in, or else the standard remedy. The
+/// placeholder `CASE` is replaced only inside the retry command, so a name that contains `CASE` stays intact.
 pub(super) fn unmovable_guest_remedy(guest: GuestId, help: Option<&str>, case: CaseArgument) -> String {
     match help {
         Some(help) => help.replace(&retry_command(guest), &format_retry_command(case, guest)),

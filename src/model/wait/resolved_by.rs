@@ -7,17 +7,19 @@ use crate::seen::UnseenReason;
 
 /// Who or what ends a wait.
 ///
-/// A verdict with several reasons takes the variant that is declared last.
+/// The order of the variants matters. If a verdict has several reasons with different variants, the one that is
+/// declared last applies.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum ResolvedBy {
     /// pitlane continues without help, and there is nothing that a person needs to do.
     Itself,
     /// Something that is under way has to end: a backup, a migration, Ceph's recovery, a read, or a budget's period.
     Time,
-    /// A change from mode `observe` to another mode. Operators chose the mode, so they are not called for it.
+    /// The wait ends when the mode is changed from `observe` to another one. Operators are not called, because they
+    /// chose that mode.
     ModeChange,
-    /// The technician who has the node or its disks. Operators are not called, because the case's time limit already
-    /// monitors this work.
+    /// The wait ends when the technician finishes the work on the node or its disks. Operators are not called, because
+    /// the case's time box already limits this work.
     Technician,
     /// An operator has to act.
     Operator,
@@ -32,8 +34,8 @@ impl Wait {
         self.resolved_by() == ResolvedBy::Operator
     }
 
-    /// Whether pitlane cannot tell when the wait ends, be it for a person, a backup or another node. No end is forecast
-    /// during such a wait, and the command line prints its remedy.
+    /// Whether pitlane cannot tell when the wait ends, for example because it waits for a person, a backup or another
+    /// node. No end is forecast during such a wait, and the command line prints its remedy.
     pub fn is_open_ended(&self) -> bool {
         self.has_advice() && !self.needs_detailed_read()
     }

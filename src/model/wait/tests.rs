@@ -28,7 +28,8 @@ fn parse_wait_table() -> impl Iterator<Item = TableRow> {
     })
 }
 
-/// A deserialization error that keeps the list of valid tags, which serde passes along with an unknown one.
+/// A deserialization error that captures the list of valid tags. serde supplies that list when it reports an unknown
+/// tag.
 #[derive(Debug, thiserror::Error)]
 #[error("expected one of {0:?}")]
 struct ValidTags(&'static [&'static str]);

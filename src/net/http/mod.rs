@@ -1,8 +1,8 @@
 //! The HTTP client for all external systems. It has one deadline for the whole call and a limit on the response size.
-//! It follows no redirects, so a token is never sent elsewhere, and uses no proxy, since the controller runs next to
+//! It follows no redirects, so a token is never sent to another server. It uses no proxy, because pitlane runs next to
 //! the cluster. Its errors tell whether the server may have received the request.
 //!
-//! It never retries. After a broken connection the caller must find out whether the call took effect.
+//! The client never retries. After a broken connection the caller must find out whether the call took effect.
 
 mod failure;
 mod retry_after;
@@ -82,8 +82,8 @@ impl HttpClient {
     /// # Errors
     /// The certificates are invalid, or the token is not a valid header value.
     pub fn new(settings: HttpClientSettings) -> Result<Self, HttpSetupError> {
-        // reqwest needs a process-wide default provider even if every client has its own. Installing it again has no
-        // effect.
+        // reqwest needs a process-wide default crypto provider for TLS, even if every client has its own. Installing
+        // the default a second time has no effect.
         let _ = rustls::crypto::ring::default_provider().install_default();
         if matches!(&settings.login, HttpAuth::Bearer(token) if HeaderValue::from_str(token).is_err()) {
             return Err(HttpSetupError::Token);

@@ -25,7 +25,7 @@ use rustls::{ClientConfig, RootCertStore};
 use trusted::{HostNameCheck, TrustedCertificates};
 use verifier::{CertificateVerifier, VerificationRule};
 
-/// How error messages refer to authorities that were not given as a file path.
+/// What error messages call the certificate authorities if they were given as PEM text and so have no file name.
 const AUTHORITIES_LABEL: &str = "the certificate authorities";
 
 /// How long the system's authorities are cached.
@@ -106,7 +106,7 @@ impl TlsTrust {
                 Vec::new(),
                 HostNameCheck::MustMatch,
             )?),
-            // An empty list trusts no certificate, but plain HTTP still works.
+            // With an empty list of authorities, no certificate is trusted. The client can still use plain HTTP.
             Self::Authorities(pem) if pem.is_empty() => VerificationRule::Trusted(TrustedCertificates::new(
                 &provider,
                 Arc::new(none()),

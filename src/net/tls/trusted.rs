@@ -50,7 +50,7 @@ impl TrustedCertificates {
         server_certificates: Vec<CertificateDer<'static>>,
         host_name_check: HostNameCheck,
     ) -> Result<Self, TlsSetupError> {
-        // Without any authorities, chain verification always fails, but plain HTTP still works.
+        // If no authority is trusted, verifying a certificate chain always fails. The client can still use plain HTTP.
         let authorities = match authorities.is_empty() {
             true => None,
             false => {
@@ -94,8 +94,8 @@ impl TrustedCertificates {
         Err(CertificateError::Other(OtherError(Arc::new(UntrustedCertificate { why, observed }))).into())
     }
 
-    /// Overrides rustls's rejection `why` in two cases: the operator listed exactly this certificate, or the host name
-    /// need not match. Otherwise returns the remaining error.
+    /// Accepts a certificate that rustls rejected with the error `why`, in two cases: the operator listed exactly this
+    /// certificate, or the host name need not match. Otherwise returns the reason for rejecting it.
     fn override_rejection_if_allowed(
         &self,
         leaf: &CertificateDer<'_>,

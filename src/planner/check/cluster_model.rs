@@ -1,5 +1,5 @@
-//! A separate, simple model of the cluster that only the check uses. A moving guest counts on both its source and its
-//! target.
+//! A simple model of the cluster, used only to verify a finished plan. A moving guest uses resources on both its source
+//! and its target.
 
 use std::collections::BTreeMap;
 
@@ -20,7 +20,7 @@ pub(crate) struct CheckCluster<'a> {
     pub at: Vec<NodeIndex>,
     pub coming: Vec<Option<NodeIndex>>,
     pub stopped: Vec<bool>,
-    /// For each guest, its strict anti-affinity rules.
+    /// For each guest, the strict rules that keep it apart from other guests.
     apart: BTreeMap<GuestIndex, Vec<usize>>,
 }
 

@@ -14,7 +14,7 @@ use super::instance::{
 };
 use super::outcome::{PlannedMove, PlannerResult, UnplacedReason};
 
-/// How the check treats a move that is due to start.
+/// What the plan check does with a move that is due to start when its target has no room.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MoveAdmission {
     /// The move starts only when its target has room.
@@ -126,7 +126,7 @@ impl<'a> PlanExecution<'a> {
             now: 0.0,
             checked: PlanCheckResult::default(),
         };
-        // Running moves were admitted when they started.
+        // Start the moves that are already running without checking them. They were checked when they really started.
         plan.moves.iter().filter(|m| m.running).for_each(|m| run.start_move(m));
         for guest in &plan.stops {
             if !inst.guests[*guest].may_stop {
@@ -287,8 +287,8 @@ impl<'a> PlanExecution<'a> {
             inst.rules.iter().enumerate().filter(|(_, r)| r.strict && r.kind == PlannerAffinityKind::Together)
         {
             let run: Vec<GuestIndex> = rule.guests.iter().copied().filter(|g| !world.stopped[*g]).collect();
-            // A running move began before this plan, so the plan is not blamed for it. The rest of the group must still
-            // stay together.
+            // A move that is already running began before this plan, so it does not count as splitting its group. The
+            // group's other guests must still stay together.
             let under_way = |g: &GuestIndex| self.plan.moves.iter().any(|m| m.running && m.guest == *g);
             let rest: Vec<GuestIndex> = run.iter().copied().filter(|g| !under_way(g)).collect();
             let same = |who: &[GuestIndex], place: &dyn Fn(GuestIndex) -> NodeIndex| {

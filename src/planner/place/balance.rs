@@ -1,5 +1,5 @@
-//! Balances memory use: guests that move anyway change targets until the remaining nodes' memory use is as even as
-//! possible.
+//! Balances memory use among the nodes that remain in service. It only changes the targets of guests that have to move
+//! anyway.
 
 use super::super::instance::NodeIndex;
 use super::super::load::NOWHERE;
@@ -7,14 +7,15 @@ use super::board::{PlacementBoard, UnitIndex};
 
 /// The most passes over all pairs of placement units. The search ends earlier when nothing improves.
 const PASSES_MAX: usize = 12;
-/// The least change that counts as an improvement: the square of a negligible memory pressure.
+/// The smallest decrease in the variance of memory use that counts as an improvement. It is the square of a negligible
+/// share of a node's memory.
 const IMPROVEMENT_MIN: f64 = 1e-10;
 
 /// The remaining nodes' memory use, for computing how a move would change its variance.
 struct MemoryBalance {
     /// Each node's memory use as a share of its size; 0 for nodes that do not remain.
     pressure: Vec<f64>,
-    /// 1 / memory, or 0 for nodes that do not count.
+    /// For each node, 1 divided by its memory size; 0 for nodes that do not remain in service.
     weight: Vec<f64>,
     count: f64,
     sum: f64,
@@ -151,7 +152,8 @@ impl BalanceSearch<'_, '_, '_> {
 
     /// Swaps one placement unit for two on another node, which evens out the last few MiB when sizes are coarse.
     fn try_one_for_two_swaps(&mut self, units: &[UnitIndex]) -> bool {
-        /// With more placement units than this, one-for-one swaps already have enough choice.
+        /// One-for-two swaps are tried only up to this many placement units. With more units, one-for-one swaps offer
+        /// enough choice.
         const UNITS_MAX: usize = 64;
         if units.len() > UNITS_MAX {
             return false;

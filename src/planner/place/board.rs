@@ -50,8 +50,8 @@ pub(crate) struct PlacementBoard<'a> {
     pub inbound: Vec<f64>,
     /// The lower bound for the plan's duration, in seconds.
     pub bound: f64,
-    /// The fit checks that the current search may still make. This ends every search, at the same point on every
-    /// machine.
+    /// How many more times the current search may check whether guests fit on a node. The search ends when this runs
+    /// out, so it stops at the same point on every machine.
     pub fuel: i64,
     /// Guests that are on each node at the beginning.
     residents: Vec<Vec<GuestIndex>>,
@@ -68,7 +68,8 @@ pub(crate) struct PlacementBoard<'a> {
 pub(crate) struct BoardCheckpoint(usize);
 
 const NO_UNIT: u32 = u32::MAX;
-/// An arrival does not count as late if it comes before this share of the plan's shortest possible duration.
+/// A guest's arrival at its target does not count as late if it happens within this share of the plan's shortest
+/// possible duration.
 const EARLY_ARRIVAL_SHARE: f64 = 0.9;
 
 impl<'a> PlacementBoard<'a> {
@@ -319,8 +320,8 @@ impl<'a> PlacementBoard<'a> {
         (all - self.load.memory[node] + extra_mib) as f64 / all as f64
     }
 
-    /// Returns when this group of guests and everything else planned for the node would have arrived, as a share of the
-    /// plan's shortest possible duration. Returns 0 if that is early enough not to matter.
+    /// Estimates when `unit` and all other guests planned for `node` would have arrived there. The result is a share of
+    /// the plan's shortest possible duration, or 0 if they arrive early enough not to delay the plan.
     pub(crate) fn arrival_lateness(&self, unit: UnitIndex, node: NodeIndex) -> f64 {
         let u = &self.units[unit];
         if u.bits == 0.0 || self.bound <= 0.0 {

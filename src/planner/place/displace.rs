@@ -17,7 +17,7 @@ pub(crate) enum DisplaceScope {
     All,
 }
 
-/// The most placement units per node that are tried as the one to displace.
+/// The maximum number of placement units on one node that the search tries to displace.
 const TRIED_MAX: usize = 40;
 
 /// Places an unassigned group of guests by displacing a chain of at most `depth` others. On failure the board is
@@ -92,8 +92,8 @@ fn try_displacing_one(
         board.unassign_unit(other);
         if board.fits_on(unit, node) {
             board.assign_unit(unit, node);
-            // A circular chain would swap the same two placement units forever; continuing only with smaller ones ends
-            // it.
+            // At the last level of the chain, continue only with a smaller placement unit. This keeps two units from
+            // displacing each other forever.
             let smaller = board.units[other].memory < board.units[unit].memory || depth > 1;
             let deeper = if smaller { depth - 1 } else { 0 };
             if place_by_displacing(board, other, scope, deeper) {
@@ -162,9 +162,9 @@ fn conflicting_units(
     units.filter(|units| units.iter().all(|u| scope == DisplaceScope::All || board.units[*u].must_move))
 }
 
-/// Returns the size in MiB of the largest group of guests that should be displaced for `unit`. If moving `unit` alone
-/// takes most of the plan's time, it must not wait for an equally long move. Smaller groups are then displaced in
-/// parallel.
+/// Returns the maximum size in MiB of a group of guests that is displaced to make room for `unit`. There is a limit
+/// only if moving `unit` takes most of the plan's time, because it then cannot wait for another long move. Several
+/// smaller groups are displaced in parallel instead.
 fn max_displaced_mib(board: &PlacementBoard, unit: UnitIndex, node: NodeIndex) -> i64 {
     let spare = board.bound - board.min_move_secs(unit);
     if spare > 0.3 * board.bound {

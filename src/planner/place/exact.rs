@@ -1,14 +1,15 @@
-//! Exact search for tight packings: fills one node after another with the least waste, trying all combinations until
-//! the fuel runs out.
+//! An exact search for placements in a nearly full cluster. It fills one node after another, leaving as little memory
+//! unused as possible. It tries all combinations until its search budget runs out.
 //!
-//! The search moves to the next node only when no remaining unit fits, because a unit that fits here might as well be
-//! placed here. Together with a limit on the total waste, that prunes enough to solve what greedy placement cannot.
+//! Two rules keep the search small enough to solve what greedy placement cannot. It goes on to the next node only when
+//! no remaining guest fits on the current one. It also limits the total memory that may stay unused.
 
 use super::super::instance::NodeIndex;
 use super::super::load::NOWHERE;
 use super::board::{PlacementBoard, UnitIndex};
 
-/// Larger problems are not searched exactly; greedy placement and chains handle them better.
+/// The exact search is skipped if there are more placement units than this. Greedy placement and displacing other
+/// guests work better for such problems.
 const UNITS_MAX: usize = 96;
 const NODES_MAX: usize = 48;
 
@@ -95,8 +96,9 @@ fn are_interchangeable(board: &PlacementBoard, a: UnitIndex, b: UnitIndex) -> bo
 }
 
 impl ExactSearch<'_, '_> {
-    /// Searches with the allowed unused memory shared evenly among the nodes at first, and then allows more and more of
-    /// it on one node. A badly filled early node would spoil the rest of the search.
+    /// Repeats the search with a growing limit on the memory that one node may leave unused. The first limit is an even
+    /// share of `allowed_waste_mib`. Starting low keeps one badly filled node from using up the allowance of all later
+    /// nodes.
     fn search_with_growing_waste(&mut self, allowed_waste_mib: i64) -> bool {
         let fuel = self.board.fuel;
         let evenly = allowed_waste_mib / self.nodes.len().max(1) as i64;
@@ -105,8 +107,8 @@ impl ExactSearch<'_, '_> {
         self.board.fuel = 0;
         for cap in caps {
             self.cap = cap;
-            // Try the nodes with the least room first, then those with the most; either kind may offer the fewest
-            // choices.
+            // Search once starting with the nodes that have the least room, and once starting with those that have the
+            // most. Either kind of node may be the hardest to fill.
             for _ in 0..2 {
                 // Search budget that one pass leaves unused is added to the next.
                 self.board.fuel += fuel / 10;

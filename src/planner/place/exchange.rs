@@ -1,12 +1,13 @@
-//! Minimises the guests left behind: if not all fit, one large guest or group stays so that several small ones can go.
+//! Reduces the number of guests that cannot be moved. If not all guests fit, one large guest or group stays on its node
+//! so that several small ones can move.
 
 use super::super::load::NOWHERE;
 use super::board::PlacementBoard;
 use super::displace::{DisplaceScope, place_by_displacing};
 use super::greedy::{FitStrategy, UnitOrder, place_greedily, sort_units};
 
-/// Unassigns a placed group of guests whenever that makes room for more guests than it contains. This terminates,
-/// because each exchange leaves fewer guests behind.
+/// Takes the target away from a group of guests whenever a larger number of other guests then fit. The loop ends
+/// because each exchange reduces the number of guests without a target.
 pub(crate) fn exchange_large_for_small(board: &mut PlacementBoard, scope: DisplaceScope) {
     while board.fuel > 0 && try_one_exchange(board, scope) {}
 }

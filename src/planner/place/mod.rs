@@ -163,7 +163,8 @@ fn rebalance_keeping_n_plus_one(board: &mut PlacementBoard, ha_guests: &HaGuests
     });
 }
 
-/// If N+1 is required but impossible with all guests moved, moves as many as it allows. Two orders are tried.
+/// Used when N+1 is required but would fail if all guests moved. Moves as many guests as N+1 allows, trying them in two
+/// different orders.
 fn limit_moves_to_n_plus_one(board: &mut PlacementBoard, ha_guests: &HaGuests) {
     let placed: Vec<UnitIndex> = (0..board.to_move).filter(|u| board.at[*u] != NOWHERE).collect();
     let with_all = ha_guests.fragile_nodes(&board.load, board.ties).len();

@@ -1,7 +1,8 @@
-//! Makes room for N+1. If even spreading leaves no gap large enough for a failed node's guests, some nodes reserve one.
+//! Makes room for N+1. Spreading guests evenly can leave no node with enough free memory for a failed node's guests.
+//! Some nodes then keep a gap of memory free.
 //!
-//! Gaps are reserved first, and arriving guests are spread over the other nodes. Then single moves are tried, each with
-//! a full N+1 check. Guests of other nodes move only if N+1 is required and nothing else helps.
+//! The gaps are reserved first, and arriving guests are spread over the other nodes. Then single moves are tried, each
+//! with a full N+1 check. Guests of other nodes move only if N+1 is required and nothing else helps.
 
 use super::super::instance::{NodeIndex, PlannerNPlusOne};
 use super::super::load::NOWHERE;
@@ -9,7 +10,7 @@ use super::super::n_plus_one::HaGuests;
 use super::board::{PlacementBoard, UnitIndex};
 use super::greedy::{FitStrategy, UnitOrder, place_greedily, sort_units};
 
-/// The most nodes that reserve a gap.
+/// The maximum number of nodes that keep a gap of memory free for N+1.
 const GAPS_MAX: usize = 16;
 
 /// Improves N+1 without leaving more guests behind. Returns `true` if the loss of any node can be absorbed.

@@ -50,7 +50,7 @@ fn one_large_unit_is_exchanged_for_two_small_ones() {
     });
 }
 
-/// The node has more small guests than are tried, and only the large guest frees enough room.
+/// The node has more small guests than the search tries to displace. Only displacing its large guest frees enough room.
 #[test]
 fn a_unit_too_small_to_make_room_costs_no_try() {
     let mut all = vec![guest_restricted_to("x", 0, 50_000, &[1]), live_guest("large", 1, 50_000)];

@@ -1,8 +1,9 @@
-//! Turns an order of jobs (migrations) into a timetable. Jobs queue in one lane per bottleneck node. The jobs of a lane
-//! start in their order, each as soon as few enough jobs of that lane are running.
+//! Turns an order of jobs (migrations) into a timetable. Each node that is a bottleneck has a queue of jobs, called a
+//! lane. The jobs of a lane start in order. Each job starts once the number of running jobs in its lane is below that
+//! job's limit.
 //!
-//! The search only has to vary that order and one limit per job, which can express every timetable in which jobs start
-//! when others end.
+//! The search varies only the order and these limits. They can describe every timetable in which jobs start when others
+//! end.
 
 use super::job::{JobIndex, ScheduleWorkload};
 use super::network::NetworkSimulation;
@@ -43,7 +44,8 @@ pub(crate) struct JobStart {
     pub trigger: Option<JobIndex>,
 }
 
-/// How far into a lane's queue to search for a job that can start, if the first ones wait for another node.
+/// How many jobs at the front of a queue are examined to find one that can start. The first jobs may be waiting for
+/// another node.
 const LOOK_AHEAD: usize = 6;
 
 pub(crate) struct ScheduleSimulator<'a> {
@@ -53,7 +55,8 @@ pub(crate) struct ScheduleSimulator<'a> {
     heads: Vec<usize>,
     state: Vec<SimulatedJobState>,
     ended: Vec<JobIndex>,
-    /// Whether HA's moves are requested but have not begun. During that moment pitlane's own moves find free slots.
+    /// Whether HA has been asked to move its guests but has not begun. Until it begins, the migration slots are free
+    /// for pitlane's own moves.
     is_ha_pending: bool,
     pub steps: u64,
 }
@@ -116,7 +119,7 @@ impl<'a> ScheduleSimulator<'a> {
             }
             let mut ended = std::mem::take(&mut self.ended);
             self.flow.advance_to_next_event(&mut ended);
-            // Only the end of a job frees anything, so there is nothing to decide between two ends.
+            // Skip ahead until a job ends. No new job can start before then, because only a job's end frees resources.
             while ended.is_empty() {
                 self.flow.advance_to_next_event(&mut ended);
             }

@@ -10,13 +10,14 @@ use super::job::{JobIndex, ScheduleWorkload};
 
 /// The search stops once the duration is within this factor of the lower bound.
 const GOAL_FACTOR: f64 = 1.004;
-/// The stages of the search: a budget of simulated events, and the factor over the lower bound at which the stage
-/// stops. An event takes about ten nanoseconds.
+/// The stages of the search. Each has a budget of simulated events and a factor. A stage stops early once the plan's
+/// duration is at most that factor times the lower bound. Simulating an event takes about ten nanoseconds.
 const SEARCH_STAGES: [(u64, f64); 4] = [(150_000, 1.0), (1_000_000, 1.015), (5_000_000, 1.025), (12_000_000, 1.03)];
 
-/// Caps the budget at this many events per pair of jobs, because few jobs have few possible orders.
+/// The search budget is at most this many simulated events per pair of jobs. A small plan has few possible orders and
+/// needs less searching.
 const EVENTS_PER_JOB_PAIR: u64 = 30_000;
-/// A stage ends after at least this many events without improvement.
+/// A stage of the search must simulate at least this many events without improvement before it gives up.
 const STALE_EVENTS_MIN: u64 = 100_000;
 
 pub(crate) fn search_best_schedule(
@@ -45,7 +46,8 @@ pub(crate) fn search_best_schedule(
             simulator.steps = 0;
             let old = candidate.clone();
             mutate_candidate(&mut candidate, workload, &mut rng);
-            // Accept a slightly worse candidate, by a margin that shrinks to zero, to escape local optima.
+            // To escape local optima, also accept a slightly worse candidate. The allowed margin shrinks to zero as the
+            // budget is used up.
             let left = 1.0 - (spent - begun) as f64 / effort.saturating_sub(begun).max(1) as f64;
             let margin = 0.004 * lower_bound_secs * left * left;
             let limit = cost + margin;

@@ -18,7 +18,8 @@ pub(crate) struct MoveJob {
     pub work: MoveCost,
     /// Jobs that end before this one begins.
     pub after: Vec<JobIndex>,
-    /// If `false`, the job only makes room, and does not count for the drain's duration.
+    /// Whether the guest has to move. If `false`, it moves only to make room, and its move does not count towards the
+    /// drain's duration.
     pub must_move: bool,
     /// The duration in seconds at the best rate, used to order the jobs.
     pub secs: f64,

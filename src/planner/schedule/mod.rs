@@ -78,8 +78,8 @@ pub(crate) fn schedule_moves(
     MoveTimetable { moves: planned.collect(), makespan: score.makespan, throttled: score.throttled }
 }
 
-/// Chooses the smallest guest that pitlane itself migrates live. If migration between the nodes is broken, that shows
-/// on the guest that matters least.
+/// Chooses the guest for the trial migration: the smallest one that pitlane itself migrates live. If migration between
+/// the nodes is broken, only this guest is affected.
 pub(crate) fn choose_canary(inst: &PlannerInstance, moves: &[OrderedMove]) -> Option<GuestIndex> {
     let live = moves.iter().map(|m| m.guest).filter(|g| {
         let guest = &inst.guests[*g];

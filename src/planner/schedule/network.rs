@@ -26,7 +26,7 @@ pub(crate) struct NetworkSimulation<'a> {
     /// The outgoing slots in use on each node. `into` counts the incoming ones.
     pub out: Vec<u16>,
     pub into: Vec<u16>,
-    /// The outgoing jobs on each node that are past their fixed overhead and use bandwidth.
+    /// For each node, the number of outgoing jobs that have finished their setup and are sending data.
     wire_out: Vec<u16>,
     wire_in: Vec<u16>,
     /// For each lane, the running jobs that have data to send, including those still in their fixed overhead.
@@ -36,7 +36,8 @@ pub(crate) struct NetworkSimulation<'a> {
     /// ended.
     rates: Vec<f64>,
     landed: Vec<JobIndex>,
-    /// The work done so far, counted as one per job and event. The search's budget is in this unit.
+    /// The simulation's work so far. Each event adds one for every running job. The search's budget is counted in the
+    /// same unit.
     pub steps: u64,
 }
 
@@ -168,7 +169,8 @@ impl<'a> NetworkSimulation<'a> {
         }
     }
 
-    /// Whether starting this job would throttle a migration, including itself, that would not be throttled on its own.
+    /// Whether starting this job would throttle its own guest or that of a running job. Guests that would be throttled
+    /// even when migrating alone are ignored.
     pub(crate) fn would_throttle(&self, job_index: JobIndex) -> bool {
         let jobs = &self.workload.jobs;
         let new = &jobs[job_index];
@@ -228,8 +230,8 @@ mod tests {
 
     #[test]
     fn as_many_jobs_run_in_parallel_as_possible_without_throttling() {
-        // Throttling begins at four fifths of a job's rate: 6400 for one job (limited by the stream), 4000 for two,
-        // 2667 for three.
+        // A guest is throttled if it writes faster than four fifths of its migration's rate. In Mbit/s, that is 6400
+        // with one job (limited by the rate of one stream), 4000 with two jobs and 2667 with three.
         assert_eq!([2600.0, 2700.0, 3900.0, 4100.0, 6300.0].map(max_parallel_jobs), [3, 2, 2, 1, 1]);
     }
 }

@@ -143,7 +143,8 @@ fn those_that_belong_together_go_together_or_stay() {
     assert_eq!((plan.stops.as_slice(), plan.moves.len()), ([1].as_slice(), 1), "one is shut down, one moves");
 }
 
-/// Only guests of the leaving node are shut down, so a guest on another node stays with its immovable partner.
+/// Guest `z` must stay together with guest `i`, which cannot move. Guest `i` is not shut down, because its node is not
+/// being drained. So `z` cannot move to make room.
 #[test]
 fn a_resident_is_not_parted_from_one_that_cannot_move() {
     let all = [("x", 0, 60_000), ("z", 1, 45_000), ("i", 1, 1000), ("w", 2, 50_000)];
@@ -166,7 +167,8 @@ fn a_guest_follows_its_moving_partner() {
     let options = PlannerOptions { running: vec![(0, 0)], ..quick_options() };
     let after = plan_moves(&inst, &options).expect("the check agrees");
     assert_eq!((target_node_of(&after, 0), target_node_of(&after, 1)), (Some(0), Some(0)));
-    // A guest that cannot follow stays, because its moving partner has already left it.
+    // The second guest may not move to its partner's target, so it stays where it is. The running move has already
+    // split the group.
     inst.guests[1].allowed = Some(vec![1, 2]);
     let parted = plan_moves(&inst, &options).expect("the check agrees");
     assert_eq!(target_node_of(&parted, 1), None);

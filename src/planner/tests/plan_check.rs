@@ -28,7 +28,8 @@ fn every_second_for_which_a_guest_is_slowed_down_is_counted_for_each_guest() {
     assert!((done.makespan - (3.0 + sending)).abs() < 0.01, "{done:?}");
 }
 
-/// 4500 Mbit/s is above the throttling threshold for two parallel moves (4000), and below their rate (5000).
+/// Each guest rewrites its memory at 4500 Mbit/s. Two parallel moves get 5000 Mbit/s each, so they would throttle any
+/// guest that writes more than 4000 Mbit/s.
 #[test]
 fn a_start_that_would_throttle_a_guest_waits_if_the_plan_says_so() {
     let inst = instance_with_two_writing_guests(4500.0);

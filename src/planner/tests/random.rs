@@ -159,14 +159,14 @@ proptest! {
         for (guest, to) in &wishes.running {
             prop_assert!(again.moves.iter().any(|m| m.running && m.guest == *guest && m.to == *to));
         }
-        // Two exceptions may leave more guests behind than the first plan did. If N+1 is required, which guests stay
-        // depends on the starting point. Also, a guest that made room may have joined its keep-together group, which
-        // binds it from then on.
+        // The second plan may leave more guests behind than the first in two situations. If N+1 is required, which
+        // guests stay depends on where planning starts. Also, a move that made room may have reunited a keep-together
+        // group, whose rule is enforced from then on.
         let strict = inst.params.n_plus_one == PlannerNPlusOne::Required;
         let whole = |of: &PlannerInstance, rule: &PlannerAffinityRule| rule.guests.windows(2).all(|w| of.guests[w[0]].node == of.guests[w[1]].node);
         let bound_anew = inst.rules.iter().any(|rule| whole(&later, rule) && !whole(&inst, rule));
-        // In the middle of a return, the last guest occasionally finds its place taken: in about one of a hundred runs
-        // of this test.
+        // When a return is planned again halfway through, one more guest may find its target full. This happens in
+        // about one of a hundred runs of this test.
         let more = usize::from(inst.kind == PlanKind::Return);
         prop_assert!(strict || bound_anew || again.left.len() <= first.left.len() + more);
     }

@@ -51,8 +51,8 @@ fn a_resident_moves_where_a_loss_could_not_be_absorbed_otherwise() {
     assert_eq!((plan.fragile.len(), plan.forecast.made_room), (2, 0), "nobody moves for a wish");
 }
 
-/// Either of the two remaining nodes must be able to run all moved guests: the two smaller ones fit together, the large
-/// one only alone.
+/// For N+1, each of the two remaining nodes must have room for all moved guests. One node has room for the two smaller
+/// guests together, or for the large guest alone.
 #[test]
 fn as_many_go_as_the_loss_of_a_node_allows() {
     let all = vec![live_guest("a", 0, 50_000), live_guest("b", 0, 40_000), live_guest("large", 0, 90_000)];

@@ -57,14 +57,15 @@ pub(crate) async fn check_certificate_pins(
     states
 }
 
-/// Detects a wrong or unrouted Alertmanager receiver. If the configured receiver gets no alerts at all, returns the
-/// names of the firing alerts that concern a member.
+/// Detects that the configured Alertmanager receiver is wrong or that no route leads to it. If the receiver gets no
+/// alerts at all, returns the names of the firing alerts that concern a member.
 pub(crate) async fn find_unrouted_alerts(config: &ClusterConfig, clock: Arc<dyn Clock>) -> BTreeSet<String> {
     let mut unfiltered = config.clone();
     if unfiltered.file.alertmanager.as_mut().and_then(|settings| settings.receiver.take()).is_none() {
         return BTreeSet::new();
     }
-    // Query all alerts before the routed ones, so that an alert that starts in between is not mistaken for unrouted.
+    // Query all alerts first, and the receiver's alerts second. Otherwise an alert that starts between the two queries
+    // would seem to miss the receiver.
     let all = fetch_firing_alert_labels(&unfiltered, clock.clone()).await.unwrap_or_default();
     if fetch_firing_alert_labels(config, clock).await.is_none_or(|routed| !routed.is_empty()) {
         return BTreeSet::new();

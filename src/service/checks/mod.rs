@@ -1,5 +1,5 @@
-//! The checks of outside systems behind `doctor` and `config check --send`. They run concurrently, and change nothing
-//! except that `config check --send` sends test notices.
+//! The checks of outside systems that the commands `doctor` and `config check --send` run. The checks run concurrently.
+//! They change nothing, except that `config check --send` sends test notices.
 
 mod inspection;
 mod reachability;

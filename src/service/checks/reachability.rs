@@ -40,7 +40,8 @@ pub(crate) async fn check_alertmanager(config: &ClusterConfig, clock: Arc<dyn Cl
         Err(error) => return Some(Err(PortError::NotConfigured(error.text))),
     };
     Some(match alertmanagers.poll_alerts().await {
-        // One Alertmanager of a pair is enough for a poll, but alerts are resolved only when all of them respond.
+        // Report every Alertmanager that does not respond. A poll works with only one of them, but it resolves alerts
+        // only when all respond.
         Seen::Known { value, .. } if !value.whole => Err(PortError::Unreachable(value.silent.join("; "))),
         seen => observation_to_result(seen),
     })

@@ -1,5 +1,6 @@
-//! Detects a reload that points to a different cluster, which is refused while a case is open: the case's ticket is
-//! found by the cluster's name, and its debts are on members that only the old configuration names.
+//! Detects that a reloaded configuration describes a different cluster. Such a reload is refused while a case is open,
+//! for two reasons. The case's ticket is looked up by the old cluster's name. Its debts must be undone on members that
+//! only the old configuration names.
 
 use std::collections::BTreeSet;
 

@@ -1,7 +1,8 @@
-//! Keeps the status page's static copy at another site up to date: pull, merge, write, push.
+//! Keeps a static copy of the status page at another site up to date. Each sync pulls the copy, merges its posts,
+//! writes the new files and pushes them.
 //!
-//! Every push is preceded by a pull. People may have added status updates to the static copy while pitlane was down,
-//! and a push alone would replace them with "Everything works".
+//! The pull comes first because people may have added posts to the copy while pitlane was down. A push alone would
+//! replace those posts with "Everything works".
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -17,14 +18,16 @@ use tokio::task::spawn_blocking;
 
 use super::StatusPagePublisher;
 
-/// The interval between pulls while nothing changes locally, and between retries.
+/// How often the static copy is pulled while the status page is unchanged. It is also the pause before a failed sync is
+/// retried.
 const PULL_EVERY: Duration = Duration::from_secs(60);
 /// How often a standby instance checks whether it has become the leader.
 const STANDBY_CHECK_EVERY: Duration = Duration::from_secs(2);
 
 pub struct StatusPageCopier {
     publisher: Arc<StatusPagePublisher>,
-    /// The working directory, which contains `site` and `pulled`.
+    /// The working directory. Its subdirectory `site` holds the files to push, and `pulled` holds the files that were
+    /// pulled.
     dir: PathBuf,
     pushed: Option<Arc<StatusPageSnapshot>>,
     /// The errors about corrupt files that have already been logged.

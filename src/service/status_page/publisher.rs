@@ -1,5 +1,5 @@
-//! Keeps the in-memory status page up to date, and reminds the operator of promised updates. It runs as a background
-//! task on every instance; only the leader sends reminders and pushes the copy.
+//! Keeps the in-memory status page up to date, and reminds the operator when a promised post is due. This background
+//! task runs on every instance. Only the instance with the lease sends reminders and pushes the page's static copy.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,8 +12,8 @@ use pitlane_ports::{Clock, RecordPort, StorePort};
 use pitlane_web::status_page::{StatusPageSnapshot, StatusPageState};
 use tokio::sync::{Mutex, Notify};
 
-/// How often the store is read for status page changes by turns and other instances. Status updates entered on this
-/// instance appear at once.
+/// How often the store is checked for changes that turns or other instances made to the status page. Posts entered on
+/// this instance appear at once.
 const REFRESH_EVERY: Duration = Duration::from_secs(5);
 
 /// The handles that an instance has only while it leads the cluster and may send notices.
@@ -62,8 +62,8 @@ impl StatusPagePublisher {
     pub async fn refresh_and_remind(&self) -> Result<(), PortError> {
         let copy = self.page.copy.borrow().clone();
         let (Some(edition), Some(leader)) = (self.refresh_page().await?, (self.leader)()) else { return Ok(()) };
-        // Send no reminders while the clock is unchecked. Also wait for the first pull of the status page's static
-        // copy, which may hold the update that seems overdue.
+        // Send no reminders until the clock has been compared with the members' clocks. Also wait for the first pull of
+        // the status page's static copy, because an overdue post may have been added there.
         if copy == Some(StaticCopyStatus::default()) || self.clock.needs_check() {
             return Ok(());
         }

@@ -1,5 +1,5 @@
-//! Metrics of the store's automatic backups. They are registered only if backups are configured, because a timestamp
-//! that never advances would alert forever.
+//! Metrics of the store's automatic backups. They are registered only if backups are configured. Otherwise the time of
+//! the last backup would never advance, and an alert on it would fire forever.
 
 use pitlane_model::time::Time;
 use prometheus::{Gauge, IntCounterVec, Opts, Registry};

@@ -155,7 +155,8 @@ fn every_metric_that_operators_are_shown_exists() {
             // Skip the label values, which are in quotes.
             let labels = labels.map_or("", |labels| labels.as_str()).split('"').step_by(2);
             for label in labels.flat_map(|labels| label.captures_iter(labels)).map(|label| label[1].to_owned()) {
-                // These labels are added by Prometheus or in a fleet.
+                // These labels are not part of the metric's definition: Prometheus adds `instance`, and a fleet adds
+                // `cluster`.
                 let added = ["cluster", "instance"].contains(&label.as_str());
                 assert!(added || series.contains(&format!("{label}=")), "{file}: {name} has no label {label}");
             }

@@ -27,9 +27,9 @@ use crate::world::SimRefusal;
 
 /// Every 401 is delayed by this long, which slows down password guessing.
 const UNAUTHORISED_DELAY: Duration = Duration::from_secs(3);
-/// The delay of "No route to host", which was measured at 2 to 22 s.
+/// How long the error "No route to host" is delayed. On a real cluster, it took 2 to 22 s.
 const NO_ROUTE_DELAY: Duration = Duration::from_secs(3);
-/// The reason phrase of the only 595 response that has no delay.
+/// The reason phrase for a refused connection. A response with status 595 is delayed unless it has this phrase.
 const CONNECTION_REFUSED: &str = "Connection refused";
 /// How long a member waits for a call that it proxies to another node.
 const PROXY_TIMEOUT: Duration = Duration::from_secs(30);
@@ -92,7 +92,7 @@ pub(super) struct SimApi {
     pub error_text_placement: ErrorTextPlacement,
     /// The SHA-256 fingerprint of each member's certificate.
     pub fingerprints: BTreeMap<NodeName, String>,
-    /// Changes with every step of simulated time.
+    /// A counter that changes whenever the simulated time advances by a step.
     pub ticks: watch::Receiver<u64>,
 }
 
@@ -165,7 +165,8 @@ impl SimApi {
             return SimResponse::invalid_params(errors);
         }
         let fingerprints = &self.fingerprints;
-        // A member without quorum answers reads from its stale view. Writes go to the actual cluster state.
+        // A member without quorum answers reads from its outdated copy of the cluster state. Writes always use the
+        // actual state.
         let mut stale = if route.method == "GET" { world.stale_view_of(&at) } else { None };
         let world = stale.as_mut().unwrap_or(world);
         let mut call = SimApiCall { world, token: &token, via: member, executing_node: &at, params, fingerprints };
@@ -173,7 +174,8 @@ impl SimApi {
     }
 }
 
-/// Converts a refusal of the simulation to a response. Proxy errors (59x) have no body, and most are delayed.
+/// Converts an error with which the simulation refused a call into an HTTP response. Proxy errors (status 595 to 599)
+/// have no body, and most are delayed.
 pub(super) fn refusal_response(refusal: SimRefusal) -> SimResponse {
     match (refusal.status, refusal.parameter) {
         (595, _) if refusal.text == CONNECTION_REFUSED => {

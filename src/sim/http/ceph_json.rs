@@ -16,7 +16,8 @@ pub(super) const OSD_SIZE: u64 = 4 << 40;
 /// Flags that are set in every OSD map.
 const INTERNAL_FLAGS: [&str; 4] = ["sortbitwise", "recovery_deletes", "purged_snapdirs", "pglog_hardlimit"];
 
-/// Renders `ceph status`. It includes the fields of `health detail`, which Proxmox adds and other readers ignore.
+/// Renders the output of `ceph status`. The fields of `health detail` are included, because Proxmox's API adds them.
+/// Other readers of this output ignore them.
 pub(super) fn render_status(view: &CephView) -> Value {
     let checks: Map<String, Value> = view
         .checks

@@ -26,8 +26,8 @@ use super::api::SimApi;
 use super::cert::MemberCertificate;
 use super::response::LastOnConnection;
 
-/// The idle timeout of a connection. It is in real time at any simulation speed, like the timeout of a client's
-/// connection pool.
+/// How long an idle connection stays open. This is real time at any simulation speed, because clients also time their
+/// idle connections in real time.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(5);
 /// The real time allowed for a TLS handshake, so that a stalled client does not hold a connection slot.
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
@@ -100,7 +100,8 @@ async fn serve_connection(api: &SimApi, member: &NodeName, stream: TcpStream, tl
     let serving = http1::Builder::new().serve_connection(TokioIo::new(stream), service);
     tokio::pin!(serving);
     tokio::select! {
-        // Connection errors concern only the client; its calls have already taken effect in the simulation.
+        // Ignore connection errors. They affect only the client, whose calls have already taken effect in the
+        // simulation.
         _ = serving.as_mut() => return,
         () = wait_until_idle(idle) => {}
     }

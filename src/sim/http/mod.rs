@@ -1,13 +1,13 @@
-//! Serves Proxmox's HTTP API over TLS for the simulated cluster, with one listener per member, and the members' shells
-//! for fake commands.
+//! Serves Proxmox's HTTP API over TLS for the simulated cluster, with one listener per member. It also runs a shell
+//! server, through which fake command-line tools act on the members.
 //!
-//! It reproduces what was recorded from a real 9.2.11 cluster: response shapes, errors, reason phrases, empty bodies
-//! and delays. All cluster behaviour is left to the simulation. It binds to loopback only, and its tokens are for
-//! tests.
+//! The API reproduces what was recorded from a real 9.2.11 cluster: response shapes, errors, reason phrases, empty
+//! bodies and delays. All cluster behaviour is left to the simulation. The API binds to loopback only, and its tokens
+//! are for tests.
 //!
-//! Known differences from a real cluster: a dead member's port drops connections instead of leaving them unanswered;
-//! idle timeouts are real seconds at any speed; nothing is compressed; there is no password login; a reboot is refused,
-//! because in the simulation a person has to switch the machine on again.
+//! It differs from a real cluster in these known ways. A dead member's port drops connections instead of leaving them
+//! unanswered. Idle timeouts are real seconds at any speed. Nothing is compressed, and there is no password login. A
+//! reboot is refused, because a simulated machine stays off until a person switches it on.
 
 mod api;
 mod call;
@@ -91,7 +91,8 @@ pub struct SimApiServer {
     pub ca_pem: String,
     /// The SHA-256 fingerprint of each member's certificate, in upper-case hex with colons.
     pub fingerprints: BTreeMap<NodeName, String>,
-    /// The URL of the shell server, `http://127.0.0.1:PORT`. Every call needs `control_token` as its bearer token.
+    /// The URL of the server that fake command-line tools call, `http://127.0.0.1:PORT`. Every call needs
+    /// `control_token` as its bearer token.
     pub control_url: String,
     pub control_token: String,
     shared: Arc<SharedSimCluster>,
@@ -99,7 +100,7 @@ pub struct SimApiServer {
     tasks: TaskTracker,
 }
 
-/// The real time between two simulation steps; a tenth of the shortest polling interval of any client.
+/// The real time between two simulation steps. It is a tenth of the shortest interval at which any client polls.
 const STEP_INTERVAL: Duration = Duration::from_millis(10);
 
 /// Starts the simulated API. Other holders of `world` may inspect and change the cluster while it runs.

@@ -1,5 +1,5 @@
-//! The parameters of a call, and their validation against a schema that refuses unlisted parameters with Proxmox's
-//! messages.
+//! The parameters of a call, and their validation against a schema. A parameter that the schema does not list is
+//! refused with Proxmox's own error message.
 
 use std::collections::BTreeMap;
 

@@ -32,7 +32,7 @@ impl SimApiRequest {
     }
 }
 
-/// Parses the request, or returns an error response that does not depend on who the caller is.
+/// Parses the request. A malformed request gets the same error response no matter who sent it.
 pub(super) async fn parse_request(request: Request<Incoming>) -> Result<SimApiRequest, SimResponse> {
     let (head, body) = request.into_parts();
     let Some(below) = head.uri.path().strip_prefix("/api2/json") else {

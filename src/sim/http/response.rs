@@ -1,4 +1,5 @@
-//! Proxmox's responses: the JSON envelope, errors with their reason phrases, and the empty bodies of 401 and 59x.
+//! Proxmox's responses: the JSON envelope, errors with their reason phrases, and the empty bodies of the statuses 401
+//! and 59x.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -37,11 +38,13 @@ impl SimResponse {
         Self { status: 200, reason: "OK".to_owned(), body: Some(body), delay: Duration::ZERO }
     }
 
-    /// Returns an error as a Perl `die` produces it, with the text in both the reason phrase and the body.
+    /// Returns the error response that Proxmox sends when its Perl code calls `die`. The text is in both the reason
+    /// phrase and the body.
     pub(crate) fn from_error(status: u16, text: impl Into<String>) -> Self {
         let text = text.into();
         let reason = text.lines().next().unwrap_or_default().to_owned();
-        // Errors from the HTTP server itself have no trailing line feed; those from a `die` do.
+        // The text of an error from Perl's `die` ends with a line feed. The text of an error from the HTTP server
+        // itself does not.
         let end = if status == 501 { "" } else { "\n" };
         let body = json!({ "data": null, "message": format!("{text}{end}") });
         Self { status, reason, body: Some(body), delay: Duration::ZERO }
@@ -96,7 +99,7 @@ impl SimResponse {
         };
         *response.status_mut() =
             hyper::StatusCode::from_u16(self.status).expect("our statuses are between 200 and 599");
-        // If the reason is not valid in a status line (a control character), the default phrase is used.
+        // A status line cannot contain control characters. If the reason has one, the default reason phrase is used.
         if let Ok(reason) = ReasonPhrase::try_from(self.reason.into_bytes()) {
             response.extensions_mut().insert(reason);
         }

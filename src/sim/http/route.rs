@@ -9,7 +9,7 @@ pub(super) struct SimRoute {
     pub method: &'static str,
     /// The path template, with `{name}` for each path parameter.
     pub path: &'static str,
-    /// The parameters in addition to those in the path.
+    /// The route's parameters, apart from those in the path.
     pub params: &'static [ParamSpec],
     pub privileges: RoutePrivileges,
     pub handler: RouteHandler,

@@ -39,8 +39,8 @@ impl ShellOutput {
         Self { hangs: true, ..Self::from_stdout("") }
     }
 
-    /// Encodes the output so that a shell script can parse it. Each line starts with 1 (stdout), 2 (stderr) or 9
-    /// (hangs), and the last with 0 (the exit code).
+    /// Encodes the output so that a shell script can parse it. Lines of stdout start with `1`, and lines of stderr with
+    /// `2`. A line `9` means that the command hangs. The last line is `0` followed by the exit code.
     pub(crate) fn encode_lines(&self) -> String {
         let marked = |mark: &str, text: &str| text.lines().map(|line| format!("{mark}{line}\n")).collect::<String>();
         let hangs = if self.hangs { "9\n" } else { "" };

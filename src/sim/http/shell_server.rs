@@ -67,8 +67,8 @@ impl IntoResponse for ShellError {
     }
 }
 
-/// Runs a command in a member's shell. Each response line starts with 1 (stdout) or 2 (stderr), and the last with 0
-/// (the exit code), so a shell script can parse it without other tools.
+/// Runs a command in a member's shell. The response is in a form that a shell script can parse without other tools.
+/// Lines of stdout start with `1`, and lines of stderr with `2`. The last line is `0` followed by the exit code.
 async fn run_shell_command(
     State(shared): State<Arc<SharedSimCluster>>,
     Path((name, tool)): Path<(String, String)>,

@@ -13,8 +13,8 @@ pub struct SimApiToken {
     /// The token's id, as `user@realm!tokenid`.
     pub id: String,
     pub secret: String,
-    /// The token's privileges. `None` is for pitlane's token, whose privileges are read from the simulation at each
-    /// call, so that a running test can remove them.
+    /// The token's privileges, or `None` for pitlane's token. The privileges of pitlane's token are read from the
+    /// simulation at each call, so that a running test can remove them.
     rights: Option<SimPrivileges>,
 }
 

@@ -29,7 +29,8 @@ impl SimulatedPorts {
 
     /// Locks the simulated cluster, for scripted events and audits. Never hold the guard across an `.await`.
     pub fn lock_cluster(&self) -> MutexGuard<'_, SimCluster> {
-        // The cluster can still be read after a safety violation poisoned the lock, and it records the violation.
+        // A safety violation panics and poisons the lock. The cluster holds the record of that violation, so it must
+        // stay readable.
         self.world.lock_ignoring_poison()
     }
 

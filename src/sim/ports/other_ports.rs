@@ -172,7 +172,7 @@ impl BmcPort for SimulatedPorts {
 impl Notifier for SimulatedPorts {
     async fn send_notice(&self, notice: &Notice) -> Result<(), PortError> {
         self.run_action(PortCall::Notify, |world| {
-            // Notices are the only effect that the kill switch allows, so it is not checked here.
+            // The kill switch is not checked here, because pitlane may send notices even while the switch is pulled.
             *world.delivered_notices.entry(notice.id.clone()).or_default() += 1;
             Ok(())
         })

@@ -330,7 +330,8 @@ fn read_second_snapshot(
     pick_member(world, |name| avoid.contains(name) || name == first_member).map(|via| world.cluster_snapshot(via))
 }
 
-/// Returns the view for when no member could be read: everything requested is unknown, for the same reason.
+/// Returns the view that a poll gives if no member could be read. Every requested value is unknown, with `error` as the
+/// reason.
 fn unknown_view(error: PortError, detailed: bool, nodes: &BTreeSet<NodeName>, guests: &BTreeSet<GuestId>) -> PveView {
     let mut view = PveView {
         first: error.clone().into(),
@@ -411,7 +412,8 @@ fn read_guest_detail(
 ) -> Result<GuestDetail, PortError> {
     world.proxy_to_node(called_member, node)?;
     let guest = world.find_guest_on(node, id, None)?;
-    // The preconditions call fails for a locked guest. That is ignored, because the lock is reported anyway.
+    // The query for migration preconditions fails if the guest is locked. The error is ignored, because the guest's
+    // details report the lock anyway.
     let not_allowed = world.migration_preconditions(called_member, node, id).map(|p| p.not_allowed).unwrap_or_default();
     let is_qemu = guest.kind == GuestKind::Qemu;
     Ok(GuestDetail {

@@ -1,5 +1,5 @@
-//! Simulated Alertmanagers, as their API shows them. Alerts are not gossiped, so each instance has its own list, which
-//! a restart empties until Prometheus sends everything again.
+//! Simulated Alertmanagers, as their API shows them. The instances do not share alerts, so each has its own list. After
+//! a restart, that list is empty until Prometheus sends the alerts again.
 
 use std::collections::BTreeMap;
 
@@ -88,7 +88,8 @@ impl SimCluster {
         Ok(SilencesView { silences: ours.collect(), silent: Vec::new() })
     }
 
-    /// Creates a silence for pitlane, or renews the active one with the same mark, as the real adapter does.
+    /// Creates a silence for pitlane. If an active silence already has the same cluster, case and node, it is renewed
+    /// instead, as in the real adapter.
     pub(crate) fn set_pitlane_silence(&mut self, silence: &DesiredSilence, end_time: Time) -> Result<(), PortError> {
         self.check_kill_switch("setting a silence");
         let seen = self.read_silences()?;

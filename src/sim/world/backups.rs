@@ -32,7 +32,7 @@ pub(crate) const NIGHTLY_SERVER: &str = "10.99.9.1";
 pub struct SimBackups {
     /// Storages for backups.
     pub stores: BTreeMap<String, SimBackupStorage>,
-    /// The backups of those guests that do not have the default nightly backup.
+    /// The backups of each guest for which a test has replaced the default nightly backup.
     #[serde(rename = "odd")]
     pub custom_backups: BTreeMap<GuestId, Vec<SimBackup>>,
     pub jobs: Vec<ReplicationJob>,
@@ -45,10 +45,12 @@ pub struct SimBackups {
     /// The `notes-template` of every job.
     #[serde(default)]
     pub notes_template: Option<String>,
-    /// Storages whose backup list takes longer than pitlane's normal read timeout, but less than Proxmox's own timeout.
+    /// The storages that are slow to list their backups. Listing takes longer than pitlane's normal read timeout, but
+    /// ends before Proxmox's own timeout.
     #[serde(default)]
     pub slow: BTreeSet<String>,
-    /// The origin of each guest whose identity has changed since the simulation began.
+    /// The creation time and the number of predecessors of each guest whose identity has changed since the simulation
+    /// began.
     #[serde(default)]
     pub origins: BTreeMap<GuestId, SimGuestOrigin>,
 }
@@ -105,7 +107,8 @@ impl Default for SimBackups {
 }
 
 impl SimCluster {
-    /// Returns what a survey of `node` finds within the normal read timeout.
+    /// Returns the slow readings for a verdict on `node`: replication jobs, storages with their backups, and the
+    /// members' capabilities. The backup list of a slow storage times out.
     pub fn survey_node(&self, node: &NodeName) -> NodeSurvey {
         let mut survey = self.survey_without_timeout(node);
         if let Seen::Known { value: stores, .. } = &mut survey.stores {

@@ -1,7 +1,7 @@
 //! A technician swaps one disk of a running machine: pulls it, puts it back, or inserts a new one with a new OSD.
 //!
-//! The simulation panics if the pulled disk is still needed, or if noout is not set, so that Ceph would start to
-//! rebalance.
+//! The simulation panics if the pulled disk is still needed. It also panics if noout is not set, because Ceph would
+//! then start to rebalance.
 
 use pitlane_model::ids::{HostName, NodeName, OsdId};
 use pitlane_model::observed::{HardwarePart, PartKey, PartKind};

@@ -10,8 +10,8 @@ use serde::{Deserialize, Serialize};
 
 use super::SimCluster;
 
-/// A port call into which a failure can be injected. The variants before `PveMigrate` are the parts of one Proxmox
-/// poll.
+/// A port call into which a failure can be injected. One poll of Proxmox consists of several reads, which are the
+/// variants listed before `PveMigrate`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum PortCall {
     PveFirst,
@@ -56,7 +56,8 @@ pub enum PortCall {
 }
 
 impl PortCall {
-    /// Returns whether the call changes the cluster, so that a lost response differs from a lost request.
+    /// Returns whether the call changes the cluster. Only for such a call does it matter whether the request or the
+    /// response was lost.
     pub(crate) fn is_write(self) -> bool {
         matches!(
             self,
@@ -91,7 +92,7 @@ pub enum InjectedFailure {
     Slow,
     /// The call times out, but takes effect.
     AnswerLost,
-    /// The guest left its node between the read of the resource list and the query about the guest.
+    /// The guest moved to another node after pitlane read the resource list, and before pitlane asked about the guest.
     GuestMoved,
 }
 
@@ -117,7 +118,7 @@ pub struct FailureInjection {
     /// Whether ended tasks are omitted from their nodes' task lists.
     #[serde(default)]
     pub ended_tasks_missing: bool,
-    /// The pairs of guest and node for which the guest's hook script is missing on that node.
+    /// Each entry is a guest, and a node that lacks the guest's hook script.
     #[serde(default)]
     hooks_missing: BTreeSet<(GuestId, NodeName)>,
 }

@@ -16,7 +16,8 @@ use super::{SimActor, SimCluster, SimRefusal};
 pub struct SimGuest {
     pub name: String,
     pub kind: GuestKind,
-    /// The node that holds the guest's configuration file. All members see a change of it at once.
+    /// The node that holds the guest's configuration file. When the file moves to another node, all members see that at
+    /// once.
     pub node: NodeName,
     pub run: SimRunState,
     /// When the guest was started.
@@ -56,7 +57,8 @@ pub struct SimGuest {
     /// The QEMU machine version that the guest was started with. `None` is one that every member supports.
     #[serde(default)]
     pub machine: Option<String>,
-    /// The shared storage that holds the guest's disk, if it is restricted to some nodes, with those nodes.
+    /// The shared storage that holds the guest's disk, and the nodes that have this storage. It is set only if the
+    /// storage is restricted to some nodes.
     pub storage_on: Option<(String, BTreeSet<NodeName>)>,
     /// The bytes of memory that the guest rewrites per second. If this exceeds the network's speed, a live migration
     /// converges only by throttling the guest.

@@ -8,12 +8,13 @@ use serde::{Deserialize, Serialize};
 /// Settings of a guest that only some nodes can satisfy.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct SimGuestHardware {
-    /// The sockets and cores. `Guest::cpus` is the number plugged in (`vcpus`), which may be lower. `None` is one
-    /// socket with all cores plugged in.
+    /// The configured number of sockets and cores. Fewer CPUs may be plugged in (`vcpus`); that number is in
+    /// `Guest::cpus`. `None` means one socket with all its cores plugged in.
     pub topology: Option<(u32, u32)>,
     /// A cloud-init snippet (`local:snippets/user.yaml`), and the nodes that have the file.
     pub cicustom: Option<(String, BTreeSet<NodeName>)>,
-    /// The name of the resource mapping for each key, such as `hostpci0`, `usb0` or `virtiofs0`.
+    /// The name of the resource mapping that each configuration key uses. Examples of keys are `hostpci0`, `usb0` and
+    /// `virtiofs0`.
     pub mapped: BTreeMap<String, String>,
     /// Whether the guest has `vga: std,clipboard=vnc`.
     pub vnc_clipboard: bool,
@@ -33,7 +34,7 @@ pub struct SimResourceMapping {
 /// Features of every 64-bit processor, as Linux names them.
 pub(crate) const LEVEL_1_FLAGS: &str =
     "fpu vme de pse tsc msr pae mce cx8 apic sep mtrr pge mca cmov mmx fxsr sse sse2 syscall nx lm";
-/// The CPU flags that x86-64-v2 adds to the baseline. The following constants do the same for v3 and v4.
+/// The CPU flags that x86-64-v2 adds to the baseline. The next two constants list the flags that v3 and v4 add.
 pub(crate) const LEVEL_2_FLAGS: &str = "cx16 lahf_lm popcnt pni sse4_1 sse4_2 ssse3";
 pub(crate) const LEVEL_3_FLAGS: &str = "avx avx2 bmi1 bmi2 f16c fma abm movbe xsave";
 pub(crate) const LEVEL_4_FLAGS: &str = "avx512f avx512bw avx512cd avx512dq avx512vl";

@@ -1,7 +1,8 @@
 //! Simulates the root helper script on a member.
 //!
-//! It refuses to set maintenance or noout without quorum, for unknown names, and beyond the number of nodes that root
-//! allows (one by default). It never refuses to clear them, although the underlying tools may fail.
+//! The helper refuses to set maintenance or noout if there is no quorum or the name is unknown. It also refuses to set
+//! them on more nodes than root allows (one by default). It never refuses to clear them, although the underlying tools
+//! may fail.
 
 use pitlane_model::ids::{HostName, NodeName};
 use pitlane_model::seen::PortError;

@@ -1,6 +1,8 @@
-//! The values that distinguish a guest from an earlier one with the same ID. A new guest and a clone get a new UUID and
-//! MAC address; a clone keeps its template's `ctime`, and a container has neither `ctime` nor UUID. A restore keeps all
-//! three.
+//! The values that distinguish a guest from an earlier one with the same ID: its creation time (`ctime`), UUID and MAC
+//! address.
+//!
+//! A new guest and a clone get a new UUID and MAC address, but a clone keeps its template's `ctime`. A restored guest
+//! keeps all three values. A container has neither `ctime` nor UUID.
 
 use pitlane_model::ids::GuestId;
 use pitlane_model::observed::{GuestIdentity, GuestKind};
@@ -17,7 +19,7 @@ const FIRST_CTIME: i64 = 1_760_000_000;
 pub struct SimGuestOrigin {
     /// How many earlier guests had the same ID.
     pub predecessors: u8,
-    /// The creation time, or `None` for that of the initial guests.
+    /// The guest's creation time. `None` means the same time as for the simulation's initial guests.
     pub ctime: Option<Time>,
 }
 

@@ -40,7 +40,8 @@ pub struct SimBmc {
 pub struct SlowBmcInventory {
     /// How many seconds one read takes.
     pub secs: u64,
-    /// The inventory read that is in progress, with its start time. `last` is the same for the last completed read.
+    /// The inventory read that is in progress, with its start time. `last` holds the last completed read in the same
+    /// form.
     reading: Option<(Time, PartInventory)>,
     last: Option<(Time, PartInventory)>,
 }
@@ -162,8 +163,8 @@ impl SimCluster {
         Ok((parts, self.to_pitlane_clock(at)))
     }
 
-    /// Switches a locate LED on or off. It is a safety violation for pitlane to switch off one that a person switched
-    /// on.
+    /// Switches a locate LED on or off. If pitlane switches off an LED that a person switched on, that is a safety
+    /// violation.
     pub fn set_locate_led(
         &mut self,
         actor: SimActor,

@@ -1,4 +1,4 @@
-//! The actual memory use of nodes. Only the memory that guests use fills a node, not their configured sizes.
+//! The actual memory use of nodes. A guest counts with the memory that it really uses, not with its configured size.
 
 use pitlane_model::ids::NodeName;
 use serde::{Deserialize, Serialize};

@@ -24,7 +24,7 @@ pub struct SimMigrateCall {
     pub restart: bool,
 }
 
-/// How long Proxmox waits for the lock of a migration that is already running.
+/// How long a new migration waits for the guest's lock while another migration holds it.
 const LOCK_WAIT_SECS: u64 = 10;
 
 /// The response of `GET …/migrate`. As in Proxmox, dead nodes and nodes in maintenance count as allowed.
@@ -178,7 +178,8 @@ impl SimCluster {
     /// Simulates `GET /nodes/N/{qemu,lxc}/ID/migrate`.
     ///
     /// # Errors
-    /// 500 if the guest is locked or there is no quorum. That describes the cluster's state and is not an API outage.
+    /// Status 500 if the guest is locked or there is no quorum. This status describes the cluster's state; it does not
+    /// mean that the API is down.
     pub fn migration_preconditions(
         &self,
         via: &NodeName,

@@ -15,8 +15,8 @@ use super::{SimActor, SimCluster, SimGuest, SimRefusal};
 const VOLUME_SCAN_ERROR: &str = "Problem found while scanning volumes - can't migrate VM - check log";
 
 impl SimCluster {
-    /// Returns why the guest would not arrive on `target` in its current state, even if the migration were requested
-    /// with the right options.
+    /// Returns why a migration of the guest to `target` would fail right now, even if it were requested with the right
+    /// options.
     pub fn migration_refusal(&self, id: GuestId, target: &NodeName) -> Option<String> {
         let guest = self.guests.get(&id)?;
         let (kind, node, target) = (guest.kind, guest.node.clone(), target.clone());
@@ -64,8 +64,8 @@ impl SimCluster {
         }
     }
 
-    /// Refuses to live-migrate a replicated VM to a node that is not a replication target, as Proxmox does. HA
-    /// overrides this check.
+    /// Refuses to live-migrate a replicated VM to a node that is not a replication target, as Proxmox does. Migrations
+    /// that HA starts skip this check.
     pub(super) fn check_replication_target(&self, call: &SimMigrateCall) -> Result<(), SimRefusal> {
         let runs = self.guests.get(&call.guest).is_some_and(|guest| guest.is_active() && guest.kind == GuestKind::Qemu);
         if !runs

@@ -61,8 +61,8 @@ impl SimCluster {
         self.end_task(task_index, "OK");
     }
 
-    /// Fails a migration because `/etc/pve` is read-only, so the configuration cannot be moved nor the lock cleared. A
-    /// VM stays frozen on the source, and a container stays stopped there.
+    /// Fails a migration because `/etc/pve` is read-only. The guest's configuration cannot be moved, and its lock
+    /// cannot be cleared. A VM stays frozen on the source, and a container stays stopped there.
     fn fail_at_commit(&mut self, task_index: usize, migration: &SimMigration) {
         let (id, call) = (migration.call.guest, &migration.call);
         if migration.was_running && call.kind == GuestKind::Qemu {
@@ -175,8 +175,8 @@ impl SimCluster {
         (!on.contains(&call.target)).then(|| format!("storage '{storage}' is not available on node '{}'", call.target))
     }
 
-    /// Ends the migrations from `node` after it has rebooted. Their locks stay, and so do their receiving QEMU
-    /// processes on the targets.
+    /// Ends the migrations that were running from `node` before it rebooted. The guests stay locked, and the receiving
+    /// QEMU processes stay on the targets.
     pub(super) fn orphan_migrations_from(&mut self, node: &NodeName) {
         let dead: Vec<SimMigration> = self
             .tasks

@@ -1,5 +1,5 @@
-//! Writes a migration's task log, line by line as recorded from a real cluster, so that pitlane learns the same from a
-//! simulated migration as from a real one.
+//! Writes a migration's task log. The lines follow a log recorded from a real cluster, so pitlane gets the same
+//! information from a simulated migration as from a real one.
 
 use std::fmt::Write as _;
 

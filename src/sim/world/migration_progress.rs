@@ -86,11 +86,11 @@ pub enum MigrationFault {
     Killed,
 }
 
-/// While the guest is throttled, a migration still progresses at its transfer rate divided by this number. QEMU's
-/// auto-converge is always on.
+/// If a guest changes its memory too fast, QEMU throttles it (auto-converge is always on). The migration then
+/// progresses at its transfer rate divided by this number.
 const THROTTLED_RATE_DIVISOR: u64 = 5;
-/// The seconds from a migration task's start to its first byte. `COMMIT_SECS` is the time from the last byte to its
-/// end. Both were measured on a real 9.2.11 cluster.
+/// The seconds from the start of a migration task until it sends its first byte. `COMMIT_SECS` is the time from the
+/// last byte until the task ends. Both were measured on a real cluster with Proxmox VE 9.2.11.
 pub(super) const PREPARE_SECS: u64 = 4;
 const COMMIT_SECS: u64 = 3;
 /// A lost connection is noticed by TCP only after a quarter of an hour.
@@ -288,14 +288,16 @@ impl SimCluster {
         let running = self.guests.get(&call.guest).is_some_and(|g| g.run == SimRunState::Running);
         let dirty = self.guests.get(&call.guest).filter(|_| running).map_or(0, |g| g.dirty_rate);
         let millis = age_at(self.now, migration.stepped).as_millis() as u64;
-        // The remaining memory shrinks by the rate minus the guest's dirty rate. If that is too little, QEMU throttles
-        // the guest. Disks are sent first, and only once.
+        // The memory left to send shrinks at the transfer rate minus the rate at which the guest rewrites its memory.
+        // If that difference is too small, QEMU throttles the guest. Disks are sent first and only once, so rewritten
+        // memory does not slow them down.
         let dirty = if migration.left > migration.memory { 0 } else { dirty };
         let gain = bytes_per_sec.saturating_sub(dirty).max(bytes_per_sec / THROTTLED_RATE_DIVISOR);
         let sent = gain.saturating_mul(millis) / 1000;
         let left = migration.left.saturating_sub(sent);
         let now = self.now;
-        // Count the dirty pages that were sent again. The last step may need less than a full second.
+        // Count the bytes that were really sent, including pages that were sent again because the guest rewrote them.
+        // The last step of the copy may take less than a full second.
         let gained = u128::from(migration.left.min(migration.memory) - left.min(migration.memory));
         let again = gained * u128::from(bytes_per_sec) / u128::from(gain.max(1));
         let over = u64::try_from(again).unwrap_or(u64::MAX).min(bytes_per_sec.saturating_mul(millis) / 1000);

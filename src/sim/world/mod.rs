@@ -78,10 +78,11 @@ pub struct SimCluster {
     /// How many seconds pitlane's clock is ahead of simulated time.
     #[serde(default)]
     pub our_clock: i64,
-    /// How many seconds the system clock of pitlane's host, which a time service corrects, is ahead of simulated time.
+    /// How many seconds the system clock of pitlane's host is ahead of simulated time. This is the clock that a time
+    /// service corrects.
     #[serde(default)]
     pub machine_clock: i64,
-    /// How many seconds the monotonic clock of pitlane's host has been suspended.
+    /// For how many seconds pitlane's host was suspended. Its monotonic clock does not count that time.
     #[serde(default)]
     pub machine_suspended: u64,
     #[serde(rename = "chance")]
@@ -127,11 +128,12 @@ pub struct SimCluster {
     /// How often each notice was delivered. A count above 1 means that a channel received the same id again.
     #[serde(rename = "heard", default)]
     pub delivered_notices: BTreeMap<NoticeId, u32>,
-    /// Guests that the cluster's resource list omits although their nodes know them. Such a partial list looks
-    /// complete.
+    /// Guests that the cluster's resource list omits although their nodes know them. Nothing in the list shows that it
+    /// is incomplete.
     #[serde(default)]
     pub unlisted: BTreeSet<GuestId>,
-    /// The members on which the root helper is installed. Files from the first release call this field `hand`.
+    /// The members on which the root helper is installed. Simulation files that pitlane's first release saved call this
+    /// field `hand`.
     #[serde(alias = "hand")]
     pub helper: BTreeSet<NodeName>,
     /// How many nodes the helper allows in maintenance, and how many hosts with noout, at a time.
@@ -156,13 +158,14 @@ pub struct SimCluster {
     pub(crate) migration_faults: BTreeMap<GuestId, VecDeque<MigrationFault>>,
     /// The outdated view of the cluster that each disconnected member still has.
     pub(crate) stale: BTreeMap<NodeName, member_view::StaleClusterFiles>,
-    /// When the state last changed. Long after that nothing is in progress, and simulated time may skip ahead.
+    /// When the state last changed. Once `QUIET_AFTER` has passed since then, simulated time may skip ahead.
     #[serde(rename = "stirred")]
     pub(crate) last_change: Time,
 }
 
-/// How long after the last change the simulation may skip time. This exceeds every delay that has no timer of its own:
-/// HA recovers a dead node's guests after 138 s, and their stale rows stay for 300 s.
+/// How long the state must stay unchanged before simulated time may skip ahead. This must exceed every delay that has
+/// no timer of its own. For example, HA recovers a dead node's guests after 138 s, and the resource list shows their
+/// outdated state for 300 s.
 const QUIET_AFTER: SignedDuration = SignedDuration::from_secs(310);
 const TICK: SignedDuration = SignedDuration::from_secs(1);
 
@@ -208,7 +211,8 @@ impl SimCluster {
         if !quiet {
             return next;
         }
-        // Only Ceph has longer timers, such as the ten minutes until a down OSD is marked out.
+        // Only Ceph has timers that run longer than `QUIET_AFTER`, such as the ten minutes until a down OSD is marked
+        // out.
         self.ceph.as_ref().and_then(SimCeph::next_auto_out_time).unwrap_or(Time::MAX).max(next)
     }
 

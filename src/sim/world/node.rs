@@ -60,7 +60,7 @@ pub struct SimNode {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum SimNodeState {
     Up,
-    /// The node is stopping its guests, and is off at `off_at`.
+    /// The node is stopping its guests, and will be off at `off_at`.
     ShuttingDown {
         off_at: Time,
     },
@@ -78,11 +78,12 @@ pub enum SimNodeState {
 pub enum PartitionKind {
     /// All networks between the members are down, so running migrations stall.
     Network,
-    /// Only corosync's network is down. Data still flows, so a migration reaches its commit without quorum.
+    /// Only corosync's network is down. Data still flows, so a running migration finishes copying and then lacks the
+    /// quorum to move the guest's configuration.
     Corosync,
 }
 
-/// A dead node is listed as `offline` within about this time.
+/// About how many seconds pass until a dead node is listed as `offline`.
 pub(crate) const NOTICED_AFTER_SECS: u64 = 7;
 /// The time from power-on until the node joins corosync.
 pub const BOOT_SECS: u64 = 60;
@@ -280,7 +281,7 @@ impl SimCluster {
         self.mark_changed();
     }
 
-    /// Restarting pvedaemon aborts the node's running tasks and leaves no lock.
+    /// Restarts pvedaemon on a node. That aborts the node's running tasks, and none of them leaves its guest locked.
     pub fn restart_pvedaemon(&mut self, name: &NodeName) {
         let from = self.secs_from_now(DAEMON_RESTART_SECS);
         if let Some(node) = self.nodes.get_mut(name) {

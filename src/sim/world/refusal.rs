@@ -6,7 +6,8 @@ use pitlane_model::seen::PortError;
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{status} {text}")]
 pub struct SimRefusal {
-    /// The HTTP status: 400, 403, 500, 595 or 596. The last two come from the proxying member and have an empty body.
+    /// The HTTP status: 400, 403, 500, 595 or 596. The member that proxies a call sends 595 and 596, with an empty
+    /// body.
     pub status: u16,
     pub text: String,
     /// For a 400, the invalid parameter, which is the key in `errors`.
@@ -14,7 +15,8 @@ pub struct SimRefusal {
 }
 
 impl SimRefusal {
-    /// Returns the 500 that a Perl `die` produces. It describes the cluster's state and is not an API outage.
+    /// Returns the status 500 that Proxmox sends when its Perl code calls `die`. This status describes the cluster's
+    /// state; it does not mean that the API is down.
     pub(crate) fn server_error(text: impl Into<String>) -> Self {
         Self { status: 500, text: text.into(), parameter: None }
     }

@@ -1,4 +1,5 @@
-//! A guest's placement requirements for the in-memory port, matching what the real adapter would read from the API.
+//! What a guest requires of a node, as the in-memory port reports it. The values match what the real adapter would read
+//! from the API.
 
 use pitlane_model::observed::{FileRole, GuestKind, GuestRequirements, ResourceMapping};
 

@@ -2,8 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
-/// A SplitMix64 generator. A library's generator may change its sequence between releases, which would invalidate
-/// recorded seeds.
+/// A SplitMix64 generator. It is implemented here because a library's generator may change its sequence between
+/// releases. Recorded seeds would then no longer reproduce their runs.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct SeededRng(u64);
 

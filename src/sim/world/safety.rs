@@ -41,7 +41,7 @@ use super::{SimActor, SimCluster, SimNode, SimNodeState, SimRunState};
 
 /// How old a reading may be when pitlane acts on it.
 pub(crate) const READING_AGE_MAX_SECS: u64 = 15;
-/// A noout that a person set counts as forgotten if the host's OSDs are still up after this long.
+/// How long after a person sets noout the flag counts as forgotten, provided that the host's OSDs are still up.
 const NOOUT_FORGOTTEN_SECS: u64 = 3600;
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -54,18 +54,18 @@ pub struct SafetyMonitor {
     pub slots_in: usize,
     /// The guests that a policy and a person have allowed pitlane to shut down.
     pub may_shut_down: BTreeSet<GuestId>,
-    /// Members that do not count as out while they are off.
+    /// Spare members. One that is switched off does not count as out of service.
     #[serde(default)]
     pub spare_nodes: BTreeSet<NodeName>,
-    /// Flags that pitlane set and a person cleared, and that pitlane has not released itself. Setting one again does
-    /// not count as taking another node out.
+    /// The flags that a person cleared while pitlane still wanted them set. If pitlane sets such a flag again, that
+    /// does not count as taking another node out of service.
     #[serde(rename = "undone", default)]
     pub cleared_by_human: BTreeSet<(SimNodeFlag, NodeName)>,
     /// Nodes that ran out of memory. This does not panic, because HA or a person may have caused it.
     #[serde(default)]
     pub out_of_memory: BTreeSet<NodeName>,
-    /// Guests with `cpu: host` that arrived live on a processor without one of their features. This does not panic,
-    /// because HA or a person may have caused it.
+    /// Guests with `cpu: host` that were migrated live to a processor that lacks one of their CPU features. This does
+    /// not panic, because HA or a person may have caused it.
     #[serde(default)]
     pub lost_features: BTreeSet<GuestId>,
     /// The violations so far. They are recorded because an async task may swallow the panic.
@@ -177,8 +177,8 @@ impl SimCluster {
         });
     }
 
-    /// Returns whether the guest is stopped and `target` is the node on which it originally ran. Running there is
-    /// better than being down, even during maintenance.
+    /// Returns whether the guest is stopped and `target` is the node on which it originally ran. Such a guest may
+    /// return even if that node is in maintenance, because running there is better than staying down.
     fn is_return_of_stopped_guest(&self, id: GuestId, target: &NodeName) -> bool {
         let ran = self.origin.get(&id).is_some_and(|(node, power)| node == target && *power == PowerState::Running);
         ran && self.guests.get(&id).is_some_and(|guest| guest.run == SimRunState::Stopped)
@@ -298,8 +298,8 @@ impl SimCluster {
         out.retain(|name| !self.safety.spare_nodes.contains(name));
         out.extend(self.ha.maintenance_by.iter().filter(|(_, set)| visible(set)).map(|(name, _)| name.clone()));
         if let Some(ceph) = &self.ceph {
-            // A noout that a person set over an hour ago, on a host whose OSDs all work, was forgotten and does not
-            // count.
+            // A noout flag does not count if a person set it over an hour ago and all OSDs of the host work. Such a
+            // flag was probably forgotten.
             let forgotten = |host: &HostName, (who, since): &(SimActor, Time)| {
                 let old = *who == SimActor::Human && age_at(self.now, *since).as_secs() >= NOOUT_FORGOTTEN_SECS;
                 old && ceph.osds.values().filter(|o| &o.host == host).all(|o| o.up || !o.r#in)

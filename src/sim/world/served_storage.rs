@@ -1,5 +1,6 @@
-//! Shared storages that have a server: a member, a guest, an external machine, or all members together. This includes
-//! the extra addresses of members and guests, by which a storage may name its server.
+//! Shared storages that have a server: a member, a guest, an external machine, or all members together. The module also
+//! holds the extra IP addresses of members and guests, because a storage's configuration may name its server by one of
+//! them.
 //!
 //! The simulation panics when pitlane stops a server that running guests use. As in `safety`, the rule shares no code
 //! with pitlane's decisions.
@@ -23,9 +24,9 @@ pub(crate) const SHARED_CD_DRIVE: &str = "ide0";
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct SimServedStorages {
     pub storages: BTreeMap<String, SimServedStorage>,
-    /// The second address of each member that has one on a storage network.
+    /// Each member's additional IP address on a storage network, if it has one.
     pub node_addresses: BTreeMap<NodeName, String>,
-    /// The address in each guest's configuration.
+    /// The IP address in each guest's configuration.
     pub guest_addresses: BTreeMap<GuestId, String>,
     /// The CD image from a shared storage that is in each guest's drive.
     pub cd_images: BTreeMap<GuestId, String>,
@@ -65,8 +66,8 @@ impl SimCluster {
         self.served.storages.insert(name.to_owned(), storage);
     }
 
-    /// Returns the running guests with a disk or CD image on `storage`, except those that started too recently for
-    /// pitlane to know.
+    /// Returns the running guests with a disk or CD image on `storage`. Guests that started a moment ago are left out,
+    /// because pitlane cannot know about them yet.
     pub fn storage_users(&self, storage: &str) -> Vec<GuestId> {
         let is_known =
             |guest: &SimGuest| guest.started.is_none_or(|at| age_at(self.now, at).as_secs() >= READING_AGE_MAX_SECS);
@@ -149,7 +150,7 @@ impl SimCluster {
         }
     }
 
-    /// Adds the guest's address, and its CD image from a shared storage.
+    /// Adds the guest's IP address and its CD image from a shared storage to `setup`.
     pub(super) fn with_ip_and_cd_image(&self, id: GuestId, mut setup: GuestSetup) -> GuestSetup {
         let address = self.served.guest_addresses.get(&id);
         setup.network.extend(address.map(|address| ("ipconfig0".to_owned(), format!("ip={address}/24"))));

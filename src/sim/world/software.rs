@@ -19,7 +19,7 @@ use super::task::{TaskEndAction, TimedTask};
 use super::{SimActor, SimCluster, SimNodeState};
 
 pub(crate) const DEFAULT_KERNEL: &str = "6.17.2-1-pve";
-/// The machine revision that comes with a new `qemu-server`.
+/// The QEMU machine version that a node supports once its `qemu-server` package is upgraded.
 const NEW_REVISION: &str = "pc-q35-11.0+pve2";
 
 /// The operating system of one member.
@@ -177,7 +177,8 @@ impl SimCluster {
         software.broken.clear();
     }
 
-    /// Starts the task that Proxmox shows for a guided restart of Ceph's services.
+    /// Simulates a person restarting Ceph's services through Proxmox. The node shows a `srvrestart` task for `secs`
+    /// seconds.
     pub fn human_restarts_services(&mut self, node: &NodeName, secs: u64) {
         self.start_timed_task(
             SimActor::Human,

@@ -7,7 +7,7 @@ use pitlane_model::observed::GuestKind;
 use super::migration_progress::SimMigration;
 use super::{SimCluster, SimGuest};
 
-/// The first machine version that carries the VNC clipboard through a live migration.
+/// The first QEMU machine version with which a guest that uses the VNC clipboard can be migrated live.
 const CLIPBOARD_MOVES_SINCE: [u32; 2] = [10, 1];
 
 impl SimCluster {
@@ -41,8 +41,8 @@ impl SimCluster {
         migration.was_running && migration.call.kind == GuestKind::Lxc && has_foreign_volume
     }
 
-    /// Returns the `local_resources` of the migration preconditions, except for devices that are passed through without
-    /// a mapping.
+    /// Returns the `local_resources` list of Proxmox's migration preconditions. Devices that are passed through without
+    /// a resource mapping are left out.
     pub(crate) fn local_resources(&self, id: GuestId, guest: &SimGuest) -> Vec<String> {
         let directory = (guest.is_active() && guest.has_shared_directory()).then(|| "virtiofs".to_owned());
         let is_listed = |(key, name): &(&String, &String)| {
@@ -70,7 +70,8 @@ impl SimCluster {
     }
 }
 
-/// Finds a local volume whose name says that another guest owns it, with Proxmox's reason for not migrating it.
+/// Finds a local volume of the guest that, judging by its name, belongs to another guest. Also returns Proxmox's reason
+/// for not migrating the volume.
 pub(super) fn find_foreign_volume(id: GuestId, guest: &SimGuest) -> Option<(&str, String)> {
     guest.local_disks.keys().find_map(|volume| {
         let name = volume.rsplit([':', '/']).next()?;

@@ -9,7 +9,8 @@ use super::hardware::{cpu_flags_of_model, find_lost_feature};
 use super::task::{TaskEndAction, TimedTask};
 use super::{SimActor, SimCluster, SimGuest, SimNode, SimRunState};
 
-/// The machine version of a guest that Proxmox VE 9 has started, unless the guest names its own.
+/// The default QEMU machine version of a guest that Proxmox VE 9 has started. A guest's configuration may set another
+/// one.
 const MACHINE_OF_9: &str = "pc-i440fx-10.1+pve0";
 
 impl SimCluster {
@@ -103,7 +104,8 @@ impl SimCluster {
         Some(format!("storage '{down}' is not online"))
     }
 
-    /// Refuses a CD image on local storage on any node but the guest's initial one, where the file is.
+    /// Refuses the start if the guest's CD image is on local storage and `node_name` is not the guest's initial node.
+    /// Only the initial node has the image file.
     fn cd_image_refusal(&self, id: GuestId, guest: &SimGuest, node_name: &NodeName) -> Option<String> {
         let (image, (home, _)) = (guest.local_cdrom.as_ref()?, self.origin.get(&id)?);
         (home != node_name).then(|| format!("volume '{image}' does not exist"))

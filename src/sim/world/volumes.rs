@@ -1,5 +1,5 @@
-//! The volume state that decides whether a guest starts and migrates after a person has moved its configuration or
-//! restored it: protection, unused volumes, missing volumes, and leftover cloud-init drives.
+//! The state of a guest's volumes: protection, unused volumes, missing volumes, and leftover cloud-init drives. It
+//! decides whether the guest can start and migrate after a person has restored it or moved its configuration.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,7 +14,8 @@ pub const CLOUDINIT_DRIVE: &str = "ide3";
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct SimGuestVolumes {
     pub protected: bool,
-    /// The configuration key of each volume whose key does not follow from the order of the disks, such as `efidisk0`.
+    /// The configuration key of a volume, such as `efidisk0`. Volumes that are not listed here get their key from the
+    /// order of the disks.
     pub keys: BTreeMap<String, String>,
     /// The `backup` option of each volume that sets it.
     pub backup: BTreeMap<String, bool>,
@@ -23,14 +24,15 @@ pub struct SimGuestVolumes {
     pub missing: BTreeSet<String>,
     /// A cloud-init drive on shared storage. One on local storage is in [`SimGuest::cloudinit`].
     pub shared_cloudinit: Option<String>,
-    /// Leftover cloud-init drives with this guest's ID that no configuration names, each with its node.
+    /// Leftover cloud-init drives, each with the node that holds it. They carry this guest's ID, but no configuration
+    /// refers to them.
     pub old_cloudinit: BTreeSet<(NodeName, String)>,
     /// The CD image that was in the guest's drive when its backups were made.
     pub image_in_backups: Option<String>,
 }
 
 impl SimGuestVolumes {
-    /// Returns the disk with the key and `backup` option that were set for its volume.
+    /// Returns `disk` with the overrides from `keys` and `backup` applied.
     pub(crate) fn with_overrides(&self, disk: GuestDisk) -> GuestDisk {
         GuestDisk {
             key: self.keys.get(&disk.volume).cloned().unwrap_or(disk.key),

@@ -1,4 +1,5 @@
-//! The page of one case: who must act, the progress, what pitlane holds, and the forms that the user may send.
+//! The page of one case: who must act, the progress, what pitlane still has to undo, and the forms that the user may
+//! send.
 
 use axum::extract::State;
 use axum::response::{IntoResponse, Response};
@@ -92,8 +93,8 @@ async fn render_case_page(
     Ok(render_page(web_state, caller, &PageMeta { title: &title, tab: NavTab::Cases, shape: Some(shape) }, main))
 }
 
-/// Returns the current plan only if its hash is the one that awaits approval, so that no other plan appears next to the
-/// approve button.
+/// Returns the node's current plan if it is the one that awaits approval. The hashes are compared, so that no other
+/// plan appears next to the approve button.
 fn plan_awaiting_approval<'a>(case: &Case, snapshot: &'a TurnSnapshot) -> Option<&'a Plan> {
     let wanted = case.approvable_plan()?;
     snapshot.display.plans.get(&case.node).filter(|plan| &plan.approval_hash() == wanted)

@@ -9,7 +9,8 @@ use pitlane_ports::random_hex;
 
 use crate::auth::Caller;
 
-/// Renders a form that sends a request about the case. `fields` follows the hidden idempotency key.
+/// Renders a form that sends a request about the case. The form contains a hidden idempotency key, followed by
+/// `fields`.
 pub(crate) fn render_case_form(
     base_path: &str,
     case: CaseId,

@@ -52,13 +52,13 @@ pub(crate) fn render_case_banner(
     }
 }
 
-/// Whether an approval could start the work. False in mode `observe`, where it would do nothing at first and start the
-/// work unexpectedly later.
+/// Returns whether an approval could start the work. It cannot in mode `observe`. An approval given in that mode would
+/// do nothing at first, and would start the work unexpectedly after the mode changes.
 pub(crate) fn approval_can_start_work(case: &Case) -> bool {
     !matches!(case.wait, Some(Wait::ObserveOnly))
 }
 
-/// The question that an approval answers.
+/// Returns the question that the operator is asked before approving the case.
 pub(crate) fn approval_question(case: &Case, plan: Option<&Plan>) -> String {
     let node = &case.node;
     if case.in_place.is_some() {

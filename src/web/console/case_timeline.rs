@@ -48,7 +48,7 @@ pub(crate) fn render_case_timeline(case_view: &CaseView, now: Time) -> Markup {
     }
 }
 
-/// Renders the expected time of a future phase, if it follows from the case's time limit.
+/// Renders when a future phase is expected, if the case's time box gives a time for that phase.
 fn render_expected_time(phase: PhaseName, case_view: &CaseView, now: Time) -> Markup {
     let at = |at: Option<Time>, words: &str| html! { @if let Some(at) = at { (words) " " (formatting::render_time(now, at)) } };
     let Some(time_box) = case_view.time_box else { return html! {} };

@@ -10,7 +10,8 @@ use pitlane_model::time::{Time, age_at};
 use super::formatting;
 
 const DAY_SECS: u64 = 24 * 3600;
-/// In a larger cluster, only nodes with a fault or a drain are shown.
+/// The chart shows every node if the cluster has at most this many. In a larger cluster, it shows only nodes with a
+/// fault or a drain.
 const SHOW_ALL_NODES_MAX: usize = 12;
 /// The most fault marks for one node; more would merge into one bar.
 const MARKS_MAX: usize = 100;

@@ -28,14 +28,14 @@ const NOTES_SHOWN: usize = 20;
 
 #[derive(Default, Deserialize)]
 pub(crate) struct JobSheetQuery {
-    /// `sent` after the technician's input was stored.
+    /// The value `sent` makes the sheet confirm that the technician's input was stored.
     #[serde(default)]
     said: String,
     /// The ID of a refused request, whose reason is shown.
     request: Option<String>,
 }
 
-/// Finds the open case for a job code. A closed case gets the same error as an unknown code.
+/// Finds the open case for the secret code in a job sheet's link. A closed case gets the same error as an unknown code.
 pub(crate) async fn find_case_by_code(web_state: &WebState, code: &str) -> Result<CaseView, HttpRefusal> {
     let ended = || HttpRefusal::Missing("such job, or it is over".to_owned());
     let id = web_state.jobs.case_for_code(code).ok_or_else(ended)?;
@@ -82,7 +82,7 @@ pub(crate) fn render_job_unavailable(web_state: &WebState, refusal: &HttpRefusal
 
 /// The data from which the sections of one job sheet are rendered.
 struct JobSheet<'a> {
-    /// The URL prefix that its forms post to.
+    /// The URL prefix to which the job sheet's forms are posted.
     address: String,
     seen: &'a CaseView,
     machine: MachineDetails,

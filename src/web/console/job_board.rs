@@ -14,8 +14,8 @@ use pitlane_model::wait::Wait;
 use super::marks::StatusMark;
 use super::{formatting, words};
 
-/// How long a technician may rely on a "safe" answer. The banner prints the resulting time, for browsers without
-/// JavaScript.
+/// How long a technician may rely on a "safe" answer. The banner prints when the answer expires, because a browser
+/// without JavaScript does not refresh the page.
 const CLEARANCE_VALID_FOR: std::time::Duration = std::time::Duration::from_secs(60);
 
 pub(crate) struct JobBanner {
@@ -34,7 +34,8 @@ fn new_banner(mark: StatusMark, title: &'static str, text: Markup) -> JobBanner 
 pub(crate) struct BannerContext<'a> {
     pub place: &'a str,
     pub cluster: Option<&'a ClusterSnapshot>,
-    /// The other instance that decides for the cluster, if any. This instance then cannot say that the work is safe.
+    /// The name of another pitlane instance, if that one holds the cluster's lease. This instance then cannot say that
+    /// the work is safe.
     pub led_by: Option<&'a str>,
 }
 
@@ -118,7 +119,7 @@ fn technician_may_leave_banner(text: Markup) -> JobBanner {
     new_banner(StatusMark::Good, "YOU CAN LEAVE", html! { "All checks are good. Thank you! " (text) })
 }
 
-/// How long the checks must keep passing, according to the journal.
+/// Returns how long the health checks after the repair must keep passing, according to the journal.
 fn soak_period(journal: &[JournalLine]) -> Option<Period> {
     journal.iter().rev().find_map(|line| match line.note.what {
         JournalEvent::ProofBegins { soak } => Some(soak),

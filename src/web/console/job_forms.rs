@@ -155,8 +155,8 @@ async fn process_job_form(
             if action_name == "done" {
                 let hands_off = matches!(case.phase, Phase::HandedOver { cancelled: Some(_), .. });
                 if hands_off && !text.is_empty() {
-                    // The job was called off, and the "done" request then records no text, so store the text as a
-                    // separate note.
+                    // The job was called off. In that state a "done" request records no text, so store the technician's
+                    // text as a separate note.
                     submit_as_technician(web_state, note_request(case.id, text.clone(), false), &format!("{key}-text"))
                         .await?;
                 }

@@ -14,7 +14,8 @@ use crate::WebState;
 
 /// The name under which the journal records whoever uses the job sheet.
 pub(crate) const TECHNICIAN: &str = "technician at the machine";
-/// The start of a checklist step in the shipped policies. It is left out if the sheet checks the serial number itself.
+/// The first words of a checklist step in the shipped policies. That step is left out if the job sheet itself asks for
+/// the serial number.
 const SERIAL_STEP: &str = "Compare the serial number on the sheet";
 
 /// The title of the work order; `None` if the policy sets none or was removed.
@@ -29,7 +30,8 @@ pub(crate) fn work_order_title(web_state: &WebState, case_view: &CaseView) -> Op
     (!title.is_empty()).then_some(title)
 }
 
-/// The policy's checklist, between the standard steps for switching the machine off and on.
+/// Returns the steps of the policy's checklist. Unless the machine keeps running during the work, a step for switching
+/// it off comes first, and one for switching it on comes last.
 pub(crate) fn checklist_steps(web_state: &WebState, case_view: &CaseView) -> Vec<String> {
     let case = &case_view.case;
     let Some(policy) = web_state.rules.find_policy(&case.policy) else { return Vec::new() };
@@ -118,7 +120,8 @@ pub(crate) fn unanswered_technician_question(journal: &[JournalLine]) -> Option<
 mod tests {
     use super::*;
 
-    /// Operators keep copies of the shipped policies, and the step is recognised only by its text.
+    /// pitlane recognises the serial number step only by its text. That text must not change, because operators keep
+    /// their own copies of the shipped policies.
     #[test]
     fn the_shipped_policies_keep_the_text_of_the_serial_number_step() {
         let policies = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../../policies");

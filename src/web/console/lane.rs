@@ -1,4 +1,5 @@
-//! Draws the phases of a case as a pit lane with six stations. The line dips where the node is out of service.
+//! Draws the phases of a case as a racing pit lane, with one station for each of six phases. The lane's line dips at
+//! the phases in which the node is out of service.
 
 use maud::{Markup, PreEscaped, html};
 use pitlane_model::case::{Case, PhaseName, Worker};

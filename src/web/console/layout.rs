@@ -28,8 +28,8 @@ pub(crate) enum NavTab {
 pub(crate) struct PageMeta<'a> {
     pub title: &'a str,
     pub tab: NavTab,
-    /// Identifies the set of forms on the page. When it changes, live.js has the whole page reloaded. `None` turns live
-    /// updates off.
+    /// Identifies the set of forms on the page. When this value changes, live.js reloads the whole page, or shows a
+    /// notice if the user has typed something. `None` turns live updates off.
     pub shape: Option<String>,
 }
 

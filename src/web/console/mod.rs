@@ -68,7 +68,8 @@ pub(crate) fn console_routes() -> Routes<WebState> {
         .get("/cases/{case}", Page(View), case::show_case_page)
         .get("/cases/{case}/report", Page(View), report::show_case_report)
         .get("/cases/{case}/photos/{photo}", Page(View), photos::serve_photo)
-        // Each kind of request is checked for its own right when it is submitted.
+        // The right to view is enough to reach this handler. The handler then checks the right that the submitted
+        // request needs.
         .post("/cases/{case}/{ask}", Page(View), forms::submit_case_form)
         .merge(crate::customers::pages::customer_page_routes())
         .merge(crate::rounds::pages::round_page_routes())

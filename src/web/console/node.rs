@@ -70,7 +70,7 @@ async fn render_node_page(
     let node_summary = last_turn.node_summaries(|_| None).into_iter().find(|node_summary| &node_summary.name == node);
     let node_cases = web_state.archive.list_cases(CASES_READ).await?;
     let node_cases: Vec<&Case> = node_cases.iter().filter(|case| &case.node == node).take(CASES_SHOWN).collect();
-    // If the node is already out, the reasons against draining it are meaningless.
+    // If the node is already out of service, the page says so instead of listing reasons against a drain.
     let out = last_turn.state.cases.iter().find(|case| &case.node == node && case.is_holding_node());
     let main = html! {
         p { a href={ (base_path) "/" } { "Overview" } " " span.dim { "/ " (node) } }
@@ -192,8 +192,9 @@ fn render_verdict_banner(
     }
 }
 
-/// Lists blocking reasons first and unknown ones after them. If another node is out, that is shown as the main cause
-/// and the rest is collapsed, because it may clear when that node returns.
+/// Lists the reasons why the node may not leave. Known problems come before things that pitlane could not read. If
+/// another node is out of service, that is shown as the main cause. The other reasons are then collapsed, because they
+/// may go away when that node returns.
 fn render_blocking_reasons(base_path: &str, verdict: &Verdict, last_turn: &TurnSnapshot, now: Time) -> Markup {
     let unseen = |wait: &Wait| matches!(wait, Wait::CannotSee { .. });
     let (out, mut others): (Vec<Wait>, Vec<Wait>) = verdict

@@ -152,7 +152,8 @@ fn choose_overview_banner(
         let link = Some((to_case(case), "Look at the plan and approve"));
         return banner(StatusMark::ActionNeeded, false, format!("{} waits for your approval", case.node), text, link);
     }
-    // Priority: first a node that is out, then a technician's question, then a node that waits to leave.
+    // The banner prefers a case that needs a person and whose node is out of service. Next comes a technician's
+    // question, and last a case whose node is still waiting to leave.
     let stuck = open_cases.iter().filter(|case| case.needs_a_person()).min_by_key(|case| !case.is_holding_node());
     if let Some(case) = stuck.filter(|case| case.is_holding_node() || technician_question.is_none()) {
         let wait = case.wait.as_ref();

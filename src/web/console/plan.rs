@@ -16,7 +16,7 @@ use super::marks::{StatusMark, render_arrow};
 use super::tiles::render_stacked_bar;
 use super::{formatting, words};
 
-/// Further guests in one row are collapsed.
+/// The most guests shown in one row of the plan. Further guests are collapsed.
 const GUESTS_SHOWN: usize = 8;
 
 fn guest_fate_label(fate: GuestFate) -> (StatusMark, &'static str) {

@@ -1,4 +1,5 @@
-//! The banner that shows the result of the request after which the user was redirected to a page.
+//! The banner that shows the result of a request. It appears on the page to which the user is redirected after sending
+//! a form.
 
 use maud::{Markup, html};
 use pitlane_model::ids::RequestId;

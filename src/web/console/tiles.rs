@@ -12,9 +12,9 @@ use super::words::{to_sentence, truncate_line};
 
 /// With at least this many nodes, those in service are collapsed into one line.
 const FOLD_FROM: usize = 25;
-/// Up to this many nodes get wide tiles.
+/// The tiles are wide if the cluster has at most this many nodes.
 const WIDE_TILES_MAX: usize = 5;
-/// The most guests drawn as individual squares.
+/// A tile draws one square for each guest of its node, up to this many.
 const PIPS_MAX: usize = 24;
 /// The most characters that a tile shows of the reason why its node may not leave.
 const REASON_CHARS_MAX: usize = 60;
@@ -34,7 +34,7 @@ pub(crate) fn node_state_label(node_summary: &NodeSummary) -> (StatusMark, &'sta
     }
 }
 
-/// Picks the text for the phase of the node's case: draining, giving back, or any other.
+/// Returns one of the three texts, depending on whether the node's case is draining, giving back, or in another phase.
 fn text_for_phase(
     node_summary: &NodeSummary,
     draining_text: &'static str,
@@ -133,7 +133,7 @@ pub(crate) fn describe_guest_count(load: &NodeLoad) -> String {
     }
 }
 
-/// The start offset of each length when they are laid end to end.
+/// Returns where each segment starts if segments of these lengths are laid end to end.
 pub(crate) fn start_offsets(lengths: impl Iterator<Item = u64>) -> impl Iterator<Item = u64> {
     lengths.scan(0, |sum, length| {
         let start = *sum;

@@ -1,4 +1,4 @@
-//! Text helpers for the console: what a case is about, what it waits for, and what it holds.
+//! Text helpers for the console: what a case is about, what it waits for, and what it still has to undo.
 
 use maud::{Markup, html};
 use pitlane_model::api::views::{JournalLine, OwedView};
@@ -37,7 +37,7 @@ pub(crate) fn truncate_line(text: &str, max_chars: usize) -> String {
     }
 }
 
-/// Commands that a remedy may begin with; they must not be capitalized.
+/// The names of shell commands. If a sentence begins with one of them, its first word must not be capitalized.
 const COMMANDS: [&str; 7] = ["pitlane", "ceph", "chronyc", "ha-manager", "pct", "qm", "systemctl"];
 
 /// Truncates `text` and capitalizes its first word, unless that is a name or a command.

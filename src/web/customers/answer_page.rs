@@ -16,7 +16,8 @@ pub(crate) struct AnswerPage<'a> {
     pub token: &'a str,
     /// The token of the customer's calendar.
     pub feed: Option<String>,
-    /// The text key of the reason why an answer was rejected, and the text that was typed.
+    /// Set if the customer's answer was rejected. It holds the translation key of the reason, and the text that the
+    /// customer typed.
     pub refused: Option<(&'a str, &'a str)>,
 }
 

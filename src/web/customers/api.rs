@@ -1,4 +1,5 @@
-//! The customer API: the ledger of a case, letter previews, answers recorded by an operator, export and deletion.
+//! The API about customers. It lists the customers of a case, previews letters, records answers that an operator
+//! enters, and exports or deletes a customer's data.
 //!
 //! These calls are not stored as requests, because a stored request would keep the customer's ID after their data is
 //! deleted.
@@ -111,7 +112,7 @@ pub(crate) async fn send_test_letter(
         .clone()
         .ok_or_else(|| HttpRefusal::Missing("test recipient; write customers.test_to".into()))?;
     let (_, message) = build_preview_message(&web_state, CaseId(case), &id).await?;
-    // Use a new ID, so that no mailbox drops it as a duplicate of the last test.
+    // Give the message a new ID, so that no mailbox drops it as a duplicate of the previous test letter.
     let id = random_hex::<16>();
     let message = LetterMessage { thread: id.clone(), id, subject: format!("TEST {}", message.subject), ..message };
     match mailing.send_letter(&to, &message).await {
@@ -120,8 +121,8 @@ pub(crate) async fn send_test_letter(
     }
 }
 
-/// Builds the recipients and message of the letter that an approval would send. If an approval would send none, the
-/// newest letter is used.
+/// Builds the recipients and the message for a preview. The preview shows the letter that approving the case would send
+/// to this customer. If approving would send none, it shows the customer's newest letter.
 async fn build_preview_message(
     web_state: &WebState,
     case: CaseId,

@@ -43,7 +43,8 @@ pub(crate) fn customer_link_routes() -> Router<Arc<PublicWebState>> {
 
 #[derive(Deserialize)]
 struct AnswerForm {
-    /// The [`CustomerLetter::question`] that the page showed, to detect an answer to an outdated letter.
+    /// The [`CustomerLetter::question`] of the letter that the page showed. It reveals whether the customer is
+    /// answering an outdated letter.
     question: usize,
     answer: Option<AnswerChoice>,
     #[serde(default)]
@@ -92,8 +93,9 @@ impl CustomerVisit {
     async fn render_answer_page(&self, token: &str, rejection: Option<(&str, &str)>) -> Result<Response, HttpRefusal> {
         let (correspondence, letterhead) = (self.find_correspondence()?, &self.mailing.letterhead);
         let feed = letterhead.calendar_token(&self.link.customer);
-        // Offer the calendar only if its token is stored. After the secret changes, the new token is stored only with
-        // the next letter.
+        // Offer the calendar link only if its token is stored, because otherwise the link would not work. The token is
+        // derived from a secret. After that secret changes, the new token is not stored until the customer's next
+        // letter.
         let known: Option<AnswerLink> = self.mailing.records.find_record(AnswerLink::hash_token(&feed)).await?;
         let wording = letterhead.wording_for(correspondence.newest, self.customer.as_ref());
         let page = AnswerPage {
@@ -148,7 +150,8 @@ async fn submit_answer_form(
                     .app
                     .store_customer_answer(letter, CustomerAnswer::for_letter(letter, choice, &text, visit.now))
                     .await?;
-                // A relative redirect works behind a proxy. It is safe because a token that was found is hexadecimal.
+                // The redirect is relative, so that it works behind a proxy. `token` is safe to use as a URL: it
+                // matched a stored token, and those are hexadecimal.
                 return Ok(Redirect::to(&token).into_response());
             }
         };
@@ -178,7 +181,8 @@ async fn serve_customer_calendar(
     response_or_error_page(file.await, &public, &uri)
 }
 
-/// The error for a wrong or an expired link. Both get the same, so that they cannot be told apart.
+/// Returns the error for a link that is wrong or has expired. The error is the same for both, so that a visitor cannot
+/// tell them apart.
 fn unknown_link_error() -> HttpRefusal {
     HttpRefusal::Missing("such link".into())
 }

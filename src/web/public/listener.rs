@@ -1,5 +1,5 @@
-//! Isolates public traffic from alerts and turns: the public listener runs on one low-priority thread and gets only a
-//! share of the file descriptors.
+//! Keeps public traffic from delaying alerts and turns. The public listener runs on one low-priority thread and gets
+//! only a share of the file descriptors.
 
 use std::io;
 use std::sync::Arc;
@@ -54,8 +54,8 @@ pub fn spawn_public_listener(
     std::thread::Builder::new().name("public".to_owned()).spawn(logged).map(drop)
 }
 
-/// Uses `SCHED_IDLE`, so that this thread is preempted as soon as another one wakes. With only a high nice value it
-/// would first finish its time slice, delaying alerts.
+/// Gives this thread the scheduling policy `SCHED_IDLE`, so that it is preempted as soon as another thread wakes. A
+/// high nice value is not enough: the thread would first finish its time slice, which would delay alerts.
 #[cfg(target_os = "linux")]
 fn set_idle_priority() {
     // SAFETY: `sched_param` holds only integers, and the call only reads it.
@@ -90,7 +90,8 @@ impl MainRuntime {
 /// own its connections.
 pub(crate) async fn run_on_main_runtime(State(main): State<MainRuntime>, request: Request, next: Next) -> Response {
     let answer = async {
-        // Read the body first, so that a slow client does not hold a slot.
+        // Read the body before taking one of the few slots for store access, so that a slow client cannot occupy a
+        // slot.
         let (parts, body) = request.into_parts();
         let body = to_bytes(body, FORM_MAX).await.map_err(|_| StatusCode::PAYLOAD_TOO_LARGE)?;
         let slot = main.slots.acquire_owned().await;

@@ -27,8 +27,8 @@ pub struct PublicWebState {
     pub texts: Arc<Translations>,
 }
 
-/// Builds the router of the customers' pages. Must be called on the service's main runtime, which it captures for the
-/// handlers that use the store.
+/// Builds the router of the customers' pages. Call this on the service's main runtime, because the handlers that use
+/// the store later run on the caller's runtime.
 pub fn public_router(public: PublicWebState) -> Router {
     crate::customers::links::customer_link_routes()
         .layer(from_fn_with_state(listener::MainRuntime::capture_current(), listener::run_on_main_runtime))

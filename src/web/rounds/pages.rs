@@ -26,7 +26,8 @@ pub(crate) fn round_page_routes() -> Routes<WebState> {
         .get("/rounds", Page(View), show_round_list)
         .post("/rounds", Page(Operate), forms::submit_new_round_form)
         .get("/rounds/{round}", Page(View), show_round_page)
-        // Each kind of request is checked for its own right when it is submitted.
+        // The right to view is enough to reach this handler. The handler then checks the right that the submitted
+        // request needs.
         .post("/rounds/{round}/{ask}", Page(View), forms::submit_round_action)
 }
 

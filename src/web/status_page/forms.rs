@@ -5,7 +5,8 @@ use pitlane_model::status_page::{Impact, NAME_MAX, PostDraft, Sentence, StatusPa
 use pitlane_ports::random_hex;
 use serde::Deserialize;
 
-/// The form fields as pairs, because every ticked service uses the same field name.
+/// The form's fields as pairs of name and value. A map would not work, because the checkboxes of all services have the
+/// same field name.
 #[derive(Deserialize)]
 #[serde(transparent)]
 pub(crate) struct PostFormFields(Vec<(String, String)>);
@@ -37,7 +38,8 @@ impl PostFormFields {
     }
 }
 
-/// A draft that can be published unchanged, so that the first post of an incident is not delayed by writing.
+/// Returns the prefilled draft for the first post of an incident. It can be published unchanged, so the operator loses
+/// no time writing.
 pub(crate) fn new_incident_draft() -> PostDraft {
     PostDraft {
         incident: Some("new".to_owned()),

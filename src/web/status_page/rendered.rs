@@ -22,11 +22,11 @@ const CACHE_POLICY: &str = "public, max-age=15, stale-while-revalidate=60, stale
 /// The state shared by one cluster's public listener, console and publisher. It survives configuration reloads.
 #[derive(Default)]
 pub struct StatusPageState {
-    /// Holds `None` if no status page is configured.
+    /// The status page's settings, or `None` if no status page is configured.
     pub settings: watch::Sender<Option<StatusPageSettings>>,
     pub rendered: watch::Sender<Option<Arc<StatusPageSnapshot>>>,
     pub copy: watch::Sender<Option<StaticCopyStatus>>,
-    /// Wakes the publisher.
+    /// Wakes the publisher, which is the task that renders the status page.
     pub changed: Notify,
 }
 
@@ -39,7 +39,7 @@ pub struct StatusPageSnapshot {
 
 struct CachedFile {
     plain: Bytes,
-    /// Compressed on first use, because most files are never requested.
+    /// The gzip version of the file. It is compressed on first use, because most files are never requested.
     gzip: OnceLock<Option<Bytes>>,
     hash: String,
 }

@@ -1,7 +1,7 @@
 //! IPMI over the network, through FreeIPMI's programs, which know the workarounds that each vendor needs.
 //!
-//! The credentials go into a file that only we can read, never on a command line. A locator LED is lit only if the BMC
-//! reports its state, because a debt must be observable.
+//! The credentials go into a file that only pitlane can read, never on a command line. A locator LED is lit only if the
+//! BMC reports its state. A lit LED is a debt, and pitlane must be able to see whether it is still on.
 
 mod parse;
 
@@ -23,7 +23,8 @@ use super::exclusive::{self, BmcLock};
 use super::{INVENTORY_TIMEOUT, STATUS_TIMEOUT};
 use crate::child::{self, ChildInvocation, ChildOutput, last_error_line};
 
-/// The deadline for switching an LED. That runs two programs, and a step of the loop may take 75 s at most.
+/// The deadline for the program that switches an LED. Another program reads the status first, and a step of the loop
+/// may take 75 s at most.
 const LOCATE_TIMEOUT: Duration = Duration::from_secs(35);
 /// The size limit for a program's output. A large machine has about 300 sensors of 100 bytes each.
 const OUTPUT_MAX: usize = 1 << 20;
@@ -107,8 +108,9 @@ impl IpmiClient {
     /// Creates the client and writes its credentials file into `private_dir`.
     pub(super) fn new(node: &NodeName, config: IpmiConfig, private_dir: &Path) -> Result<Self, BmcError> {
         let cache_dir = private_dir.join("sdr");
-        // Each client has its own file, so that one created for a configuration that is then rejected cannot change the
-        // running client's credentials. The next process reuses the same names, so files do not pile up.
+        // Each client has its own credentials file. Otherwise a client for a new configuration, which may still be
+        // rejected, would overwrite the running client's credentials. The next process reuses the same file names, so
+        // files do not pile up.
         let account_file =
             private_dir.join(format!("{node}.{}.account", CLIENTS_CREATED.fetch_add(1, Ordering::Relaxed)));
         let failed = |path: &Path| {
@@ -280,8 +282,8 @@ mod tests {
             );
         }
         let private = dir.path().join("bmc");
-        // A second client, whose configuration may still be rejected, leaves the first one's file alone and removes its
-        // own.
+        // A second client is created for a new configuration that may still be rejected. It must leave the first
+        // client's credentials file alone, and remove its own when it is dropped.
         let running = IpmiClient::new(&"pve1".into(), config_with_password("first"), &private).expect("a good account");
         let refused =
             IpmiClient::new(&"pve1".into(), config_with_password("second"), &private).expect("a good account");

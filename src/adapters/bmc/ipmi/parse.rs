@@ -31,7 +31,8 @@ pub(super) fn parse_sensors(text: &str) -> Result<BTreeMap<PartKey, HardwarePart
             parts.insert(key, part);
         }
     }
-    // Every BMC has sensors, so an empty list means a missing cache or privilege.
+    // Every BMC has sensors. An empty list therefore means that FreeIPMI's sensor cache is missing or that the account
+    // lacks a privilege.
     if lines == 0 {
         return Err(BmcError::BadResponse("it lists no sensor at all".to_owned()));
     }
@@ -95,7 +96,8 @@ pub(super) fn parse_serials(text: &str) -> BTreeMap<PartKey, HardwarePart> {
         if serial || model {
             let part = parts.entry(PartKey::new(PartKind::Board, name)).or_default();
             match serial {
-                // The product's serial comes after the board's and overwrites it; it is the one on the label.
+                // The product's serial number is the one on the label. It is listed after the board's serial number,
+                // and so overwrites it.
                 true => part.serial = Some(value.to_owned()),
                 false => part.model = value.to_owned(),
             }

@@ -1,4 +1,4 @@
-//! Sends HTTP requests to one BMC, one at a time, with limits on their number, size and depth.
+//! Sends HTTP requests to one BMC, one at a time, and limits how much is read from it.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -39,7 +39,7 @@ pub(super) struct RedfishHttp {
     bmc_lock: Arc<BmcLock>,
 }
 
-/// The requests of one read of the status or the parts list, counted against the limits.
+/// Counts the requests that one read of the status or of the parts list makes, so that their limits can be enforced.
 pub(super) struct RequestBatch<'a> {
     http: &'a RedfishHttp,
     requests: AtomicUsize,
@@ -73,7 +73,7 @@ impl RequestBatch<'_> {
         Ok(self.get_resource_with_etag(path).await?.map(|(value, _)| value))
     }
 
-    /// Returns a resource and its ETag, which a change to the resource must send back.
+    /// Returns a resource and its ETag. A request that changes the resource must include that ETag.
     pub(crate) async fn get_resource_with_etag(
         &self,
         path: &str,

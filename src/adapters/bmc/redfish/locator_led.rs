@@ -3,7 +3,8 @@
 use pitlane_model::step::OnOff;
 use serde_json::{Value, json};
 
-/// This property and `DEPRECATED_PROPERTY` are the only ones that pitlane ever changes.
+/// The Redfish property that switches a locator LED. pitlane changes no property other than this one and
+/// `DEPRECATED_PROPERTY`.
 pub(super) const CURRENT_PROPERTY: &str = "LocationIndicatorActive";
 pub(super) const DEPRECATED_PROPERTY: &str = "IndicatorLED";
 

@@ -1,9 +1,11 @@
 //! Reads one machine's Redfish resource tree (DMTF).
 //!
-//! It goes from the service root to the system and all chassis, then to their subresources in both the old and the new
-//! schemas. A missing resource is no error, because no BMC has them all. An unreadable one leaves its kind of part
-//! unknown. It uses basic authentication and no sessions, because a crashed process would leave its session open and a
-//! BMC has only a handful.
+//! Reading starts at the service root and goes to the system and all chassis. It continues with their subresources, in
+//! both the old and the new schemas. A missing resource is no error, because no BMC has them all. If a resource is
+//! unreadable, the parts of that kind are marked as unknown.
+//!
+//! The client uses basic authentication instead of sessions. A BMC allows only a few sessions, and a crashed process
+//! would leave its session open.
 
 mod http;
 mod locator_led;
@@ -48,14 +50,14 @@ pub(super) struct RedfishClient {
     leds: Mutex<LedCache>,
 }
 
-/// Cached facts about the locator LEDs. Reading a drive's resource may take eleven seconds.
+/// Facts about the locator LEDs. They are cached because reading one drive's resource may take eleven seconds.
 #[derive(Default)]
 struct LedCache {
     /// The resource path of each LED.
     paths: BTreeMap<LocateTarget, String>,
     /// The state of each drive bay's LED in the last parts list.
     bays: BTreeMap<PartKey, OnOff>,
-    /// The LEDs that we have switched, which are read individually with each status.
+    /// The LEDs that pitlane has switched. Every read of the BMC's status reads each of them again.
     switched: BTreeSet<LocateTarget>,
 }
 

@@ -11,7 +11,8 @@ use super::{PerlBool, PerlMap, PerlString};
 pub struct PermissionsResponse(pub PerlMap<PerlMap<PerlBool>>);
 
 impl PermissionsResponse {
-    /// Whether `privilege` holds on `path`: the deepest listed path at or above it decides, as entries below replace those above.
+    /// Whether the token has `privilege` on `path`. The closest listed path at or above `path` decides, because an
+    /// entry replaces those of its parent paths.
     pub fn has_privilege(&self, path: &str, privilege: &str) -> bool {
         let mut at = path;
         loop {

@@ -16,9 +16,9 @@ pub struct ClusterStatusRow {
     #[serde(rename = "type")]
     pub kind: PerlShortString,
     pub name: Option<PerlShortString>,
-    /// Cluster row: whether the contacted member has quorum.
+    /// In the cluster's row: whether the contacted member has quorum.
     pub quorate: Option<PerlBool>,
-    /// Node row: whether the node is in the same corosync group as the contacted member.
+    /// In a node's row: whether the node is in the same corosync group as the contacted member.
     pub online: Option<PerlBool>,
     /// The node's IP address. It is missing for an offline node just after a start.
     pub ip: Option<PerlShortString>,

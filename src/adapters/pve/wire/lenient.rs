@@ -1,7 +1,8 @@
 //! Scalars as Proxmox's Perl code writes them: the same value may arrive as a number, a string or a boolean.
 //!
-//! [`PerlBool`], [`PerlInt`] and [`PerlString`] reject what they cannot parse. [`PerlStat`] does not: it is for
-//! statistics that no decision depends on alone, so that one odd value does not make the whole response unreadable.
+//! [`PerlBool`], [`PerlInt`] and [`PerlString`] reject what they cannot parse. [`PerlStat`] accepts any value, so that
+//! one odd statistic does not make the whole response unreadable. Use it only for statistics that are never the sole
+//! basis of a decision.
 
 use std::{collections::BTreeMap, fmt, marker::PhantomData, ops::Deref};
 
@@ -96,7 +97,7 @@ impl<'de, S: for<'a> From<&'a str>> Deserialize<'de> for PerlString<S> {
     }
 }
 
-/// Builds the string directly from the response. A [`Value`] in between would allocate for each one.
+/// Builds a string directly from the response. Parsing into a [`Value`] first would cost an allocation for each string.
 struct PerlStringVisitor<S>(PhantomData<S>);
 
 impl<S: for<'a> From<&'a str>> Visitor<'_> for PerlStringVisitor<S> {
@@ -118,7 +119,7 @@ impl<S: for<'a> From<&'a str>> Visitor<'_> for PerlStringVisitor<S> {
         self.visit_str(&number.to_string())
     }
     fn visit_f64<E: Error>(self, number: f64) -> Result<S, E> {
-        // JSON's spelling keeps the `.0` of a version such as `9.0`.
+        // Format the number as JSON does, because that keeps the `.0` of a version such as `9.0`.
         self.visit_str(&Value::from(number).to_string())
     }
 }

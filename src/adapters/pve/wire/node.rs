@@ -4,7 +4,7 @@ use serde::Deserialize;
 
 use super::{PerlBool, PerlInt, PerlList, PerlString};
 
-/// `/nodes/N/status`, executed by the node itself.
+/// The response of `/nodes/N/status`, which the node itself provides.
 #[derive(Debug, Clone, Deserialize)]
 pub struct NodeStatusResponse {
     /// The version of Proxmox VE, such as `pve-manager/9.2.11/14a22df35955d97d`.
@@ -33,7 +33,7 @@ impl NodeStatusResponse {
     }
 }
 
-/// `/nodes/N/time`, seconds since 1970.
+/// The response of `/nodes/N/time`: the node's clock in seconds since 1970.
 #[derive(Debug, Clone, Deserialize)]
 pub struct NodeTimeResponse {
     pub time: PerlInt,
@@ -93,7 +93,7 @@ pub struct StorageConfigRow {
     pub data_pool: Option<PerlString>,
     #[serde(rename = "fs-name")]
     pub fs_name: Option<PerlString>,
-    /// For LVM: the underlying volume of an iSCSI storage.
+    /// For an LVM storage on top of an iSCSI storage: the iSCSI volume that it uses.
     pub base: Option<PerlString>,
     /// The fingerprint of the encryption key, never the key itself.
     #[serde(rename = "encryption-key")]

@@ -1,10 +1,11 @@
-//! The log of changed episodes for PostgreSQL, where every instance writes: one record for each value of the cluster's
-//! wake counter.
+//! The log of changed episodes in PostgreSQL, to which every instance writes. Each cluster has a wake counter, which a
+//! transaction increments when it changes alerts. The log has one entry for each value of that counter.
 //!
-//! The counter's row stays locked until the commit, so the entries become visible in order. A version of pitlane that
-//! keeps no log still increments the counter for each new or resolved alert. That leaves a gap, which makes the reader
-//! load all episodes. If such a version only corrects the times of a known alert, the reader sees that at its next full
-//! read, within ten minutes.
+//! The counter's row stays locked until the commit, so the entries become visible in order.
+//!
+//! A version of pitlane without this log still increments the counter for each new or resolved alert. That leaves a gap
+//! in the log, which makes the reader load all episodes. If such a version only corrects the times of a known alert,
+//! the reader sees that at its next full read, within ten minutes.
 
 use pitlane_model::alert::EpisodeKey;
 use pitlane_model::record::Record;
@@ -18,7 +19,8 @@ use crate::store::error::StoreError;
 use crate::store::records;
 use crate::store::sql::SqlTransaction;
 
-/// How many entries are kept: more than the transactions that commit between two turns.
+/// How many entries of the change log are kept. This is more than the number of transactions that commit between two
+/// turns.
 const ENTRIES_KEPT: u64 = 2_000;
 
 /// The keys of the alert rows that one transaction changed. That transaction also incremented the wake counter to

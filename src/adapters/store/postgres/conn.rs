@@ -30,9 +30,11 @@ pub(super) const BEGIN_LONG_READ: &str = "BEGIN ISOLATION LEVEL REPEATABLE READ 
 pub(super) const BEGIN_LONG_WRITE: &str = "BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL statement_timeout = '300s'; \
     SET LOCAL idle_in_transaction_session_timeout = '60s'; SET LOCAL synchronous_commit = 'on'";
 
-/// A client that loses its network or power never closes its session. By default the server keeps such a session for
-/// two hours, and it allows only about a hundred. These settings make it probe a client after 10 s of silence, and drop
-/// one that does not reply for 15 s more or does not acknowledge data for 25 s.
+/// Makes the server drop the sessions of dead clients. A client that loses its network or power never closes its
+/// session. By default the server keeps such a session for two hours, and it allows only about a hundred sessions.
+///
+/// With these settings the server probes a client after 10 s of silence, and drops it after another 15 s without a
+/// reply. It also drops a client that does not acknowledge data for 25 s.
 const KEEPALIVE_SETTINGS: &str = "SET tcp_keepalives_idle = 10; SET tcp_keepalives_interval = 5; SET tcp_keepalives_count = 3; \
     SET tcp_user_timeout = 25000";
 
@@ -109,8 +111,8 @@ impl PostgresConnection {
         self.send_pipelined(None, queries, true).await
     }
 
-    /// Runs a whole transaction in one round trip. It may contain only one writing statement, because the statements
-    /// are sent before BEGIN is known to have succeeded.
+    /// Runs a whole transaction in one round trip. It may contain only one statement that writes. The statements are
+    /// sent before BEGIN is known to have succeeded, so several writes might not be atomic.
     pub(super) async fn run_transaction(
         &self,
         begin_statement: &'static str,

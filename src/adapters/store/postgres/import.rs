@@ -66,7 +66,8 @@ const TABLES: [(&str, &str); 12] = [
 /// and checksum.
 const SELECT_META: &str = "SELECT key, value FROM meta WHERE key NOT IN ('seal', 'commits') AND key NOT LIKE 'tried%'";
 
-/// How many inserts are sent together. Limited because one unreadable alert delivery may be 64 KiB.
+/// How many inserts are sent together. The number is limited because a row that holds an unreadable alert delivery may
+/// be as large as 64 KiB.
 const INSERTS_PER_BATCH: usize = 200;
 
 impl PostgresFleet {

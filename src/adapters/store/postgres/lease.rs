@@ -1,5 +1,6 @@
-//! Leases, one row per cluster. Only the database's clock decides whether a lease has expired. The holder counts from
-//! before it sent its request, so it always stops earlier. See `docs/decisions/leases.md`.
+//! Leases, one row per cluster. Only the database's clock decides whether a lease has expired. The holder measures the
+//! lease's duration from just before it sent its request. It therefore always stops before the database considers the
+//! lease expired. See `docs/decisions/leases.md`.
 
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant, SystemTime};
@@ -19,8 +20,8 @@ use crate::store::sql::{SqlQuery, SqlRow, query};
 /// The timeout of one lease request. An unanswered renewal must leave time to retry before the lease expires.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// How long before expiry the holder stops, capped at a seventh of the lease. Allows for clock drift and replies in
-/// transit.
+/// The holder stops using a lease this long before it expires, to allow for clock drift and replies in transit. The
+/// margin is at most a seventh of the lease's duration.
 const EXPIRY_MARGIN: Duration = Duration::from_secs(2);
 
 /// Acquires leases. It has its own connections, so that a front end reading a long journal cannot delay a renewal.
@@ -107,8 +108,8 @@ impl LeaseCheck for HeldLease {
 #[async_trait]
 impl Lease for HeldLease {
     async fn renew(&self) -> Result<RenewalResult, PortError> {
-        // A lease that expired by the local clock is lost even if the database still shows it: other code may have
-        // relied on the expiry.
+        // A lease that has expired by the local clock counts as lost, even if the database still shows it as held.
+        // Other code may already have acted on the expiry.
         if self.time_left().is_zero() {
             self.set_deadline(None);
             return Ok(RenewalResult::Lost);

@@ -12,14 +12,15 @@ use super::super::error::StoreError;
 use super::conn::{PostgresConnection, TransactionError};
 use super::settings::ConnectOptions;
 
-/// The deadline of an ordinary transaction. It is below the 10 s after which Alertmanager gives up on a webhook and
-/// retries (if its `group_interval` is under 10 s).
+/// The deadline of an ordinary transaction. It is shorter than the time after which Alertmanager gives up on a webhook
+/// and retries. That time is Alertmanager's `group_interval`, but at least 10 s.
 pub(super) const TRANSACTION_DEADLINE: Duration = Duration::from_secs(9);
 
 /// The deadline of schema changes and of operator commands that read or import everything.
 pub(super) const BULK_DEADLINE: Duration = Duration::from_secs(600);
 
-/// How often a transaction is tried. Each conflict means that another transaction has committed.
+/// The maximum number of attempts for one transaction. An attempt conflicts only if another transaction has committed,
+/// so some transaction always makes progress.
 const TRIES_MAX: u32 = 12;
 
 /// Connections that idled longer are discarded, because a firewall or proxy may have dropped them.

@@ -1,7 +1,8 @@
 //! The PostgreSQL schema, created and migrated by whichever instance connects first.
 //!
 //! Each migration is compatible with the previous version, so that older instances keep working during a rolling
-//! upgrade. `oldest_reader` is the oldest compatible version; an older instance is refused and loses its leases.
+//! upgrade. The column `oldest_reader` holds the oldest schema version that is still compatible. An instance with an
+//! even older version is refused and loses its leases.
 
 use std::sync::Arc;
 

@@ -26,7 +26,8 @@ pub struct PostgresOptions {
     /// `postgres://USER@HOST:PORT/DATABASE`, without a password. Several hosts are separated by commas.
     pub url: String,
     pub password: Option<String>,
-    /// Which server certificates to trust, instead of the system's authorities or those named in the URL.
+    /// Which server certificates to trust. Set it to use neither the system's certificate authorities nor those named
+    /// in the URL.
     pub trust: Option<TlsTrust>,
     /// The client certificate, for a server that requires one.
     pub certificate: Option<ClientCertificate>,
@@ -100,10 +101,10 @@ fn parse_database_url(url: &str) -> Result<(Config, DatabaseAddress), StoreError
     Ok((config, address))
 }
 
-/// Decides which server certificates to trust. `None` means no TLS, which is allowed only on this machine.
+/// Decides which server certificates to trust. `None` means no TLS, which is allowed only for a server on this machine.
 ///
-/// This follows libpq with two exceptions: for remote hosts, `require` and `prefer` also verify the certificate, and no
-/// file in the user's home directory is read.
+/// The rules are those of PostgreSQL's client library libpq, with two exceptions. For remote hosts, the SSL modes
+/// `require` and `prefer` also verify the certificate. No file in the user's home directory is read.
 fn resolve_server_trust(
     settings: &PostgresOptions,
     address: &DatabaseAddress,

@@ -1,6 +1,8 @@
-//! A counter per cluster that wakes its loop when new input arrives. It is incremented in the transaction that stores
-//! the input, so an instance that sees the new count also sees the input. It also numbers the entries of
-//! [`change_log`](super::change_log), so every change to an episode increments it.
+//! A counter per cluster that wakes the cluster's loop when new input arrives.
+//!
+//! The counter is incremented in the transaction that stores the input, so an instance that sees the new count also
+//! sees the input. The counter also numbers the entries of [`change_log`](super::change_log), so every change to an
+//! episode increments it.
 
 use std::collections::BTreeMap;
 

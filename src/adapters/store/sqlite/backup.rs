@@ -34,7 +34,7 @@ use crate::store::state;
 /// numbers as keys.
 const CASE_NUMBERS_SKIPPED: u64 = 1_000;
 
-/// The author of the journal entry and the pause that a restore writes.
+/// A restore writes a journal entry and pauses the service. This name is recorded as the author of both.
 const RESTORE_AUTHOR: &str = "store restore";
 
 /// Copies the store in `dir` to the new file `backup_file`, readable only by its owner (mode 0600).
@@ -88,7 +88,8 @@ pub(super) fn restore_backup_with_hook(
     on_change: &mut dyn FnMut(),
 ) -> Result<(InspectionReport, Option<PathBuf>), StoreError> {
     match inspect_file(backup_file) {
-        // An older schema is upgraded and verified in the copy. Version 0 is an empty database, and is refused.
+        // Accept a backup with an older schema: its copy is upgraded and verified later. Version 0 is an empty database
+        // and is still refused.
         Err(StoreError::SchemaTooOld { found: 1.., .. }) => {}
         inspected_backup => drop(inspected_backup?),
     }
@@ -167,8 +168,10 @@ impl PartialCopy {
         Ok(found)
     }
 
-    /// Pauses the restored store and advances its next case number. The new number lies well beyond both its own and
-    /// `replaced_next_case`, the next number of the store that it replaces.
+    /// Pauses the restored store and advances its next case number.
+    ///
+    /// `replaced_next_case` is the next case number of the store that is being replaced. The new number is
+    /// `CASE_NUMBERS_SKIPPED` above the higher of the two stores' numbers.
     fn pause_and_skip_case_numbers(&self, replaced_next_case: u64, now: Time) -> Result<InspectionReport, StoreError> {
         let mut conn = self.open_connection()?;
         let changing = "changing the copy";

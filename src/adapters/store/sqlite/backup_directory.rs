@@ -19,8 +19,8 @@ use crate::store::inspect::InspectionReport;
 
 const NAME_AFFIXES: (&str, &str) = ("pitlane-", ".db");
 const TIMESTAMP_FORMAT: &str = "%Y%m%dT%H%M%SZ";
-/// The free space required in addition to twice the store's size: the backup is upgraded in place, and the store keeps
-/// growing.
+/// A backup needs free space of twice the store's size plus this margin. The margin is needed because the copy is
+/// upgraded in place and the store keeps growing.
 const SPARE_BYTES: u64 = 64 << 20;
 /// A partial backup older than this was left behind by a crashed process.
 const PARTIAL_AGE_MAX: Duration = Duration::from_secs(24 * 3600);

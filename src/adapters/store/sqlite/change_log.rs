@@ -1,7 +1,8 @@
 //! The log of changed episodes for SQLite. It is kept in memory, because only this process writes to the database.
 //!
-//! A key is appended before its transaction commits and stays if that fails. Reading a row that did not change is
-//! harmless, while a snapshot must never hold a change that the log lacks.
+//! An episode's key is appended before the transaction commits, so a database snapshot never holds a change that the
+//! log lacks. The key stays in the log even if the commit fails. That only causes an unchanged row to be read again,
+//! which is harmless.
 
 use std::collections::VecDeque;
 use std::sync::{Mutex, MutexGuard};
@@ -17,7 +18,7 @@ pub(super) struct EpisodeChangeLog(Mutex<LoggedKeys>);
 #[derive(Default)]
 struct LoggedKeys {
     keys: VecDeque<EpisodeKey>,
-    /// The position of the first of `keys`.
+    /// The log position of the first entry in `keys`.
     first: u64,
     /// The keys before this position belong to transactions that have ended.
     settled: u64,
@@ -48,7 +49,8 @@ impl EpisodeChangeLog {
         ChangeCursor { position: self.lock_keys().settled, history: String::new() }
     }
 
-    /// Returns the keys from `cursor` on, or `None` if some are gone. Drops the earlier ones, which have been read.
+    /// Returns the keys from `cursor` on, or `None` if the log no longer holds all of them. Removes the keys before
+    /// `cursor`, because they have already been read.
     pub(super) fn read_keys_from_cursor(&self, cursor: &ChangeCursor) -> Option<Vec<EpisodeKey>> {
         let mut log = self.lock_keys();
         let read = usize::try_from(cursor.position.checked_sub(log.first)?).ok()?;

@@ -47,8 +47,10 @@ fn parse_commit_count(meta: &MetaTable) -> Result<u64, StoreError> {
     }
 }
 
-/// Removes the mark of a database that is being replaced. If that fails, the new store is refused for lost commits, so
-/// an operator notices.
+/// Removes the commit mark file of a database that is being replaced.
+///
+/// If the removal fails, the new store seems to have lost commits and is refused. An operator therefore notices the
+/// failure.
 pub(super) fn remove_mark(dir: &Path) {
     let _ = std::fs::remove_file(dir.join(MARK_FILE));
 }
@@ -96,7 +98,8 @@ impl CommitMark {
     /// Updates the mark. Call it only once the commit is on disk.
     pub(super) fn record_commits(&self, commits: u64) {
         if let Some(file) = &self.0 {
-            // Overwrite in place with a fixed length below one sector. A torn write fails the line's own hash check.
+            // Overwrite the line in place; it has a fixed length of less than one disk sector. The line contains a hash
+            // of its contents, so a partly written line is detected.
             let _ = file.write_all_at(format_mark(commits).as_bytes(), 0);
         }
     }

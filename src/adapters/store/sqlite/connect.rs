@@ -21,7 +21,8 @@ pub(super) fn connect_with_flags(file: &Path, flags: OpenFlags) -> Result<Connec
         conn.busy_timeout(BUSY_TIMEOUT)?;
         conn.set_prepared_statement_cache_capacity(STATEMENT_CACHE_SIZE);
         conn.pragma_update(None, "foreign_keys", true)?;
-        // COMMIT must not return before the data is on disk, because senders do not repeat what was acknowledged.
+        // COMMIT must not return before the data is on disk. Once pitlane has acknowledged an input, its sender does
+        // not send it again.
         conn.pragma_update(None, "synchronous", "FULL")?;
         conn.pragma_update_and_check(None, "journal_mode", "WAL", |_| Ok(()))
     };

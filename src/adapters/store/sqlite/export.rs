@@ -22,7 +22,8 @@ pub(in crate::store) struct StateExport {
     _held: Mutex<WriteConnection>,
     dir: PathBuf,
     pub(in crate::store) contents: InspectionReport,
-    /// The rows of each query. Even a store that is years old has only some tens of megabytes.
+    /// The result rows of each query. They fit in memory: even a store that is years old has only some tens of
+    /// megabytes.
     pub(in crate::store) results: Vec<Vec<SqlRow>>,
 }
 

@@ -56,8 +56,8 @@ const BULK_READ_TIMEOUT: Duration = Duration::from_secs(300);
 pub type SqliteStore = SqlStore<SqliteDatabase>;
 
 pub struct SqliteDatabase {
-    /// The handle to the writing thread. It is `None` if the store was opened read-only, which is possible while the
-    /// service runs.
+    /// The handle to the writing thread; `None` if the store was opened read-only. A store can be opened read-only
+    /// while the service runs.
     writer: Option<writer::WriterHandle>,
     readers: reader::ReaderPool,
 }
@@ -79,8 +79,10 @@ pub fn open_store(dir: &Path, clock: Arc<dyn Clock>) -> Result<SqliteStore, Stor
     Ok(SqlStore::new(SqliteDatabase { writer: Some(writer), readers }, clock))
 }
 
-/// Opens an existing store read-only; the service may keep running. `check_integrity` checks every page first, for
-/// results that an operator acts on without the service.
+/// Opens an existing store read-only; the service may keep running.
+///
+/// If `check_integrity` is set, every database page is checked first. Set it when an operator will act on the result
+/// without the service.
 ///
 /// # Errors
 /// The database is missing or corrupt, or has another schema version.

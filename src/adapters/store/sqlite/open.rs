@@ -20,8 +20,8 @@ use super::schema::{ensure_readable_schema, read_schema_version, reject_foreign_
 pub(super) const DATABASE_FILE: &str = "pitlane.db";
 pub(super) const LOCK_FILE: &str = "pitlane.lock";
 
-/// The first schema version that counts commits. If the database is older, a commit mark (the file that holds the
-/// count) next to it belongs to another database.
+/// The first schema version that counts commits. An older database has no commit mark file, so any such file next to it
+/// belongs to another database.
 const FIRST_SCHEMA_COUNTING_COMMITS: i64 = 4;
 
 /// The only writing connection, and the lock that excludes other writers. The lock is released when the process ends,
@@ -45,15 +45,15 @@ pub(super) fn open_writable(dir: &Path) -> Result<WriteConnection, StoreError> {
     reject_foreign_database(&conn, &file)?;
     check_integrity(&conn, &file)?;
     if (1..FIRST_SCHEMA_COUNTING_COMMITS).contains(&read_schema_version(&conn, &file)?) {
-        // The commit mark file is rewritten below. Remove it before the upgrade, so that a crash in between cannot
-        // leave a stale one next to an upgraded database.
+        // A commit mark file next to such an old database belongs to another database. Remove it before the upgrade, so
+        // that a crash cannot leave it next to the upgraded one. A new file is written below.
         commit_mark::remove_mark(dir);
     }
     upgrade_to_latest_schema(&mut conn, &file)?;
     let mark = commit_mark::verify_and_open_mark(dir, &file, &conn)?;
     if commit_mark::read_commit_count(&conn)? == 0 {
-        // Checkpoint before the first commit is counted in the commit mark file. Otherwise a truncated write-ahead log
-        // could revert the database to its old schema.
+        // Write the schema from the write-ahead log into the database file before any commit is counted. Otherwise a
+        // truncated log could revert the database to its old schema.
         checkpoint_wal(&conn, &file)?;
     }
     Ok(WriteConnection { conn, mark, _lock: lock })
@@ -91,7 +91,8 @@ pub(super) fn open_readable(dir: &Path) -> Result<Connection, StoreError> {
     Ok(conn)
 }
 
-/// Makes the checks of [`open_readable`] and also verifies every page. For commands that show what is owed.
+/// Makes the checks of [`open_readable`] and also verifies every database page. The commands that show what is owed use
+/// this.
 pub(super) fn check_store_readable_and_intact(dir: &Path) -> Result<(), StoreError> {
     check_integrity(&open_readable(dir)?, &dir.join(DATABASE_FILE))
 }

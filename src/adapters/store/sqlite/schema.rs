@@ -7,7 +7,7 @@ use rusqlite::Connection;
 use super::connect::classify_open_error;
 use super::error::StoreError;
 
-/// "PITL" in SQLite's header, which distinguishes pitlane's file from other databases.
+/// The application ID in SQLite's file header, "PITL" in ASCII. It distinguishes pitlane's file from other databases.
 const APPLICATION_ID: i64 = 0x5049_544c;
 
 /// All migrations, in order. Never edit a released one; append a new one.

@@ -29,7 +29,7 @@ pub(super) fn swap_database(
     let stamp = now.to_string().replace([':', '-'], "");
     let aside = |name: &str, end: &str| dir.join(format!("{name}.before-restore-{stamp}{end}"));
     let database = dir.join(open::DATABASE_FILE);
-    // Rename the log files to match, because SQLite finds a log by its database's name.
+    // The old log files get the same new name as the old database, because SQLite finds a log by its database's name.
     let old = aside(open::DATABASE_FILE, "");
     let logs = ["-wal", "-shm"]
         .map(|end| (dir.join(format!("{}{end}", open::DATABASE_FILE)), aside(open::DATABASE_FILE, end)));
@@ -52,12 +52,13 @@ pub(super) fn swap_database(
         rename_if_exists(here, aside).map_err(refuse)?;
         on_change();
     }
-    // Sync first: if a power loss undid the log's rename, it would be read as the new database's log.
+    // Sync the directory before the new database gets its name. Otherwise a power loss could undo the rename of the old
+    // log, and SQLite would apply that log to the new database.
     sync_directory(dir).map_err(|e| refuse(e.to_string()))?;
     fs::rename(new_database, &database).map_err(|e| refuse(format!("the copy cannot be given its name: {e}")))?;
     on_change();
     sync_directory(dir).map_err(|e| refuse(e.to_string()))?;
-    // Move the commit mark file last: until now it keeps an incomplete old store from being used.
+    // Move the commit mark file last. Until now it was needed to prevent the use of the old database without its log.
     rename_if_exists(&mark_paths.0, &mark_paths.1).map_err(refuse)?;
     on_change();
     sync_directory(dir).map_err(|e| refuse(e.to_string()))?;
@@ -69,8 +70,8 @@ pub(super) fn path_exists(path: &Path) -> bool {
     !matches!(fs::symlink_metadata(path), Err(why) if why.kind() == ErrorKind::NotFound)
 }
 
-/// Gives a file created by root to the directory's owner, so that the service can open it. Does nothing for other
-/// users' files.
+/// If root owns the file, changes its owner to the directory's owner, so that the service can open it. Other users'
+/// files are left alone.
 ///
 /// # Errors
 /// The file belongs to root and its owner cannot be changed.

@@ -96,8 +96,8 @@ impl SqlTransaction for SqliteTransaction<'_> {
 
     fn list_episode_changes(&mut self, after: Option<&ChangeCursor>) -> Result<EpisodeChanges, StoreError> {
         let Some(log) = self.change_log else { return Ok(EpisodeChanges::default()) };
-        // The first query fixes the snapshot. The cursor is taken before it and the keys after it, so a concurrent
-        // commit is listed both now and next time.
+        // The first query of a transaction fixes its snapshot. Take the cursor before that query, and read the keys
+        // after it. A concurrent commit is then listed both now and next time, so it cannot be missed.
         let cursor = Some(log.settled_cursor());
         self.query_rows(query!("SELECT 1 FROM episodes LIMIT 1"))?;
         Ok(EpisodeChanges { keys: after.and_then(|after| log.read_keys_from_cursor(after)), cursor })
@@ -112,8 +112,11 @@ fn cached_translation(sql: &'static str) -> Arc<str> {
     Arc::clone(all.entry(sql).or_insert_with(|| translate_to_sqlite(sql).into()))
 }
 
-/// Rewrites a statement for SQLite. Removes the `cluster` column, which its tables lack, and replaces `place` with
-/// `rowid`. Replaces `FALSE` with `0`, because the index of pending deliveries is used only for `done = 0`.
+/// Rewrites a statement for SQLite.
+///
+/// It removes the `cluster` column, which the SQLite tables lack, and replaces the column `place` with `rowid`. It also
+/// replaces `FALSE` with `0`, because SQLite uses the index of pending deliveries only if the condition is spelt `done
+/// = 0`.
 fn translate_to_sqlite(sql: &str) -> String {
     let sql = sql.replace("(cluster, ", "(").replace("VALUES (?1, ", "VALUES (");
     let mut translated = String::with_capacity(sql.len());

@@ -20,14 +20,15 @@ use super::transaction::SqliteTransaction;
 use crate::store::meta::MetaTable;
 use crate::store::sql::SqlTransaction;
 
-/// The capacity of the write queue. When it is full, a further write waits and fails after [`TRANSACTION_DEADLINE`].
+/// The capacity of the write queue. When it is full, a further write waits and fails after [`DEADLINE`].
 const WAITING_MAX: usize = 1024;
 
-/// The most writes in one transaction: enough to amortise the disk sync, few enough that the first does not wait long.
+/// The most writes in one transaction. A larger group shares one disk sync among more writes, but makes its first write
+/// wait longer.
 const GROUP_MAX: usize = 256;
 
-/// The deadline of one write. It is below the 10 s after which Alertmanager gives up on a webhook and retries (if its
-/// `group_interval` is under 10 s).
+/// The deadline of one write. It is shorter than Alertmanager's shortest webhook timeout of 10 s, after which
+/// Alertmanager retries. That timeout applies if its `group_interval` is under 10 s.
 const DEADLINE: Duration = Duration::from_secs(9);
 
 /// The size of the test write that shows whether the disk has room again. It is stored under the `meta` key
@@ -59,12 +60,14 @@ impl WriterHandle {
         Ok(Self { failing, commit_count, jobs: Some(jobs), thread: Some(thread) })
     }
 
-    /// Returns a counter that changes with every commit, before the commit is reported. No other process writes to this
-    /// file.
+    /// Returns a counter that changes with every commit, before the commit is reported. The counter covers all writes,
+    /// because no other process writes to the database.
+    ///
+    /// After a failed commit, this function makes a test write as large as an alert delivery. Without that test, an
+    /// idle loop would look healthy while deliveries are rejected.
     ///
     /// # Errors
-    /// The disk refuses writes. After a failed commit, this function makes a test write as large as an alert delivery.
-    /// Otherwise an idle loop would look healthy while deliveries are rejected.
+    /// The disk refuses writes.
     pub(super) async fn write_count(&self) -> Result<u64, StoreError> {
         if self.failing.load(Ordering::SeqCst) {
             for value in [Some("0".repeat(PROBE_BYTES)), None] {
@@ -138,7 +141,7 @@ where
         let lost = |why: &str| Err(StoreError::Uncommitted(why.to_owned()));
         let outcome = match (committed, self.result) {
             (Ok(()), Some(result)) => result,
-            // The write had already failed on its own, and that error is more specific.
+            // Both the write and the commit failed. Report the write's error, because it is more specific.
             (Err(_), Some(Err(own))) => Err(own),
             (Err(why), _) => lost(why),
             (Ok(()), None) => lost("it was not reached"),
@@ -183,9 +186,10 @@ fn commit_group(
     group: &mut [Box<dyn WriteJob>],
 ) -> Result<u64, String> {
     execute_statement(conn, "BEGIN IMMEDIATE")?;
-    // Try without savepoints first: they make SQLite copy every changed page, and jobs rarely fail and can be rerun.
+    // Try without savepoints first, because they make SQLite copy every changed page. Jobs rarely fail; if one does,
+    // all are rerun with savepoints.
     if !group.iter_mut().all(|job| job.try_run_work(conn, change_log)) {
-        // If SQLite has already aborted the transaction, this fails, and with it the whole group.
+        // This ROLLBACK fails if SQLite has already aborted the transaction. The whole group of writes then fails.
         execute_statement(conn, "ROLLBACK")?;
         execute_statement(conn, "BEGIN IMMEDIATE")?;
         for job in &mut *group {

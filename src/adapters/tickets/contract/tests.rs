@@ -15,7 +15,8 @@ struct FakeSystemState {
     /// The numbers of tickets that the search does not show.
     hidden: BTreeSet<String>,
     lag: Duration,
-    /// The correlation field is unique: a second ticket silently loses it.
+    /// Whether the correlation field must be unique. A second ticket with the same value is then silently stored
+    /// without the field.
     unique: bool,
     /// The correlation field is never stored.
     drops_field: bool,
@@ -264,7 +265,7 @@ async fn a_ticket_that_was_opened_and_is_not_found_is_neither_closed_nor_opened_
     system.lock_state().token_expired = true;
     let restarted = new_ticket_port(&system);
     restarted.register_known_ticket(CASE, &ticket).await;
-    // The third process does not know of the ticket, as if opening it had never been recorded.
+    // The first two ports know that the ticket was opened. The third does not, as if that had never been recorded.
     for (tickets, why) in
         [(first, "T1 was opened"), (restarted, "T1 was opened"), (new_ticket_port(&system), "our token")]
     {
@@ -293,7 +294,8 @@ async fn the_status_is_read_from_the_ticket_and_not_from_the_search() {
         let Seen::Known { value, .. } = tickets.observe_work_order(CASE).await else { panic!("it is there") };
         assert_eq!((value.status, &value.ticket), (WorkOrderStatus::Done, &ticket));
     }
-    // The search does not show the ticket at all; its number is derived from the recorded name.
+    // The search does not show the ticket at all. The port must derive the ticket's number from the name that was
+    // registered.
     system.lock_state().index = Some(Vec::new());
     let remembers = new_ticket_port(&system);
     remembers.register_known_ticket(CASE, &ticket).await;
@@ -352,7 +354,8 @@ async fn a_ticket_from_before_a_store_reset_is_reopened() {
     let system = FakeTicketSystem::default();
     open_work_order(&new_ticket_port(&system)).await.expect("a ticket");
     system.set_status_manually(1, WorkOrderStatus::Done);
-    // After the store is lost, case 1 is a different case, and must not inherit the old one's "done".
+    // Imitate a lost store, in which case numbers start again at 1. The new case 1 finds the old ticket, and must not
+    // inherit its status "done".
     open_work_order(&new_ticket_port(&system)).await.expect("the same ticket");
     assert_eq!(system.ticket_status(1), WorkOrderStatus::Open);
     assert!(system.lock_state().comments.iter().any(|(_, _, text)| text.contains("clean the fan")));

@@ -17,7 +17,7 @@ use crate::template::{TemplateContext, first_non_empty_text, non_null_value_at, 
 use crate::tickets::call::TicketHttpClient;
 use crate::tickets::error::{TicketError, sanitize_message};
 
-/// How often a logout is retried after a connection error or an unavailable server.
+/// The most attempts to log out. A logout is retried after a connection error or if the server is unavailable.
 const LOGOUT_TRIES: u32 = 5;
 /// The pause between logout attempts, unless the server sent `Retry-After`.
 const LOGOUT_PAUSE: Duration = Duration::from_secs(5);

@@ -21,7 +21,8 @@ use super::contract::{CaseLink, ExternalTicket, NewTicket, SearchScope, TargetSt
 use super::error::TicketError;
 use crate::template::{TemplateContext, non_null_value_at, scalar_to_string};
 
-/// A search that finds more tickets for one case is assumed to have ignored its filter.
+/// The most tickets that a search for one case may return. With more results, the ticket system is assumed to have
+/// ignored the search filter.
 const FOUND_MAX: usize = 200;
 
 /// The ticket system's address, its template, and the values and secrets that the template uses.
@@ -237,7 +238,8 @@ impl TicketSystem for HttpTickets {
         Ok(list.iter().any(says))
     }
 
-    /// Does nothing: a template has no request for changing a title, so that is left to the team.
+    /// Does nothing, because a template has no request for changing a title. That is left to the people who use the
+    /// ticket system.
     async fn set_title(&self, _number: &str, _title: &str) -> Result<(), TicketError> {
         Ok(())
     }
@@ -252,8 +254,8 @@ impl TicketSystem for HttpTickets {
         wrong
     }
 
-    /// Uses the template's `check` requests, if any, to test the credentials. Other refusals are reported by
-    /// `check_configuration`.
+    /// Tests the credentials by sending the template's `check` requests, if any. A request that is refused for another
+    /// reason is ignored here; `check_configuration` reports it.
     async fn check_authentication(&self) -> Result<(), TicketError> {
         for request in &self.template.check {
             match self.client.send_in_session("a check", request, BTreeMap::new()).await {
@@ -279,8 +281,8 @@ impl TicketSystem for HttpTickets {
     }
 }
 
-/// Whether any string in `text` contains the receipt (a step's marker) as a whole token, so that `…/close-10` does not
-/// match `…/close-1`.
+/// Whether any string in `text` contains `receipt`, the marker of the step that posted a comment. Only a whole token
+/// matches, so `…/close-10` does not match `…/close-1`.
 fn contains_receipt(text: &Value, receipt: &str) -> bool {
     match text {
         Value::String(text) => text.match_indices(receipt).any(|(i, _)| {

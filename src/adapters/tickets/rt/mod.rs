@@ -31,7 +31,7 @@ use super::contract::{
 };
 use super::error::TicketError;
 
-/// The most search results that are read; no case can have more tickets.
+/// The most search results that are read. No case has more tickets than this.
 const FOUND_MAX: usize = 50;
 /// How many pages of attachments are searched for one of pitlane's comments.
 const PAGES_MAX: usize = 4;
@@ -171,7 +171,8 @@ impl RequestTracker {
         })
     }
 
-    /// Applies one change, conditional on the ETag just read. The caller must read the ticket back to confirm it.
+    /// Reads the ticket, then applies one change on the condition that its ETag is still the same. The caller must read
+    /// the ticket back to confirm the change.
     async fn update_ticket(&self, operation: &'static str, number: &str, change: &Value) -> Result<(), TicketError> {
         for last in [false, true] {
             let before = self.call_api("reading a ticket", RtCall::Read(number), &[], None, None).await?;
@@ -212,7 +213,8 @@ impl TicketSystem for RequestTracker {
         let tag = format!("[{id}]");
         let own = |body: &&Value| {
             let raw = wire::parse_ticket(body, &self.config.field);
-            // Filter by the exact id, because the database compares case-insensitively and LIKE has wildcards.
+            // Keep only exact matches of the id. RT's search can return others, because its database ignores case and
+            // LIKE has wildcards.
             raw.is_none_or(|raw| raw.id.as_deref() == Some(id) || raw.subject.contains(&tag))
         };
         items.iter().filter(own).map(|body| self.parse_ticket(body, id)).collect()
@@ -220,7 +222,8 @@ impl TicketSystem for RequestTracker {
 
     async fn create_ticket(&self, ticket: &NewTicket<'_>) -> Result<String, TicketError> {
         const DOING: &str = "creating the ticket";
-        // Without the correlation field, RT would create a ticket that cannot be found by it.
+        // If the queue lacks the correlation field, RT still creates the ticket, which then cannot be found by that
+        // field. So check the field first.
         self.check_correlation_field().await?;
         let mut body = json!({
             "Queue": self.config.queue,

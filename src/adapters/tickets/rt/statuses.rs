@@ -15,7 +15,7 @@ use crate::tickets::contract::TicketSetupReport;
 const DEFAULT_LIFECYCLE: (&str, [&str; 6]) = ("default", ["new", "open", "stalled", "resolved", "rejected", "deleted"]);
 /// How many of the most recently updated tickets are read to learn which statuses are in use.
 const SAMPLE_SIZE: &str = "100";
-/// The most tickets whose possible transitions are read, each in a different status.
+/// The most tickets that are read to learn their possible status changes. Each of these tickets has a different status.
 const TRANSITION_READS_MAX: usize = 6;
 
 impl RequestTracker {
@@ -38,7 +38,8 @@ impl RequestTracker {
             if known.iter().any(|known| known.eq_ignore_ascii_case(word)) {
                 continue;
             }
-            // For a custom lifecycle only the statuses in use are known, so a missing one is not necessarily an error.
+            // For a custom lifecycle, only the statuses in use are known. A configured status that is not among them
+            // may still exist, so it is not reported as a problem.
             match shipped.is_empty() {
                 false => report.problems.push(format!(
                     "tickets.statuses.{key} names {word:?}, which the lifecycle {name} does not have; it has {}",
@@ -59,7 +60,7 @@ impl RequestTracker {
         Ok(())
     }
 
-    /// The statuses of the most recently updated tickets, and those to which they can change.
+    /// Fetches the statuses of the most recently updated tickets, and the statuses to which those tickets can change.
     async fn fetch_statuses_in_use(&self) -> Result<BTreeSet<String>, TicketError> {
         const DOING: &str = "reading the tickets of the queue";
         let query = format!("Queue = '{}'", wire::escape_query_string(&self.config.queue));

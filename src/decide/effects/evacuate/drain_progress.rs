@@ -1,5 +1,5 @@
-//! The plan while it is carried out: which guest goes next, and which may start. The planner sets the order and the
-//! number of parallel moves; whether the target accepts a guest is checked again before each start.
+//! Tracks a drain's plan while it is carried out: which guest moves next, and which moves may start. The planner sets
+//! the order and the number of parallel moves. Before each move starts, its target is checked again.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -26,7 +26,8 @@ pub(crate) struct DrainProgress {
     pub slots: MigrationSlots,
     /// Guests that cannot move yet for a reason of their own. No other guest waits for them.
     pub not_ready: BTreeSet<GuestId>,
-    /// Guests whose target refuses them although no move to it is running, with the reason.
+    /// Guests that their target refuses, with the reason. A refusal counts only while no migration to that target is
+    /// running.
     pub lost_targets: BTreeMap<GuestId, String>,
     /// For each guest, the targets at which its moves have failed.
     pub failed_at: BTreeMap<GuestId, BTreeSet<NodeName>>,
@@ -79,8 +80,8 @@ impl DrainProgress {
         Ok(all)
     }
 
-    /// Whether the guest moves before HA maintenance begins. The trial guest (canary) and guests that make room do,
-    /// because HA waits for no other move.
+    /// Whether the guest moves before HA maintenance begins. That applies to the trial guest (canary) and to guests
+    /// that make room. They must go first, because in maintenance HA moves its guests without waiting for other moves.
     pub(crate) fn moves_before_maintenance(&self, id: GuestId) -> bool {
         self.plan.canary == Some(id) || self.planned_move(id).is_some_and(|m| m.from.is_some())
     }

@@ -56,13 +56,15 @@ pub(crate) fn evacuate_guests(context: &mut CaseContext) -> Result<(), Wait> {
     most_important_wait(waits)
 }
 
-/// Migrates one trial guest (the canary) alone, then the guests on other nodes that have to make room. This comes
-/// before HA maintenance, because HA waits for no other move. Returns `Ok` when they have all left.
+/// Migrates one trial guest (the canary) alone, then the guests on other nodes that have to make room. Returns `Ok`
+/// when they have all left.
+///
+/// This comes before HA maintenance, because in maintenance HA moves its guests without waiting for other moves.
 pub(crate) fn migrate_canary_and_make_room(context: &mut CaseContext) -> Result<(), Wait> {
     let (node, cluster) = (context.case.node.clone(), context.view.cluster()?);
     if !cluster.is_online(&node) {
-        // An empty node may already be switched off, and then no guest needs room. With guests on it, the node is dead
-        // or briefly unreachable, and HA maintenance must not begin.
+        // If the offline node is empty, it may already have been switched off, and no room is needed. If it has guests,
+        // it is dead or briefly unreachable, and HA maintenance must not begin.
         return if emptiness::active_guests_on(cluster, &node).is_empty() {
             Ok(())
         } else {

@@ -33,14 +33,14 @@ pub(super) fn watch_ha_guest(context: &mut CaseContext, id: GuestId, home: &Node
     }
     let since = match debt.at {
         GuestLocation::Leaving { since, .. } => since,
-        // Count from the start of this phase at the earliest: maintenance may be older, while the guest has only just
-        // come back.
+        // Start HA's time-out no earlier than this phase. HA maintenance may have been set long before, while the guest
+        // has only just come back to the node.
         _ => {
             let since = context.case.phase.since();
             context.case.owed.maintenance.as_ref().map_or(since, |debt| debt.since.max(since))
         }
     };
-    // Moves were bound to fail while the guest was frozen, so count from when it was resumed.
+    // A frozen guest cannot be moved, so HA's time-out starts again when the guest is resumed.
     let woken = context.last_attempt(&StepKey::Resume(id)).map(|attempt| attempt.at);
     let since = woken.map_or(since, |at| at.max(since));
     // HA retries a stuck guest again and again, so another try does not end the wait.
@@ -85,7 +85,7 @@ pub(super) fn shut_down_guest(context: &mut CaseContext, plan: &Plan, id: GuestI
         return Err(Wait::Unmovable { guest: id, why, help: Some(help) });
     }
     record_guest_debt(context, id, guest, &node);
-    // Proxmox gives a guest 180 s to shut down, and would refuse an earlier second request.
+    // Proxmox gives a guest 180 s to shut down, and would refuse a second request within that time.
     let planned = context.plan_step(
         &key,
         StepAction::Shutdown { guest: id, kind: guest.kind, on: node },

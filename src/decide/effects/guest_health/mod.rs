@@ -1,5 +1,5 @@
-//! Watches for owed guests that were running and are now down or frozen by their migration. Each is reported whatever
-//! else the case waits for, even if HA or a person moved it.
+//! Detects owed guests that were running and are now down, or were left frozen by their migration. Such a guest is
+//! always reported, even if the case is waiting for something else, and even if HA or a person moved it.
 
 pub(super) mod owner_stops;
 pub(super) mod restart;
@@ -113,7 +113,7 @@ fn accept_intended_stop(
     unhealthy: &UnhealthyGuest,
 ) {
     if !(debt.ha && guest.ha) {
-        // If the cause is not known yet, the next turn finds it.
+        // If it is not yet known who stopped the guest, the next turn finds that out.
         let _ = owner_stops::record_owner_stop(context, id, guest, debt);
     }
     let runs_in_the_end = context.case.owed.guests.get(&id).is_some_and(|debt| debt.was == PowerState::Running);

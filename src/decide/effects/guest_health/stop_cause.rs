@@ -67,15 +67,15 @@ pub(super) fn has_node_rebooted(context: &CaseContext, node: &NodeName) -> bool 
         .is_some_and(|up| up < age_at(context.view.now, context.case.active_since()).as_secs())
 }
 
-/// Whether a task for the guest is running on the node. `false` if the node was not read; a later detailed read covers
-/// it.
+/// Whether a task for the guest is running on the node. Returns `false` if the node was not read in detail; a later
+/// turn that reads the node sees the task.
 pub(super) fn has_running_task(view: &DecisionView, id: GuestId, node: &NodeName) -> bool {
     view.node_detail(node)
         .is_ok_and(|detail| detail.tasks.iter().any(|task| task.is_running() && task.guest == Some(id)))
 }
 
-/// Whether the guest is on a node that it was evacuated to. A guest that a person moved back is not started, because
-/// the technician has that machine.
+/// Whether the guest is on a node that it was evacuated to. This is `false` for a guest that a person moved back.
+/// pitlane must not start such a guest, because the technician has that machine.
 pub(super) fn is_on_evacuation_target(context: &CaseContext, guest: &Guest, debt: &GuestDebt) -> bool {
     matches!(debt.at, GuestLocation::Away { .. }) && guest.node != debt.home && guest.node != context.case.node
 }

@@ -165,7 +165,8 @@ pub(crate) fn hold_noout(context: &mut CaseContext) -> Result<(), Wait> {
     Err(context.step_failure(&SET_NOOUT).unwrap_or(Wait::NooutPending { host }))
 }
 
-/// Whether pitlane's last step on this flag cleared it, as in an interrupted return. Then no person cleared it.
+/// Whether pitlane's last step on this flag was to clear it. That happens when giving the node back is interrupted. The
+/// missing flag is then not a person's doing.
 fn was_flag_cleared_by_pitlane(context: &CaseContext, flag_step: fn(OnOff) -> StepKey) -> bool {
     let at = |to| context.last_attempt(&flag_step(to)).map(|attempt| attempt.at);
     at(OnOff::Off).is_some_and(|off| at(OnOff::On).is_none_or(|on| off >= on))
@@ -261,9 +262,11 @@ fn may_be_set_by_pitlane(context: &CaseContext, debt: &Debt, set_step: &StepKey)
     debt.seen || debt.unsure || last.is_some_and(|attempt| !without_effect(&attempt.outcome))
 }
 
-/// The journal event for a noout that cannot be pitlane's, because none of pitlane's attempts had an effect, or because
-/// Ceph has confirmed that pitlane cleared it. Such a confirmation would not do for HA maintenance, which is cleared
-/// through a queue where an old request may show for a while.
+/// The journal event to record if somebody else has set the host's noout. That is certain if none of pitlane's attempts
+/// to set it had an effect, or if Ceph has confirmed that pitlane cleared it.
+///
+/// The same reasoning does not work for HA maintenance. HA takes commands through a queue, so an old request may stay
+/// visible for a while.
 fn foreign_noout_event(context: &CaseContext, debt: &Debt, host: &HostName) -> Option<JournalEvent> {
     if !may_be_set_by_pitlane(context, debt, &SET_NOOUT) {
         return Some(JournalEvent::NooutSetByOthers { host: host.clone() });
@@ -275,8 +278,8 @@ fn foreign_noout_event(context: &CaseContext, debt: &Debt, host: &HostName) -> O
     cleared.then(|| JournalEvent::NooutSetAgain { host: host.clone() })
 }
 
-/// Whether a recent step that was never observed may still take effect, as the command of a crashed process can. The
-/// debt is dropped only after that has become impossible.
+/// Whether a recent step may still take effect although no effect has been observed. For example, the command of a
+/// crashed process may still be running. The step's debt is kept as long as this is `true`.
 pub(super) fn may_still_take_effect(context: &CaseContext, debt: &Debt, key: &StepKey) -> bool {
     may_take_effect_after(context, debt, key, context.view.now)
 }
@@ -284,9 +287,9 @@ pub(super) fn may_still_take_effect(context: &CaseContext, debt: &Debt, key: &St
 /// Like [`may_still_take_effect`], for an observation that was made before this turn.
 pub(super) fn may_take_effect_after(context: &CaseContext, debt: &Debt, key: &StepKey, observed_at: Time) -> bool {
     let tried_at = context.last_attempt(key).map_or(debt.since, |attempt| attempt.at.max(debt.since));
-    // If the attempt was made by a crashed process or before a clock change, its time is unreliable. Assume the latest
-    // possible one: when continuous observation began. Such a command may still take effect after the flag was seen set
-    // and cleared.
+    // The time of the attempt is unreliable if the process has crashed or the clock has changed since. Then assume the
+    // latest possible time, which is when continuous observation began. The command of such an attempt may take effect
+    // even after the flag was seen set and cleared.
     let ours = context.view.is_watched_since(tried_at);
     let tried_at = if ours { tried_at } else { context.view.seen.watching_since };
     !(ours && debt.seen) && age_at(observed_at, tried_at) <= context.view.rules.limits.step_for.0

@@ -27,9 +27,10 @@ use crate::view::DecisionView;
 
 const SET_SILENCE: StepKey = StepKey::Silence(OnOff::On);
 const END_SILENCE: StepKey = StepKey::Silence(OnOff::Off);
-/// Long enough for the next reading to show the result of a step.
+/// How long to wait for the effect of a step on a silence. The next reading shows the effect within this time.
 const SILENCE_SETTLE_TIME: Duration = Duration::from_secs(15);
-/// A silence that no case owes is ended only on a reading at most this old; otherwise every turn would end it again.
+/// The maximum age of a reading on which pitlane ends a silence that no case owes. An older reading may still show a
+/// silence that was just ended, and every turn would end it again.
 const LEAK_READING_AGE_MAX: Duration = Duration::from_secs(10);
 
 /// Compares the case's owed silence with what Alertmanager shows. Runs in every phase, because a silence can end
@@ -185,7 +186,7 @@ fn silences_after_last_step<'a>(context: &CaseContext<'a>, owed: &SilenceDebt) -
     context.view.own_silences().ok().filter(|_| newer)
 }
 
-/// When a step on this silence was last tried, or else since when it is owed.
+/// When a step on this silence was last tried. If none was tried, this is when the debt was recorded.
 fn last_step_time(case: &Case, owed: &SilenceDebt, state: &StoredState) -> Time {
     let tried = |key: &StepKey| state.ledger.get(&StepId::new(case.id, key)).map(|attempt| attempt.at);
     [tried(&SET_SILENCE), tried(&END_SILENCE)].into_iter().flatten().fold(owed.debt.since, Time::max)
@@ -201,8 +202,8 @@ pub(crate) fn silences_needed_since(state: &StoredState) -> Option<Time> {
     state.cases.iter().filter_map(of_case).max()
 }
 
-/// The ids of pitlane's silences that no case owes: left by a lost store or a crashed process, or a case's duplicate.
-/// Silences that a person edited are excluded.
+/// The ids of pitlane's silences that no case owes. Such a silence is left over from a lost store or a crashed process,
+/// or duplicates the silence of a case. Silences that a person edited are excluded.
 pub(crate) fn leaked_silences(view: &DecisionView, contexts: &[CaseContext]) -> BTreeSet<String> {
     let (Some(rules), Ok(seen)) = (&view.rules.silences, view.own_silences()) else { return BTreeSet::new() };
     // A second pitlane in observe mode does not know the cases of the first, and must not end their silences.

@@ -20,11 +20,11 @@ use pitlane_model::wait::{ReadingSource, Wait};
 use crate::case_history::recurring_faults;
 use crate::turn::CaseContext;
 
-/// As a step's settle time, this means that the step is never repeated once it has succeeded.
+/// The settle time (the wait before a step is repeated) for steps that must never be repeated after a success.
 const NEVER_AGAIN: Duration = Duration::MAX;
 
-/// After this time a ticket that cannot be closed is left to a person, because an open case would absorb its node's new
-/// alarms.
+/// How long pitlane tries to close a ticket before it leaves that to a person. The case must not stay open for long,
+/// because new alarms of its node would join it instead of opening a new case.
 const CLOSING_TIMEOUT: Duration = Duration::from_secs(3 * 3600);
 const CLOSING_TRIES: u32 = 5;
 
@@ -193,7 +193,8 @@ fn compose_work_order(context: &CaseContext) -> Result<WorkOrder, Wait> {
         }
         CaseOrigin::Person { by, reason, .. } => format!("asked for by {by}: {reason}"),
     };
-    // The text never says "safe": whether the machine may be switched off is valid only at the moment of asking.
+    // The text never calls it "safe" to switch the machine off. That answer is valid only at the moment when the
+    // technician asks pitlane.
     let body = format!(
         "{why}\n{again}\n{state}: pitlane show {case}\n\
          When you are done: pitlane done {case}\n\n\
@@ -223,7 +224,8 @@ fn compose_work_order(context: &CaseContext) -> Result<WorkOrder, Wait> {
                 sanitize_title(reason)
             }
             None => sanitize_title(&fill(&policy.work_order.title)),
-            // The title carries the advice to replace, because a list of tickets shows only titles.
+            // If a part keeps failing, put the advice to replace it into the title, because a list of tickets shows
+            // only titles.
             Some(most) => sanitize_title(&format!(
                 "{} (replace, {} time in {})",
                 fill(&policy.work_order.title),

@@ -1,5 +1,5 @@
-//! Writes a danger for the technician on the work order too. The person on call may need minutes to reach the
-//! technician, who has the work order at hand.
+//! Warns the technician of a danger through a comment on the work order. The person on call may need minutes to reach
+//! the technician, who has the work order at hand.
 //!
 //! Nothing waits for the warning: if the ticket system is down, only this comment is delayed.
 
@@ -14,7 +14,7 @@ use crate::turn::CaseContext;
 
 /// The most warnings on one work order. By then somebody will have called the technician.
 const WARNINGS_MAX: u32 = 5;
-/// As a step's settle time, this means that a comment is written only once.
+/// The settle time (the wait before a step is repeated) for a comment that must be written only once.
 const NEVER_AGAIN: Duration = Duration::MAX;
 
 /// Comments on the work order when a danger appears and when it is over. `danger` is the currently observed danger, or

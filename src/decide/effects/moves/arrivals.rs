@@ -21,7 +21,8 @@ pub(crate) fn track_migrations(context: &mut CaseContext) -> Result<(), Wait> {
     let owed: Vec<(GuestId, GuestDebt)> = context.case.owed.guests.iter().map(|(id, d)| (*id, d.clone())).collect();
     for (id, debt) in owed {
         let Some(guest) = cluster.guests.get(&id) else {
-            // Do not wait for an unlisted guest. Whether it was deleted is determined before it has to return.
+            // The drain does not wait for a guest that is missing from the cluster's list. pitlane finds out whether
+            // the guest was deleted before the guest has to return.
             if !debt.is_settled() {
                 let _ = missing_guests::track_missing_guest(context, id);
             }

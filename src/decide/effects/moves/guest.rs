@@ -39,8 +39,8 @@ pub(crate) struct MigrationTasks<'a> {
 }
 
 impl<'a> MigrationTasks<'a> {
-    /// When and why the move requested at `requested_at` failed. The failure at the time `counted` was already counted
-    /// and is ignored.
+    /// When and why the move requested at `requested_at` failed. `counted` is the time of a failure that has already
+    /// been counted; that failure is ignored.
     pub(crate) fn failure_since(&self, requested_at: Time, counted: Option<Time>) -> Option<(Time, &'a str)> {
         let old = |at| counted.is_some_and(|counted| is_task_dated_since(counted, at));
         self.last_failure.filter(|(at, _)| is_task_dated_since(*at, requested_at) && !old(*at))
@@ -96,8 +96,9 @@ pub(crate) fn cancel_if_overdue(context: &mut CaseContext, id: GuestId, guest: &
     }
 }
 
-/// How long this guest's migration may take: the policy's limit, or several times what its size needs. The computed
-/// limit is never less than twice that need, or a large guest would never finish.
+/// How long this guest's migration may take. The policy's limit applies if there is one. Otherwise the limit is several
+/// times the duration expected for the guest's size. It is never less than twice that duration, so that a large guest
+/// can finish.
 fn migration_time_limit(context: &CaseContext, id: GuestId, guest: &Guest) -> Duration {
     if let Ok(policy) = context.view.case_policy(&context.case)
         && let Some(within) = policy.respond.move_within

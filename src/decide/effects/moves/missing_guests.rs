@@ -16,8 +16,8 @@ use pitlane_model::wait::{ReadingSource, Wait};
 use super::guest::set_guest_location;
 use crate::turn::CaseContext;
 
-/// Longer than the end of a migration, a member's lag of a few seconds, or the gap in the list while its daemon
-/// restarts.
+/// How long a guest must be missing before it counts as deleted. This is longer than any harmless gap in the list: at
+/// the end of a migration, on a lagging member, or while a daemon restarts.
 const MISSING_TIME_MIN: Duration = Duration::from_secs(60);
 /// The number of consecutive turns in which every member must have been asked without listing the guest.
 const MISSING_READS_MIN: u32 = 4;

@@ -1,5 +1,5 @@
-//! Counts moves that started and did not arrive, whatever the task lists say. Each failure lengthens the pause before
-//! the next try. After several failures only a person can allow another.
+//! Counts failed moves. A move has failed if it started and the guest did not arrive, whatever the task lists say. Each
+//! failure lengthens the pause before the next try. After several failures only a person can allow another try.
 
 use std::time::Duration;
 
@@ -21,7 +21,8 @@ const DOUBLINGS_MAX: u32 = 6;
 /// The most tries for a move that keeps the guest running; they take about an hour. A move that stops the guest is
 /// tried only as often as the configured limit allows.
 const TRIES_MAX: u32 = 10;
-/// QEMU's message when a failed move has left a process on the target. The move that runs into it also removes it.
+/// QEMU's message when an earlier failed move has left a process on the target. The move that fails with this message
+/// also removes that process.
 const LEFTOVER_ERROR: &str = "already running";
 const NOT_LISTED: &str = "its task has ended, and its node does not list how";
 

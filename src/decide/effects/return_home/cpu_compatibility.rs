@@ -43,10 +43,11 @@ fn home_has_older_packages(context: &CaseContext, guest: &Guest, debt: &GuestDeb
     }
 }
 
-/// Why the running guest must not migrate to its home node. A stopped guest may go anywhere.
+/// Why the guest must not migrate to its home node. Always `None` for a stopped guest.
 ///
 /// # Errors
-/// The processors are not known yet. After half an hour this is no longer an error, but a reason not to migrate.
+/// The nodes' processors are not known yet. After half an hour, unknown processors are returned as the reason instead
+/// of as an error.
 pub(crate) fn home_incompatibility(
     context: &CaseContext,
     id: GuestId,

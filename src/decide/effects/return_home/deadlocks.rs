@@ -17,7 +17,7 @@ pub(crate) fn find_deadlock(blocked: &BlockedGuests) -> Option<(GuestId, GuestId
     let mut tied = blocked.clone();
     loop {
         let before = tied.len();
-        // Drop each guest that has a blocker which can still leave, at once or after another guest.
+        // A guest is not deadlocked if one of its blockers can still leave, now or later. Remove such guests.
         let hopeless: BTreeSet<GuestId> = tied.keys().copied().collect();
         tied.retain(|_, others| others.is_subset(&hopeless));
         if tied.len() == before {

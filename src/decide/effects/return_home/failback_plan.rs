@@ -30,7 +30,7 @@ pub(crate) struct FailbackProgress {
     pub rooms: BTreeMap<NodeName, Result<NodeRoom, String>>,
     /// Guests that cannot move yet for a reason of their own. No other guest waits for them.
     pub not_ready: BTreeSet<GuestId>,
-    /// Guests that have no room until others have left, and those other guests.
+    /// Maps each guest that has no room on its home node to the guests that have to leave that node first.
     pub blocked: BlockedGuests,
     /// The running migrations of this case only.
     pub slots: MigrationSlots,
@@ -195,8 +195,8 @@ pub(crate) fn start_return_migration(
     true
 }
 
-/// The owed guests on this node that will leave it for their own home node, such as an HA guest for which room was
-/// made. Until they have left, a lack of room is expected.
+/// The owed guests that are on `home` and will leave it, because their own home is another node. An example is an HA
+/// guest for which room was made there. Until these guests have left, a lack of room on `home` is expected.
 pub(crate) fn guests_yet_to_leave(context: &CaseContext, home: &NodeName) -> BTreeSet<GuestId> {
     let Ok(cluster) = context.view.cluster() else { return BTreeSet::new() };
     let there = |id: &GuestId| cluster.guests.get(id).is_some_and(|guest| &guest.node == home);

@@ -23,7 +23,7 @@ use crate::ha::{error_state_remedy, ha_lets_guest_stay, is_failback_disabled};
 use crate::migratability;
 use crate::turn::CaseContext;
 
-/// Two cycles of the HA manager. If it has not begun a move by then, it does not intend to.
+/// The duration of two cycles of the HA manager. If HA has not begun a move within this time, it does not intend to.
 const TWO_HA_CYCLES: Duration = Duration::from_secs(20);
 const NO_FAILBACK: &str = "its failback is off, so HA leaves it there";
 
@@ -107,8 +107,8 @@ pub(super) fn return_ha_guest(
     }
     let online = ha.nodes.get(&debt.home).is_some_and(|node| node.state == HaNodeState::Online);
     if online && !ha_lets_guest_stay(id, &debt.home, context.view.cluster()?, ha, context.view.ha_rules()?) {
-        // HA's rules forbid the home node now, but the conflicting guest there may be about to leave. So wait before
-        // giving up.
+        // HA's rules do not allow the guest on its home node at the moment. The cause may be another guest that is
+        // about to leave that node, so wait before giving up.
         if age_at(now, since) >= within {
             give_up_return(context, id, debt, &guest.node, "HA's rules want it elsewhere");
         }

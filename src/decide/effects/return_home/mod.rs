@@ -59,7 +59,8 @@ pub(crate) fn return_guests(context: &mut CaseContext) -> Result<(), Wait> {
         }
     }
     let mut progress = FailbackProgress::from_turn(context)?;
-    // Collect again, without the guests that the new plan leaves where they are, so that each is journaled only once.
+    // Collect the owed guests again, because the new plan may leave some where they are. Those must not be journaled a
+    // second time.
     owed = context.case.owed.guests_to_return().map(|(id, debt)| (id, debt.clone())).collect();
     owed.sort_by_key(|(id, _)| (progress.position_in_plan(*id), *id));
     for (id, debt) in owed {
@@ -304,7 +305,7 @@ fn return_non_ha_guest(
         _ if context.view.nodes_held_by_other_cases(&context.case.node).contains(&node) => return Ok(()),
         // A person keeps the home node in maintenance, so pitlane must not move guests onto it.
         _ if context.view.ha_status()?.is_maintenance_requested(&node) => Some(MANUAL_MAINTENANCE.to_owned()),
-        // HA shows the node as online half a minute after maintenance ends.
+        // After maintenance ends, HA takes half a minute to show the node as online. Wait for that.
         _ => return Ok(()),
     };
     if let Some(why) = refusal {

@@ -1,4 +1,5 @@
-//! What the cards of all nodes depend on, apart from their own guests and from free memory and storage.
+//! The inputs that affect the recovery cards of every node. They exclude each node's own guests and the free memory and
+//! storage.
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 
@@ -15,13 +16,14 @@ use crate::recovery::node_loss::NodeLosses;
 /// The inputs that the cards of all nodes depend on. If any of them changes, all cards are made again.
 #[derive(PartialEq)]
 pub(super) struct SharedInputs {
-    /// Stands for the catalog's storages, jobs, privileges and machines, which change only with a new reading.
+    /// When the catalog was last read. The catalog's storages, jobs, privileges and machines change only with a new
+    /// reading, so this time is compared in their place.
     read_at: Option<Time>,
     rules: Rules,
     /// HA's rules, if the last turn read them. Otherwise those of the catalog apply.
     observed_ha_rules: Option<HaRules>,
     restore_tests: Vec<RestoreTest>,
-    /// A hash of what each node offers, and of what the cluster loses with it.
+    /// A hash of each node's `NodeTraits` and of what the cluster would lose if that node failed.
     nodes_hash: u64,
 }
 
@@ -74,7 +76,8 @@ impl<'a> NodeTraits<'a> {
     }
 }
 
-/// Groups the nodes in service that offer the same, so that a guest is checked against one node of each group.
+/// Groups the nodes in service that have equal `NodeTraits`. A guest then has to be checked against only one node of
+/// each group.
 pub(super) fn group_identical_nodes<'a>(
     capacity: &RecoveryCapacity,
     facts: &RecoveryFacts<'a>,

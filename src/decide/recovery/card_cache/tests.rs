@@ -1,4 +1,4 @@
-//! Tests that the cache computes little, and that its cards equal those made from scratch.
+//! Tests that the card cache avoids recomputing cards, and that its cards equal those made from scratch.
 
 use std::collections::BTreeSet;
 

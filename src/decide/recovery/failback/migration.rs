@@ -33,8 +33,8 @@ pub(crate) fn migration_advice(
     first.into_iter().chain(migrations).chain(others).collect()
 }
 
-/// Advice to delete the old cloud-init drives on `home`. The commands skip guests that are already back there, because
-/// their volume of that name is in use again.
+/// Returns advice to delete the old cloud-init drives on `home`. The commands skip guests that are already back on that
+/// node, because those guests use a volume of the same name again.
 fn cloudinit_cleanup_advice<'l>(
     home: &NodeName,
     restores: impl Iterator<Item = &'l GuestRestore>,
@@ -140,8 +140,8 @@ impl ReturningGuest<'_> {
 
     fn migration_commands(&self) -> Vec<String> {
         let (id, home) = (self.current.guest, shell_word(self.home.as_str()));
-        // Without `--force` a job is only marked for removal, which blocks the migration, and its cleanup deletes the
-        // old disks.
+        // Delete the replication jobs with `--force`. Otherwise Proxmox only marks a job for removal, which blocks the
+        // migration, and the job's cleanup deletes the old disks.
         let jobs = self.current.replicas.iter().filter(|_| self.restore.is_from_backup());
         let mut all: Vec<_> = jobs.map(|job| format!("pvesr delete {} --force", shell_word(&job.job))).collect();
         all.extend(self.commands_to_eject_cds());
@@ -158,8 +158,8 @@ impl ReturningGuest<'_> {
         all
     }
 
-    /// The `from:to` storage pairs for the migration home. A restore may have chosen a local storage that the old node
-    /// does not have. Those disks go to one that the guest used there.
+    /// The `from:to` storage pairs for migrating the guest home. A restore may have put disks on a local storage that
+    /// the home node does not have. Those disks are mapped to a storage that the guest used at home.
     fn storage_mapping(&self) -> Option<String> {
         let before = self.restore.recovery_info.setup.disk_storages();
         let target = before.iter().find(|storage| self.is_local_storage(storage)).or(before.first())?;

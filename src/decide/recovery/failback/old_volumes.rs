@@ -1,9 +1,10 @@
 //! Lists the volumes that a recovered guest has left behind: those that hold the only copy of some data, and those that
 //! are outdated.
 //!
-//! Operators delete what is listed as left over, and a new disk may get the name of an old one. That list therefore
-//! needs the configuration from the guest's current node and omits the volumes used there. Volumes to keep are listed
-//! even before that configuration is read; otherwise operators would consider the list finished and close it.
+//! Operators delete the volumes that are listed as outdated, and a new disk may have the name of an old one. Outdated
+//! volumes are therefore listed only once the guest's current configuration has been read, and volumes that it uses are
+//! omitted. Volumes to keep are listed even before that. Otherwise operators would think that nothing is left to do and
+//! close the outage.
 
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::{Guest, GuestDisk, storage_of};
@@ -93,8 +94,8 @@ impl RecoveredGuest<'_> {
         self.current.setup.disks.iter().any(|disk| disk.volume == volume)
     }
 
-    /// Whether this name, in the guest's current configuration, would refer to the old volume and not to one of the
-    /// same name on another node.
+    /// Whether the guest can reach its old volume from its current node. If it cannot, the same volume name in its
+    /// configuration refers to a different volume.
     fn is_visible_to_guest(&self, volume: &str) -> bool {
         self.is_on_shared_storage(volume) || self.current.node == self.old.node
     }
@@ -138,8 +139,8 @@ impl RecoveredGuest<'_> {
         Some(RecoveryInstruction::new(text, commands::shell_block(node, checks.into_iter().chain(attach))))
     }
 
-    /// Lists the unused volumes that the recovery dropped. A replica includes them all, and a moved configuration file
-    /// keeps the shared ones.
+    /// Lists the guest's unused volumes that the recovery left behind. A restore leaves all of them behind, moving the
+    /// configuration file leaves the local ones, and a start from a replica leaves none.
     fn unused_volume_advice(&self) -> Option<RecoveryInstruction> {
         let is_left = |volume: &&String| {
             let is_dropped = self.restore.is_from_backup()

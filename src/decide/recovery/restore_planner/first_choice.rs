@@ -1,6 +1,8 @@
-//! Confirms an existing plan without planning again. The planner takes its first choice of node, the one that HA will
-//! choose or that has the most free memory, if nothing speaks against it. For a guest that fits every node, only a lack
-//! of room can speak against it.
+//! Confirms an existing restore plan without running the planner again.
+//!
+//! The planner prefers one node: the one that HA will choose, or the one with the most free memory. It takes that node
+//! unless the guest cannot run there. For a guest that fits every node, it is therefore enough to check that the
+//! preferred node has room.
 
 use pitlane_model::ids::NodeName;
 use pitlane_model::recovery::{RestoreMethod, RestorePlan};
@@ -13,7 +15,8 @@ impl RestorePlanner<'_> {
     /// Whether the plan has neither obstacle nor doubt, and would be the same on each of `nodes` that has room.
     pub(crate) fn is_plan_node_independent(&self, plan: &RestorePlan, nodes: &[&NodeName]) -> bool {
         let (guest, capacity) = (self.recovery_info, self.capacity);
-        // A mapping names single nodes, and guests compete for its devices.
+        // A plan for a guest with a device mapping always depends on the node. A mapping exists only on certain nodes,
+        // and guests compete for its devices.
         if plan.obstacle.is_some() || !plan.doubts.is_empty() || !guest.setup.requirements.mappings.is_empty() {
             return false;
         }

@@ -30,7 +30,8 @@ impl RestorePlanner<'_> {
     }
 
     pub(super) fn can_reach_backup(&self, node: &NodeName, store: &str) -> bool {
-        // Some tokens see a backup storage only in the configuration, and not in the nodes' lists.
+        // With some API tokens, a backup storage appears only in the configuration and is missing from the nodes'
+        // storage lists.
         let is_listed = self.facts.nodes.get(node).is_some_and(|row| row.storages.contains_key(storage_of(store)));
         self.facts.cluster.stores.get(store).is_some_and(|source| source.is_available_on(node))
             && (!is_listed || node_can_use_storage(node, storage_of(store), self.loss, self.facts))

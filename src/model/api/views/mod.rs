@@ -39,11 +39,11 @@ use crate::text::sanitize::one_line;
 use crate::time::{Period, Time, age_at};
 use crate::verdict::Verdict;
 
-/// How long an assessment that a node is "safe to power off" may be shown.
+/// How long "safe to power off" may be shown after the turn that determined it.
 pub const SAFE_FOR: Duration = Duration::from_secs(15);
 
-/// The minimum turn interval that the readiness check assumes. Even a turn that follows immediately needs time to
-/// observe.
+/// The lower bound for the turn interval when checking that the loop is alive. Even a turn that starts without a pause
+/// needs time to observe the cluster.
 const TURN_INTERVAL_MIN: Duration = Duration::from_secs(10);
 
 /// The stored state, the observation and the results of the last turn.
@@ -125,10 +125,10 @@ impl TurnSnapshot {
         age_at(now, self.turn_at) <= self.turn_interval.0.max(TURN_INTERVAL_MIN) * 3
     }
 
-    /// Returns the time of a fresh assessment that this case's machine may be switched off.
+    /// Checks that this case's machine may be switched off now, and returns when that was last determined.
     ///
     /// # Errors
-    /// Fails with the reason of the last assessment, or because there is no fresh one.
+    /// The last check found a reason against it, or there is no recent check.
     pub fn check_safe_to_power_off(&self, case: CaseId, now: Time) -> Result<Time, String> {
         match self.display.safe_to_power_off.get(&case) {
             Some(Ok(at)) if age_at(now, *at) <= SAFE_FOR && *at <= now => Ok(*at),
@@ -143,8 +143,8 @@ impl TurnSnapshot {
 }
 
 impl TurnSnapshot {
-    /// Returns the time of a fresh assessment that this case's disks may be removed, or the reason why they may not.
-    /// Returns `None` if no disk is repaired in place.
+    /// Checks that this case's disks may be removed now. Returns when that was last determined, or the reason why they
+    /// may not be removed. Returns `None` if no disk is repaired in place.
     pub fn check_safe_to_pull_disks(&self, case: CaseId, now: Time) -> Option<Result<Time, String>> {
         Some(match self.display.safe_to_pull.get(&case)? {
             Ok(at) if age_at(now, *at) <= SAFE_FOR && *at <= now => Ok(*at),
@@ -160,13 +160,15 @@ pub struct VerdictWithPlan {
     pub verdict: Verdict,
     /// What pitlane would do; `None` if no plan can be made.
     pub plan: Option<Plan>,
-    /// The verdict and plan for the in-place repair, if the node's case has one that has not begun.
+    /// The verdict and plan for replacing disks while the node stays in service. Set if the node's case has such a
+    /// repair and it has not begun.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub in_place: Option<Box<VerdictWithPlan>>,
     /// What the plan does to guests and nodes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub effect: Option<PlanEffect>,
-    /// The verdict and plan for a manual drain, if they differ from those of the alarm's case in `verdict`.
+    /// The verdict and plan for a drain that an operator requests. Set only if `verdict` is for a case opened by an
+    /// alarm and a manual drain would differ.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub manual_drain: Option<Box<VerdictWithPlan>>,
 }
@@ -193,8 +195,8 @@ pub struct ServiceStatus {
     pub ready: bool,
     /// The loop is running, whether or not it can observe the cluster.
     pub turns: bool,
-    /// Why the last turn could not observe the cluster. Without this, a service that sees nothing would look like one
-    /// with nothing to do.
+    /// Why the last turn could not observe the cluster. This tells a service that cannot see the cluster from one that
+    /// has nothing to do.
     pub blind: Option<String>,
     /// Why the last attempted turn ended without a decision.
     pub failing: Option<String>,
@@ -212,7 +214,7 @@ pub struct ServiceStatus {
     pub pin_warnings: Vec<String>,
     /// The missing and the dangerous privileges of the Proxmox token; `None` if they have not been read yet.
     pub token: Option<TokenRights>,
-    /// The number of stored unreadable deliveries; `None` if the store could not be read.
+    /// The number of stored webhook deliveries that could not be parsed; `None` if the store could not be read.
     pub unreadable: Option<u64>,
     /// The active configuration; `None` for an instance without a configuration file.
     pub config: Option<ActiveConfig>,
@@ -232,7 +234,7 @@ pub struct ServiceStatus {
     pub cases: Vec<CaseListEntry>,
     pub faults: Vec<Fault>,
     pub unplaced: Vec<UnmappedAlert>,
-    /// The number of further unmapped alerts that are not listed.
+    /// The number of unmapped alerts that were left out of the list.
     #[serde(default)]
     pub unplaced_more: usize,
     /// The reasons why alerts may be missing or unmapped, each with its remedy.
@@ -245,10 +247,10 @@ pub struct ServiceStatus {
 pub struct ActiveConfig {
     /// Since when this configuration has been active.
     pub since: Time,
-    /// Keys that were changed validly but take effect only after a restart.
+    /// Configuration keys whose new values are valid but take effect only after a restart.
     pub needs_restart: Vec<String>,
-    /// What the ticket system lacked when this configuration was activated, each with its remedy. Until that is fixed,
-    /// work orders appear on the built-in board.
+    /// What was missing in the ticket system when this configuration was activated, each item with its remedy. Until it
+    /// is fixed, work orders appear on the built-in board.
     #[serde(default)]
     pub tickets_lack: Vec<String>,
     /// Set if the last reload found mistakes, so the previous configuration stays active.
@@ -332,12 +334,13 @@ impl CaseListEntry {
 /// The response of `GET /api/v1/cases/ID`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct CaseView {
-    /// The service's current time, so that the age of the assessments does not depend on the client's clock.
+    /// The service's current time. Clients use it instead of their own clock to compute the age of `safe_to_power_off`
+    /// and `safe_to_pull`.
     pub now: Time,
     pub case: Case,
     pub story: Vec<JournalLine>,
-    /// The time of an assessment within the last 15 s that the machine may be switched off, or the reason why it may
-    /// not.
+    /// When pitlane determined that the machine may be switched off, which is at most 15 s ago. Otherwise, the reason
+    /// why it may not be switched off.
     pub safe_to_power_off: Result<Time, String>,
     /// Like `safe_to_power_off`, for disks that are repaired in place; `None` if there are none.
     #[serde(default)]

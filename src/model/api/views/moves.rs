@@ -17,7 +17,8 @@ use crate::time::{Time, time_after};
 pub struct GuestMove {
     pub guest: GuestId,
     pub name: String,
-    /// The target node. `None` for a return to the home node, or if HA chooses and the guest has not arrived yet.
+    /// The target node. `None` if the guest returns to its home node, or if HA chooses the target and the guest has not
+    /// arrived yet.
     pub to: Option<NodeName>,
     /// The planned start and end.
     pub expected: Option<(Time, Time)>,
@@ -64,8 +65,8 @@ fn planned_moves(case: &Case) -> Vec<GuestMove> {
     }
 }
 
-/// Collects the migrations that these journal lines record. With `include_planned`, which is meant for lines of the
-/// current phase, it adds the migrations that are still to come.
+/// Collects the migrations that these journal lines record. `include_planned` adds the migrations that are still to
+/// come; set it only if the lines belong to the case's current phase.
 pub fn collect_guest_moves<'a>(
     case: &Case,
     journal: impl Iterator<Item = &'a JournalLine>,

@@ -25,7 +25,7 @@ pub struct LastKnownCluster {
 pub struct NodeSummary {
     pub name: NodeName,
     pub state: NodeDisplayState,
-    /// The node's case has taken it out of service. This is also set if `state` is `NeedsPerson`.
+    /// Whether the node's case has taken it out of service. This can be true even while `state` is `NeedsPerson`.
     #[serde(default)]
     pub out: bool,
     /// The node's open case.
@@ -37,10 +37,10 @@ pub struct NodeSummary {
     pub load: Option<NodeLoad>,
     /// How many of the node's OSDs are up. `None` if it has none or Ceph cannot be read.
     pub osds: Option<OsdCount>,
-    /// The node's most recent fault within the last days.
+    /// The node's most recent fault, if it had one in the last few days.
     pub last_fault: Option<LastFault>,
-    /// The latest verdict; `None` if there has been none since the service started or since another node left or
-    /// returned.
+    /// The latest verdict on this node. `None` if none was computed since the service started, or since another node
+    /// left or returned to service.
     pub verdict: Option<LastVerdict>,
 }
 
@@ -141,7 +141,8 @@ impl From<&Verdict> for LastVerdict {
 }
 
 impl TurnSnapshot {
-    /// The cluster state to display if the next turn's observation, `observed`, could not read the cluster.
+    /// Returns the last known state of the cluster, for display when `observed` could not read the cluster. `observed`
+    /// is the observation of the turn after this snapshot.
     pub fn last_known_cluster(&self, observed: &Observed) -> Option<Arc<LastKnownCluster>> {
         if observed.pve.first.last_value().is_some() {
             return None;
@@ -186,7 +187,8 @@ impl TurnSnapshot {
         cluster.nodes.keys().map(line).collect()
     }
 
-    /// When a node last left, changed its phase while out, or returned. Earlier verdicts on other nodes are outdated.
+    /// The last time at which any node left service, returned to it, or changed phase while out of service. Verdicts on
+    /// other nodes from before that time are outdated.
     fn last_availability_change(&self) -> Option<Time> {
         let out = self.state.cases.iter().filter(|case| case.is_holding_node()).map(|case| case.phase.since());
         out.chain(self.state.past.iter().map(|closed| closed.closed_at)).max()

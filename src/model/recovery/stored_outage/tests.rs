@@ -1,4 +1,5 @@
-//! Every combination of fields that a released version can store is read as its state and written back unchanged.
+//! Tests that outages stored by released versions are read as the right state and written back unchanged, for every
+//! combination of fields.
 
 use serde_json::{Value, json};
 
@@ -8,7 +9,7 @@ const EARLIER: &str = "2026-12-25T18:40:00Z";
 const LATER: &str = "2026-12-25T18:45:00Z";
 const LAST: &str = "2026-12-25T18:50:00Z";
 
-/// An outage in the layout of version 0.1.0, with every state at its beginning.
+/// An outage as version 0.1.0 stores it. All of its state fields have their initial values.
 const RELEASED: &str = concat!(
     r#"{"node":"pve2","since":"2026-12-25T18:39:21.136Z","offline_since":null,"storages":["tank"],"declared":["tank"],"#,
     r#""unpaged_since":"2026-12-25T18:39:22Z","seen_at":"2026-12-25T18:39:23Z","announced":false,"case":1,"#,
@@ -116,7 +117,8 @@ fn round_trip_restore(changes: &[&Value]) -> RestoreProgress {
     let document = json_with_fields_replaced(RELEASED, &[&json!({"lines": [restore]})]);
     let outage: Outage = serde_json::from_str(&document.to_string()).expect("an outage");
     let written = serde_json::to_value(&outage).expect("JSON");
-    // The recovery info and the plan may gain fields; they are not converted here.
+    // Nested objects (the recovery info and the plan) are not compared. They may gain fields, and the conversion under
+    // test does not change them.
     for (key, value) in restore.as_object().expect("an object").iter().filter(|(_, value)| !value.is_object()) {
         assert_eq!(written["lines"][0].get(key), Some(value), "{key} of {restore}");
     }

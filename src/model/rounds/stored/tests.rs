@@ -1,4 +1,5 @@
-//! Every combination of fields that a released version can store is read as its state and written back unchanged.
+//! Tests that rounds stored by released versions are read as the right state and written back unchanged, for every
+//! combination of fields.
 
 use serde_json::{Value, json};
 
@@ -30,7 +31,7 @@ fn stop_request() -> CaseCancellation {
     CaseCancellation { by: "carl".into(), at: test_time(), reason: "enough".to_owned() }
 }
 
-/// A round in the layout of version 0.1.0, with every state at its beginning.
+/// A round as version 0.1.0 stores it. All of its state fields have their initial values.
 fn released_round_json() -> String {
     let file = serde_json::to_string(&RoundFile::new("december", RoundWork::Upgrade)).expect("JSON");
     let states = r#""offer":null,"first_approver":null,"approved":null,"halt":null,"stop":null,"end":null"#;

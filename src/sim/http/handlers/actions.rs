@@ -1,5 +1,5 @@
-//! Handlers that migrate, start and stop guests, and cancel tasks. Most errors appear later, in the task's result; the
-//! simulation decides which ones are returned at once.
+//! Handlers that migrate, start and stop guests, and cancel tasks. Most errors are reported later, in the task's
+//! result. The simulation decides which errors the call itself returns.
 
 use std::time::Duration;
 
@@ -55,7 +55,8 @@ impl SimApiCall<'_> {
 
     fn qemu_preconditions_json(&self, id: GuestId, checks: &SimPreconditions) -> Value {
         let guest = self.world.guests.get(&id);
-        // Proxmox also lists every allowed node in `not_allowed_nodes`, with an empty object.
+        // Despite its name, Proxmox's `not_allowed_nodes` also lists every allowed node. Such a node has an empty
+        // object as its value.
         let mut obstacles: Map<String, Value> =
             checks.allowed.iter().map(|node| (node.to_string(), json!({}))).collect();
         obstacles.extend(checks.not_allowed.iter().map(|(node, why)| {
@@ -93,7 +94,8 @@ impl SimApiCall<'_> {
     }
 
     fn lxc_preconditions_json(&self, checks: &SimPreconditions) -> Value {
-        // For containers, Proxmox does not check storages, and lists only the nodes that are really blocked.
+        // For a container, Proxmox does not check the storages. It lists a node as blocked only if an anti-affinity
+        // rule excludes it.
         let blocked = checks.not_allowed.iter().filter_map(|(node, why)| match why {
             SimTargetObstacle::Apart(conflicting) => {
                 Some((node.to_string(), self.blocking_resource_json(*conflicting)))
@@ -127,8 +129,8 @@ impl SimApiCall<'_> {
         };
         let actor = self.calling_actor();
         let guest = self.world.find_guest_on(self.executing_node, order.guest, Some(order.kind))?;
-        // Proxmox checks for a lock before it checks whether the guest runs, so a locked guest is left for the
-        // simulation to refuse.
+        // Proxmox reports a lock before it complains that the guest is running. So skip the checks below for a locked
+        // guest, and let the simulation refuse it because of the lock.
         let live = guest.run == SimRunState::Running && guest.lock.is_none();
         match kind {
             GuestKind::Qemu if live && !order.online => {

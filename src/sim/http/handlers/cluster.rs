@@ -82,8 +82,8 @@ impl SimApiCall<'_> {
         Ok(SimResponse::from_data(rows.collect::<Vec<_>>()))
     }
 
-    /// Returns the fields that `/nodes` and `/cluster/resources` share. An offline node reports its capacity for five
-    /// more minutes, and no usage.
+    /// Returns the fields of a node that `/nodes` and `/cluster/resources` share. For a node that has gone offline, the
+    /// usage is omitted at once and the capacity after five minutes.
     fn node_row(&self, name: &NodeName, node: &SimNode) -> Value {
         let world = &*self.world;
         let online = world.is_seen_online(self.executing_node, name);
@@ -201,7 +201,7 @@ impl SimApiCall<'_> {
     }
 }
 
-/// The `repoid` of the Proxmox build that the recordings were made with.
+/// The `repoid` of the real Proxmox build whose responses were recorded for this simulation.
 pub(super) const REPO_ID: &str = "14a22df35955d97d";
 
 pub(super) fn guest_type_name(kind: GuestKind) -> &'static str {

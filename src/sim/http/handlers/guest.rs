@@ -1,4 +1,4 @@
-//! Handlers for guests as their own node reports them, without lag. They return a 500 error if the guest's
+//! Handlers that report a guest's current state, as its own node sees it. They return a 500 error if the guest's
 //! configuration is on another node.
 
 use pitlane_model::ids::GuestId;
@@ -139,7 +139,8 @@ impl SimApiCall<'_> {
         Ok(SimResponse::from_data(config))
     }
 
-    /// Returns the `local_disks` rows of the guest's migration preconditions.
+    /// Returns the guest's local disks, as Proxmox lists them under `local_disks` when asked whether the guest can
+    /// migrate.
     pub(crate) fn local_disk_rows(&self, guest: &SimGuest) -> Vec<Value> {
         let row = |volume: &str, drive: &str| {
             json!({
@@ -216,8 +217,8 @@ fn qemu_config(id: GuestId, guest: &SimGuest, volumes: Vec<String>) -> Value {
     config
 }
 
-/// Adds the guest's hardware settings to `config`. A mapped device that can be migrated live is written as a mediated
-/// device, like a vGPU.
+/// Adds the guest's hardware settings to `config`. A mapped device that can be migrated live is written in the form
+/// that Proxmox uses for a vGPU (a "mediated device").
 fn add_hardware(config: &mut Value, guest: &SimGuest, world: &SimCluster) {
     let hardware = &guest.hardware;
     if let Some((sockets, cores)) = hardware.topology {

@@ -187,7 +187,7 @@ impl SimApiCall<'_> {
         let rows = nodes.chain(guests).enumerate().map(|(order, mut row)| {
             row["order"] = json!(order + 1);
             row["digest"] = json!(config_digest("rules.cfg"));
-            // A broken rule's errors appear only in this list; HA silently skips the rule.
+            // Only this list of rules shows the errors of a broken rule. HA itself skips the rule without reporting it.
             if let Some(words) = row["rule"].as_str().and_then(|rule| ha.broken.get(rule)) {
                 row["errors"] = json!({ "resources": [words] });
             }
@@ -248,7 +248,8 @@ pub(in crate::http) fn render_manager_status(world: &SimCluster) -> Value {
     if let Some(master) = &ha.master {
         status["master_node"] = json!(master);
     }
-    // A maintenance request that was withdrawn leaves an empty object behind.
+    // After a node's maintenance request is withdrawn, Proxmox still lists the node, with an empty object as its
+    // request.
     let taken_back = |name: &NodeName| {
         world.effects.iter().any(|effect| effect.kind == "maintenance_off" && effect.subject == name.0)
     };
@@ -283,7 +284,8 @@ fn render_service_status(world: &SimCluster, id: GuestId, service: &SimHaService
     ])
 }
 
-/// Renders the last result of the node's LRM for each of its services.
+/// Renders, for each HA service on the node, the result of the last command that the node's local resource manager
+/// (LRM) ran.
 fn render_lrm_results(world: &SimCluster, node: &NodeName) -> Value {
     let here = world.ha.services.iter().filter(|(_, service)| &service.node == node);
     let result = |(id, service): (&GuestId, &SimHaService)| {
@@ -293,7 +295,8 @@ fn render_lrm_results(world: &SimCluster, node: &NodeName) -> Value {
     here.map(result).collect::<Map<String, Value>>().into()
 }
 
-/// Returns a fixed `uid` for a service. Proxmox generates a new one for each command, but only its LRM reads it.
+/// Returns a fixed `uid` for an HA service. Proxmox generates a new one for each command. A fixed one is enough here,
+/// because only Proxmox's own local resource manager reads it.
 fn service_uid(world: &SimCluster, id: GuestId) -> String {
     config_digest(&world.ha_service_id(id)).chars().take(22).collect()
 }

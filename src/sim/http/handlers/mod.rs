@@ -1,7 +1,7 @@
-//! The route handlers, which render the simulated cluster as Proxmox's JSON. Field names and types follow the
-//! recordings, or the schema where there is no recording.
+//! The route handlers, which render the simulated cluster as Proxmox's JSON. Field names and types follow responses
+//! recorded from a real cluster. Where none was recorded, they follow Proxmox's API schema.
 //!
-//! Most handlers only read. Those that change something leave it to the simulation whether the change happens.
+//! Most handlers only read. The others pass their change to the simulation, which may refuse it.
 
 mod actions;
 mod backup;

@@ -61,8 +61,8 @@ impl SimApiCall<'_> {
                 self.world.shut_down_node(SimActor::Pitlane, self.via, self.executing_node)?;
                 Ok(SimResponse::from_data(Value::Null))
             }
-            // In the simulation a person would have to switch the machine on again, and pitlane never reboots through
-            // the API.
+            // A reboot is not simulated, because a simulated machine stays off until a person switches it on. pitlane
+            // never reboots a node through the API.
             _ => Err(SimRefusal::server_error("reboot is not simulated; shut down and boot")),
         }
     }

@@ -1,4 +1,5 @@
-//! The API fields for storages that have a server, and for the node and guest addresses that identify that server.
+//! Renders the API fields that show which server provides a storage: the storage's server settings, and the addresses
+//! of nodes and guests.
 
 use pitlane_model::ids::GuestId;
 use serde_json::{Value, json};

@@ -20,7 +20,7 @@ impl SimApiCall<'_> {
             let silent = self.world.is_report_expired(self.executing_node, name, node);
             let seen = node_storages(self.world, name).into_iter().filter(|(storage, _)| self.may_see_storage(storage));
             for (storage, has) in seen {
-                // When a node stops reporting, the status of its storages expires together with the node's status.
+                // A storage's status is unknown if its node has stopped reporting, or if the storage is inactive.
                 let silent = silent || node.listed_storage(&storage, has, self.world.now).inactive;
                 let free = has.free.filter(|_| !silent);
                 rows.push(json_object([
@@ -106,7 +106,8 @@ fn storage_type(shared: bool) -> &'static str {
 /// The content types of the nodes' storages, which hold only guest disks.
 const STORAGE_CONTENT_TYPES: &str = "images,rootdir";
 
-/// Returns a node's storages, including those that hold a guest's disk and are restricted to some nodes.
+/// Returns a node's storages. These include any guest's storage that is restricted to certain nodes, if this node is
+/// one of them.
 pub(super) fn node_storages(world: &SimCluster, node_name: &NodeName) -> BTreeMap<String, StorageStatus> {
     let mut found = world.nodes.get(node_name).map(|node| node.storages.clone()).unwrap_or_default();
     for (storage, on) in world.guests.values().filter_map(|guest| guest.storage_on.as_ref()) {

@@ -88,7 +88,8 @@ impl SimApiCall<'_> {
         if let Some(exit_status) = ended {
             status["exitstatus"] = json!(exit_status);
         }
-        // Unlike the task lists, this route moves the token id from `user` to `tokenid` even for a running task.
+        // This route always reports the token id in `tokenid` instead of as part of `user`. The task lists do that only
+        // for tasks that have ended.
         self.split_token_from_user(&mut status, task);
         Ok(SimResponse::from_data(status))
     }

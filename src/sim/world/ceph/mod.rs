@@ -54,7 +54,7 @@ pub struct SimCeph {
     pub(crate) view_before_quorum_loss: Option<CephView>,
     /// When a daemon last started, stopped or moved. PG states settle within [`SETTLED_AFTER_SECS`] after this time.
     pub(crate) changed: Time,
-    /// When noout was last cleared on each host. The down-out timer of its OSDs restarts then.
+    /// When noout was last cleared on each host. From then on, the timer that marks the host's down OSDs out runs anew.
     pub(crate) noout_gone: BTreeMap<HostName, Time>,
     /// The Ceph version of each OSD that does not run the default release.
     #[serde(default)]
@@ -79,7 +79,7 @@ pub struct SimOsd {
     pub since: Time,
     /// The OSD was marked out automatically, so it is marked in again when it comes back.
     pub(crate) auto_out: bool,
-    /// Since when the daemon's true state has differed from the OSD map.
+    /// When the daemon's true state (up or down) began to differ from its state in the OSD map.
     pub(crate) differs: Option<Time>,
 }
 
@@ -116,7 +116,8 @@ const UP_AFTER_SECS: u64 = 18;
 /// How long a standby manager takes to replace one that died without warning.
 const MGR_FAILOVER_SECS: u64 = 47;
 const MGR_HANDOVER_SECS: u64 = 2;
-/// How long PG states are recomputed after a change; longer than peering and recovery take.
+/// For how long after a change the simulation keeps recomputing the PG states. This is longer than peering and recovery
+/// take.
 const SETTLED_AFTER_SECS: u64 = 60;
 /// How long the monitor election takes after a power loss. Ceph does not respond during an election.
 const ELECTION_POWER_LOSS_SECS: u64 = 12;

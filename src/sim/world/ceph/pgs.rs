@@ -8,10 +8,9 @@ use pitlane_model::time::{Time, age_at, time_after};
 
 use super::{SimCeph, SimOsd, SimPg};
 
-/// How long after an OSD goes down the PG states show it.
+/// The delay between an OSD going down and the PG states showing that it is down.
 const STATE_LAG_SECS: u64 = 6;
-/// The seconds from an OSD's return until its PGs start to peer. They look clean before that, and are clean again after
-/// peering.
+/// The seconds from an OSD's return until its PGs start to peer. The PGs look clean both before and after peering.
 const PEERING_FROM_SECS: u64 = 1;
 const PEERING_UNTIL_SECS: u64 = 4;
 /// How long backfill takes, assuming that there is little data.

@@ -145,7 +145,7 @@ fn single_host(hosts: &BTreeSet<HostName>) -> Option<HostName> {
     if hosts.len() == 1 { hosts.first().cloned() } else { None }
 }
 
-/// Returns the node of each monitor and manager that is not named after a node with OSDs.
+/// Returns the node on which each monitor and manager runs. Daemons that are named after a node with OSDs are left out.
 fn nodes_by_daemon_name(ceph: &SimCeph) -> BTreeMap<String, String> {
     let named: BTreeSet<&str> = ceph.hosts.values().map(NodeName::as_str).collect();
     let of = |kind: &'static str, daemons: &BTreeMap<String, NodeName>| {

@@ -1,4 +1,5 @@
-//! Chooses where HA may place a guest, by its affinity rules and the scheduler's guest count.
+//! Chooses where HA may place a guest. The choice depends on the guest's affinity rules and on the number of guests on
+//! each node.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -31,7 +32,8 @@ impl SimHaManager {
         left
     }
 
-    /// Returns whether the rules let a guest without failback stay on `node`, even if they prefer another node.
+    /// Returns whether the affinity rules let the guest stay on `node`, even if they prefer another node. This matters
+    /// for guests with failback off, which HA does not move to a preferred node.
     pub(crate) fn may_guest_stay_on(&self, guest: GuestId, node: &NodeName) -> bool {
         let online = self.online_nodes();
         let listed = self.node_rule_of(guest).is_none_or(|rule| !rule.strict || rule.nodes.contains_key(node));

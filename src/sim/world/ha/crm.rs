@@ -10,8 +10,8 @@ use super::{CrmCommand, SimHaService, SimHaServiceState};
 
 /// How long a dead master's lock takes to expire, after which another node takes over.
 const MASTER_LOCK_SECS: u64 = 120;
-/// The seconds from a node's death until HA puts it in the state `fence`. `RECOVERY_SECS` is the same for `recovery`.
-/// The CRM's loop adds up to 10 s.
+/// The seconds from a node's death until HA puts it in the state `fence`. `RECOVERY_SECS` is the time from the death
+/// until the state `recovery`. The CRM's loop adds up to 10 s to both.
 const FENCE_SECS: u64 = 60;
 const RECOVERY_SECS: u64 = 130;
 
@@ -131,8 +131,9 @@ impl SimCluster {
                     _ => HaNodeState::Online,
                 };
             } else {
-                // An empty node in maintenance stays `maintenance` when it goes offline; only the cluster membership
-                // shows that it is gone. A node that still has HA guests is fenced like any other.
+                // A node in maintenance that has no HA guests keeps the state `maintenance` when it goes offline. Only
+                // the cluster membership then shows that it is gone. A node that still has HA guests is fenced like any
+                // other.
                 let lost = age_at(self.now, *member.lost.get_or_insert(died)).as_secs();
                 member.state = match was {
                     HaNodeState::Unknown | HaNodeState::Fence | HaNodeState::Maintenance
@@ -226,15 +227,16 @@ impl SimCluster {
             ..service.clone()
         };
         if let Some(target) = &service.command {
-            // A `maintenance_node` from an earlier maintenance is kept, so HA later moves the guest back there. A
-            // commanded migration does not record the current maintenance.
+            // A migrate command does not store the source node in `maintenance_node`, even if that node is in
+            // maintenance. If the source is online, a value from an earlier maintenance is kept, so HA later moves the
+            // guest back to that earlier node.
             let earlier = service.maintenance_node.clone().filter(|_| node_state == HaNodeState::Online);
             return Some(leave(target.clone(), earlier));
         }
         match node_state {
             HaNodeState::Maintenance => {
-                // `maintenance_node` is overwritten, so if a guest passes through two nodes in maintenance, only the
-                // last one gets it back.
+                // `maintenance_node` is overwritten. So if a guest is moved off two nodes in maintenance in a row, it
+                // returns only to the second one.
                 let from = Some(service.node.clone());
                 let Some(target) = self.choose_ha_target(guest) else {
                     let remembers = service.maintenance_node == from;
@@ -250,8 +252,8 @@ impl SimCluster {
         }
     }
 
-    /// Moves a guest back after maintenance, or off a node that the rules do not prefer. Without failback the guest
-    /// stays and keeps its `maintenance_node`.
+    /// Moves a guest back after maintenance, or off a node that the rules do not prefer. If failback is off and the
+    /// rules allow its current node, the guest stays there and keeps its `maintenance_node`.
     fn fail_back_or_rebalance(
         &mut self,
         guest: GuestId,
@@ -287,7 +289,7 @@ impl SimCluster {
             Some(SimTaskState::Ended { status, .. }) => status == "OK",
             None => false,
         };
-        // After a late failure the guest may be on either node, so go by where its configuration is.
+        // After a late failure the guest may be on either node. Use the node that holds its configuration file.
         let found = self.guests.get(&guest).map_or(&service.node, |g| &g.node);
         let node = if good { service.target.as_ref().unwrap_or(found) } else { found };
         Some(SimHaService {

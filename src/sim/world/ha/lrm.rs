@@ -9,7 +9,7 @@ use super::super::migrate::SimMigrateCall;
 use super::super::{SimActor, SimCluster, SimRunState};
 use super::SimHaServiceState;
 
-/// A node that has HA guests is reset by its watchdog after this long without quorum.
+/// How long a node with HA guests may be without quorum before its watchdog resets it.
 const WATCHDOG_SECS: u64 = 60;
 
 impl SimCluster {

@@ -56,7 +56,8 @@ pub struct SimHaResource {
     /// The requested state: `started`, `stopped`, `disabled` or `ignored`.
     pub requested: String,
     pub failback: bool,
-    /// A state requested through the guest's own start or stop call, and when it takes effect.
+    /// The state that a start or shutdown call has requested for the guest, and the time at which that request takes
+    /// effect.
     #[serde(rename = "asked")]
     pub(crate) pending_state: Option<(String, Time)>,
 }
@@ -108,10 +109,11 @@ pub struct SimHaNode {
     pub requested: bool,
     pub mode: LrmMode,
     pub lrm_at: Time,
-    /// The node's LRM last reported itself as active, because it had a running HA guest.
+    /// Whether the node's watchdog is armed. That is so if its LRM last reported itself as active because it had a
+    /// running HA guest.
     #[serde(default)]
     pub watchdog: bool,
-    /// Since when the master has not seen the node.
+    /// When the master lost contact with the node.
     pub(crate) lost: Option<Time>,
 }
 
@@ -163,7 +165,7 @@ impl SimHaManager {
     }
 
     pub(super) fn request_guest_state(&mut self, guest: GuestId, state: &'static str, now: Time) {
-        // The configured state changes about 7 s after the POST.
+        // The resource's requested state changes about 7 s after the API call that starts or shuts down the guest.
         if let Some(resource) = self.resources.get_mut(&guest) {
             resource.pending_state = Some((state.to_owned(), now + SignedDuration::from_secs(7)));
         }
@@ -204,7 +206,7 @@ impl SimCluster {
         Ok(())
     }
 
-    /// An operator sets or clears maintenance on a shell.
+    /// An operator switches a node's HA maintenance on or off from a shell.
     pub fn human_sets_maintenance(&mut self, node: &NodeName, state: OnOff) {
         if let Some(via) = self.find_quorate_member() {
             // This cannot fail, because the command runs on a member with quorum.

@@ -169,8 +169,8 @@ fn a_node_powered_off_in_maintenance_stays_in_maintenance_and_is_not_fenced() {
     assert_ne!(node_of_guest(&world, 101), "pve1", "the request survives a reboot");
 }
 
-/// In Proxmox's HA manager, only an empty node stays in `maintenance`. The services of a node that has been gone for 60
-/// s are fenced regardless.
+/// In Proxmox's HA manager, a dead node keeps the state `maintenance` only if it has no HA guests. Otherwise its guests
+/// are fenced once it has been gone for 60 s.
 #[test]
 fn a_node_that_dies_in_maintenance_with_ha_guests_is_fenced() {
     let mut world =

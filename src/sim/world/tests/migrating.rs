@@ -69,7 +69,8 @@ fn two_posts_at_once_are_both_accepted_and_the_second_fails() {
     assert_eq!(task_status(&world, &first), "OK");
     assert!(task_status(&world, &second).contains("got timeout"));
     assert_eq!(node_of_guest(&world, 101), "pve2");
-    // If the first migration is quick, the second gets the lock and then does not find the guest.
+    // If the first migration ends quickly, the second one gets the lock. It then aborts, because the guest has already
+    // left the source node.
     let mut world = SimCluster::builder(3).with_guest(101, "pve1", |g| g.memory_used = 64 << 20).build();
     migrate_as_pitlane(&mut world, 101, "pve2").expect("accepted");
     let second = migrate_as_pitlane(&mut world, 101, "pve2").expect("accepted too");

@@ -23,7 +23,7 @@ struct FeedEntry {
 
 pub(crate) fn render_atom_feed(renderer: &SiteRenderer) -> String {
     let provider = &renderer.site.settings.provider;
-    // A `tag:` URI allows only the host before its date, so port and path go after the date.
+    // A `tag:` URI has the form `tag:HOST,DATE:REST`. `HOST` may not contain a port or a path, so those go into `REST`.
     let (host, rest) =
         provider.site_id().split_at(provider.site_id().find([':', '/']).unwrap_or(provider.site_id().len()));
     let id = |name: &str| format!("tag:{host},2026:{}", format!("{rest}/{name}").trim_start_matches([':', '/']));

@@ -10,7 +10,7 @@ use sha2::{Digest, Sha256};
 
 use super::{SiteFile, SiteRenderer, incident_path, maintenance_path};
 
-/// The same list limit as in Statuspage's API.
+/// The most entries in one list. Statuspage's API has the same limit.
 const LISTED_MAX: usize = 50;
 
 pub(crate) fn render_statuspage_files(renderer: &SiteRenderer) -> Vec<SiteFile> {

@@ -1,4 +1,5 @@
-//! A fake store with one case that is handed over. It panics if a front end writes anything but a request.
+//! A fake store with one case, number 7, which is handed over. The store panics if the API or the console writes
+//! anything but a request.
 
 use std::collections::BTreeMap;
 use std::sync::Mutex;
@@ -27,7 +28,7 @@ pub(crate) struct FakeWebStore {
     requests: Mutex<Vec<OperatorRequest>>,
     /// Overrides the phase of case 7, which is `HandedOver` by default.
     pub(super) phase: Mutex<Option<Phase>>,
-    /// Overrides the wait of case 7, unless its phase implies one.
+    /// Overrides the wait of case 7. It is ignored while the case awaits approval of a plan.
     pub(super) wait: Mutex<Option<Wait>>,
     /// Untrusted text to use for every name that comes from outside. If empty, ordinary names are used.
     pub(super) untrusted_text: Mutex<String>,

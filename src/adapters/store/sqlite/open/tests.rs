@@ -132,13 +132,14 @@ fn a_commit_mark_next_to_a_schema_without_commit_count_is_overwritten() {
     let sevenfold = std::fs::read(&mark_file).expect("reads");
     assert!(matches!(open_writable(dir.path()), Err(StoreError::CommitsLost { found: 0, known: 7, .. })));
 
-    // Imitate an older pitlane that restored a backup from before the upgrade.
+    // Imitate an older version of pitlane restoring a backup: the database has an old schema, but the commit mark file
+    // stays.
     std::fs::remove_file(&file).expect("ours");
     apply_migrations(&mut Connection::open(&file).expect("opens"), &file, &MIGRATIONS[..3]).expect("schema 3");
     drop(open_writable(dir.path()).expect("is upgraded"));
     assert_ne!(std::fs::read(&mark_file).expect("reads"), sevenfold);
 
-    // A commit mark file without any database is still refused.
+    // The directory is still refused if it has a commit mark file but no database.
     std::fs::write(&mark_file, sevenfold).expect("writes");
     std::fs::remove_file(&file).expect("ours");
     assert!(matches!(open_writable(dir.path()), Err(StoreError::CommitsLost { found: 0, known: 7, .. })));

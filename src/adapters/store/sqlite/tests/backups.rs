@@ -167,7 +167,7 @@ async fn a_restore_that_ends_anywhere_leaves_the_old_store_the_new_one_or_one_th
             Err(why @ StoreError::CommitsLost { .. }) => {
                 let why = why.full_message();
                 assert!(why.contains("`pitlane store restore` was broken off: then run it again"), "{why}");
-                // Follow the message's advice: restoring again fixes the store.
+                // Restoring again must fix the store, as the error message advises.
                 restore_backup(moment.path(), &file, test_time_after_secs(60)).expect("restores");
                 super::open_store(moment.path(), fixture.clock.clone())
                     .expect("opens")
@@ -187,8 +187,8 @@ async fn a_restore_that_ends_anywhere_leaves_the_old_store_the_new_one_or_one_th
             }
         });
     }
-    // The steps of a restore are: link the old database, move its log, move the log's index, rename the new file, move
-    // the commit mark file.
+    // There is one result for each step of a restore: link the old database, move its log, move the log's index, rename
+    // the new file, move the commit mark file.
     assert_eq!(seen, ["old", "behind", "behind", "behind", "new"]);
 
     // The files that were moved aside form a complete store, including its log.

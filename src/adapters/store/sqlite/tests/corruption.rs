@@ -92,7 +92,8 @@ async fn count_refused_and_harmless_corruptions(
         let bytes = &mut corrupt[number].1;
         let offset = rng.random_range(0..bytes.len());
         let how = match turn % 4 {
-            // Memory and cables flip single bits; disks change a byte, or fill a sector with zeros or foreign data.
+            // Imitate real faults. Bad memory and cables flip single bits. Bad disks change a byte, or fill a sector
+            // with zeros or foreign data.
             0 | 1 => {
                 bytes[offset] ^= 1 << rng.random_range(0..8);
                 "a bit"
@@ -127,8 +128,8 @@ async fn a_changed_byte_in_the_database_is_refused_or_harmless() {
     let files = read_store_files(fixture.dir.path());
     let (refused, harmless) = count_refused_and_harmless_corruptions(&files, open::DATABASE_FILE, 600, 11).await;
     println!("database: {refused} refused, {harmless} harmless");
-    // Corruptions that go unnoticed hit free space or the journal. Decisions do not read the journal, and its hash
-    // chain is tested elsewhere.
+    // Not every corruption is noticed, because some hit free space or the journal. Decisions do not read the journal,
+    // and its hash chain is tested elsewhere.
     assert!(refused > 120, "only {refused} of 600 noticed");
 }
 

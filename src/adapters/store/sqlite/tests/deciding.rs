@@ -228,7 +228,8 @@ async fn an_inconsistent_case_row_fails_the_load_and_is_named() {
         let fixture = StoreFixture::new();
         let cases = vec![case_with_fan_fault(1, closed_phase(test_time_after_secs(1)))];
         fixture.commit(TurnDecision { cases, ..TurnDecision::default() }).await.expect("commits");
-        // Remove the checksum, as in a row from an older version: validating the document must be enough.
+        // Remove the row's checksum, as if an older version had written it. Validating the document must then detect
+        // the corruption on its own.
         fixture.execute_raw_sql(&format!("UPDATE cases SET seal = NULL, {lie}"));
         match fixture.store().load_state().await {
             Err(PortError::BadResponse(why)) => {

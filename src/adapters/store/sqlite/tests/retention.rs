@@ -94,8 +94,8 @@ async fn expired_data_is_pruned_and_open_cases_are_kept() {
     assert_eq!(lines[0]["before"].as_str().map(str::len), Some(64), "what went before is still named");
     let of_three = reader.export_journal_lines(Some(CaseId(3)), 4, 9).await.expect("reads");
     assert_eq!(of_three.iter().map(|(seq, _)| *seq).collect::<Vec<_>>(), [6]);
-    // A trigger refuses to delete a journal entry that was not pruned. If the trigger is bypassed, verification detects
-    // the gap.
+    // An SQL trigger prevents deleting journal entries other than by pruning. If the trigger is bypassed, verifying the
+    // journal detects the gap.
     let conn = Connection::open(fixture.dir.path().join(open::DATABASE_FILE)).expect("opens");
     assert!(conn.execute_batch("DELETE FROM journal WHERE seq = 4").is_err());
     fixture.execute_raw_sql("DROP TRIGGER journal_is_not_cut; DELETE FROM journal WHERE seq = 4");
