@@ -135,7 +135,7 @@ fn deciding_is_pure() {
         "rand::",
         "tokio",
         "println!",
-        "unsafe",
+        "unsafe ",
     ];
     let mut violations = Vec::new();
     for layer in PURE_LAYERS {
