@@ -87,11 +87,11 @@ fn every_call_is_in_the_list() {
     assert_eq!(made, listed);
     let kinds: BTreeSet<String> =
         CephCommand::all_examples().iter().map(|c| format!("{:?}", std::mem::discriminant(c))).collect();
-    assert_eq!(kinds.len(), count_variants("src/adapters/ceph/command.rs", "pub enum CephCommand {"));
+    assert_eq!(kinds.len(), count_variants("src/adapters/ceph/command.rs", "enum CephCommand {"));
     for (system, file, head, words) in [
-        (ExternalSystem::Helper, "src/adapters/helper/verb.rs", "pub enum HelperVerb<'a> {", 2),
-        (ExternalSystem::Alertmanager, "src/adapters/alertmanager/calls.rs", "pub enum AlertmanagerCall<'a> {", 9),
-        (ExternalSystem::RequestTracker, "src/adapters/tickets/rt/calls.rs", "pub enum RtCall<'a> {", 9),
+        (ExternalSystem::Helper, "src/adapters/helper/verb.rs", "enum HelperVerb<'a> {", 2),
+        (ExternalSystem::Alertmanager, "src/adapters/alertmanager/calls.rs", "enum AlertmanagerCall<'a> {", 9),
+        (ExternalSystem::RequestTracker, "src/adapters/tickets/rt/calls.rs", "enum RtCall<'a> {", 9),
     ] {
         let word = |call: &ExternalCall| {
             format!("{} {}", call.method, call.path.replace("work-begin ID ", ""))
@@ -136,8 +136,17 @@ fn no_code_calls_proxmox_outside_the_list() {
 /// Lists the adapter files that may use HTTP methods which change something, for any system.
 #[test]
 fn only_listed_files_make_http_writes() {
-    let changing =
-        ["Method::POST", "Method::PUT", "Method::PATCH", "Method::DELETE", ".post(", ".put(", ".patch(", ".delete("];
+    let changing = [
+        "Method::POST",
+        "Method::PUT",
+        "Method::PATCH",
+        "Method::DELETE",
+        ".post(",
+        ".put(",
+        ".patch(",
+        ".patch_resource(",
+        ".delete(",
+    ];
     let wanted = [
         "src/adapters/alertmanager/calls.rs",
         "src/adapters/bmc/redfish/http.rs",
