@@ -172,8 +172,8 @@ fn a_served_demo_goes_on_with_the_drain_in_which_it_was_killed() {
     let token = token.to_str().expect("text");
     let ask =
         |url: &str, words: &[&str]| run_pitlane(dir.path(), &[&["--url", url, "--token-file", token], words].concat());
-    let (code, _, err) = ask(&url, &["drain", "pve4", "--reason", "x", "--yes"]);
-    assert_eq!(code, 0, "{err}");
+    // The demo's clock runs 60 times as fast, so on busy cores a verdict can be refused for stale readings.
+    wait_until("the drain is accepted", || ask(&url, &["drain", "pve4", "--reason", "x", "--yes"]).0 == 0);
     wait_until("the drain begins", || ask(&url, &["cases"]).1.contains("draining"));
     first.kill().expect("ours");
     first.wait().expect("ours");
