@@ -172,7 +172,7 @@ mod tests {
         (PathBuf::from("/bin/sh"), vec!["-c".into(), script.into()], limit)
     }
 
-    async fn run_with_small_output(
+    async fn run_child_with_small_output_limit(
         (program, args, limit): (PathBuf, Vec<OsString>, Duration),
     ) -> Result<ChildOutput, ChildError> {
         run_child(ChildInvocation { program: &program, args, input: "", limit, output_max: 1000 }).await
@@ -180,7 +180,7 @@ mod tests {
 
     #[tokio::test]
     async fn output_and_exit_code_are_returned_and_the_environment_is_not_inherited() {
-        let output = run_with_small_output(shell_invocation(
+        let output = run_child_with_small_output_limit(shell_invocation(
             "echo yes; echo no >&2; env | sort; exit 16",
             Duration::from_secs(20),
         ))
@@ -209,18 +209,19 @@ mod tests {
         let script = format!("sleep 1000 & echo $! > {0}.new; mv {0}.new {0}; wait", file.display());
         let began = Instant::now();
         // The process group is killed at the deadline.
-        let end = run_with_small_output(shell_invocation(&script, Duration::from_secs(2))).await;
+        let end = run_child_with_small_output_limit(shell_invocation(&script, Duration::from_secs(2))).await;
         assert!(matches!(end, Err(ChildError::TooSlow { .. })), "{end:?}");
         assert!(began.elapsed() < Duration::from_secs(10));
-        wait_for_exit(&file).await;
+        wait_for_process_exit(&file).await;
         // The process group is also killed when the future is dropped.
-        let mut dropped = Box::pin(run_with_small_output(shell_invocation(&script, Duration::from_secs(1000))));
+        let mut dropped =
+            Box::pin(run_child_with_small_output_limit(shell_invocation(&script, Duration::from_secs(1000))));
         while !file.exists() {
             assert!(began.elapsed() < Duration::from_secs(30), "the script has not started");
             let _ = tokio::time::timeout(Duration::from_millis(10), &mut dropped).await;
         }
         drop(dropped);
-        wait_for_exit(&file).await;
+        wait_for_process_exit(&file).await;
     }
 
     #[tokio::test]
@@ -228,45 +229,47 @@ mod tests {
         let dir = tempfile::tempdir().expect("a directory");
         let file = dir.path().join("pid");
         let script = format!("sleep 1000 & echo $! > {0}.new; mv {0}.new {0}; wait", file.display());
-        let mut killed = Box::pin(run_with_small_output(shell_invocation(&script, Duration::from_secs(1))));
+        let mut killed = Box::pin(run_child_with_small_output_limit(shell_invocation(&script, Duration::from_secs(1))));
         while !file.exists() {
             let _ = tokio::time::timeout(Duration::from_millis(10), &mut killed).await;
         }
         // Simulate `kill -9`: none of our cleanup code runs.
         std::mem::forget(killed);
-        wait_for_exit(&file).await;
+        wait_for_process_exit(&file).await;
     }
 
     /// Waits until the process whose PID is in `file` has exited, and removes the file.
-    async fn wait_for_exit(file: &std::path::Path) {
-        let pid: i32 = std::fs::read_to_string(file).expect("the script wrote it").trim().parse().expect("a pid");
-        std::fs::remove_file(file).expect("our own directory");
+    async fn wait_for_process_exit(pid_file: &std::path::Path) {
+        let pid: i32 = std::fs::read_to_string(pid_file).expect("the script wrote it").trim().parse().expect("a pid");
+        std::fs::remove_file(pid_file).expect("our own directory");
         let until = Instant::now() + Duration::from_secs(10);
-        while is_alive(pid) {
+        while is_process_alive(pid) {
             assert!(Instant::now() < until, "the grandchild {pid} still runs");
             tokio::task::yield_now().await;
         }
     }
 
     /// A zombie process counts as dead, because its new parent will reap it.
-    fn is_alive(pid: i32) -> bool {
+    fn is_process_alive(pid: i32) -> bool {
         std::fs::read_to_string(format!("/proc/{pid}/stat"))
             .is_ok_and(|stat| !stat.rsplit(") ").next().is_some_and(|rest| rest.starts_with('Z')))
     }
 
     #[tokio::test]
     async fn too_much_output_is_an_error() {
-        let end = run_with_small_output(shell_invocation("yes", Duration::from_secs(20))).await;
+        let end = run_child_with_small_output_limit(shell_invocation("yes", Duration::from_secs(20))).await;
         assert!(matches!(end, Err(ChildError::TooLarge { max: 1000 })), "{end:?}");
     }
 
     #[tokio::test]
     async fn a_missing_program_is_named() {
-        let end = run_with_small_output(("/nowhere/ceph".into(), Vec::new(), Duration::from_secs(5))).await;
+        let end = run_child_with_small_output_limit(("/nowhere/ceph".into(), Vec::new(), Duration::from_secs(5))).await;
         assert_eq!(end.expect_err("no such program").to_string(), "/nowhere/ceph is not installed");
-        let end = run_with_small_output(("/etc/passwd".into(), Vec::new(), Duration::from_secs(5))).await;
+        let end = run_child_with_small_output_limit(("/etc/passwd".into(), Vec::new(), Duration::from_secs(5))).await;
         assert_eq!(end.expect_err("no program").to_string(), "starting /etc/passwd");
-        let output = run_with_small_output(shell_invocation("exit 127", Duration::from_secs(5))).await.expect("it ran");
+        let output = run_child_with_small_output_limit(shell_invocation("exit 127", Duration::from_secs(5)))
+            .await
+            .expect("it ran");
         assert_eq!(output.rc, 127, "a code of its own");
     }
 

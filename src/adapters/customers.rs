@@ -33,7 +33,7 @@ impl CustomerListClient {
 
     /// # Errors
     /// The server does not answer, returns an error, or sends something that is not text.
-    pub async fn fetch_list(&self) -> Result<String, PortError> {
+    pub async fn fetch_customer_list_text(&self) -> Result<String, PortError> {
         let answer = self.client.send(self.client.build_request(Method::GET, &self.url)).await;
         let answer = answer.map_err(|failure| PortError::Unreachable(format!("customers.url: {failure}")))?;
         if !answer.status().is_success() {
@@ -44,7 +44,7 @@ impl CustomerListClient {
     }
 }
 
-pub fn list_calls() -> Vec<ExternalCall> {
+pub fn list_possible_customer_list_calls() -> Vec<ExternalCall> {
     vec![ExternalCall::new(
         ExternalSystem::CustomerList,
         Method::GET,

@@ -19,18 +19,18 @@ pub mod tickets;
 use pitlane_model::api::call_catalog::ExternalCall;
 
 /// Returns every call that pitlane can make to an outside system.
-pub fn list_calls() -> Vec<ExternalCall> {
+pub fn list_possible_external_calls() -> Vec<ExternalCall> {
     let mut all = [
-        pve::call_list::list_calls(),
-        helper::HelperVerb::list_calls(),
-        ceph::CephCommand::list_calls(),
-        bmc::list_calls(),
-        sensors::list_calls(),
-        alertmanager::AlertmanagerCall::list_calls(),
+        pve::call_list::list_possible_proxmox_calls(),
+        helper::HelperVerb::list_possible_calls(),
+        ceph::CephCommand::list_possible_calls(),
+        bmc::list_possible_bmc_calls(),
+        sensors::list_possible_prometheus_calls(),
+        alertmanager::AlertmanagerCall::list_possible_calls(),
         tickets::list_ticket_system_calls(),
-        notify::list_calls(),
-        status_page::list_calls(),
-        customers::list_calls(),
+        notify::list_possible_notice_calls(),
+        status_page::list_possible_status_page_calls(),
+        customers::list_possible_customer_list_calls(),
     ]
     .concat();
     all.sort();

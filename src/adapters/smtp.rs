@@ -302,12 +302,12 @@ impl SmtpClient {
         Ok(connection)
     }
 
-    fn lock_partly_delivered(&self) -> std::sync::MutexGuard<'_, Vec<(String, BTreeSet<Address>)>> {
+    fn lock_accepted_recipients_by_message(&self) -> std::sync::MutexGuard<'_, Vec<(String, BTreeSet<Address>)>> {
         self.partly_delivered.lock_ignoring_poison()
     }
 
     fn recipients_who_accepted(&self, message_id: &str) -> BTreeSet<Address> {
-        self.lock_partly_delivered()
+        self.lock_accepted_recipients_by_message()
             .iter()
             .find(|(known, _)| known == message_id)
             .map(|(_, reached)| reached.clone())
@@ -315,7 +315,7 @@ impl SmtpClient {
     }
 
     fn save_partial_delivery(&self, message_id: String, accepted_recipients: BTreeSet<Address>) {
-        let mut partly = self.lock_partly_delivered();
+        let mut partly = self.lock_accepted_recipients_by_message();
         partly.retain(|(known, _)| *known != message_id);
         if !accepted_recipients.is_empty() {
             partly.push((message_id, accepted_recipients));
@@ -326,7 +326,7 @@ impl SmtpClient {
     }
 
     fn clear_partial_delivery(&self, message_id: &str) {
-        self.lock_partly_delivered().retain(|(known, _)| known != message_id);
+        self.lock_accepted_recipients_by_message().retain(|(known, _)| known != message_id);
     }
 }
 

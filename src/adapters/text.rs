@@ -1,13 +1,13 @@
 //! Sanitises untrusted text, such as a label or another server's message, for display.
 
 /// Whether `c` is a control character, a line separator or a bidirectional override, all of which can disguise text.
-fn is_unsafe_char(c: char) -> bool {
+fn is_control_or_bidi_char(c: char) -> bool {
     c.is_control() || matches!(c, '\u{2028}' | '\u{2029}' | '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
 }
 
 /// Sanitises `text` into a single line of at most `max_chars` characters.
 pub(crate) fn sanitize_line(text: &str, max_chars: usize) -> String {
-    let clean: String = text.chars().map(|c| if is_unsafe_char(c) { ' ' } else { c }).collect();
+    let clean: String = text.chars().map(|c| if is_control_or_bidi_char(c) { ' ' } else { c }).collect();
     let clean = clean.split_whitespace().collect::<Vec<_>>().join(" ");
     clean.chars().take(max_chars).collect()
 }
@@ -16,7 +16,7 @@ pub(crate) fn sanitize_line(text: &str, max_chars: usize) -> String {
 pub(crate) fn sanitize_multiline(text: &str) -> String {
     text.replace("\r\n", "\n")
         .chars()
-        .map(|c| if c != '\n' && c != '\t' && is_unsafe_char(c) { ' ' } else { c })
+        .map(|c| if c != '\n' && c != '\t' && is_control_or_bidi_char(c) { ' ' } else { c })
         .collect()
 }
 

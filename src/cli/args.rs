@@ -34,7 +34,7 @@ pub struct CliArgs {
     #[command(flatten)]
     pub global: GlobalArgs,
     /// The same as `drain NODE --wait`; takes the options of `drain`.
-    #[arg(long = "drain", value_name = "NODE", add = ArgValueCandidates::new(complete::node_candidates))]
+    #[arg(long = "drain", value_name = "NODE", add = ArgValueCandidates::new(complete::node_completion_candidates))]
     pub flag_drain: Option<String>,
     #[command(subcommand)]
     pub command: Option<CliCommand>,
@@ -84,7 +84,7 @@ pub enum CliCommand {
     /// May this node leave now, yes or no, and why?
     Check {
         /// Its name, as Proxmox shows it. Without it every node is judged.
-        #[arg(add = ArgValueCandidates::new(complete::node_candidates))]
+        #[arg(add = ArgValueCandidates::new(complete::node_completion_candidates))]
         node: Option<String>,
         /// Every check with its reading, and what could be restored of each guest.
         #[arg(long)]
@@ -96,7 +96,7 @@ pub enum CliCommand {
     /// What would be done to drain this node?
     Plan {
         /// Its name, as Proxmox shows it.
-        #[arg(add = ArgValueCandidates::new(complete::node_candidates))]
+        #[arg(add = ArgValueCandidates::new(complete::node_completion_candidates))]
         node: String,
     },
     /// Take a node out of service.
@@ -117,7 +117,7 @@ pub enum CliCommand {
     Cases,
     /// One case and its story.
     Show {
-        #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_candidates))]
+        #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_completion_candidates))]
         case: CaseRef,
     },
     /// What happened in a case, what was promised and kept, and what stood in the way: in Markdown.
@@ -125,7 +125,7 @@ pub enum CliCommand {
         #[arg(
             value_name = "CASE|NODE",
             required_unless_present = "since",
-            add = ArgValueCandidates::new(complete::case_candidates)
+            add = ArgValueCandidates::new(complete::case_completion_candidates)
         )]
         case: Option<CaseRef>,
         /// Instead of one case: all of so long until now, a line each with the promises that were kept.
@@ -137,14 +137,14 @@ pub enum CliCommand {
     },
     /// Agree to a plan, named by its hash or the hash's beginning (12 characters or more).
     Approve {
-        #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_candidates))]
+        #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_completion_candidates))]
         case: CaseRef,
         #[arg(long, value_name = "HASH")]
         plan: String,
     },
     /// Call a case off. Everything goes back; after the hand-over only when `done --hands-off` says that nobody works on the machine.
     Abort {
-        #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_candidates))]
+        #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_completion_candidates))]
         case: CaseRef,
         #[arg(long)]
         reason: String,
@@ -153,7 +153,7 @@ pub enum CliCommand {
     },
     /// End a drain that nobody works on yet; everything goes back.
     Undrain {
-        #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_candidates))]
+        #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_completion_candidates))]
         case: CaseRef,
         #[arg(long, default_value = "the drain is not wanted any more")]
         reason: String,
@@ -162,7 +162,7 @@ pub enum CliCommand {
     },
     /// The work is done. That is a claim: the checks have to stay good for the soak time.
     Done {
-        #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_candidates))]
+        #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_completion_candidates))]
         case: CaseRef,
         #[arg(long, default_value = "")]
         note: String,
@@ -174,7 +174,7 @@ pub enum CliCommand {
     },
     /// Add a remark to the story.
     Note {
-        #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_candidates))]
+        #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_completion_candidates))]
         case: CaseRef,
         text: String,
         /// A person has to hear of it now: notices go to those who are called.
@@ -183,7 +183,7 @@ pub enum CliCommand {
     },
     /// Close a case whose node does not come back.
     Retire {
-        #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_candidates))]
+        #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_completion_candidates))]
         case: CaseRef,
         #[arg(long)]
         reason: String,
@@ -191,7 +191,7 @@ pub enum CliCommand {
     /// Explain a difference in the machine's parts: a part by its name, `bmc` for a controller that cannot be read any
     /// more, `led` for a lamp that cannot be put out.
     Accept {
-        #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_candidates))]
+        #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_completion_candidates))]
         case: CaseRef,
         part: String,
         #[arg(long)]
@@ -211,12 +211,12 @@ pub enum CliCommand {
     Customers(CustomersCommand),
     /// Give noout back although OSDs are down, so that Ceph heals.
     Heal {
-        #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_candidates))]
+        #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_completion_candidates))]
         case: CaseRef,
     },
     /// Try moves and starts that failed again now: of one guest, or of all.
     Retry {
-        #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_candidates))]
+        #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_completion_candidates))]
         case: CaseRef,
         /// Its number; all guests of the case if not given.
         #[arg(value_parser = parse_guest_id)]
@@ -296,7 +296,7 @@ fn parse_guest_id(text: &str) -> Result<u32, String> {
 #[derive(Clone, Debug, Args)]
 pub struct DrainArgs {
     /// Its name, as Proxmox shows it.
-    #[arg(add = ArgValueCandidates::new(complete::node_candidates))]
+    #[arg(add = ArgValueCandidates::new(complete::node_completion_candidates))]
     pub node: String,
     /// Why; it stands in the journal and on the work order.
     #[arg(long, default_value = "")]

@@ -10,7 +10,12 @@ use std::path::Path;
 ///
 /// # Errors
 /// Any I/O error; the previous file is then unchanged.
-pub(crate) fn write_atomically(path: &Path, text: &str, mode: u32, owner: Option<(u32, u32)>) -> io::Result<()> {
+pub(crate) fn write_atomically(
+    path: &Path,
+    text: &str,
+    mode: u32,
+    owner_uid_gid: Option<(u32, u32)>,
+) -> io::Result<()> {
     if let Some(parent) = path.parent() {
         fs::create_dir_all(parent)?;
     }
@@ -20,7 +25,7 @@ pub(crate) fn write_atomically(path: &Path, text: &str, mode: u32, owner: Option
     let written = fs::File::options().write(true).create_new(true).mode(mode).open(&temporary).and_then(|mut file| {
         file.write_all(text.as_bytes())?;
         file.sync_all()?;
-        if let Some((user, group)) = owner {
+        if let Some((user, group)) = owner_uid_gid {
             chown(&temporary, Some(user), Some(group))?;
         }
         fs::rename(&temporary, path)

@@ -29,11 +29,11 @@ pub trait LocalBackend: Send + Sync {
     async fn open_archive(&self, location: &StoreLocation) -> Result<Arc<dyn ArchivePort>, PortError>;
 
     /// Verifies the journal's hash chain, and returns a summary for the operator.
-    async fn verify_journal(&self, location: &StoreLocation) -> Result<String, PortError>;
+    async fn verify_and_summarize_journal(&self, location: &StoreLocation) -> Result<String, PortError>;
 
     /// Exports the journal entries numbered above `after_seq`. Each is returned as its number and a JSON line with its
     /// hashes.
-    async fn journal_lines(
+    async fn export_numbered_journal_lines(
         &self,
         location: &StoreLocation,
         case: Option<CaseId>,
@@ -59,7 +59,7 @@ pub trait LocalBackend: Send + Sync {
 
     /// Checks the certificate of each server whose fingerprint is pinned in the configuration. The results are keyed by
     /// member name or configuration key.
-    async fn check_certificate_pins(&self, config: &ClusterConfig) -> BTreeMap<String, PinState>;
+    async fn certificate_pin_states_by_server(&self, config: &ClusterConfig) -> BTreeMap<String, PinState>;
 
     /// Observes the cluster once, in this process, and computes the verdict for one node or all. `location` is the
     /// store in which a service on this machine keeps its cases.
@@ -83,7 +83,7 @@ pub trait LocalBackend: Send + Sync {
     fn open_status_page_copy(&self, dir: &Path) -> Box<dyn StatusPageCopy>;
 
     /// Lists every call that this program can make to other systems.
-    fn list_calls(&self) -> Vec<ExternalCall>;
+    fn list_possible_external_calls(&self) -> Vec<ExternalCall>;
 }
 
 /// The checks that both `doctor` and `config check --send` make. A system that is not configured has no result.

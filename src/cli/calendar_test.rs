@@ -33,14 +33,14 @@ pub(super) fn run_calendar_tests(
     let outcome = |test: &CalendarTestCase| PolicyTestOutcome {
         file: file_name.to_owned(),
         test: test.name.clone(),
-        wrong: find_mismatches(test, calendar).unwrap_or_else(|why| vec![why]),
+        wrong: describe_failed_calendar_expectations(test, calendar).unwrap_or_else(|why| vec![why]),
     };
     tests.tests.iter().map(outcome).collect()
 }
 
 /// # Errors
 /// A time in the test does not exist in the calendar's zone, or is ambiguous.
-fn find_mismatches(test: &CalendarTestCase, calendar: &Calendar) -> Result<Vec<String>, String> {
+fn describe_failed_calendar_expectations(test: &CalendarTestCase, calendar: &Calendar) -> Result<Vec<String>, String> {
     let now = test.at.to_instant(&calendar.zone)?;
     let open = calendar.is_open(now);
     let mut wrong = Vec::new();
@@ -52,12 +52,12 @@ fn find_mismatches(test: &CalendarTestCase, calendar: &Calendar) -> Result<Vec<S
     let closes = span.filter(|_| open).and_then(|span| span.closes);
     let opens =
         if open { closes.and_then(|closes| calendar.next_opening(closes)) } else { span.map(|span| span.opens) };
-    check_expected_time("opens", test.expect.opens, opens, calendar, &mut wrong)?;
-    check_expected_time("closes", test.expect.closes, closes, calendar, &mut wrong)?;
+    report_time_mismatch("opens", test.expect.opens, opens, calendar, &mut wrong)?;
+    report_time_mismatch("closes", test.expect.closes, closes, calendar, &mut wrong)?;
     Ok(wrong)
 }
 
-pub(super) fn check_expected_time(
+pub(super) fn report_time_mismatch(
     field_name: &str,
     expected: Option<WallTime>,
     actual: Option<Time>,

@@ -5,7 +5,7 @@ use pitlane_model::api::call_catalog::ExternalCall;
 use super::Printer;
 use super::screen::{render_table, table_with_header};
 
-pub(crate) fn print_calls(calls: &[ExternalCall], printer: Printer) {
+pub(crate) fn print_external_calls(calls: &[ExternalCall], printer: Printer) {
     printer.print_result(calls, || render_calls_table(calls));
 }
 

@@ -19,7 +19,7 @@ pub(crate) struct CheckOptions<'a> {
     pub standalone: bool,
 }
 
-pub(crate) async fn run_check(
+pub(crate) async fn run_check_command(
     global: &GlobalArgs,
     options: &CheckOptions<'_>,
     backend: &dyn LocalBackend,
@@ -27,7 +27,7 @@ pub(crate) async fn run_check(
 ) -> CliResult {
     let node = options.node.map(super::parse_node_name).transpose()?;
     let verdicts = if options.standalone {
-        standalone_verdicts(global, node.as_ref(), backend).await?
+        compute_verdicts_without_service(global, node.as_ref(), backend).await?
     } else {
         fetch_service_verdicts(global, node.as_ref()).await?
     };
@@ -50,13 +50,13 @@ pub(crate) async fn run_check(
     Ok(verdicts
         .iter()
         .map(|verdicts| request::exit_for_verdict(&verdicts.verdict))
-        .max_by_key(|exit| exit_severity(*exit))
+        .max_by_key(|exit| exit_severity_rank(*exit))
         .unwrap_or(CliExit::Unseen))
 }
 
 /// Ranks exit statuses, so that the worst of several nodes is reported: unknown is worse than refused, which is worse
 /// than passed.
-fn exit_severity(exit: CliExit) -> u8 {
+fn exit_severity_rank(exit: CliExit) -> u8 {
     match exit {
         CliExit::Done => 0,
         CliExit::Refused => 1,
@@ -64,7 +64,7 @@ fn exit_severity(exit: CliExit) -> u8 {
     }
 }
 
-async fn standalone_verdicts(
+async fn compute_verdicts_without_service(
     global: &GlobalArgs,
     node: Option<&NodeName>,
     backend: &dyn LocalBackend,

@@ -54,7 +54,7 @@ pub(crate) fn print_completion_script(shell: clap_complete::Shell) -> CliResult 
     Ok(CliExit::Done)
 }
 
-pub(crate) fn node_candidates() -> Vec<CompletionCandidate> {
+pub(crate) fn node_completion_candidates() -> Vec<CompletionCandidate> {
     let status: Option<ServiceStatus> = try_fetch_from_service("/api/v1/status");
     status
         .map(|status| status.members)
@@ -65,7 +65,7 @@ pub(crate) fn node_candidates() -> Vec<CompletionCandidate> {
 }
 
 /// Offers each open case by its number and by its node.
-pub(crate) fn case_candidates() -> Vec<CompletionCandidate> {
+pub(crate) fn case_completion_candidates() -> Vec<CompletionCandidate> {
     let status: Option<ServiceStatus> = try_fetch_from_service("/api/v1/status");
     let cases = status.map(|status| status.cases).unwrap_or_default();
     let numbers = cases

@@ -7,7 +7,7 @@ use pitlane_model::customers::{
     ContactStatus, CustomerData, CustomerId, CustomerLedger, CustomerLedgerRow, CustomerRoute, LetterPreview,
     RecordedAnswer, ReportedAnswer,
 };
-use pitlane_model::text::sanitize::one_line;
+use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::text::words::{format_count, format_list};
 use pitlane_ports::random_hex;
 use serde_json::json;
@@ -145,10 +145,9 @@ fn render_ledger_summary(ledger: &CustomerLedger) -> String {
 fn render_customer_table(rows: &[CustomerLedgerRow]) -> String {
     let mut table = screen::table_with_header(["ID", "NAME", "TELEPHONE", "STATE", "EFFECT", "NOTE"]);
     for line in rows {
-        let unsent = line
-            .letters
-            .last()
-            .filter(|letter| letter.delivery.accepted_at().is_none() && line.standing != ContactStatus::Draft);
+        let unsent = line.letters.last().filter(|letter| {
+            letter.delivery.accepted_by_channel_at().is_none() && line.standing != ContactStatus::Draft
+        });
         let note = unsent
             .map(|letter| letter.describe_delivery())
             .into_iter()
@@ -157,7 +156,7 @@ fn render_customer_table(rows: &[CustomerLedgerRow]) -> String {
         let phone = line.phone.as_deref().unwrap_or("-");
         table.add_row(
             [line.id.as_str(), &line.name, phone, &line.standing.to_string(), &line.describe_effect(), &note]
-                .map(one_line),
+                .map(join_into_one_line),
         );
     }
     if rows.is_empty() { String::new() } else { screen::render_table(table) }

@@ -140,7 +140,7 @@ pub(crate) fn render_config_yaml(
         false => "  endpoints:                  # one is enough: the other members are found through it",
     });
     line(&format!("    - {{node: {}, url: {:?}}}", discovered.member, args.endpoint));
-    for (node, url) in additional_endpoints(discovered, args, existing) {
+    for (node, url) in fallback_members_with_urls(discovered, args, existing) {
         line(&format!("    - {{node: {node}, url: {url:?}}}"));
     }
     line(&format!("  token_file: {:?}", args.api_token_file.display().to_string()));
@@ -204,7 +204,7 @@ pub(crate) fn render_config_yaml(
 
 /// Picks up to two further endpoints, so that the service can start while the first member is down. Only members with
 /// trusted certificates qualify. None are picked if the first member is reached through a proxy.
-fn additional_endpoints(
+fn fallback_members_with_urls(
     discovered: &DiscoveredCluster,
     args: &DiscoverArgs,
     existing: &ExistingSetup,
@@ -311,8 +311,9 @@ mod tests {
     fn other_members_are_listed_if_trusted_and_reached_directly() {
         let mut discovered = sample_discovery(DiscoveredCeph::None);
         discovered.nodes.insert("pve2".into(), Some("fd00::12".into()));
-        let more =
-            |discovered: &DiscoveredCluster, args| additional_endpoints(discovered, &args, &ExistingSetup::default());
+        let more = |discovered: &DiscoveredCluster, args| {
+            fallback_members_with_urls(discovered, &args, &ExistingSetup::default())
+        };
         let pve2 = ("pve2".into(), "https://[fd00::12]:8006".to_owned());
         assert_eq!(more(&discovered, sample_args(Some("ca.pem"), None)), [pve2]);
         assert_eq!(more(&discovered, sample_args(None, Some("AB"))), [], "its certificate is unknown");

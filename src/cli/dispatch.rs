@@ -36,7 +36,7 @@ pub(crate) async fn dispatch_command(
     match command {
         CliCommand::Check { node, all, standalone } => {
             let question = check::CheckOptions { node: node.as_deref(), all: *all, standalone: *standalone };
-            check::run_check(global, &question, backend, printer).await
+            check::run_check_command(global, &question, backend, printer).await
         }
         CliCommand::Doctor => doctor::run_doctor(global, backend, printer).await,
         CliCommand::Init(args) => init::run_init(global, args, backend, printer).await,
@@ -125,30 +125,31 @@ pub(crate) async fn dispatch_command(
         }
         CliCommand::Abort { case, reason, wait } => {
             let what = |case| RequestKind::Abort { case, reason: reason.clone() };
-            request::request_for_case(&client()?, case, what, Some(wait), printer).await
+            request::submit_request_for_open_case(&client()?, case, what, Some(wait), printer).await
         }
         CliCommand::Done { case, note, hands_off, wait } => {
             let what = |case| RequestKind::Done { case, note: note.clone(), hands_off: *hands_off };
-            request::request_for_case(&client()?, case, what, Some(wait), printer).await
+            request::submit_request_for_open_case(&client()?, case, what, Some(wait), printer).await
         }
         CliCommand::Note { case, text, call } => {
             let what = |case| RequestKind::Note { case, text: text.clone(), call: *call };
-            request::request_for_case(&client()?, case, what, None, printer).await
+            request::submit_request_for_open_case(&client()?, case, what, None, printer).await
         }
         CliCommand::Retire { case, reason } => {
             let what = |case| RequestKind::Retire { case, reason: reason.clone() };
-            request::request_for_case(&client()?, case, what, None, printer).await
+            request::submit_request_for_open_case(&client()?, case, what, None, printer).await
         }
         CliCommand::Accept { case, part, reason } => {
             let what = |case| RequestKind::Accept { case, part: part.clone(), reason: reason.clone() };
-            request::request_for_case(&client()?, case, what, None, printer).await
+            request::submit_request_for_open_case(&client()?, case, what, None, printer).await
         }
         CliCommand::Heal { case } => {
-            request::request_for_case(&client()?, case, |case| RequestKind::Heal { case }, None, printer).await
+            request::submit_request_for_open_case(&client()?, case, |case| RequestKind::Heal { case }, None, printer)
+                .await
         }
         CliCommand::Retry { case, guest } => {
             let what = |case| RequestKind::Retry { case, guest: guest.map(GuestId) };
-            request::request_for_case(&client()?, case, what, None, printer).await
+            request::submit_request_for_open_case(&client()?, case, what, None, printer).await
         }
         CliCommand::Pause { reason } => {
             request::request_and_await_reply(&client()?, &RequestKind::Pause { reason: reason.clone() }, None, printer)
@@ -160,13 +161,17 @@ pub(crate) async fn dispatch_command(
             Ok(CliExit::Done)
         }
         CliCommand::News(command) => status_page::run_news_command(global, command, backend, printer).await,
-        CliCommand::Owed { offline } => owed::run_owed(global, *offline, backend, printer).await,
-        CliCommand::Policy(PolicyCommand::Test { alert: Some(file), members, .. }) => {
-            resolve::run_resolve(file, &load_resolve_context(global, members.as_deref()).await?, printer)
-        }
-        CliCommand::Resolve { file, members } => {
-            resolve::run_resolve(file, &load_resolve_context(global, members.as_deref()).await?, printer)
-        }
+        CliCommand::Owed { offline } => owed::run_owed_command(global, *offline, backend, printer).await,
+        CliCommand::Policy(PolicyCommand::Test { alert: Some(file), members, .. }) => resolve::print_alert_resolutions(
+            file,
+            &load_alert_resolution_context(global, members.as_deref()).await?,
+            printer,
+        ),
+        CliCommand::Resolve { file, members } => resolve::print_alert_resolutions(
+            file,
+            &load_alert_resolution_context(global, members.as_deref()).await?,
+            printer,
+        ),
         CliCommand::Policy(command) => local::run_policy_command(command, &cluster_config_file(global)?, printer),
         CliCommand::Config(ConfigCommand::Discover(args)) => {
             let found = backend.discover_cluster(args).await?;
@@ -177,13 +182,13 @@ pub(crate) async fn dispatch_command(
             connection_check::check_connections(global, backend, printer).await
         }
         CliCommand::Config(command) => local::run_config_command(command, global, printer),
-        CliCommand::Explain { observed, node } => explain::run_explain(observed, node.as_deref(), printer),
+        CliCommand::Explain { observed, node } => explain::run_explain_command(observed, node.as_deref(), printer),
         CliCommand::Planner { instance, output, canary } => {
             planner::run_planner(instance, output.as_deref(), *canary, printer)
         }
         CliCommand::Audit(AuditCommand::Verify) => {
             let words = backend
-                .verify_journal(&store_location(global)?)
+                .verify_and_summarize_journal(&store_location(global)?)
                 .await
                 .map_err(|t| CliError::new(CliExit::Failed, t.message()))?;
             printer.print_result(&json!({"verified": words}), || format!("{words}\n"));
@@ -193,7 +198,7 @@ pub(crate) async fn dispatch_command(
             journal_lines::print_journal(backend, &store_location(global)?, case.map(CaseId)).await
         }
         CliCommand::Calls => {
-            calls::print_calls(&backend.list_calls(), printer);
+            calls::print_external_calls(&backend.list_possible_external_calls(), printer);
             Ok(CliExit::Done)
         }
         CliCommand::Store(command) => {
@@ -217,7 +222,7 @@ pub(crate) async fn dispatch_command(
 
 /// The members and rules to match alerts against: from `--members` and the local configuration, or else from the
 /// running service.
-async fn load_resolve_context(
+async fn load_alert_resolution_context(
     global: &GlobalArgs,
     members_arg: Option<&str>,
 ) -> Result<resolve::ResolveContext, CliError> {

@@ -40,12 +40,14 @@ pub(crate) async fn run_doctor(global: &GlobalArgs, backend: &dyn LocalBackend, 
     };
     let config = service.find_cluster(global.cluster.as_deref()).map_err(|text| CliError::new(CliExit::Usage, text))?;
     let mut findings = DoctorFindings::default();
-    let (running, ()) =
-        tokio::join!(find_running_service_problems(global), check_external_systems(config, backend, &mut findings));
+    let (running, ()) = tokio::join!(
+        find_running_service_problems(global),
+        add_external_system_findings(config, backend, &mut findings)
+    );
     findings.missing.splice(0..0, running);
-    findings.could_be_added.extend(pitlane_config::cluster_hints(config));
+    findings.could_be_added.extend(pitlane_config::config_hints_for_cluster(config));
     if let Some(dir) = &config.file.policies {
-        findings.could_be_added.extend(describe_differences_from_shipped(dir));
+        findings.could_be_added.extend(describe_differences_from_shipped_policies(dir));
     }
     printer.print_result(&findings, || findings.render_text());
     Ok(if findings.missing.is_empty() { CliExit::Done } else { CliExit::Failed })
@@ -61,7 +63,10 @@ async fn find_running_service_problems(global: &GlobalArgs) -> Vec<String> {
     let status = match status {
         Ok(status) => status,
         Err(error) if error.exit == CliExit::Unseen => {
-            return vec![format!("no service answers ({error}); start it: {}", systemd_unit::start_instructions())];
+            return vec![format!(
+                "no service answers ({error}); start it: {}",
+                systemd_unit::instructions_for_starting_service()
+            )];
         }
         Err(error) => return vec![format!("the service cannot be asked: {error}")],
     };
@@ -93,7 +98,11 @@ async fn find_running_service_problems(global: &GlobalArgs) -> Vec<String> {
 }
 
 /// Checks every external system that the configuration names.
-async fn check_external_systems(config: &ClusterConfig, backend: &dyn LocalBackend, findings: &mut DoctorFindings) {
+async fn add_external_system_findings(
+    config: &ClusterConfig,
+    backend: &dyn LocalBackend,
+    findings: &mut DoctorFindings,
+) {
     let Diagnosis { systems, reachability: answers, privileges: granted, pins, unrouted_alerts: unrouted } =
         backend.diagnose_systems(config).await;
     let SystemChecks { token_rights: rights, ceph_rights: ceph, helpers, sensors, tickets } = systems;
@@ -155,7 +164,8 @@ async fn check_external_systems(config: &ClusterConfig, backend: &dyn LocalBacke
         ));
     }
     for (server, pin) in pins {
-        if pin.is_access_ending(Time::now()) { &mut *missing } else { &mut *expiring }.push(pin.describe(&server));
+        if pin.is_server_access_lost_or_expiring(Time::now()) { &mut *missing } else { &mut *expiring }
+            .push(pin.describe(&server));
     }
     missing.extend(tickets.into_iter().flat_map(|found| found.lacks).map(|line| format!("tickets: {line}")));
     match sensors {
@@ -169,7 +179,7 @@ async fn check_external_systems(config: &ClusterConfig, backend: &dyn LocalBacke
 
 /// Describes how the policies in `dir` differ from the shipped ones. A directory that an earlier version of pitlane
 /// wrote lacks later changes to those policies.
-fn describe_differences_from_shipped(dir: &Path) -> Vec<String> {
+fn describe_differences_from_shipped_policies(dir: &Path) -> Vec<String> {
     let (mut absent, mut other) = (Vec::new(), Vec::new());
     for (path, text) in shipped::POLICIES {
         let name = path.trim_start_matches("policies/");

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use pitlane_decide::{decide, judge_node};
+use pitlane_decide::{decide, verdict_and_plan_for_node};
 use pitlane_model::api::views::{RecordedTurn, VerdictWithPlan};
 use pitlane_model::ids::NodeName;
 use pitlane_model::json::ToJson;
@@ -17,9 +17,9 @@ use super::Printer;
 use super::exit::{CliError, CliExit, CliResult};
 use super::{input, text, verdict};
 
-pub(crate) fn run_explain(file: &Path, node: Option<&str>, printer: Printer) -> CliResult {
+pub(crate) fn run_explain_command(recorded_turn_file: &Path, node: Option<&str>, printer: Printer) -> CliResult {
     let want = "it must be {\"state\": …, \"observed\": …, \"rules\": …}, as GET /api/v1/observed gives it";
-    let recorded: RecordedTurn = input::read_json(file, want)?;
+    let recorded: RecordedTurn = input::read_json(recorded_turn_file, want)?;
     let decision = decide(&recorded.state, &recorded.observed, &recorded.rules);
     let nodes: BTreeSet<NodeName> = match node {
         Some(node) => [super::parse_node_name(node)?].into(),
@@ -27,7 +27,7 @@ pub(crate) fn run_explain(file: &Path, node: Option<&str>, printer: Printer) -> 
     };
     let mut judged = Vec::new();
     for node in &nodes {
-        match judge_node(node, &recorded.state, &recorded.observed, &recorded.rules) {
+        match verdict_and_plan_for_node(node, &recorded.state, &recorded.observed, &recorded.rules) {
             Ok(one) => judged.push(one),
             Err(why) => return Err(CliError::new(CliExit::Unseen, format!("{node} cannot be judged: {why}"))),
         }

@@ -9,7 +9,7 @@ use pitlane_model::ids::CaseId;
 use pitlane_model::json::ToJson;
 use pitlane_model::locks::MutexExt;
 use pitlane_model::owed::GuestLocation;
-use pitlane_model::text::sanitize::one_line;
+use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::time::Period;
 use pitlane_model::wait::Wait;
 use serde_json::json;
@@ -51,7 +51,7 @@ pub(crate) async fn follow_case(
 
 /// Like `follow_case`, but does not handle Ctrl-C. It is used for a standalone drain, which does not continue after
 /// this process ends.
-pub(crate) async fn follow_standalone_case(
+pub(crate) async fn follow_case_without_ctrl_c_handler(
     client: &ServiceClient,
     id: CaseId,
     goal: WaitGoal,
@@ -118,7 +118,7 @@ async fn poll_case_until_goal(
 }
 
 /// Describes the case's state and the commands to use next, for when the user stops following it.
-pub(crate) fn describe_unattended_case(case: &Case, goal: WaitGoal) -> String {
+pub(crate) fn describe_case_and_next_commands(case: &Case, goal: WaitGoal) -> String {
     let mut out = format!("{}It goes on by itself. Look: pitlane show {}", describe_case_state(case), case.id);
     if goal == WaitGoal::Drained {
         out.push_str(&format!("; call it off: pitlane undrain {}", case.id));
@@ -126,10 +126,10 @@ pub(crate) fn describe_unattended_case(case: &Case, goal: WaitGoal) -> String {
     out
 }
 
-/// Like `describe_unattended_case`, for the case as it was last read, if it ever was.
+/// Like `describe_case_and_next_commands`, for the case as it was last read, if it ever was.
 fn describe_last_seen_case(id: CaseId, goal: WaitGoal, last_seen: &LastSeenCase) -> String {
     match last_seen.lock_ignoring_poison().as_ref() {
-        Some(case) => describe_unattended_case(case, goal),
+        Some(case) => describe_case_and_next_commands(case, goal),
         None => format!("case {id} could not be seen. What was asked for stays asked for. Look: pitlane show {id}"),
     }
 }
@@ -193,7 +193,7 @@ fn result_if_wait_over(case: &Case, goal: WaitGoal) -> Option<CliResult> {
 fn describe_wait_and_remedy(case: &Case, wait: &Wait) -> String {
     match wait {
         Wait::Approval { .. } => describe_remedy(case, wait),
-        other => format!("Waits: {}.\n{}", one_line(&other.to_string()), describe_remedy(case, wait)),
+        other => format!("Waits: {}.\n{}", join_into_one_line(&other.to_string()), describe_remedy(case, wait)),
     }
 }
 
@@ -215,7 +215,7 @@ fn describe_case_state(case: &Case) -> String {
     let mut out = format!("case {} of {} is {}.\n", case.id, case.node, case.phase.name());
     match &case.wait {
         Some(wait) if wait.is_open_ended() => out.push_str(&format!("{}\n", describe_wait_and_remedy(case, wait))),
-        Some(wait) => out.push_str(&format!("Waits: {}.\n", one_line(&wait.to_string()))),
+        Some(wait) => out.push_str(&format!("Waits: {}.\n", join_into_one_line(&wait.to_string()))),
         None => {}
     }
     let draining = matches!(case.phase, Phase::Draining { .. });
@@ -227,7 +227,7 @@ fn describe_case_state(case: &Case) -> String {
             _ => false,
         });
         if there && !reported && tries.phase == case.phase.since() && !tries.why.is_empty() {
-            let why = one_line(&tries.why);
+            let why = join_into_one_line(&tries.why);
             out.push_str(&format!(
                 "Guest {guest} did not move: {why}. To try it at once: pitlane retry {} {guest}\n",
                 case.id

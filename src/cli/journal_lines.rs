@@ -17,7 +17,7 @@ pub(crate) async fn print_journal(
 ) -> CliResult {
     let mut after = 0;
     loop {
-        let page = backend.journal_lines(location, case, after, PAGE_SIZE).await;
+        let page = backend.export_numbered_journal_lines(location, case, after, PAGE_SIZE).await;
         let page = page.map_err(|error| CliError::new(CliExit::Failed, error.message()))?;
         let Some((last, _)) = page.last() else { return Ok(CliExit::Done) };
         after = *last;
@@ -32,9 +32,9 @@ pub(crate) async fn print_journal(
     }
 }
 
-fn print_journal_page(page: &[(u64, String)]) -> std::io::Result<()> {
+fn print_journal_page(numbered_lines: &[(u64, String)]) -> std::io::Result<()> {
     let mut out = std::io::BufWriter::new(std::io::stdout().lock());
-    for (_, line) in page {
+    for (_, line) in numbered_lines {
         writeln!(out, "{line}")?;
     }
     out.flush()

@@ -143,7 +143,7 @@ pub(crate) fn run_config_command(command: &ConfigCommand, global: &GlobalArgs, p
 
 /// Prints a summary of a valid configuration, with its hints.
 fn report_valid_config(service: &ServiceConfig, path: &Path, printer: Printer) {
-    let hints = pitlane_config::service_hints(service);
+    let hints = pitlane_config::config_hints_for_all_clusters(service);
     let all = service.clusters().iter();
     let clusters: Vec<_> = all
         .map(|one| (one, calendar_status::calendar_statuses(&one.calendars, &one.rules.policies, Time::now())))

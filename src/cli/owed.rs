@@ -12,7 +12,7 @@ use super::client::ServiceClient;
 use super::exit::{CliError, CliExit, CliResult};
 use super::{CASES_MAX, GlobalArgs, LocalBackend, Printer, store_location, text};
 
-pub(crate) async fn run_owed(
+pub(crate) async fn run_owed_command(
     global: &GlobalArgs,
     offline: bool,
     backend: &dyn LocalBackend,

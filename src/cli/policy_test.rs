@@ -12,7 +12,7 @@ use pitlane_config::policy_test::{
 };
 use pitlane_config::shipped;
 use pitlane_config::wall_time::WallTime;
-use pitlane_decide::{ResolverCluster, check_calendar, decide, fault_confirmation, map_alert_to_fault};
+use pitlane_decide::{ResolverCluster, decide, ensure_calendar_allows_work, fault_confirmation, map_alert_to_fault};
 use pitlane_model::alert::AlertEpisode;
 use pitlane_model::calendar::{Calendar, NamedTimeZone};
 use pitlane_model::ids::Fingerprint;
@@ -157,21 +157,25 @@ fn run_test_file(
     let outcome = |test: &PolicyTestCase| PolicyTestOutcome {
         file: file_name.to_owned(),
         test: test.name.clone(),
-        wrong: find_test_failures(test, &tests, rules).unwrap_or_else(|why| vec![why]),
+        wrong: describe_failed_policy_expectations(test, &tests, rules).unwrap_or_else(|why| vec![why]),
     };
     tests.tests.iter().map(outcome).collect()
 }
 
 /// # Errors
 /// A local time in the test is skipped or repeated by a daylight saving change.
-fn find_test_failures(test: &PolicyTestCase, test_file: &PolicyTestFile, rules: &Rules) -> Result<Vec<String>, String> {
+fn describe_failed_policy_expectations(
+    test: &PolicyTestCase,
+    test_file: &PolicyTestFile,
+    rules: &Rules,
+) -> Result<Vec<String>, String> {
     let calendar = rules.find_policy(&test_file.policy).and_then(|policy| policy.respond.when.as_ref());
     let begins = test_start_time(test.begins, calendar)?;
     let actual = evaluate_test(test, begins, test_file, rules);
     let mut wrong = describe_mismatches(&test.expect, &actual, test_file);
     match calendar {
         Some(calendar) => {
-            calendar_test::check_expected_time("opens", test.expect.opens, actual.opens, calendar, &mut wrong)?;
+            calendar_test::report_time_mismatch("opens", test.expect.opens, actual.opens, calendar, &mut wrong)?;
         }
         None if test.expect.opens.is_some() => {
             wrong.push(format!("opens: the policy {} names no calendar, so it never waits", test_file.policy));
@@ -229,7 +233,7 @@ fn evaluate_test(test: &PolicyTestCase, start_time: Time, test_file: &PolicyTest
         actual.confirmed |= policy.is_some_and(|policy| fault_confirmation(fault, policy, now).is_some());
     }
     for case in &decision.cases {
-        actual.window = Some(match check_calendar(case, &StoredState::default(), &observed, rules) {
+        actual.window = Some(match ensure_calendar_allows_work(case, &StoredState::default(), &observed, rules) {
             Ok(()) => ExpectedWindow::Open,
             Err(wait) => {
                 if let Wait::OutsideWindow { shut } = wait {
@@ -397,7 +401,7 @@ mod tests {
 
     /// Runs a policy test against two fan policies: one for warnings that waits for staffed hours, and one for critical
     /// alerts that does not. Returns the failures.
-    fn run_with_staffed_hours(test_yaml: &str) -> Vec<String> {
+    fn test_failures_with_staffed_hours_policy(test_yaml: &str) -> Vec<String> {
         let dir = tempfile::tempdir().expect("a directory");
         let write = |name: &str, text: String| std::fs::write(dir.path().join(name), text).expect("writable");
         let fan = shipped::shipped_policy_text("fan").expect("it is shipped");
@@ -418,7 +422,7 @@ mod tests {
     #[test]
     fn a_test_can_set_its_start_and_check_the_work_window() {
         let at = |begins: &str, expect: &str| {
-            run_with_staffed_hours(&format!(
+            test_failures_with_staffed_hours_policy(&format!(
                 "  - {{name: a, begins: {begins}, alerts: [{{{WARNING_LABELS}, fires: [{{from: 0s}}]}}], at: 10m, expect: {{{expect}}}}}\n"
             ))
         };
@@ -441,7 +445,7 @@ mod tests {
     fn a_critical_alert_ignores_the_work_window() {
         let critical = WARNING_LABELS.replace("warning", "critical");
         let test = |at: &str, window: &str| -> Vec<String> {
-            let wrong = run_with_staffed_hours(&format!(
+            let wrong = test_failures_with_staffed_hours_policy(&format!(
                 "  - {{name: a, begins: 2026-01-12 02:00, alerts: [{{{WARNING_LABELS}, fires: [{{from: 0s}}]}}, {{{critical}, \
                  fires: [{{from: 20m}}]}}], at: {at}, expect: {{window: {window}, component: FAN1}}}}\n"
             ));

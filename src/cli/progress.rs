@@ -5,7 +5,7 @@ use std::io::IsTerminal;
 use indicatif::{ProgressBar, ProgressStyle};
 use pitlane_model::api::views::CaseView;
 use pitlane_model::case::PhaseName;
-use pitlane_model::text::sanitize::{one_line, sanitize_for_terminal};
+use pitlane_model::text::sanitize::{join_into_one_line, sanitize_for_terminal};
 
 use super::Printer;
 
@@ -48,7 +48,7 @@ impl ProgressDisplay {
         let Some(bar) = &self.bar else { return };
         let case = &view.case;
         bar.set_message(sanitize_for_terminal(
-            &case.wait.as_ref().map_or_else(String::new, |wait| one_line(&wait.to_string())),
+            &case.wait.as_ref().map_or_else(String::new, |wait| join_into_one_line(&wait.to_string())),
         ));
         match view.progress.filter(|progress| progress.all > 0) {
             Some(progress) => {

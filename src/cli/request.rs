@@ -7,7 +7,7 @@ use pitlane_model::case::{Case, Phase, PhaseName};
 use pitlane_model::ids::{CaseId, NodeName, PlanHash};
 use pitlane_model::request::{REQUEST_VALID_FOR, RequestKind, RequestReply};
 use pitlane_model::rules::AutomationMode;
-use pitlane_model::text::sanitize::one_line;
+use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::time::Period;
 use pitlane_model::verdict::{CheckAnswer, Verdict};
 use pitlane_model::wait::Wait;
@@ -19,7 +19,9 @@ use super::args::{DrainArgs, WaitArgs};
 use super::case_ref::CaseRef;
 use super::client::{ServiceCallError, ServiceClient};
 use super::exit::{CliError, CliExit, CliResult};
-use super::follow::{WaitDeadline, WaitGoal, describe_unattended_case, follow_case, follow_standalone_case};
+use super::follow::{
+    WaitDeadline, WaitGoal, describe_case_and_next_commands, follow_case, follow_case_without_ctrl_c_handler,
+};
 use super::verdict;
 
 /// How long to wait for a reply. It comes from the next turn, which may be delayed by a slow read.
@@ -99,7 +101,7 @@ fn describe_pending_request(kind: &RequestKind) -> String {
 }
 
 /// Submits a request about an open case. With `--wait`, follows the case until it is closed.
-pub(crate) async fn request_for_case(
+pub(crate) async fn submit_request_for_open_case(
     client: &ServiceClient,
     case: &CaseRef,
     build_request: impl FnOnce(CaseId) -> RequestKind,
@@ -131,7 +133,7 @@ fn describe_closing_blocker(case: &Case) -> Option<String> {
         }
         _ => case.wait.as_ref().filter(|_| case.needs_a_person())?,
     };
-    let (what, remedy) = (one_line(&wait.to_string()), wait.remedy_for_case(case.id));
+    let (what, remedy) = (join_into_one_line(&wait.to_string()), wait.remedy_for_case(case.id));
     Some(format!("Not everything goes back yet: {what}.\nTo do: {remedy}."))
 }
 
@@ -156,7 +158,7 @@ pub(crate) async fn run_undrain(
         return Err(CliError::new(CliExit::Refused, text));
     }
     let what = |case| RequestKind::Abort { case, reason: reason.to_owned() };
-    request_for_case(client, &CaseRef::Case(id), what, Some(wait), printer).await
+    submit_request_for_open_case(client, &CaseRef::Case(id), what, Some(wait), printer).await
 }
 
 /// Approves a plan. The user may give a prefix of the plan's hash. The full hash is then looked up in the case, so that
@@ -167,14 +169,14 @@ pub(crate) async fn approve_plan(
     plan_hash_prefix: &str,
     printer: Printer,
 ) -> CliResult {
-    PlanHash::check_prefix_length(plan_hash_prefix).map_err(|why| CliError::new(CliExit::Usage, why))?;
+    PlanHash::validate_prefix_length(plan_hash_prefix).map_err(|why| CliError::new(CliExit::Usage, why))?;
     let view: CaseView = client.get_json(&format!("/api/v1/cases/{case}?limit=1")).await?;
     let shown = match &view.case.phase {
         Phase::Preparing { shown, .. } => shown.clone(),
         _ => None,
     };
     let hash = match shown {
-        Some(shown) => match shown.check_prefix(plan_hash_prefix) {
+        Some(shown) => match shown.verify_starts_with(plan_hash_prefix) {
             Ok(()) => shown,
             Err(why) => {
                 let text = format!("case {case}: {why}; `pitlane plan {}` shows it", view.case.node);
@@ -216,7 +218,7 @@ pub(crate) async fn request_drain(client: &ServiceClient, args: &DrainArgs, prin
         );
     }
     let watched = async |case, wait_deadline: &WaitDeadline| match args.standalone {
-        true => follow_standalone_case(client, case, WaitGoal::Drained, wait_deadline, printer).await,
+        true => follow_case_without_ctrl_c_handler(client, case, WaitGoal::Drained, wait_deadline, printer).await,
         false => follow_case(client, case, WaitGoal::Drained, wait_deadline, printer).await,
     };
     let under_way = status.cases.iter().find(|case| case.node == node && case.phase == PhaseName::Draining);
@@ -250,7 +252,7 @@ pub(crate) async fn request_drain(client: &ServiceClient, args: &DrainArgs, prin
         (Some(case), Some(wait_deadline)) => watched(case, &wait_deadline).await,
         (Some(case), None) => {
             let view: CaseView = client.get_json(&format!("/api/v1/cases/{case}?limit=1")).await?;
-            printer.print_hint(&describe_unattended_case(&view.case, WaitGoal::Drained));
+            printer.print_hint(&describe_case_and_next_commands(&view.case, WaitGoal::Drained));
             Ok(CliExit::Done)
         }
         (None, _) => Ok(CliExit::Done),

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use pitlane_decide::{ResolveStep, ResolverCluster, explain_resolution, map_alert_to_fault};
+use pitlane_decide::{ResolveStep, ResolverCluster, map_alert_to_fault, resolve_node_with_explanation};
 use pitlane_model::alert::matcher::Labels;
 use pitlane_model::fault::UnmappedReason;
 use pitlane_model::ids::NodeName;
@@ -54,11 +54,11 @@ struct AlertResolution {
 impl_to_json!(AlertResolution);
 
 /// Resolves and prints every alert in the file.
-pub(crate) fn run_resolve(file: &Path, context: &ResolveContext, printer: Printer) -> CliResult {
-    let CollectedAlerts { alerts, unreadable } = collect_alerts(&input::read_json(file, "it must be JSON")?);
+pub(crate) fn print_alert_resolutions(alerts_file: &Path, context: &ResolveContext, printer: Printer) -> CliResult {
+    let CollectedAlerts { alerts, unreadable } = collect_alerts(&input::read_json(alerts_file, "it must be JSON")?);
     if alerts.is_empty() && unreadable.is_empty() {
         let text = "holds no alert; it must be a webhook's body, a listing of Alertmanager's API, or a recording";
-        return Err(CliError::new(CliExit::Usage, format!("{} {text}", input::display_name(file))));
+        return Err(CliError::new(CliExit::Usage, format!("{} {text}", input::display_name(alerts_file))));
     }
     let mut answers: Vec<AlertResolution> =
         alerts.into_iter().map(|(labels, times)| resolve_alert(labels, times, context)).collect();
@@ -95,7 +95,7 @@ impl AlertResolution {
 
 fn resolve_alert(labels: Labels, occurrences: usize, context: &ResolveContext) -> AlertResolution {
     let cluster = ResolverCluster { members: &context.members, ceph: context.ceph.as_ref() };
-    let (tried, node) = explain_resolution(&labels, &context.rules, cluster);
+    let (tried, node) = resolve_node_with_explanation(&labels, &context.rules, cluster);
     let wanted = context.rules.policies.iter().any(|policy| policy.matches_alert(&labels));
     let lost = wanted && node.is_err();
     let mut answer =
@@ -128,7 +128,7 @@ fn explain_unmatched_alert(labels: &Labels) -> String {
     format!("{}{hint}", UnmappedReason::NoPolicy)
 }
 
-fn format_resolutions(resolutions: &[AlertResolution], lost_count: usize, unreadable_count: usize) -> String {
+fn format_resolutions(resolutions: &[AlertResolution], nodeless_alert_count: usize, unreadable_count: usize) -> String {
     let mut out = String::new();
     for answer in resolutions.iter().take(LISTED_MAX) {
         let name = answer.labels.get("alertname").unwrap_or("an alert without a name");
@@ -160,7 +160,7 @@ fn format_resolutions(resolutions: &[AlertResolution], lost_count: usize, unread
         out.push_str(&format!("… and {} more; --json tells all.\n", resolutions.len() - LISTED_MAX));
     }
     out.push_str(&format!(
-        "{} different alerts; {lost_count} that a policy wants and that name no single member.\n",
+        "{} different alerts; {nodeless_alert_count} that a policy wants and that name no single member.\n",
         resolutions.len()
     ));
     if unreadable_count > 0 {
@@ -203,8 +203,10 @@ fn collect_alerts_into(json: &Value, collected: &mut CollectedAlerts) {
     match json {
         Value::Array(all) => all.iter().for_each(|one| collect_alerts_into(one, collected)),
         Value::Object(fields) => {
-            let found_labels =
-                fields.get("labels").filter(|_| !fields.contains_key("alerts")).and_then(parse_labels_with_error);
+            let found_labels = fields
+                .get("labels")
+                .filter(|_| !fields.contains_key("alerts"))
+                .and_then(parse_labels_and_first_error_message);
             if let Some((labels, wrong)) = found_labels {
                 match wrong {
                     None => *collected.alerts.entry(labels).or_default() += 1,
@@ -220,7 +222,7 @@ fn collect_alerts_into(json: &Value, collected: &mut CollectedAlerts) {
 
 /// Parses an alert's labels. Returns those whose values are strings, and an error message for the first value that is
 /// not a string. A label with an empty value counts as absent.
-fn parse_labels_with_error(json: &Value) -> Option<(Labels, Option<String>)> {
+fn parse_labels_and_first_error_message(json: &Value) -> Option<(Labels, Option<String>)> {
     let values =
         json.as_object().filter(|values| !values.values().any(|value| value.is_array() || value.is_object()))?;
     let wrong = values.iter().find(|(_, value)| !value.is_string());

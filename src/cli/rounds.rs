@@ -8,8 +8,8 @@ use clap_complete::ArgValueCandidates;
 use pitlane_model::ids::PlanHash;
 use pitlane_model::json::ToJson;
 use pitlane_model::request::RequestKind;
-use pitlane_model::rounds::{RoundEnding, RoundFile, RoundReport, RoundRequest, RoundView, check_round_name};
-use pitlane_model::text::sanitize::one_line;
+use pitlane_model::rounds::{RoundEnding, RoundFile, RoundReport, RoundRequest, RoundView, validate_round_name};
+use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::time::{Period, Time};
 use serde_json::json;
 
@@ -72,7 +72,7 @@ pub enum RoundCommand {
     /// Leave a node out. If it is drained, it gets its guests back as it is.
     Skip {
         round: String,
-        #[arg(add = ArgValueCandidates::new(complete::node_candidates))]
+        #[arg(add = ArgValueCandidates::new(complete::node_completion_candidates))]
         node: String,
         #[arg(long, value_name = "TEXT", default_value = "")]
         reason: String,
@@ -80,7 +80,7 @@ pub enum RoundCommand {
     /// Try a node again whose work failed, or that is done or skipped.
     Again {
         round: String,
-        #[arg(add = ArgValueCandidates::new(complete::node_candidates))]
+        #[arg(add = ArgValueCandidates::new(complete::node_completion_candidates))]
         node: String,
     },
     /// How a round stands. Without a name: the newest, and a list of the earlier ones.
@@ -199,7 +199,13 @@ fn describe_round_changes(view: &RoundView, previous: Option<&RoundView>) -> Opt
     let Some(previous) = previous.filter(same) else { return Some(view.to_string()) };
     let changed = view.nodes.iter().zip(&previous.nodes).filter(|(new, old)| new.state != old.state);
     let lines = changed.map(|(new, _)| {
-        format!("{}  {} {}: {}\n", text::format_time_for_people(Time::now()), new.node, new.state, one_line(&new.text))
+        format!(
+            "{}  {} {}: {}\n",
+            text::format_time_for_people(Time::now()),
+            new.node,
+            new.state,
+            join_into_one_line(&new.text)
+        )
     });
     Some(lines.collect::<String>()).filter(|lines| !lines.is_empty())
 }
@@ -210,6 +216,6 @@ fn read_round_file(file: &Path) -> Result<RoundFile, CliError> {
 }
 
 fn round_api_path(round: &str) -> Result<String, CliError> {
-    check_round_name(round).map_err(|why| CliError::new(CliExit::Usage, why))?;
+    validate_round_name(round).map_err(|why| CliError::new(CliExit::Usage, why))?;
     Ok(format!("/api/v1/rounds/{round}"))
 }

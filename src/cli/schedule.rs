@@ -3,7 +3,7 @@
 use clap::Args;
 use jiff::tz::TimeZone;
 use pitlane_model::api::views::CaseView;
-use pitlane_model::case::schedule::parse_typed_time;
+use pitlane_model::case::schedule::parse_time_typed_by_user;
 use pitlane_model::request::RequestKind;
 use pitlane_model::time::{Period, Time};
 
@@ -36,7 +36,7 @@ pub struct ProceedArgs {
 }
 
 pub(crate) fn parse_time_arg(text: &str) -> Result<Time, String> {
-    parse_typed_time(text, &TimeZone::system(), Time::now())
+    parse_time_typed_by_user(text, &TimeZone::system(), Time::now())
 }
 
 /// Schedules a drain. The current verdict is not checked: the node is evaluated when the date comes.
@@ -69,5 +69,5 @@ pub(crate) async fn schedule_drain(
 
 pub(crate) async fn request_proceed(client: &ServiceClient, args: &ProceedArgs, printer: Printer) -> CliResult {
     let what = |case| RequestKind::Proceed { case, reason: args.reason.clone(), emergency: args.emergency };
-    request::request_for_case(client, &args.case, what, None, printer).await
+    request::submit_request_for_open_case(client, &args.case, what, None, printer).await
 }

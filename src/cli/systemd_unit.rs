@@ -11,7 +11,7 @@ const UNIT_PATHS: [&str; 3] = [
 const DPKG_FILE_LIST: &str = "/var/lib/dpkg/info/pitlane.list";
 
 /// How to start the service on this machine.
-pub(crate) fn start_instructions() -> &'static str {
+pub(crate) fn instructions_for_starting_service() -> &'static str {
     if UNIT_PATHS.iter().any(|place| Path::new(place).exists()) {
         "systemctl enable pitlane && systemctl restart pitlane"
     } else {
@@ -20,6 +20,6 @@ pub(crate) fn start_instructions() -> &'static str {
 }
 
 /// How to remove pitlane and all its files from this machine.
-pub(crate) fn removal_instructions() -> &'static str {
+pub(crate) fn instructions_for_uninstalling() -> &'static str {
     if Path::new(DPKG_FILE_LIST).exists() { "apt purge pitlane" } else { "see the end of docs/ACCESS.md#the-program" }
 }

@@ -6,7 +6,7 @@ use pitlane_model::api::views::{
     VerdictWithPlan,
 };
 use pitlane_model::plan::Plan;
-use pitlane_model::text::sanitize::one_line;
+use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::time::{Period, Time, age_at, format_timestamp};
 use pitlane_model::verdict::{CheckAnswer, CheckName, Verdict};
 
@@ -143,7 +143,8 @@ pub(crate) fn format_status(status: &ServiceStatus) -> String {
         out.push_str(&format_active_config(config, now));
     }
     if let Some(pause) = &status.paused {
-        let why = if pause.reason.is_empty() { String::new() } else { format!(": {}", one_line(&pause.reason)) };
+        let why =
+            if pause.reason.is_empty() { String::new() } else { format!(": {}", join_into_one_line(&pause.reason)) };
         out.push_str(&format!(
             "Paused by {} {}{why}. `pitlane resume` goes on.\n",
             pause.by,
@@ -155,7 +156,7 @@ pub(crate) fn format_status(status: &ServiceStatus) -> String {
     }
     // The reason why the cluster cannot be seen was printed above. Skip messages about alerts that only repeat it.
     let told = |why: &&String| status.blind.as_ref().is_none_or(|blind| !why.contains(blind));
-    status.alerts_unseen.iter().filter(told).for_each(|why| out.push_str(&format_incomplete_alerts(why)));
+    status.alerts_unseen.iter().filter(told).for_each(|why| out.push_str(&format_incomplete_alert_list_warning(why)));
     out.push_str(&format_alert_lines(status));
     out.extend(status.round.iter().map(|line| format!("Round {line}.\n")));
     out.extend(status.outages.iter().map(|(node, line)| format!("{line}. The plan: pitlane recovery {node}\n")));
@@ -175,13 +176,13 @@ pub(crate) fn format_alerts_report(status: &ServiceStatus) -> String {
         let why = status.failing.as_deref().unwrap_or("the loop does not turn");
         out.push_str(&format!("What is shown may be old: {why}; see `pitlane status`.\n"));
     }
-    status.alerts_unseen.iter().for_each(|why| out.push_str(&format_incomplete_alerts(why)));
+    status.alerts_unseen.iter().for_each(|why| out.push_str(&format_incomplete_alert_list_warning(why)));
     out.push_str(&format_alert_lines(status));
     if out.is_empty() { "Nothing fails, and every alert leads to a node.\n".to_owned() } else { out }
 }
 
-fn format_incomplete_alerts(why: &str) -> String {
-    format!("Not all alerts are known: {}.\n", one_line(why))
+fn format_incomplete_alert_list_warning(why: &str) -> String {
+    format!("Not all alerts are known: {}.\n", join_into_one_line(why))
 }
 
 /// Lists firing faults, alerts that map to no node, and the number of unreadable deliveries.
@@ -292,7 +293,11 @@ pub(crate) fn format_case(view: &CaseView) -> String {
     let mut out =
         format!("Case {} of {}: {}, {}\n", case.id, case.node, case.phase.name(), format_age(now, case.phase.since()));
     if let Some(wait) = &case.wait {
-        out.push_str(&format!("Waits: {}.\n       {}\n", one_line(&wait.to_string()), wait.remedy_for_case(case.id)));
+        out.push_str(&format!(
+            "Waits: {}.\n       {}\n",
+            join_into_one_line(&wait.to_string()),
+            wait.remedy_for_case(case.id)
+        ));
     }
     if let Some(took) = &case.took {
         out.push_str(&format!("Drain: {took}.\n"));

@@ -14,7 +14,7 @@ const SAME_KIND_MAX: usize = 3;
 
 /// Formats a verdict to fit on one screen. `extra_options` are the command-line options to repeat in the suggested
 /// `--all` command.
-pub(crate) fn format_verdict_summary(verdict: &Verdict, extra_options: &str) -> String {
+pub(crate) fn format_verdict_summary(verdict: &Verdict, cli_options_to_repeat: &str) -> String {
     let clear = verdict.is_clear();
     let mut out = format_headline(verdict);
     let mut rows = plain_table();
@@ -29,7 +29,7 @@ pub(crate) fn format_verdict_summary(verdict: &Verdict, extra_options: &str) -> 
     if !rows.is_empty() {
         out.push_str(&format!("\n{}", render_table(rows)));
     }
-    out.push_str(&format!("\n{}\n", summarize_other_checks(verdict, clear, extra_options)));
+    out.push_str(&format!("\n{}\n", summarize_unlisted_checks(verdict, clear, cli_options_to_repeat)));
     out
 }
 
@@ -83,7 +83,7 @@ impl MergedCause {
     fn from_wait(wait: &Wait) -> Self {
         let (key, sources, text) = match wait {
             Wait::CannotSee { source, why } => (why.to_string(), vec![*source], why.to_string()),
-            other => (other.subject(), Vec::new(), other.to_string()),
+            other => (other.deduplication_key(), Vec::new(), other.to_string()),
         };
         Self { key, kind: wait.name(), sources, text, remedies: Vec::new(), checks: Vec::new() }
     }
@@ -136,7 +136,7 @@ fn push_unique<T: PartialEq>(items: &mut Vec<T>, item: T) {
 }
 
 /// Counts the checks that were not listed: `The other checks: 12 pass, 1 warn (mds), 3 n/a.`
-fn summarize_other_checks(verdict: &Verdict, verdict_is_clear: bool, extra_options: &str) -> String {
+fn summarize_unlisted_checks(verdict: &Verdict, verdict_is_clear: bool, cli_options_to_repeat: &str) -> String {
     let mut counted = Vec::new();
     for answer in [CheckAnswer::Pass, CheckAnswer::Warn, CheckAnswer::NotApplicable] {
         let names: Vec<String> = checks_with_answer(verdict, answer).map(|check| check.name.to_string()).collect();
@@ -148,7 +148,7 @@ fn summarize_other_checks(verdict: &Verdict, verdict_is_clear: bool, extra_optio
         }
     }
     let counted = if counted.is_empty() { "none".to_owned() } else { counted.join(", ") };
-    format!("The other checks: {counted}. Each of them: pitlane check {} --all{extra_options}", verdict.node)
+    format!("The other checks: {counted}. Each of them: pitlane check {} --all{cli_options_to_repeat}", verdict.node)
 }
 
 /// Shows how each guest could be restored if it were lost now.
@@ -177,11 +177,11 @@ mod tests {
 
     use super::*;
 
-    fn test_check(name: CheckName, answer: CheckAnswer, reasons: Vec<Wait>) -> VerdictCheck {
+    fn sample_verdict_check(name: CheckName, answer: CheckAnswer, reasons: Vec<Wait>) -> VerdictCheck {
         VerdictCheck { name, answer, reading: String::new(), age: None, reasons }
     }
 
-    fn test_verdict(checks: Vec<VerdictCheck>) -> Verdict {
+    fn sample_verdict(checks: Vec<VerdictCheck>) -> Verdict {
         Verdict { node: "pve3".into(), at: pitlane_model::time::Time::UNIX_EPOCH, checks, cards: Vec::new() }
     }
 
@@ -193,11 +193,11 @@ mod tests {
         };
         let restarts = (101..=105).map(|guest| Wait::ContainerRestarts { guest: GuestId(guest) }).collect();
         let out = format_verdict_summary(
-            &test_verdict(vec![
-                test_check(CheckName::Quorum, CheckAnswer::Unknown, silent(ReadingSource::Cluster)),
-                test_check(CheckName::Ha, CheckAnswer::Unknown, silent(ReadingSource::Ha)),
-                test_check(CheckName::Guests, CheckAnswer::Block, restarts),
-                test_check(CheckName::Mds, CheckAnswer::Pass, Vec::new()),
+            &sample_verdict(vec![
+                sample_verdict_check(CheckName::Quorum, CheckAnswer::Unknown, silent(ReadingSource::Cluster)),
+                sample_verdict_check(CheckName::Ha, CheckAnswer::Unknown, silent(ReadingSource::Ha)),
+                sample_verdict_check(CheckName::Guests, CheckAnswer::Block, restarts),
+                sample_verdict_check(CheckName::Mds, CheckAnswer::Pass, Vec::new()),
             ]),
             "",
         );
@@ -219,8 +219,10 @@ mod tests {
     #[test]
     fn warnings_are_listed_when_the_verdict_is_yes() {
         let warns = vec![Wait::ContainerRestarts { guest: GuestId(101) }];
-        let out =
-            format_verdict_summary(&test_verdict(vec![test_check(CheckName::Guests, CheckAnswer::Warn, warns)]), "");
+        let out = format_verdict_summary(
+            &sample_verdict(vec![sample_verdict_check(CheckName::Guests, CheckAnswer::Warn, warns)]),
+            "",
+        );
         assert!(out.starts_with("YES, pve3 may leave now.\n\nwarn  container 101"), "{out}");
     }
 }

@@ -9,7 +9,9 @@ use pitlane_model::time::Period;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::connection::{ClientCertificateSettings, LoginSettings, check_login, check_tls_keys};
+use super::connection::{
+    ClientCertificateSettings, LoginSettings, report_login_setting_mistakes, report_tls_setting_mistakes,
+};
 use super::files::Pem;
 use super::formats::{AlertmanagerUrl, Sha256};
 use super::section::SectionChecker;
@@ -100,14 +102,14 @@ impl SilenceSettings {
 }
 
 /// Checks the rules that span several keys of `prometheus` and `alertmanager`.
-pub(crate) fn check_alarm_sections(checker: &mut SectionChecker) {
+pub(crate) fn report_alarm_section_mistakes(checker: &mut SectionChecker) {
     if let Some(mut prometheus) = checker.subsection("prometheus") {
-        check_login(&mut prometheus, "url");
-        check_tls_keys(&mut prometheus, "fingerprint");
+        report_login_setting_mistakes(&mut prometheus, "url");
+        report_tls_setting_mistakes(&mut prometheus, "fingerprint");
     }
     let Some(mut alertmanager) = checker.subsection("alertmanager") else { return };
-    check_login(&mut alertmanager, "urls");
-    check_tls_keys(&mut alertmanager, "fingerprints");
+    report_login_setting_mistakes(&mut alertmanager, "urls");
+    report_tls_setting_mistakes(&mut alertmanager, "fingerprints");
     let Some(mut silences) = alertmanager.subsection("silences") else { return };
     for (i, name) in silences.get_list("alertnames").iter().enumerate() {
         if let Some(name) = name.as_str().filter(|name| !is_alert_name(name)) {

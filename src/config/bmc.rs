@@ -50,17 +50,17 @@ pub struct BmcNode {
 }
 
 /// Checks the rules that span several keys of `bmc`.
-pub(crate) fn check_bmc_section(bmc: &mut SectionChecker) {
+pub(crate) fn report_bmc_section_mistakes(bmc: &mut SectionChecker) {
     for name in bmc.child_keys("nodes") {
         let Some(mut node) = bmc.subsection(&format!("nodes.{name}")) else { continue };
-        node.require_one_of(&["redfish", "ipmi"]);
-        node.forbid_both("ca_file", "fingerprint");
+        node.report_unless_exactly_one_key_set(&["redfish", "ipmi"]);
+        node.report_if_both_keys_set("ca_file", "fingerprint");
         for (here, other, keys) in [
             ("redfish", "ipmi", &["workarounds", "cipher_suite"][..]),
             ("ipmi", "redfish", &["ca_file", "fingerprint", "system"]),
         ] {
             for key in keys {
-                if node.is_written(here) && node.has_valid(key) {
+                if node.is_key_in_file(here) && node.has_valid_value(key) {
                     node.report_mistake(key, format!("it belongs to {other}; take it out"));
                 }
             }

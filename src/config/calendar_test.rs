@@ -46,15 +46,15 @@ pub struct ExpectedOpening {
 pub fn parse_calendar_tests(text: &str, mistakes: &mut Mistakes) -> Option<CalendarTests> {
     let before = mistakes.as_slice().len();
     let document = parse_document::<CalendarTests>(text, mistakes)?;
-    require_expectations(&mut SectionChecker::for_document(&document, mistakes), "{open: true}");
+    report_tests_without_expectations(&mut SectionChecker::for_document(&document, mistakes), "{open: true}");
     document.deserialize_if_valid(mistakes).filter(|_| mistakes.as_slice().len() == before)
 }
 
 /// Reports every test without an expectation, because such a test cannot fail.
-pub(crate) fn require_expectations(checker: &mut SectionChecker, example: &str) {
+pub(crate) fn report_tests_without_expectations(checker: &mut SectionChecker, example: &str) {
     for i in 0..checker.get_list("tests").len() {
         let key = format!("tests.{i}.expect");
-        if checker.has_valid(&key) && checker.child_keys(&key).is_empty() {
+        if checker.has_valid_value(&key) && checker.child_keys(&key).is_empty() {
             checker.report_mistake(
                 &key,
                 format!("this test expects nothing and cannot fail; write for example {example}"),

@@ -30,9 +30,9 @@ pub(crate) struct CalendarSet {
 impl CalendarSet {
     /// Parses `(name, text)` pairs and reports their mistakes. A text of `None` means that the file was unreadable,
     /// which was already reported.
-    pub(crate) fn from_files(files: &[(String, Option<String>)], mistakes: &mut Mistakes) -> Self {
+    pub(crate) fn from_files(file_names_and_texts: &[(String, Option<String>)], mistakes: &mut Mistakes) -> Self {
         let mut all = Self::default();
-        for (name, text) in files {
+        for (name, text) in file_names_and_texts {
             mistakes.switch_to_file(name);
             let Some(calendar) = text.as_ref().and_then(|text| parse_calendar(text, mistakes)) else {
                 let file = name.rsplit('/').next().unwrap_or_default();
@@ -78,7 +78,7 @@ impl CalendarSet {
 pub fn parse_calendar(text: &str, mistakes: &mut Mistakes) -> Option<Calendar> {
     let before = mistakes.as_slice().len();
     let mut document = parse_document::<Calendar>(text, mistakes)?;
-    check_calendar(&mut SectionChecker::for_document(&document, mistakes));
+    report_calendar_mistakes(&mut SectionChecker::for_document(&document, mistakes));
     if mistakes.as_slice().len() > before {
         return None;
     }
@@ -91,7 +91,7 @@ pub fn parse_calendar(text: &str, mistakes: &mut Mistakes) -> Option<Calendar> {
 }
 
 /// Checks the rules that span several keys of a calendar file.
-fn check_calendar(checker: &mut SectionChecker) {
+fn report_calendar_mistakes(checker: &mut SectionChecker) {
     for list in ["open", "also_open"] {
         for i in 0..checker.get_list(list).len() {
             let time = |key: &str| checker.get::<ClockTime>(&format!("{list}.{i}.{key}"));
@@ -122,7 +122,9 @@ fn check_calendar(checker: &mut SectionChecker) {
         }
     }
     // An invalid list does not count as empty here, because its mistake was already reported.
-    let none = |list: &str| checker.get_list(list).is_empty() && (checker.has_valid(list) || !checker.is_written(list));
+    let none = |list: &str| {
+        checker.get_list(list).is_empty() && (checker.has_valid_value(list) || !checker.is_key_in_file(list))
+    };
     if none("open") && none("also_open") {
         let text = "this calendar never opens, so nothing that names it would ever begin; add a window: open: [{days: [mon, \
                     tue, wed, thu, fri], from: 07:00, to: 17:00}]";

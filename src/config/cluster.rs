@@ -125,27 +125,27 @@ fn default_ceph_client_name() -> String {
 }
 
 /// Checks the rules that span several keys of `proxmox`, `hand` and `ceph`.
-pub(crate) fn check_cluster_sections(checker: &mut SectionChecker) {
+pub(crate) fn report_cluster_section_mistakes(checker: &mut SectionChecker) {
     if let Some(mut proxmox) = checker.subsection("proxmox") {
-        check_proxmox(&mut proxmox);
+        report_proxmox_section_mistakes(&mut proxmox);
     }
     if let Some(mut helper) = checker.subsection("hand") {
-        helper.require_unique("members", "node");
-        if helper.has_valid("work_key") && helper.get_str("work_key") == helper.get_str("key") {
+        helper.report_duplicate_values_in_list("members", "node");
+        if helper.has_valid_value("work_key") && helper.get_str("work_key") == helper.get_str("key") {
             helper
                 .report_mistake("work_key", "a key has one forced command; make a second key (docs/ROUNDS-ACCESS.md)");
         }
     }
-    if checker.get_str("ceph.setup") == Some("none") && checker.has_valid("ceph.client") {
+    if checker.get_str("ceph.setup") == Some("none") && checker.has_valid_value("ceph.client") {
         checker.report_mistake("ceph.client", "ceph.setup is none; take the client out, or declare the setup");
     }
 }
 
-fn check_proxmox(proxmox: &mut SectionChecker) {
-    proxmox.require_one_of(&["token_file", "token_env"]);
-    proxmox.forbid_both("ca_file", "fingerprints");
-    proxmox.require_unique("endpoints", "node");
-    proxmox.require_unique("endpoints", "url");
+fn report_proxmox_section_mistakes(proxmox: &mut SectionChecker) {
+    proxmox.report_unless_exactly_one_key_set(&["token_file", "token_env"]);
+    proxmox.report_if_both_keys_set("ca_file", "fingerprints");
+    proxmox.report_duplicate_values_in_list("endpoints", "node");
+    proxmox.report_duplicate_values_in_list("endpoints", "url");
     for key in ["token_file", "token_env"] {
         if proxmox.get_str(key).is_some_and(|token| !is_api_token(token)) {
             proxmox.report_mistake(key, "what it holds is no API token; it must be one line, USER@REALM!NAME=UUID");
@@ -153,7 +153,8 @@ fn check_proxmox(proxmox: &mut SectionChecker) {
     }
     let pinned = proxmox.child_keys("fingerprints");
     let endpoints = proxmox.get_list("endpoints").iter().filter_map(|endpoint| endpoint["node"].as_str());
-    for node in endpoints.filter(|node| proxmox.has_valid("fingerprints") && !pinned.contains(node)).collect::<Vec<_>>()
+    for node in
+        endpoints.filter(|node| proxmox.has_valid_value("fingerprints") && !pinned.contains(node)).collect::<Vec<_>>()
     {
         let text = format!("none for {node}, so it could not be trusted; add one, or take it out of endpoints");
         proxmox.report_mistake("fingerprints", text);

@@ -37,20 +37,20 @@ pub struct ClientCertificateSettings {
 }
 
 /// Checks the keys of [`LoginSettings`]. The key `url_key` holds the server's address, or a list of them.
-pub(super) fn check_login(section: &mut SectionChecker, url_key: &str) {
-    section.require_https_for_secrets(url_key, &["token_file", "password_file"]);
-    section.require_both_or_none("user", "password_file");
-    section.forbid_both("user", "token_file");
+pub(super) fn report_login_setting_mistakes(section: &mut SectionChecker, url_key: &str) {
+    section.report_secrets_sent_without_https(url_key, &["token_file", "password_file"]);
+    section.report_if_only_one_key_set("user", "password_file");
+    section.report_if_both_keys_set("user", "token_file");
 }
 
 /// Checks that `cert_file` and `key_file` are set together and match. Also checks that `ca_file` and the fingerprint
 /// are not both set.
-pub(super) fn check_tls_keys(section: &mut SectionChecker, fingerprint_key: &str) {
-    section.require_both_or_none("cert_file", "key_file");
+pub(super) fn report_tls_setting_mistakes(section: &mut SectionChecker, fingerprint_key: &str) {
+    section.report_if_only_one_key_set("cert_file", "key_file");
     if let (Some(cert), Some(key)) = (section.get_str("cert_file"), section.get_str("key_file"))
         && let Err(why) = pem::validate_key_pair(cert, key)
     {
         section.report_mistake("key_file", why);
     }
-    section.forbid_both("ca_file", fingerprint_key);
+    section.report_if_both_keys_set("ca_file", fingerprint_key);
 }

@@ -148,21 +148,21 @@ fn find_part_class(class_name: &str) -> Option<&'static PartClass> {
 }
 
 /// The labels that may name a part of this class, in order of preference.
-pub fn component_labels(class_name: &str) -> Option<&'static [&'static str]> {
+pub fn alert_labels_naming_component(class_name: &str) -> Option<&'static [&'static str]> {
     find_part_class(class_name).map(|class| class.labels)
 }
 
 /// The queries that show whether a part of this class is healthy.
-pub(crate) fn health_queries(class_name: &str) -> Vec<String> {
+pub(crate) fn part_health_promql_queries(class_name: &str) -> Vec<String> {
     find_part_class(class_name)
         .into_iter()
         .flat_map(|class| class.queries)
-        .map(|query| expand_selectors(query))
+        .map(|query| add_placeholders_to_promql_selectors(query))
         .collect()
 }
 
 /// Expands `{type="Memory", name}` to `{type="Memory", node="{{ node }}", name="{{ component }}"}`.
-fn expand_selectors(query: &str) -> String {
+fn add_placeholders_to_promql_selectors(query: &str) -> String {
     let mut text = String::new();
     for piece in query.split_inclusive('}') {
         let Some((before, selector)) = piece.strip_suffix('}').and_then(|piece| piece.rsplit_once('{')) else {
@@ -182,16 +182,16 @@ fn expand_selectors(query: &str) -> String {
 
 /// The sensor query that applies if the policy sets none. `None` if no source covers this class.
 pub(crate) fn default_sensor_query(class: &str) -> Option<SensorQuery> {
-    usable_sensor_query(class, SensorQuery { promql: health_queries(class), bmc: true })
+    sensor_query_if_usable_for_class(class, SensorQuery { promql: part_health_promql_queries(class), bmc: true })
 }
 
 /// Returns `sensor` if it has at least one source that can judge a part of this class.
-pub(crate) fn usable_sensor_query(class: &str, sensor: SensorQuery) -> Option<SensorQuery> {
-    (!sensor.promql.is_empty() || sensor.bmc && is_listed_by_bmc(class)).then_some(sensor)
+pub(crate) fn sensor_query_if_usable_for_class(class: &str, sensor: SensorQuery) -> Option<SensorQuery> {
+    (!sensor.promql.is_empty() || sensor.bmc && is_part_class_listed_by_bmc(class)).then_some(sensor)
 }
 
 /// Whether BMCs list parts of this class.
-pub fn is_listed_by_bmc(class: &str) -> bool {
+pub fn is_part_class_listed_by_bmc(class: &str) -> bool {
     matches!(class, "fan" | "temperature" | "psu" | "power" | "ecc" | "memory" | "disk" | "nic" | "cpu")
 }
 
@@ -203,13 +203,13 @@ mod tests {
     fn a_class_without_any_source_has_no_sensor() {
         assert_eq!(default_sensor_query("manual"), None);
         assert!(default_sensor_query("power").is_some(), "a BMC knows it");
-        assert_eq!(usable_sensor_query("raid", SensorQuery { promql: Vec::new(), bmc: true }), None);
+        assert_eq!(sensor_query_if_usable_for_class("raid", SensorQuery { promql: Vec::new(), bmc: true }), None);
     }
 
     #[test]
     fn a_query_names_the_node_and_its_part() {
         assert_eq!(
-            expand_selectors(r#"(x{type="Memory", name} >= 0) == bool 0 and y{node}[1h]"#),
+            add_placeholders_to_promql_selectors(r#"(x{type="Memory", name} >= 0) == bool 0 and y{node}[1h]"#),
             r#"(x{type="Memory", node="{{ node }}", name="{{ component }}"} >= 0) == bool 0 and y{node="{{ node }}"}[1h]"#
         );
     }

@@ -137,20 +137,20 @@ pub struct SharedBudgetSettings {
 }
 
 /// Checks the rules that hold for every configuration file, whether of a cluster or of a fleet.
-pub(crate) fn check_config_file(document: &CheckedDocument, mistakes: &mut Mistakes) {
+pub(crate) fn report_general_config_mistakes(document: &CheckedDocument, mistakes: &mut Mistakes) {
     let file = &mut SectionChecker::for_document(document, mistakes);
-    check_cluster_name(file);
-    cluster::check_cluster_sections(file);
-    alarms::check_alarm_sections(file);
-    notify::check_notify_section(file);
-    customers::check_customers_section(file);
-    store::check_store_section(file);
+    report_missing_or_invalid_cluster_name(file);
+    cluster::report_cluster_section_mistakes(file);
+    alarms::report_alarm_section_mistakes(file);
+    notify::report_notify_section_mistakes(file);
+    customers::report_customers_section_mistakes(file);
+    store::report_store_section_mistakes(file);
     for (key, check) in [
-        ("self", own_location::check_self_section as fn(&mut SectionChecker)),
-        ("tickets", tickets::check_tickets_section),
-        ("bmc", bmc::check_bmc_section),
-        ("http", http::check_http_section),
-        ("public", status_page::check_public_section),
+        ("self", own_location::report_own_location_mistakes as fn(&mut SectionChecker)),
+        ("tickets", tickets::report_tickets_section_mistakes),
+        ("bmc", bmc::report_bmc_section_mistakes),
+        ("http", http::report_http_section_mistakes),
+        ("public", status_page::report_status_page_section_mistakes),
     ] {
         if let Some(mut section) = file.subsection(key) {
             check(&mut section);
@@ -160,14 +160,14 @@ pub(crate) fn check_config_file(document: &CheckedDocument, mistakes: &mut Mista
 
 /// Requires a cluster name if tickets or silences are configured, because they are looked up by that name. The name
 /// must be safe to use in every query language.
-fn check_cluster_name(file: &mut SectionChecker) {
+fn report_missing_or_invalid_cluster_name(file: &mut SectionChecker) {
     let tickets = file.get_str("tickets.kind").is_some_and(|kind| kind != "board");
     let user = if tickets { "tickets" } else { "alertmanager.silences" };
-    if !file.has_valid(user) {
+    if !file.has_valid_value(user) {
         return;
     }
     match file.get_str("name") {
-        None if !file.is_written("name") => {
+        None if !file.is_key_in_file("name") => {
             file.report_mistake(
                 user,
                 "name is missing, by which ours are found again; write the one that pvecm status shows",

@@ -85,7 +85,7 @@ impl From<String> for ResolvedReference {
 ///
 /// # Errors
 /// The reference cannot be resolved; the message says what to write instead.
-pub(crate) fn resolve_reference(
+pub(crate) fn resolve_file_or_env_reference(
     key: &str,
     format: &str,
     name: &str,
@@ -108,8 +108,9 @@ pub(crate) fn resolve_reference(
         }
         "secret-file" => {
             let text = read()?;
-            let secret = require_single_line(text.trim()).map_err(|why| format!("{shown} {why}"))?;
-            let warning = describe_paste_debris(secret).map(|what| format!("{shown} {what}; it is sent as it stands"));
+            let secret = validate_single_line_secret(text.trim()).map_err(|why| format!("{shown} {why}"))?;
+            let warning =
+                describe_stray_text_in_secret(secret).map(|what| format!("{shown} {what}; it is sent as it stands"));
             return Ok(ResolvedReference { text: secret.to_owned(), warning });
         }
         "password-file" => return parse_password(read()?.trim_end_matches(['\r', '\n']), &path),
@@ -126,7 +127,7 @@ pub(crate) fn resolve_reference(
             };
         }
         "certificate-path" => pem::validate_certificates(&read_pem(&path)?, &path).map(|()| None)?,
-        "chain-path" => pem::validate_chain_with_warning(&read_pem(&path)?, &path)?,
+        "chain-path" => pem::validate_certificate_chain_returning_warning(&read_pem(&path)?, &path)?,
         "key-path" => pem::validate_private_key(&read_pem(&path)?, &path).map(|()| None)?,
         "ssh-key-path" | "known-hosts-path" => {
             let bytes = read_bytes(&path, MAX_FILE_BYTES).map_err(|why| why.to_string())?;
@@ -168,7 +169,7 @@ pub fn read_secret(path: &Path) -> Result<String, String> {
 /// quote.
 fn parse_password(text: &str, path: &Path) -> Result<ResolvedReference, String> {
     let shown = path.display();
-    let password = require_single_line(text).map_err(|why| format!("{shown} {why}"))?;
+    let password = validate_single_line_secret(text).map_err(|why| format!("{shown} {why}"))?;
     Ok(ResolvedReference {
         text: password.to_owned(),
         warning: describe_invisible_char(password).map(|what| format!("{shown} {what}")),
@@ -177,14 +178,14 @@ fn parse_password(text: &str, path: &Path) -> Result<ResolvedReference, String> 
 
 /// Accepts only a bare token, without quotes or a prefix.
 fn parse_secret(text: &str) -> Result<String, String> {
-    let secret = require_single_line(text.trim())?;
-    describe_paste_debris(secret).map_or_else(|| Ok(secret.to_owned()), Err)
+    let secret = validate_single_line_secret(text.trim())?;
+    describe_stray_text_in_secret(secret).map_or_else(|| Ok(secret.to_owned()), Err)
 }
 
 /// Extracts a Proxmox API token. Its form is known, so text that was pasted along with it is stripped, with a warning.
 fn parse_api_token(text: &str, source_name: &str) -> Result<ResolvedReference, String> {
-    let line = require_single_line(text.trim()).map_err(|why| format!("{source_name} {why}"))?;
-    let Some(warning) = describe_paste_debris(line) else { return Ok(line.to_owned().into()) };
+    let line = validate_single_line_secret(text.trim()).map_err(|why| format!("{source_name} {why}"))?;
+    let Some(warning) = describe_stray_text_in_secret(line) else { return Ok(line.to_owned().into()) };
     let around = |c: char| QUOTES.contains(&c) || is_deceptive_char(c);
     let last = line.split_whitespace().next_back().unwrap_or_default().trim_matches(around);
     let (user, rest) = last.split_once('!').unwrap_or((last, ""));
@@ -198,7 +199,7 @@ fn parse_api_token(text: &str, source_name: &str) -> Result<ResolvedReference, S
 const QUOTES: [char; 8] = ['"', '\'', '`', '“', '”', '„', '‘', '’'];
 
 /// Detects text that was pasted along with a token: quotes, a variable name or a header.
-fn describe_paste_debris(secret: &str) -> Option<String> {
+fn describe_stray_text_in_secret(secret: &str) -> Option<String> {
     if let Some(what) = describe_invisible_char(secret) {
         return Some(what);
     }
@@ -224,7 +225,7 @@ fn describe_invisible_char(secret: &str) -> Option<String> {
     Some(format!("holds an invisible character at column {}, {text}", at + 1))
 }
 
-fn require_single_line(secret: &str) -> Result<&str, String> {
+fn validate_single_line_secret(secret: &str) -> Result<&str, String> {
     if secret.is_empty() || secret.contains(|c: char| c.is_control() && c != '\t') {
         return Err("must hold one line, the secret alone".to_owned());
     }
@@ -270,7 +271,7 @@ pub fn read_piped_text(input: impl Read, max_bytes: u64) -> Result<String, ReadT
 pub fn read_text_or_report(path: &Path, reference_position: SourcePosition, mistakes: &mut Mistakes) -> Option<String> {
     match read_text(path) {
         Ok(text) => return Some(text),
-        Err(ReadTextError::Encoding(_, at)) => mistakes.with_file(path, |mistakes| {
+        Err(ReadTextError::Encoding(_, at)) => mistakes.with_mistakes_attributed_to_file(path, |mistakes| {
             mistakes.add_mistake(SourcePosition { line: at.line, column: at.column }, at.to_string());
         }),
         Err(why) => mistakes.add_mistake(reference_position, why.to_string()),
@@ -319,7 +320,7 @@ pub(crate) fn is_yaml(path: &Path) -> bool {
 
 /// Finds files that are skipped only because of their suffix, each with a message that gives the right name: `fan.yml`,
 /// `fan.YAML`, and `fan.yaml.txt`, which Windows shows as `fan.yaml`.
-pub(crate) fn find_misnamed_files(paths: &[PathBuf]) -> impl Iterator<Item = (&Path, String)> {
+pub(crate) fn misnamed_yaml_files_with_messages(paths: &[PathBuf]) -> impl Iterator<Item = (&Path, String)> {
     paths.iter().filter(|path| !is_yaml(path)).filter_map(|path| {
         let name = path.file_name()?.to_str()?;
         let lower = name.to_ascii_lowercase();

@@ -13,7 +13,7 @@ use pitlane_model::rules::shared_budget::{CountedNodes, SharedBudget, SharedBudg
 use super::file::{ConfigFile, SharedBudgetSettings};
 use super::files;
 use super::formats::validate_cluster_name;
-use super::load::{ClusterConfig, build_cluster_config, read_config_document, reject_fleet_keys};
+use super::load::{ClusterConfig, build_cluster_config, read_config_document, report_fleet_keys_in_cluster_file};
 use super::mistakes::{Mistakes, SourcePosition};
 use super::reader::CheckedDocument;
 use super::section::SectionChecker;
@@ -38,7 +38,7 @@ pub enum ServiceConfig {
 }
 
 impl ServiceConfig {
-    pub fn process_config(&self) -> &ClusterConfig {
+    pub fn process_wide_config(&self) -> &ClusterConfig {
         match self {
             Self::Single(config) | Self::Fleet { front: config, .. } => config,
         }
@@ -59,7 +59,7 @@ impl ServiceConfig {
         let named = self.clusters().iter().find(|config| name.is_some() && config.cluster.as_deref() == name);
         match (self, name) {
             (Self::Single(config), None) => Ok(config),
-            (Self::Single(_), Some(name)) => named.ok_or_else(|| single_cluster_error(name)),
+            (Self::Single(_), Some(name)) => named.ok_or_else(|| wrong_single_cluster_name_message(name)),
             (Self::Fleet { .. }, Some(name)) => {
                 named.ok_or_else(|| format!("there is no cluster {name}; there are {}", self.format_cluster_names()))
             }
@@ -75,7 +75,7 @@ impl ServiceConfig {
     }
 }
 
-pub(crate) fn single_cluster_error(name: &str) -> String {
+pub(crate) fn wrong_single_cluster_name_message(name: &str) -> String {
     format!("there is one cluster, and its name is not {name}; leave --cluster out")
 }
 
@@ -94,7 +94,7 @@ pub fn load_service_config(path: &Path) -> Result<ServiceConfig, Mistakes> {
         if document.json.get("clusters").is_some() {
             return load_fleet(document, &mut mistakes);
         }
-        reject_fleet_keys(&document, &mut mistakes);
+        report_fleet_keys_in_cluster_file(&document, &mut mistakes);
         build_cluster_config(document, &mut mistakes).map(|config| ServiceConfig::Single(Box::new(config)))
     });
     mistakes.into_result(service)
@@ -111,7 +111,7 @@ fn load_fleet(document: CheckedDocument, mistakes: &mut Mistakes) -> Option<Serv
     let paths = files::list_dir(dir)
         .map_err(|why| file.report_mistake("clusters", format!("cannot read {}: {why}", dir.display())))
         .ok()?;
-    for (path, text) in files::find_misnamed_files(&paths) {
+    for (path, text) in files::misnamed_yaml_files_with_messages(&paths) {
         // A file like `paris.yml` was probably meant to be loaded, so it is reported as a mistake. A file like
         // `paris.yaml.txt` may be a backup copy, so it causes only a note.
         match path.extension().is_some_and(|ending| ending == "yml") {
@@ -125,21 +125,22 @@ fn load_fleet(document: CheckedDocument, mistakes: &mut Mistakes) -> Option<Serv
         return None;
     }
     let names: BTreeSet<&ClusterName> = files.iter().map(|(name, _)| name).collect();
-    check_shared_budgets(file, &names);
+    report_shared_budget_mistakes(file, &names);
     // Read the budgets separately, so that they are available even if the rest of the file is invalid.
     let budgets: Vec<SharedBudgetSettings> = file.get("shared_budgets").unwrap_or_default();
     let (path, place) = (PathBuf::from(mistakes.current_file()), document.root.nearest_node("clusters").place);
     let front = build_cluster_config(document, mistakes);
     if let Some(front) = &front {
-        check_token_clusters(front, &names, &path, mistakes);
+        report_tokens_for_unknown_clusters(front, &names, &path, mistakes);
     }
     let mut clusters: Vec<(&ClusterName, &Path, ClusterConfig)> = Vec::new();
     for (name, file) in &files {
-        let config = mistakes.with_file(&path, |mistakes| load_fleet_cluster(name, file, place, mistakes));
+        let config = mistakes
+            .with_mistakes_attributed_to_file(&path, |mistakes| load_fleet_cluster(name, file, place, mistakes));
         clusters.extend(config.map(|config| (name, file.as_path(), config)));
     }
-    check_duplicate_endpoints(&clusters, mistakes);
-    check_duplicate_status_pages(&clusters, mistakes);
+    report_duplicate_endpoints(&clusters, mistakes);
+    report_duplicate_status_pages(&clusters, mistakes);
     let front = front?;
     let clusters = clusters.into_iter().map(|(name, _, mut config)| {
         config.rules.shared = shared_budget_rules(name, &budgets);
@@ -173,11 +174,11 @@ fn load_fleet_cluster(
         file.report_mistake("name", format!("it is {written}, and the file is {name}.yaml; give both the same name"));
     }
     for key in FLEET_ONLY_KEYS {
-        if file.has_valid(key) {
+        if file.has_valid_value(key) {
             file.report_mistake(key, "it counts for all clusters, so it belongs in the fleet's file");
         }
     }
-    if file.has_valid("mapping.clusters") {
+    if file.has_valid_value("mapping.clusters") {
         file.report_mistake("mapping.clusters", "a fleet tells alerts apart by its clusters' names; leave it out");
     }
     if let Some(json) = document.json.as_object_mut() {
@@ -222,8 +223,8 @@ fn shared_budget_rules(cluster: &ClusterName, budgets: &[SharedBudgetSettings]) 
     (!budgets.is_empty()).then(|| SharedBudgetRules { cluster: cluster.clone(), budgets })
 }
 
-fn check_shared_budgets(file: &mut SectionChecker, cluster_names: &BTreeSet<&ClusterName>) {
-    file.require_unique("shared_budgets", "name");
+fn report_shared_budget_mistakes(file: &mut SectionChecker, cluster_names: &BTreeSet<&ClusterName>) {
+    file.report_duplicate_values_in_list("shared_budgets", "name");
     for i in 0..file.get_list("shared_budgets").len() {
         let here = format!("shared_budgets.{i}");
         let whole: Vec<ClusterName> = file.get(&format!("{here}.clusters")).unwrap_or_default();
@@ -242,7 +243,7 @@ fn check_shared_budgets(file: &mut SectionChecker, cluster_names: &BTreeSet<&Clu
 
 /// Reports an endpoint in two cluster files, most likely from a copied file. Two controllers for one cluster would undo
 /// each other's work.
-fn check_duplicate_endpoints(clusters: &[(&ClusterName, &Path, ClusterConfig)], mistakes: &mut Mistakes) {
+fn report_duplicate_endpoints(clusters: &[(&ClusterName, &Path, ClusterConfig)], mistakes: &mut Mistakes) {
     let mut known: BTreeMap<&str, &ClusterName> = BTreeMap::new();
     for (name, file, config) in clusters {
         for endpoint in config.proxmox.iter().flat_map(|proxmox| &proxmox.endpoints) {
@@ -259,21 +260,23 @@ fn check_duplicate_endpoints(clusters: &[(&ClusterName, &Path, ClusterConfig)], 
 }
 
 /// Reports clusters that share the listen address or URL of a status page.
-fn check_duplicate_status_pages(clusters: &[(&ClusterName, &Path, ClusterConfig)], mistakes: &mut Mistakes) {
+fn report_duplicate_status_pages(clusters: &[(&ClusterName, &Path, ClusterConfig)], mistakes: &mut Mistakes) {
     let mut known = BTreeMap::new();
     for (name, file, config) in clusters {
         let Some(public) = &config.public else { continue };
         for (key, value) in [("listen", public.listen.to_string()), ("url", public.to_provider().url)] {
             if let Some(other) = known.insert(value.clone(), name) {
                 let text = format!("public.{key}: cluster {other} has {value} as well; give each its own");
-                mistakes.with_file(file, |mistakes| mistakes.add_mistake(SourcePosition::START, text));
+                mistakes.with_mistakes_attributed_to_file(file, |mistakes| {
+                    mistakes.add_mistake(SourcePosition::START, text)
+                });
             }
         }
     }
 }
 
 /// Reports tokens for clusters that do not exist. They grant nothing, and the name is most likely misspelt.
-fn check_token_clusters(
+fn report_tokens_for_unknown_clusters(
     fleet_config: &ClusterConfig,
     cluster_names: &BTreeSet<&ClusterName>,
     path: &Path,
@@ -283,7 +286,8 @@ fn check_token_clusters(
     for token in &fleet_config.tokens {
         for cluster in token.clusters.iter().flatten().filter(|name| !cluster_names.contains(name)) {
             let text = format!("the token of {} is for cluster {cluster}, which is not there", token.name);
-            mistakes.with_file(file, |mistakes| mistakes.add_mistake(SourcePosition::START, text));
+            mistakes
+                .with_mistakes_attributed_to_file(file, |mistakes| mistakes.add_mistake(SourcePosition::START, text));
         }
     }
 }

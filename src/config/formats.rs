@@ -16,7 +16,7 @@ use super::wall_time::WallTime;
 ///
 /// # Errors
 /// The value does not match its format; the message says what to write.
-pub(crate) fn convert_by_format(schema: &Value, value: Value) -> Result<Value, String> {
+pub(crate) fn convert_value_by_schema_format(schema: &Value, value: Value) -> Result<Value, String> {
     let format = schema["format"].as_str().unwrap_or_default();
     if format == "mbps" {
         return Ok(Value::from(value.as_u64().unwrap_or_default() * 125_000));
@@ -68,7 +68,7 @@ pub(crate) fn convert_by_format(schema: &Value, value: Value) -> Result<Value, S
 ///
 /// Such a value does not make the file invalid, because an older version may have accepted it. After an upgrade, a
 /// service with a node in maintenance must still start.
-pub(crate) fn correct_obvious_slip(schema: &Value, value: &Value) -> Option<(Value, String)> {
+pub(crate) fn correct_obvious_mistake_with_note(schema: &Value, value: &Value) -> Option<(Value, String)> {
     let text = value.as_str()?;
     let (corrected, why) = match schema["format"].as_str()? {
         // Read a small number without a unit as MiB, the unit that Proxmox uses. A size of 2048 cannot sensibly mean
@@ -97,7 +97,7 @@ fn clamp_duration_with_note(text: &str, schema: &Value) -> Option<(String, Strin
 
 /// Handles a URL that was copied from one of the system's web pages: returns the URL to use and a note.
 fn correct_page_url_with_note(text: &str, page_paths: &[Value]) -> Option<(String, String)> {
-    let base = base_url(text, page_paths);
+    let base = strip_query_and_page_paths(text, page_paths);
     let rest = text.strip_prefix(base).filter(|rest| !rest.trim_matches('/').is_empty())?;
     // The path looks like one of the system's web pages, but a proxy may really serve the system there. So keep the URL
     // and only add a note.
@@ -160,7 +160,7 @@ fn validate_url(text: &str, schema: &Value) -> Result<(), String> {
 }
 
 /// Strips the query, the fragment and known page paths from a URL.
-fn base_url<'a>(text: &'a str, page_paths: &[Value]) -> &'a str {
+fn strip_query_and_page_paths<'a>(text: &'a str, page_paths: &[Value]) -> &'a str {
     let mut base = text.split(['?', '#']).next().unwrap_or(text).trim_end_matches('/');
     while let Some(cut) = page_paths.iter().filter_map(Value::as_str).find_map(|page| base.strip_suffix(page)) {
         base = cut.trim_end_matches('/');
@@ -272,8 +272,8 @@ mod tests {
             ("mail-address", "a@example.org", json!("a@example.org"), "a <a@example.org>"),
         ] {
             let schema = json!({"format": format});
-            assert_eq!(convert_by_format(&schema, good.into()), Ok(read_as), "{format}");
-            let said = convert_by_format(&schema, bad.into()).expect_err(format);
+            assert_eq!(convert_value_by_schema_format(&schema, good.into()), Ok(read_as), "{format}");
+            let said = convert_value_by_schema_format(&schema, bad.into()).expect_err(format);
             assert!(said.contains("write"), "{said}");
         }
         assert_eq!(format_size(2 << 30), "2GiB");
@@ -283,7 +283,7 @@ mod tests {
     fn an_address_shows_no_password_and_has_its_keys_own_example() {
         let url = |text: &str| {
             let schema = json!({"format": "url", "examples": ["http://127.0.0.1:9090"]});
-            convert_by_format(&schema, text.into()).expect_err(text)
+            convert_value_by_schema_format(&schema, text.into()).expect_err(text)
         };
         assert!(url("https://root:secret@pve1:8006").contains("no user"));
         assert!(url("prometheus:9090").contains("example http://127.0.0.1:9090"));

@@ -16,8 +16,8 @@ use super::mistakes::closest_match;
 
 /// Collects the hints of all clusters. A hint that applies to all appears once; the others are prefixed with their
 /// cluster's name.
-pub fn service_hints(service: &ServiceConfig) -> Vec<String> {
-    let each: Vec<Vec<String>> = service.clusters().iter().map(cluster_hints).collect();
+pub fn config_hints_for_all_clusters(service: &ServiceConfig) -> Vec<String> {
+    let each: Vec<Vec<String>> = service.clusters().iter().map(config_hints_for_cluster).collect();
     let [first, others @ ..] = &each[..] else { return Vec::new() };
     let of_all = |hint: &String| others.iter().all(|other| other.contains(hint));
     let mut merged_hints: Vec<String> = first.iter().filter(|hint| of_all(hint)).cloned().collect();
@@ -29,13 +29,13 @@ pub fn service_hints(service: &ServiceConfig) -> Vec<String> {
     merged_hints
 }
 
-pub fn cluster_hints(config: &ClusterConfig) -> Vec<String> {
+pub fn config_hints_for_cluster(config: &ClusterConfig) -> Vec<String> {
     let mut hints = Vec::new();
     add_missing_setting_hints(config, &mut hints);
     add_node_name_hints(config, &mut hints);
     add_health_code_hints(config, &mut hints);
     add_secret_file_hints(config, &mut hints);
-    add_kill_file_hint(config, &mut hints);
+    add_missing_kill_file_dir_hint(config, &mut hints);
     hints.extend(config.notes.iter().map(ToString::to_string));
     hints
 }
@@ -181,7 +181,7 @@ fn is_quoted(text: &str) -> bool {
 
 /// Adds a hint if the kill file's directory is missing. Otherwise the operator would find out only in an emergency,
 /// when creating the file with `touch` fails.
-fn add_kill_file_hint(config: &ClusterConfig, hints: &mut Vec<String>) {
+fn add_missing_kill_file_dir_hint(config: &ClusterConfig, hints: &mut Vec<String>) {
     let dir = match config.kill_files.first().and_then(|file| file.parent()) {
         Some(dir) if !dir.as_os_str().is_empty() => dir,
         _ => Path::new("."),

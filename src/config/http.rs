@@ -73,7 +73,7 @@ struct TlsClient {
 
 impl TlsSettings {
     /// Pairs each name in a client certificate with the client that it identifies.
-    pub fn known_clients(&self) -> Vec<(String, KnownClient)> {
+    pub fn clients_by_certificate_name(&self) -> Vec<(String, KnownClient)> {
         let client =
             |certificate: &String, name: &String, role| (certificate.clone(), KnownClient { name: name.clone(), role });
         let alerts = self.alert_clients.iter().map(|name| client(name, name, Role::Alerts));
@@ -83,18 +83,18 @@ impl TlsSettings {
 }
 
 /// Checks the rules that span several keys of `http`.
-pub(crate) fn check_http_section(http: &mut SectionChecker) {
+pub(crate) fn report_http_section_mistakes(http: &mut SectionChecker) {
     let beyond = http.get::<SocketAddr>("listen").is_some_and(|listen| !listen.ip().is_loopback());
-    if beyond && !http.is_written("tls") {
+    if beyond && !http.is_key_in_file("tls") {
         http.report_mistake(
             "listen",
             "beyond loopback tokens would travel in the clear; add http.tls: {cert: …, key: …}",
         );
     }
     let Some(mut tls) = http.subsection("tls") else { return };
-    check_key_matches_cert(&mut tls);
-    let named = ["alert_clients", "clients"].into_iter().find(|key| tls.has_valid(key));
-    match (tls.is_written("client_ca"), named) {
+    report_key_certificate_mismatch(&mut tls);
+    let named = ["alert_clients", "clients"].into_iter().find(|key| tls.has_valid_value(key));
+    match (tls.is_key_in_file("client_ca"), named) {
         (false, Some(key)) => tls.report_mistake(key, "nobody could tell whose certificates these are; add client_ca"),
         (true, None) => tls.report_mistake(
             "client_ca",
@@ -115,7 +115,7 @@ pub(crate) fn check_http_section(http: &mut SectionChecker) {
 }
 
 /// Checks that the private key matches the certificate.
-pub(crate) fn check_key_matches_cert(tls: &mut SectionChecker) {
+pub(crate) fn report_key_certificate_mismatch(tls: &mut SectionChecker) {
     if let (Some(cert), Some(key)) = (tls.get_str("cert"), tls.get_str("key"))
         && let (Ok(cert), Ok(key)) = (files::read_pem(Path::new(cert)), files::read_pem(Path::new(key)))
         && let Err(why) = pem::validate_key_pair(&cert, &key)

@@ -67,7 +67,7 @@ pub use file::{ConfigFile, LogFormat};
 pub use files::{Pem, ReadTextError, Secret, read_piped_text, read_secret, read_text_limited, read_text_or_report};
 pub use fleet::{ServiceConfig, cluster_state_dir, load_service_config};
 pub use formats::validate_cluster_name;
-pub use hints::{cluster_hints, service_hints};
+pub use hints::{config_hints_for_all_clusters, config_hints_for_cluster};
 pub use load::{ClusterConfig, load_cluster_config};
 pub use locations::{
     PolicySettings, ServiceAddress, StoreLocation, find_cluster_file, find_fleet_store_locations, find_store_location,

@@ -58,7 +58,7 @@ impl Deref for ClusterConfig {
 pub fn load_cluster_config(path: &Path) -> Result<ClusterConfig, Mistakes> {
     let mut mistakes = Mistakes::for_file(path.display().to_string());
     let config = read_config_document(path, SourcePosition::START, &mut mistakes).and_then(|document| {
-        reject_fleet_keys(&document, &mut mistakes);
+        report_fleet_keys_in_cluster_file(&document, &mut mistakes);
         build_cluster_config(document, &mut mistakes)
     });
     mistakes.into_result(config)
@@ -76,9 +76,9 @@ pub(crate) fn read_config_document(
 }
 
 /// Reports fleet settings in the file of a single cluster.
-pub(crate) fn reject_fleet_keys(document: &CheckedDocument, mistakes: &mut Mistakes) {
+pub(crate) fn report_fleet_keys_in_cluster_file(document: &CheckedDocument, mistakes: &mut Mistakes) {
     let file = &mut SectionChecker::for_document(document, mistakes);
-    if file.has_valid("clusters") {
+    if file.has_valid_value("clusters") {
         file.report_mistake("clusters", "this is the file of a fleet; name one of its clusters with --cluster");
         return;
     }
@@ -86,7 +86,7 @@ pub(crate) fn reject_fleet_keys(document: &CheckedDocument, mistakes: &mut Mista
         ("shared_budgets", "they count over several clusters, and here is one; write budgets"),
         ("cluster_labels", "they tell alerts of several clusters apart, and here is one; leave it out"),
     ] {
-        if file.has_valid(key) {
+        if file.has_valid_value(key) {
             file.report_mistake(key, text);
         }
     }
@@ -96,22 +96,24 @@ pub(crate) fn reject_fleet_keys(document: &CheckedDocument, mistakes: &mut Mista
 /// valid only if no mistakes were reported.
 pub(crate) fn build_cluster_config(mut document: CheckedDocument, mistakes: &mut Mistakes) -> Option<ClusterConfig> {
     let own_name = mistakes.current_file().to_owned();
-    file::check_config_file(&document, mistakes);
+    file::report_general_config_mistakes(&document, mistakes);
     tickets::resolve_ticket_template(&mut document, mistakes);
     notify::resolve_notice_templates(&mut document, mistakes);
-    let missing_self = find_missing_self_setting(&document, mistakes);
+    let missing_self = mistake_if_own_location_missing(&document, mistakes);
     let named = |key: &str| document.json.pointer(key).and_then(|file| file.as_str()).map(PathBuf::from);
     let tokens = named("/http/tokens_file").and_then(|file| {
         let place = document.root.nearest_node("http.tokens_file").place;
         let text = files::read_text_or_report(&file, place, mistakes)?;
-        Some(mistakes.with_file(&file, |mistakes| parse_tokens_file(&text, mistakes)))
+        Some(mistakes.with_mistakes_attributed_to_file(&file, |mistakes| parse_tokens_file(&text, mistakes)))
     });
     let machines = named("/jobs/machines_file").and_then(|file| {
         let place = document.root.nearest_node("jobs.machines_file").place;
         let text = files::read_text(&file)
             .map_err(|why| mistakes.add_note(place, format!("{why}; job sheets lack it")))
             .ok()?;
-        Some(mistakes.with_file(&file, |mistakes| machines::parse_machine_table(&text, mistakes)))
+        Some(
+            mistakes.with_mistakes_attributed_to_file(&file, |mistakes| machines::parse_machine_table(&text, mistakes)),
+        )
     });
     let texts = SectionChecker::for_document(&document, mistakes)
         .subsection("public")
@@ -124,7 +126,7 @@ pub(crate) fn build_cluster_config(mut document: CheckedDocument, mistakes: &mut
         // Drop the shipped calendars. They are only examples, and no shipped policy refers to them.
         calendars.clear();
     }
-    notify::check_policy_channels(&policies, &document, mistakes);
+    notify::report_unknown_channels_in_policies(&policies, &document, mistakes);
     if let Some(file) = &mut file {
         file.limits.recovery = read_recovery_limits(&SectionChecker::for_document(&document, mistakes));
         for (node, machine) in machines.unwrap_or_default() {
@@ -196,7 +198,7 @@ fn read_recovery_limits(file: &SectionChecker) -> RecoveryLimits {
 /// Detects that the mode is `act` but the section `self` is missing. No node is drained in that state.
 ///
 /// The configuration is still accepted, because the service must be able to start and undo the changes that it owes.
-fn find_missing_self_setting(document: &CheckedDocument, mistakes: &Mistakes) -> Option<Mistake> {
+fn mistake_if_own_location_missing(document: &CheckedDocument, mistakes: &Mistakes) -> Option<Mistake> {
     let acts = document.json["mode"] == "act" && document.json.get("self").is_none();
     let text = "mode act needs to know where pitlane itself runs, and lets no node leave before; write self: {vmid: N}, {node: \
                NAME} or {outside: true}";

@@ -10,7 +10,7 @@ use pitlane_model::ids::ClusterName;
 
 use super::file::ConfigFile;
 use super::files;
-use super::fleet::{cluster_files_by_name, cluster_state_dir, single_cluster_error};
+use super::fleet::{cluster_files_by_name, cluster_state_dir, wrong_single_cluster_name_message};
 use super::formats::validate_cluster_name;
 use super::http::default_listen_address;
 use super::mapping::MappingSettings;
@@ -109,7 +109,9 @@ pub fn find_cluster_file(path: &Path, cluster: Option<&str>) -> Result<PathBuf, 
     let Some(document) = read_unresolved_config(path, &mut Mistakes::default()) else { return Ok(path.to_owned()) };
     let dir = document.json["clusters"].as_str().map(|dir| parent_dir(path).join(dir));
     match (dir, cluster) {
-        (None, Some(name)) if document.json["name"].as_str() != Some(name) => Err(single_cluster_error(name)),
+        (None, Some(name)) if document.json["name"].as_str() != Some(name) => {
+            Err(wrong_single_cluster_name_message(name))
+        }
         (None, _) => Ok(path.to_owned()),
         (Some(dir), Some(name)) => {
             validate_cluster_name(name)?;
@@ -145,9 +147,9 @@ pub fn find_store_location(path: &Path, cluster: Option<&str>) -> Result<StoreLo
         return Ok(StoreLocation::Dir(dir));
     }
     let file = &mut SectionChecker::for_document(&document, &mut mistakes);
-    store::check_database(file);
+    store::report_postgres_setting_mistakes(file);
     let database = file.get("store.postgres");
-    let wrong = mistakes.as_slice().iter().filter(|mistake| mistake.is_within("store.postgres"));
+    let wrong = mistakes.as_slice().iter().filter(|mistake| mistake.is_at_or_below_key("store.postgres"));
     let wrong: Vec<String> = wrong.map(ToString::to_string).collect();
     let (Some(database), []) = (database, &wrong[..]) else { return Err(wrong.join("\n")) };
     match cluster.or_else(|| document.json["name"].as_str()).unwrap_or_default() {

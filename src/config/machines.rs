@@ -64,8 +64,8 @@ pub(crate) fn parse_machine_table(text: &str, mistakes: &mut Mistakes) -> BTreeM
 }
 
 /// Joins the location columns of a row, as in `hall B, rack 14, unit 22`.
-fn format_location(row: &StringRecord, columns: &[(usize, &str)]) -> String {
-    let parts = columns.iter().filter_map(|(at, word)| {
+fn format_location(row: &StringRecord, column_indexes_and_labels: &[(usize, &str)]) -> String {
+    let parts = column_indexes_and_labels.iter().filter_map(|(at, word)| {
         let text = row.get(*at).filter(|text| !text.is_empty())?;
         let bare = !word.is_empty() && text.len() <= 4 && !text.contains(' ');
         Some(if bare { format!("{word} {text}") } else { text.to_owned() })

@@ -63,11 +63,11 @@ impl MailSettings {
 
 /// Checks the rules that span several keys of `smtp`.
 pub(crate) fn check_smtp_section(smtp: &mut SectionChecker) {
-    smtp.forbid_both("password_file", "oauth_token_file");
-    let secret = if smtp.is_written("oauth_token_file") { "oauth_token_file" } else { "password_file" };
-    smtp.require_both_or_none("user", secret);
-    smtp.forbid_both("ca_file", "fingerprint");
-    if smtp.has_valid("fingerprint") && matches!(smtp.get_str("tls"), Some("none" | "unencrypted")) {
+    smtp.report_if_both_keys_set("password_file", "oauth_token_file");
+    let secret = if smtp.is_key_in_file("oauth_token_file") { "oauth_token_file" } else { "password_file" };
+    smtp.report_if_only_one_key_set("user", secret);
+    smtp.report_if_both_keys_set("ca_file", "fingerprint");
+    if smtp.has_valid_value("fingerprint") && matches!(smtp.get_str("tls"), Some("none" | "unencrypted")) {
         smtp.report_mistake("fingerprint", "without TLS the server shows no certificate; write tls: starttls or tls");
     }
     if MailTls::is_loopback_host(smtp.get_str("host").unwrap_or("localhost")) {
@@ -78,7 +78,7 @@ pub(crate) fn check_smtp_section(smtp: &mut SectionChecker) {
             "tls",
             "none is for a server on this machine; write starttls or tls, or unencrypted for a relay of your own that has neither",
         ),
-        Some("unencrypted") if smtp.has_valid(secret) => {
+        Some("unencrypted") if smtp.has_valid_value(secret) => {
             smtp.report_mistake(secret, "it would travel in the clear; write tls: starttls, or leave out the login");
         }
         _ => {}

@@ -41,8 +41,8 @@ impl Mistake {
     }
 
     /// Whether the mistake is about the key at `path` or a key below it.
-    pub(crate) fn is_within(&self, path: &str) -> bool {
-        self.key_path.strip_prefix(path).is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
+    pub(crate) fn is_at_or_below_key(&self, dotted_key: &str) -> bool {
+        self.key_path.strip_prefix(dotted_key).is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
     }
 }
 
@@ -77,7 +77,11 @@ impl Mistakes {
     }
 
     /// Attributes mistakes to `file` while `read` runs, then switches back.
-    pub(crate) fn with_file<T>(&mut self, file: &std::path::Path, read: impl FnOnce(&mut Self) -> T) -> T {
+    pub(crate) fn with_mistakes_attributed_to_file<T>(
+        &mut self,
+        file: &std::path::Path,
+        read: impl FnOnce(&mut Self) -> T,
+    ) -> T {
         let here = std::mem::replace(&mut self.current_file, file.display().to_string());
         let found = read(self);
         self.current_file = here;
@@ -182,7 +186,8 @@ mod tests {
             all.add_key_mistake(path, SourcePosition::START, "it is wrong".to_owned());
         }
         all.add_mistake(SourcePosition::START, "store.postgres is only mentioned");
-        let within: Vec<bool> = all.as_slice().iter().map(|mistake| mistake.is_within("store.postgres")).collect();
+        let within: Vec<bool> =
+            all.as_slice().iter().map(|mistake| mistake.is_at_or_below_key("store.postgres")).collect();
         assert_eq!(within, [true, true, false, false, false]);
     }
 

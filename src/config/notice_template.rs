@@ -6,7 +6,9 @@ use minijinja::Value;
 use pitlane_model::settings::notice_template::NoticeTemplate;
 
 use super::section::SectionChecker;
-use super::template_text::{RenderFormat, TemplateVariables, check_renders, shipped, try_render, used_variables};
+use super::template_text::{
+    RenderFormat, TemplateVariables, report_render_failure, shipped, used_variables, validate_template_rendering,
+};
 
 /// The name and text of each shipped notice template.
 pub const SHIPPED_NOTICE_TEMPLATES: [(&str, &str); 9] = shipped!(
@@ -46,7 +48,7 @@ fn template_parts(template: &NoticeTemplate) -> Vec<TemplatePart<'_>> {
 }
 
 /// Builds sample values for the variables in `used_names`. Each of the `OPTIONAL_VARIABLES` gets `optional_value`.
-fn sample_variables(used_names: &BTreeSet<String>, optional_value: &Value) -> TemplateVariables {
+fn build_sample_variables(used_names: &BTreeSet<String>, optional_value: &Value) -> TemplateVariables {
     let x = || Value::from("x");
     let mut given: TemplateVariables = REQUIRED_VARIABLES.map(|name| (name, x())).into();
     given.extend(OPTIONAL_VARIABLES.map(|name| (name, optional_value.clone())));
@@ -59,24 +61,25 @@ fn sample_variables(used_names: &BTreeSet<String>, optional_value: &Value) -> Te
 }
 
 /// Checks that every text renders, both with all optional variables and with none.
-pub(crate) fn check_notice_template(template: &NoticeTemplate, file: &mut SectionChecker) {
+pub(crate) fn report_notice_template_mistakes(template: &NoticeTemplate, file: &mut SectionChecker) {
     for (path, text, form) in template_parts(template) {
         let used = used_variables(text);
-        let (full, least) = (sample_variables(&used, &Value::from("x")), sample_variables(&used, &Value::from(())));
-        let given = if try_render(text, &full, form).is_err() { full } else { least };
-        check_renders(file, &path, text, &given, form);
+        let (full, least) =
+            (build_sample_variables(&used, &Value::from("x")), build_sample_variables(&used, &Value::from(())));
+        let given = if validate_template_rendering(text, &full, form).is_err() { full } else { least };
+        report_render_failure(file, &path, text, &given, form);
     }
 }
 
 /// The settings that a channel must provide for this template: `token`, or names such as `values.topic`. A setting is
 /// required only if the template fails to render without it.
-pub(crate) fn required_settings(template: &NoticeTemplate) -> BTreeSet<String> {
+pub(crate) fn required_channel_setting_names(template: &NoticeTemplate) -> BTreeSet<String> {
     let mut needs = BTreeSet::new();
     for (_, text, form) in template_parts(template) {
         let used = used_variables(text);
         for name in used.iter().filter(|name| *name == "token" || name.starts_with("values.")) {
             let others: BTreeSet<String> = used.iter().filter(|other| *other != name).cloned().collect();
-            if try_render(text, &sample_variables(&others, &Value::from("x")), form).is_err() {
+            if validate_template_rendering(text, &build_sample_variables(&others, &Value::from("x")), form).is_err() {
                 needs.insert(name.clone());
             }
         }

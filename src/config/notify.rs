@@ -11,7 +11,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::connection::{ClientCertificateSettings, check_tls_keys};
+use super::connection::{ClientCertificateSettings, report_tls_setting_mistakes};
 use super::files::{self, Pem, Secret};
 use super::formats::{Sha256, is_unencrypted_remote};
 use super::mail::{self, MailSettings};
@@ -89,14 +89,14 @@ impl NotifySettings {
 }
 
 /// Checks the rules that span several keys of `notify`.
-pub(crate) fn check_notify_section(file: &mut SectionChecker) {
+pub(crate) fn report_notify_section_mistakes(file: &mut SectionChecker) {
     let channels = file.child_keys("notify.channels");
     for name in &channels {
         if !name.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '-' | '_')) || name.len() > 63 {
             let text = format!("{name:?} is no name; write letters, digits, - and _, at most 63");
             file.report_mistake("notify.channels", text);
         } else if let Some(mut channel) = file.subsection(&format!("notify.channels.{name}")) {
-            check_channel(&mut channel);
+            report_channel_mistakes(&mut channel);
         }
     }
     for list in ["page", "tell"] {
@@ -114,7 +114,7 @@ pub(crate) fn resolve_notice_templates(document: &mut CheckedDocument, mistakes:
     let mut read = Vec::new();
     for name in file.child_keys("notify.channels") {
         let channel = file.subsection(&format!("notify.channels.{name}"));
-        if let Some(mut channel) = channel.filter(|channel| channel.has_valid("template")) {
+        if let Some(mut channel) = channel.filter(|channel| channel.has_valid_value("template")) {
             read.push((name.to_owned(), load_channel_template(&mut channel).unwrap_or_default()));
         }
     }
@@ -138,18 +138,21 @@ fn load_channel_template(channel: &mut SectionChecker) -> Option<Value> {
             })
             .ok()?,
     };
-    let template = channel.with_file(&path, |mistakes| {
+    let template = channel.with_mistakes_attributed_to_file(&path, |mistakes| {
         let document = parse_document::<NoticeTemplate>(&text, mistakes)?;
         let template: NoticeTemplate = document.deserialize_if_valid(mistakes)?;
-        notice_template::check_notice_template(&template, &mut SectionChecker::for_document(&document, mistakes));
+        notice_template::report_notice_template_mistakes(
+            &template,
+            &mut SectionChecker::for_document(&document, mistakes),
+        );
         Some(template)
     })?;
-    for name in notice_template::required_settings(&template) {
+    for name in notice_template::required_channel_setting_names(&template) {
         let (key, what) = match name.as_str() {
             "token" => ("token_file", ", a file with the token in one line"),
             value => (value, ""),
         };
-        if !channel.is_written(key) {
+        if !channel.is_key_in_file(key) {
             channel.report_mistake("template", format!("{} needs {key} beside it{what}", template.service));
         }
     }
@@ -157,7 +160,11 @@ fn load_channel_template(channel: &mut SectionChecker) -> Option<Value> {
 }
 
 /// Checks that the channels named in policies exist. Otherwise an urgent notice to such a channel would be lost.
-pub(crate) fn check_policy_channels(policies: &[Policy], document: &CheckedDocument, mistakes: &mut Mistakes) {
+pub(crate) fn report_unknown_channels_in_policies(
+    policies: &[Policy],
+    document: &CheckedDocument,
+    mistakes: &mut Mistakes,
+) {
     let channels = document.json["notify"]["channels"].as_object();
     let channels: Vec<&str> = channels.into_iter().flat_map(|all| all.keys().map(String::as_str)).collect();
     for policy in policies {
@@ -170,12 +177,12 @@ pub(crate) fn check_policy_channels(policies: &[Policy], document: &CheckedDocum
     }
 }
 
-fn check_channel(channel: &mut SectionChecker) {
+fn report_channel_mistakes(channel: &mut SectionChecker) {
     let ways = ["webhook", "smtp", "webhook_file"];
-    if channel.is_written("template") && !ways.iter().any(|way| channel.is_written(way)) {
+    if channel.is_key_in_file("template") && !ways.iter().any(|way| channel.is_key_in_file(way)) {
         channel.report_mistake("template", "it needs webhook beside it, the address of the service");
     } else {
-        channel.require_one_of(&ways);
+        channel.report_unless_exactly_one_key_set(&ways);
     }
     if let Some(address) = channel.get_str("webhook_file") {
         let is_one = address.parse::<http::Uri>().is_ok_and(|url| url.scheme().is_some() && url.host().is_some());
@@ -184,19 +191,19 @@ fn check_channel(channel: &mut SectionChecker) {
             channel.report_mistake("webhook_file", "the file must hold an address with https://");
         }
     }
-    if channel.has_valid("values") && !channel.is_written("template") {
+    if channel.has_valid_value("values") && !channel.is_key_in_file("template") {
         channel.report_mistake("values", "only a template uses them; write template beside it");
     }
-    channel.forbid_both("node", "guest");
-    channel.require_https_for_secrets("webhook", &["token_file"]);
-    check_tls_keys(channel, "fingerprint");
+    channel.report_if_both_keys_set("node", "guest");
+    channel.report_secrets_sent_without_https("webhook", &["token_file"]);
+    report_tls_setting_mistakes(channel, "fingerprint");
     if channel.get_str("token_file").is_some_and(|token| !token.chars().all(|c| c.is_ascii_graphic())) {
         channel.report_mistake("token_file", "it must hold one line without spaces");
     }
     let Some(mut smtp) = channel.subsection("smtp") else { return };
     mail::check_smtp_section(&mut smtp);
     for key in ["template", "token_file", "ca_file", "fingerprint", "cert_file", "key_file"] {
-        if channel.has_valid(key) {
+        if channel.has_valid_value(key) {
             channel.report_mistake(key, "it belongs to a webhook; for mail it stands in smtp");
         }
     }

@@ -42,8 +42,8 @@ pub(crate) fn detect_own_location(declared: Option<&OwnLocationSettings>) -> Own
 }
 
 /// Checks that `self` declares exactly one location.
-pub(crate) fn check_self_section(section: &mut SectionChecker) {
-    section.require_one_of(&["vmid", "node", "outside"]);
+pub(crate) fn report_own_location_mistakes(section: &mut SectionChecker) {
+    section.report_unless_exactly_one_key_set(&["vmid", "node", "outside"]);
     if section.get("outside") == Some(false) {
         section.report_mistake("outside", "then where? Write vmid: N or node: NAME");
     }

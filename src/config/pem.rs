@@ -40,7 +40,7 @@ pub(crate) fn validate_certificates(pem: &str, file: &Path) -> Result<(), String
 ///
 /// # Errors
 /// The first certificate is missing or cannot be parsed.
-pub(crate) fn validate_chain_with_warning(pem: &str, file: &Path) -> Result<Option<String>, String> {
+pub(crate) fn validate_certificate_chain_returning_warning(pem: &str, file: &Path) -> Result<Option<String>, String> {
     let Err(why) = validate_certificates(pem, file) else { return Ok(None) };
     let second = pem.match_indices(CERTIFICATE_BEGIN).nth(1).map_or(pem.len(), |(at, _)| at);
     validate_certificates(&pem[..second], file).map(|()| Some(why))

@@ -34,7 +34,7 @@ pub(crate) fn parse_policy_with_calendars(
     let before = mistakes.as_slice().len();
     let mut document = parse_document::<Policy>(text, mistakes)?;
     let file = &mut SectionChecker::for_document(&document, mistakes);
-    checks::check_policy(file);
+    checks::report_policy_mistakes(file);
     let when = file.get_str("respond.when").map(CalendarName::from);
     let calendar = when.as_ref().and_then(|when| calendars.find_for_policy(when, file));
     // An invalid calendar was reported in its own file, and the policy is unusable without it.
@@ -43,7 +43,7 @@ pub(crate) fn parse_policy_with_calendars(
     }
     fill_derived_defaults(&mut document.json, calendar.as_ref());
     let mut policy: Policy = document.deserialize_if_valid(mistakes)?;
-    policy.sensor = policy.sensor.and_then(|sensor| exporters::usable_sensor_query(&policy.class, sensor));
+    policy.sensor = policy.sensor.and_then(|sensor| exporters::sensor_query_if_usable_for_class(&policy.class, sensor));
     Some(policy)
 }
 
@@ -54,7 +54,9 @@ fn fill_derived_defaults(policy: &mut Value, calendar: Option<&Calendar>) {
     }
     let class = policy.get("class").unwrap_or(&policy["policy"]).clone();
     let class_name = class.as_str().unwrap_or_default().to_owned();
-    if let (Some(labels), Some(policy)) = (exporters::component_labels(&class_name), policy.as_object_mut()) {
+    if let (Some(labels), Some(policy)) =
+        (exporters::alert_labels_naming_component(&class_name), policy.as_object_mut())
+    {
         policy.entry("component_labels").or_insert(json!(labels));
     }
     // A policy that opens no case may omit `prove` and `work_order`. Fill them with dummy values, which are never used.
@@ -65,7 +67,7 @@ fn fill_derived_defaults(policy: &mut Value, calendar: Option<&Calendar>) {
         ("", "prove", prove),
         ("", "work_order", order),
         ("", "sensor", json!({})),
-        ("/sensor", "promql", json!(exporters::health_queries(&class_name))),
+        ("/sensor", "promql", json!(exporters::part_health_promql_queries(&class_name))),
         ("/sensor", "bmc", json!(true)),
     ] {
         if let Some(group) = policy.pointer_mut(path).and_then(Value::as_object_mut) {
@@ -85,7 +87,7 @@ pub fn load_policies_and_calendars(dir: Option<&Path>, mistakes: &mut Mistakes) 
     let owned = |(name, text): (&str, &str)| (name.to_owned(), Some(text.to_owned()));
     let files = match dir {
         None => shipped::POLICIES.into_iter().chain(shipped::CALENDARS).map(owned).collect(),
-        Some(dir) => read_policy_files(dir, mistakes),
+        Some(dir) => read_policy_file_paths_and_texts(dir, mistakes),
     };
     if files.is_empty() {
         return Default::default();
@@ -139,7 +141,7 @@ pub fn minimal_rules(policies: Vec<Policy>) -> Rules {
 /// sorted by name.
 ///
 /// An unreadable file has no text and is reported as a mistake. A directory without any such files is reported too.
-fn read_policy_files(dir: &Path, mistakes: &mut Mistakes) -> Vec<(String, Option<String>)> {
+fn read_policy_file_paths_and_texts(dir: &Path, mistakes: &mut Mistakes) -> Vec<(String, Option<String>)> {
     mistakes.switch_to_file(dir.display().to_string());
     let mut paths = match files::list_dir(dir) {
         Ok(paths) => paths,
@@ -148,7 +150,8 @@ fn read_policy_files(dir: &Path, mistakes: &mut Mistakes) -> Vec<(String, Option
             return Vec::new();
         }
     };
-    files::find_misnamed_files(&paths).for_each(|(_, text)| mistakes.add_note(SourcePosition::START, text));
+    files::misnamed_yaml_files_with_messages(&paths)
+        .for_each(|(_, text)| mistakes.add_note(SourcePosition::START, text));
     paths.retain(|path| files::is_yaml(path) && !is_test_file(path));
     if !paths.iter().any(|path| !path.to_string_lossy().ends_with(calendars::CALENDAR_SUFFIX)) {
         let text =

@@ -10,7 +10,7 @@ use pitlane_model::time::Period;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::calendar_test::require_expectations;
+use super::calendar_test::report_tests_without_expectations;
 use super::mapping::MappingSettings;
 use super::mistakes::Mistakes;
 use super::reader::parse_document;
@@ -101,7 +101,7 @@ pub fn parse_policy_tests(text: &str, mistakes: &mut Mistakes) -> Option<PolicyT
     let before = mistakes.as_slice().len();
     let document = parse_document::<PolicyTestFile>(text, mistakes)?;
     let file = &mut SectionChecker::for_document(&document, mistakes);
-    require_expectations(file, "{confirmed: true}");
+    report_tests_without_expectations(file, "{confirmed: true}");
     for i in 0..file.get_list("tests").len() {
         for j in 0..file.get_list(&format!("tests.{i}.alerts")).len() {
             let fires = format!("tests.{i}.alerts.{j}.fires");

@@ -58,14 +58,14 @@ impl QueryScanner<'_> {
             }
             Some(quote) if c == quote => self.quote = None,
             Some(_) => {}
-            None => taken = self.scan_unquoted(c),
+            None => taken = self.scan_unquoted_returning_bytes_consumed(c),
         }
         self.rest = &self.rest[taken..];
         Some(())
     }
 
     /// Handles a character outside quotes, and returns the number of bytes consumed.
-    fn scan_unquoted(&mut self, character: char) -> usize {
+    fn scan_unquoted_returning_bytes_consumed(&mut self, character: char) -> usize {
         match character {
             '#' => return self.rest.find('\n').unwrap_or(self.rest.len()),
             '{' => self.braces += 1,
@@ -97,7 +97,7 @@ impl QueryScanner<'_> {
     }
 
     fn scan_placeholder(&mut self) -> Option<()> {
-        // An unclosed placeholder is reported by `check_placeholders`.
+        // An unclosed placeholder is reported by `report_unknown_or_unclosed_placeholders`.
         let end = self.rest.find("}}")?;
         if self.quote.is_none() || !self.in_matcher_value {
             let whole = &self.rest[..end + 2];

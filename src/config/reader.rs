@@ -45,15 +45,17 @@ impl CheckedDocument {
 pub fn schema_of<T: JsonSchema>() -> Value {
     let mut schema = schemars::schema_for!(T).to_value();
     let groups = schema.get("$defs").cloned().unwrap_or_default();
-    tidy_defaults(&mut schema, &groups);
+    simplify_schema_defaults_for_editors(&mut schema, &groups);
     schema
 }
 
 /// Rewrites the schema's defaults for editors. Sizes get a unit. Null and empty defaults are removed. An object's
 /// default is removed too if each of its keys has a default.
-fn tidy_defaults(schema: &mut Value, definitions: &Value) {
+fn simplify_schema_defaults_for_editors(schema: &mut Value, definitions: &Value) {
     match schema {
-        Value::Array(all) => all.iter_mut().for_each(|schema| tidy_defaults(schema, definitions)),
+        Value::Array(all) => {
+            all.iter_mut().for_each(|schema| simplify_schema_defaults_for_editors(schema, definitions))
+        }
         Value::Object(fields) => {
             let group = fields.get("$ref").and_then(Value::as_str).map(|r| &definitions[ref_type_name(r)]);
             let of_its_keys = group.is_some_and(|g| g["type"] == "object" && g.get("required").is_none());
@@ -65,7 +67,7 @@ fn tidy_defaults(schema: &mut Value, definitions: &Value) {
             {
                 fields.insert("default".to_owned(), formats::format_size(bytes).into());
             }
-            fields.values_mut().for_each(|schema| tidy_defaults(schema, definitions));
+            fields.values_mut().for_each(|schema| simplify_schema_defaults_for_editors(schema, definitions));
         }
         _ => {}
     }
@@ -78,7 +80,7 @@ fn ref_type_name(reference: &str) -> &str {
 
 /// Parses and checks `text`, leaving references to files and variables unresolved.
 pub fn parse_document<T: JsonSchema>(text: &str, mistakes: &mut Mistakes) -> Option<CheckedDocument> {
-    check_document::<T>(text, None, mistakes)
+    parse_yaml_against_schema::<T>(text, None, mistakes)
 }
 
 /// Parses and checks `text`, and resolves its references relative to `directory`.
@@ -87,10 +89,10 @@ pub(crate) fn parse_and_resolve<T: JsonSchema>(
     text: &str,
     mistakes: &mut Mistakes,
 ) -> Option<CheckedDocument> {
-    check_document::<T>(text, Some(directory), mistakes)
+    parse_yaml_against_schema::<T>(text, Some(directory), mistakes)
 }
 
-fn check_document<T: JsonSchema>(
+fn parse_yaml_against_schema<T: JsonSchema>(
     text: &str,
     directory: Option<&Path>,
     mistakes: &mut Mistakes,
@@ -100,7 +102,7 @@ fn check_document<T: JsonSchema>(
     let before = mistakes.as_slice().len();
     let mut checker =
         SchemaChecker { root_schema: &schema, directory, private_files: Vec::new(), misspelt: Vec::new(), mistakes };
-    let json = checker.check_value(&root, &schema, "").unwrap_or_default();
+    let json = checker.convert_value_or_report(&root, &schema, "").unwrap_or_default();
     let SchemaChecker { private_files, misspelt, .. } = checker;
     Some(CheckedDocument { json, root, private_files, misspelt, valid: mistakes.as_slice().len() == before })
 }
@@ -116,15 +118,15 @@ struct SchemaChecker<'s, 'm> {
 
 impl<'s> SchemaChecker<'s, '_> {
     /// Returns the value as JSON, or `None` after reporting its mistake.
-    fn check_value(&mut self, node: &YamlNode, schema: &'s Value, path: &str) -> Option<Value> {
+    fn convert_value_or_report(&mut self, node: &YamlNode, schema: &'s Value, path: &str) -> Option<Value> {
         let schema = self.resolve_schema(schema, Some(node));
         if let Some(words) = enum_values(schema) {
-            return self.check_enum(node, &words, path);
+            return self.convert_enum_or_report(node, &words, path);
         }
         match schema_type(schema) {
-            "object" => self.check_object(node, schema, path),
-            "array" => self.check_array(node, schema, path),
-            kind => self.check_scalar(node, schema, kind, path),
+            "object" => self.convert_object_or_report(node, schema, path),
+            "array" => self.convert_array_or_report(node, schema, path),
+            kind => self.convert_scalar_or_report(node, schema, kind, path),
         }
     }
 
@@ -146,7 +148,7 @@ impl<'s> SchemaChecker<'s, '_> {
         schema
     }
 
-    fn check_object(&mut self, node: &YamlNode, schema: &'s Value, path: &str) -> Option<Value> {
+    fn convert_object_or_report(&mut self, node: &YamlNode, schema: &'s Value, path: &str) -> Option<Value> {
         let entries = match &node.kind {
             YamlValue::Map(entries) => entries.as_slice(),
             _ if node.is_null() => &[],
@@ -168,7 +170,7 @@ impl<'s> SchemaChecker<'s, '_> {
                 self.report_unknown_key(entry, path, known.into_iter().flat_map(|keys| keys.keys()));
                 continue;
             };
-            if let Some(value) = self.check_value(&entry.value, schema, &join_key_path(path, &entry.key)) {
+            if let Some(value) = self.convert_value_or_report(&entry.value, schema, &join_key_path(path, &entry.key)) {
                 found.insert(entry.key.clone(), value);
             }
         }
@@ -204,7 +206,7 @@ impl<'s> SchemaChecker<'s, '_> {
         self.mistakes.add_key_mistake(&whole, entry.key_place, text);
     }
 
-    fn check_array(&mut self, node: &YamlNode, schema: &'s Value, path: &str) -> Option<Value> {
+    fn convert_array_or_report(&mut self, node: &YamlNode, schema: &'s Value, path: &str) -> Option<Value> {
         let YamlValue::List(items) = &node.kind else {
             return self.report_wrong_type(node, path, "a list, such as [one, two]");
         };
@@ -225,7 +227,7 @@ impl<'s> SchemaChecker<'s, '_> {
         let mut found: Vec<Value> = Vec::new();
         for (i, item) in items.iter().enumerate() {
             let path = join_key_path(path, &i.to_string());
-            let value = self.check_value(item, &schema["items"], &path).unwrap_or_default();
+            let value = self.convert_value_or_report(item, &schema["items"], &path).unwrap_or_default();
             let text = value.as_str().map(|text| text.trim_end_matches('/'));
             let same = |other: &Value| other.as_str().map(|other| other.trim_end_matches('/')) == text;
             if schema["uniqueItems"] == true && text.is_some() && found.iter().any(same) {
@@ -237,7 +239,7 @@ impl<'s> SchemaChecker<'s, '_> {
         Some(Value::Array(found))
     }
 
-    fn check_enum(&mut self, node: &YamlNode, allowed_values: &[&str], path: &str) -> Option<Value> {
+    fn convert_enum_or_report(&mut self, node: &YamlNode, allowed_values: &[&str], path: &str) -> Option<Value> {
         if let YamlValue::Scalar { text, .. } = &node.kind {
             if allowed_values.contains(&text.as_str()) {
                 return Some(Value::String(text.clone()));
@@ -251,7 +253,13 @@ impl<'s> SchemaChecker<'s, '_> {
         self.report_wrong_type(node, path, &format!("one of: {}", allowed_values.join(", ")))
     }
 
-    fn check_scalar(&mut self, node: &YamlNode, schema: &Value, type_name: &str, path: &str) -> Option<Value> {
+    fn convert_scalar_or_report(
+        &mut self,
+        node: &YamlNode,
+        schema: &Value,
+        type_name: &str,
+        path: &str,
+    ) -> Option<Value> {
         let wanted = match type_name {
             "integer" => "a whole number",
             "number" => "a number",
@@ -285,21 +293,22 @@ impl<'s> SchemaChecker<'s, '_> {
             let text = format!("{path} ends at #; put the line in quotes if that belongs to it");
             self.mistakes.add_note(node.place, text);
         }
-        let value = match formats::correct_obvious_slip(schema, &value) {
+        let value = match formats::correct_obvious_mistake_with_note(schema, &value) {
             Some((corrected, why)) => {
                 self.mistakes.add_note(node.place, format!("{path}: {why}"));
                 corrected
             }
             None => value,
         };
-        let read = check_bounds(schema, &value).and_then(|()| formats::convert_by_format(schema, value));
-        read.and_then(|value| self.resolve_if_reference(schema, value, path, node.place))
+        let read = validate_number_bounds(schema, &value)
+            .and_then(|()| formats::convert_value_by_schema_format(schema, value));
+        read.and_then(|value| self.resolve_if_file_or_env_reference(schema, value, path, node.place))
             .map_err(|why| self.mistakes.add_key_mistake(path, node.place, format!("{path}: {why}")))
             .ok()
     }
 
     /// Replaces a reference with the contents or the path that it stands for; other values are unchanged.
-    fn resolve_if_reference(
+    fn resolve_if_file_or_env_reference(
         &mut self,
         schema: &Value,
         value: Value,
@@ -313,7 +322,7 @@ impl<'s> SchemaChecker<'s, '_> {
         if files::PRIVATE_FORMATS.contains(&format) {
             self.private_files.push((path.to_owned(), directory.join(name)));
         }
-        let content = files::resolve_reference(path, format, name, directory)?;
+        let content = files::resolve_file_or_env_reference(path, format, name, directory)?;
         if let Some(warning) = content.warning {
             self.mistakes.add_note(place, format!("{path}: {warning}"));
         }
@@ -357,7 +366,7 @@ fn enum_values(schema: &Value) -> Option<Vec<&str>> {
     Some(variants.iter().flat_map(of).collect())
 }
 
-fn check_bounds(schema: &Value, value: &Value) -> Result<(), String> {
+fn validate_number_bounds(schema: &Value, value: &Value) -> Result<(), String> {
     let Some(n) = value.as_f64() else { return Ok(()) };
     let (min, max) = (schema["minimum"].as_f64(), schema["maximum"].as_f64());
     let above = schema["exclusiveMinimum"].as_f64();

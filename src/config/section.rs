@@ -28,7 +28,7 @@ impl<'a> SectionChecker<'a> {
 
     /// The group of keys under `key`, if it is present.
     pub(crate) fn subsection(&mut self, key: &str) -> Option<SectionChecker<'_>> {
-        if !self.has_valid(key) {
+        if !self.has_valid_value(key) {
             return None;
         }
         Some(SectionChecker { document: self.document, path: join_key_path(&self.path, key), mistakes: self.mistakes })
@@ -44,12 +44,12 @@ impl<'a> SectionChecker<'a> {
     }
 
     /// Whether `key` is present with a valid value.
-    pub(crate) fn has_valid(&self, key: &str) -> bool {
+    pub(crate) fn has_valid_value(&self, key: &str) -> bool {
         self.value_at(key).is_some()
     }
 
     /// Whether `key` is in the file at all, even with an invalid value or a misspelt name.
-    pub(crate) fn is_written(&self, key: &str) -> bool {
+    pub(crate) fn is_key_in_file(&self, key: &str) -> bool {
         let path = join_key_path(&self.path, key);
         self.document.root.find_path(&path).is_some() || self.document.misspelt.contains(&path)
     }
@@ -95,20 +95,24 @@ impl<'a> SectionChecker<'a> {
     }
 
     /// Attributes mistakes to the referenced `file` while `read` runs.
-    pub(crate) fn with_file<T>(&mut self, file: &Path, read: impl FnOnce(&mut Mistakes) -> T) -> T {
-        self.mistakes.with_file(file, read)
+    pub(crate) fn with_mistakes_attributed_to_file<T>(
+        &mut self,
+        file: &Path,
+        read: impl FnOnce(&mut Mistakes) -> T,
+    ) -> T {
+        self.mistakes.with_mistakes_attributed_to_file(file, read)
     }
 
     /// Requires exactly one of `keys`.
-    pub(crate) fn require_one_of(&mut self, keys: &[&str]) {
-        let written = keys.iter().filter(|key| self.is_written(key)).count();
+    pub(crate) fn report_unless_exactly_one_key_set(&mut self, keys: &[&str]) {
+        let written = keys.iter().filter(|key| self.is_key_in_file(key)).count();
         if written != 1 {
             self.report_mistake("", format!("write one of {}", keys.join(", ")));
         }
     }
 
-    pub(crate) fn forbid_both(&mut self, first_key: &str, second_key: &str) {
-        if self.has_valid(first_key) && self.has_valid(second_key) {
+    pub(crate) fn report_if_both_keys_set(&mut self, first_key: &str, second_key: &str) {
+        if self.has_valid_value(first_key) && self.has_valid_value(second_key) {
             self.report_mistake(
                 second_key,
                 format!("write {first_key} or {second_key}, not both: which one should count?"),
@@ -116,16 +120,16 @@ impl<'a> SectionChecker<'a> {
         }
     }
 
-    pub(crate) fn require_both_or_none(&mut self, first_key: &str, second_key: &str) {
+    pub(crate) fn report_if_only_one_key_set(&mut self, first_key: &str, second_key: &str) {
         for (here, lacks) in [(first_key, second_key), (second_key, first_key)] {
-            if self.has_valid(here) && !self.is_written(lacks) {
+            if self.has_valid_value(here) && !self.is_key_in_file(lacks) {
                 self.report_mistake(here, format!("it needs {lacks} beside it"));
             }
         }
     }
 
     /// Requires that no two entries of the list at `list_key` have the same value for `key`.
-    pub(crate) fn require_unique(&mut self, list_key: &str, key: &str) {
+    pub(crate) fn report_duplicate_values_in_list(&mut self, list_key: &str, key: &str) {
         let mut seen = BTreeSet::new();
         for (i, item) in self.get_list(list_key).iter().enumerate() {
             if let Some(value) = item[key].as_str().filter(|value| !seen.insert(*value)) {
@@ -136,11 +140,11 @@ impl<'a> SectionChecker<'a> {
 
     /// Reports each of `secret_keys` whose secret would be sent over plain HTTP to another machine. `url` is the key
     /// that holds the address or the list of addresses.
-    pub(crate) fn require_https_for_secrets(&mut self, url: &str, secret_keys: &[&str]) {
+    pub(crate) fn report_secrets_sent_without_https(&mut self, url: &str, secret_keys: &[&str]) {
         let mut urls = self.get_str(url).into_iter().chain(self.get_list(url).iter().filter_map(Value::as_str));
         let Some(open) = urls.find(|url| is_unencrypted_remote(url)) else { return };
         for key in secret_keys {
-            if self.has_valid(key) {
+            if self.has_valid_value(key) {
                 self.report_mistake(key, format!("{open} would carry it in the clear; write https://"));
             }
         }

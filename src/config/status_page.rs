@@ -111,7 +111,7 @@ impl PublicSettings {
 }
 
 /// Checks the rules that span several keys of `public`.
-pub(crate) fn check_public_section(public: &mut SectionChecker) {
+pub(crate) fn report_status_page_section_mistakes(public: &mut SectionChecker) {
     let services = (0..public.get_list("services").len()).map(|i| format!("services.{i}"));
     for key in services.chain(["provider", "copy.pull", "copy.push"].map(str::to_owned)) {
         if public.get_str(&key).is_some_and(|text| text.trim().is_empty()) {
@@ -130,6 +130,6 @@ pub(crate) fn check_public_section(public: &mut SectionChecker) {
         public.add_note("url", "the customers' secret links travel in the clear; write https://");
     }
     if let Some(mut tls) = public.subsection("tls") {
-        http::check_key_matches_cert(&mut tls);
+        http::report_key_certificate_mismatch(&mut tls);
     }
 }

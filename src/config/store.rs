@@ -7,7 +7,7 @@ use pitlane_model::time::Period;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::connection::check_tls_keys;
+use super::connection::report_tls_setting_mistakes;
 use super::files::{self, Pem, Secret};
 use super::formats::{Sha256, validate_cluster_name};
 use super::section::SectionChecker;
@@ -105,7 +105,7 @@ fn default_instance_lease() -> Period {
 }
 
 /// Checks the rules that span several keys of `store`.
-pub(crate) fn check_store_section(file: &mut SectionChecker) {
+pub(crate) fn report_store_section_mistakes(file: &mut SectionChecker) {
     let state = file.get_str("state").map_or_else(default_state_dir, PathBuf::from);
     if let Some(dir) = file.get_str("store.backup.dir").map(Path::new) {
         if dir == state {
@@ -117,27 +117,27 @@ pub(crate) fn check_store_section(file: &mut SectionChecker) {
             file.report_mistake("store.backup.dir", format!("{} is a file; name a directory", dir.display()));
         }
     }
-    check_database(file);
+    report_postgres_setting_mistakes(file);
 }
 
 /// Checks `store.postgres` as far as possible without connecting to the database.
-pub(crate) fn check_database(file: &mut SectionChecker) {
-    if !file.has_valid("store.postgres") {
+pub(crate) fn report_postgres_setting_mistakes(file: &mut SectionChecker) {
+    if !file.has_valid_value("store.postgres") {
         return;
     }
     if let Some(Err(why)) = file.get_str("store.postgres.url").map(validate_postgres_url) {
         file.report_mistake("store.postgres.url", why);
     }
     if let Some(mut database) = file.subsection("store.postgres") {
-        check_tls_keys(&mut database, "fingerprint");
+        report_tls_setting_mistakes(&mut database, "fingerprint");
     }
-    if file.has_valid("store.backup") {
+    if file.has_valid_value("store.backup") {
         let text = "it copies a file, and here is a database: take it out, and back the database up by its own tools (pg_dump, \
                     archived logs)";
         file.report_mistake("store.backup", text);
     }
     let named = file.get_str("name").is_some_and(|name| validate_cluster_name(name).is_ok());
-    if !named && !file.is_written("clusters") {
+    if !named && !file.is_key_in_file("clusters") {
         let text =
             "several clusters may lie in one database, so each needs a name of letters, digits, - and _; write name: …";
         file.report_mistake("store.postgres", text);
@@ -158,10 +158,11 @@ fn validate_postgres_url(url: &str) -> Result<(), String> {
             "the password does not belong into it; put it into a file and name that as password_file".to_owned()
         );
     }
-    for (word, path) in DatabaseAddress::parse(url)?.tls_files() {
+    for (word, path) in DatabaseAddress::parse(url)?.tls_files_by_url_parameter() {
         let format = if word == "sslkey" { "key-file" } else { "certificate-file" };
         let path = path.to_string_lossy();
-        files::resolve_reference(word, format, &path, Path::new("/")).map_err(|why| format!("{word}: {why}"))?;
+        files::resolve_file_or_env_reference(word, format, &path, Path::new("/"))
+            .map_err(|why| format!("{word}: {why}"))?;
     }
     Ok(())
 }

@@ -40,21 +40,25 @@ pub(crate) enum RenderFormat {
 pub(crate) type TemplateVariables = BTreeMap<&'static str, Value>;
 
 /// Renders `text` with sample values, and reports a failure at the key `path`.
-pub(crate) fn check_renders(
+pub(crate) fn report_render_failure(
     file: &mut SectionChecker,
-    path: &str,
+    key_path: &str,
     text: &str,
     variables: &TemplateVariables,
     render_format: RenderFormat,
 ) {
-    if let Err(why) = try_render(text, variables, render_format) {
-        file.report_mistake(path, why);
+    if let Err(why) = validate_template_rendering(text, variables, render_format) {
+        file.report_mistake(key_path, why);
     }
 }
 
 /// # Errors
 /// The text cannot be rendered, or the result should be JSON and is not.
-pub(crate) fn try_render(text: &str, variables: &TemplateVariables, render_format: RenderFormat) -> Result<(), String> {
+pub(crate) fn validate_template_rendering(
+    text: &str,
+    variables: &TemplateVariables,
+    render_format: RenderFormat,
+) -> Result<(), String> {
     let filled = template_environment(render_format).render_str(text, variables).map_err(|error| {
         let may: Vec<&str> = variables.keys().copied().collect();
         let why = error.detail().map_or_else(|| error.kind().to_string(), str::to_owned);

@@ -55,7 +55,7 @@ pub(super) fn load_texts(public: &mut SectionChecker) -> Arc<Translations> {
             public.report_mistake("texts", text);
             continue;
         }
-        let texts = public.with_file(&path, |mistakes| {
+        let texts = public.with_mistakes_attributed_to_file(&path, |mistakes| {
             Some(parse_text_file(
                 &files::read_text_or_report(&path, SourcePosition::START, mistakes)?,
                 Some(english),
@@ -91,7 +91,7 @@ fn list_override_files(public: &mut SectionChecker) -> Vec<PathBuf> {
     let listed = files::list_dir(Path::new(dir))
         .map_err(|why| public.report_mistake("texts", format!("cannot read {dir}: {why}")));
     let mut paths = listed.unwrap_or_default();
-    files::find_misnamed_files(&paths).for_each(|(_, text)| public.add_note("texts", text));
+    files::misnamed_yaml_files_with_messages(&paths).for_each(|(_, text)| public.add_note("texts", text));
     paths.retain(|path| files::is_yaml(path));
     paths
 }
@@ -118,7 +118,7 @@ fn parse_text_file(text: &str, english: Option<&LanguageTexts>, mistakes: &mut M
         match &value.kind {
             YamlValue::Scalar { text, .. } if !value.is_null() => {
                 if let Some(english) = english.filter(|_| !key.starts_with(SERVICE_NAME_PREFIX)) {
-                    check_against_english(entry, text, english, mistakes);
+                    report_mismatches_with_english_text(entry, text, english, mistakes);
                 }
                 if texts.insert(key.clone(), text.clone()).is_some() {
                     mistakes.add_mistake(*key_place, format!("{key} is written twice; keep one"));
@@ -133,7 +133,7 @@ fn parse_text_file(text: &str, english: Option<&LanguageTexts>, mistakes: &mut M
     texts
 }
 
-fn check_against_english(
+fn report_mismatches_with_english_text(
     YamlEntry { key, key_place, value }: &YamlEntry,
     text: &str,
     english: &LanguageTexts,
@@ -178,7 +178,7 @@ mod tests {
         for language in texts.languages() {
             for (key, original) in &texts.language_or_default(ENGLISH).texts {
                 let names = |text| placeholder_names(text).collect::<BTreeSet<_>>();
-                assert_eq!(names(language.raw_text(key)), names(original), "{} {key}", language.code);
+                assert_eq!(names(language.template_for_key(key)), names(original), "{} {key}", language.code);
             }
         }
     }
@@ -216,7 +216,10 @@ mod tests {
             let config =
                 load_with_text_file(code, &format!("status.{code}.yaml"), "status.history: Archief").expect(code);
             let default = config.texts.language_or_default("");
-            assert_eq!([default.raw_text("status.history"), default.raw_text("status.services")], ["Archief", other]);
+            assert_eq!(
+                [default.template_for_key("status.history"), default.template_for_key("status.services")],
+                ["Archief", other]
+            );
             assert_eq!(config.notes.len(), usize::from(code == "nl"));
         }
     }

@@ -7,7 +7,7 @@ use minijinja::Value;
 use pitlane_model::settings::ticket_template::{MethodName, RequestTemplate, TicketTemplate};
 
 use super::section::SectionChecker;
-use super::template_text::{RenderFormat, check_renders, shipped};
+use super::template_text::{RenderFormat, report_render_failure, shipped};
 
 /// The name and text of each shipped ticket template.
 pub const SHIPPED_TICKET_TEMPLATES: [(&str, &str); 9] = shipped!(
@@ -25,7 +25,7 @@ pub const SHIPPED_TICKET_TEMPLATES: [(&str, &str); 9] = shipped!(
 
 /// Renders every text of a ticket template with sample values, and reports the failures. `value_names` and
 /// `secret_names` are the variables that the configuration provides to the template.
-pub(crate) fn check_ticket_template(
+pub(crate) fn report_ticket_template_mistakes(
     template: &TicketTemplate,
     value_names: &[String],
     secret_names: &[String],
@@ -37,12 +37,12 @@ pub(crate) fn check_ticket_template(
     let variables = BTreeMap::from([("values", stand_ins(value_names)), ("secrets", stand_ins(secret_names))]);
     let mut check = TemplateChecker { file, variables };
     if let Some(session) = &template.session {
-        check.check_request("session.open", &session.open, &[]);
+        check.report_request_mistakes("session.open", &session.open, &[]);
         check.variables.insert("session", Value::from("x"));
-        check.check_request("session.close", &session.close, &[]);
+        check.report_request_mistakes("session.close", &session.close, &[]);
     }
     for (name, text) in &template.headers {
-        check.check_text(&format!("headers.{name}"), text, &[], RenderFormat::Plain);
+        check.report_unrenderable_text(&format!("headers.{name}"), text, &[], RenderFormat::Plain);
     }
     // The variables that each request may use in addition to `values` and `secrets`.
     let (on_ticket, change) = (&["ticket"][..], &["ticket", "text"][..]);
@@ -58,14 +58,14 @@ pub(crate) fn check_ticket_template(
         ("cancel", Some(&template.cancel), change),
     ] {
         if let Some(request) = request {
-            check.check_request(path, request, names);
+            check.report_request_mistakes(path, request, names);
         }
     }
     for (i, request) in template.check.iter().enumerate() {
-        check.check_request(&format!("check.{i}"), request, &[]);
+        check.report_request_mistakes(&format!("check.{i}"), request, &[]);
     }
     if let Some(page) = &template.page {
-        check.check_text("page", page, on_ticket, RenderFormat::Plain);
+        check.report_unrenderable_text("page", page, on_ticket, RenderFormat::Plain);
     }
     if !template.comment.body.as_deref().unwrap_or_default().contains("receipt") {
         check.file.report_mistake("comment.body", "it must use receipt, by which a comment is known to have been said");
@@ -78,32 +78,53 @@ struct TemplateChecker<'f, 'd> {
 }
 
 impl TemplateChecker<'_, '_> {
-    fn check_request(&mut self, path: &str, request: &RequestTemplate, variable_names: &[&'static str]) {
-        if request.method == MethodName::DELETE && path != "session.close" {
+    fn report_request_mistakes(&mut self, key_path: &str, request: &RequestTemplate, variable_names: &[&'static str]) {
+        if request.method == MethodName::DELETE && key_path != "session.close" {
             let text = "pitlane deletes nothing in a ticket system; DELETE may stand in session.close alone";
-            self.file.report_mistake(&format!("{path}.method"), text);
+            self.file.report_mistake(&format!("{key_path}.method"), text);
         }
         let mut variable_names = variable_names.to_vec();
         if let Some(first) = &request.first {
-            self.check_text(&format!("{path}.first.path"), &first.path, &variable_names, RenderFormat::Plain);
-            self.check_text(&format!("{path}.first.is"), &first.is, &variable_names, RenderFormat::Plain);
+            self.report_unrenderable_text(
+                &format!("{key_path}.first.path"),
+                &first.path,
+                &variable_names,
+                RenderFormat::Plain,
+            );
+            self.report_unrenderable_text(
+                &format!("{key_path}.first.is"),
+                &first.is,
+                &variable_names,
+                RenderFormat::Plain,
+            );
             variable_names.push("found");
         }
-        self.check_text(&format!("{path}.path"), &request.path, &variable_names, RenderFormat::Plain);
+        self.report_unrenderable_text(&format!("{key_path}.path"), &request.path, &variable_names, RenderFormat::Plain);
         for (name, text) in &request.headers {
-            self.check_text(&format!("{path}.headers.{name}"), text, &variable_names, RenderFormat::Plain);
+            self.report_unrenderable_text(
+                &format!("{key_path}.headers.{name}"),
+                text,
+                &variable_names,
+                RenderFormat::Plain,
+            );
         }
         if let Some(body) = &request.body {
-            self.check_text(&format!("{path}.body"), body, &variable_names, RenderFormat::Json);
+            self.report_unrenderable_text(&format!("{key_path}.body"), body, &variable_names, RenderFormat::Json);
         }
     }
 
-    fn check_text(&mut self, path: &str, text: &str, variable_names: &[&'static str], render_format: RenderFormat) {
+    fn report_unrenderable_text(
+        &mut self,
+        key_path: &str,
+        text: &str,
+        variable_names: &[&'static str],
+        render_format: RenderFormat,
+    ) {
         let mut given = self.variables.clone();
         given.extend(variable_names.iter().map(|name| (*name, Value::from("x"))));
         if variable_names.contains(&"body") {
             given.insert("checklist", Value::from(vec!["x"]));
         }
-        check_renders(self.file, path, text, &given, render_format);
+        report_render_failure(self.file, key_path, text, &given, render_format);
     }
 }

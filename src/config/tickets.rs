@@ -10,7 +10,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::connection::{ClientCertificateSettings, check_tls_keys};
+use super::connection::{ClientCertificateSettings, report_tls_setting_mistakes};
 use super::files::{self, Pem, Secret};
 use super::formats::Sha256;
 use super::mail::{self, MailSettings};
@@ -123,14 +123,14 @@ const KEYS_BY_KIND: [(&str, &[&str], &[&str]); 4] = [
 ];
 
 /// Checks the rules that span several keys of `tickets`.
-pub(crate) fn check_tickets_section(tickets: &mut SectionChecker) {
-    if tickets.is_written("kind") && !tickets.has_valid("kind") {
+pub(crate) fn report_tickets_section_mistakes(tickets: &mut SectionChecker) {
+    if tickets.is_key_in_file("kind") && !tickets.has_valid_value("kind") {
         // With an invalid `kind`, the other keys cannot be checked.
         return;
     }
     let kind = tickets.get_str("kind").unwrap_or("board");
     for (_, needs, may) in KEYS_BY_KIND.iter().filter(|(name, ..)| *name == kind) {
-        for key in needs.iter().filter(|key| !tickets.is_written(key)).collect::<Vec<_>>() {
+        for key in needs.iter().filter(|key| !tickets.is_key_in_file(key)).collect::<Vec<_>>() {
             tickets.report_mistake(key, format!("kind {kind} needs it"));
         }
         for key in tickets.child_keys("") {
@@ -143,8 +143,8 @@ pub(crate) fn check_tickets_section(tickets: &mut SectionChecker) {
             }
         }
     }
-    check_tls_keys(tickets, "fingerprint");
-    tickets.require_https_for_secrets("url", &["token_file", "secret_files"]);
+    report_tls_setting_mistakes(tickets, "fingerprint");
+    tickets.report_secrets_sent_without_https("url", &["token_file", "secret_files"]);
     if let Some(own) = tickets.get_str("url").filter(|_| kind == "rt").and_then(strip_rest_path) {
         tickets.report_mistake(
             "url",
@@ -161,7 +161,7 @@ pub(crate) fn check_tickets_section(tickets: &mut SectionChecker) {
     if let Some(mut smtp) = tickets.subsection("smtp") {
         mail::check_smtp_section(&mut smtp);
     }
-    check_unique_status_words(tickets);
+    report_duplicate_status_words(tickets);
 }
 
 /// Returns the part of `url` before Request Tracker's REST path, or `None` if it has no such path.
@@ -172,7 +172,7 @@ fn strip_rest_path(url: &str) -> Option<&str> {
 
 /// Reports a status name that appears twice under `statuses`. Its meaning would otherwise depend on the order of the
 /// entries.
-fn check_unique_status_words(file: &mut SectionChecker) {
+fn report_duplicate_status_words(file: &mut SectionChecker) {
     if let Some(word) =
         file.get::<TicketStatusNames>("statuses").as_ref().and_then(TicketStatusNames::find_duplicate_status_name)
     {
@@ -183,7 +183,9 @@ fn check_unique_status_words(file: &mut SectionChecker) {
 /// Replaces the template's name with the parsed template, or with null if it is invalid or not needed.
 pub(crate) fn resolve_ticket_template(document: &mut CheckedDocument, mistakes: &mut Mistakes) {
     let mut file = SectionChecker::for_document(document, mistakes);
-    let Some(mut tickets) = file.subsection("tickets").filter(|tickets| tickets.has_valid("template")) else { return };
+    let Some(mut tickets) = file.subsection("tickets").filter(|tickets| tickets.has_valid_value("template")) else {
+        return;
+    };
     let read = if tickets.get_str("kind") == Some("http") { load_named_template(&mut tickets) } else { None };
     document.json["tickets"]["template"] = read.unwrap_or_default();
 }
@@ -203,7 +205,7 @@ fn load_named_template(tickets: &mut SectionChecker) -> Option<Value> {
         tickets.report_mistake("template", unknown_template_message(written, &why, &SHIPPED_TICKET_TEMPLATES));
         return None;
     }
-    tickets.with_file(&path, |mistakes| {
+    tickets.with_mistakes_attributed_to_file(&path, |mistakes| {
         let before = mistakes.as_slice().len();
         let text = match shipped {
             Some(_) if !lacks.is_empty() => return None,
@@ -233,7 +235,7 @@ fn parse_ticket_template(
     let document = parse_document::<TicketTemplate>(text, mistakes)?;
     let template: Option<TicketTemplate> = document.deserialize_if_valid(mistakes);
     let file = &mut SectionChecker::for_document(&document, mistakes);
-    check_unique_status_words(file);
-    ticket_template::check_ticket_template(&template?, value_names, secret_names, file);
+    report_duplicate_status_words(file);
+    ticket_template::report_ticket_template_mistakes(&template?, value_names, secret_names, file);
     Some(document.json)
 }

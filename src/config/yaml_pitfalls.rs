@@ -19,7 +19,7 @@ fn is_removable_zero_width(c: char) -> bool {
 }
 
 /// Finds the first invisible character. Returns its character index and a message.
-fn find_invisible_char(text: &str) -> Option<(usize, String)> {
+fn invisible_char_index_and_message(text: &str) -> Option<(usize, String)> {
     let (at, c) = text.chars().enumerate().find(|(_, c)| is_invisible(*c))?;
     let what = match c {
         '\u{a0}' | '\u{2007}' | '\u{202f}' => "a no-break space stands here; write an ordinary one".to_owned(),
@@ -29,8 +29,9 @@ fn find_invisible_char(text: &str) -> Option<(usize, String)> {
 }
 
 /// Finds an invisible character in an unquoted key.
-pub(crate) fn find_key_mistake(key: &str, place: SourcePosition) -> Option<(SourcePosition, String)> {
-    find_invisible_char(key).map(|(at, what)| (SourcePosition { column: place.column + at, ..place }, what))
+pub(crate) fn key_mistake_position_and_message(key: &str, place: SourcePosition) -> Option<(SourcePosition, String)> {
+    invisible_char_index_and_message(key)
+        .map(|(at, what)| (SourcePosition { column: place.column + at, ..place }, what))
 }
 
 /// If `text` has invisible characters or stands in curly quotes, returns a message and the corrected text.
@@ -40,7 +41,7 @@ pub(crate) fn message_and_corrected_scalar(text: &str, is_unquoted: bool) -> Opt
     }
     let seen = if is_unquoted { text.trim_matches(is_invisible) } else { text }.replace(is_removable_zero_width, "");
     if seen != text {
-        return Some((format!("{text:?}: {}", find_invisible_char(text)?.1), seen));
+        return Some((format!("{text:?}: {}", invisible_char_index_and_message(text)?.1), seen));
     }
     // If there are further curly quotes inside, they are part of the text, as in “front” and “back”.
     let inner = text
@@ -51,10 +52,15 @@ pub(crate) fn message_and_corrected_scalar(text: &str, is_unquoted: bool) -> Opt
 }
 
 /// Looks for a known pitfall that explains why the parser stopped at `error_position`.
-pub(crate) fn diagnose_parse_error(text: &str, error_position: SourcePosition) -> Option<(SourcePosition, String)> {
+pub(crate) fn parse_error_position_and_message(
+    text: &str,
+    error_position: SourcePosition,
+) -> Option<(SourcePosition, String)> {
     let read: Vec<&str> = text.lines().take(error_position.line).collect();
     for (i, line) in read.iter().enumerate().rev().filter(|(_, line)| !line.trim_start().starts_with('#')) {
-        if let Some((at, what)) = find_invisible_char(line).filter(|(at, _)| is_separator_position(line, *at)) {
+        if let Some((at, what)) =
+            invisible_char_index_and_message(line).filter(|(at, _)| is_space_expected_at(line, *at))
+        {
             return Some((SourcePosition { line: i + 1, column: at + 1 }, what));
         }
     }
@@ -78,7 +84,7 @@ pub(crate) fn diagnose_parse_error(text: &str, error_position: SourcePosition) -
 
 /// Whether `char_index` is where YAML expects a space: at the start of the line, or after a colon, dash, comma or
 /// bracket.
-fn is_separator_position(line: &str, char_index: usize) -> bool {
+fn is_space_expected_at(line: &str, char_index: usize) -> bool {
     let before = line.chars().take(char_index).filter(|c| !c.is_whitespace() && !is_invisible(*c)).last();
     before.is_none_or(|c| matches!(c, ':' | '-' | ',' | '{' | '[' | '}' | ']'))
 }

@@ -95,7 +95,7 @@ pub(crate) fn parse_yaml(text: &str, mistakes: &mut Mistakes) -> Option<YamlNode
     let TreeBuilder { mistakes: mut wrong, notes, refused, .. } = builder;
     if let Err(stop) = &read {
         // If the root cause is known, report only that; the other errors follow from it.
-        match yaml_pitfalls::diagnose_parse_error(text, stop.place) {
+        match yaml_pitfalls::parse_error_position_and_message(text, stop.place) {
             Some(cause) => wrong = vec![cause],
             None => wrong.push((stop.place, stop.text.clone())),
         }
@@ -177,7 +177,7 @@ impl<'a, I: granit_parser::BorrowedInput<'a>> TreeBuilder<'a, I> {
 
     /// Whether the scalar just read is followed by a comment with a letter or digit directly after its `#`. `#3` may be
     /// meant as a number, while `# 3` is clearly a comment.
-    fn is_cut_by_comment(&self) -> bool {
+    fn is_scalar_cut_by_comment(&self) -> bool {
         let rest = self.text.get(self.end..).unwrap_or_default().trim_start_matches(' ');
         rest.strip_prefix('#').is_some_and(|comment| comment.starts_with(char::is_alphanumeric))
     }
@@ -208,7 +208,7 @@ impl<'a, I: granit_parser::BorrowedInput<'a>> TreeBuilder<'a, I> {
             Event::Scalar(text, style, anchor, tag) => {
                 self.reject_anchor_or_tag(place, anchor, tag.is_some());
                 let plain = style == ScalarStyle::Plain;
-                cut_by_comment = plain && self.is_cut_by_comment();
+                cut_by_comment = plain && self.is_scalar_cut_by_comment();
                 YamlValue::Scalar { text: self.clean_scalar(text.into_owned(), plain, place), plain }
             }
             Event::SequenceStart(_, anchor, tag) => {
@@ -247,7 +247,9 @@ impl<'a, I: granit_parser::BorrowedInput<'a>> TreeBuilder<'a, I> {
             let value = self.build_node(event, place, depth + 1)?;
             match key.kind {
                 YamlValue::Scalar { text, plain } => {
-                    if let Some((place, what)) = yaml_pitfalls::find_key_mistake(&text, key_place).filter(|_| plain) {
+                    if let Some((place, what)) =
+                        yaml_pitfalls::key_mistake_position_and_message(&text, key_place).filter(|_| plain)
+                    {
                         self.reject_file(place, &what);
                     }
                     entries.push(YamlEntry { key: text, key_place, value });
@@ -271,14 +273,14 @@ impl<'a, I: granit_parser::BorrowedInput<'a>> TreeBuilder<'a, I> {
 mod tests {
     use super::*;
 
-    fn parse_tree(text: &str) -> Result<YamlNode, String> {
+    fn parse_yaml_or_format_mistakes(text: &str) -> Result<YamlNode, String> {
         let mut mistakes = Mistakes::for_file("x.yaml");
         parse_yaml(text, &mut mistakes).ok_or_else(|| mistakes.to_string())
     }
 
     #[test]
     fn each_node_has_its_position() {
-        let root = parse_tree("a: 1\nb:\n  - x\n  - {c: \"2\"}\n").expect("valid");
+        let root = parse_yaml_or_format_mistakes("a: 1\nb:\n  - x\n  - {c: \"2\"}\n").expect("valid");
         assert_eq!(root.nearest_node("a").place, SourcePosition { line: 1, column: 4 });
         assert_eq!(root.nearest_node("b.1.c").place, SourcePosition { line: 4, column: 9 });
         assert_eq!(root.nearest_node("b.1.c").kind, YamlValue::Scalar { text: "2".into(), plain: false });
@@ -294,7 +296,7 @@ mod tests {
             ("a: 1\n---\nb: 2\n", "x.yaml:2:1: a second document"),
             ("[a]: 1\n", "x.yaml:1:1: a key must be a single word"),
         ] {
-            let said = parse_tree(text).expect_err(text);
+            let said = parse_yaml_or_format_mistakes(text).expect_err(text);
             assert!(said.contains(expected), "{text:?} said {said:?}");
         }
     }
@@ -302,7 +304,7 @@ mod tests {
     #[test]
     fn an_empty_file_is_an_empty_group() {
         for text in ["", "# nothing\n", "---\n"] {
-            assert_eq!(parse_tree(text).expect(text).kind, YamlValue::Map(Vec::new()));
+            assert_eq!(parse_yaml_or_format_mistakes(text).expect(text).kind, YamlValue::Map(Vec::new()));
         }
     }
 }

@@ -79,7 +79,7 @@ impl<'a> ClusterTurn<'a> {
 
     /// Lets the round open its next case or hold back its open one.
     pub(crate) fn advance_round(&mut self) {
-        let paused_by = self.paused_by();
+        let paused_by = self.name_of_pause_requester();
         let Some(round) = &mut self.round else { return };
         match paused_by {
             Some(by) => round.set_wait(Some(Wait::Paused { by })),
@@ -91,7 +91,7 @@ impl<'a> ClusterTurn<'a> {
     /// Advances the cases, oldest first. Each case takes into account the drain and the migrations that earlier cases
     /// begin in this turn.
     pub(crate) fn advance_cases(&mut self) {
-        let paused_by = self.paused_by();
+        let paused_by = self.name_of_pause_requester();
         let mut starting_node = None;
         let mut queue_position = 0;
         let mut new_moves = BTreeMap::new();
@@ -130,8 +130,8 @@ impl<'a> ClusterTurn<'a> {
         for context in cases {
             collect_case_changes(context, view.state, &mut decision);
         }
-        let round_is_busy = round.is_some_and(|round| round.finish_turn(&mut decision));
-        let guests_are_down = outages.finish_turn(&mut decision);
+        let round_is_busy = round.is_some_and(|round| round.finish_turn_and_report_if_busy(&mut decision));
+        let guests_are_down = outages.finish_turn_and_report_if_busy(&mut decision);
         notices::add_fault_notices(view, &mut decision);
         notices::add_self_health_notices(view, &mut decision);
         decision.places = shared_budgets::wanted_budget_slots(&decision, view);
@@ -143,11 +143,11 @@ impl<'a> ClusterTurn<'a> {
     }
 
     /// Who has paused pitlane, if anybody. A pause that is requested or lifted in this turn already counts.
-    fn paused_by(&self) -> Option<String> {
+    fn name_of_pause_requester(&self) -> Option<String> {
         match &self.decision.pause {
             Some(Some(pause)) => Some(pause.by.to_string()),
             Some(None) if !self.view.seen.kill_file => None,
-            _ => self.view.paused_by(),
+            _ => self.view.name_of_pausing_person_or_file(),
         }
     }
 }
@@ -183,7 +183,7 @@ fn add_fault_to_case(context: &mut CaseContext, fault: &Fault) {
 /// Advances the case through as many phases as possible in this turn.
 fn advance_case(context: &mut CaseContext) {
     effects::observe_silence(context);
-    in_place::escalate_if_fault_requires(context);
+    in_place::escalate_to_drain_if_required(context);
     time_box::abort_if_late(context);
     for _ in 0..PHASES_PER_TURN_MAX {
         match phases::run_phase(context) {
@@ -226,7 +226,7 @@ fn next_turn_interval(decision: &TurnDecision, view: &DecisionView) -> Period {
     let is_dormant = |case: &Case| {
         let judged = case.wait.as_ref().is_some_and(|wait| !wait.needs_detailed_read());
         let missed = matches!(case.wait, Some(Wait::DateMissed { .. }));
-        missed || (judged && schedule::time_until_date(case, view.now) > 2 * rules.limits.turn_quiet.0)
+        missed || (judged && schedule::time_until_scheduled_date(case, view.now) > 2 * rules.limits.turn_quiet.0)
     };
     if decision.cases.iter().chain(unchanged).all(|case| !case.is_open() || is_dormant(case)) {
         return rules.limits.turn_quiet;

@@ -57,7 +57,7 @@ fn find_disk_by_name(key: &FaultKey, view: &DecisionView) -> Result<OsdDisk, Wai
     };
     let cannot_see = |why| Wait::CannotSee { source: ReadingSource::Inventory, why };
     let parts = listed.fresh_value(view.now, INVENTORY_AGE_MAX).map_err(cannot_see)?;
-    let (serial, part) = find_in_inventory(parts, &key.component).ok_or_else(unknown)?;
+    let (serial, part) = find_disk_slot_and_part(parts, &key.component).ok_or_else(unknown)?;
     if part.osds.is_empty() {
         return Err(Wait::NoOsdOn { node: key.node.clone(), disk: key.component.clone() });
     }
@@ -72,7 +72,7 @@ fn find_disk_by_name(key: &FaultKey, view: &DecisionView) -> Result<OsdDisk, Wai
 }
 
 /// Finds a disk by path, name or serial number, or by its controller, which is how some exporters name an NVMe drive.
-fn find_in_inventory<'a>(parts: &'a PartInventory, name: &str) -> Option<(&'a str, &'a HardwarePart)> {
+fn find_disk_slot_and_part<'a>(parts: &'a PartInventory, name: &str) -> Option<(&'a str, &'a HardwarePart)> {
     if let Some((key, part)) = parts.find_disk(name) {
         return Some((&key.slot, part));
     }

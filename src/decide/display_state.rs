@@ -26,10 +26,10 @@ pub(crate) fn fill_display_state(contexts: &mut [CaseContext], view: &DecisionVi
             let busy = case.active_helper_work().filter(|work| !work.is_stuck());
             let judged = match busy {
                 Some(work) => Err(Wait::HelperWorking { node: case.node.clone(), doing: work.describe_activity() }),
-                None => phases::check_safe_to_power_off(case, view),
+                None => phases::confirm_safe_to_power_off_now(case, view),
             };
             safe.insert(case.id, judged.map_err(|wait| wait.to_string()));
-            if let Some(pull) = phases::check_safe_to_pull(case, view) {
+            if let Some(pull) = phases::confirm_disks_safe_to_pull_now(case, view) {
                 decision.display.safe_to_pull.insert(case.id, pull.map_err(|wait| wait.to_string()));
             }
         }

@@ -16,7 +16,7 @@ use super::view::DecisionView;
 ///
 /// # Errors
 /// A guest is on the node, or that cannot be determined.
-pub(crate) fn observe_empty(node: &NodeName, view: &DecisionView) -> Result<EmptyObservation, Wait> {
+pub(crate) fn confirm_node_is_empty(node: &NodeName, view: &DecisionView) -> Result<EmptyObservation, Wait> {
     let cluster = view.cluster()?;
     view.ensure_guests_visible()?;
     let second = view.second_member_snapshot(node)?;

@@ -50,11 +50,13 @@ pub(crate) fn derive_faults(
     let (mut faults, mut correlatable) = (EpisodesByFault::default(), EpisodesByFault::default());
     let mut repaired = EpisodesByFault::default();
     let mut unplaced = UnplacedAlerts::default();
-    let (dealt_with, namesakes) =
-        (last_closed_by_fault(closed_cases), AmbiguousHostNames::from_episodes(&seen.episodes, &rules.mapping));
+    let (dealt_with, namesakes) = (
+        last_case_closing_time_by_fault(closed_cases),
+        AmbiguousHostNames::from_episodes(&seen.episodes, &rules.mapping),
+    );
     for episode in &seen.episodes {
         let placed = map_alert_to_fault(&episode.labels, cluster, rules)
-            .and_then(|placed| namesakes.other_site_reason(&episode.labels).map_or(Ok(placed), Err));
+            .and_then(|placed| namesakes.why_alert_may_concern_other_site(&episode.labels).map_or(Ok(placed), Err));
         match placed {
             Ok((key, policy)) => {
                 if policy.correlate.is_some() {
@@ -109,7 +111,7 @@ impl UnplacedAlerts {
         if self.first.len() < UNPLACED_MAX {
             self.first.push(UnmappedAlert::from_episode(episode, why));
         } else {
-            *self.more.entry(why.counter_label().to_owned()).or_default() += 1;
+            *self.more.entry(why.metric_category_label().to_owned()).or_default() += 1;
         }
     }
 }
@@ -152,7 +154,7 @@ pub fn map_alert_to_fault<'a>(
 
 /// For each fault, when the last case that contained it was closed. An alert received before that time belongs to the
 /// closed case. It opens no new case, even if the case was aborted and the alert still fires.
-fn last_closed_by_fault(closed_cases: &[ClosedCase]) -> BTreeMap<&FaultKey, Time> {
+fn last_case_closing_time_by_fault(closed_cases: &[ClosedCase]) -> BTreeMap<&FaultKey, Time> {
     let mut closed = BTreeMap::new();
     for (key, at) in closed_cases.iter().flat_map(|case| case.faults.iter().map(|key| (key, case.closed_at))) {
         let last = closed.entry(key).or_insert(at);

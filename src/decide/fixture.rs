@@ -139,14 +139,17 @@ pub(crate) fn node_detail_with_tasks(tasks: Vec<PveTask>) -> NodeDetail {
 }
 
 /// A task that migrates guest 7 off `pve2`. `ended` holds its end time and exit status.
-pub(crate) fn migration_task(started_secs: u64, ended: Option<(u64, &str)>) -> PveTask {
+pub(crate) fn migration_task(started_secs: u64, end_secs_and_status: Option<(u64, &str)>) -> PveTask {
     PveTask {
         upid: pitlane_model::ids::Upid(format!("UPID:pve2:{started_secs}")),
         node: "pve2".into(),
         kind: "qmigrate".into(),
         guest: Some(pitlane_model::ids::GuestId(7)),
         started: secs_after_noon(started_secs),
-        ended: ended.map(|(ended, status)| TaskEnd { at: secs_after_noon(ended), status: status.to_owned() }),
+        ended: end_secs_and_status.map(|(end_secs_and_status, status)| TaskEnd {
+            at: secs_after_noon(end_secs_and_status),
+            status: status.to_owned(),
+        }),
     }
 }
 

@@ -31,7 +31,7 @@ const ERROR_STATE: &str = "error";
 
 /// The commands that take a guest out of HA's error state, which HA never leaves by itself. `None` if the guest is not
 /// in that state.
-pub(crate) fn error_state_remedy(guest: GuestId, kind: GuestKind, ha: &HaView) -> Option<String> {
+pub(crate) fn commands_to_clear_ha_error(guest: GuestId, kind: GuestKind, ha: &HaView) -> Option<String> {
     let service = ha.services.get(&guest)?;
     let set = format!("ha-manager set {} --state", ha_resource_id(guest, kind));
     (service.state == ERROR_STATE).then(|| format!("{set} disabled, mend it, then {set} started"))
@@ -63,13 +63,13 @@ pub(crate) fn candidate_nodes(
 ) -> Result<BTreeSet<NodeName>, Wait> {
     let no_candidate = |why: String| Wait::HaNoCandidate { guest, why, help: None };
     let mut open =
-        allowed_by_node_rules(guest, &usable_nodes(leaving_node, cluster, ha), rules).map_err(no_candidate)?;
+        nodes_allowed_by_node_affinity(guest, &usable_nodes(leaving_node, cluster, ha), rules).map_err(no_candidate)?;
     for rule in rules.guests.iter().filter(|rule| rule.kind == AffinityKind::Apart && rule.guests.contains(&guest)) {
         if rules.broken.contains_key(&rule.rule) {
             continue;
         }
         let others = rule.guests.iter().filter(|other| **other != guest);
-        let taken: BTreeSet<&NodeName> = others.flat_map(|other| nodes_counting_guest(*other, ha)).collect();
+        let taken: BTreeSet<&NodeName> = others.flat_map(|other| nodes_where_ha_counts_guest(*other, ha)).collect();
         open.retain(|node| !taken.contains(node));
         if open.is_empty() {
             return Err(no_candidate(format!("rule {} keeps it apart from the guests on every node left", rule.rule)));
@@ -92,7 +92,7 @@ pub(crate) fn ha_lets_guest_stay(
 
 /// The nodes on which HA counts a guest: its current node, followed by its target while it moves. A stopped guest
 /// counts nowhere.
-fn nodes_counting_guest(guest: GuestId, ha: &HaView) -> impl Iterator<Item = &NodeName> {
+fn nodes_where_ha_counts_guest(guest: GuestId, ha: &HaView) -> impl Iterator<Item = &NodeName> {
     let service = ha.services.get(&guest);
     let runs = service.filter(|service| !matches!(service.state.as_str(), "stopped" | "request_start"));
     runs.into_iter().flat_map(|service| std::iter::once(&service.node).chain(&service.target))
@@ -116,7 +116,7 @@ fn usable_nodes<'a>(leaving_node: &NodeName, cluster: &'a ClusterSnapshot, ha: &
 ///
 /// # Errors
 /// There is no such node; the error says why.
-pub(crate) fn allowed_by_node_rules<'a>(
+pub(crate) fn nodes_allowed_by_node_affinity<'a>(
     guest: GuestId,
     usable_nodes: &BTreeSet<&'a NodeName>,
     rules: &HaRules,

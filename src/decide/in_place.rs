@@ -50,7 +50,7 @@ pub(crate) fn initial_in_place_state(policy: &Policy) -> Option<InPlaceRepair> {
 }
 
 /// Whether the case is in progress as a service in place.
-pub(crate) fn is_in_place_under_way(case: &Case) -> bool {
+pub(crate) fn is_in_place_repair_under_way(case: &Case) -> bool {
     case.in_place.is_some()
         && match &case.phase {
             Phase::HandedOver { handover, .. } | Phase::Proving { handover, .. } => {
@@ -64,8 +64,8 @@ pub(crate) fn is_in_place_under_way(case: &Case) -> bool {
 /// Turns a service in place into a drain if a fault that needs the whole node is confirmed. The drain needs a new
 /// verdict, and flags that are set stay set. If the faults are unknown, this does nothing; the current phase checks for
 /// that itself.
-pub(crate) fn escalate_if_fault_requires(context: &mut CaseContext) {
-    if !is_in_place_under_way(&context.case) {
+pub(crate) fn escalate_to_drain_if_required(context: &mut CaseContext) {
+    if !is_in_place_repair_under_way(&context.case) {
         return;
     }
     let Ok(Some((fault, entry, policy))) = find_confirmed_fault(&context.case, context.view) else { return };
@@ -104,7 +104,7 @@ pub(crate) fn find_disks_to_service(case: &Case, view: &DecisionView) -> Result<
                 found.disks.insert(disk.text);
             }
             // The disk has probably been pulled already; its identity is recorded from before.
-            Err(Wait::DiskUnknown { .. }) if is_in_place_under_way(case) && !known.osds.is_empty() => {}
+            Err(Wait::DiskUnknown { .. }) if is_in_place_repair_under_way(case) && !known.osds.is_empty() => {}
             Err(wait) => return Err(wait),
         }
     }
@@ -138,7 +138,7 @@ fn faults_to_service(
 ///
 /// # Errors
 /// Ceph is not observed, or OSDs are down or missing.
-pub(crate) fn check_osds_back(
+pub(crate) fn ensure_osds_back_and_list_new(
     case: &Case,
     serviced_osds: &BTreeSet<OsdId>,
     host_osds_before: &BTreeSet<OsdId>,

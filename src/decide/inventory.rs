@@ -35,7 +35,7 @@ const MENTION_AGE_FROM: Duration = Duration::from_secs(120);
 const SHRINKS_PERCENT_MAX: u64 = 2;
 
 /// How long a list from this source stays valid.
-pub(super) fn list_age_max(source: PartSource) -> Duration {
+pub(super) fn max_age_of_parts_list(source: PartSource) -> Duration {
     match source {
         PartSource::Proxmox => PROXMOX_FRESH_FOR,
         PartSource::Bmc => BMC_FRESH_FOR,
@@ -43,14 +43,14 @@ pub(super) fn list_age_max(source: PartSource) -> Duration {
 }
 
 /// A suffix such as `, read 4m ago` for an old list, and an empty string for a recent one.
-pub(super) fn age_suffix<T>(reading: &Seen<T>, now: Time) -> String {
+pub(super) fn format_reading_age_suffix<T>(reading: &Seen<T>, now: Time) -> String {
     let old = reading.observed_at().map(|at| age_at(now, at)).filter(|age| *age >= MENTION_AGE_FROM);
     old.map(|age| format!(", read {} ago", Period::secs(age.as_secs() / 60 * 60))).unwrap_or_default()
 }
 
 /// Waits until every source of parts has been read once, whatever the result. The drain does not wait for a dead BMC,
 /// and only briefly for a slow one.
-pub(super) fn wait_for_first_reading(context: &CaseContext) -> Result<(), Wait> {
+pub(super) fn wait_for_first_parts_reading(context: &CaseContext) -> Result<(), Wait> {
     match context.view.seen.inventory.get(&context.case.node) {
         Some(NodeInventories { bmc: Seen::Unknown { why: why @ PortError::NotYet(_) }, .. })
             if !context.case.parts.told =>
@@ -70,7 +70,9 @@ pub(super) fn record_parts_baseline(context: &mut CaseContext) {
     let untouched = context.case.owed.is_settled();
     let Some(seen) = context.view.seen.inventory.get(&context.case.node) else { return };
     for source in PartSource::ALL {
-        let Ok(now) = seen.for_source(source).fresh_value(context.view.now, list_age_max(source)) else { continue };
+        let Ok(now) = seen.for_source(source).fresh_value(context.view.now, max_age_of_parts_list(source)) else {
+            continue;
+        };
         let at = seen.for_source(source).observed_at().unwrap_or(context.view.now);
         let baseline = match context.case.parts.baseline.get(&source) {
             None => InventoryBaseline { at, inventory: now.clone() },
@@ -162,7 +164,11 @@ pub(super) fn compare_parts_with_baseline(case: &Case, view: &DecisionView) -> R
             continue;
         }
         let now = current_inventory(*source, case, view).map_err(PartsMismatch::Unseen)?;
-        let seen = view.seen.inventory.get(&case.node).map(|seen| age_suffix(seen.for_source(*source), view.now));
+        let seen = view
+            .seen
+            .inventory
+            .get(&case.node)
+            .map(|seen| format_reading_age_suffix(seen.for_source(*source), view.now));
         for (key, difference) in find_differences(*source, base, now) {
             match (difference, now.unseen.get(&key.kind)) {
                 (PartDifference::Replaced(_), _) => {}
@@ -195,7 +201,7 @@ fn reading_source(source: PartSource) -> ReadingSource {
 }
 
 /// Journals each replaced part once. A replacement does not fail the proof.
-pub(super) fn journal_replacements(context: &mut CaseContext) {
+pub(super) fn journal_replaced_parts(context: &mut CaseContext) {
     let mut replacements = Vec::new();
     for (source, base) in &context.case.parts.baseline {
         let Ok(now) = current_inventory(*source, &context.case, context.view) else { continue };
@@ -219,7 +225,7 @@ fn current_inventory<'a>(source: PartSource, case: &Case, view: &DecisionView<'a
     let unseen_source = |why| Wait::CannotSee { source: reading_source(source), why };
     let seen =
         view.seen.inventory.get(&case.node).ok_or_else(|| unseen_source(UnseenReason::NotAsked))?.for_source(source);
-    let value = seen.fresh_value(view.now, list_age_max(source)).map_err(unseen_source)?;
+    let value = seen.fresh_value(view.now, max_age_of_parts_list(source)).map_err(unseen_source)?;
     let since = match &case.phase {
         Phase::Proving { claim, .. } => Some(claim.at),
         _ => None,
@@ -321,7 +327,7 @@ fn has_shrunk(size_before: u64, size_after: u64) -> bool {
 ///
 /// # Errors
 /// The name matches no part of the baseline, or several.
-pub(super) fn accept_difference(
+pub(super) fn accept_parts_difference(
     context: &mut CaseContext,
     part_or_source_name: &str,
     accepted: AcceptedDifference,

@@ -51,14 +51,14 @@ use std::time::Duration;
 
 use cluster_turn::ClusterTurn;
 pub use faults::{fault_confirmation, map_alert_to_fault};
-pub use on_request::{judge_node, room_making_candidates};
+pub use on_request::{guests_that_might_make_room, verdict_and_plan_for_node};
 use pitlane_model::case::Case;
 use pitlane_model::observed::{Observed, ReadPlan};
 use pitlane_model::rules::Rules;
 use pitlane_model::state::{StoredState, TurnDecision};
 use pitlane_model::wait::Wait;
 pub use preflight::REQUIRED_PRIVILEGES;
-pub use resolve::{ResolveStep, ResolverCluster, explain_resolution};
+pub use resolve::{ResolveStep, ResolverCluster, resolve_node_with_explanation};
 pub use rounds::{continue_planning, draft_round};
 use view::DecisionView;
 
@@ -87,7 +87,12 @@ pub fn decide(state: &StoredState, observed: &Observed, rules: &Rules) -> TurnDe
 ///
 /// # Errors
 /// The calendar forbids it. The reason includes the next allowed time, if that is known.
-pub fn check_calendar(case: &Case, state: &StoredState, observed: &Observed, rules: &Rules) -> Result<(), Wait> {
+pub fn ensure_calendar_allows_work(
+    case: &Case,
+    state: &StoredState,
+    observed: &Observed,
+    rules: &Rules,
+) -> Result<(), Wait> {
     let view = DecisionView::new(state, observed, rules);
     preflight::find_open_window(Some(case), view.case_policy(case)?, Duration::ZERO, &view)
         .map(drop)

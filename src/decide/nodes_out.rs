@@ -30,7 +30,7 @@ pub(crate) fn observed_nodes_out(view: &DecisionView) -> Result<BTreeSet<NodeNam
     out.retain(|node| !is_off_on_purpose(node, cluster, view));
     if view.has_ceph() {
         let ceph = view.ceph_status()?;
-        for (name, host) in ceph.node_buckets() {
+        for (name, host) in ceph.nodes_with_crush_buckets() {
             let flagged =
                 matches!(view.host_flag_owner(name, host)?, Some(HostFlagOwner::Pitlane | HostFlagOwner::Operator));
             // An OSD that is down and out does not count, because Ceph has already given it up. The placement groups

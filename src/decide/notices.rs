@@ -83,7 +83,7 @@ pub(super) fn add_case_notices(context: &CaseContext, decision: &mut TurnDecisio
         let StepOutcome::Failed { trouble: error } = &attempt.outcome else { continue };
         if attempt.tries >= PAGE_AFTER_TRIES
             && case.is_open()
-            && let Some(key) = step.key_in_case(case.id)
+            && let Some(key) = step.step_key_if_in_case(case.id)
         {
             let text = notice_text(
                 Page,
@@ -134,7 +134,8 @@ fn is_rebooting_in_round(node: &NodeName, view: &DecisionView) -> bool {
     works.any(|work| {
         // While pitlane is paused, the case does not report a node that stays down. So suppress the page only for the
         // expected duration of the reboot.
-        let watched = view.paused_by().is_none() || age_at(view.now, work.since) < work.back_within.0;
+        let watched =
+            view.name_of_pausing_person_or_file().is_none() || age_at(view.now, work.since) < work.back_within.0;
         (matches!(work.stage, WorkStage::Rebooting { .. }) && watched) || (online && work.result.back_after.is_some())
     })
 }
@@ -327,7 +328,7 @@ pub(super) fn add_self_health_notices(view: &DecisionView, decision: &mut TurnDe
             let text = notice_text(
                 Tell,
                 "",
-                format!("the clock of pitlane's machine is {}", pitlane_model::journal::describe_clock_error(secs)),
+                format!("the clock of pitlane's machine is {}", pitlane_model::journal::describe_clock_offset(secs)),
                 "keeps the members' time. Work that has a date or a calendar does not begin until the clocks agree.",
                 "set the clock, here or on the members (timedatectl, chronyc tracking)".to_owned(),
             );

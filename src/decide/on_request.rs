@@ -22,7 +22,7 @@ use super::{plan, preflight};
 ///
 /// # Errors
 /// The policy that applies is not configured.
-pub fn judge_node(
+pub fn verdict_and_plan_for_node(
     node: &NodeName,
     state: &StoredState,
     observed: &Observed,
@@ -30,7 +30,7 @@ pub fn judge_node(
 ) -> Result<VerdictWithPlan, Wait> {
     let view = DecisionView::new(state, observed, rules);
     let case = state.cases.iter().find(|case| &case.node == node);
-    let manual = judge_case(node, case.map(|case| as_manual_drain(case, &view)).as_ref(), &view)?;
+    let manual = verdict_and_plan_for_case(node, case.map(|case| as_manual_drain(case, &view)).as_ref(), &view)?;
     let Some(case) = case else { return Ok(manual) };
     Ok(match &case.phase {
         Phase::Preparing { .. } if case.in_place.is_some() => {
@@ -39,7 +39,7 @@ pub fn judge_node(
             VerdictWithPlan { in_place: Some(Box::new(disks)), ..manual }
         }
         Phase::Preparing { .. } if matches!(case.origin, CaseOrigin::Alarm { .. }) => {
-            let own = judge_case(node, Some(case), &view)?;
+            let own = verdict_and_plan_for_case(node, Some(case), &view)?;
             let differs =
                 own.verdict.blocking_reasons() != manual.verdict.blocking_reasons() || own.plan != manual.plan;
             VerdictWithPlan { manual_drain: differs.then(|| Box::new(manual)), ..own }
@@ -52,7 +52,7 @@ pub fn judge_node(
 }
 
 /// Guests on other nodes that might make room. They should be read before a guest is reported to have no target.
-pub fn room_making_candidates(
+pub fn guests_that_might_make_room(
     node: &NodeName,
     state: &StoredState,
     observed: &Observed,
@@ -60,8 +60,8 @@ pub fn room_making_candidates(
 ) -> BTreeSet<GuestId> {
     let view = DecisionView::new(state, observed, rules);
     let case = state.cases.iter().find(|case| &case.node == node).map(|case| as_manual_drain(case, &view));
-    let planned =
-        policy_or_manual(case.as_ref(), &view).and_then(|policy| plan::plan_drain(node, case.as_ref(), policy, &view));
+    let planned = case_policy_or_manual_policy(case.as_ref(), &view)
+        .and_then(|policy| plan::plan_drain(node, case.as_ref(), policy, &view));
     planned.map(|planned| planned.guests_to_read).unwrap_or_default()
 }
 
@@ -88,12 +88,16 @@ fn as_manual_drain(case: &Case, view: &DecisionView) -> Case {
     Case { origin, policy: policy_of_manual_drain(case, view), in_place: None, ..case.clone() }
 }
 
-fn judge_case(node: &NodeName, case: Option<&Case>, view: &DecisionView) -> Result<VerdictWithPlan, Wait> {
-    let (verdict, planned) = preflight::verdict_and_plan(node, case, policy_or_manual(case, view)?, view);
+fn verdict_and_plan_for_case(
+    node: &NodeName,
+    case: Option<&Case>,
+    view: &DecisionView,
+) -> Result<VerdictWithPlan, Wait> {
+    let (verdict, planned) = preflight::verdict_and_plan(node, case, case_policy_or_manual_policy(case, view)?, view);
     Ok(VerdictWithPlan::new(verdict, planned.ok().map(|planned| planned.plan)))
 }
 
-fn policy_or_manual<'a>(case: Option<&Case>, view: &DecisionView<'a>) -> Result<&'a Policy, Wait> {
+fn case_policy_or_manual_policy<'a>(case: Option<&Case>, view: &DecisionView<'a>) -> Result<&'a Policy, Wait> {
     let name = case.map_or_else(|| PolicyName::from(MANUAL_POLICY), |case| case.policy.clone());
     view.rules.find_policy(&name).ok_or(Wait::PolicyGone { policy: name })
 }

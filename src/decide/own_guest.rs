@@ -9,7 +9,7 @@ use pitlane_model::wait::Wait;
 use super::view::DecisionView;
 
 /// Finds pitlane's own guest on the node, by the configured id or by the MAC address of one of its network cards.
-pub(crate) fn find_own_guest<'a>(
+pub(crate) fn find_guest_running_pitlane<'a>(
     node: &NodeName,
     view: &DecisionView<'a>,
 ) -> Result<Option<(GuestId, &'a Guest)>, Wait> {
@@ -28,14 +28,14 @@ pub(crate) fn find_own_guest<'a>(
 }
 
 /// Whether pitlane can move its own guest and keep running meanwhile. In a round no operator is there to move it.
-pub(crate) fn can_move_own_guest(id: GuestId, guest: &Guest, plan: &Plan) -> bool {
+pub(crate) fn can_move_guest_running_pitlane(id: GuestId, guest: &Guest, plan: &Plan) -> bool {
     guest.kind == GuestKind::Qemu && (plan.ha.contains_key(&id) || plan.moves.iter().any(|step| step.guest == id))
 }
 
 /// Makes pitlane's own guest move first and alone, so that no flag is set yet if its move fails. HA moves its guests in
 /// its own order.
-pub(crate) fn move_own_guest_first(plan: &mut Plan, view: &DecisionView) -> Result<(), Wait> {
-    let own = find_own_guest(&plan.node, view)?.map(|(id, _)| id);
+pub(crate) fn move_guest_running_pitlane_first(plan: &mut Plan, view: &DecisionView) -> Result<(), Wait> {
+    let own = find_guest_running_pitlane(&plan.node, view)?.map(|(id, _)| id);
     if let Some(at) = plan.moves.iter().position(|step| Some(step.guest) == own) {
         plan.moves[..=at].rotate_right(1);
         plan.moves[0].after.clear();

@@ -11,7 +11,9 @@ use pitlane_model::rules::SensorQuery;
 use pitlane_model::seen::{PortError, Seen, UnseenReason};
 use pitlane_model::wait::{ReadingSource, Wait};
 
-use super::inventory::{age_suffix, list_age_max, outdated_bmc_list_reason, unreadable_kind_wait};
+use super::inventory::{
+    format_reading_age_suffix, max_age_of_parts_list, outdated_bmc_list_reason, unreadable_kind_wait,
+};
 use super::view::DecisionView;
 
 /// Returns the part's current state, from every source that the policy names.
@@ -67,7 +69,7 @@ fn is_part_not_found(wait: &Wait) -> bool {
 
 fn metrics_reading(fault: &FaultKey, view: &DecisionView) -> PartReadingResult {
     match view.seen.sensors.get(fault) {
-        Some(seen) => view.require_fresh(ReadingSource::Sensor, seen).cloned(),
+        Some(seen) => view.fresh_value_or_wait(ReadingSource::Sensor, seen).cloned(),
         None => Err(Wait::CannotSee { source: ReadingSource::Sensor, why: UnseenReason::NotAsked }),
     }
 }
@@ -79,21 +81,23 @@ fn bmc_reading(fault: &FaultKey, case: &Case, view: &DecisionView) -> Option<Par
     if let Seen::Unknown { why: PortError::NotConfigured(_) } = &seen.bmc {
         return None;
     }
-    let parts = match seen.bmc.fresh_value(view.now, list_age_max(PartSource::Bmc)) {
+    let parts = match seen.bmc.fresh_value(view.now, max_age_of_parts_list(PartSource::Bmc)) {
         Ok(parts) => parts,
         Err(why) => return Some(Err(cannot_see(why))),
     };
     // The BMC's list may be minutes old. It counts only if it was read after the event that is being checked.
     let (since, than) = match &case.phase {
         Phase::Proving { claim, .. } => (Some(claim.at), "the work was said to be done"),
-        _ => (view.find_fault(fault).ok().flatten().and_then(Fault::quiet_since), "the alarm ended"),
+        _ => (view.find_fault(fault).ok().flatten().and_then(Fault::last_alert_ended_at), "the alarm ended"),
     };
     if seen.bmc.observed_at() < since {
         return Some(Err(cannot_see(outdated_bmc_list_reason(than))));
     }
     let nothing = || PortError::NotFound(format!("the BMC lists no {} {}", fault.class, fault.component));
-    let with_age =
-        |reading: SensorReading| SensorReading { text: reading.text + &age_suffix(&seen.bmc, view.now), ..reading };
+    let with_age = |reading: SensorReading| SensorReading {
+        text: reading.text + &format_reading_age_suffix(&seen.bmc, view.now),
+        ..reading
+    };
     let listed_reading = reading_from_inventory(parts, fault).map(with_age);
     let unseen = part_kinds_of_class(&fault.class).iter().find_map(|kind| Some((*kind, parts.unseen.get(kind)?)));
     let base = case.parts.baseline.get(&PartSource::Bmc);

@@ -10,12 +10,15 @@ use pitlane_model::case::Phase;
 use pitlane_model::ids::{GuestId, NodeName};
 
 use super::ha;
-use super::planner_input::moves_in_progress;
+use super::planner_input::targets_of_moving_guests;
 use super::view::DecisionView;
 
 /// The planned targets of other cases' guests. Guests bound for `leaving_node` are left out, because their drain will
 /// find another target.
-pub(crate) fn promised_targets(leaving_node: &NodeName, view: &DecisionView) -> BTreeMap<GuestId, NodeName> {
+pub(crate) fn targets_planned_by_other_cases(
+    leaving_node: &NodeName,
+    view: &DecisionView,
+) -> BTreeMap<GuestId, NodeName> {
     let Ok(cluster) = view.cluster() else { return BTreeMap::new() };
     let mut all = BTreeMap::new();
     for case in view.state.cases.iter().filter(|case| &case.node != leaving_node) {
@@ -33,7 +36,7 @@ pub(crate) fn promised_targets(leaving_node: &NodeName, view: &DecisionView) -> 
             all.extend(theirs);
         }
     }
-    let moving = moves_in_progress(view);
+    let moving = targets_of_moving_guests(view);
     all.retain(|id, to| {
         let stands = cluster.guests.get(id).is_some_and(|guest| &guest.node != leaving_node && &guest.node != to);
         stands && to != leaving_node && !moving.contains_key(id) && cluster.nodes.contains_key(to)

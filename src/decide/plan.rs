@@ -15,7 +15,7 @@ use pitlane_model::wait::{ReadingSource, Wait};
 use super::ha;
 use super::migratability::{Migratability, MigrationObstacle, MigrationTargets, guest_migratability};
 use super::own_guest;
-use super::pending_moves::promised_targets;
+use super::pending_moves::targets_planned_by_other_cases;
 use super::planner_input::{self, GuestDeparture, PlacedMove, PlacementRequest};
 use super::residents;
 use super::view::DecisionView;
@@ -157,11 +157,11 @@ fn build_plan(
         warnings.extend(needed.map(|(script, guests)| Wait::HookscriptNeeded { script: script.clone(), guests }));
     }
     if prior.is_none() {
-        request.promised = promised_targets(node, view);
-        request.residents = residents::movable_residents(node, policy, is_reviewed, view)?;
+        request.promised = targets_planned_by_other_cases(node, view);
+        request.residents = residents::guests_movable_to_make_room(node, policy, is_reviewed, view)?;
     }
     let placement = planner_input::place_guests(&request, view)?;
-    let guests_to_read = residents::residents_to_read(node, &placement, view)?;
+    let guests_to_read = residents::room_making_guests_needing_details(node, &placement, view)?;
     let mut unplaced = Vec::new();
     for (guest, blockers) in placement.left {
         let overfilled = predicted.as_ref().and_then(|predicted| ha_overfill_wait(guest, predicted, &blockers));
@@ -173,7 +173,7 @@ fn build_plan(
     plan.ha_expected = by_ha.map(|hop| (hop.guest, expected_move_timing(hop, view.migration_rates()))).collect();
     plan.canary = placement.canary;
     match case.map(Case::worker) {
-        Some(Worker::Helper(_)) => own_guest::move_own_guest_first(&mut plan, view)?,
+        Some(Worker::Helper(_)) => own_guest::move_guest_running_pitlane_first(&mut plan, view)?,
         Some(Worker::Technician) | None => {}
     }
     if request.canary && plan.canary.is_none() {
@@ -181,11 +181,10 @@ fn build_plan(
     }
     plan.forecast = (!placement.hops.is_empty()).then(|| DrainForecast {
         secs: view.migration_rates().padded_forecast_secs(placement.secs),
-        stream: view
-            .migration_rates()
-            .stream
-            .value
-            .min(view.migration_rates().network_bandwidth(node, view.rules.packing.configured_bandwidth(node))),
+        stream: view.migration_rates().stream.value.min(
+            view.migration_rates()
+                .network_bytes_per_sec(node, view.rules.packing.configured_network_bytes_per_sec(node)),
+        ),
         basis: view.migration_rates().forecast_basis(),
     });
     Ok(PlanWithProblems { plan, stuck, unplaced, fragile: placement.fragile, guests_to_read, warnings })

@@ -24,7 +24,7 @@ pub(crate) fn is_queueable(case: &Case) -> bool {
 ///
 /// # Errors
 /// The budgets allow no further node out, and enough other cases are ahead.
-pub(crate) fn check_queue_position(context: &CaseContext) -> Result<(), Wait> {
+pub(crate) fn ensure_not_held_in_queue(context: &CaseContext) -> Result<(), Wait> {
     if context.queue_position < ALWAYS_PLANNED_CASES || !is_queueable(&context.case) {
         return Ok(());
     }
@@ -74,7 +74,7 @@ mod tests {
 
     /// The message that says why `case` waits when it has `queue_position` in the queue. `starting_node` is a node
     /// whose drain begins in this turn.
-    fn queue_wait(
+    fn queue_wait_message(
         case: Case,
         offline_nodes: &[&str],
         queue_position: usize,
@@ -89,20 +89,25 @@ mod tests {
             starting_node: starting_node.map(Into::into),
             ..CaseContext::new(&view, case)
         };
-        check_queue_position(&context).err().map(|wait| wait.to_string())
+        ensure_not_held_in_queue(&context).err().map(|wait| wait.to_string())
     }
 
     #[test]
     fn the_ninth_is_not_planned_while_no_node_may_leave() {
         let ninth = || alarm_case(9, "pve2", None);
         let behind = "may not leave now: already out: pve3 (at most 1 at once); 8 cases before it".to_owned();
-        assert_eq!(queue_wait(ninth(), &["pve3"], ALWAYS_PLANNED_CASES, None), Some(behind));
-        assert_eq!(queue_wait(ninth(), &["pve3"], ALWAYS_PLANNED_CASES - 1, None), None, "eight are looked at always");
-        assert_eq!(queue_wait(ninth(), &[], ALWAYS_PLANNED_CASES, None), None, "a node may leave");
-        let ahead = queue_wait(ninth(), &[], ALWAYS_PLANNED_CASES, Some("pve4")).expect("one begins after the other");
+        assert_eq!(queue_wait_message(ninth(), &["pve3"], ALWAYS_PLANNED_CASES, None), Some(behind));
+        assert_eq!(
+            queue_wait_message(ninth(), &["pve3"], ALWAYS_PLANNED_CASES - 1, None),
+            None,
+            "eight are looked at always"
+        );
+        assert_eq!(queue_wait_message(ninth(), &[], ALWAYS_PLANNED_CASES, None), None, "a node may leave");
+        let ahead =
+            queue_wait_message(ninth(), &[], ALWAYS_PLANNED_CASES, Some("pve4")).expect("one begins after the other");
         assert!(ahead.contains("pve4 begins in this turn"), "{ahead}");
         let requested = Case { origin: case_in_phase(Phase::new_preparing(secs_after_noon(0))).origin, ..ninth() };
-        assert_eq!(queue_wait(requested, &["pve3"], ALWAYS_PLANNED_CASES, Some("pve4")), None, "a person asks");
+        assert_eq!(queue_wait_message(requested, &["pve3"], ALWAYS_PLANNED_CASES, Some("pve4")), None, "a person asks");
     }
 
     #[test]

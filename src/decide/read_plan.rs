@@ -5,7 +5,7 @@ use pitlane_model::observed::{GuestKind, ReadPlan};
 use pitlane_model::owed::{GuestDebt, GuestLocation};
 use pitlane_model::state::StoredState;
 
-use super::effects::silences_needed_since;
+use super::effects::newest_owed_silence_step_time;
 use super::in_place;
 use super::queue;
 
@@ -22,7 +22,7 @@ pub(crate) fn plan_reads(state: &StoredState) -> ReadPlan {
             read_plan.nodes.insert(case.node.clone());
         }
         if let Some(parts) = &case.in_place
-            && in_place::is_in_place_under_way(case)
+            && in_place::is_in_place_repair_under_way(case)
             && !parts.osds.is_empty()
         {
             read_plan.osds.insert(case.node.clone(), parts.osds.clone());
@@ -83,7 +83,7 @@ pub(crate) fn plan_reads(state: &StoredState) -> ReadPlan {
             }
         }
     }
-    read_plan.silences = silences_needed_since(state);
+    read_plan.silences = newest_owed_silence_step_time(state);
     if read_plan.avoid.is_empty() {
         // No node is out yet. Do not send queries to the first node that may be drained. Only one node is avoided,
         // because a small cluster still needs two members to confirm the state of the drained node.

@@ -16,7 +16,7 @@ use pitlane_model::rounds::NodeWork;
 use pitlane_model::state::{OperatorPause, TurnDecision};
 use pitlane_model::wait::Wait;
 
-use super::effects::abandon_locate_leds;
+use super::effects::try_abandon_locate_leds;
 use super::faults::fault_confirmation;
 use super::in_place;
 use super::on_request::policy_of_manual_drain;
@@ -40,7 +40,7 @@ pub(super) fn apply_request<'a>(
     decision: &mut TurnDecision,
 ) {
     let reply = match &request.ask {
-        _ if let Some(why) = expiry::expiry_refusal(request, view) => Err(why),
+        _ if let Some(why) = expiry::refusal_message_if_expired(request, view) => Err(why),
         RequestKind::Drain { node, reason, yes } => dates::ensure_not_scheduled(find_case_of_node(node, contexts))
             .and_then(|()| request_drain(request, node, reason, *yes, contexts, next_case_id, view)),
         RequestKind::Schedule { node, reason, yes, at, lasts } => {
@@ -172,7 +172,7 @@ fn request_drain<'a>(
                 Ok(Some(id))
             }
             // A disk is being replaced in place, and the operator wants the whole node drained.
-            _ if in_place::is_in_place_under_way(&context.case) => {
+            _ if in_place::is_in_place_repair_under_way(&context.case) => {
                 context.case.origin = origin;
                 context.case.policy = PolicyName::from(MANUAL_POLICY);
                 context.record_event(JournalEvent::PersonJoined { by: request.by.clone(), reason: reason.to_owned() });
@@ -250,7 +250,7 @@ fn apply_request_to_case(
                 if context.view.cluster().map_err(|wait| wait.to_string())?.is_online(node) {
                     return Err(format!("{node} is online; switch it off, or pitlane done {id}"));
                 }
-                ensure_no_technician(&context.case)?;
+                ensure_no_technician_at_work(&context.case)?;
                 let why = CaseEnding::Retired { by, reason: reason.clone() };
                 context.record_event(JournalEvent::ReturnBegins { why: why.clone() });
                 context.case.phase = context.giving_back_phase(why, None);
@@ -260,14 +260,16 @@ fn apply_request_to_case(
         },
         RequestKind::Accept { part, reason, .. } if part.eq_ignore_ascii_case("led") => {
             let giving_back = matches!(context.case.phase, Phase::GivingBack { .. });
-            if giving_back && abandon_locate_leds(context, &format!("{by} says: {reason}")) {
+            if giving_back && try_abandon_locate_leds(context, &format!("{by} says: {reason}")) {
                 return Ok(());
             }
             Err(format!("case {id} waits for no LED; pitlane show {id} tells what it waits for"))
         }
-        RequestKind::Accept { part, reason, .. } => {
-            super::inventory::accept_difference(context, part, AcceptedDifference { by, at, reason: reason.clone() })
-        }
+        RequestKind::Accept { part, reason, .. } => super::inventory::accept_parts_difference(
+            context,
+            part,
+            AcceptedDifference { by, at, reason: reason.clone() },
+        ),
         RequestKind::Heal { .. } => match (&context.case.owed.noout, &context.case.phase) {
             (Some((host, _)), phase) if is_node_out_of_service(phase, context.view, &context.case) => {
                 let host = host.clone();
@@ -301,20 +303,20 @@ fn is_node_out_of_service(phase: &Phase, view: &DecisionView, case: &Case) -> bo
         Phase::HandedOver { .. } | Phase::Stranded { .. } => true,
         // The node also counts as out of service while an OSD of an in-place repair is down. Otherwise a disk that
         // never comes back would keep noout set forever.
-        Phase::Proving { .. } | Phase::GivingBack { .. } => offline || has_down_osds_in_place(view, case),
+        Phase::Proving { .. } | Phase::GivingBack { .. } => offline || has_in_place_repair_with_down_osds(view, case),
         Phase::Confirming { .. } | Phase::Preparing { .. } => offline,
         Phase::Draining { .. } | Phase::Closed { .. } => false,
     }
 }
 
-fn has_down_osds_in_place(view: &DecisionView, case: &Case) -> bool {
+fn has_in_place_repair_with_down_osds(view: &DecisionView, case: &Case) -> bool {
     let down = |host| view.ceph_status().is_ok_and(|ceph| ceph.osds_on_host(host).any(|(_, osd)| !osd.up));
     case.in_place.is_some() && matches!(view.crush_host(&case.node), Ok(Some(host)) if down(host))
 }
 
-/// Refuses while a technician may still be working on the node. Nothing may be given back then, because the technician
-/// may start the machine at any moment.
-fn ensure_no_technician(case: &Case) -> Result<(), String> {
+/// Refuses while a technician may still be working on the node. Until then the machine may be switched on or off at any
+/// moment, so the case's changes to the cluster must stay.
+fn ensure_no_technician_at_work(case: &Case) -> Result<(), String> {
     let id = case.id;
     match &case.phase {
         _ if case.active_helper_work().is_some() => Ok(()),

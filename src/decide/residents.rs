@@ -24,14 +24,14 @@ const MAX_READS: usize = 32;
 ///
 /// # Errors
 /// A required fact cannot be observed.
-pub(crate) fn movable_residents(
+pub(crate) fn guests_movable_to_make_room(
     leaving_node: &NodeName,
     policy: &Policy,
     is_reviewed_by_person: bool,
     view: &DecisionView,
 ) -> Result<BTreeMap<GuestId, MoveMethod>, Wait> {
     let mut all = BTreeMap::new();
-    for (id, guest) in candidate_residents(leaving_node, view)? {
+    for (id, guest) in candidate_guests_for_making_room(leaving_node, view)? {
         if view.guest_detail(id).is_ok()
             && guest_migratability(id, guest, policy, is_reviewed_by_person, view)?
                 == Migratability::Move(MoveMethod::Live)
@@ -48,7 +48,7 @@ pub(crate) fn movable_residents(
 ///
 /// # Errors
 /// A required fact cannot be observed.
-pub(crate) fn residents_to_read(
+pub(crate) fn room_making_guests_needing_details(
     leaving_node: &NodeName,
     placement: &GuestPlacement,
     view: &DecisionView,
@@ -59,7 +59,9 @@ pub(crate) fn residents_to_read(
     let wanting = placement.left.keys().chain(lost).filter_map(|id| cluster.guests.get(id));
     let Some(most) = wanting.map(|guest| guest.memory).max() else { return Ok(BTreeSet::new()) };
     let mut by_node: BTreeMap<&NodeName, Vec<(u64, GuestId)>> = BTreeMap::new();
-    for (id, guest) in candidate_residents(leaving_node, view)?.into_iter().filter(|(_, guest)| guest.memory <= most) {
+    for (id, guest) in
+        candidate_guests_for_making_room(leaving_node, view)?.into_iter().filter(|(_, guest)| guest.memory <= most)
+    {
         by_node.entry(&guest.node).or_default().push((guest.memory, id));
     }
     let mut chosen = Vec::new();
@@ -74,7 +76,7 @@ pub(crate) fn residents_to_read(
 
 /// Returns the running VMs on available nodes that are free to move: not managed by HA, not owed a return, and not
 /// locked.
-fn candidate_residents<'a>(
+fn candidate_guests_for_making_room<'a>(
     leaving_node: &NodeName,
     view: &'a DecisionView,
 ) -> Result<BTreeMap<GuestId, &'a Guest>, Wait> {

@@ -3,7 +3,7 @@
 //!
 //! The methods are tried in this order: a configured label that names a member; the operator's map of BMC addresses and
 //! serials; an instance that is a member's address or name; the host of the named Ceph daemon. If two methods disagree,
-//! that is a conflict and is never acted on. [`explain_resolution`] lists every method that was tried.
+//! that is a conflict and is never acted on. [`resolve_node_with_explanation`] lists every method that was tried.
 
 pub(crate) mod ambiguous_hosts;
 mod exporters;
@@ -52,36 +52,36 @@ pub(crate) fn resolve_node(
     rules: &Rules,
     cluster: ResolverCluster,
 ) -> Result<NodeName, UnmappedReason> {
-    search_node(labels, rules, cluster, None)
+    find_node_named_by_labels(labels, rules, cluster, None)
 }
 
 /// Returns every attempt to resolve the labels, and the combined result.
-pub fn explain_resolution(
+pub fn resolve_node_with_explanation(
     labels: &Labels,
     rules: &Rules,
     cluster: ResolverCluster,
 ) -> (Vec<ResolveStep>, Result<NodeName, UnmappedReason>) {
     let mut tried = Vec::new();
-    let node = search_node(labels, rules, cluster, Some(&mut tried));
+    let node = find_node_named_by_labels(labels, rules, cluster, Some(&mut tried));
     (tried, node)
 }
 
 /// Finds the member that the labels name. If `attempts` is given, each attempt is recorded in it. A turn passes `None`
 /// to save that work, because it resolves every alert again.
-fn search_node(
+fn find_node_named_by_labels(
     labels: &Labels,
     rules: &Rules,
     cluster: ResolverCluster,
     attempts: Option<&mut Vec<ResolveStep>>,
 ) -> Result<NodeName, UnmappedReason> {
     let mut search = NodeSearch { cluster, tried: attempts, found: None, in_unknown_domain: None, misfit: None };
-    search.check_cluster_label(labels, &rules.mapping.site);
-    if let Some(check) = exporters::ceph_health_check(labels) {
+    search.reject_foreign_cluster_label(labels, &rules.mapping.site);
+    if let Some(check) = exporters::ceph_health_check_name(labels) {
         search.record_miss("label", || format!("label name is {check}, a health check of the whole Ceph cluster"));
         return Err(search.misfit.unwrap_or(UnmappedReason::CephWide { check: check.to_owned() }));
     }
-    let non_member = search.match_node_labels(labels, &rules.mapping);
-    search.match_configured_map(labels, &rules.mapping);
+    let non_member = search.match_labels_returning_first_non_member(labels, &rules.mapping);
+    search.match_labels_against_node_map(labels, &rules.mapping);
     // A node label names a machine that is not a member, so reject the alert. The methods below would only find the
     // member that runs the exporter.
     if let Some((label, value)) = non_member.filter(|_| search.found.is_none()) {
@@ -148,7 +148,7 @@ impl NodeSearch<'_> {
     }
 
     /// Rejects an alert whose cluster label names another cluster, whatever its other labels say.
-    fn check_cluster_label(&mut self, labels: &Labels, site: &AlertSite) {
+    fn reject_foreign_cluster_label(&mut self, labels: &Labels, site: &AlertSite) {
         if let Some(named) = site.foreign_cluster_name(labels) {
             self.record_miss("cluster", || format!("label {CLUSTER_LABEL} is {named}, which is not this cluster"));
             self.misfit = Some(UnmappedReason::OtherSite { label: CLUSTER_LABEL.to_owned(), value: named.to_owned() });
@@ -156,7 +156,11 @@ impl NodeSearch<'_> {
     }
 
     /// Matches the configured node labels against the members. Returns the first label and value that name no member.
-    fn match_node_labels(&mut self, labels: &Labels, mapping: &NodeMapping) -> Option<(String, String)> {
+    fn match_labels_returning_first_non_member(
+        &mut self,
+        labels: &Labels,
+        mapping: &NodeMapping,
+    ) -> Option<(String, String)> {
         let mut non_member = None;
         let reporter = exporters::exporter_host(labels, self.cluster);
         for label in &mapping.node_labels {
@@ -209,7 +213,7 @@ impl NodeSearch<'_> {
         true
     }
 
-    fn match_configured_map(&mut self, labels: &Labels, mapping: &NodeMapping) {
+    fn match_labels_against_node_map(&mut self, labels: &Labels, mapping: &NodeMapping) {
         if mapping.map.is_empty() {
             return;
         }
@@ -406,7 +410,7 @@ mod tests {
         let given = labels_from_pairs(&[("node", "pve1"), ("instance", "10.0.0.2:9100")]);
         let (members, ceph) = (cluster_with_two_members(), ceph_with_one_osd());
         let cluster = ResolverCluster { members: &members, ceph: Some(&ceph) };
-        let (tried, node) = explain_resolution(&given, &rules_with_mapping(NodeMapping::default()), cluster);
+        let (tried, node) = resolve_node_with_explanation(&given, &rules_with_mapping(NodeMapping::default()), cluster);
         assert!(matches!(node, Err(UnmappedReason::Conflict { .. })));
         assert_eq!(tried.len(), 2, "both are told: {tried:?}");
         let given = labels_from_pairs(&[("node", "pve1"), ("ceph_daemon", "osd.4")]);

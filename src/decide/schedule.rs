@@ -27,7 +27,7 @@ use super::view::DecisionView;
 const VERDICT_LEAD_TIME: Duration = Duration::from_secs(12 * 3600);
 
 /// Returns the time until the case's date, or zero if it has none.
-pub(crate) fn time_until_date(case: &Case, now: Time) -> Duration {
+pub(crate) fn time_until_scheduled_date(case: &Case, now: Time) -> Duration {
     let date = case.schedule.pending_date().filter(|_| matches!(case.phase, Phase::Preparing { .. }));
     date.map_or(Duration::ZERO, |date| age_at(date.begins, now))
 }
@@ -36,7 +36,7 @@ pub(crate) fn time_until_date(case: &Case, now: Time) -> Duration {
 ///
 /// # Errors
 /// The date was missed.
-pub(crate) fn check_date_not_missed(context: &mut CaseContext) -> Result<(), Wait> {
+pub(crate) fn escalate_faults_and_ensure_date_holds(context: &mut CaseContext) -> Result<(), Wait> {
     escalate_new_faults(context);
     match context.case.schedule.pending_date() {
         Some(date) if is_date_missed(date, &context.case, context.view) => {
@@ -63,12 +63,12 @@ pub(crate) fn ensure_date_reached(case: &Case, view: &DecisionView) -> Result<()
 ///
 /// # Errors
 /// What the case waits for.
-pub(crate) fn tolerate_early_refusal(
+pub(crate) fn tolerate_refusal_before_scheduled_date(
     refusal: Wait,
     planned: &Result<PlanWithProblems, Wait>,
     context: &CaseContext,
 ) -> Result<(), Wait> {
-    let left = time_until_date(&context.case, context.view.now);
+    let left = time_until_scheduled_date(&context.case, context.view.now);
     let whole = planned.as_ref().is_ok_and(|planned| planned.stuck.is_empty() && planned.unplaced.is_empty());
     match context.case.schedule.approved {
         _ if left.is_zero() || refusal.needs_detailed_read() => Err(refusal),
@@ -80,7 +80,7 @@ pub(crate) fn tolerate_early_refusal(
 
 /// Applies the approval of an earlier plan to this plan, if it covers this plan's effects.
 pub(crate) fn carry_over_approval(context: &mut CaseContext, plan: &Plan) {
-    let Some(given) = covering_approval(&context.case, plan, context.view).cloned() else { return };
+    let Some(given) = earlier_approval_covering_plan(&context.case, plan, context.view).cloned() else { return };
     if let Phase::Preparing { approval, shown, .. } = &mut context.case.phase {
         *shown = Some(plan.approval_hash());
         if approval.as_ref().is_none_or(|newer| newer.hash != plan.approval_hash()) {
@@ -93,7 +93,8 @@ pub(crate) fn carry_over_approval(context: &mut CaseContext, plan: &Plan) {
 /// allow the work for guests without a known owner.
 pub(crate) fn store_approved_effects(context: &mut CaseContext, plan: &Plan, approval: Option<&PlanApproval>) {
     let schedule = &context.case.schedule;
-    let needed = schedule.pending_date().is_some() && covering_approval(&context.case, plan, context.view).is_none();
+    let needed = schedule.pending_date().is_some()
+        && earlier_approval_covering_plan(&context.case, plan, context.view).is_none();
     let Some(approval) = approval.filter(|_| needed).cloned() else { return };
     let harm = harm_by_guest(plan, context.view);
     if schedule.approved.as_ref().is_none_or(|before| exceeds_approved_harm(&harm, &before.harm)) {
@@ -135,7 +136,7 @@ pub(crate) fn harm_of_fate(fate: GuestFate) -> GuestHarm {
     }
 }
 
-fn covering_approval<'c>(case: &'c Case, plan: &Plan, view: &DecisionView) -> Option<&'c PlanApproval> {
+fn earlier_approval_covering_plan<'c>(case: &'c Case, plan: &Plan, view: &DecisionView) -> Option<&'c PlanApproval> {
     let approved = case.schedule.approved.as_ref()?;
     let known = plan.warnings.iter().all(|warning| approved.warnings.contains(warning.name()));
     (known && !exceeds_approved_harm(&harm_by_guest(plan, view), &approved.harm)).then_some(&approved.approval)
@@ -168,8 +169,9 @@ fn escalate_new_faults(context: &mut CaseContext) {
         }
         let emergency = policy.respond.action == FaultResponse::Drain
             && view.rules.effective_mode(policy) == AutomationMode::Act
-            && fault
-                .is_some_and(|fault| super::resolve::unknown_domain::is_confirmed_without_unknown_domains(fault, view));
+            && fault.is_some_and(|fault| {
+                super::resolve::unknown_domain::is_confirmed_ignoring_unknown_domain_alerts(fault, view)
+            });
         if emergency {
             // From here on the case counts as opened by the alarm. The checks for alarms apply, and the alarm's policy
             // decides what may happen to guests.

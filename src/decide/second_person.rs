@@ -25,7 +25,7 @@ pub(super) fn approve_plan(context: &mut CaseContext, new_approval: PlanApproval
     let Some(shown) = shown else {
         return Err(format!("case {id} has no plan to approve yet; pitlane show {id} says why"));
     };
-    shown.check_prefix(&new_approval.hash.0).map_err(|why| format!("case {id}: {why}"))?;
+    shown.verify_starts_with(&new_approval.hash.0).map_err(|why| format!("case {id}: {why}"))?;
     let hash = shown.clone();
     let first = approval.clone().or_else(|| approval_given_in_advance(&context.case, new_approval.at, &hash));
     let wants_two = context.view.case_policy(&context.case).is_ok_and(|policy| policy.respond.second_person);

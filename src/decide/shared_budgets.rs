@@ -25,7 +25,7 @@ pub(super) fn exhausted_budgets(
     view: &DecisionView,
 ) -> Result<Vec<Wait>, Wait> {
     let Some(shared) = &view.rules.shared else { return Ok(Vec::new()) };
-    let slots = view.require_fresh(ReadingSource::Places, &view.seen.places)?;
+    let slots = view.fresh_value_or_wait(ReadingSource::Places, &view.seen.places)?;
     let mut full = Vec::new();
     for budget in shared.budgets.iter().filter(|budget| budget.includes_node(node)) {
         let out = other_nodes_in_budget(node, &shared.cluster, budget, slots, local_nodes_out);

@@ -37,7 +37,7 @@ const MAX_CLOCK_SKEW_SECS: i64 = 60;
 /// policy is unknown.
 pub(super) fn compute_time_box(case: &Case, view: &DecisionView) -> Option<TimeBox> {
     let policy = view.case_policy(case).ok()?;
-    let since = first_debt_time(case)?;
+    let since = oldest_node_debt_time(case)?;
     let now = view.now;
     // A round may have a longer soak than the policy. The time box then grows by the difference.
     let usual = Period(policy.respond.time_box.0 + case.soak_period(policy).0.saturating_sub(policy.prove.soak.0));
@@ -92,7 +92,7 @@ pub(super) fn compute_time_box(case: &Case, view: &DecisionView) -> Option<TimeB
         empty: match &case.phase {
             Phase::Draining { .. } if !stuck => {
                 let on_node = |at: &GuestLocation| matches!(at, GuestLocation::OnNode | GuestLocation::Leaving { .. });
-                planned_empty_time(case, now).or_else(|| {
+                expected_drain_end_time(case, now).or_else(|| {
                     Some(time_after(now, estimate_migration_time(view, case, on_node, MoveDirection::Away)))
                 })
             }
@@ -104,7 +104,7 @@ pub(super) fn compute_time_box(case: &Case, view: &DecisionView) -> Option<TimeB
 
 /// Returns when the node is expected to be empty. This is the approved plan's forecast, plus the longest delay among
 /// the guests that have not started to move. Returns `None` if there is no forecast or that time has passed.
-fn planned_empty_time(case: &Case, now: Time) -> Option<Time> {
+fn expected_drain_end_time(case: &Case, now: Time) -> Option<Time> {
     let Phase::Draining { since, clearance, .. } = &case.phase else { return None };
     let plan = clearance.plan();
     let began = case.took.map(|took| took.since).filter(|began| began >= since).unwrap_or(now);
@@ -130,7 +130,7 @@ pub(super) fn ensure_time_box_fits(case: &Case, plan: &Plan, view: &DecisionView
 }
 
 /// Returns the time of the case's oldest open debt among noout, HA maintenance and the work order.
-fn first_debt_time(case: &Case) -> Option<Time> {
+fn oldest_node_debt_time(case: &Case) -> Option<Time> {
     let owed = &case.owed;
     let noout = owed.noout.as_ref().map(|(_, debt)| debt.since);
     let maintenance = owed.maintenance.as_ref().map(|debt| debt.since);
@@ -162,7 +162,7 @@ fn estimate_migration_time(
     let rate = rates
         .stream
         .value
-        .min(rates.network_bandwidth(&case.node, packing.configured_bandwidth(&case.node)) / slots)
+        .min(rates.network_bytes_per_sec(&case.node, packing.configured_network_bytes_per_sec(&case.node)) / slots)
         .max(1);
     let needs = |id: GuestId| {
         let guest = cluster.guests.get(&id)?;
@@ -212,7 +212,7 @@ pub(super) fn abort_if_late(context: &mut CaseContext) {
     if !seen || !is_clock_trusted(context.view) {
         return;
     }
-    report_last_safe_abort(context, &time_box);
+    report_safe_abort_deadline_passed(context, &time_box);
     let reason =
         format!("the way back takes {}, and the time box of {} would be overrun", time_box.way_back, time_box.within);
     let why = CaseEnding::Aborted { by: Person::from("pitlane"), reason };
@@ -229,7 +229,7 @@ pub(super) fn report_passed_deadlines(context: &mut CaseContext) {
     }
     let now = context.view.now;
     if !matches!(context.case.phase, Phase::GivingBack { .. }) && time_box.is_past_safe_abort(now) {
-        report_last_safe_abort(context, &time_box);
+        report_safe_abort_deadline_passed(context, &time_box);
     }
     if age_at(now, time_box.since) > time_box.within.0 && !context.case.overran {
         context.case.overran = true;
@@ -237,7 +237,7 @@ pub(super) fn report_passed_deadlines(context: &mut CaseContext) {
     }
 }
 
-fn report_last_safe_abort(context: &mut CaseContext, time_box: &TimeBox) {
+fn report_safe_abort_deadline_passed(context: &mut CaseContext, time_box: &TimeBox) {
     if std::mem::replace(&mut context.case.late, true) {
         return;
     }
@@ -305,7 +305,7 @@ mod tests {
                 missing: None,
             };
             case.owed.guests.insert(GuestId(7), debt);
-            assert_eq!(planned_empty_time(&case, secs_after_noon(now)), empty.map(secs_after_noon), "at {now}");
+            assert_eq!(expected_drain_end_time(&case, secs_after_noon(now)), empty.map(secs_after_noon), "at {now}");
         }
     }
 }

@@ -7,7 +7,7 @@ use std::time::Duration;
 use pitlane_model::case::{Case, CaseCancellation, CaseEnding, Handover, Phase};
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::journal::{JournalEntry, JournalEvent};
-use pitlane_model::notice::retry_at;
+use pitlane_model::notice::next_retry_time;
 use pitlane_model::plan::Plan;
 use pitlane_model::rules::AutomationMode;
 use pitlane_model::step::{Step, StepAction, StepAttempt, StepId, StepOutcome};
@@ -79,7 +79,7 @@ impl<'a> CaseContext<'a> {
 
     /// Plans a step, unless it was done or tried a moment ago, and returns whether it was planned. `settle_time` is how
     /// long its effect takes to become visible.
-    pub(crate) fn plan_step(&mut self, key: &StepKey, action: StepAction, settle_time: Duration) -> bool {
+    pub(crate) fn plan_step_if_due(&mut self, key: &StepKey, action: StepAction, settle_time: Duration) -> bool {
         let id = StepId::new(self.case.id, key);
         let due = self.is_step_due(&id, settle_time);
         if due {
@@ -107,7 +107,7 @@ impl<'a> CaseContext<'a> {
             StepOutcome::Done { .. } => passed >= settle_time,
             StepOutcome::Failed { .. } => {
                 let tries = self.attempts_since_retry(id, last);
-                tries == 0 || self.view.now >= retry_at(last.at, tries)
+                tries == 0 || self.view.now >= next_retry_time(last.at, tries)
             }
         }
     }
@@ -167,9 +167,10 @@ impl<'a> CaseContext<'a> {
         // results from that read.
         let same_depth = |old: &&Wait| old.needs_detailed_read() == wait.needs_detailed_read();
         let old = old.filter(same_depth);
-        let known = old.is_some_and(|old| old.subject() == wait.subject());
-        let known_to_people =
-            old.is_some_and(|old| old.notification_key() == wait.notification_key() || wait.is_recovery_from(old));
+        let known = old.is_some_and(|old| old.deduplication_key() == wait.deduplication_key());
+        let known_to_people = old.is_some_and(|old| {
+            old.notification_key() == wait.notification_key() || wait.is_later_stage_of_same_failure(old)
+        });
         // Each guest that is not running gets its own journal entry, whatever else the case waits for.
         let apart = |wait: &Wait| matches!(wait, Wait::GuestFrozen { .. } | Wait::GuestDown { .. });
         // The journal must show when a recorded wait ends. If this turn has written no other entry, record the new wait

@@ -69,19 +69,19 @@ impl<'a> DecisionView<'a> {
     }
 
     /// Whether the cluster was observed without interruption since that time. Anything may have happened during a gap.
-    pub(crate) fn is_watched_since(&self, since: Time) -> bool {
+    pub(crate) fn is_cluster_watched_continuously_since(&self, since: Time) -> bool {
         // A time in the future dates from before our clock was set back.
         since >= self.seen.watching_since && since <= self.now
     }
 
-    pub(crate) fn require_fresh<T>(&self, source: ReadingSource, reading: &'a Seen<T>) -> Result<&'a T, Wait> {
+    pub(crate) fn fresh_value_or_wait<T>(&self, source: ReadingSource, reading: &'a Seen<T>) -> Result<&'a T, Wait> {
         reading.fresh_value(self.now, self.rules.limits.fresh_for.0).map_err(|why| Wait::CannotSee { source, why })
     }
 
     /// Returns the cluster as the first queried member reports it. That member must have quorum, because otherwise it
     /// answers with old data.
     pub(crate) fn cluster(&self) -> Result<&'a ClusterSnapshot, Wait> {
-        require_quorum(self.require_fresh(ReadingSource::Cluster, &self.seen.pve.first)?)
+        snapshot_if_quorate(self.fresh_value_or_wait(ReadingSource::Cluster, &self.seen.pve.first)?)
     }
 
     /// Returns a second member's snapshot, or `None` if fewer than two members other than `excluded_node` are online.
@@ -90,29 +90,29 @@ impl<'a> DecisionView<'a> {
         if others < 2 {
             return Ok(None);
         }
-        require_quorum(self.require_fresh(ReadingSource::SecondMember, &self.seen.pve.second)?).map(Some)
+        snapshot_if_quorate(self.fresh_value_or_wait(ReadingSource::SecondMember, &self.seen.pve.second)?).map(Some)
     }
 
     pub(crate) fn ha_status(&self) -> Result<&'a HaView, Wait> {
-        self.require_fresh(ReadingSource::Ha, &self.seen.pve.ha)
+        self.fresh_value_or_wait(ReadingSource::Ha, &self.seen.pve.ha)
     }
 
     pub(crate) fn ha_rules(&self) -> Result<&'a HaRules, Wait> {
-        self.require_fresh(ReadingSource::HaRules, &self.seen.pve.ha_rules)
+        self.fresh_value_or_wait(ReadingSource::HaRules, &self.seen.pve.ha_rules)
     }
 
     pub(crate) fn node_detail(&self, node: &NodeName) -> Result<&'a NodeDetail, Wait> {
         match self.seen.pve.nodes.get(node) {
-            Some(seen) => self.require_fresh(ReadingSource::Node, seen),
-            None => Err(wait_for_unread_source(ReadingSource::Node)),
+            Some(seen) => self.fresh_value_or_wait(ReadingSource::Node, seen),
+            None => Err(unread_source_wait(ReadingSource::Node)),
         }
     }
 
     pub(crate) fn guest_detail(&self, guest: GuestId) -> Result<&'a GuestDetail, Wait> {
         match self.seen.pve.guests.get(&guest) {
             Some(Seen::Unknown { why: PortError::NotYet(_) }) => Err(Wait::GuestMoving { guest }),
-            Some(seen) => self.require_fresh(ReadingSource::Guest, seen),
-            None => Err(wait_for_unread_source(ReadingSource::Guest)),
+            Some(seen) => self.fresh_value_or_wait(ReadingSource::Guest, seen),
+            None => Err(unread_source_wait(ReadingSource::Guest)),
         }
     }
 
@@ -120,14 +120,14 @@ impl<'a> DecisionView<'a> {
     /// older than the round allows.
     pub(crate) fn node_software(&self, node: &NodeName) -> Result<&'a NodeSoftware, Wait> {
         let (source, seen) = (ReadingSource::Software, self.seen.software.get(node));
-        seen.ok_or_else(|| wait_for_unread_source(source))?
+        seen.ok_or_else(|| unread_source_wait(source))?
             .fresh_value(self.now, Duration::MAX)
             .map_err(|why| Wait::CannotSee { source, why })
     }
 
     /// Returns the backups, replication and processors that were read for this node.
     pub(crate) fn node_survey(&self, node: &NodeName) -> Result<&'a NodeSurvey, Wait> {
-        let survey = self.seen.surveys.get(node).ok_or_else(|| wait_for_unread_source(ReadingSource::Survey))?;
+        let survey = self.seen.surveys.get(node).ok_or_else(|| unread_source_wait(ReadingSource::Survey))?;
         let old = age_at(self.now, survey.asked_at);
         if old <= SURVEY_MAX_AGE {
             return Ok(survey);
@@ -143,7 +143,10 @@ impl<'a> DecisionView<'a> {
     /// The privilege is missing, or the privileges are unknown.
     pub(crate) fn ensure_guests_visible(&self) -> Result<(), Wait> {
         let (privilege, path) = ("VM.Audit", "/vms");
-        if self.require_fresh(ReadingSource::Privileges, &self.seen.pve.privileges)?.has_privilege(privilege, path) {
+        if self
+            .fresh_value_or_wait(ReadingSource::Privileges, &self.seen.pve.privileges)?
+            .has_privilege(privilege, path)
+        {
             return Ok(());
         }
         Err(Wait::MissingPrivilege { privilege: privilege.to_owned(), path: path.to_owned() })
@@ -235,7 +238,7 @@ impl<'a> DecisionView<'a> {
     }
 
     /// Returns the person or file that has paused pitlane, if it is paused.
-    pub(crate) fn paused_by(&self) -> Option<String> {
+    pub(crate) fn name_of_pausing_person_or_file(&self) -> Option<String> {
         if self.seen.kill_file {
             return Some("the kill file".to_owned());
         }
@@ -243,10 +246,10 @@ impl<'a> DecisionView<'a> {
     }
 }
 
-fn require_quorum(snapshot: &ClusterSnapshot) -> Result<&ClusterSnapshot, Wait> {
+fn snapshot_if_quorate(snapshot: &ClusterSnapshot) -> Result<&ClusterSnapshot, Wait> {
     if snapshot.quorate { Ok(snapshot) } else { Err(Wait::NoQuorum { member: snapshot.member.clone() }) }
 }
 
-pub(crate) fn wait_for_unread_source(source: ReadingSource) -> Wait {
+pub(crate) fn unread_source_wait(source: ReadingSource) -> Wait {
     Wait::CannotSee { source, why: UnseenReason::NotAsked }
 }

@@ -231,7 +231,7 @@ impl DemoEnvironment {
                 return self.audit_and_summarize(narrator, case);
             }
             let snapshot = self.reconciler.subscribe_snapshots().borrow().clone();
-            let leap = people.perform_next_action(case.as_ref(), &self.ports, &snapshot, narrator).await?;
+            let leap = people.act_and_return_skippable_secs(case.as_ref(), &self.ports, &snapshot, narrator).await?;
             if saved_at.elapsed() > SAVE_EVERY {
                 self.save_sim_cluster()?;
                 saved_at = Instant::now();

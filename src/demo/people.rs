@@ -60,7 +60,7 @@ impl DemoActors {
 
     /// Performs the actors' next action. Returns how many simulated seconds may be skipped, if nothing will happen for
     /// a while.
-    pub(crate) async fn perform_next_action(
+    pub(crate) async fn act_and_return_skippable_secs(
         &mut self,
         case: Option<&Case>,
         ports: &SimulatedPorts,
@@ -84,7 +84,7 @@ impl DemoActors {
                 Ok(None)
             }
             Phase::HandedOver { claim: None, since, .. } => {
-                self.act_as_technician(case, *since, ports, snapshot, narrator).await
+                self.play_technician_returning_skippable_secs(case, *since, ports, snapshot, narrator).await
             }
             Phase::Proving { good_since: Some(_), .. } => Ok(Some(SOAK_SKIP_SECS)),
             _ => Ok(None),
@@ -104,7 +104,7 @@ impl DemoActors {
 
     /// Performs the technician's next step: walk to the machine, check that it may be powered off, clean the fans,
     /// power it on, report done.
-    async fn act_as_technician(
+    async fn play_technician_returning_skippable_secs(
         &self,
         case: &Case,
         handed_over_at: Time,
@@ -117,7 +117,7 @@ impl DemoActors {
         let stage = RepairStage::from_cluster(&ports.lock_cluster(), &node);
         match stage {
             RepairStage::Faulty if age_at(now, handed_over_at).as_secs() < WALK_SECS => Ok(Some(60)),
-            RepairStage::Faulty => match snapshot.check_safe_to_power_off(case.id, now) {
+            RepairStage::Faulty => match snapshot.power_off_clearance_time_or_refusal(case.id, now) {
                 Ok(_) => {
                     narrator.print_actor_event(
                         "The technician sees on the page that the machine may be switched off, and opens it.",
@@ -137,7 +137,7 @@ impl DemoActors {
                 Ok(Some(BOOT_SECS))
             }
             RepairStage::Repaired => {
-                for (part, starts) in firing_components_with_start(snapshot) {
+                for (part, starts) in firing_components_with_start_times(snapshot) {
                     self.send_fan_alert(ports, &part, starts, Some(now)).await?;
                 }
                 narrator.print_actor_event("The technician says that it is done.");
@@ -232,7 +232,7 @@ fn seconds_before(now: Time, secs: u64) -> Time {
 
 /// The component and start time of each alert of the faulty node that is still firing. The start time is needed to
 /// resolve that alert.
-fn firing_components_with_start(snapshot: &TurnSnapshot) -> Vec<(String, Time)> {
+fn firing_components_with_start_times(snapshot: &TurnSnapshot) -> Vec<(String, Time)> {
     let of_node = snapshot.display.faults.iter().filter(|fault| fault.key.node.as_str() == FAULTY_NODE);
     of_node
         .flat_map(|fault| {

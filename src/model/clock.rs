@@ -88,7 +88,7 @@ impl ClockCorrection {
         if step.unsigned_abs() >= STEP_MIN {
             // Truncate to milliseconds, the precision of the machine's clock.
             let step = SignedDuration::new(step.as_secs(), step.subsec_millis() * 1_000_000);
-            self.machine_ahead = ignore_small_offset(self.machine_ahead.saturating_add(step));
+            self.machine_ahead = zero_if_offset_is_small(self.machine_ahead.saturating_add(step));
             self.in_doubt_since = self.in_doubt_since.or(Some(self.last_reading_time()));
             self.has_asked_members = false;
         }
@@ -104,7 +104,7 @@ impl ClockCorrection {
         Some(self.last?.1.saturating_sub(self.answered_at?))
     }
 
-    pub fn due_check(&self) -> Option<ClockCheck> {
+    pub fn due_clock_comparison(&self) -> Option<ClockCheck> {
         let is_old = self.time_since_members_answered().is_some_and(|since| since >= RECHECK_EVERY);
         let is_due = self.in_doubt_since.is_some() || (is_old && !self.machine_ahead.is_zero());
         if self.has_asked_members { is_due.then_some(ClockCheck::Repeated) } else { Some(ClockCheck::New) }
@@ -116,18 +116,18 @@ impl ClockCorrection {
     /// If the members and the machine disagree, the earlier time wins. A slow clock only delays scheduled work, but a
     /// fast one could send a letter about a missed date, which cannot be withdrawn. A time before `newest_stored` is
     /// rejected.
-    pub fn apply_member_offsets(&mut self, member_offsets_secs: &[i64], newest_stored: Option<Time>) {
+    pub fn correct_from_member_clocks(&mut self, member_offsets_secs: &[i64], newest_stored_timestamp: Option<Time>) {
         self.has_asked_members = true;
         let Some(members) = common_clock_offset(member_offsets_secs) else { return };
         let (now, machine) = (self.last_reading_time(), self.machine_ahead);
         let latest_own = machine.max(SignedDuration::ZERO);
-        let is_before_stored = newest_stored.is_some_and(|stored| {
+        let is_before_stored = newest_stored_timestamp.is_some_and(|stored| {
             shift_time(now, latest_own).duration_until(stored).as_secs() > TOLERANCE.as_secs().cast_signed()
         });
         let shift = match members {
-            _ if half_report_offset(member_offsets_secs, machine) => machine,
+            _ if is_offset_reported_by_half(member_offsets_secs, machine) => machine,
             members if is_before_stored => members,
-            members => ignore_small_offset(members.min(latest_own)),
+            members => zero_if_offset_is_small(members.min(latest_own)),
         };
         let (since, lead) = (self.in_doubt_since.take(), members.saturating_sub(shift));
         self.misdated = match since {
@@ -140,7 +140,7 @@ impl ClockCorrection {
             }
             _ => None,
         };
-        self.machine_ahead = ignore_small_offset(machine.saturating_sub(shift));
+        self.machine_ahead = zero_if_offset_is_small(machine.saturating_sub(shift));
         self.answered_at = self.last.map(|(_, steady)| steady);
     }
 
@@ -160,17 +160,18 @@ impl ClockCorrection {
 /// The clock offset on which at least half of the members agree.
 fn common_clock_offset(member_offsets_secs: &[i64]) -> Option<SignedDuration> {
     let offsets = member_offsets_secs.iter().map(|secs| SignedDuration::from_secs(*secs));
-    let mut common: Vec<_> = offsets.filter(|offset| half_report_offset(member_offsets_secs, *offset)).collect();
+    let mut common: Vec<_> =
+        offsets.filter(|offset| is_offset_reported_by_half(member_offsets_secs, *offset)).collect();
     common.sort();
     common.get(common.len().saturating_sub(1) / 2).copied()
 }
 
-fn half_report_offset(member_offsets_secs: &[i64], offset: SignedDuration) -> bool {
+fn is_offset_reported_by_half(member_offsets_secs: &[i64], offset: SignedDuration) -> bool {
     let agreeing = member_offsets_secs.iter().filter(|secs| secs.abs_diff(offset.as_secs()) <= TOLERANCE.as_secs());
     2 * agreeing.count() >= member_offsets_secs.len()
 }
 
-fn ignore_small_offset(offset: SignedDuration) -> SignedDuration {
+fn zero_if_offset_is_small(offset: SignedDuration) -> SignedDuration {
     if offset.unsigned_abs() < STEP_MIN { SignedDuration::ZERO } else { offset }
 }
 

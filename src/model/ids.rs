@@ -176,7 +176,7 @@ impl HostName {
     }
 
     /// The name of the bucket or device class, as `ceph osd unset-group` expects it.
-    pub(crate) fn flag_group_name(&self) -> &str {
+    pub(crate) fn bucket_or_device_class_name(&self) -> &str {
         self.0.strip_prefix(Self::DEVICE_CLASS_PREFIX).unwrap_or(&self.0)
     }
 }
@@ -185,7 +185,7 @@ impl TicketRef {
     const BOARD_PREFIX: &str = "WO-";
 
     /// The reference of a work order on pitlane's own board.
-    pub fn on_board(number: impl fmt::Display) -> Self {
+    pub fn from_board_number(number: impl fmt::Display) -> Self {
         Self(format!("{}{number}", Self::BOARD_PREFIX))
     }
 
@@ -211,7 +211,7 @@ impl PlanHash {
     ///
     /// # Errors
     /// Fails with a remedy if it is too short.
-    pub fn check_prefix_length(prefix: &str) -> Result<(), String> {
+    pub fn validate_prefix_length(prefix: &str) -> Result<(), String> {
         if prefix.len() >= Self::PREFIX_LEN_MIN {
             return Ok(());
         }
@@ -223,8 +223,8 @@ impl PlanHash {
     ///
     /// # Errors
     /// Fails with a remedy if the prefix is too short or names another plan.
-    pub fn check_prefix(&self, prefix: &str) -> Result<(), String> {
-        Self::check_prefix_length(prefix)?;
+    pub fn verify_starts_with(&self, prefix: &str) -> Result<(), String> {
+        Self::validate_prefix_length(prefix)?;
         if !self.0.starts_with(prefix) {
             return Err(format!("the plan is now {}; read it and approve that one", self.short_form()));
         }
@@ -244,9 +244,9 @@ mod tests {
     #[test]
     fn a_hash_prefix_identifies_a_plan_or_is_refused_with_a_reason() {
         let hash = PlanHash("0123456789abcdef".repeat(4));
-        assert_eq!(hash.check_prefix("0123456789ab"), Ok(()));
-        assert_eq!(hash.check_prefix(&hash.0), Ok(()));
-        let refusal = |prefix: &str| hash.check_prefix(prefix).expect_err("must be refused");
+        assert_eq!(hash.verify_starts_with("0123456789ab"), Ok(()));
+        assert_eq!(hash.verify_starts_with(&hash.0), Ok(()));
+        let refusal = |prefix: &str| hash.verify_starts_with(prefix).expect_err("must be refused");
         assert!(refusal("0123456789a").contains("first 12 characters"), "{}", refusal("0123456789a"));
         assert!(refusal("ffffffffffff").contains("now 0123456789ab"), "{}", refusal("ffffffffffff"));
     }

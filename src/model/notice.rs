@@ -112,7 +112,7 @@ pub struct FailingChannel {
 }
 
 /// When to retry a delivery or step that has failed `failures` times: after 5 s, doubling up to five minutes.
-pub fn retry_at(last_attempt: Time, failures: u32) -> Time {
+pub fn next_retry_time(last_attempt: Time, failures: u32) -> Time {
     let pause = Duration::from_secs(5).saturating_mul(2_u32.saturating_pow(failures.saturating_sub(1)));
     time_after(last_attempt, pause.min(Duration::from_secs(300)))
 }

@@ -22,7 +22,7 @@ pub trait Record: FromJson + ToJson {
     }
 
     /// Whether the record stands for unfinished work. The store can select such records without reading the others.
-    fn is_pending(&self) -> bool {
+    fn is_unfinished_work(&self) -> bool {
         false
     }
 
@@ -35,7 +35,7 @@ pub trait Record: FromJson + ToJson {
     /// Returns the write that removes this record.
     fn to_removal(&self) -> RecordWrite {
         let (kind, key) = (Self::KIND.to_owned(), self.key());
-        RecordWrite { kind, key, case: self.owning_case(), pending: self.is_pending(), doc: None }
+        RecordWrite { kind, key, case: self.owning_case(), pending: self.is_unfinished_work(), doc: None }
     }
 }
 

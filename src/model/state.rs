@@ -89,7 +89,7 @@ impl StoredState {
     pub fn outage_headlines(&self) -> BTreeMap<NodeName, String> {
         self.outages
             .iter()
-            .filter(|outage| outage.is_shown())
+            .filter(|outage| outage.is_reported_or_in_recovery())
             .map(|outage| (outage.node.clone(), outage.headline()))
             .collect()
     }

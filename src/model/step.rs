@@ -34,7 +34,7 @@ impl StepId {
     }
 
     /// The step's key, or `None` if the step belongs to another case.
-    pub fn key_in_case(&self, case: CaseId) -> Option<StepKey> {
+    pub fn step_key_if_in_case(&self, case: CaseId) -> Option<StepKey> {
         self.0.strip_prefix(&Self::prefix_for_case(case).0).map(StepKey::from)
     }
 

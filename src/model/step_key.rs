@@ -260,8 +260,8 @@ mod tests {
         for (key, text) in stored {
             let id = StepId::new(CaseId(7), &key);
             assert_eq!(id.0, format!("case-7/{text}"));
-            assert_eq!(id.key_in_case(CaseId(7)).as_ref(), Some(&key));
-            assert_eq!(id.key_in_case(CaseId(70)), None);
+            assert_eq!(id.step_key_if_in_case(CaseId(7)).as_ref(), Some(&key));
+            assert_eq!(id.step_key_if_in_case(CaseId(70)), None);
             assert_eq!(serde_json::to_value(&key).expect("it is text"), text);
             assert_eq!(serde_json::from_value::<StepKey>(text.into()).expect("it is text"), key);
         }

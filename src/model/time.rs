@@ -74,7 +74,7 @@ impl Period {
     ///
     /// # Errors
     /// Fails if the text is not a duration, with or without the fraction.
-    pub fn from_measurement(text: &str) -> Result<Self, ParsePeriodError> {
+    pub fn parse_rounding_up_to_seconds(text: &str) -> Result<Self, ParsePeriodError> {
         let Some((whole, rest)) = text.split_once(['.', ',']) else { return text.parse() };
         let unit = rest.trim_start_matches(|c: char| c.is_ascii_digit());
         let read = || {

@@ -31,7 +31,7 @@ impl Verdict {
     pub fn blocking_reasons(&self) -> Vec<Wait> {
         let mut subjects = BTreeSet::new();
         let all = self.checks.iter().filter(|c| c.answer.is_blocking()).flat_map(|c| &c.reasons);
-        all.filter(|wait| subjects.insert(wait.subject())).cloned().collect()
+        all.filter(|wait| subjects.insert(wait.deduplication_key())).cloned().collect()
     }
 
     pub fn warnings(&self) -> impl Iterator<Item = &Wait> {

@@ -231,16 +231,16 @@ impl PlannerInstance {
 impl MoveCost {
     /// Returns how many Mbit the move sends at a constant `rate` in Mbit/s. This includes memory that is sent again
     /// because the guest rewrote it.
-    pub(crate) fn mbit_sent_at(&self, rate: f64) -> f64 {
+    pub(crate) fn mbit_sent_at_rate(&self, mbit_per_sec: f64) -> f64 {
         if self.memory == 0.0 {
             return self.disk;
         }
-        self.disk + self.memory * rate / net_transfer_rate(rate, self.dirty)
+        self.disk + self.memory * mbit_per_sec / transfer_rate_minus_dirtying(mbit_per_sec, self.dirty)
     }
 
     /// The move's duration in seconds at a constant `rate` in Mbit/s.
-    pub(crate) fn secs_at_rate(&self, rate: f64) -> f64 {
-        self.fixed + self.mbit_sent_at(rate) / rate
+    pub(crate) fn duration_secs_at_rate(&self, mbit_per_sec: f64) -> f64 {
+        self.fixed + self.mbit_sent_at_rate(mbit_per_sec) / mbit_per_sec
     }
 
     pub(crate) fn needs_network(&self) -> bool {
@@ -249,7 +249,7 @@ impl MoveCost {
 }
 
 /// The rate at which the memory left to send shrinks, in Mbit/s.
-pub(crate) fn net_transfer_rate(rate: f64, dirty_rate: f64) -> f64 {
+pub(crate) fn transfer_rate_minus_dirtying(rate: f64, dirty_rate: f64) -> f64 {
     (rate - dirty_rate).max(THROTTLED_GAIN * rate)
 }
 

@@ -21,7 +21,7 @@ pub use check::{MoveAdmission, PlanCheckResult, PlanViolation, check_plan};
 pub use instance::PlannerInstance;
 use instance::{GuestIndex, NodeIndex, PlanKind, PlannerMoveMethod};
 use load::{AffinityIndex, ClusterLoad, NOWHERE};
-pub(crate) use lower_bound::duration_lower_bound;
+pub(crate) use lower_bound::plan_duration_lower_bound_secs;
 use n_plus_one::HaGuests;
 pub use options::{HaMoveModel, PlannerOptions, SearchEffort};
 use order::OrderedMove;
@@ -92,20 +92,20 @@ fn propose_plan(
     let mut board = place::place_all_guests(
         placement_input,
         &ties,
-        duration_lower_bound(placement_input, |_| true),
+        plan_duration_lower_bound_secs(placement_input, |_| true),
         &ha_guests,
         options,
     );
-    let moves = moves_in_order(&mut board, &options.running);
+    let moves = order_moves_resolving_deadlocks(&mut board, &options.running);
     // A canary (a first trial migration) is needed only if no guest has moved yet; after that, migration is known to
     // work.
     let first = options.running.is_empty() && options.keep.is_empty();
     let canary = if options.canary && first { schedule::choose_canary(timing_input, &moves) } else { None };
     let (stops, left) = stopped_and_unplaced_guests(timing_input, &board);
     let moved = |at: GuestIndex| !left.iter().any(|l| l.guest == at);
-    let bound = duration_lower_bound(timing_input, moved);
+    let bound = plan_duration_lower_bound_secs(timing_input, moved);
     let table = build_timetable(timing_input, &moves, bound, canary, options);
-    let failing = ha_guests.fragile_nodes(&board.load, &ties);
+    let failing = ha_guests.nodes_failing_n_plus_one(&board.load, &ties);
     let fragile: Vec<_> =
         failing.into_iter().map(|node| (node, ha_guests.unrestartable_guests(&board.load, &ties, node))).collect();
     let forecast = PlannerForecast {
@@ -146,7 +146,10 @@ fn build_timetable(
 
 /// Returns the planned moves in an order that can be carried out. If a move fits into no order, one other target is
 /// tried for it. If that does not help, the move is cancelled.
-fn moves_in_order(board: &mut PlacementBoard, running_moves: &[(GuestIndex, NodeIndex)]) -> Vec<OrderedMove> {
+fn order_moves_resolving_deadlocks(
+    board: &mut PlacementBoard,
+    running_moves: &[(GuestIndex, NodeIndex)],
+) -> Vec<OrderedMove> {
     let mut turned: Vec<UnitIndex> = Vec::new();
     let mut given_up: Vec<UnitIndex> = Vec::new();
     loop {
@@ -156,7 +159,7 @@ fn moves_in_order(board: &mut PlacementBoard, running_moves: &[(GuestIndex, Node
                 moves.extend(board.units[unit].guests.iter().map(|g| (*g, *at)));
             }
         }
-        let (ordered, stuck) = order::order_moves(board.inst, board.ties, running_moves, &moves);
+        let (ordered, stuck) = order::ordered_moves_and_stuck_guests(board.inst, board.ties, running_moves, &moves);
         if stuck.is_empty() {
             return ordered;
         }

@@ -74,7 +74,11 @@ impl AffinityIndex {
 
     /// Returns the nodes of the guests that should be together with `guests` but were split from them, for example by
     /// an interrupted plan.
-    pub(crate) fn nodes_of_split_partners(&self, inst: &PlannerInstance, guests: &[GuestIndex]) -> Vec<NodeIndex> {
+    pub(crate) fn nodes_of_separated_affinity_partners(
+        &self,
+        inst: &PlannerInstance,
+        guests: &[GuestIndex],
+    ) -> Vec<NodeIndex> {
         let rules = guests.iter().flat_map(|g| &self.split[*g]);
         let members = rules.flat_map(|rule| &inst.rules[*rule as usize].guests);
         let others = members.filter(|g| !guests.contains(g));
@@ -132,20 +136,20 @@ impl<'a> ClusterLoad<'a> {
     }
 
     pub(crate) fn assign_guest(&mut self, guest: GuestIndex, node: NodeIndex) {
-        self.account_guest(guest, node, 1);
+        self.add_or_remove_guest_resources(guest, node, 1);
         self.place[guest] = node;
     }
 
     pub(crate) fn unassign_guest(&mut self, guest: GuestIndex) {
         let node = self.place[guest];
         if node != NOWHERE {
-            self.account_guest(guest, node, -1);
+            self.add_or_remove_guest_resources(guest, node, -1);
             self.place[guest] = NOWHERE;
         }
     }
 
     /// Adds (`sign` 1) or removes (`sign` -1) the guest's resources on `node`.
-    pub(crate) fn account_guest(&mut self, guest_index: GuestIndex, node: NodeIndex, sign: i64) {
+    pub(crate) fn add_or_remove_guest_resources(&mut self, guest_index: GuestIndex, node: NodeIndex, sign: i64) {
         let inst = self.inst;
         let guest = &inst.guests[guest_index];
         if guest.running {
@@ -172,7 +176,11 @@ impl<'a> ClusterLoad<'a> {
     }
 
     /// Why `node` could not accept the guest even if it were empty.
-    pub(crate) fn permanent_refusal(&self, guest_index: GuestIndex, node: NodeIndex) -> Option<UnplacedReason> {
+    pub(crate) fn refusal_reason_even_if_empty(
+        &self,
+        guest_index: GuestIndex,
+        node: NodeIndex,
+    ) -> Option<UnplacedReason> {
         let (inst, guest) = (self.inst, &self.inst.guests[guest_index]);
         let there = &inst.nodes[node];
         if guest.way == PlannerMoveMethod::No {
@@ -202,7 +210,7 @@ impl<'a> ClusterLoad<'a> {
         node: NodeIndex,
     ) -> Option<UnplacedReason> {
         let inst = self.inst;
-        if let Some(why) = self.permanent_refusal(guest_index, node)
+        if let Some(why) = self.refusal_reason_even_if_empty(guest_index, node)
             && why != UnplacedReason::Memory
         {
             return Some(why);
@@ -246,7 +254,7 @@ mod tests {
 
     /// Three guests in a keep-together rule. The first two are on `nodes`; the third is on the leaving node and may be
     /// shut down.
-    fn group_of_three(nodes: [usize; 2]) -> PlannerInstance {
+    fn instance_with_three_guests_kept_together(nodes: [usize; 2]) -> PlannerInstance {
         let mut inst =
             test_instance(3, vec![live_guest("a", nodes[0], 1), live_guest("b", nodes[1], 1), live_guest("c", 0, 1)]);
         inst.guests[2].may_stop = true;
@@ -261,13 +269,23 @@ mod tests {
 
     #[test]
     fn keep_together_binds_only_guests_that_are_together() {
-        assert_eq!(affinity_group_per_guest(&group_of_three([0, 0])), [vec![0, 1, 2], vec![0, 1, 2], vec![0, 1, 2]]);
-        assert_eq!(affinity_group_per_guest(&group_of_three([1, 2])), [vec![0], vec![1], vec![2]], "parted already");
+        assert_eq!(
+            affinity_group_per_guest(&instance_with_three_guests_kept_together([0, 0])),
+            [vec![0, 1, 2], vec![0, 1, 2], vec![0, 1, 2]]
+        );
+        assert_eq!(
+            affinity_group_per_guest(&instance_with_three_guests_kept_together([1, 2])),
+            [vec![0], vec![1], vec![2]],
+            "parted already"
+        );
     }
 
     #[test]
     fn a_guest_that_will_be_shut_down_does_not_split_its_group() {
-        assert_eq!(affinity_group_per_guest(&group_of_three([1, 1])), [vec![0, 1], vec![0, 1], vec![2]]);
+        assert_eq!(
+            affinity_group_per_guest(&instance_with_three_guests_kept_together([1, 1])),
+            [vec![0, 1], vec![0, 1], vec![2]]
+        );
     }
 
     #[test]

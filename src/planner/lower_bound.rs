@@ -4,7 +4,7 @@ use super::instance::{PlanKind, PlannerInstance, PlannerMoveMethod, PlannerNodeR
 
 /// Returns a lower bound for the plan's duration, in seconds. Only guests for which `include_guest` is true are
 /// counted.
-pub(crate) fn duration_lower_bound(inst: &PlannerInstance, include_guest: impl Fn(usize) -> bool) -> f64 {
+pub(crate) fn plan_duration_lower_bound_secs(inst: &PlannerInstance, include_guest: impl Fn(usize) -> bool) -> f64 {
     let p = &inst.params;
     let back = inst.kind == PlanKind::Return;
     let slots = if back { p.slots_in } else { p.slots_out }.max(1) as f64;
@@ -26,7 +26,7 @@ pub(crate) fn duration_lower_bound(inst: &PlannerInstance, include_guest: impl F
         let rate = if far > 0.0 { p.stream.min(nic).min(far) } else { nic };
         let work = inst.move_cost(guest);
         sides[side].get_or_insert_with(NodeTransferTotals::default).add_transfer(
-            work.mbit_sent_at(rate),
+            work.mbit_sent_at_rate(rate),
             work.fixed,
             rate,
         );

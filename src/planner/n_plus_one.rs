@@ -38,7 +38,7 @@ impl HaGuests {
     }
 
     /// Returns the remaining nodes whose HA guests could not all restart elsewhere if that node failed.
-    pub(crate) fn fragile_nodes(&self, load: &ClusterLoad, affinity: &AffinityIndex) -> Vec<NodeIndex> {
+    pub(crate) fn nodes_failing_n_plus_one(&self, load: &ClusterLoad, affinity: &AffinityIndex) -> Vec<NodeIndex> {
         let mut lost: Vec<Vec<GuestIndex>> = vec![Vec::new(); load.inst.nodes.len()];
         for guest in &self.order {
             if let Some(there) = lost.get_mut(load.place[*guest]) {
@@ -53,7 +53,8 @@ impl HaGuests {
             let sum: i64 = lost[*node].iter().map(|g| load.inst.guests[*g].memory).sum();
             let fits = lost[*node].is_empty()
                 || (sum <= total - free(node)
-                    && (found.try_worst_fit(*node, &lost[*node]) || found.try_best_fit(*node, &lost[*node])));
+                    && (found.try_restarting_on_emptiest_nodes(*node, &lost[*node])
+                        || found.try_restarting_on_tightest_nodes(*node, &lost[*node])));
             if !fits {
                 fails.push(*node);
             }
@@ -72,7 +73,7 @@ impl HaGuests {
         let there: Vec<GuestIndex> = self.order.iter().copied().filter(|g| load.place[*g] == failed_node).collect();
         let mut finder = RestartSearch::new(self, load, affinity);
         let mut least = there.clone();
-        for fit in [RestartSearch::try_worst_fit, RestartSearch::try_best_fit] {
+        for fit in [RestartSearch::try_restarting_on_emptiest_nodes, RestartSearch::try_restarting_on_tightest_nodes] {
             let (mut tried, mut without) = (there.clone(), Vec::new());
             // A guest that does not fit is left out, and the others are tried again.
             while !fit(&mut finder, failed_node, &tried) {
@@ -125,7 +126,7 @@ impl<'a> RestartSearch<'a> {
         Self { ha_guests, load, ties: affinity, extra: Vec::new(), heap: BinaryHeap::new(), skipped: Vec::new() }
     }
 
-    fn heap_entry(&self, node: NodeIndex) -> NodeByFreeMemory {
+    fn node_by_free_memory(&self, node: NodeIndex) -> NodeByFreeMemory {
         NodeByFreeMemory { free: self.load.memory[node], rank: self.ha_guests.rank[node], node }
     }
 
@@ -134,9 +135,10 @@ impl<'a> RestartSearch<'a> {
         remaining.iter().copied().filter(move |node| *node != failed_node)
     }
 
-    fn try_worst_fit(&mut self, failed_node: NodeIndex, guests_to_restart: &[GuestIndex]) -> bool {
+    fn try_restarting_on_emptiest_nodes(&mut self, failed_node: NodeIndex, guests_to_restart: &[GuestIndex]) -> bool {
         self.extra.clear();
-        let all: Vec<NodeByFreeMemory> = self.surviving_nodes(failed_node).map(|n| self.heap_entry(n)).collect();
+        let all: Vec<NodeByFreeMemory> =
+            self.surviving_nodes(failed_node).map(|n| self.node_by_free_memory(n)).collect();
         self.heap = BinaryHeap::from(all);
         for guest in guests_to_restart {
             let need = self.load.inst.guests[*guest].memory;
@@ -163,9 +165,10 @@ impl<'a> RestartSearch<'a> {
         true
     }
 
-    fn try_best_fit(&mut self, failed_node: NodeIndex, guests_to_restart: &[GuestIndex]) -> bool {
+    fn try_restarting_on_tightest_nodes(&mut self, failed_node: NodeIndex, guests_to_restart: &[GuestIndex]) -> bool {
         self.extra.clear();
-        let mut all: Vec<NodeByFreeMemory> = self.surviving_nodes(failed_node).map(|n| self.heap_entry(n)).collect();
+        let mut all: Vec<NodeByFreeMemory> =
+            self.surviving_nodes(failed_node).map(|n| self.node_by_free_memory(n)).collect();
         for guest in guests_to_restart {
             let need = self.load.inst.guests[*guest].memory;
             let best = (0..all.len())

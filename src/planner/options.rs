@@ -16,7 +16,7 @@ pub enum SearchEffort {
 
 impl SearchEffort {
     /// The part of `budget` that may be spent.
-    pub(crate) fn scale_budget(self, budget: u64) -> u64 {
+    pub(crate) fn scale_search_budget(self, budget: u64) -> u64 {
         match self {
             Self::Full => budget,
             Self::Quick => budget / 50,

@@ -21,7 +21,7 @@ pub(crate) struct OrderedMove {
 /// Orders the moves so that they can be carried out. Also returns the guests whose moves fit into no order.
 ///
 /// The `running_moves` come first; `moves` gives the final node of each other guest.
-pub(crate) fn order_moves(
+pub(crate) fn ordered_moves_and_stuck_guests(
     inst: &PlannerInstance,
     affinity: &AffinityIndex,
     running_moves: &[(GuestIndex, NodeIndex)],
@@ -34,7 +34,7 @@ pub(crate) fn order_moves(
     let mut ordered = Vec::with_capacity(moves.len());
     let mut waiting: Vec<(GuestIndex, NodeIndex)> = moves.to_vec();
     for (guest, to) in running_moves.iter().copied() {
-        full.account_guest(guest, to, 1);
+        full.add_or_remove_guest_resources(guest, to, 1);
         now.unassign_guest(guest);
         now.assign_guest(guest, to);
         gone[inst.guests[guest].node].push(guest);
@@ -49,7 +49,7 @@ pub(crate) fn order_moves(
                 return true;
             }
             let after = required_predecessors(inst, affinity, &mut full, &gone[to], guest, to);
-            full.account_guest(guest, to, 1);
+            full.add_or_remove_guest_resources(guest, to, 1);
             now.unassign_guest(guest);
             now.assign_guest(guest, to);
             gone[inst.guests[guest].node].push(guest);
@@ -79,11 +79,11 @@ fn required_predecessors(
         if lacks(peak_load).is_none() {
             break;
         }
-        peak_load.account_guest(*other, target, -1);
+        peak_load.add_or_remove_guest_resources(*other, target, -1);
         after.push(*other);
     }
     for other in &after {
-        peak_load.account_guest(*other, target, 1);
+        peak_load.add_or_remove_guest_resources(*other, target, 1);
     }
     for other in affinity.guests_kept_apart_from(inst, guest) {
         if departed_guests.contains(&other) && !after.contains(&other) {

@@ -44,8 +44,8 @@ pub trait AlertInbox: Send + Sync {
     /// Stores delivered alerts durably; see [`StorePort::ingest_alerts`].
     async fn ingest_alerts(&self, episodes: Vec<AlertEpisode>) -> Result<IngestCounts, PortError>;
 
-    /// Stores a delivery that could not be parsed; see [`StorePort::save_unreadable`].
-    async fn save_unreadable(&self, body: &[u8], why: &str, at: Time) -> Result<(), PortError>;
+    /// Stores a delivery that could not be parsed; see [`StorePort::save_unreadable_alert_delivery`].
+    async fn save_unparsable_delivery(&self, body: &[u8], why: &str, at: Time) -> Result<(), PortError>;
 }
 
 #[async_trait]
@@ -54,8 +54,8 @@ impl<S: StorePort + ?Sized> AlertInbox for S {
         StorePort::ingest_alerts(self, episodes).await
     }
 
-    async fn save_unreadable(&self, body: &[u8], why: &str, at: Time) -> Result<(), PortError> {
-        StorePort::save_unreadable(self, body, why, at).await
+    async fn save_unparsable_delivery(&self, body: &[u8], why: &str, at: Time) -> Result<(), PortError> {
+        StorePort::save_unreadable_alert_delivery(self, body, why, at).await
     }
 }
 

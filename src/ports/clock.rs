@@ -20,7 +20,7 @@ pub trait Clock: Send + Sync {
     }
 
     /// Returns this clock as a [`CorrectedClock`], or `None` if it is trusted without correction.
-    fn as_corrected(&self) -> Option<&CorrectedClock> {
+    fn as_corrected_clock(&self) -> Option<&CorrectedClock> {
         None
     }
 }
@@ -36,13 +36,13 @@ impl CorrectedClock {
         Self { machine: machine_clock, correction: Mutex::default() }
     }
 
-    pub fn due_check(&self) -> Option<ClockCheck> {
-        self.now_and_locked_correction().1.due_check()
+    pub fn due_clock_comparison(&self) -> Option<ClockCheck> {
+        self.now_and_locked_correction().1.due_clock_comparison()
     }
 
-    /// Corrects the clock by how far the members' clocks are ahead; see [`ClockCorrection::apply_member_offsets`].
+    /// Corrects the clock by how far the members' clocks are ahead; see [`ClockCorrection::correct_from_member_clocks`].
     pub fn apply_member_offsets(&self, members_ahead_secs: &[i64], newest_stored: Option<Time>) {
-        self.now_and_locked_correction().1.apply_member_offsets(members_ahead_secs, newest_stored);
+        self.now_and_locked_correction().1.correct_from_member_clocks(members_ahead_secs, newest_stored);
     }
 
     pub fn status(&self) -> ClockStatus {
@@ -65,7 +65,7 @@ impl Clock for CorrectedClock {
         self.machine.monotonic_elapsed()
     }
 
-    fn as_corrected(&self) -> Option<&CorrectedClock> {
+    fn as_corrected_clock(&self) -> Option<&CorrectedClock> {
         Some(self)
     }
 }
@@ -73,15 +73,18 @@ impl Clock for CorrectedClock {
 impl dyn Clock + '_ {
     /// Whether the clock still has to be compared with the members' clocks, after the process started or the machine's
     /// clock jumped. Tasks that act on time alone wait for that comparison.
-    pub fn needs_check(&self) -> bool {
-        self.as_corrected().and_then(CorrectedClock::due_check) == Some(ClockCheck::New)
+    pub fn needs_comparison_with_member_clocks(&self) -> bool {
+        self.as_corrected_clock().and_then(CorrectedClock::due_clock_comparison) == Some(ClockCheck::New)
     }
 
     /// Returns the latest possible current time, for judging whether a "safe to power off" message has expired. If the
     /// machine's clock has jumped forward, the machine may have been suspended. So the whole jump is counted until the
     /// members have been asked for their time.
     pub fn latest_possible_now(&self) -> Time {
-        let ahead = self.as_corrected().filter(|_| self.needs_check()).map_or(0, |clock| clock.status().machine_ahead);
+        let ahead = self
+            .as_corrected_clock()
+            .filter(|_| self.needs_comparison_with_member_clocks())
+            .map_or(0, |clock| clock.status().machine_ahead);
         time_after(self.now(), Duration::from_secs(u64::try_from(ahead).unwrap_or(0)))
     }
 }

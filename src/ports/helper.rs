@@ -14,7 +14,7 @@ use pitlane_model::step::OnOff;
 #[async_trait]
 pub trait HelperPort: Send + Sync {
     /// Reads the helper's status from a member that is not in `avoid`.
-    async fn read_helper_status(&self, avoid: &BTreeSet<NodeName>) -> Seen<HelperView>;
+    async fn read_helper_status(&self, avoided_nodes: &BTreeSet<NodeName>) -> Seen<HelperView>;
     async fn set_maintenance(&self, node: &NodeName, state: OnOff) -> Result<(), PortError>;
     async fn set_noout(&self, host: &HostName, state: OnOff, avoided_node: &NodeName) -> Result<(), PortError>;
     async fn fail_mgr(&self, mgr: &str, avoided_node: &NodeName) -> Result<(), PortError>;

@@ -63,7 +63,7 @@ impl LeaseCheck for NoLease {
 #[async_trait]
 pub trait LeasePort: Send + Sync {
     /// Takes the cluster's lease if it is free. Returns `None` if another instance holds it.
-    async fn try_acquire(&self, cluster: &ClusterName) -> Result<Option<Arc<dyn Lease>>, PortError>;
+    async fn try_acquire_lease(&self, cluster: &ClusterName) -> Result<Option<Arc<dyn Lease>>, PortError>;
 
     /// Lists which instance currently holds each cluster, for display.
     async fn list_holders(&self) -> Result<Vec<LeaseHolder>, PortError>;
@@ -106,5 +106,5 @@ pub struct LeaseHolder {
 pub trait WakeSignals: Send + Sync {
     /// How often each of these clusters has been woken, omitting those that never were. This is cheap enough to poll
     /// every second.
-    async fn wake_counts(&self, clusters: &[ClusterName]) -> Result<BTreeMap<ClusterName, u64>, PortError>;
+    async fn wake_counts_by_cluster(&self, clusters: &[ClusterName]) -> Result<BTreeMap<ClusterName, u64>, PortError>;
 }

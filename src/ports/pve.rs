@@ -28,13 +28,13 @@ pub trait PvePort: Send + Sync {
     ) -> PveView;
 
     /// The known members that are never queried, each with the reason.
-    fn skipped_members(&self) -> BTreeMap<NodeName, String> {
+    fn skip_reasons_by_member(&self) -> BTreeMap<NodeName, String> {
         BTreeMap::new()
     }
 
     /// Asks a few members for their time, with one call each. For each member that answers in time, returns how many
     /// seconds its clock is ahead of pitlane's.
-    async fn read_clock_offsets(&self, avoid: &BTreeSet<NodeName>, timeout: Duration) -> Vec<i64>;
+    async fn read_member_clock_offsets_secs(&self, avoid: &BTreeSet<NodeName>, timeout: Duration) -> Vec<i64>;
 
     /// The last certificate check of each member with a pinned certificate. This makes no API call and does not wait.
     fn certificate_pins(&self) -> BTreeMap<NodeName, PinState> {
@@ -51,7 +51,7 @@ pub trait PvePort: Send + Sync {
 
     /// Like `survey_node`, but waits for each list of backups until Proxmox itself times out. Never call this within a
     /// turn.
-    async fn survey_node_slowly(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> NodeSurvey;
+    async fn survey_node_with_long_timeout(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> NodeSurvey;
 
     /// Reads the configuration for a guest's recovery info, in one call.
     async fn read_guest_setup(

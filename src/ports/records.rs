@@ -8,7 +8,7 @@ use pitlane_model::seen::PortError;
 #[async_trait]
 pub trait RecordPort: Send + Sync {
     /// Reads the selected documents as JSON, sorted by key.
-    async fn read_documents(&self, kind: &'static str, filter: RecordFilter) -> Result<Vec<String>, PortError>;
+    async fn read_records_as_json(&self, kind: &'static str, filter: RecordFilter) -> Result<Vec<String>, PortError>;
 
     /// Applies all writes atomically and durably.
     async fn write_records(&self, writes: Vec<RecordWrite>) -> Result<(), PortError>;
@@ -21,7 +21,7 @@ impl dyn RecordPort + '_ {
     /// Fails if the store or one of the documents cannot be read.
     pub async fn read_records<R: Record>(&self, filter: RecordFilter) -> Result<Vec<R>, PortError> {
         let unreadable = |why| PortError::BadResponse(format!("a stored {} cannot be read: {why}", R::KIND));
-        let documents = self.read_documents(R::KIND, filter).await?;
+        let documents = self.read_records_as_json(R::KIND, filter).await?;
         documents.iter().map(|doc| R::from_json(doc.as_bytes()).map_err(unreadable)).collect()
     }
 

@@ -24,9 +24,9 @@ pub trait LiveQueries: Send + Sync {
 
     /// Builds the recovery view from the stored recovery info. The cluster is read only if the query asks for a node's
     /// plan, and the plan is shown even if that read fails.
-    async fn query_recovery(&self, query: &RecoveryQuery) -> Result<RecoveryView, PortError>;
+    async fn query_recovery_view(&self, query: &RecoveryQuery) -> Result<RecoveryView, PortError>;
 
     /// Plans the round that `file` describes. This takes several seconds, and longer with more nodes. The inner error
     /// says what is wrong with the file.
-    async fn plan_round(&self, file: &RoundFile) -> Result<Result<Round, String>, PortError>;
+    async fn plan_round_or_explain_mistake(&self, file: &RoundFile) -> Result<Result<Round, String>, PortError>;
 }

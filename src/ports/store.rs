@@ -28,7 +28,7 @@ pub trait StorePort: Send + Sync {
     }
 
     /// Reads a counter that changes whenever any process writes to the store. The returned value is already durable.
-    /// While it is unchanged, [`StorePort::load_state`] and [`StorePort::load_episodes`] return the same data, apart
+    /// While it is unchanged, [`StorePort::load_state`] and [`StorePort::load_alert_episodes`] return the same data, apart
     /// from data that expires with time. Returns `None` if this store has no such counter.
     ///
     /// # Errors
@@ -38,7 +38,7 @@ pub trait StorePort: Send + Sync {
     }
 
     /// Loads the alerts that are still firing or ended after `since`.
-    async fn load_episodes(&self, since: Time) -> Result<AlertEpisodes, PortError>;
+    async fn load_alert_episodes(&self, since: Time) -> Result<AlertEpisodes, PortError>;
 
     /// Stores cases (with compare-and-swap on the revision), journal entries, planned steps, replies and the pause in
     /// one transaction.
@@ -63,7 +63,12 @@ pub trait StorePort: Send + Sync {
     ) -> Result<IngestCounts, PortError>;
 
     /// Durably stores an alert delivery that could not be parsed, for later inspection.
-    async fn save_unreadable(&self, body: &[u8], reason: &str, received_at: Time) -> Result<(), PortError>;
+    async fn save_unreadable_alert_delivery(
+        &self,
+        body: &[u8],
+        reason: &str,
+        received_at: Time,
+    ) -> Result<(), PortError>;
 
     /// Stores measured migrations, once per task, and keeps the newest [`MEASURED_MAX`].
     async fn save_measurements(&self, measurements: Vec<MeasuredMigration>) -> Result<(), PortError>;

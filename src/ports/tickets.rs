@@ -10,10 +10,10 @@ use pitlane_model::step::{StepId, WorkOrder};
 #[async_trait]
 pub trait TicketPort: Send + Sync {
     async fn open_work_order(&self, step_id: &StepId, case: CaseId, order: &WorkOrder) -> Result<TicketRef, PortError>;
-    async fn reopen_work_order(&self, step_id: &StepId, case: CaseId, text: &str) -> Result<(), PortError>;
+    async fn reopen_work_order(&self, step_id: &StepId, case: CaseId, comment: &str) -> Result<(), PortError>;
     async fn add_comment(&self, step_id: &StepId, case: CaseId, text: &str) -> Result<(), PortError>;
     /// Closes the case's work order. This succeeds if none was ever created.
-    async fn close_work_order(&self, step_id: &StepId, case: CaseId, text: &str) -> Result<(), PortError>;
+    async fn close_work_order(&self, step_id: &StepId, case: CaseId, comment: &str) -> Result<(), PortError>;
     /// Tells the adapter that this ticket was opened for the case, perhaps by an earlier process. It is called before
     /// each observation. The adapter can then tell a ticket that has disappeared from one that was never created.
     async fn register_known_ticket(&self, _case: CaseId, _ticket: &TicketRef) {}

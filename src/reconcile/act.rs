@@ -52,7 +52,7 @@ pub(crate) async fn end_leaked_silences(ports: &Ports, silence_ids: &BTreeSet<St
 
 /// Executes one step, unless it is too late or the lease is gone. A late step may contradict a newer decision.
 async fn execute_step(ports: &Ports, step: &Step) -> StepOutcome {
-    super::clock_check::check_clock_if_jumped(ports).await;
+    super::clock_check::correct_clock_if_jumped(ports).await;
     // The deadline, the kill switch and the lease are checked before every step, so that the kill switch stops the very
     // next one.
     let late = ports.clock.now() > step.not_after;

@@ -34,13 +34,14 @@ pub(crate) async fn read_alerts(
     since: Time,
 ) -> Result<(Seen<AlarmsView>, AlertEpisodes), PortError> {
     let polled = poll_alerts_if_due(ports, previous).await;
-    let mut episodes = ports.store.load_episodes(since).await?;
-    let superseded = if ports.alarms.is_none() { firings::find_superseded_firing(&episodes) } else { Vec::new() };
+    let mut episodes = ports.store.load_alert_episodes(since).await?;
+    let superseded =
+        if ports.alarms.is_none() { firings::superseded_episodes_with_successor_start(&episodes) } else { Vec::new() };
     if !superseded.is_empty() && ports.lease.fencing_token().is_some() {
         for (old, next) in superseded {
             ports.store.sync_active_alerts(Vec::new(), vec![old], next).await?;
         }
-        episodes = ports.store.load_episodes(since).await?;
+        episodes = ports.store.load_alert_episodes(since).await?;
     }
     let PollResult::Fresh { view, at } = polled else {
         return Ok((polled.into_view(), episodes));
@@ -50,10 +51,10 @@ pub(crate) async fn read_alerts(
     let firing: BTreeSet<EpisodeKey> =
         episodes.iter().filter(|e| e.is_firing() && wanted(&e.labels)).map(AlertEpisode::key).collect();
     let window = rules.policies.iter().map(|policy| policy.confirm.within.0).max().unwrap_or_default();
-    let mut view = view.with_history(previous.alarms.last_value(), &firing, at, window);
+    let mut view = view.merged_with_previous_poll(previous.alarms.last_value(), &firing, at, window);
     view.listed.retain(|listed| wanted(&listed.episode.labels));
     let gone = view.vanished_episodes();
-    let news = newly_firing(&view.listed, &episodes);
+    let news = newly_firing_alerts(&view.listed, &episodes);
     // An instance without the lease writes nothing, because the leader polls for itself.
     if gone.is_empty() && news.is_empty() || ports.lease.fencing_token().is_none() {
         return Ok((Seen::known(view, at), episodes));
@@ -66,11 +67,11 @@ pub(crate) async fn read_alerts(
         ingested.new,
         ingested.resolved
     );
-    Ok((Seen::known(view, at), ports.store.load_episodes(since).await?))
+    Ok((Seen::known(view, at), ports.store.load_alert_episodes(since).await?))
 }
 
 /// The listed alerts that are not stored as firing.
-fn newly_firing(listed: &[ListedAlert], episodes: &[AlertEpisode]) -> Vec<ListedAlert> {
+fn newly_firing_alerts(listed: &[ListedAlert], episodes: &[AlertEpisode]) -> Vec<ListedAlert> {
     let known: BTreeMap<EpisodeKey, &AlertEpisode> = episodes.iter().map(|e| (e.key(), e)).collect();
     let new = |listed: &&ListedAlert| {
         known.get(&listed.episode.key()).is_none_or(|episode| !episode.is_firing() && episode.is_reopened_by(listed))
@@ -107,7 +108,7 @@ async fn poll_alerts_if_due(ports: &Ports, previous: &Observed) -> PollResult {
         .unwrap_or_else(|_| timed_out_reading("Alertmanager"))
     {
         Seen::Known { value, at } => {
-            log_completeness_change(&value, previous);
+            log_alertmanager_availability_change(&value, previous);
             PollResult::Fresh { view: value, at }
         }
         unseen => {
@@ -122,7 +123,7 @@ async fn poll_alerts_if_due(ports: &Ports, previous: &Observed) -> PollResult {
 
 /// Logs when an Alertmanager stops answering polls, and when all answer again. While one is silent, an alert that is
 /// missing from a poll is not treated as ended.
-fn log_completeness_change(current: &AlarmsView, before: &Observed) {
+fn log_alertmanager_availability_change(current: &AlarmsView, before: &Observed) {
     let was = before.alarms.last_value().is_none_or(|before| before.whole);
     if was && !current.whole {
         warn!("not every Alertmanager could be heard ({}): no absent alert counts as over", current.silent.join("; "));

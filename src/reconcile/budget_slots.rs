@@ -44,7 +44,7 @@ pub(super) async fn decide_and_claim_slots(
 ) -> Result<TurnDecision, TurnError> {
     for _ in 0..DECISIONS_MAX {
         let decision = pitlane_decide::decide(state, observed, rules);
-        match claim_slots(ports, rules, state, observed, &decision).await {
+        match claim_slots_or_return_current(ports, rules, state, observed, &decision).await {
             None => return Ok(decision),
             Some(now) => observed.places = now,
         }
@@ -54,7 +54,7 @@ pub(super) async fn decide_and_claim_slots(
 
 /// Claims the slots that the decision needs and does not hold yet. If a claim fails, returns the current state of the
 /// slots.
-async fn claim_slots(
+async fn claim_slots_or_return_current(
     ports: &Ports,
     rules: &Rules,
     state: &StoredState,

@@ -18,10 +18,10 @@ const LONG_TIMEOUT: Duration = Duration::from_secs(10);
 impl Reconciler {
     /// Asks the members for their time if that is due. Each turn starts with this, and an instance without the lease
     /// calls it separately.
-    pub async fn check_clock(&self) {
+    pub async fn correct_clock_if_due(&self) {
         let (inputs, is_blind) =
             (self.current_inputs(), self.snapshot.borrow().observed.cluster_read_error().is_some());
-        match inputs.ports.clock.as_corrected().and_then(|clock| clock.due_check()) {
+        match inputs.ports.clock.as_corrected_clock().and_then(|clock| clock.due_clock_comparison()) {
             Some(ClockCheck::Repeated) if !is_blind => correct_clock_from_members(&inputs.ports, LONG_TIMEOUT).await,
             Some(_) => correct_clock_from_members(&inputs.ports, SHORT_TIMEOUT).await,
             None => {}
@@ -31,18 +31,19 @@ impl Reconciler {
 
 /// Checks the time if the clock has just jumped. Call this before judging the age of a reading or a step, because the
 /// machine may have been suspended since the turn began.
-pub(super) async fn check_clock_if_jumped(ports: &Ports) {
-    if ports.clock.needs_check() {
+pub(super) async fn correct_clock_if_jumped(ports: &Ports) {
+    if ports.clock.needs_comparison_with_member_clocks() {
         correct_clock_from_members(ports, SHORT_TIMEOUT).await;
     }
 }
 
 async fn correct_clock_from_members(ports: &Ports, timeout: Duration) {
-    let Some(clock) = ports.clock.as_corrected() else { return };
+    let Some(clock) = ports.clock.as_corrected_clock() else { return };
     // Load the state read-only. A normal load deletes old data, and would judge its age by a clock that may be wrong.
     let state = ports.store.load_state_read_only().await.unwrap_or_default();
     let asked_at = (ports.clock.now(), ports.clock.monotonic_elapsed());
-    let members_ahead = ports.pve.read_clock_offsets(&pitlane_decide::plan_reads(&state).avoid, timeout).await;
+    let members_ahead =
+        ports.pve.read_member_clock_offsets_secs(&pitlane_decide::plan_reads(&state).avoid, timeout).await;
     // Discard the answers if another caller corrected the time meanwhile, or the correction would be applied twice.
     let passed = ports.clock.monotonic_elapsed().saturating_sub(asked_at.1);
     let by_clock = ports.clock.now().duration_since(asked_at.0).as_secs();

@@ -47,16 +47,16 @@ impl Reconciler {
     ///
     /// # Errors
     /// Fails if the store or the customer list is unavailable. A letter that is not recorded as sent is sent again.
-    pub async fn send_letters(&self) -> Result<bool, PortError> {
+    pub async fn send_letters_and_report_if_more(&self) -> Result<bool, PortError> {
         let inputs = self.current_inputs();
-        self.letters.lock().await.send_batch(&inputs.ports, &inputs.rules).await
+        self.letters.lock().await.send_batch_and_report_if_more(&inputs.ports, &inputs.rules).await
     }
 
     /// Sends a batch after each turn, and further ones while letters are pending.
     pub(super) async fn run_letter_sender(&self) {
         let (mut turns, mut logged) = (self.subscribe_snapshots(), None);
         loop {
-            let batch = self.send_letters().await;
+            let batch = self.send_letters_and_report_if_more().await;
             if let Some(error) = batch.as_ref().err().filter(|error| logged.as_ref() != Some(*error)) {
                 tracing::warn!("letters to customers cannot be sent: {error}");
             }
@@ -70,12 +70,15 @@ impl Reconciler {
 }
 
 impl LetterSender {
-    async fn send_batch(&mut self, ports: &Ports, rules: &Rules) -> Result<bool, PortError> {
+    async fn send_batch_and_report_if_more(&mut self, ports: &Ports, rules: &Rules) -> Result<bool, PortError> {
         let (Some(mailing), Some(customer_rules)) = (&ports.mailing, &rules.customers) else {
             return Ok(false);
         };
         let mut pending: Vec<CustomerLetter> = mailing.records.read_records(RecordFilter::Pending).await?;
-        if pending.is_empty() || rules.mode == AutomationMode::Observe || ports.clock.needs_check() {
+        if pending.is_empty()
+            || rules.mode == AutomationMode::Observe
+            || ports.clock.needs_comparison_with_member_clocks()
+        {
             return Ok(false);
         }
         let list = mailing.customers.load_customers().await?;
@@ -85,7 +88,7 @@ impl LetterSender {
         pending.sort_by_key(|letter| letter.delivery.tries.iter().map(|last| last.count).sum::<u32>());
         let mut batch = LetterBatch { ports, mailing, rules: customer_rules, sender: self, hanging: BTreeMap::new() };
         for letter in &pending {
-            if !batch.may_send() {
+            if !batch.may_send_another_letter() {
                 break;
             }
             batch.deliver_letter(letter, list.customers.get(&letter.customer)).await?;
@@ -103,7 +106,7 @@ impl LetterBatch<'_> {
     ) -> Result<(), PortError> {
         // Reload the letter: since the batch began, the work may have been cancelled or the customer's data deleted.
         let correspondence =
-            RecordFilter::Prefix(CustomerLetter::key_prefix(&pending_letter.customer, pending_letter.case));
+            RecordFilter::Prefix(CustomerLetter::store_key_prefix(&pending_letter.customer, pending_letter.case));
         let correspondence: Vec<CustomerLetter> = self.mailing.records.read_records(correspondence).await?;
         let Some(stored) = correspondence.iter().find(|letter| letter.number == pending_letter.number) else {
             return Ok(());
@@ -111,7 +114,7 @@ impl LetterBatch<'_> {
         let mut letter = stored.clone();
         let old = letter.update.stage != MaintenanceStage::Announced
             && age_at(self.ports.clock.now(), letter.update.at.max(letter.update.begins)) > GIVE_UP_AFTER;
-        if old && self.ports.clock.as_corrected().is_some_and(|clock| clock.status().unconfirmed) {
+        if old && self.ports.clock.as_corrected_clock().is_some_and(|clock| clock.status().unconfirmed) {
             // The letter seems too old, but no member has confirmed the clock. Leave the letter pending.
             return Ok(());
         }
@@ -122,7 +125,7 @@ impl LetterBatch<'_> {
                 break;
             }
             match (letter.delivery.next_step(routes, self.rules.give_way_after.0, self.ports.clock.now()), customer) {
-                (DeliveryStep::Send(route), Some(customer)) if self.may_send() => {
+                (DeliveryStep::Send(route), Some(customer)) if self.may_send_another_letter() => {
                     let outcome = self.send_by_route(&letter, customer, route).await?;
                     letter.delivery.record_attempt(route, outcome, self.ports.clock.now());
                 }
@@ -168,7 +171,7 @@ impl LetterBatch<'_> {
         Ok(outcome)
     }
 
-    fn may_send(&mut self) -> bool {
+    fn may_send_another_letter(&mut self) -> bool {
         let now = self.ports.clock.monotonic_elapsed();
         self.sender.sent.retain(|at| now.saturating_sub(*at) < MINUTE);
         self.sender.sent.len() < self.rules.letters_per_minute as usize && lease::may_start_action(&*self.ports.lease)

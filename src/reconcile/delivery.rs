@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
-use pitlane_model::notice::{ChannelName, FAILING_AFTER_ATTEMPTS, Notice, UndeliveredNotice, retry_at};
+use pitlane_model::notice::{ChannelName, FAILING_AFTER_ATTEMPTS, Notice, UndeliveredNotice, next_retry_time};
 use pitlane_model::seen::PortError;
 use pitlane_model::time::{Time, age_at};
 use pitlane_ports::{Clock, FileLock, LeaseCheck, NoticeOutbox, Notifier};
@@ -92,7 +92,7 @@ impl NoticeDelivery {
     }
 
     /// Sends a notice that cannot be stored, bypassing the outbox. Returns the channels that did not accept it.
-    pub(crate) async fn send_directly(
+    pub(crate) async fn send_directly_returning_failed_channels(
         &self,
         notice: &Notice,
         channel_names: &BTreeSet<ChannelName>,
@@ -145,7 +145,7 @@ impl NoticeDelivery {
     }
 
     /// Delivers notices until `stop`. A running delivery is then cancelled, and the next process repeats it.
-    pub async fn run(&self, wake: Arc<Notify>, stop: CancellationToken) {
+    pub async fn run_delivery_loop(&self, wake: Arc<Notify>, stop: CancellationToken) {
         loop {
             tokio::select! {
                 () = stop.cancelled() => return,
@@ -184,7 +184,7 @@ async fn send_with_timeout(
 }
 
 fn next_attempt_at(notice: &UndeliveredNotice) -> Time {
-    if notice.tries == 0 { notice.at } else { retry_at(notice.at, notice.tries) }
+    if notice.tries == 0 { notice.at } else { next_retry_time(notice.at, notice.tries) }
 }
 
 fn is_attempt_due(notice: &UndeliveredNotice, now: Time) -> bool {

@@ -19,7 +19,7 @@ impl Heartbeat {
 
     /// Records a heartbeat, and returns a log message if more than `max_gap` has passed since the previous one. Callers
     /// pass a large `max_gap` after a turn, which may be slow, and a small one after a sleep.
-    pub(super) fn record_beat(&mut self, now: Instant, max_gap: Duration) -> Option<String> {
+    pub(super) fn record_beat_and_describe_stall(&mut self, now: Instant, max_gap: Duration) -> Option<String> {
         let passed = now.duration_since(self.0);
         self.0 = now;
         (passed > max_gap).then(|| {
@@ -40,10 +40,10 @@ mod tests {
         let began = Instant::now();
         let mut heartbeat = Heartbeat::starting_at(began);
         let later = |secs| began + Duration::from_secs(secs);
-        assert_eq!(heartbeat.record_beat(later(10), SUSPENDED_AFTER), None);
-        assert_eq!(heartbeat.record_beat(later(610), Duration::MAX), None, "a turn took its time");
-        let stop = heartbeat.record_beat(later(1210), SUSPENDED_AFTER).expect("a stop");
+        assert_eq!(heartbeat.record_beat_and_describe_stall(later(10), SUSPENDED_AFTER), None);
+        assert_eq!(heartbeat.record_beat_and_describe_stall(later(610), Duration::MAX), None, "a turn took its time");
+        let stop = heartbeat.record_beat_and_describe_stall(later(1210), SUSPENDED_AFTER).expect("a stop");
         assert!(stop.contains("stood still for 600 s"), "{stop}");
-        assert_eq!(heartbeat.record_beat(later(1220), SUSPENDED_AFTER), None);
+        assert_eq!(heartbeat.record_beat_and_describe_stall(later(1220), SUSPENDED_AFTER), None);
     }
 }

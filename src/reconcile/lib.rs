@@ -190,7 +190,7 @@ impl Reconciler {
     }
 
     /// The signal that wakes the delivery of notices.
-    pub fn delivery_signal(&self) -> Arc<Notify> {
+    pub fn notice_delivery_wake_signal(&self) -> Arc<Notify> {
         Arc::clone(&self.delivery)
     }
 
@@ -251,7 +251,11 @@ impl Reconciler {
                     slowness.record_turn(began.elapsed());
                     let now = self.current_inputs().ports.clock.now();
                     slowness
-                        .shorten_pause(self.pause_until_next_turn(pace), &self.snapshot.borrow(), now)
+                        .pause_capped_for_safety_recheck(
+                            self.delay_before_next_turn(pace),
+                            &self.snapshot.borrow(),
+                            now,
+                        )
                         .max(TURN_PAUSE_MIN)
                 }
                 Err(TurnError::Conflict) => {
@@ -264,7 +268,7 @@ impl Reconciler {
                     retry_backoff.next_backoff().unwrap_or(TURN_PAUSE_MIN)
                 }
             };
-            tokio::time::sleep(gap.pause_after_turn(began, Instant::now())).await;
+            tokio::time::sleep(gap.record_turn_and_compute_pause(began, Instant::now())).await;
             tokio::select! {
                 () = self.sleep_until_next_turn(pause) => {}
                 () = self.wake.notified() => {}
@@ -286,14 +290,14 @@ impl LoopMetrics for NoMetrics {
 
 #[async_trait]
 impl LiveQueries for Reconciler {
-    async fn query_recovery(&self, query: &RecoveryQuery) -> Result<RecoveryView, PortError> {
-        self.show_recovery(query.clone()).await
+    async fn query_recovery_view(&self, query: &RecoveryQuery) -> Result<RecoveryView, PortError> {
+        self.answer_recovery_query(query.clone()).await
     }
 
-    async fn plan_round(&self, file: &RoundFile) -> Result<Result<Round, String>, PortError> {
+    async fn plan_round_or_explain_mistake(&self, file: &RoundFile) -> Result<Result<Round, String>, PortError> {
         let inputs = self.current_inputs();
         let ports = inputs.ports.for_reading();
-        rounds::preview_round(&ports, &inputs.rules, &self.store_cache, file).await
+        rounds::preview_round_or_explain_mistake(&ports, &inputs.rules, &self.store_cache, file).await
     }
 
     async fn assess_node(&self, node: &NodeName) -> Result<VerdictWithPlan, PortError> {

@@ -31,7 +31,7 @@ pub(super) async fn read_inventories(
     let now = ports.clock.now();
     let answers = read_plan.inventory.iter().map(|node| async move {
         let row = previous.pve.first.last_value().and_then(|snapshot| snapshot.nodes.get(node));
-        let since = done_claimed_at(state, node);
+        let since = work_reported_done_at(state, node);
         let off = row.is_some_and(|row| !row.online);
         // Reuse the previous inventory only if it is recent and not older than the technician's "done". If it was read
         // while the node was off, do not reuse it once the node is back.
@@ -70,7 +70,7 @@ fn is_bmc_read_pending(inventories: &NodeInventories) -> bool {
 }
 
 /// When the technician reported the work as done, including a request that this turn has yet to answer.
-fn done_claimed_at(state: &StoredState, node: &NodeName) -> Option<Time> {
+fn work_reported_done_at(state: &StoredState, node: &NodeName) -> Option<Time> {
     let case = state.cases.iter().find(|case| case.node == *node)?;
     let claimed = match &case.phase {
         Phase::HandedOver { claim: Some(claim), .. } | Phase::Proving { claim, .. } => Some(claim.at),
@@ -104,7 +104,7 @@ async fn read_node_inventories(
 
 async fn read_bmc_inventory(ports: &Ports, node: &NodeName, timeout: Duration) -> Seen<PartInventory> {
     match &ports.bmc {
-        None => bmc_not_configured(),
+        None => bmc_not_configured_reading(),
         Some(bmc) => read_with_timeout("the BMC", timeout, bmc.read_inventory(node)).await,
     }
 }
@@ -136,6 +136,6 @@ async fn read_with_timeout<T>(source_name: &str, timeout: Duration, read: impl F
     }
 }
 
-fn bmc_not_configured<T>() -> Seen<T> {
+fn bmc_not_configured_reading<T>() -> Seen<T> {
     PortError::NotConfigured("no BMC is configured; write bmc: {nodes: …}".to_owned()).into()
 }

@@ -48,7 +48,7 @@ impl LogReader {
         let mut found = Vec::new();
         let due: Vec<&PveTask> = tasks.iter().filter(|task| !self.is_log_read_or_abandoned(&task.upid)).collect();
         for task in due.into_iter().take(LOGS_PER_BATCH_MAX) {
-            let (done, measured) = measure_task(ports, snapshot, task).await;
+            let (done, measured) = log_readability_and_migration_measurement(ports, snapshot, task).await;
             let tries = self.tried.entry(task.upid.clone()).or_default();
             *tries = if done { TRIES_MAX } else { *tries + 1 };
             found.extend(measured);
@@ -75,7 +75,11 @@ impl LogReader {
 }
 
 /// Returns whether the log could be read, and the measurement if it contains one.
-async fn measure_task(ports: &Ports, snapshot: &TurnSnapshot, task: &PveTask) -> (bool, Option<MeasuredMigration>) {
+async fn log_readability_and_migration_measurement(
+    ports: &Ports,
+    snapshot: &TurnSnapshot,
+    task: &PveTask,
+) -> (bool, Option<MeasuredMigration>) {
     let under_maintenance = pitlane_decide::plan_reads(&snapshot.state).avoid;
     let log = tokio::time::timeout(SOURCE_TIMEOUT, ports.pve.read_task_log(&task.upid, &under_maintenance)).await;
     match log.unwrap_or_else(|_| Err(PortError::TooSlow("Proxmox did not answer in time".to_owned()))) {

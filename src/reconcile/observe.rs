@@ -43,7 +43,7 @@ pub(crate) async fn observe_all(
     state: &StoredState,
     previous: &Observed,
 ) -> Result<Observed, PortError> {
-    clock_check::check_clock_if_jumped(ports).await;
+    clock_check::correct_clock_if_jumped(ports).await;
     let machine_was_ahead = previous.clock.machine_ahead;
     let (jumped, nothing) = (clock_jump_secs(ports, previous), Observed::empty_at(ports.clock.now()));
     let clock_off = previous.clock_off.saturating_add(jumped.unwrap_or(0));
@@ -95,19 +95,21 @@ pub(crate) async fn observe_all(
         survey::read_surveys(ports, read_plan, previous, SOURCE_TIMEOUT),
         budget_slots::read_budget_slots(ports, rules),
         read_customers(ports, state),
-        rounds::read_due_software(ports, read_plan, previous),
+        rounds::refresh_stale_software_readings(ports, read_plan, previous),
         rounds::read_running_tasks(ports, read_plan),
         has_kill_file(ports),
     );
     let (alarms, mut episodes) = poll?;
     if ports.store.read_change_counter().await?.is_some() {
         // Reload if the store was written meanwhile: an alert may have ended while the slowest source was answering.
-        episodes = ports.store.load_episodes(since).await?;
+        episodes = ports.store.load_alert_episodes(since).await?;
     }
     let CephReadings { ceph, ok_to_stop, may_stop } = ceph;
-    clock_check::check_clock_if_jumped(ports).await;
-    let (at, clock) = (ports.clock.now(), ports.clock.as_corrected().map(|clock| clock.status()).unwrap_or_default());
-    let memory_use = pve.first.last_value().map(|cluster| MemoryUse::update_nodes(cluster, &previous.memory_use, at));
+    clock_check::correct_clock_if_jumped(ports).await;
+    let (at, clock) =
+        (ports.clock.now(), ports.clock.as_corrected_clock().map(|clock| clock.status()).unwrap_or_default());
+    let memory_use =
+        pve.first.last_value().map(|cluster| MemoryUse::updated_for_each_node(cluster, &previous.memory_use, at));
     let mut observed = Observed {
         at,
         episodes,
@@ -133,7 +135,7 @@ pub(crate) async fn observe_all(
         recovery_catalog: Seen::NotAsked,
         posts: Vec::new(),
         backup_fails: None,
-        watching_since: watching_since(previous, at),
+        watching_since: start_of_uninterrupted_observation(previous, at),
         blind_since: None,
         ran: Period(ports.clock.monotonic_elapsed()),
         jumped,
@@ -172,7 +174,7 @@ fn clock_jump_secs(ports: &Ports, previous: &Observed) -> Option<i64> {
 }
 
 /// Since when the cluster has been observed without a gap. A crash or a hang restarts this period.
-fn watching_since(previous: &Observed, now: Time) -> Time {
+fn start_of_uninterrupted_observation(previous: &Observed, now: Time) -> Time {
     if age_at(now, previous.at) <= UNWATCHED_MAX { previous.watching_since } else { now }
 }
 
@@ -186,7 +188,7 @@ async fn observe_proxmox(ports: &Ports, read_plan: &ReadPlan, state: &StoredStat
     if view.first.last_value().is_some() || !only_waits {
         return view;
     }
-    tokio::time::timeout_at(deadline, observe_through_last_member(ports, read_plan))
+    tokio::time::timeout_at(deadline, observe_if_one_member_online(ports, read_plan))
         .await
         .ok()
         .flatten()
@@ -198,7 +200,7 @@ async fn observe_proxmox(ports: &Ports, read_plan: &ReadPlan, state: &StoredStat
 ///
 /// If another member is online but pitlane cannot reach it, the result is discarded. pitlane would have no member
 /// through which to observe a drain.
-async fn observe_through_last_member(ports: &Ports, read_plan: &ReadPlan) -> Option<PveView> {
+async fn observe_if_one_member_online(ports: &Ports, read_plan: &ReadPlan) -> Option<PveView> {
     let view = ports.pve.observe_cluster(&read_plan.nodes, &read_plan.guests, &BTreeSet::new()).await;
     let online = view.first.last_value()?.nodes.values().filter(|row| row.online).count();
     (online == 1).then_some(view)
@@ -364,11 +366,11 @@ fn time_before(now: Time, span: Duration) -> Time {
 
 fn record_read_metrics(ports: &Ports, observed: &Observed) {
     let reads: [(ReadingSource, Option<Result<(), &PortError>>); 5] = [
-        (ReadingSource::Cluster, read_outcome(&observed.pve.first)),
-        (ReadingSource::Ha, read_outcome(&observed.pve.ha)),
-        (ReadingSource::Ceph, read_outcome(&observed.ceph)),
-        (ReadingSource::Helper, read_outcome(&observed.helper)),
-        (ReadingSource::Alarms, read_outcome(&observed.alarms)),
+        (ReadingSource::Cluster, outcome_of_attempted_read(&observed.pve.first)),
+        (ReadingSource::Ha, outcome_of_attempted_read(&observed.pve.ha)),
+        (ReadingSource::Ceph, outcome_of_attempted_read(&observed.ceph)),
+        (ReadingSource::Helper, outcome_of_attempted_read(&observed.helper)),
+        (ReadingSource::Alarms, outcome_of_attempted_read(&observed.alarms)),
     ];
     for (source, seen) in reads {
         if let Some(seen) = seen {
@@ -377,7 +379,7 @@ fn record_read_metrics(ports: &Ports, observed: &Observed) {
     }
 }
 
-fn read_outcome<T>(reading: &Seen<T>) -> Option<Result<(), &PortError>> {
+fn outcome_of_attempted_read<T>(reading: &Seen<T>) -> Option<Result<(), &PortError>> {
     match reading {
         Seen::Known { .. } => Some(Ok(())),
         Seen::Unknown { why } => Some(Err(why)),

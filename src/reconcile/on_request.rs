@@ -32,12 +32,12 @@ impl Reconciler {
         }
         let before = Arc::clone(&self.snapshot.borrow());
         let mut observed = observe::observe_all(ports, rules, &read_plan, state, &before.observed).await?;
-        let more = pitlane_decide::room_making_candidates(node, state, &observed, rules);
+        let more = pitlane_decide::guests_that_might_make_room(node, state, &observed, rules);
         if !more.is_empty() {
             read_plan.guests.extend(more);
             observed = observe::observe_all(ports, rules, &read_plan, state, &observed).await?;
         }
-        pitlane_decide::judge_node(node, state, &observed, rules)
+        pitlane_decide::verdict_and_plan_for_node(node, state, &observed, rules)
             .map_err(|wait| PortError::NotConfigured(wait.to_string()))
     }
 }

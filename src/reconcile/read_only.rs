@@ -40,8 +40,8 @@ impl StorePort for ReadableStore {
         Ok(self.0.read_change_counter().await.unwrap_or(None))
     }
 
-    async fn load_episodes(&self, since: Time) -> Result<AlertEpisodes, PortError> {
-        self.0.load_episodes(since).await
+    async fn load_alert_episodes(&self, since: Time) -> Result<AlertEpisodes, PortError> {
+        self.0.load_alert_episodes(since).await
     }
 
     async fn commit_decision(&self, decision: &TurnDecision, at: Time) -> Result<(), CommitError> {
@@ -66,8 +66,8 @@ impl StorePort for ReadableStore {
         self.0.sync_active_alerts(listed, gone, at).await
     }
 
-    async fn save_unreadable(&self, body: &[u8], why: &str, at: Time) -> Result<(), PortError> {
-        self.0.save_unreadable(body, why, at).await
+    async fn save_unreadable_alert_delivery(&self, body: &[u8], why: &str, at: Time) -> Result<(), PortError> {
+        self.0.save_unreadable_alert_delivery(body, why, at).await
     }
 
     async fn save_measurements(&self, measured: Vec<MeasuredMigration>) -> Result<(), PortError> {

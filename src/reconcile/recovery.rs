@@ -22,8 +22,8 @@ use super::{Ports, Reconciler, observe};
 /// would cause one in every turn, because the guest list keeps changing.
 const RENEWAL_INTERVAL_MIN: Duration = Duration::from_secs(50);
 
-/// A guest with less uptime than this may have been recreated, even if its entry in the guest list is unchanged. The
-/// value is longer than the interval between the turns of an idle cluster.
+/// A guest that is destroyed and created again between two turns can look unchanged in the guest list. So an uptime
+/// below this value counts as a change, which renews the catalog. Turns are never this far apart.
 const JUST_STARTED_SECS: u64 = 120;
 
 /// When the recovery catalog was last renewed, and a hash of the guest list at that time.
@@ -51,7 +51,7 @@ impl Reconciler {
         };
         let (mut last, listed) = (self.recovery_refresh.lock().await, guest_list_hash(cluster, &snapshot.state));
         let due = CatalogReadPlan::is_backup_poll_due(snapshot.state.card_counts.read_at, &snapshot.state, now);
-        let request = recovery::backups_requested_at(&snapshot.state);
+        let request = recovery::backup_lists_requested_at(&snapshot.state);
         let is_new = |newest: Option<Time>, served: Option<Time>| newest.is_some() && newest != served;
         let can_wait =
             |(at, before): (Time, u64)| is_within_last(now, at, RENEWAL_INTERVAL_MIN) || (before == listed && !due);
@@ -62,7 +62,7 @@ impl Reconciler {
         last.request = request;
         let catalog = load_recovery_catalog(&*ports.records).await?;
         let readings = {
-            let is_overtaken = || is_new(recovery::backups_requested_at(&self.snapshot.borrow().state), request);
+            let is_overtaken = || is_new(recovery::backup_lists_requested_at(&self.snapshot.borrow().state), request);
             let due = CatalogReadPlan::new(&catalog, cluster, &snapshot.state, now);
             read_recovery_info(ports, due, cluster, &snapshot.state, is_overtaken).await
         };
@@ -87,7 +87,7 @@ impl Reconciler {
     }
 
     /// Answers a recovery query, from the last turn's observation if that is still fresh.
-    pub(super) async fn show_recovery(&self, query: RecoveryQuery) -> Result<RecoveryView, PortError> {
+    pub(super) async fn answer_recovery_query(&self, query: RecoveryQuery) -> Result<RecoveryView, PortError> {
         let (inputs, snapshot) = (self.current_inputs(), Arc::clone(&self.snapshot.borrow()));
         // Leave Alertmanager out: a recovery plan needs no alerts, and polling them would write to the store.
         let (ports, rules) = (&Ports { alarms: None, ..inputs.ports.for_reading() }, &inputs.rules);
@@ -156,7 +156,7 @@ async fn read_recovery_info(
     let avoid = held.map(|case| case.node.clone()).filter(|node| *node != cluster.member).collect();
     let mut readings = CatalogReadings { all_configs: read_plan.all_configs, ..CatalogReadings::default() };
     if read_plan.copies {
-        let survey = ports.pve.survey_node_slowly(&cluster.member, &avoid).await;
+        let survey = ports.pve.survey_node_with_long_timeout(&cluster.member, &avoid).await;
         if survey.stores.last_value().is_none() {
             return readings;
         }

@@ -19,7 +19,7 @@ use super::{Ports, StoreCache};
 const SSH_CALLS_MAX: usize = 8;
 const SLOW_READS_MAX: usize = 3;
 
-pub(super) async fn read_due_software(
+pub(super) async fn refresh_stale_software_readings(
     ports: &Ports,
     read_plan: &ReadPlan,
     previous: &Observed,
@@ -63,7 +63,7 @@ pub(super) async fn read_running_tasks(ports: &Ports, read_plan: &ReadPlan) -> S
 }
 
 /// Plans a round as the turns would, but stores nothing. The inner error says what is wrong with the round file.
-pub(super) async fn preview_round(
+pub(super) async fn preview_round_or_explain_mistake(
     ports: &Ports,
     rules: &Rules,
     store_cache: &StoreCache,

@@ -41,7 +41,12 @@ impl TurnTimeEstimate {
     }
 
     /// Shortens `pause` so that the next turn ends before a displayed "safe to power off" or "safe to pull" expires.
-    pub(super) fn shorten_pause(&self, pause: Duration, snapshot: &TurnSnapshot, now: Time) -> Duration {
+    pub(super) fn pause_capped_for_safety_recheck(
+        &self,
+        pause: Duration,
+        snapshot: &TurnSnapshot,
+        now: Time,
+    ) -> Duration {
         let powers = snapshot.display.safe_to_power_off.values();
         let judged =
             powers.chain(snapshot.display.safe_to_pull.values()).filter_map(|judgement| judgement.as_ref().ok());
@@ -53,11 +58,11 @@ impl TurnTimeEstimate {
 impl Reconciler {
     /// The pause before the next turn. A quiet cluster's turns are staggered with those of other clusters; a busy
     /// cluster's turns are not.
-    pub(super) fn pause_until_next_turn(&self, turn_interval: Period) -> Duration {
+    pub(super) fn delay_before_next_turn(&self, turn_interval: Period) -> Duration {
         let inputs = self.current_inputs();
         let quiet = turn_interval == inputs.rules.limits.turn_quiet;
         if quiet {
-            self.spread.pause_until_offset(turn_interval.0, inputs.ports.clock.monotonic_elapsed())
+            self.spread.delay_until_staggered_turn(turn_interval.0, inputs.ports.clock.monotonic_elapsed())
         } else {
             turn_interval.0
         }
@@ -69,7 +74,7 @@ impl Reconciler {
     }
 
     /// Polls the running migrations between two turns. Returns `true` if one has ended, so that a turn is due.
-    pub async fn poll_migrations(&self) -> bool {
+    pub async fn poll_whether_migration_ended(&self) -> bool {
         let mut quick_look = self.quick_look.lock().await;
         !quick_look.is_idle() && quick_look.poll_any_migration_ended(self.current_inputs().ports.pve.as_ref()).await
     }
@@ -77,7 +82,9 @@ impl Reconciler {
     fn record_heartbeat(&self, max_gap: Duration) {
         let now = Instant::now();
         let mut heartbeat = self.heartbeat.lock_ignoring_poison();
-        if let Some(what) = heartbeat.get_or_insert_with(|| Heartbeat::starting_at(now)).record_beat(now, max_gap) {
+        if let Some(what) =
+            heartbeat.get_or_insert_with(|| Heartbeat::starting_at(now)).record_beat_and_describe_stall(now, max_gap)
+        {
             warn!("{what}");
         }
     }
@@ -97,7 +104,10 @@ impl Reconciler {
             let left = end.saturating_duration_since(tokio::time::Instant::now());
             tokio::time::sleep(left.min(if idle { HEARTBEAT_INTERVAL } else { migration_watch::POLL_INTERVAL })).await;
             let left = end.saturating_duration_since(tokio::time::Instant::now());
-            if left.is_zero() || inputs.ports.clock.needs_check() || (!idle && self.poll_migrations().await) {
+            if left.is_zero()
+                || inputs.ports.clock.needs_comparison_with_member_clocks()
+                || (!idle && self.poll_whether_migration_ended().await)
+            {
                 self.record_heartbeat(heartbeat::SUSPENDED_AFTER);
                 return;
             }
@@ -120,20 +130,20 @@ mod tests {
         let (mut snapshot, pause) = (TurnSnapshot::before_first_turn(), Duration::from_secs(10));
         let mut estimate = TurnTimeEstimate::default();
         estimate.record_turn(Duration::from_secs(8));
-        assert_eq!(estimate.shorten_pause(pause, &snapshot, now), pause, "nobody is told anything");
+        assert_eq!(estimate.pause_capped_for_safety_recheck(pause, &snapshot, now), pause, "nobody is told anything");
         snapshot.display.safe_to_power_off.insert(CaseId(1), Err("no".into()));
-        assert_eq!(estimate.shorten_pause(pause, &snapshot, now), pause);
+        assert_eq!(estimate.pause_capped_for_safety_recheck(pause, &snapshot, now), pause);
         snapshot.display.safe_to_power_off.insert(CaseId(2), Ok(now));
         for secs in [0, 1, 3, 8, 11] {
             let turn = Duration::from_secs(secs);
             estimate = TurnTimeEstimate::default();
             estimate.record_turn(turn);
-            let next = estimate.shorten_pause(pause, &snapshot, now) + turn;
+            let next = estimate.pause_capped_for_safety_recheck(pause, &snapshot, now) + turn;
             assert!(next < SAFE_FOR, "after {next:?} where turns take {turn:?}");
         }
         estimate.record_turn(Duration::from_millis(100));
         assert!(
-            estimate.shorten_pause(pause, &snapshot, now) < Duration::from_secs(4),
+            estimate.pause_capped_for_safety_recheck(pause, &snapshot, now) < Duration::from_secs(4),
             "one slow turn may be followed by another"
         );
     }

@@ -32,7 +32,7 @@ impl TurnOffset {
 
     /// How long a quiet cluster waits until its next turn, so that the turn falls on the cluster's offset within
     /// `turn_interval`. The result is at most `turn_interval`. Wake-ups in between do not shift the offset.
-    pub(super) fn pause_until_offset(self, turn_interval: Duration, process_uptime: Duration) -> Duration {
+    pub(super) fn delay_until_staggered_turn(self, turn_interval: Duration, process_uptime: Duration) -> Duration {
         let Some(place) = self.0.filter(|_| !turn_interval.is_zero()) else { return turn_interval };
         let into = Duration::from_secs_f64(process_uptime.as_secs_f64() % turn_interval.as_secs_f64());
         let place = turn_interval.mul_f64(place);
@@ -51,7 +51,7 @@ mod tests {
     fn a_single_cluster_does_not_wait() {
         let alone = TurnOffset::default();
         assert_eq!(
-            (alone.first_turn_delay(), alone.pause_until_offset(PACE, Duration::from_secs(17))),
+            (alone.first_turn_delay(), alone.delay_until_staggered_turn(PACE, Duration::from_secs(17))),
             (Duration::ZERO, PACE)
         );
     }
@@ -67,7 +67,7 @@ mod tests {
             // Whenever the clusters are woken, the next turn of each is at its own offset again.
             for woken in [0_u64, 1, 59, 60, 61, 100_003, 9_000_000] {
                 let woken = Duration::from_secs(woken);
-                let pause = spread.pause_until_offset(PACE, woken);
+                let pause = spread.delay_until_staggered_turn(PACE, woken);
                 assert!(pause <= PACE, "never late: {pause:?}");
                 let place = (woken + pause).as_secs_f64() % 60.0;
                 let off = (place - first.as_secs_f64() * 30.0).abs();

@@ -48,7 +48,7 @@ impl StoreCache {
     /// A cached [`pitlane_ports::StorePort::load_state`].
     pub(super) async fn load_state(&self, ports: impl Into<CachePorts<'_>>) -> Result<Arc<StoredState>, PortError> {
         let ports = ports.into();
-        let written = self.invalidate_if_stale(ports).await?;
+        let written = self.clear_if_stale_returning_write_count(ports).await?;
         if let Some(state) = self.lock_cache().state.clone() {
             return Ok(state);
         }
@@ -58,7 +58,7 @@ impl StoreCache {
     }
 
     /// Clears the cache if it is too old or the store was written since. Returns the store's write counter.
-    async fn invalidate_if_stale(&self, ports: CachePorts<'_>) -> Result<Option<u64>, PortError> {
+    async fn clear_if_stale_returning_write_count(&self, ports: CachePorts<'_>) -> Result<Option<u64>, PortError> {
         let written = ports.store.read_change_counter().await?;
         let now = ports.clock.monotonic_elapsed();
         let mut cache = self.lock_cache();

@@ -89,7 +89,7 @@ pub async fn watch_store_outages(
                 let ends = vec![page.id];
                 let notice =
                     Notice { ends, ..build_urgent_notice(id, clock.as_ref(), title, body.to_owned(), channels) };
-                delivery.send_directly(&notice, &notice.to.iter().cloned().collect()).await;
+                delivery.send_directly_returning_failed_channels(&notice, &notice.to.iter().cloned().collect()).await;
             }
             continue;
         };
@@ -110,7 +110,7 @@ pub async fn watch_store_outages(
             (build_urgent_notice(id, clock.as_ref(), title, body, to), left)
         });
         if !left.is_empty() && Instant::now() >= outage.next.at {
-            *left = delivery.send_directly(notice, left).await;
+            *left = delivery.send_directly_returning_failed_channels(notice, left).await;
             if left.is_empty() {
                 info!("everybody was told that pitlane stands still");
             } else {
@@ -122,7 +122,7 @@ pub async fn watch_store_outages(
 
 /// Sends an urgent notice that this process cannot serve one of its clusters, and retries until every channel has
 /// accepted it. No recovery notice follows, because only a restart fixes the problem.
-pub async fn page_cluster_not_served(
+pub async fn page_operators_about_unserved_cluster(
     cluster: &ClusterName,
     reason: &str,
     channels: Vec<ChannelName>,
@@ -141,7 +141,7 @@ pub async fn page_cluster_not_served(
     let mut left: BTreeSet<ChannelName> = notice.to.iter().cloned().collect();
     let mut next = StoreOutage::starting_at(Instant::now()).next;
     loop {
-        left = delivery.send_directly(&notice, &left).await;
+        left = delivery.send_directly_returning_failed_channels(&notice, &left).await;
         if left.is_empty() {
             return;
         }

@@ -32,7 +32,7 @@ impl Reconciler {
     /// Reads the node's backups, replication jobs and processors ahead of its next verdict. This is for a process that
     /// runs no turns and therefore has no recovery catalog.
     pub async fn prefetch_survey(&self, node: &NodeName) {
-        let survey = self.current_inputs().ports.pve.survey_node_slowly(node, &[node.clone()].into()).await;
+        let survey = self.current_inputs().ports.pve.survey_node_with_long_timeout(node, &[node.clone()].into()).await;
         self.snapshot
             .send_modify(|snapshot| drop(Arc::make_mut(snapshot).observed.surveys.insert(node.clone(), survey)));
     }

@@ -32,7 +32,7 @@ impl Reconciler {
         let inputs = self.current_inputs();
         let TurnInputs { ports, rules } = &*inputs;
         ports.meter.record_turn_start();
-        self.check_clock().await;
+        self.correct_clock_if_due().await;
 
         let state = self.store_cache.load_state(ports).await.map_err(TurnError::Load)?;
         let previous = Arc::clone(&self.snapshot.borrow());
@@ -135,7 +135,7 @@ fn new_snapshot(
     TurnSnapshot {
         turn_at: ports.clock.now(),
         turn_interval: decision.pace,
-        skipped_members: ports.pve.skipped_members(),
+        skipped_members: ports.pve.skip_reasons_by_member(),
         pins: ports.pve.certificate_pins(),
         last_seen: previous.last_known_cluster(&observed),
         display: decision.display,

@@ -26,7 +26,7 @@ impl TurnGap {
     }
 
     /// How long to wait after a turn that ran from `turn_began` until `now`.
-    pub(crate) fn pause_after_turn(&mut self, turn_began: Instant, now: Instant) -> Duration {
+    pub(crate) fn record_turn_and_compute_pause(&mut self, turn_began: Instant, now: Instant) -> Duration {
         let since = now.saturating_duration_since(self.at).as_secs_f64();
         self.tokens = (self.tokens + since / TURNS_APART.as_secs_f64()).min(BURST_TURNS_MAX);
         self.at = now;
@@ -51,7 +51,7 @@ mod tests {
         let began = Instant::now();
         let mut apart = TurnGap::starting_at(began);
         let rests = |apart: &mut TurnGap, now: Instant| -> Vec<Duration> {
-            (0..12).map(|_| apart.pause_after_turn(now, now)).collect()
+            (0..12).map(|_| apart.record_turn_and_compute_pause(now, now)).collect()
         };
         let storm = rests(&mut apart, began);
         assert!(storm[..10].iter().all(|rest| *rest == BURST_GAP), "{storm:?}");
@@ -65,7 +65,7 @@ mod tests {
         let began = Instant::now();
         let mut apart = TurnGap::starting_at(began);
         let after = |millis| began + Duration::from_millis(millis);
-        assert_eq!(apart.pause_after_turn(began, after(700)), Duration::from_millis(700));
-        assert_eq!(apart.pause_after_turn(began, after(11_000)), PAUSE_MAX);
+        assert_eq!(apart.record_turn_and_compute_pause(began, after(700)), Duration::from_millis(700));
+        assert_eq!(apart.record_turn_and_compute_pause(began, after(11_000)), PAUSE_MAX);
     }
 }

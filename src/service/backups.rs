@@ -9,7 +9,7 @@ use pitlane_model::observed::StoreBackupFailure;
 use pitlane_reconcile::Reconciler;
 use tokio_util::sync::CancellationToken;
 
-use super::{ClusterContext, failure_error};
+use super::{ClusterContext, command_failed_error};
 use crate::service::telemetry::BackupMetrics;
 
 /// Starts the backup task, if the configuration names a backup directory.
@@ -23,7 +23,7 @@ pub(crate) fn start_backup_task(
     stop: &CancellationToken,
 ) -> Result<(), CliError> {
     let Some(backup) = config.store.backup.clone() else { return Ok(()) };
-    let metrics = BackupMetrics::new(&context.metrics.registry()).map_err(|e| failure_error("metrics", e))?;
+    let metrics = BackupMetrics::new(&context.metrics.registry()).map_err(|e| command_failed_error("metrics", e))?;
     let (clock, reconciler) = (context.clock.clone(), reconciler.clone());
     let mut fails: Option<StoreBackupFailure> = None;
     let on_result = {

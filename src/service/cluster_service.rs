@@ -19,7 +19,7 @@ use tracing::Instrument as _;
 use super::leadership::{LeaderTerm, Leadership};
 use super::lease_watch::LeaseWatch;
 use super::store_handles::{SharedClusterStore, StoreHandles, retention_periods};
-use super::{ClusterContext, backups, failure_error, lease_loop, notify, rights, tickets, wiring};
+use super::{ClusterContext, backups, command_failed_error, lease_loop, notify, rights, tickets, wiring};
 use crate::service::reload::{ClusterIdentity, ReloadHandle};
 use crate::service::systemd;
 use crate::service::telemetry::ServiceMetrics;
@@ -87,7 +87,8 @@ impl ClusterService {
         });
         let stored = match &shared {
             Some((shared, _)) => {
-                store::ensure_no_unmoved_store(&config.state).map_err(|e| failure_error(&of("the state"), e))?;
+                store::fail_if_unmigrated_sqlite_store_exists(&config.state)
+                    .map_err(|e| command_failed_error(&of("the state"), e))?;
                 shared.handles_without_lease()?
             }
             None => StoreHandles::from_sqlite(
@@ -95,7 +96,7 @@ impl ClusterService {
                 process.sqlite_budgets.clone(),
             ),
         };
-        let (loop_metrics, begun) = systemd::metrics_with_watchdog(metrics.clone());
+        let (loop_metrics, begun) = systemd::watchdog_metrics_and_first_turn_signal(metrics.clone());
         let context = ClusterContext {
             cluster: name.clone(),
             stored,
@@ -111,7 +112,7 @@ impl ClusterService {
         };
         let adapters = wiring::build_adapters(config, &context)?;
         if let Some(ticket_system) = adapters.ticket_system() {
-            let (reload, since) = (process.reload.clone(), process.reload.in_force_since());
+            let (reload, since) = (process.reload.clone(), process.reload.config_active_since());
             tokio::spawn(async move {
                 reload.record_ticket_problems(since, tickets::find_ticket_configuration_problems(&ticket_system).await)
             });
@@ -182,9 +183,9 @@ fn open_sqlite_store(
     process: &ProcessContext,
     error_subject: &str,
 ) -> Result<SqliteStore, CliError> {
-    store::check_state_dir(&config.state).map_err(|e| failure_error(error_subject, e))?;
+    store::validate_state_dir(&config.state).map_err(|e| command_failed_error(error_subject, e))?;
     let store = store::open_store(&config.state, process.clock.clone())
-        .map_err(|e| failure_error(error_subject, e.full_message()))?;
+        .map_err(|e| command_failed_error(error_subject, e.full_message()))?;
     store.set_retention(retention_periods(config));
     Ok(store)
 }

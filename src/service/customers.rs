@@ -96,7 +96,7 @@ impl CustomerListSource {
                 })
             }
             ListLocation::Url(server) => {
-                let text = server.fetch_list().await?;
+                let text = server.fetch_customer_list_text().await?;
                 tokio::task::spawn_blocking(move || {
                     Ok((reader.parse_list(&text, &mut mistakes)?, mistakes.take_notes()))
                 })

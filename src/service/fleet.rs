@@ -56,7 +56,7 @@ pub(crate) fn build_service_router(
         let name = ClusterName(name.clone());
         members.insert(name.clone(), unavailable_clusters::placeholder_for_unserved_cluster(&name, mode, why)?);
     }
-    let config = service.process_config();
+    let config = service.process_wide_config();
     let any = cluster_services.first().map(|cluster_service| &cluster_service.context);
     let front = FleetWebContext {
         members: Arc::new(members),
@@ -140,7 +140,8 @@ fn build_alert_directory(
         let name = cluster_service.name.clone()?;
         let rules = service.find_cluster(Some(name.as_str())).ok()?.rules.clone();
         let snapshot = cluster_service.leadership.subscribe_snapshot();
-        let of_it: HasNode = Arc::new(move |labels: &Labels| has_labelled_node(labels, &snapshot.borrow(), &rules));
+        let of_it: HasNode =
+            Arc::new(move |labels: &Labels| has_node_named_in_labels(labels, &snapshot.borrow(), &rules));
         Some((name, of_it))
     });
     let unknown_nodes = |name: &String| (ClusterName(name.clone()), Arc::new(|_: &Labels| None) as HasNode);
@@ -153,8 +154,12 @@ fn build_alert_directory(
 }
 
 /// Whether the cluster has the node that the labels name; `None` if its members have not been observed since startup.
-fn has_labelled_node(labels: &Labels, snapshot: &TurnSnapshot, rules: &pitlane_model::rules::Rules) -> Option<bool> {
+fn has_node_named_in_labels(
+    labels: &Labels,
+    snapshot: &TurnSnapshot,
+    rules: &pitlane_model::rules::Rules,
+) -> Option<bool> {
     let members = snapshot.observed.pve.first.last_value()?;
     let cluster = pitlane_decide::ResolverCluster { members, ceph: snapshot.observed.ceph.last_value() };
-    Some(pitlane_decide::explain_resolution(labels, rules, cluster).1.is_ok())
+    Some(pitlane_decide::resolve_node_with_explanation(labels, rules, cluster).1.is_ok())
 }

@@ -134,7 +134,7 @@ impl Leadership {
         Some(LeaderHandles {
             store: term.stored.store.clone(),
             notify: current.rules.notify.clone(),
-            delivery: term.reconciler.delivery_signal(),
+            delivery: term.reconciler.notice_delivery_wake_signal(),
         })
     }
 
@@ -166,10 +166,10 @@ impl LeaderTerm {
     pub(crate) fn spawn_tasks(&self, leadership: &Leadership, stop: &CancellationToken) -> JoinSet<()> {
         let span = leadership.context.tracing_span();
         let (reconciler, delivery, wake) =
-            (self.reconciler.clone(), self.delivery.clone(), self.reconciler.delivery_signal());
+            (self.reconciler.clone(), self.delivery.clone(), self.reconciler.notice_delivery_wake_signal());
         let mut tasks = JoinSet::new();
         let ends = stop.clone();
-        tasks.spawn(async move { delivery.run(wake, ends).await });
+        tasks.spawn(async move { delivery.run_delivery_loop(wake, ends).await });
         let ends = stop.clone();
         tasks.spawn(async move { reconciler.run(ends).await }.instrument(span));
         tasks
@@ -178,24 +178,24 @@ impl LeaderTerm {
 
 #[async_trait]
 impl LiveQueries for Leadership {
-    async fn plan_round(&self, file: &RoundFile) -> Result<Result<Round, String>, PortError> {
-        self.reconciler_for_queries().plan_round(file).await
+    async fn plan_round_or_explain_mistake(&self, file: &RoundFile) -> Result<Result<Round, String>, PortError> {
+        self.reconciler_for_queries().plan_round_or_explain_mistake(file).await
     }
 
     async fn assess_node(&self, node: &NodeName) -> Result<VerdictWithPlan, PortError> {
         self.reconciler_for_queries().assess_node(node).await
     }
 
-    async fn query_recovery(&self, query: &RecoveryQuery) -> Result<RecoveryView, PortError> {
-        self.reconciler_for_queries().query_recovery(query).await
+    async fn query_recovery_view(&self, query: &RecoveryQuery) -> Result<RecoveryView, PortError> {
+        self.reconciler_for_queries().query_recovery_view(query).await
     }
 }
 
 impl Leadership {
     /// Checks the clock of an instance without the lease. Such an instance still timestamps what operators submit, but
     /// runs no turns that would check its clock.
-    pub(crate) async fn check_clock(&self) {
-        self.reconciler_for_queries().check_clock().await;
+    pub(crate) async fn correct_clock_if_due(&self) {
+        self.reconciler_for_queries().correct_clock_if_due().await;
     }
 
     /// The running reconciler or, without the lease, a temporary one that can only read.

@@ -34,7 +34,7 @@ pub(crate) async fn run_lease_loop(
     context: ClusterContext,
     stop: CancellationToken,
 ) {
-    let clock_checks = stop.clone().run_until_cancelled_owned(check_clock_in_standby(leadership.clone()));
+    let clock_checks = stop.clone().run_until_cancelled_owned(keep_correcting_clock_in_standby(leadership.clone()));
     tokio::spawn(clock_checks);
     let mut standby =
         StandbyState { shared: &cluster_store, leadership: &leadership, context: &context, logged: None, loaded: None };
@@ -50,7 +50,7 @@ pub(crate) async fn run_lease_loop(
             // The last poll showed the lease as free, but another instance may have taken it since. The database
             // decides who gets it.
             Ok(LeaseState { holder: None, wakes: wake_count }) => {
-                match cluster_store.database.leases().try_acquire(&cluster_store.cluster).await {
+                match cluster_store.database.leases().try_acquire_lease(&cluster_store.cluster).await {
                     Ok(Some(lease)) => {
                         (standby.logged, standby.loaded) = (None, None);
                         lead_under_lease(&cluster_store, &leadership, lease, wake_count, &stop).await;
@@ -68,10 +68,10 @@ pub(crate) async fn run_lease_loop(
 
 /// Checks the clock regularly while another instance leads. It runs as a separate task, so that unresponsive members
 /// cannot delay taking over the lease.
-async fn check_clock_in_standby(leadership: Arc<Leadership>) {
+async fn keep_correcting_clock_in_standby(leadership: Arc<Leadership>) {
     loop {
         if leadership.subscribe_snapshot().borrow().led_by.is_some() {
-            leadership.check_clock().await;
+            leadership.correct_clock_if_due().await;
         }
         tokio::time::sleep(CLOCK_CHECK_EVERY).await;
     }

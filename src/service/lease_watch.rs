@@ -70,7 +70,7 @@ impl LeaseWatch {
 async fn fetch_lease_states(database: &PostgresFleet) -> LeasePollResult {
     let lease = database.leases().list_holders().await?;
     let names: Vec<ClusterName> = lease.iter().map(|lease| lease.cluster.clone()).collect();
-    let wakes = database.wake_counts(&names).await?;
+    let wakes = database.wake_counts_by_cluster(&names).await?;
     let states = lease.into_iter().map(|lease| {
         let wakes = wakes.get(&lease.cluster).copied().unwrap_or_default();
         (lease.cluster, LeaseState { holder: lease.left.map(|_| lease.fence.holder), wakes })

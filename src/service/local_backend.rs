@@ -34,7 +34,7 @@ impl LocalBackend for InProcessBackend {
         })
     }
 
-    async fn verify_journal(&self, state: &StoreLocation) -> Result<String, PortError> {
+    async fn verify_and_summarize_journal(&self, state: &StoreLocation) -> Result<String, PortError> {
         let head = match state {
             StoreLocation::Dir(dir) => {
                 store::open_store_read_only(dir, Arc::new(SystemClock), false)?.verify_journal().await?
@@ -50,7 +50,7 @@ impl LocalBackend for InProcessBackend {
         Ok(format!("The journal is whole: {} entries, the last one's hash is {}.{gone}", head.entry_count(), head.hash))
     }
 
-    async fn journal_lines(
+    async fn export_numbered_journal_lines(
         &self,
         state: &StoreLocation,
         case: Option<CaseId>,
@@ -92,8 +92,8 @@ impl LocalBackend for InProcessBackend {
         checks::diagnose_systems(config, Arc::new(SystemClock)).await
     }
 
-    async fn check_certificate_pins(&self, config: &ClusterConfig) -> BTreeMap<String, PinState> {
-        checks::check_certificate_pins(config, Arc::new(SystemClock)).await
+    async fn certificate_pin_states_by_server(&self, config: &ClusterConfig) -> BTreeMap<String, PinState> {
+        checks::probe_pin_states_by_server(config, Arc::new(SystemClock)).await
     }
 
     async fn compute_verdicts(
@@ -118,7 +118,7 @@ impl LocalBackend for InProcessBackend {
         Box::new(status_page::LocalStatusPageCopy::open_and_lock(dir))
     }
 
-    fn list_calls(&self) -> Vec<ExternalCall> {
-        pitlane_adapters::list_calls()
+    fn list_possible_external_calls(&self) -> Vec<ExternalCall> {
+        pitlane_adapters::list_possible_external_calls()
     }
 }

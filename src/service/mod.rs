@@ -74,7 +74,7 @@ pub(crate) fn usage_error(text: impl Into<String>) -> CliError {
     CliError::new(CliExit::Usage, text)
 }
 
-pub(crate) fn failure_error(subject: &str, error: impl std::fmt::Display) -> CliError {
+pub(crate) fn command_failed_error(subject: &str, error: impl std::fmt::Display) -> CliError {
     CliError::new(CliExit::Failed, format!("{subject}: {error}"))
 }
 
@@ -87,11 +87,11 @@ pub(crate) async fn run_service(global: &GlobalArgs) -> CliResult {
     // Install the signal handlers first: a stop signal may arrive as soon as readiness is reported.
     let mut stop = StopSignals::install_handlers()?;
     let service = load_service_config(global)?;
-    start_logging(service.process_config(), global, LevelFilter::INFO);
-    for hint in pitlane_config::service_hints(&service) {
+    start_logging(service.process_wide_config(), global, LevelFilter::INFO);
+    for hint in pitlane_config::config_hints_for_all_clusters(&service) {
         tracing::warn!("{hint}");
     }
-    let listen = service.process_config().http.listen;
+    let listen = service.process_wide_config().http.listen;
     let running = RunningService::start_service(service, listen, Some(global.config.clone())).await?;
     tracing::info!("pitlane {} serves {}", env!("CARGO_PKG_VERSION"), running.address);
     let looking = async {
@@ -109,7 +109,7 @@ pub(crate) async fn run_service(global: &GlobalArgs) -> CliResult {
 }
 
 /// Implements `drain --standalone`: starts the service on a loopback port, and runs one drain through its API.
-pub(crate) async fn drain_standalone(global: &GlobalArgs, args: &DrainArgs) -> CliResult {
+pub(crate) async fn run_standalone_drain(global: &GlobalArgs, args: &DrainArgs) -> CliResult {
     let mut config = load_service_config(global)?.find_cluster(global.cluster.as_deref()).map_err(usage_error)?.clone();
     start_logging(&config, global, LevelFilter::WARN);
     let token = random_hex::<32>();
@@ -166,7 +166,7 @@ struct StopSignals {
 
 impl StopSignals {
     fn install_handlers() -> Result<Self, CliError> {
-        let listen = |kind| signal(kind).map_err(|e| failure_error("signals cannot be heard", e));
+        let listen = |kind| signal(kind).map_err(|e| command_failed_error("signals cannot be heard", e));
         Ok(Self { term: listen(SignalKind::terminate())?, int: listen(SignalKind::interrupt())? })
     }
 
@@ -282,7 +282,8 @@ pub(crate) fn build_server_tls(
     config: &ClusterConfig,
 ) -> Result<Option<(Arc<rustls::ServerConfig>, CertificateClients)>, CliError> {
     let Some(tls) = &config.http.tls else { return Ok(None) };
-    let clients = CertificateClients::from_names(tls.known_clients()).map_err(|e| failure_error("http.tls", e))?;
+    let clients = CertificateClients::from_names(tls.clients_by_certificate_name())
+        .map_err(|e| command_failed_error("http.tls", e))?;
     let server_config = pitlane_web::load_tls_config(&tls.cert, &tls.key, tls.client_ca.as_deref());
-    server_config.map(|server_config| Some((server_config, clients))).map_err(|e| failure_error("http.tls", e))
+    server_config.map(|server_config| Some((server_config, clients))).map_err(|e| command_failed_error("http.tls", e))
 }

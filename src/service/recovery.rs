@@ -31,7 +31,7 @@ pub(crate) async fn offline_recovery_view(
     let view = match config.filter(|config| config.proxmox.is_some()) {
         Some(config) => {
             let ports = standalone::build_standalone_ports(config, stored)?;
-            Reconciler::new(ports, config.rules.clone(), Arc::default()).query_recovery(query).await
+            Reconciler::new(ports, config.rules.clone(), Arc::default()).query_recovery_view(query).await
         }
         None => recovery_view_from_store(&stored, config, query).await,
     };

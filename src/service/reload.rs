@@ -63,7 +63,7 @@ pub(crate) struct FixedSettings {
 
 impl FixedSettings {
     pub(crate) fn from_service(service: &ServiceConfig) -> Self {
-        let front = service.process_config();
+        let front = service.process_wide_config();
         let names = || service.clusters().iter().filter_map(|config| config.cluster.clone()).collect();
         let public =
             |config: &ClusterConfig| config.public.as_ref().map(|public| (public.listen, public.tls.is_some()));
@@ -133,7 +133,7 @@ pub(crate) struct ReloadRequests {
     reload: Arc<ReloadHandle>,
 }
 
-pub(crate) fn reload_channel(
+pub(crate) fn create_reload_channel(
     config_loaded_at: Time,
     metrics: Arc<ServiceMetrics>,
 ) -> (Arc<ReloadHandle>, ReloadRequests) {
@@ -147,15 +147,15 @@ pub(crate) fn reload_channel(
 
 impl ReloadHandle {
     /// When the current configuration took effect.
-    pub(crate) fn in_force_since(&self) -> Time {
+    pub(crate) fn config_active_since(&self) -> Time {
         self.status.borrow().since
     }
 
     /// Records the ticket system's problems with the configuration that took effect at `since`. Does nothing if a newer
     /// configuration is in force.
-    pub(crate) fn record_ticket_problems(&self, since: Time, problems: Vec<String>) {
+    pub(crate) fn record_ticket_problems(&self, config_active_since: Time, problems: Vec<String>) {
         self.status.send_if_modified(|now| {
-            let current = now.since == since;
+            let current = now.since == config_active_since;
             if current {
                 now.tickets_lack.extend(problems);
             }
@@ -239,11 +239,11 @@ impl Reloader {
     async fn reload_once(self: Arc<Self>, reload: &ReloadHandle) {
         let this = self.clone();
         // Building reads files, so run it on a blocking thread.
-        let built = tokio::task::spawn_blocking(move || this.build_configuration()).await;
+        let built = tokio::task::spawn_blocking(move || this.build_configuration_or_list_mistakes()).await;
         let now = self.clock.now();
         let before = reload.active_config();
         let in_force = match built {
-            Ok(Ok(built)) => match self.find_forbidden_cluster_switches(&built.cluster_setups).await {
+            Ok(Ok(built)) => match self.describe_forbidden_cluster_switches(&built.cluster_setups).await {
                 none if none.is_empty() => {
                     let ticket_systems: Vec<_> = built
                         .cluster_setups
@@ -271,7 +271,7 @@ impl Reloader {
 
     /// Returns an error message for each cluster that has an open case and whose new configuration describes a
     /// different cluster.
-    async fn find_forbidden_cluster_switches(&self, new_setups: &[NewClusterSetup]) -> Vec<String> {
+    async fn describe_forbidden_cluster_switches(&self, new_setups: &[NewClusterSetup]) -> Vec<String> {
         let mut mistakes = Vec::new();
         for (cluster_service, new) in self.cluster_services.iter().zip(new_setups) {
             let Some(what) =
@@ -281,7 +281,7 @@ impl Reloader {
             };
             let what = format!("{}: {what}", self.path.display());
             match cluster_service.context.stored.store.load_state().await {
-                Ok(state) => mistakes.extend(cluster_identity::refusal_if_cases_open(&what, &state.cases)),
+                Ok(state) => mistakes.extend(cluster_identity::refusal_message_if_cases_open(&what, &state.cases)),
                 Err(error) => mistakes.push(format!("{what}, and whether a case is open cannot be read: {error}")),
             }
         }
@@ -292,7 +292,7 @@ impl Reloader {
     ///
     /// # Errors
     /// The configuration is invalid. There is one message for each mistake.
-    fn build_configuration(&self) -> Result<NewConfiguration, Vec<String>> {
+    fn build_configuration_or_list_mistakes(&self) -> Result<NewConfiguration, Vec<String>> {
         let mistake = |stop: CliError| vec![stop.text];
         let service = pitlane_config::load_service_config(&self.path)
             .map_err(|mistakes| mistakes.as_slice().iter().map(ToString::to_string).collect::<Vec<_>>())?;
@@ -309,7 +309,7 @@ impl Reloader {
             let public = PublicSetup::from_config(&config, cluster_service).map_err(mistake)?;
             cluster_setups.push(NewClusterSetup { config, adapters, channels, public });
         }
-        let tls = service::build_server_tls(service.process_config()).map_err(mistake)?;
+        let tls = service::build_server_tls(service.process_wide_config()).map_err(mistake)?;
         let router = service::build_service_router(&service, &self.cluster_services, hooks, self.fleet_parts.as_ref())
             .map_err(mistake)?;
         Ok(NewConfiguration { service, cluster_setups, router, tls })
@@ -317,7 +317,7 @@ impl Reloader {
 
     fn apply_configuration(&self, configuration: NewConfiguration, now: Time) -> ActiveConfig {
         let needs_restart = self.fixed.keys_needing_restart(&FixedSettings::from_service(&configuration.service));
-        for hint in pitlane_config::service_hints(&configuration.service) {
+        for hint in pitlane_config::config_hints_for_all_clusters(&configuration.service) {
             tracing::warn!("{hint}");
         }
         for ((cluster_service, new), public) in

@@ -17,7 +17,7 @@ pub(crate) async fn log_privilege_and_pin_warnings(
     let mut lines = TokenRights::default();
     let mut pins_logged = Vec::new();
     loop {
-        let pins = snapshot.borrow().pin_warnings();
+        let pins = snapshot.borrow().certificate_pin_warnings();
         for line in pins.iter().filter(|line| !pins_logged.contains(*line)) {
             tracing::warn!("{line}");
         }

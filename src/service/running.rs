@@ -19,7 +19,7 @@ use super::cluster_service::{ClusterService, ProcessContext};
 use super::lease_watch::LeaseWatch;
 use super::store_handles::{self, StoreHandles};
 use super::{
-    SystemClock, build_server_tls, failure_error, fleet, status_page, unavailable_clusters, usage_error, wakes,
+    SystemClock, build_server_tls, command_failed_error, fleet, status_page, unavailable_clusters, usage_error, wakes,
 };
 use crate::service::reload::{self, FixedSettings, Reloader};
 use crate::service::telemetry::ServiceMetrics;
@@ -57,13 +57,13 @@ impl RunningService {
         config_path: Option<PathBuf>,
     ) -> Result<Self, CliError> {
         let clock: Arc<dyn Clock> = Arc::new(SystemClock);
-        let process_config = service.process_config();
+        let process_config = service.process_wide_config();
         let metrics = match &service {
             ServiceConfig::Single(_) => ServiceMetrics::new(),
             ServiceConfig::Fleet { .. } => ServiceMetrics::for_fleet(),
         };
-        let metrics = Arc::new(metrics.map_err(|e| failure_error("metrics", e))?);
-        let (reload, polling) = reload::reload_channel(clock.now(), metrics.clone());
+        let metrics = Arc::new(metrics.map_err(|e| command_failed_error("metrics", e))?);
+        let (reload, polling) = reload::create_reload_channel(clock.now(), metrics.clone());
         let mut process = ProcessContext {
             clock: clock.clone(),
             rate_limiter: Arc::default(),
@@ -95,7 +95,7 @@ impl RunningService {
                     }
                 };
                 let (cluster_services, mut broken) = open_cluster_services(clusters, &process)?;
-                broken.extend(unavailable_clusters::find_orphaned_state_dirs(&process_config.state, clusters));
+                broken.extend(unavailable_clusters::orphaned_state_errors_by_cluster(&process_config.state, clusters));
                 opened = cluster_services;
                 Some(FleetParts { refused, metrics, broken: Arc::new(broken) })
             }
@@ -106,7 +106,7 @@ impl RunningService {
         let server_tls = build_server_tls(process_config)?;
         let listening = BoundListener::bind(listen, server_tls)
             .await
-            .map_err(|e| failure_error(&format!("listening on {listen}"), e))?;
+            .map_err(|e| command_failed_error(&format!("listening on {listen}"), e))?;
         let address = listening.address;
         let (replace, router) = pitlane_web::replaceable_router(fleet::build_service_router(
             &service,
@@ -115,7 +115,7 @@ impl RunningService {
             fleet_parts.as_ref(),
         )?);
         if let Some(fleet_parts) = &fleet_parts {
-            unavailable_clusters::page_for_unserved_clusters(&service, fleet_parts, &stop)?;
+            unavailable_clusters::start_paging_about_unserved_clusters(&service, fleet_parts, &stop)?;
             if let Some(budgets) = &fleet_parts.refused.fleet {
                 unavailable_clusters::release_orphaned_slots(
                     &service,
@@ -192,11 +192,11 @@ async fn all_finish_without_panic(mut tasks: JoinSet<()>) -> bool {
 
 /// Locks and opens the fleet's own state directory. Only the process with this lock serves the fleet.
 fn open_fleet_state(process_config: &ClusterConfig, clock: &Arc<dyn Clock>) -> Result<StoreHandles, CliError> {
-    store::check_state_dir(&process_config.state).map_err(|e| failure_error("the fleet's state", e))?;
+    store::validate_state_dir(&process_config.state).map_err(|e| command_failed_error("the fleet's state", e))?;
     let refused = store::open_store(&process_config.state, clock.clone())
-        .map_err(|e| failure_error("the fleet's state", e.full_message()))?;
-    let budgets =
-        SqliteFleet::open(&process_config.state).map_err(|e| failure_error("the fleet's state", e.full_message()))?;
+        .map_err(|e| command_failed_error("the fleet's state", e.full_message()))?;
+    let budgets = SqliteFleet::open(&process_config.state)
+        .map_err(|e| command_failed_error("the fleet's state", e.full_message()))?;
     Ok(StoreHandles::from_sqlite(&refused, Some(Arc::new(budgets))))
 }
 
@@ -207,7 +207,7 @@ fn open_cluster_services(clusters: &[ClusterConfig], process: &ProcessContext) -
     let (mut cluster_services, mut broken) = (Vec::new(), BTreeMap::new());
     for config in clusters {
         let name = config.cluster.clone().unwrap_or_default();
-        let metrics = ServiceMetrics::for_cluster(Some(&name)).map_err(|e| failure_error("metrics", e))?;
+        let metrics = ServiceMetrics::for_cluster(Some(&name)).map_err(|e| command_failed_error("metrics", e))?;
         match ClusterService::open(config, Arc::new(metrics), process) {
             Ok(cluster_service) => cluster_services.push(cluster_service),
             Err(stop) if stop.exit == CliExit::Usage => return Err(usage_error(format!("cluster {name}: {stop}"))),

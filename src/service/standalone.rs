@@ -21,7 +21,7 @@ use pitlane_reconcile::{Ports, Reconciler};
 
 use super::store_handles::{self, StoreHandles};
 use super::telemetry::ServiceMetrics;
-use super::{ClusterContext, SystemClock, failure_error, systemd, wiring};
+use super::{ClusterContext, SystemClock, command_failed_error, systemd, wiring};
 
 /// How many nodes are checked concurrently: the work is mostly waiting, but the members should not be overloaded.
 const CONCURRENT_NODES: usize = 4;
@@ -94,7 +94,7 @@ async fn load_service_state(location: Option<&StoreLocation>, memory_store: &Sto
             Box::new(store_handles::open_postgres_reader(database, cluster).await.ok()?)
         }
     };
-    let firing = store.load_episodes(SystemClock.now()).await.ok()?;
+    let firing = store.load_alert_episodes(SystemClock.now()).await.ok()?;
     memory_store.inbox.ingest_alerts(firing.iter().cloned().collect()).await.ok()?;
     store.load_state().await.ok()
 }
@@ -109,8 +109,8 @@ pub(super) fn build_standalone_ports(config: &ClusterConfig, stored: StoreHandle
     let file = &mut config.file;
     (file.alertmanager, file.prometheus, file.tickets) = (None, None, None);
     (file.bmc, file.notify) = Default::default();
-    let metrics = Arc::new(ServiceMetrics::new().map_err(|e| failure_error("metrics", e))?);
-    let (loop_metrics, _) = systemd::metrics_with_watchdog(metrics.clone());
+    let metrics = Arc::new(ServiceMetrics::new().map_err(|e| command_failed_error("metrics", e))?);
+    let (loop_metrics, _) = systemd::watchdog_metrics_and_first_turn_signal(metrics.clone());
     let context = ClusterContext {
         cluster: None,
         stored,

@@ -64,7 +64,8 @@ async fn run_sqlite_command(state_dir: &Path, command: &StoreCommand) -> Result<
         }
         StoreCommand::Restore { file } => {
             let from = file.clone();
-            let (found, old_store) = run_blocking(move || store::restore_backup(&state_dir, &from, now)).await?;
+            let (found, old_store) =
+                run_blocking(move || store::restore_backup_moving_old_store_aside(&state_dir, &from, now)).await?;
             let before = old_store.as_ref().map_or_else(
                 || "There was none before.".to_owned(),
                 |old_store| format!("What was there is now {}.", old_store.display()),

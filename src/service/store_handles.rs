@@ -16,7 +16,7 @@ use pitlane_ports::{
 };
 
 use super::connection::build_client_certificate;
-use super::{failure_error, usage_error};
+use super::{command_failed_error, usage_error};
 
 /// The cluster name under which alerts that match no cluster are stored. No real cluster can have it.
 const NO_CLUSTER: &str = "*";
@@ -144,7 +144,7 @@ pub(crate) async fn connect_configured_database(config: &ClusterConfig) -> Resul
     let connected = connect_postgres(database).await;
     connected.map(Some).map_err(|e| match e {
         StoreError::Address(_) => usage_error(e.full_message()),
-        e => failure_error("the database", e.full_message()),
+        e => command_failed_error("the database", e.full_message()),
     })
 }
 
@@ -166,14 +166,14 @@ fn postgres_settings(database: &PostgresSettings) -> Result<PostgresOptions, Sto
         password: password.map(|password| password.0),
         trust: named.then_some(trust),
         certificate: build_client_certificate(ClientCertificateSettings { cert, key }),
-        holder: new_holder_id(),
+        holder: new_lease_holder_id(),
         lease: lease.0,
     })
 }
 
 /// Returns an id for this process as a lease holder. The id contains the host name and process id, which help operators
 /// find the process. A random part makes it unique.
-fn new_holder_id() -> String {
+fn new_lease_holder_id() -> String {
     let host = std::fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default();
     let host = host.trim().split('.').next().filter(|host| !host.is_empty()).unwrap_or("pitlane").to_owned();
     format!("{host}-{}-{}", std::process::id(), random_hex::<6>())

@@ -23,7 +23,9 @@ pub(crate) struct WatchdogMetrics {
 }
 
 /// Wraps the metrics. The returned receiver becomes `true` when the first turn has begun.
-pub(crate) fn metrics_with_watchdog(metrics: Arc<ServiceMetrics>) -> (Arc<WatchdogMetrics>, watch::Receiver<bool>) {
+pub(crate) fn watchdog_metrics_and_first_turn_signal(
+    metrics: Arc<ServiceMetrics>,
+) -> (Arc<WatchdogMetrics>, watch::Receiver<bool>) {
     let (begun, receiver) = watch::channel(false);
     (Arc::new(WatchdogMetrics { metrics, begun }), receiver)
 }
@@ -40,7 +42,7 @@ impl LoopMetrics for WatchdogMetrics {
 
     fn record_turn(&self, took: Duration, snapshot: &TurnSnapshot) {
         self.metrics.record_turn(took, snapshot);
-        notify_systemd(&[NotifyState::Watchdog, NotifyState::Status(&status_line(snapshot))]);
+        notify_systemd(&[NotifyState::Watchdog, NotifyState::Status(&systemd_status_line(snapshot))]);
     }
 
     fn record_read(&self, source: ReadingSource, outcome: Result<(), &PortError>) {
@@ -55,7 +57,7 @@ impl LoopMetrics for WatchdogMetrics {
 }
 
 /// The status line that `systemctl status` shows.
-fn status_line(snapshot: &TurnSnapshot) -> String {
+fn systemd_status_line(snapshot: &TurnSnapshot) -> String {
     match (snapshot.cluster_read_error(), snapshot.state.cases.len()) {
         (Some(why), _) => format!("blind, the cluster cannot be seen: {}", why.metric_label()),
         (None, 1) => "1 open case".to_owned(),

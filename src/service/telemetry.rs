@@ -252,7 +252,8 @@ impl ServiceMetrics {
         self.recovery.update_from_state(&snapshot.state);
         let mut unplaced = [("no_policy", 0), ("no_node", 0), ("conflict", 0), ("unseen", 0)];
         for (kind, count) in &mut unplaced {
-            let listed = snapshot.display.unplaced.iter().filter(|alert| alert.why.counter_label() == *kind).count();
+            let listed =
+                snapshot.display.unplaced.iter().filter(|alert| alert.why.metric_category_label() == *kind).count();
             let more = snapshot.display.unplaced_more.get(*kind).copied().unwrap_or_default();
             *count = i64::try_from(listed + more).unwrap_or(i64::MAX);
         }
@@ -336,9 +337,9 @@ impl LoopMetrics for ServiceMetrics {
 }
 
 /// Replaces all series of the gauge with these labels and values.
-fn replace_series<'a>(gauge: &IntGaugeVec, values: impl IntoIterator<Item = (&'a str, i64)>) {
+fn replace_series<'a>(gauge: &IntGaugeVec, values_by_label: impl IntoIterator<Item = (&'a str, i64)>) {
     gauge.reset();
-    for (label, value) in values {
+    for (label, value) in values_by_label {
         gauge.with_label_values(&[label]).set(value);
     }
 }

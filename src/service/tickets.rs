@@ -16,7 +16,7 @@ use tokio::sync::Notify;
 
 use super::connection::{build_client_certificate, build_tls_trust};
 use super::notify::build_smtp_config;
-use super::{failure_error, usage_error};
+use super::{command_failed_error, usage_error};
 
 /// The timeout for checking the ticket system's configuration. It is shorter than the timeout of a reload request.
 const CONFIG_CHECK_TIMEOUT: Duration = Duration::from_secs(10);
@@ -41,7 +41,7 @@ enum TeamBackend {
 
 impl TicketSetup {
     /// Builds the ticket port from this board and the team's system.
-    pub(crate) fn port_with_board(&self, board: Arc<dyn TicketPort>) -> Arc<dyn TicketPort> {
+    pub(crate) fn build_ticket_port(&self, board: Arc<dyn TicketPort>) -> Arc<dyn TicketPort> {
         match &self.team {
             TeamBackend::BoardOnly => board,
             TeamBackend::System(team) => Arc::new(MirroredTickets { board, team: team.clone() }),
@@ -64,7 +64,7 @@ pub(crate) fn build_ticket_setup(
     };
     if let Some(mail) = &settings.smtp {
         let post = build_smtp_config(mail, "tickets.smtp")?;
-        let mailed = MailTickets::new(board, post, cluster, clock).map_err(|e| failure_error("tickets", e))?;
+        let mailed = MailTickets::new(board, post, cluster, clock).map_err(|e| command_failed_error("tickets", e))?;
         return Ok(TicketSetup { team: TeamBackend::Mail(mailed), hook: Router::new(), ticket_system: None });
     }
     let team_tickets = Arc::new(build_team_tickets(settings, cluster, clock.clone())?);
@@ -87,7 +87,7 @@ pub(crate) fn build_ticket_setup(
 /// Checks that everything the configuration names exists in the ticket system, and returns and logs what is missing.
 /// This reveals such mistakes at startup instead of during a drain.
 pub(crate) async fn find_ticket_configuration_problems(team_tickets: &TeamTickets) -> Vec<String> {
-    let problems = match tokio::time::timeout(CONFIG_CHECK_TIMEOUT, team_tickets.check_configuration()).await {
+    let problems = match tokio::time::timeout(CONFIG_CHECK_TIMEOUT, team_tickets.find_configuration_problems()).await {
         Ok(problems) => problems,
         Err(_) => vec![format!("the system did not answer within {} s", CONFIG_CHECK_TIMEOUT.as_secs())],
     };
@@ -103,7 +103,10 @@ pub(crate) async fn find_ticket_configuration_problems(team_tickets: &TeamTicket
 
 /// Checks the ticket system's setup for an operator's test, without creating anything. Returns `None` if only the
 /// built-in board is used.
-pub(crate) async fn check_ticket_setup(config: &ClusterConfig, clock: Arc<dyn Clock>) -> Option<TicketSetupReport> {
+pub(crate) async fn probe_ticket_system_setup(
+    config: &ClusterConfig,
+    clock: Arc<dyn Clock>,
+) -> Option<TicketSetupReport> {
     let settings = config.tickets.as_ref()?;
     if let Some(mail) = &settings.smtp {
         let saw = format!("mail to {}: nothing can be asked beforehand, and no letter was sent", mail.to.join(", "));
@@ -116,7 +119,7 @@ pub(crate) async fn check_ticket_setup(config: &ClusterConfig, clock: Arc<dyn Cl
     };
     let within = SETUP_CHECK_TIMEOUT;
     let late = || lacks(format!("the system did not answer within {} s", within.as_secs()));
-    Some(tokio::time::timeout(within, team_tickets.check_setup()).await.unwrap_or_else(|_| late()))
+    Some(tokio::time::timeout(within, team_tickets.diagnose_setup()).await.unwrap_or_else(|_| late()))
 }
 
 fn build_team_tickets(
@@ -125,7 +128,7 @@ fn build_team_tickets(
     clock: Arc<dyn Clock>,
 ) -> Result<TeamTickets, CliError> {
     let url = settings.url.parse().map_err(|e| usage_error(format!("tickets.url: {e}")))?;
-    let wrong = |e| failure_error("tickets", e);
+    let wrong = |e| command_failed_error("tickets", e);
     let TicketSettings {
         kind,
         ca_pem,

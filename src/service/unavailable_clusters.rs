@@ -22,7 +22,7 @@ use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
 use super::running::FleetParts;
-use super::{SystemClock, failure_error, notify};
+use super::{SystemClock, command_failed_error, notify};
 use crate::service::telemetry::ServiceMetrics;
 
 /// A stand-in for the cluster in the fleet's router, which answers every request with 503 and the reason.
@@ -38,7 +38,7 @@ pub(crate) fn placeholder_for_unserved_cluster(
     let router = Router::new().fallback(move || async move { (StatusCode::SERVICE_UNAVAILABLE, Json(body)) });
     let last_turn = TurnSnapshot { failing: Some(reason.to_owned()), ..TurnSnapshot::before_first_turn() };
     let (_, last_turn) = watch::channel(Arc::new(last_turn));
-    let metrics = ServiceMetrics::for_cluster(Some(name.as_str())).map_err(|e| failure_error("metrics", e))?;
+    let metrics = ServiceMetrics::for_cluster(Some(name.as_str())).map_err(|e| command_failed_error("metrics", e))?;
     Ok(FleetMember { mode, router, last_turn, registry: metrics.registry() })
 }
 
@@ -46,7 +46,7 @@ pub(crate) fn placeholder_for_unserved_cluster(
 ///
 /// # Errors
 /// A channel's configuration is invalid.
-pub(crate) fn page_for_unserved_clusters(
+pub(crate) fn start_paging_about_unserved_clusters(
     service: &ServiceConfig,
     fleet_parts: &FleetParts,
     stop: &CancellationToken,
@@ -66,7 +66,7 @@ pub(crate) fn page_for_unserved_clusters(
         tokio::spawn(async move {
             tokio::select! {
                 () = stop.cancelled() => {}
-                () = store_outage_alerts::page_cluster_not_served(&name, &why, to, &delivery, &*clock) => {}
+                () = store_outage_alerts::page_operators_about_unserved_cluster(&name, &why, to, &delivery, &*clock) => {}
             }
         });
     }
@@ -76,13 +76,16 @@ pub(crate) fn page_for_unserved_clusters(
 /// Finds state directories whose cluster has no configuration file, most likely because it was renamed. Without this
 /// check, nobody would notice the debts stored there. Returns an error message for each directory, keyed by cluster
 /// name.
-pub(crate) fn find_orphaned_state_dirs(fleet_state_dir: &Path, clusters: &[ClusterConfig]) -> BTreeMap<String, String> {
+pub(crate) fn orphaned_state_errors_by_cluster(
+    fleet_state_dir: &Path,
+    clusters: &[ClusterConfig],
+) -> BTreeMap<String, String> {
     let Ok(dirs) = std::fs::read_dir(cluster_state_dir(fleet_state_dir, "")) else { return BTreeMap::new() };
     let mut left = BTreeMap::new();
     for dir in dirs.filter_map(|dir| Some(dir.ok()?.path())) {
         let Some(name) = dir.file_name().and_then(|name| name.to_str()) else { continue };
         let named = clusters.iter().any(|config| config.cluster.as_deref() == Some(name));
-        if named || store::ensure_no_unmoved_store(&dir).is_ok() {
+        if named || store::fail_if_unmigrated_sqlite_store_exists(&dir).is_ok() {
             continue;
         }
         let why = format!(

@@ -45,9 +45,9 @@ pub(crate) async fn poll_wake_counters(
         }
         let names: Vec<ClusterName> = led.keys().cloned().collect();
         // Ignore errors: the loops still run on their timers, and the lease watch reports an unreachable database.
-        for (cluster, wakes) in database.wake_counts(&names).await.unwrap_or_default() {
+        for (cluster, wakes) in database.wake_counts_by_cluster(&names).await.unwrap_or_default() {
             if let Some((cluster_service, began)) = led.get(&cluster)
-                && last_counts.update_and_check_changed(cluster, *began, wakes)
+                && last_counts.record_count_and_report_if_changed(cluster, *began, wakes)
             {
                 cluster_service.context.wake.notify_one();
             }
@@ -62,7 +62,12 @@ struct LastWakeCounts(BTreeMap<ClusterName, u64>);
 impl LastWakeCounts {
     /// Stores the cluster's `wake_count`, and returns whether it has changed since the previous poll. On the first poll
     /// it is compared with `count_at_term_start`, the count at the time when this instance took the lease.
-    fn update_and_check_changed(&mut self, cluster: ClusterName, count_at_term_start: u64, wake_count: u64) -> bool {
+    fn record_count_and_report_if_changed(
+        &mut self,
+        cluster: ClusterName,
+        count_at_term_start: u64,
+        wake_count: u64,
+    ) -> bool {
         self.0.insert(cluster, wake_count).unwrap_or(count_at_term_start) != wake_count
     }
 }
@@ -74,7 +79,8 @@ mod tests {
     #[test]
     fn every_wake_since_taking_the_lease_is_noticed_once() {
         let mut last_counts = LastWakeCounts::default();
-        let mut news = |cluster: &str, began, wakes| last_counts.update_and_check_changed(cluster.into(), began, wakes);
+        let mut news =
+            |cluster: &str, began, wakes| last_counts.record_count_and_report_if_changed(cluster.into(), began, wakes);
         assert!(news("new", 0, 1), "woken for the first time ever, before it was ever asked");
         assert!(!news("new", 0, 1));
         assert!(news("new", 0, 2));

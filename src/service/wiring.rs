@@ -21,7 +21,7 @@ use pitlane_reconcile::Ports;
 use super::connection::{build_client_certificate, build_http_auth, build_tls_trust};
 use super::store_handles::StoreHandles;
 use super::tickets::{self, TicketSetup};
-use super::{ClusterContext, failure_error, usage_error};
+use super::{ClusterContext, command_failed_error, usage_error};
 
 /// The timeout of one call to a member's helper; a healthy one responds within two seconds.
 const HELPER_CALL_TIMEOUT: Duration = Duration::from_secs(20);
@@ -42,7 +42,7 @@ impl Adapters {
     pub(crate) fn ports_with_store(&self, store_handles: &StoreHandles) -> Ports {
         Ports {
             tickets: Arc::new(JobLinkTickets {
-                tickets: self.tickets.port_with_board(store_handles.board.clone()),
+                tickets: self.tickets.build_ticket_port(store_handles.board.clone()),
                 jobs: self.jobs.clone(),
             }),
             store: store_handles.store.clone(),
@@ -77,7 +77,7 @@ pub(crate) fn build_adapters(config: &ClusterConfig, context: &ClusterContext) -
         usage_error("there is no cluster to look at; add proxmox: {endpoints: …, token_file: …} to the configuration")
     })?;
     let pve = ProxmoxAdapter::with_https(proxmox_settings(proxmox)?, clock.clone())
-        .map_err(|e| failure_error("proxmox", e))?;
+        .map_err(|e| command_failed_error("proxmox", e))?;
     let ports = Ports {
         pve: Arc::new(pve),
         helper: build_ssh_helper(config, &clock).map(|helper| Arc::new(helper) as Arc<dyn HelperPort>),
@@ -87,7 +87,7 @@ pub(crate) fn build_adapters(config: &ClusterConfig, context: &ClusterContext) -
         alerts_missed: context.alerts_missed.clone(),
         lease: stored.lease.clone(),
         bmc: build_bmc_port(config, &clock)?,
-        tickets: tickets.port_with_board(board),
+        tickets: tickets.build_ticket_port(board),
         store: stored.store.clone(),
         clock,
         meter: context.loop_metrics.clone(),
@@ -153,7 +153,8 @@ pub(super) fn build_prometheus_client(
         trust: build_tls_trust("prometheus", settings.ca_pem, settings.fingerprint.as_slice())?,
         certificate: build_client_certificate(settings.client_certificate),
     };
-    let prometheus = PrometheusClient::new(settings, clock.clone()).map_err(|e| failure_error("prometheus", e))?;
+    let prometheus =
+        PrometheusClient::new(settings, clock.clone()).map_err(|e| command_failed_error("prometheus", e))?;
     Ok(Some(prometheus.with_node_mapping(&config.rules.mapping)))
 }
 
@@ -162,7 +163,8 @@ fn build_bmc_port(config: &ClusterConfig, clock: &Arc<dyn Clock>) -> Result<Opti
     if nodes.is_empty() {
         return Ok(None);
     }
-    let bmcs = BmcAdapter::new(nodes, config.state.join("bmc"), clock.clone()).map_err(|e| failure_error("bmc", e))?;
+    let bmcs =
+        BmcAdapter::new(nodes, config.state.join("bmc"), clock.clone()).map_err(|e| command_failed_error("bmc", e))?;
     Ok(Some(Arc::new(bmcs)))
 }
 
@@ -183,7 +185,7 @@ pub(super) fn build_alarm_port(
         certificate: build_client_certificate(settings.client_certificate),
         filter: Arc::new(move |labels| policies.iter().any(|policy| policy.matches_alert(labels))),
     };
-    let alertmanagers = Alertmanagers::new(settings, clock).map_err(|e| failure_error("alertmanager", e))?;
+    let alertmanagers = Alertmanagers::new(settings, clock).map_err(|e| command_failed_error("alertmanager", e))?;
     Ok(Some(Arc::new(alertmanagers)))
 }
 

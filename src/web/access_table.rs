@@ -138,7 +138,7 @@ fn authorize_request(
     if let Some(cluster) = gate.cluster.as_ref().filter(|cluster| !who.may_access_cluster(cluster)) {
         return Err(HttpRefusal::OtherCluster(cluster.clone()).into());
     }
-    gate.rate_limiter.count_request(&who)?;
+    gate.rate_limiter.enforce_caller_rate_limit(&who)?;
     Ok(Some(who))
 }
 

@@ -78,7 +78,7 @@ pub(crate) async fn build_status(web_state: &WebState, caller: &Caller) -> Servi
         led_by: snapshot.led_by.clone(),
         members: snapshot.member_names(),
         not_asked: snapshot.skipped_members.clone(),
-        pin_warnings: snapshot.pin_warnings(),
+        pin_warnings: snapshot.certificate_pin_warnings(),
         token: snapshot.token_rights(web_state.needed_rights),
         // Ignore a store error, so that the status still shows what the last turn knew.
         unreadable: web_state.archive.list_unreadable_deliveries(0).await.ok().map(|all| all.count),
@@ -138,7 +138,7 @@ pub(crate) async fn get_nodes(State(web_state): State<WebState>) -> Json<Vec<Nod
 }
 
 /// The parts that failed recently, with the times of their failures.
-pub(crate) async fn get_faults(State(web_state): State<WebState>) -> Json<Vec<PartHistory>> {
+pub(crate) async fn get_part_histories(State(web_state): State<WebState>) -> Json<Vec<PartHistory>> {
     Json(web_state.last_turn.borrow().clone().part_histories())
 }
 
@@ -155,7 +155,7 @@ pub(crate) async fn fresh_verdict(web_state: &WebState, node: &str) -> Result<Ve
     let _turn = web_state.rate_limiter.acquire_query_permit()?;
     match tokio::time::timeout(VERDICT_TIMEOUT, web_state.live_queries.assess_node(&node)).await {
         Ok(judged) => {
-            let mut judged = require_member(judged?, web_state)?;
+            let mut judged = refuse_verdict_for_non_member(judged?, web_state)?;
             let snapshot = web_state.last_turn.borrow().clone();
             let cluster = snapshot.observed.pve.first.last_value();
             judged.effect = judged.plan.as_ref().map(|plan| PlanEffect::from_plan(plan, cluster));
@@ -167,7 +167,10 @@ pub(crate) async fn fresh_verdict(web_state: &WebState, node: &str) -> Result<Ve
 }
 
 /// Refuses a verdict about a node that is not a member. The results of its checks would be misleading.
-fn require_member(verdict_with_plan: VerdictWithPlan, web_state: &WebState) -> Result<VerdictWithPlan, HttpRefusal> {
+fn refuse_verdict_for_non_member(
+    verdict_with_plan: VerdictWithPlan,
+    web_state: &WebState,
+) -> Result<VerdictWithPlan, HttpRefusal> {
     let node = &verdict_with_plan.verdict.node;
     if !verdict_with_plan.verdict.blocking_reasons().iter().any(|why| matches!(why, Wait::NotAMember { .. })) {
         return Ok(verdict_with_plan);
@@ -257,8 +260,8 @@ async fn build_case_view(
         progress: MoveProgress::from_case(&case),
         time_box: snapshot.display.time_boxes.get(&id).copied().filter(|_| case.is_open()),
         proof: snapshot.display.proofs.get(&id).cloned().filter(|_| case.is_open()).unwrap_or_default(),
-        safe_to_power_off: power_off_clearance(&snapshot, &case, latest),
-        safe_to_pull: snapshot.check_safe_to_pull_disks(id, latest).filter(|_| case.is_open()),
+        safe_to_power_off: power_off_clearance_time_or_refusal(&snapshot, &case, latest),
+        safe_to_pull: snapshot.disk_pull_clearance_time_or_refusal(id, latest).filter(|_| case.is_open()),
         moves,
         story: journal,
         case,
@@ -267,8 +270,12 @@ async fn build_case_view(
 
 /// Returns when the node was found safe to power off, or why it is not safe. For a closed case it is never safe,
 /// whatever the last turn decided: the machine is back in service.
-fn power_off_clearance(snapshot: &TurnSnapshot, case: &Case, now: Time) -> Result<Time, String> {
-    if case.is_open() { snapshot.check_safe_to_power_off(case.id, now) } else { Err("the case is closed".to_owned()) }
+fn power_off_clearance_time_or_refusal(snapshot: &TurnSnapshot, case: &Case, now: Time) -> Result<Time, String> {
+    if case.is_open() {
+        snapshot.power_off_clearance_time_or_refusal(case.id, now)
+    } else {
+        Err("the case is closed".to_owned())
+    }
 }
 
 /// Serves the OpenAPI description.
@@ -286,12 +293,12 @@ pub(crate) async fn get_journal(
 
 /// Lists the debts of the cases. It reads the archive instead of the last turn, so that debts are reported even if the
 /// loop is stuck.
-pub(crate) async fn get_owed(State(web_state): State<WebState>) -> JsonResult<Vec<OwedView>> {
+pub(crate) async fn get_debts(State(web_state): State<WebState>) -> JsonResult<Vec<OwedView>> {
     let cases = web_state.archive.list_cases(LIST_MAX).await?;
     Ok(Json(cases.iter().filter_map(OwedView::from_case).collect()))
 }
 
-pub(crate) async fn get_observed(State(web_state): State<WebState>) -> JsonResult<RecordedTurn> {
+pub(crate) async fn get_last_recorded_turn(State(web_state): State<WebState>) -> JsonResult<RecordedTurn> {
     let snapshot = web_state.last_turn.borrow().clone();
     if let Some(holder) = &snapshot.led_by {
         return Err(HttpRefusal::Missing(format!("look here: instance {holder} looks after the cluster; ask it")));

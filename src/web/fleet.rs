@@ -86,7 +86,7 @@ pub fn fleet_router(fleet_context: FleetWebContext, alerts: Router) -> Router {
         .get("/login", Open, console::show_login_page)
         .post("/login", Open, console::log_in)
         .post("/logout", Open, console::log_out)
-        .allow_webhook("/alerts/alertmanager", Api(DeliverAlerts))
+        .with_webhook_access_rule("/alerts/alertmanager", Api(DeliverAlerts))
         .map_router(|router| router.method_not_allowed_fallback(error::method_not_allowed))
         .with_limits(BODY_MAX, RESPONSE_TIMEOUT)
         .into_guarded_router(fleet_context.clone(), AccessGate::from_ref(&fleet_context), alerts)

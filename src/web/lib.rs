@@ -140,7 +140,7 @@ fn cluster_routes() -> Routes<WebState> {
         .get("/api/v1/status", Api(View), api::get_status)
         .get("/api/v1/nodes", Api(View), api::get_nodes)
         .get("/api/v1/nodes/{node}/verdict", Api(View), api::get_verdict)
-        .get("/api/v1/faults", Api(View), api::get_faults)
+        .get("/api/v1/faults", Api(View), api::get_part_histories)
         .get("/api/v1/cases", Api(View), api::get_cases)
         .get("/api/v1/cases/{case}", Api(View), api::get_case)
         .get("/api/v1/cases/{case}/report", Api(View), reports::get_case_report)
@@ -149,13 +149,13 @@ fn cluster_routes() -> Routes<WebState> {
         .get("/api/v1/journal", Api(View), api::get_journal)
         .get("/api/v1/events", Api(View), events::stream_journal_events)
         .get("/api/v1/openapi.yaml", Open, api::get_openapi_spec)
-        .get("/api/v1/owed", Api(View), api::get_owed)
-        .get("/api/v1/observed", Api(View), api::get_observed)
+        .get("/api/v1/owed", Api(View), api::get_debts)
+        .get("/api/v1/observed", Api(View), api::get_last_recorded_turn)
         .get("/api/v1/alerts/unreadable", Api(View), api::get_unreadable_deliveries)
         .get("/api/v1/news", Api(View), status_page::api::get_status_page)
         .post("/api/v1/news/posts", Api(Operate), status_page::api::post_status_update)
-        .post("/api/v1/news/shifts", Api(Operate), status_page::api::post_shift)
-        .post("/api/v1/news/merge", Api(Operate), status_page::api::post_merged_posts)
+        .post("/api/v1/news/shifts", Api(Operate), status_page::api::post_shift_change)
+        .post("/api/v1/news/merge", Api(Operate), status_page::api::import_posts_from_static_copy)
         .post("/api/v1/reload", Api(Operate), requests::post_reload)
         // The right to view is enough to reach this handler. The handler then checks the right that the submitted
         // request needs.
@@ -171,10 +171,10 @@ fn cluster_routes() -> Routes<WebState> {
         // The following routes have their own size and time limits.
         .merge(console::upload_routes())
         .merge(rounds::api::round_api_routes())
-        .allow_webhook("/alerts/alertmanager", Api(DeliverAlerts))
+        .with_webhook_access_rule("/alerts/alertmanager", Api(DeliverAlerts))
         // The ticket system's webhook checks a secret of its own.
-        .allow_webhook("/tickets/hook/{secret}", Open)
-        .allow_webhook("/tickets/hook", Open)
+        .with_webhook_access_rule("/tickets/hook/{secret}", Open)
+        .with_webhook_access_rule("/tickets/hook", Open)
 }
 
 /// Adds the headers that forbid caching, framing, content sniffing and loading from other origins.

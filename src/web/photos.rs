@@ -57,7 +57,7 @@ fn photo_mime_type(file_name: &str) -> Option<&'static str> {
 }
 
 /// Stores the photos of an upload form. Returns the names of those stored, and the error that stopped the rest.
-pub(crate) async fn store_uploaded_photos(
+pub(crate) async fn store_photos_returning_names_and_error(
     web_state: &WebState,
     case: CaseId,
     mut form: Multipart,
@@ -68,7 +68,7 @@ pub(crate) async fn store_uploaded_photos(
     };
     remove_orphaned_photos(web_state, case).await;
     loop {
-        match store_next_photo(&mut form, &dir).await {
+        match store_next_photo_returning_name(&mut form, &dir).await {
             Ok(Some(name)) => names.push(name),
             Ok(None) if names.is_empty() => {
                 return (names, Some(HttpRefusal::Malformed("no photo was chosen".to_owned())));
@@ -80,7 +80,7 @@ pub(crate) async fn store_uploaded_photos(
 }
 
 /// Stores the form's next photo and returns its name; `None` if there are no more.
-async fn store_next_photo(form: &mut Multipart, dir: &FilePath) -> Result<Option<String>, HttpRefusal> {
+async fn store_next_photo_returning_name(form: &mut Multipart, dir: &FilePath) -> Result<Option<String>, HttpRefusal> {
     let broken = |_| {
         let all = FORM_MAX >> 20;
         HttpRefusal::Malformed(format!("the photos did not arrive whole; send fewer at once, {all} MB at most"))
@@ -101,7 +101,7 @@ async fn store_next_photo(form: &mut Multipart, dir: &FilePath) -> Result<Option
         return Err(HttpRefusal::Malformed("that is no photo; send JPEG, PNG, WebP or HEIC".to_owned()));
     };
     let dir = dir.to_owned();
-    let stored = tokio::task::spawn_blocking(move || write_photo_file(&dir, extension, &bytes)).await;
+    let stored = tokio::task::spawn_blocking(move || write_photo_returning_file_name(&dir, extension, &bytes)).await;
     let stored = stored.map_err(|why| why.to_string()).and_then(|done| done.map_err(|why| why.to_string()));
     let unstored = |why| HttpRefusal::from(PortError::Unreachable(format!("the photo could not be stored: {why}")));
     stored.map(Some).map_err(unstored)
@@ -109,19 +109,23 @@ async fn store_next_photo(form: &mut Multipart, dir: &FilePath) -> Result<Option
 
 /// Writes a photo to a temporary file first. Only the complete file gets its final name, which has the next free number
 /// in `dir`.
-fn write_photo_file(dir: &FilePath, extension: &str, bytes: &[u8]) -> std::io::Result<String> {
+fn write_photo_returning_file_name(dir: &FilePath, extension: &str, bytes: &[u8]) -> std::io::Result<String> {
     std::fs::DirBuilder::new().recursive(true).mode(0o700).create(dir)?;
     let temporary = dir.join(format!("half-{}", pitlane_ports::random_hex::<8>()));
     let mut file = std::fs::OpenOptions::new().write(true).create_new(true).mode(0o600).open(&temporary)?;
     let written = file
         .write_all(bytes)
         .and_then(|()| file.sync_all())
-        .and_then(|()| link_to_free_name(dir, extension, &temporary));
+        .and_then(|()| hard_link_photo_to_unused_name(dir, extension, &temporary));
     std::fs::remove_file(&temporary)?;
     written
 }
 
-fn link_to_free_name(dir: &FilePath, extension: &str, temporary_file: &FilePath) -> std::io::Result<String> {
+fn hard_link_photo_to_unused_name(
+    dir: &FilePath,
+    extension: &str,
+    temporary_file: &FilePath,
+) -> std::io::Result<String> {
     for number in list_photo_files(dir).len() + 1..=PHOTOS_MAX {
         let name = format!("{number:03}.{extension}");
         match std::fs::hard_link(temporary_file, dir.join(&name)) {

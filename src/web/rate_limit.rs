@@ -86,7 +86,7 @@ impl TokenBucket {
     }
 
     /// Takes one token, or returns the seconds until one is available.
-    fn try_take_token(&mut self, rate: BucketRate, now: Instant) -> Result<(), u64> {
+    fn take_token_or_report_wait_secs(&mut self, rate: BucketRate, now: Instant) -> Result<(), u64> {
         self.refill(rate, now);
         if self.left < 1.0 {
             return Err(((1.0 - self.left) / rate.per_sec).ceil().max(1.0) as u64);
@@ -208,7 +208,7 @@ impl RateLimiter {
     ///
     /// # Errors
     /// [`HttpRefusal::TooOften`] if the limit is exceeded.
-    pub(crate) fn count_request(&self, caller: &Caller) -> Result<(), HttpRefusal> {
+    pub(crate) fn enforce_caller_rate_limit(&self, caller: &Caller) -> Result<(), HttpRefusal> {
         if caller.role == Role::Alerts {
             return Ok(());
         }
@@ -222,7 +222,7 @@ impl RateLimiter {
         }
         let bucket =
             inner.people.entry(caller.name.0.clone()).or_insert_with(|| TokenBucket::new_full(PERSON_RATE, now));
-        bucket.try_take_token(PERSON_RATE, now).map_err(|secs| HttpRefusal::TooOften { secs })
+        bucket.take_token_or_report_wait_secs(PERSON_RATE, now).map_err(|secs| HttpRefusal::TooOften { secs })
     }
 }
 
@@ -309,12 +309,12 @@ mod tests {
     fn people_are_rate_limited_and_alerts_are_not() {
         let limiter = RateLimiter::default();
         let caller = |name: &str, role| Caller { name: name.into(), role, clusters: None };
-        let count = |caller: Caller| (0..5000).filter(|_| limiter.count_request(&caller).is_ok()).count();
+        let count = |caller: Caller| (0..5000).filter(|_| limiter.enforce_caller_rate_limit(&caller).is_ok()).count();
         let (alice, sender) = (count(caller("alice", Role::Operate)), count(caller("am", Role::Alerts)));
         assert!((500..2500).contains(&alice) && sender == 5000, "{alice} {sender}");
         // On a slow machine Alice's token bucket has partly refilled by now, so empty it again.
-        let again = || limiter.count_request(&caller("alice", Role::Operate));
+        let again = || limiter.enforce_caller_rate_limit(&caller("alice", Role::Operate));
         assert!((0..5000).any(|_| matches!(again(), Err(HttpRefusal::TooOften { .. }))));
-        assert!(limiter.count_request(&caller("bob", Role::Read)).is_ok(), "each has their own");
+        assert!(limiter.enforce_caller_rate_limit(&caller("bob", Role::Read)).is_ok(), "each has their own");
     }
 }

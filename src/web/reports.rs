@@ -26,7 +26,7 @@ pub(crate) struct ReportPeriodQuery {
 }
 
 impl ReportPeriodQuery {
-    pub(crate) fn since_or_default(&self) -> &str {
+    pub(crate) fn period_text_or_default(&self) -> &str {
         self.since.as_deref().unwrap_or(SPAN_DEFAULT)
     }
 }
@@ -56,7 +56,7 @@ pub(crate) async fn load_period_reports(
     span: &ReportPeriodQuery,
 ) -> Result<CaseReportList, HttpRefusal> {
     let since: Period = span
-        .since_or_default()
+        .period_text_or_default()
         .parse()
         .map_err(|why| HttpRefusal::Malformed(format!("since: {why}; write a span of time such as 30d")))?;
     let now = web_state.clock.now();

@@ -12,7 +12,7 @@ use pitlane_model::api::views::{ActiveConfig, RequestReceipt, RequestStatus};
 use pitlane_model::ids::{PlanHash, RequestId};
 use pitlane_model::json::{FromJson, ToJson};
 use pitlane_model::request::{OperatorRequest, RequestKind, RequestReply};
-use pitlane_model::rounds::{RoundRequest, check_round_name};
+use pitlane_model::rounds::{RoundRequest, validate_round_name};
 use pitlane_model::text::hex;
 use pitlane_ports::{ConfigPort, random_hex};
 use serde_json::json;
@@ -88,13 +88,13 @@ pub(crate) async fn submit_request(
     web_state: &WebState,
     caller: &Caller,
     kind: RequestKind,
-    key: Option<&str>,
+    idempotency_key: Option<&str>,
 ) -> Result<RequestReceipt, HttpRefusal> {
     caller.require_right(AccessRight::required_for(&kind))?;
     validate_request(&kind)?;
-    let id = RequestId(match key {
-        Some(key) => {
-            let what = json!([caller.name, key, kind.to_json_value()]).to_string();
+    let id = RequestId(match idempotency_key {
+        Some(idempotency_key) => {
+            let what = json!([caller.name, idempotency_key, kind.to_json_value()]).to_string();
             hex::encode(&Sha256::digest(what)[..16])
         }
         None => random_hex::<16>(),
@@ -126,7 +126,7 @@ pub(crate) async fn wait_for_reply(web_state: &WebState, receipt: &RequestReceip
 
 fn validate_request(kind: &RequestKind) -> Result<(), HttpRefusal> {
     let text: &str = match kind {
-        RequestKind::Round(kind) => validated_round_request_text(kind)?,
+        RequestKind::Round(kind) => validate_names_and_return_free_text(kind)?,
         RequestKind::Recovery(kind) => &kind.user_texts().join(" "),
         RequestKind::Vendor { entry, .. } => &entry.to_string(),
         RequestKind::Drain { node, reason, .. } | RequestKind::Schedule { node, reason, .. } => {
@@ -145,7 +145,7 @@ fn validate_request(kind: &RequestKind) -> Result<(), HttpRefusal> {
         | RequestKind::Pause { reason } => reason,
         RequestKind::Done { note: text, .. } | RequestKind::Note { text, .. } => text,
         RequestKind::Approve { hash, .. } => {
-            PlanHash::check_prefix_length(&hash.0).map_err(HttpRefusal::Malformed)?;
+            PlanHash::validate_prefix_length(&hash.0).map_err(HttpRefusal::Malformed)?;
             &hash.0
         }
         RequestKind::Heal { .. } | RequestKind::Retry { .. } | RequestKind::Resume => return Ok(()),
@@ -157,14 +157,14 @@ fn validate_request(kind: &RequestKind) -> Result<(), HttpRefusal> {
 }
 
 /// Validates the names in a round request, and returns its free text. The turn validates the round's file.
-fn validated_round_request_text(kind: &RoundRequest) -> Result<&str, HttpRefusal> {
+fn validate_names_and_return_free_text(kind: &RoundRequest) -> Result<&str, HttpRefusal> {
     let (round, nodes, text): (_, Vec<_>, &str) = match kind {
         RoundRequest::Start { file, .. } => {
             let nodes = file.listed_nodes().iter().chain(&file.except).chain(&file.order);
             (&file.round, nodes.collect(), file.when.as_ref().map_or("", |name| name.as_str()))
         }
         RoundRequest::Approve { round, hash } => {
-            PlanHash::check_prefix_length(&hash.0).map_err(HttpRefusal::Malformed)?;
+            PlanHash::validate_prefix_length(&hash.0).map_err(HttpRefusal::Malformed)?;
             (round, Vec::new(), &hash.0)
         }
         RoundRequest::Pause { round, reason }
@@ -173,7 +173,7 @@ fn validated_round_request_text(kind: &RoundRequest) -> Result<&str, HttpRefusal
         RoundRequest::Skip { round, node, reason } => (round, vec![node], reason),
         RoundRequest::Again { round, node } => (round, vec![node], ""),
     };
-    check_round_name(round).map_err(HttpRefusal::Malformed)?;
+    validate_round_name(round).map_err(HttpRefusal::Malformed)?;
     nodes.into_iter().try_for_each(|node| super::api::parse_node_name(node.as_str()).map(drop))?;
     Ok(text)
 }

@@ -47,7 +47,7 @@ impl<S: Clone + Send + Sync + 'static> Routes<S> {
 
     /// Adds a webhook's path to the access table. The route itself is part of the `webhooks` router that is passed to
     /// [`Self::into_guarded_router`].
-    pub(crate) fn allow_webhook(mut self, path: &'static str, access: RouteAccess) -> Self {
+    pub(crate) fn with_webhook_access_rule(mut self, path: &'static str, access: RouteAccess) -> Self {
         self.table.push(AccessEntry { method: "POST", path, access });
         self
     }

@@ -8,7 +8,7 @@ use axum::Router;
 use axum::body::Body;
 use axum::http::{Request, Response, StatusCode, header};
 use axum::routing::post;
-use fakes::{NOON, WebFixture, after_noon, web_fixture};
+use fakes::{NOON, WebFixture, time_after_noon, web_fixture};
 use http_body_util::BodyExt;
 use pitlane_model::api::access::{KnownToken, Role};
 use serde_json::{Value, json};
@@ -182,9 +182,9 @@ async fn safe_to_power_off_expires_after_15_seconds() {
             .clone()
     };
     assert_eq!(safe().await, json!({"Ok": NOON}));
-    fixture.clock.set_time(after_noon(15));
+    fixture.clock.set_time(time_after_noon(15));
     assert_eq!(safe().await, json!({"Ok": NOON}));
-    fixture.clock.set_time(after_noon(16));
+    fixture.clock.set_time(time_after_noon(16));
     assert_eq!(safe().await, json!({"Err": "the last judgement is 16s old"}));
     let page = body_text(send_request(&fixture, console_get_request("/cases/7", "technician")).await).await;
     assert!(page.contains("Do not power it off") && !page.contains("Safe to power off"), "{page}");
@@ -195,7 +195,7 @@ async fn readiness_needs_a_recent_turn_and_liveness_does_not() {
     let fixture = web_fixture();
     let ask = |path: &str| Request::get(path).body(Body::empty()).expect("a valid request");
     assert_eq!(send_request(&fixture, ask("/readyz")).await.status(), StatusCode::OK);
-    fixture.clock.set_time(after_noon(31));
+    fixture.clock.set_time(time_after_noon(31));
     assert_eq!(send_request(&fixture, ask("/readyz")).await.status(), StatusCode::SERVICE_UNAVAILABLE);
     assert_eq!(send_request(&fixture, ask("/livez")).await.status(), StatusCode::OK);
 }
@@ -220,7 +220,7 @@ async fn a_service_that_cannot_see_the_cluster_reports_it_and_is_not_ready() {
 #[tokio::test]
 async fn ages_are_counted_by_the_services_clock() {
     let fixture = web_fixture();
-    fixture.clock.set_time(after_noon(7));
+    fixture.clock.set_time(time_after_noon(7));
     let case = body_json(send_request(&fixture, api_get_request("/api/v1/cases/7", "read")).await).await;
     let status = body_json(send_request(&fixture, api_get_request("/api/v1/status", "read")).await).await;
     for now in [&case["now"], &status["now"]] {

@@ -12,7 +12,7 @@ use pitlane_model::rounds::RoundRequest;
 use pitlane_model::rules::AutomationMode;
 use pitlane_model::wait::Wait;
 
-use super::tests::fakes::{WebFixture, after_noon, web_fixture};
+use super::tests::fakes::{WebFixture, time_after_noon, web_fixture};
 use super::tests::{body_text, send_request};
 use crate::access_table::RouteAccess;
 
@@ -30,20 +30,20 @@ async fn fetch_page(fixture: &WebFixture, path: &str) -> String {
 
 fn sample_phases() -> Vec<Phase> {
     let claim =
-        || DoneClaim { by: "bob".into(), at: after_noon(0), note: String::new(), source: ClaimSource::default() };
-    let handover = || Handover::Died { at: after_noon(0) };
+        || DoneClaim { by: "bob".into(), at: time_after_noon(0), note: String::new(), source: ClaimSource::default() };
+    let handover = || Handover::Died { at: time_after_noon(0) };
     vec![
-        Phase::Confirming { since: after_noon(0) },
-        Phase::HandedOver { since: after_noon(0), handover: handover(), claim: None, cancelled: None },
+        Phase::Confirming { since: time_after_noon(0) },
+        Phase::HandedOver { since: time_after_noon(0), handover: handover(), claim: None, cancelled: None },
         Phase::Proving {
-            since: after_noon(0),
+            since: time_after_noon(0),
             handover: handover(),
             claim: claim(),
-            good_since: Some(after_noon(0)),
+            good_since: Some(time_after_noon(0)),
             cancelled: None,
         },
         Phase::GivingBack {
-            since: after_noon(0),
+            since: time_after_noon(0),
             why: CaseEnding::Aborted { by: "bob".into(), reason: "later".into() },
             clean_since: None,
             handover: None,
@@ -190,7 +190,7 @@ async fn overview_case_and_fleet_agree_on_who_needs_a_person() {
         (Wait::ObserveOnly, false),
     ] {
         let fixture = web_fixture();
-        fixture.set_phase(Phase::new_preparing(after_noon(0)));
+        fixture.set_phase(Phase::new_preparing(time_after_noon(0)));
         fixture.set_wait(wait.clone());
         for path in ["/", "/cases/7"] {
             assert_eq!(fetch_page(&fixture, path).await.contains("pve2 needs you"), needed, "{path}: {wait}");
@@ -199,7 +199,7 @@ async fn overview_case_and_fleet_agree_on_who_needs_a_person() {
             "lab".into(),
             AutomationMode::Approve,
             &fixture.app.last_turn.borrow(),
-            after_noon(0),
+            time_after_noon(0),
         );
         assert_eq!(line.person_needed.len(), usize::from(needed), "{wait}");
     }

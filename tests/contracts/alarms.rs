@@ -136,7 +136,7 @@ async fn an_ended_episode_that_is_delivered_as_firing_again_stays_ended() {
             .ingest_alerts(parse_delivery(&delivery.wire, delivery.at).expect("reads").episodes)
             .await
             .expect("stores");
-        let now = store.load_episodes(Time::UNIX_EPOCH).await.expect("reads");
+        let now = store.load_alert_episodes(Time::UNIX_EPOCH).await.expect("reads");
         assert!(!(ended && now[0].is_firing()), "it came back");
         ended = !now[0].is_firing();
     }
@@ -161,7 +161,7 @@ async fn replay_into_store(delivered: &[RecordedDelivery]) -> AlertEpisodes {
         assert_eq!((parsed.unreadable.count, parsed.truncated), (0, 0));
         store.ingest_alerts(parsed.episodes).await.expect("stores");
     }
-    store.load_episodes(Time::UNIX_EPOCH).await.expect("reads")
+    store.load_alert_episodes(Time::UNIX_EPOCH).await.expect("reads")
 }
 
 fn read_deliveries(name: &str) -> Vec<RecordedDelivery> {

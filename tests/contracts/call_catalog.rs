@@ -6,7 +6,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use pitlane::adapters::ceph::CephCommand;
-use pitlane::adapters::list_calls;
+use pitlane::adapters::list_possible_external_calls;
 use pitlane::adapters::pve::call_list::{PveMajorVersion, example_calls};
 use pitlane::model::api::call_catalog::{CallEffect, ExternalCall, ExternalSystem};
 
@@ -58,7 +58,9 @@ fn count_variants(file: &str, head: &str) -> usize {
 }
 
 fn write_calls(system: ExternalSystem) -> BTreeSet<String> {
-    let all = list_calls().into_iter().filter(|call| call.system == system && call.effect != CallEffect::Read);
+    let all = list_possible_external_calls()
+        .into_iter()
+        .filter(|call| call.system == system && call.effect != CallEffect::Read);
     all.map(|call| format!("{} {}", call.method, call.path)).collect()
 }
 
@@ -66,14 +68,14 @@ fn write_calls(system: ExternalSystem) -> BTreeSet<String> {
 #[test]
 fn the_published_list_is_the_programs_own() {
     let path = repo_root().join("docs/calls.json");
-    let now = serde_json::to_string_pretty(&list_calls()).expect("JSON") + "\n";
+    let now = serde_json::to_string_pretty(&list_possible_external_calls()).expect("JSON") + "\n";
     if std::env::var_os("PITLANE_BLESS").is_some() {
         fs::write(&path, &now).expect("writable");
     }
     let published = fs::read_to_string(&path).expect("docs/calls.json");
     assert!(published == now, "docs/calls.json is stale; PITLANE_BLESS=1 writes it, then read what changed");
     let read: Vec<ExternalCall> = serde_json::from_str(&published).expect("machines can read it");
-    assert_eq!(read, list_calls());
+    assert_eq!(read, list_possible_external_calls());
 }
 
 #[test]
@@ -86,7 +88,7 @@ fn every_call_is_in_the_list() {
     let listed: BTreeSet<&str> = example_calls(PveMajorVersion::Nine).iter().map(|call| call.name).collect();
     assert_eq!(made, listed);
     let kinds: BTreeSet<String> =
-        CephCommand::all_examples().iter().map(|c| format!("{:?}", std::mem::discriminant(c))).collect();
+        CephCommand::one_example_of_each_kind().iter().map(|c| format!("{:?}", std::mem::discriminant(c))).collect();
     assert_eq!(kinds.len(), count_variants("src/adapters/ceph/command.rs", "enum CephCommand {"));
     for (system, file, head, words) in [
         (ExternalSystem::Helper, "src/adapters/helper/verb.rs", "enum HelperVerb<'a> {", 2),
@@ -100,7 +102,8 @@ fn every_call_is_in_the_list() {
                 .collect::<Vec<_>>()
                 .join(" ")
         };
-        let distinct: BTreeSet<String> = list_calls().iter().filter(|c| c.system == system).map(word).collect();
+        let distinct: BTreeSet<String> =
+            list_possible_external_calls().iter().filter(|c| c.system == system).map(word).collect();
         assert_eq!(distinct.len(), count_variants(file, head), "{distinct:?}");
     }
 }
@@ -242,7 +245,7 @@ fn no_parameter_forces_or_skips() {
         "overrule-shutdown",
         "migration_type",
     ];
-    for call in list_calls() {
+    for call in list_possible_external_calls() {
         for parameter in &call.parameters {
             assert!(!forbidden.contains(&parameter.as_str()), "{} {} with {parameter}", call.method, call.path);
         }

@@ -64,7 +64,7 @@ fn summarize_view(seen: &Seen<CephView>) -> String {
     for (state, n) in view.unclean_pg_counts_by_state() {
         let _ = write!(text, ", {n} {state}");
     }
-    for host in view.unmatched_hosts() {
+    for host in view.crush_hosts_without_member() {
         let _ = write!(text, ", {host} is nobody's");
     }
     text

@@ -16,14 +16,14 @@ fn time_at(secs: i64) -> Time {
 fn clock_after_jump(step: i64) -> ClockCorrection {
     let mut clock = ClockCorrection::default();
     clock.record_reading(time_at(-60), Duration::ZERO);
-    clock.apply_member_offsets(&[0, 0, 0], None);
-    assert_eq!(clock.due_check(), None);
+    clock.correct_from_member_clocks(&[0, 0, 0], None);
+    assert_eq!(clock.due_clock_comparison(), None);
     assert_eq!(
         clock.record_reading(time_at(step), Duration::from_secs(60)),
         time_at(0),
         "the step is taken out at once"
     );
-    assert_eq!(clock.due_check(), Some(ClockCheck::New));
+    assert_eq!(clock.due_clock_comparison(), Some(ClockCheck::New));
     clock
 }
 
@@ -40,7 +40,7 @@ fn a_step_counts_only_as_far_as_the_members_confirm_it() {
         ("the members disagree", HOUR, &[-HOUR, 2 * HOUR, 4 * HOUR], 0),
     ] {
         let mut clock = clock_after_jump(step);
-        clock.apply_member_offsets(members, None);
+        clock.correct_from_member_clocks(members, None);
         assert_eq!(clock.record_reading(time_at(step), Duration::from_secs(60)), time_at(expected), "{what}");
         assert_eq!(clock.status().machine_ahead, step - expected, "{what}");
     }
@@ -54,7 +54,7 @@ fn at_the_start_the_earlier_time_counts_unless_the_store_has_a_later_one() {
         let mut clock = ClockCorrection::default();
         clock.record_reading(time_at(0), Duration::ZERO);
         assert!(clock.status().unconfirmed);
-        clock.apply_member_offsets(&[members; 3], stored.map(time_at));
+        clock.correct_from_member_clocks(&[members; 3], stored.map(time_at));
         assert_eq!(clock.record_reading(time_at(0), Duration::ZERO), time_at(expected), "{members} {stored:?}");
         assert!(!clock.status().unconfirmed);
     }
@@ -64,7 +64,7 @@ fn at_the_start_the_earlier_time_counts_unless_the_store_has_a_later_one() {
 fn times_recorded_between_a_suspension_and_its_confirmation_are_moved_forward() {
     let mut clock = clock_after_jump(HOUR);
     clock.record_reading(time_at(HOUR + 2), Duration::from_secs(62));
-    clock.apply_member_offsets(&[HOUR], None);
+    clock.correct_from_member_clocks(&[HOUR], None);
     let status = clock.status();
     assert_eq!(
         (status.corrected_time(time_at(-1)), status.corrected_time(time_at(1))),
@@ -75,10 +75,10 @@ fn times_recorded_between_a_suspension_and_its_confirmation_are_moved_forward() 
 #[test]
 fn the_members_are_asked_again_while_they_are_silent_and_while_a_correction_lasts() {
     let mut clock = clock_after_jump(HOUR);
-    clock.apply_member_offsets(&[], None);
-    assert_eq!(clock.due_check(), Some(ClockCheck::Repeated));
-    clock.apply_member_offsets(&[0], None);
-    assert_eq!(clock.due_check(), None);
+    clock.correct_from_member_clocks(&[], None);
+    assert_eq!(clock.due_clock_comparison(), Some(ClockCheck::Repeated));
+    clock.correct_from_member_clocks(&[0], None);
+    assert_eq!(clock.due_clock_comparison(), None);
     clock.record_reading(time_at(HOUR + 600), Duration::from_secs(660));
-    assert_eq!(clock.due_check(), Some(ClockCheck::Repeated));
+    assert_eq!(clock.due_clock_comparison(), Some(ClockCheck::Repeated));
 }

@@ -101,8 +101,8 @@ impl CacheFixture {
     /// Loads the episodes, compares them with a read of all rows, and returns their number and the rows read.
     async fn load_and_compare(&self, since: u64) -> (usize, u64) {
         let before = (self.rows_read)();
-        let cached = self.leader.load_episodes(time_at(since)).await.expect("reads");
-        assert_eq!(cached, self.uncached.load_episodes(time_at(since)).await.expect("reads"));
+        let cached = self.leader.load_alert_episodes(time_at(since)).await.expect("reads");
+        assert_eq!(cached, self.uncached.load_alert_episodes(time_at(since)).await.expect("reads"));
         (cached.len(), (self.rows_read)() - before)
     }
 }
@@ -218,7 +218,7 @@ async fn a_concurrent_write_is_seen_whole_or_not_at_all() {
         };
         let read = async {
             loop {
-                let episodes = lab.leader.load_episodes(time_at(0)).await.expect("reads");
+                let episodes = lab.leader.load_alert_episodes(time_at(0)).await.expect("reads");
                 assert_eq!(episodes.iter().filter(|episode| episode.is_firing()).count(), 1);
                 if episodes.len() as u64 > DELIVERIES {
                     break;

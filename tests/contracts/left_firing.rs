@@ -22,7 +22,7 @@ async fn a_newer_episode_ends_an_older_one_that_was_left_firing() {
     let listed = ListedAlert { episode: fires(0), updated_at: lab.ports.now(), suppressed: false };
     lab.store.sync_active_alerts(vec![listed], Vec::new(), lab.ports.now()).await.expect("stored");
     let ends = async || -> Vec<Option<Time>> {
-        let all = lab.store.load_episodes(Time::UNIX_EPOCH).await.expect("read");
+        let all = lab.store.load_alert_episodes(Time::UNIX_EPOCH).await.expect("read");
         all.iter().map(|episode| episode.ends_at).collect()
     };
     assert_eq!(ends().await, [None, None]);

@@ -80,7 +80,7 @@ fn is_fenced<T: std::fmt::Debug>(result: Result<T, PortError>) -> bool {
 async fn wait_for_lease(fleet: &PostgresFleet, cluster: &ClusterName) -> (Arc<dyn Lease>, Duration) {
     let began = Instant::now();
     loop {
-        if let Some(lease) = fleet.leases().try_acquire(cluster).await.expect("answers") {
+        if let Some(lease) = fleet.leases().try_acquire_lease(cluster).await.expect("answers") {
             return (lease, began.elapsed());
         }
         assert!(began.elapsed() < Duration::from_secs(60), "nobody renews it, and it does not become free");
@@ -101,7 +101,7 @@ async fn writes_of_a_former_lease_holder_are_refused_and_leave_no_trace() {
     )
     .await
     .expect("holds it");
-    assert!(second.leases().try_acquire(&cluster).await.expect("answers").is_none(), "somebody has it");
+    assert!(second.leases().try_acquire_lease(&cluster).await.expect("answers").is_none(), "somebody has it");
     let (now_its, _) = wait_for_lease(&second, &cluster).await;
     assert_eq!(now_its.fencing_token().expect("good").term, 2);
     assert_eq!(
@@ -143,7 +143,7 @@ async fn writes_of_a_former_lease_holder_are_refused_and_leave_no_trace() {
         assert!(is_fenced(past.ticket_board().add_comment(&key, CaseId(1), "words").await));
         // Ingesting alerts needs no lease.
         past.ingest_alerts(vec![alert_episode("a", None)]).await.expect("stores");
-        past.save_unreadable(b"?", "no JSON", FixedStoreClock.now()).await.expect("stores");
+        past.save_unreadable_alert_delivery(b"?", "no JSON", FixedStoreClock.now()).await.expect("stores");
     }
     let store = second.cluster_store(&cluster, now_its, fixed_clock()).expect("has a name");
     assert_eq!(store.read_journal(None, 0, 9).await.expect("reads").len(), 1);
@@ -159,12 +159,15 @@ async fn a_lease_goes_on_while_it_is_renewed_and_is_free_at_once_when_given_up()
     let (database, cluster) = (shared_database(), unique_cluster_name());
     let (first, second) =
         (database.connect_instance(Duration::from_secs(3)).await, database.connect_instance(LONG_LEASE).await);
-    let lease = first.leases().try_acquire(&cluster).await.expect("answers").expect("is free");
-    assert!(first.leases().try_acquire(&cluster).await.expect("answers").is_none(), "not even oneself takes it twice");
+    let lease = first.leases().try_acquire_lease(&cluster).await.expect("answers").expect("is free");
+    assert!(
+        first.leases().try_acquire_lease(&cluster).await.expect("answers").is_none(),
+        "not even oneself takes it twice"
+    );
     for _ in 0..8 {
         tokio::time::sleep(Duration::from_millis(500)).await;
         assert_eq!(lease.renew().await, Ok(RenewalResult::Held));
-        assert!(second.leases().try_acquire(&cluster).await.expect("answers").is_none(), "somebody has it");
+        assert!(second.leases().try_acquire_lease(&cluster).await.expect("answers").is_none(), "somebody has it");
     }
     lease.release_lease().await.expect("answers");
     assert_eq!(lease.time_left(), Duration::ZERO);
@@ -206,10 +209,10 @@ async fn clusters_do_not_see_each_other() {
     .expect("holds it");
     let nothing = other.load_state().await.expect("loads");
     assert_eq!((nothing.told.len(), nothing.next_case), (0, 1));
-    assert!(other.load_episodes(Time::MIN).await.expect("reads").is_empty());
+    assert!(other.load_alert_episodes(Time::MIN).await.expect("reads").is_empty());
     assert!(other.read_journal(None, 0, 9).await.expect("reads").is_empty());
     assert_eq!(
-        one.load_episodes(Time::MIN).await.expect("reads")[..],
+        one.load_alert_episodes(Time::MIN).await.expect("reads")[..],
         [alert_episode("a", None)],
         "every character came back"
     );
@@ -239,7 +242,7 @@ async fn two_instances_ingest_the_same_deliveries_concurrently() {
         let count = one.await.expect("ends").expect("is stored");
         (new, known) = (new + count.new, known + count.known);
     }
-    let stored = first.load_episodes(Time::MIN).await.expect("reads").len();
+    let stored = first.load_alert_episodes(Time::MIN).await.expect("reads").len();
     assert_eq!((new, new + known), (stored, 40 * 20), "each is new once");
 }
 
@@ -250,7 +253,7 @@ async fn the_loop_is_woken_for_what_is_new_and_for_nothing_else() {
     let store = fleet.cluster_store(&cluster, Arc::new(NoLease), fixed_clock()).expect("has a name");
     let wakes = async || {
         let of = [cluster.clone(), unique_cluster_name()];
-        fleet.wake_counts(&of).await.expect("reads").get(&cluster).copied().unwrap_or_default()
+        fleet.wake_counts_by_cluster(&of).await.expect("reads").get(&cluster).copied().unwrap_or_default()
     };
     assert_eq!(wakes().await, 0);
     store.ingest_alerts(vec![alert_episode("a", None)]).await.expect("stores");
@@ -281,7 +284,7 @@ async fn concurrent_claims_are_granted_up_to_the_number_of_budget_slots() {
         for _ in 0..4 {
             let (cluster, fleet, budget) = (unique_cluster_name(), fleet.clone(), budget.clone());
             running.push(tokio::spawn(async move {
-                let lease = fleet.leases().try_acquire(&cluster).await.expect("answers").expect("is free");
+                let lease = fleet.leases().try_acquire_lease(&cluster).await.expect("answers").expect("is free");
                 let place = BudgetSlot {
                     budget: budget.as_str().into(),
                     cluster,
@@ -361,7 +364,7 @@ async fn concurrent_starts_create_the_schema_once_and_respect_a_newer_one() {
     assert!(matches!(&result, Err(StoreError::NewerDatabase { .. })), "{result:?}");
     assert!(lease.renew().await.is_err_and(|why| why.to_string().contains("newer pitlane")));
     assert_eq!(lease.time_left(), Duration::ZERO, "whoever knows the tables leads now");
-    assert!(fleets[1].leases().try_acquire(&cluster).await.is_err());
+    assert!(fleets[1].leases().try_acquire_lease(&cluster).await.is_err());
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -450,7 +453,7 @@ async fn a_row_that_somebody_changed_is_refused_and_named() {
     }
     let store =
         changed("UPDATE episodes SET starts_at = replace(starts_at, '10:', '11:') WHERE fingerprint = 'a'").await;
-    assert!(store.load_episodes(Time::MIN).await.is_err_and(|why| why.to_string().contains("alert a")));
+    assert!(store.load_alert_episodes(Time::MIN).await.is_err_and(|why| why.to_string().contains("alert a")));
     for (statement, want) in [
         ("UPDATE journal SET doc = replace(doc, '\"x\"', '\"z\"') WHERE seq = 1", "entry 1"),
         ("DELETE FROM journal WHERE seq = 2", "entry 1: it is the last one"),
@@ -478,7 +481,10 @@ async fn an_import_does_not_overwrite_an_existing_cluster() {
     inbox.ingest_alerts(vec![alert_episode("a", None)]).await.expect("stores");
     let result = fleet.import_cluster(dir.path(), &other, "x").await;
     assert!(matches!(&result, Err(StoreError::ClusterExists { .. })), "{result:?}");
-    assert!(fleet.leases().try_acquire(&other).await.expect("answers").is_some(), "nothing of the attempt stayed");
+    assert!(
+        fleet.leases().try_acquire_lease(&other).await.expect("answers").is_some(),
+        "nothing of the attempt stayed"
+    );
     let open =
         pitlane::adapters::store::open_store(dir.path(), fixed_clock()).expect("is not marked, and nobody holds it");
     let result = fleet.import_cluster(dir.path(), &unique_cluster_name(), "x").await;

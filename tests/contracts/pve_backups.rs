@@ -34,7 +34,7 @@ async fn a_backup_list_for_recovery_may_take_longer_than_a_poll() {
     let list = |survey: NodeSurvey| survey.stores.last_value().expect("storages")["a-pbs"].backups.clone();
     let in_a_poll = list(pve.survey_node(&"pve1".into(), &BTreeSet::new()).await);
     assert!(matches!(in_a_poll, Seen::Unknown { why: PortError::TooSlow(_) }), "{in_a_poll:?}");
-    let for_recovery = list(pve.survey_node_slowly(&"pve1".into(), &BTreeSet::new()).await);
+    let for_recovery = list(pve.survey_node_with_long_timeout(&"pve1".into(), &BTreeSet::new()).await);
     assert_eq!(for_recovery.last_value(), Some(&Vec::new()), "{for_recovery:?}");
 }
 

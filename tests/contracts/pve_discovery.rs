@@ -69,7 +69,7 @@ async fn a_found_member_with_a_pin_of_its_own_answers_while_the_first_is_out() {
     let pinned = DiscoveryTrust::Pinned([("pve2".into(), vec![two.fingerprint])].into());
     let pve = adapter_for(&one, pinned);
     assert_eq!(poll_avoiding_pve1(&pve).await, Some("pve2".into()));
-    assert!(pve.skipped_members().is_empty());
+    assert!(pve.skip_reasons_by_member().is_empty());
 }
 
 #[tokio::test]
@@ -91,7 +91,7 @@ async fn an_untrusted_member_is_reported_and_never_called() {
     let pve = adapter_for(&one, DiscoveryTrust::Nobody);
     assert_eq!(poll_avoiding_pve1(&pve).await, None);
     assert!(two.received_requests().is_empty());
-    let skipped = pve.skipped_members();
+    let skipped = pve.skip_reasons_by_member();
     assert!(skipped[&NodeName::from("pve2")].contains("whom to believe"), "{skipped:?}");
 }
 

@@ -67,7 +67,9 @@ fn the_simulation_refuses_with_the_recorded_messages() {
         let script = script::parse_story_script(&format!("nodes 3\nvm 101 on pve1\n{lines}")).expect("a script");
         let (world, guest, target) =
             (build_cluster_and_rules(&script).expect("a setting").0, GuestId(101), NodeName::from("pve2"));
-        let refusal = world.start_refusal(guest, &target).or_else(|| world.migration_refusal(guest, &target));
+        let refusal = world
+            .guest_start_refusal_message(guest, &target)
+            .or_else(|| world.migration_refusal_message(guest, &target));
         assert!(refusal.as_ref().is_some_and(|refusal| refusal.contains(message)), "{recording}: {refusal:?}");
     }
 }

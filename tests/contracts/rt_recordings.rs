@@ -110,7 +110,7 @@ async fn replay_exchange(file: &str, method: &str, path: &str, status: Value, bo
     };
     let paper = sample_work_order();
     let said = match kind.as_str() {
-        "GET rt" => desk.check_configuration().await.join("; "),
+        "GET rt" => desk.find_configuration_problems().await.join("; "),
         "GET tickets" | "POST tickets" => describe_result(
             desk.find_tickets(&id, SearchScope::FieldAndTitle)
                 .await

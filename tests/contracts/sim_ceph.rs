@@ -23,7 +23,7 @@ fn fake_ceph_client(lab: &ApiLab, folder: &tempfile::TempDir) -> CephClient {
     let tool = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("tests/lab/bin/sim-tool");
     let program = folder.path().join("ceph");
     symlink(tool, &program).expect("linked");
-    lab.api.write_member_root(&NodeName::from("pve2"), folder.path()).expect("written");
+    lab.api.write_member_state_files(&NodeName::from("pve2"), folder.path()).expect("written");
     let keyring = folder.path().join("keyring");
     std::fs::write(&keyring, "[client.pitlane]\n").expect("written");
     let program = CephProgram { program, conf: "/etc/ceph/ceph.conf".into(), keyring, name: "client.pitlane".into() };

@@ -66,7 +66,7 @@ fn a_start_is_refused_to_the_api_to_root_and_to_ha() {
                 let builder = SimCluster::builder(3).with_change(|built| *built = world.clone());
                 world = builder
                     .with_ha_guests(&[101])
-                    .with_node_rule("two", &[101], &[("pve1", 0), ("pve2", 0)], true)
+                    .with_node_affinity_rule("two", &[101], &[("pve1", 0), ("pve2", 0)], true)
                     .build();
             }
             world.node_dies(&"pve1".into());
@@ -89,7 +89,7 @@ fn a_start_is_refused_to_the_api_to_root_and_to_ha() {
 fn a_refused_migration_leaves_the_guest_running() {
     for (lines, message) in MIGRATION_CASES {
         let mut world = cluster_from_script(lines);
-        assert_eq!(world.migration_refusal(GUEST, &"pve2".into()).is_some(), message.is_some(), "{lines}");
+        assert_eq!(world.migration_refusal_message(GUEST, &"pve2".into()).is_some(), message.is_some(), "{lines}");
         migrate_to_pve2(&mut world);
         let guest = &world.guests[&GUEST];
         assert!(guest.is_active(), "{lines}");
@@ -130,7 +130,7 @@ fn a_node_runs_out_of_memory_by_real_use_and_not_by_its_cache() {
 #[test]
 fn a_storage_can_be_lost_by_a_reboot() {
     let mut world = cluster_from_script("storage ceph-vm dies at-boot on pve1");
-    assert_eq!(world.start_refusal(GUEST, &"pve1".into()), None);
+    assert_eq!(world.guest_start_refusal_message(GUEST, &"pve1".into()), None);
     world.node_dies(&"pve1".into());
     world.node_boots(&"pve1".into());
     world.advance_secs(90);
@@ -142,7 +142,7 @@ fn a_failed_storage_is_listed_as_available_for_five_minutes() {
     let (mut world, node) = (cluster_from_script("storage ceph-vm fails on pve2"), NodeName::from("pve2"));
     for (secs, listed_inactive) in [(290, false), (20, true)] {
         world.advance_secs(secs);
-        assert!(world.start_refusal(GUEST, &node).is_some());
+        assert!(world.guest_start_refusal_message(GUEST, &node).is_some());
         assert_eq!(world.cluster_snapshot(&"pve1".into()).nodes[&node].storages["ceph-vm"].inactive, listed_inactive);
     }
 }

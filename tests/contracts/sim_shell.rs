@@ -39,7 +39,7 @@ struct MemberShell {
 impl MemberShell {
     fn new(lab: &ApiLab, name: &str) -> Self {
         let root = tempfile::tempdir().expect("a directory");
-        lab.api.write_member_root(&NodeName::from(name), root.path()).expect("written");
+        lab.api.write_member_state_files(&NodeName::from(name), root.path()).expect("written");
         Self { root }
     }
 

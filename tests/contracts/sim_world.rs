@@ -46,8 +46,8 @@ pub fn recorded_cluster() -> SimCluster {
             stopped(guest);
         })
         .with_ha_guests(&[101, 106, 107])
-        .with_node_rule("db-nodes", &[101], &[("pve1", 2), ("pve2", 1)], true)
-        .with_guest_rule("apps-apart", AffinityKind::Apart, &[106, 107])
+        .with_node_affinity_rule("db-nodes", &[101], &[("pve1", 2), ("pve2", 1)], true)
+        .with_guest_affinity_rule("apps-apart", AffinityKind::Apart, &[106, 107])
         .with_ceph(1)
         .with_change(add_backups_and_replication)
         .build()

@@ -226,7 +226,7 @@ async fn apply_operation<S: StorePort + NoticeOutbox>(store: &S, operation: &Sto
 /// Runs every query of the store and returns the results as one string.
 async fn dump_store<S: StorePort + ArchivePort + NoticeOutbox>(store: &S) -> String {
     let state = store.load_state().await.expect("loads");
-    let episodes = store.load_episodes(time_at(4)).await.expect("reads");
+    let episodes = store.load_alert_episodes(time_at(4)).await.expect("reads");
     let cases = store.list_cases(2).await.expect("reads");
     let journal = store.read_journal(None, 1, 5).await.expect("reads");
     let case_journal = store.read_journal(Some(CaseId(1)), 0, 9).await.expect("reads");
@@ -387,7 +387,7 @@ async fn the_polled_alert_list_overrides_webhooks() {
             vec![ListedAlert { episode: sample_episode(1, 0, None), updated_at: time_at(updated), suppressed: true }]
         };
         let key = sample_episode(1, 0, None).key();
-        let ends = async || store.load_episodes(time_at(0)).await.expect("reads").first().map(|e| e.ends_at);
+        let ends = async || store.load_alert_episodes(time_at(0)).await.expect("reads").first().map(|e| e.ends_at);
         let result = store.sync_active_alerts(listed(1), Vec::new(), time_at(1)).await.expect("stores");
         assert_eq!((result.new, result.resolved, result.known), (1, 0, 0), "listed, and never delivered");
         assert_eq!(ends().await, Some(None));
@@ -422,7 +422,7 @@ async fn one_label_set_has_one_alert_at_a_time() {
         let tell = async |reported: &[(u8, u8, Option<u8>)]| {
             let reported = reported.iter().map(|(alert, start, end)| sample_episode(*alert, *start, *end)).collect();
             store.ingest_alerts(reported).await.expect("stores");
-            let all = store.load_episodes(time_at(0)).await.expect("reads");
+            let all = store.load_alert_episodes(time_at(0)).await.expect("reads");
             // An end that is inferred from a later start is offset by one nanosecond, so compare whole seconds.
             let second = |end: Time| Time::from_second(end.as_second()).expect("in range");
             all.iter().map(|one| (one.starts_at, one.ends_at.map(second))).collect::<Vec<_>>()

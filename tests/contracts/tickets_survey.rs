@@ -51,7 +51,7 @@ async fn run_survey(
         requestor: None,
         statuses,
     };
-    let report = new_ticket_adapter(RequestTracker::new(config).expect("a good configuration")).check_setup().await;
+    let report = new_ticket_adapter(RequestTracker::new(config).expect("a good configuration")).diagnose_setup().await;
     let heard = server.requests.lock().expect("unhurt");
     assert!(heard.iter().all(|one| one.method == "GET"), "it reads, and no more: {heard:?}");
     report

@@ -288,7 +288,7 @@ async fn a_work_order_is_opened_commented_reopened_and_closed() {
         let last = fixture.stored_tickets()[0].comments.last().cloned().unwrap_or_default();
         assert!(last.contains("Closed: returned."), "{name}: {last}");
         assert_eq!(fixture.tickets.lock().expect("unhurt").open_sessions, 0, "{name}: sessions stay open");
-        assert!(tickets.check_configuration().await.is_empty(), "{name}");
+        assert!(tickets.find_configuration_problems().await.is_empty(), "{name}");
     }
 }
 
@@ -325,7 +325,7 @@ async fn a_refusal_is_reported_with_the_systems_own_message() {
         let auth_error = |doing: &str| setup.auth_error.replace("{}", doing);
         assert_eq!(result, PortError::Refused(auth_error("searching for the ticket")), "{name}");
         assert_eq!(
-            new_ticket_adapter(fixture.new_client()).check_configuration().await.first(),
+            new_ticket_adapter(fixture.new_client()).find_configuration_problems().await.first(),
             Some(&auth_error("a check")),
             "{name}"
         );

@@ -28,7 +28,7 @@ fn webhook_body(alerts: &[String]) -> String {
 }
 
 async fn count_episodes(store: &store::SqliteStore) -> usize {
-    store.load_episodes(Time::UNIX_EPOCH).await.expect("reads").len()
+    store.load_alert_episodes(Time::UNIX_EPOCH).await.expect("reads").len()
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -230,7 +230,7 @@ fn what_was_acknowledged_survives_kill_9() {
     let runtime = tokio::runtime::Runtime::new().expect("starts");
     let found: BTreeSet<String> = runtime.block_on(async {
         let store = store::open_store(dir.path(), std::sync::Arc::new(TestWallClock)).expect("opens after kill -9");
-        let episodes = store.load_episodes(Time::UNIX_EPOCH).await.expect("reads");
+        let episodes = store.load_alert_episodes(Time::UNIX_EPOCH).await.expect("reads");
         episodes.iter().map(|episode| episode.fingerprint.to_string()).collect()
     });
     let lost: Vec<&String> = acknowledged.difference(&found).collect();

@@ -99,7 +99,7 @@ pub async fn check_ceph_view(ceph: &CephClient) {
     assert_eq!(of_node2, [2, 3]);
     assert_eq!(view.hosts.len(), 3, "each host by what its OSDs say: {:?}", view.hosts);
     assert!(view.hosts.iter().all(|(node, host)| node.0 == host.0), "{:?}", view.hosts);
-    assert_eq!(view.unmatched_hosts().len(), 0);
+    assert_eq!(view.crush_hosts_without_member().len(), 0);
     assert!(view.active_mgr.is_some() && view.standby_mgrs.len() == 1, "{view:?}");
     assert!(!view.pgs.is_empty() && view.unclean_pg_counts_by_state().is_empty(), "{:?}", view.pgs);
     let pool = view.pools.iter().find(|p| p.name == "lab").expect("the lab's pool");

@@ -32,7 +32,7 @@ impl HelperLabs {
             .expect("our own directory");
         let up = |member: &&'static str| {
             let root = site.path(&format!("root-{member}"));
-            site.api.write_member_root(&NodeName::from(*member), &root).expect("our own directory");
+            site.api.write_member_state_files(&NodeName::from(*member), &root).expect("our own directory");
             let (bin, root) = (bin.display().to_string(), root.display().to_string());
             (*member, LabEnvironment::start("sshd-lab", &["--bin", &bin, "--root", &root]))
         };
@@ -87,7 +87,7 @@ impl HelperLabs {
 /// program.
 pub fn set_up_simulated_ceph(site: &TestSite, member: &str) -> String {
     let folder = site.path("ceph");
-    site.api.write_member_root(&NodeName::from(member), &folder).expect("our own directory");
+    site.api.write_member_state_files(&NodeName::from(member), &folder).expect("our own directory");
     let program = folder.join("ceph");
     symlink(sim_tool_path("sim-tool"), &program).expect("our own directory");
     site.write_file("ceph/keyring", "[client.pitlane]\n");

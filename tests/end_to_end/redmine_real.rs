@@ -79,7 +79,7 @@ async fn a_real_redmine_holds_the_contract() {
     let _ = rustls::crypto::ring::default_provider().install_default();
     let lab = tokio::task::spawn_blocking(|| LabEnvironment::start("redmine-lab", &[])).await.expect("Redmine is up");
     let config = redmine_config(&lab);
-    assert_eq!(new_ticket_adapter(&config).check_configuration().await, Vec::<String>::new());
+    assert_eq!(new_ticket_adapter(&config).find_configuration_problems().await, Vec::<String>::new());
     let order = WorkOrder {
         node: NodeName::from("pve2"),
         title: "pve2: FAN3 \"failing\" & <flapping>".into(),

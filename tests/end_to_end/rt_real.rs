@@ -134,7 +134,7 @@ async fn a_real_request_tracker_holds_the_contract() {
     let (url, wakes) = start_ticket_hook().await;
     let lab = tokio::task::spawn_blocking(move || LabEnvironment::start("rt-lab", &["--hook", &url])).await;
     let rt = RtFixture { lab: lab.expect("RT is up"), http: reqwest::Client::new() };
-    assert_eq!(rt.new_adapter().check_configuration().await, Vec::<String>::new());
+    assert_eq!(rt.new_adapter().find_configuration_problems().await, Vec::<String>::new());
 
     check_concurrent_creates(&rt).await;
     check_concurrent_creates_without_unique_field(&rt).await;
@@ -241,10 +241,10 @@ async fn check_misconfiguration_is_reported(rt: &RtFixture) {
     ] {
         let said = open_work_order(&adapter_with_config(config.clone()), 4).await.expect_err(expected);
         assert!(said.message().contains(expected), "{said}");
-        let report = adapter_with_config(config).check_configuration().await;
+        let report = adapter_with_config(config).find_configuration_problems().await;
         assert!(report.iter().any(|line| line.contains(expected)), "{report:?}");
     }
-    let report = rt.new_adapter().check_setup().await;
+    let report = rt.new_adapter().diagnose_setup().await;
     assert_eq!(report.problems, Vec::<String>::new());
     assert!(
         report.confirmed.iter().any(|line| line.contains("queue Hardware has the lifecycle default")),
@@ -254,7 +254,7 @@ async fn check_misconfiguration_is_reported(rt: &RtFixture) {
         done: vec!["erledigt".into(), "resolved".into()],
         ..TicketStatusNames::request_tracker_defaults()
     };
-    let report = adapter_with_config(RtConfig { statuses: strange, ..rt.rt_config() }).check_setup().await;
+    let report = adapter_with_config(RtConfig { statuses: strange, ..rt.rt_config() }).diagnose_setup().await;
     assert!(report.problems.iter().any(|line| line.contains("statuses.done names \"erledigt\"")), "{report:?}");
     assert!(rt.tickets_of_case(4).await.is_empty());
 }

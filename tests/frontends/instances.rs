@@ -134,7 +134,7 @@ fn a_state_directory_moves_into_the_database_once() {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("starts");
     runtime.block_on(async {
         let store = store::open_store(&dir.path().join("state"), Arc::new(RealClock)).expect("opens");
-        store.save_unreadable(b"?", "no JSON", RealClock.now()).await.expect("stores");
+        store.save_unreadable_alert_delivery(b"?", "no JSON", RealClock.now()).await.expect("stores");
     });
     let ask = |args: &[&str]| run_pitlane(dir.path(), &[&["--config", "pitlane.yaml"], args].concat());
     let (code, out, err) = ask(&["store", "migrate"]);

@@ -68,7 +68,7 @@ async fn check_records_table(store: &dyn RecordPort) {
         (RecordFilter::Pending, &["a-b/1", "a/2"]),
         (RecordFilter::Key("b/1".into()), &[]),
     ] {
-        assert_eq!(store.read_documents("test", select).await.expect("read"), expected);
+        assert_eq!(store.read_records_as_json("test", select).await.expect("read"), expected);
     }
 }
 

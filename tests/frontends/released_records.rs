@@ -146,7 +146,7 @@ async fn read_all_records(store: &dyn RecordPort, lost: &mut Vec<String>) -> Str
 /// Checks that each record of kind `R` parses and loses no field when it is serialized again. Returns the kind and its
 /// count, if there are any.
 async fn read_records<R: Record>(store: &dyn RecordPort, lost: &mut Vec<String>) -> Option<String> {
-    let documents = store.read_documents(R::KIND, RecordFilter::All).await.expect(R::KIND);
+    let documents = store.read_records_as_json(R::KIND, RecordFilter::All).await.expect(R::KIND);
     for document in &documents {
         let record = R::from_json(document.as_bytes()).expect(R::KIND);
         let (then, now) = (serde_json::from_str(document), record.to_json_value());

@@ -89,6 +89,6 @@ pub async fn open_store_as_leader(
     cluster: &ClusterName,
     clock: Arc<dyn Clock>,
 ) -> (PostgresStore, Arc<dyn Lease>) {
-    let lease = fleet.leases().try_acquire(cluster).await.expect("answers").expect("is free");
+    let lease = fleet.leases().try_acquire_lease(cluster).await.expect("answers").expect("is free");
     (fleet.cluster_store(cluster, lease.clone(), clock).expect("has a name"), lease)
 }

@@ -37,7 +37,7 @@ impl Clock for ProcessClock {
         self.corrected.monotonic_elapsed()
     }
 
-    fn as_corrected(&self) -> Option<&CorrectedClock> {
+    fn as_corrected_clock(&self) -> Option<&CorrectedClock> {
         Some(&self.corrected)
     }
 }

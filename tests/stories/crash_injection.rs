@@ -116,8 +116,12 @@ impl PvePort for CrashingPorts {
         PvePort::observe_cluster(&self.ports, nodes, guests, avoid).await
     }
 
-    async fn read_clock_offsets(&self, avoid: &BTreeSet<NodeName>, within: std::time::Duration) -> Vec<i64> {
-        self.ports.read_clock_offsets(avoid, within).await
+    async fn read_member_clock_offsets_secs(
+        &self,
+        avoid: &BTreeSet<NodeName>,
+        within: std::time::Duration,
+    ) -> Vec<i64> {
+        self.ports.read_member_clock_offsets_secs(avoid, within).await
     }
 
     async fn read_inventory(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> Seen<PartInventory> {
@@ -128,8 +132,8 @@ impl PvePort for CrashingPorts {
         PvePort::survey_node(&self.ports, node, avoid).await
     }
 
-    async fn survey_node_slowly(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> NodeSurvey {
-        self.ports.survey_node_slowly(node, avoid).await
+    async fn survey_node_with_long_timeout(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> NodeSurvey {
+        self.ports.survey_node_with_long_timeout(node, avoid).await
     }
 
     async fn read_guest_setup(
@@ -369,8 +373,8 @@ impl StorePort for CrashingPorts {
         self.store.read_change_counter().await
     }
 
-    async fn load_episodes(&self, since: Time) -> Result<AlertEpisodes, PortError> {
-        self.store.load_episodes(since).await
+    async fn load_alert_episodes(&self, since: Time) -> Result<AlertEpisodes, PortError> {
+        self.store.load_alert_episodes(since).await
     }
 
     async fn commit_decision(&self, decision: &TurnDecision, at: Time) -> Result<(), CommitError> {
@@ -407,8 +411,8 @@ impl StorePort for CrashingPorts {
         self.with_crash_points(self.store.sync_active_alerts(listed, gone, at)).await
     }
 
-    async fn save_unreadable(&self, body: &[u8], why: &str, at: Time) -> Result<(), PortError> {
-        self.store.save_unreadable(body, why, at).await
+    async fn save_unreadable_alert_delivery(&self, body: &[u8], why: &str, at: Time) -> Result<(), PortError> {
+        self.store.save_unreadable_alert_delivery(body, why, at).await
     }
 
     async fn save_measurements(&self, measured: Vec<MeasuredMigration>) -> Result<(), PortError> {
@@ -430,8 +434,8 @@ impl StorePort for CrashingPorts {
 
 #[async_trait]
 impl RecordPort for CrashingPorts {
-    async fn read_documents(&self, kind: &'static str, select: RecordFilter) -> Result<Vec<String>, PortError> {
-        self.store.read_documents(kind, select).await
+    async fn read_records_as_json(&self, kind: &'static str, select: RecordFilter) -> Result<Vec<String>, PortError> {
+        self.store.read_records_as_json(kind, select).await
     }
 
     async fn write_records(&self, writes: Vec<RecordWrite>) -> Result<(), PortError> {

@@ -103,8 +103,8 @@ pub fn apply_external_event(world: &mut SimCluster, words: &[&str]) -> Result<()
         }
         // Offsets the clock of pitlane's machine only.
         ["our-clock", secs] => world.machine_clock = secs.parse().map_err(|_| "seconds?")?,
-        ["human", "disarms"] => world.human_arms_ha(OnOff::Off),
-        ["human", "arms"] => world.human_arms_ha(OnOff::On),
+        ["human", "disarms"] => world.human_arms_or_disarms_ha(OnOff::Off),
+        ["human", "arms"] => world.human_arms_or_disarms_ha(OnOff::On),
         ["human", "starts", id] => world.human_starts_guest(guest(id)?),
         ["human", "stops", id] => world.human_stops_guest(guest(id)?),
         ["human", "moves", id, "to", node] => {
@@ -134,7 +134,7 @@ pub fn apply_external_event(world: &mut SimCluster, words: &[&str]) -> Result<()
             world.injected_failures.ended_tasks_missing = *to == "missing"
         }
         ["hook", id, to @ ("missing" | "there"), "on", node] => {
-            world.set_hook_missing(guest(id)?, &(*node).into(), *to == "missing");
+            world.set_hook_script_missing(guest(id)?, &(*node).into(), *to == "missing");
         }
         ["unlisted", id] => drop(world.unlisted.insert(guest(id)?)),
         ["listed", id] => drop(world.unlisted.remove(&guest(id)?)),

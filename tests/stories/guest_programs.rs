@@ -5,7 +5,7 @@
 //!   `tpmstate0`.
 
 use pitlane::model::ids::{GuestId, NodeName};
-use pitlane::model::observed::{GuestDisk, GuestKind, storage_of};
+use pitlane::model::observed::{GuestDisk, GuestKind, storage_name_of_volume};
 use pitlane::sim::SimCluster;
 use pitlane::sim::world::volumes::CLOUDINIT_DRIVE;
 use pitlane::sim::world::{GIB, SimActor, SimGuest, SimMigrateCall};
@@ -47,7 +47,7 @@ pub fn run_guest_command(line: &str, id: GuestId, host: &NodeName, world: &mut S
         }
         ["test", "-e", _, "||", "pvesm", "free", volume] => {
             if guest.is_none() {
-                free_cloudinit(world, id, host, storage_of(volume));
+                free_cloudinit(world, id, host, storage_name_of_volume(volume));
             }
             true
         }
@@ -93,9 +93,9 @@ fn set_guest_option(world: &mut SimCluster, id: GuestId, option: &str, value: &s
         ("protection", _) => guest.volumes.protected = value == "1",
         (_, "none") => guest.local_cdrom = None,
         (CLOUDINIT_DRIVE, _) => {
-            let new = format!("{}:vm-{id}-cloudinit", storage_of(volume));
+            let new = format!("{}:vm-{id}-cloudinit", storage_name_of_volume(volume));
             (guest.cloudinit, guest.volumes.shared_cloudinit) =
-                if storage_of(volume) == SHARED_STORAGE { (None, Some(new)) } else { (Some(new), None) };
+                if storage_name_of_volume(volume) == SHARED_STORAGE { (None, Some(new)) } else { (Some(new), None) };
         }
         _ if is_forbidden || key == "rootfs" => return false,
         _ => {
@@ -103,7 +103,7 @@ fn set_guest_option(world: &mut SimCluster, id: GuestId, option: &str, value: &s
                 guest.local_disks.remove(&old.volume);
                 guest.volumes.unused.insert(old.volume);
             }
-            if option != "--delete" && storage_of(volume) != SHARED_STORAGE {
+            if option != "--delete" && storage_name_of_volume(volume) != SHARED_STORAGE {
                 guest.local_disks.insert(volume.to_owned(), GIB);
                 guest.volumes.keys.insert(volume.to_owned(), key.to_owned());
                 guest.volumes.unused.remove(volume);
@@ -120,7 +120,7 @@ fn guest_disks(world: &SimCluster, id: GuestId) -> Vec<GuestDisk> {
 fn free_cloudinit(world: &mut SimCluster, id: GuestId, host: &NodeName, storage: &str) {
     for guest in [world.guests.get_mut(&id), world.parked.get_mut(&id)].into_iter().flatten() {
         let is_freed = |node: &NodeName, volume: &str| {
-            storage_of(volume) == storage && (storage == SHARED_STORAGE || node == host)
+            storage_name_of_volume(volume) == storage && (storage == SHARED_STORAGE || node == host)
         };
         guest.volumes.old_cloudinit.retain(|(node, volume)| !is_freed(node, volume));
     }
@@ -160,8 +160,9 @@ pub fn restore_guest(world: &mut SimCluster, id: GuestId, node: &NodeName, stora
     let Some(mut guest) = world.parked.get(&id).cloned().filter(|_| !world.guests.contains_key(&id)) else {
         return false;
     };
-    let is_in_the_way =
-        |(at, volume): &(NodeName, String)| storage_of(volume) == storage && (storage == SHARED_STORAGE || at == node);
+    let is_in_the_way = |(at, volume): &(NodeName, String)| {
+        storage_name_of_volume(volume) == storage && (storage == SHARED_STORAGE || at == node)
+    };
     if guest.cloudinit_key_and_volume().is_some() && guest.volumes.old_cloudinit.iter().any(is_in_the_way) {
         return false;
     }
@@ -186,7 +187,7 @@ fn put_disks_on(world: &SimCluster, id: GuestId, guest: &mut SimGuest, node: &No
     let row = |name: &str| world.nodes.get(node).and_then(|node| node.storages.get(name));
     let had_shared_disk = guest.storage_on.is_some() || guest.local_disks.is_empty();
     if row(storage).is_some_and(|row| row.shared) {
-        guest.local_disks.retain(|volume, _| row(storage_of(volume)).is_some_and(|row| !row.inactive));
+        guest.local_disks.retain(|volume, _| row(storage_name_of_volume(volume)).is_some_and(|row| !row.inactive));
         if had_shared_disk || guest.local_disks.is_empty() {
             let nodes = world.nodes.iter().filter(|(_, node)| node.storages.contains_key(storage));
             guest.storage_on = Some((storage.to_owned(), nodes.map(|(name, _)| name.clone()).collect()));

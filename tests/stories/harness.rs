@@ -174,7 +174,7 @@ impl StoryRunner {
         }
         while self.now() < until {
             self.ports.advance_secs(1);
-            if self.reconciler.poll_migrations().await {
+            if self.reconciler.poll_whether_migration_ended().await {
                 return;
             }
         }
@@ -193,7 +193,7 @@ impl StoryRunner {
                 self.reconciler.measure_migrations().await;
                 self.reconciler.renew_recovery_catalog().await.map_err(TurnError::Commit)?;
                 // Sending fails while a story's customer list is down; the history shows which letters arrived.
-                let _ = self.reconciler.send_letters().await;
+                let _ = self.reconciler.send_letters_and_report_if_more().await;
                 self.delivery.deliver_due_notices().await.map_err(|_| TurnError::Conflict).and(turned)
             } => Some(turned),
             () = crashes.wait_for_crash() => None,

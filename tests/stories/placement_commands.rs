@@ -24,7 +24,7 @@ use std::collections::BTreeSet;
 use pitlane::model::ids::{GuestId, NodeName};
 use pitlane::model::observed::StorageStatus;
 use pitlane::sim::SimCluster;
-use pitlane::sim::world::hardware::{SimResourceMapping, cpu_flags_of_level};
+use pitlane::sim::world::hardware::{SimResourceMapping, cpu_flags_of_x86_64_level};
 use pitlane::sim::world::{GIB, SimNode};
 
 use crate::stories::setup::parse_number;
@@ -75,7 +75,7 @@ fn change_node(node: &mut SimNode, words: &[&str]) -> Result<(), String> {
         ["caches", gib] => node.host_memory.cache = parse_number(gib)? * GIB,
         ["threads", threads] => node.cores = parse_number(threads)? as u32,
         ["level", level] => {
-            node.machine.flags = cpu_flags_of_level(parse_number(level)? as usize);
+            node.machine.flags = cpu_flags_of_x86_64_level(parse_number(level)? as usize);
             if *level != "3" {
                 node.machine.model = format!("AMD EPYC of level {level}");
             }
@@ -91,7 +91,7 @@ fn change_node(node: &mut SimNode, words: &[&str]) -> Result<(), String> {
         }
         ["runs", version] => {
             node.version = (*version).to_owned();
-            if node.is_version_8() {
+            if node.runs_proxmox_version_8() {
                 node.machine.revisions = ["pc-i440fx-9.2", "pc-q35-9.2"].map(str::to_owned).into();
             }
         }

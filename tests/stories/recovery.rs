@@ -176,7 +176,7 @@ impl StoryRunner {
 
     pub async fn recovery_view(&self, node: Option<&str>) -> Result<RecoveryView, String> {
         self.reconciler
-            .query_recovery(&RecoveryQuery { node: node.map(Into::into), trial: None })
+            .query_recovery_view(&RecoveryQuery { node: node.map(Into::into), trial: None })
             .await
             .map_err(|why| why.to_string())
     }

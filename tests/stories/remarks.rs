@@ -20,7 +20,7 @@ impl StoryRunner {
         let snapshot = self.reconciler.subscribe_snapshots().borrow().clone();
         let node = NodeName::from(node);
         let case = snapshot.state.cases.iter().find(|case| case.node == node).ok_or("no case for that node")?;
-        Ok(snapshot.check_safe_to_power_off(case.id, self.ports.now()).map(|_| ()))
+        Ok(snapshot.power_off_clearance_time_or_refusal(case.id, self.ports.now()).map(|_| ()))
     }
 
     /// Adds each open case's wait reason and remedy to the history.
@@ -65,7 +65,7 @@ impl StoryRunner {
         let node = NodeName::from(node);
         let case = snapshot.state.cases.iter().find(|case| case.node == node).ok_or("no case for that node")?;
         Ok(snapshot
-            .check_safe_to_pull_disks(case.id, self.ports.now())
+            .disk_pull_clearance_time_or_refusal(case.id, self.ports.now())
             .unwrap_or(Err("no disk is served".to_owned()))
             .map(|_| ()))
     }

@@ -124,8 +124,11 @@ impl StoryRunner {
     async fn remark_round(&mut self, words: &[&str]) -> Result<(), String> {
         let text = match (words, self.newest_round().await?) {
             (["plan", keys @ ..], _) => {
-                let planned =
-                    self.reconciler.plan_round(&build_round_file(keys)?).await.map_err(|why| why.to_string())?;
+                let planned = self
+                    .reconciler
+                    .plan_round_or_explain_mistake(&build_round_file(keys)?)
+                    .await
+                    .map_err(|why| why.to_string())?;
                 planned.map_or_else(|wrong| wrong, |round| self.round_view(&round).to_string())
             }
             (["show"], Some(round)) => self.round_view(&round).to_string(),

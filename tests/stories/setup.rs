@@ -227,15 +227,17 @@ fn apply_setup_line(
             rules.budgets.domains.extend(nodes.iter().map(|node| ((*node).into(), (*name).to_owned())));
             builder
         }
-        ["apart", rule, guests @ ..] => builder.with_guest_rule(rule, AffinityKind::Apart, &ids(guests)?),
-        ["together", rule, guests @ ..] => builder.with_guest_rule(rule, AffinityKind::Together, &ids(guests)?),
+        ["apart", rule, guests @ ..] => builder.with_guest_affinity_rule(rule, AffinityKind::Apart, &ids(guests)?),
+        ["together", rule, guests @ ..] => {
+            builder.with_guest_affinity_rule(rule, AffinityKind::Together, &ids(guests)?)
+        }
         ["strict", rule, guest, "on", nodes @ ..] => {
             let nodes: Vec<(&str, i64)> = nodes.iter().map(|n| (*n, 0)).collect();
-            builder.with_node_rule(rule, &[id(guest)?], &nodes, true)
+            builder.with_node_affinity_rule(rule, &[id(guest)?], &nodes, true)
         }
         ["prefers", rule, guest, "on", nodes @ ..] => {
             let nodes: Vec<(&str, i64)> = nodes.iter().map(|n| (*n, 0)).collect();
-            builder.with_node_rule(rule, &[id(guest)?], &nodes, false)
+            builder.with_node_affinity_rule(rule, &[id(guest)?], &nodes, false)
         }
         ["pool", name, "size", size, "min", min] => {
             let (size, min) = (parse_number(size)? as u32, parse_number(min)? as u32);

@@ -44,7 +44,7 @@ fn empty_site() -> StatusPageData {
 }
 
 fn post_from_draft(site: &StatusPageData, draft: Value, now: Time) -> Result<StatusPost, Vec<String>> {
-    serde_json::from_value::<PostDraft>(draft).expect("a draft").to_post(site, random_hex::<ID_BYTES>(), now)
+    serde_json::from_value::<PostDraft>(draft).expect("a draft").validate_into_post(site, random_hex::<ID_BYTES>(), now)
 }
 
 fn add_post(site: &mut StatusPageData, draft: Value, now: Time) -> StatusPost {
@@ -95,8 +95,8 @@ impl FireFixture {
         let copy = CopySettings { url: None, pull, push: "cp -R . ../../../web".to_owned(), timeout: Period::mins(1) };
         while self.clock.now() < at_minute(end) {
             if let Some((publisher, copier)) = &mut self.pitlane {
-                copier.sync_once(&copy).await;
-                publisher.refresh_and_remind().await.expect("the store works");
+                copier.try_sync_static_copy(&copy).await;
+                publisher.refresh_page_and_queue_reminders().await.expect("the store works");
             }
             let (now, banner) = (self.clock.now(), self.copy_banner());
             if banner != self.last_banner {
@@ -136,9 +136,9 @@ impl FireFixture {
 
     fn post_from_laptop(&self, laptop: &str, draft: Value) {
         let copy = LocalStatusPageCopy::open_and_lock(&self.path(laptop));
-        let (mut site, _) = copy.read_site().expect("a copy");
+        let (mut site, _) = copy.read_page_data_and_skip_reasons().expect("a copy");
         add_post(&mut site, draft, self.clock.now());
-        copy.write_site(&site, self.clock.now()).expect("writable");
+        copy.write_static_site(&site, self.clock.now()).expect("writable");
         self.copy_folder(laptop, "web");
     }
 }
@@ -234,15 +234,15 @@ fn an_export_that_ends_at_any_file_leaves_the_old_site() {
     let shows = |files: &StatusPageFiles| {
         files.iter().all(|(path, text)| fs::read_to_string(link.join(path)).is_ok_and(|is| is == *text))
     };
-    status_page::replace_directory(&link, &old).expect("writable");
+    status_page::replace_linked_directory_atomically(&link, &old).expect("writable");
     for path in new.keys() {
         // Make the export fail at this file by putting a directory in its place.
         let _ = fs::remove_file(spare.join(path));
         fs::create_dir_all(spare.join(path)).expect("writable");
-        assert!(status_page::replace_directory(&link, &new).is_err() && shows(&old), "{path}");
+        assert!(status_page::replace_linked_directory_atomically(&link, &new).is_err() && shows(&old), "{path}");
         fs::remove_dir(spare.join(path)).expect("removable");
     }
-    status_page::replace_directory(&link, &new).expect("writable");
+    status_page::replace_linked_directory_atomically(&link, &new).expect("writable");
     assert!(shows(&new));
 }
 

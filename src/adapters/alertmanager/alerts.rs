@@ -88,7 +88,13 @@ impl RawAlert {
         // Truncate the start to milliseconds, the API's precision, so that an alert has the same key from the webhook
         // and from a poll.
         let starts_at = Time::from_millisecond(start.as_millisecond()).unwrap_or(start);
-        Ok(AlertEpisode { fingerprint: self.valid_fingerprint(&labels), labels, starts_at, received_at, ends_at: None })
+        Ok(AlertEpisode {
+            fingerprint: self.given_or_computed_fingerprint(&labels),
+            labels,
+            starts_at,
+            received_at,
+            ends_at: None,
+        })
     }
 
     /// The alert's end time; `None` if `endsAt` is not set.
@@ -111,7 +117,7 @@ impl RawAlert {
 
     /// Returns the fingerprint that came with the alert. If it is missing or implausible, computes one as Prometheus
     /// does. The fingerprint is used as a key in the store and appears in the log.
-    fn valid_fingerprint(&self, labels: &Labels) -> Fingerprint {
+    fn given_or_computed_fingerprint(&self, labels: &Labels) -> Fingerprint {
         let could_be =
             |value: &&str| (1..=FINGERPRINT_MAX).contains(&value.len()) && value.bytes().all(|b| b.is_ascii_graphic());
         let value = self.fingerprint.as_str().filter(could_be);

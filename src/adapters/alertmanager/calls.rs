@@ -41,7 +41,7 @@ impl AlertmanagerCall<'_> {
     }
 
     /// Returns every call that pitlane can make to Alertmanager.
-    pub(crate) fn list_calls() -> Vec<ExternalCall> {
+    pub(crate) fn list_possible_calls() -> Vec<ExternalCall> {
         let api = Url::parse("http://alertmanager/api/v2/").expect("an address");
         let describe = |call: AlertmanagerCall| {
             let effect = if call.http_method() == Method::GET { CallEffect::Read } else { CallEffect::Change };

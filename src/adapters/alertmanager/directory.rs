@@ -40,7 +40,7 @@ pub(crate) enum NoCluster {
 
 impl ClusterDirectory {
     /// Returns the name and value of the first cluster label that the alert has.
-    fn find_cluster_label<'a>(&self, labels: &'a Labels) -> Option<(&str, &'a str)> {
+    fn cluster_label_name_and_value<'a>(&self, labels: &'a Labels) -> Option<(&str, &'a str)> {
         self.labels.iter().find_map(|label| Some((label.as_str(), labels.get(label)?)))
     }
 
@@ -49,7 +49,7 @@ impl ClusterDirectory {
     /// # Errors
     /// The alert does not identify exactly one cluster.
     pub(crate) fn cluster_for_alert(&self, labels: &Labels) -> Result<&ClusterName, NoCluster> {
-        if let Some((label, named)) = self.find_cluster_label(labels) {
+        if let Some((label, named)) = self.cluster_label_name_and_value(labels) {
             let known = self.clusters.keys().find(|name| name.as_str() == named);
             return known.ok_or_else(|| {
                 NoCluster::Refused(format!(
@@ -86,7 +86,7 @@ impl ClusterDirectory {
     /// # Errors
     /// The alert may belong to a cluster whose members are not known yet.
     fn is_alert_for_cluster(&self, own_cluster: &ClusterName, labels: &Labels) -> Result<bool, String> {
-        if self.find_cluster_label(labels).is_none()
+        if self.cluster_label_name_and_value(labels).is_none()
             && self.clusters.get(own_cluster).is_some_and(|has| has(labels) == Some(false))
         {
             return Ok(false);

@@ -31,7 +31,7 @@ impl From<PollError> for PortError {
         let text = error.to_string();
         match error {
             PollError::Url(_) | PollError::NoInstances | PollError::Setup(_) => Self::NotConfigured(text),
-            PollError::Call(failure) => failure.to_read_error(text),
+            PollError::Call(failure) => failure.to_port_error_for_read(text),
             PollError::Unavailable(_) => Self::Unreachable(text),
             PollError::Unauthorised(_) | PollError::Refused { .. } | PollError::NoReceiver { .. } => {
                 Self::Refused(text)

@@ -178,14 +178,14 @@ impl WebhookIntake {
     }
 
     async fn store_body(&self, store: &dyn AlertInbox, body: Vec<u8>, now: Time) -> IntakeOutcome {
-        let Some((body, read)) = parse_body(body, now).await else {
+        let Some((body, read)) = parse_delivery_and_return_body(body, now).await else {
             return IntakeOutcome::NotNow("pitlane is stopping");
         };
         let parsed = match read {
             Ok(parsed) => parsed,
             Err(why) => {
                 tracing::warn!("a delivery could not be read and is kept for people: {why}");
-                return match store.save_unreadable(&body, &why.to_string(), now).await {
+                return match store.save_unparsable_delivery(&body, &why.to_string(), now).await {
                     Ok(()) => IntakeOutcome::Unreadable,
                     Err(error) => IntakeOutcome::NotStored(error),
                 };
@@ -229,7 +229,10 @@ fn log_outcome(outcome: &IntakeOutcome) {
 }
 
 /// Parses a webhook body, and returns it together with the result. `None` if the runtime is shutting down.
-async fn parse_body(body: Vec<u8>, now: Time) -> Option<(Vec<u8>, Result<ParsedDelivery, NotADelivery>)> {
+async fn parse_delivery_and_return_body(
+    body: Vec<u8>,
+    now: Time,
+) -> Option<(Vec<u8>, Result<ParsedDelivery, NotADelivery>)> {
     let small = body.len() <= MAX_INLINE_PARSE_BYTES;
     let parsing = move || {
         let read = parse_delivery(&body, now);
@@ -254,7 +257,7 @@ async fn save_unreadable_alerts(
         unreadable.first_error
     );
     store
-        .save_unreadable(
+        .save_unparsable_delivery(
             &unreadable.sample,
             &format!("{} alerts; the first: {}", unreadable.count, unreadable.first_error),
             now,

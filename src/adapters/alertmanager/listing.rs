@@ -65,17 +65,17 @@ mod tests {
         "status":{"inhibitedBy":[],"silencedBy":["e94c6f4d"],"state":"suppressed"},
         "updatedAt":"2026-11-21T22:39:28.466Z","labels":{"alarm_class":"fan","node":"pve9"}}"#;
 
-    fn poll_time() -> Time {
+    fn fixed_poll_time() -> Time {
         "2026-11-21T22:40:00Z".parse().expect("a time")
     }
 
-    fn parse_unfiltered(body: &str) -> Result<AlertListing, serde_json::Error> {
-        parse_alert_listing(body.as_bytes(), poll_time(), &|_: &Labels| true)
+    fn parse_unfiltered_alert_listing(body: &str) -> Result<AlertListing, serde_json::Error> {
+        parse_alert_listing(body.as_bytes(), fixed_poll_time(), &|_: &Labels| true)
     }
 
     #[test]
     fn a_suppressed_alert_is_listed_and_fires() {
-        let listing = parse_unfiltered(&format!("[{LISTED}]")).expect("a list");
+        let listing = parse_unfiltered_alert_listing(&format!("[{LISTED}]")).expect("a list");
         assert_eq!(listing.first_error, None);
         let [listed] = &listing.listed[..] else { panic!("one alert") };
         assert!(listed.suppressed && listed.episode.is_firing());
@@ -87,7 +87,7 @@ mod tests {
     fn alerts_that_no_policy_wants_are_dropped() {
         let body = format!("[{LISTED},{}]", LISTED.replace("\"fan\"", "\"disk\""));
         let fans = |labels: &Labels| labels.get("alarm_class").is_some_and(|class| class == "fan");
-        assert_eq!(parse_alert_listing(body.as_bytes(), poll_time(), &fans).expect("a list").listed.len(), 1);
+        assert_eq!(parse_alert_listing(body.as_bytes(), fixed_poll_time(), &fans).expect("a list").listed.len(), 1);
     }
 
     #[test]
@@ -98,7 +98,8 @@ mod tests {
             ("\"startsAt\"", "\"starts\""),
             ("\"labels\"", "\"tags\""),
         ] {
-            let listing = parse_unfiltered(&format!("[{},{LISTED}]", LISTED.replace(good, bad))).expect("a list");
+            let listing =
+                parse_unfiltered_alert_listing(&format!("[{},{LISTED}]", LISTED.replace(good, bad))).expect("a list");
             assert_eq!(listing.listed.len(), 1, "{bad}");
             assert!(listing.first_error.is_some(), "{bad}");
         }
@@ -108,8 +109,8 @@ mod tests {
     fn a_body_that_is_not_a_list_is_an_error() {
         let cut = format!("[{LISTED},");
         for body in ["", "{}", "null", "\"error\"", cut.as_str(), "[] x"] {
-            assert!(parse_unfiltered(body).is_err(), "{body}");
+            assert!(parse_unfiltered_alert_listing(body).is_err(), "{body}");
         }
-        assert_eq!(parse_unfiltered("[]").expect("a list"), AlertListing::default());
+        assert_eq!(parse_unfiltered_alert_listing("[]").expect("a list"), AlertListing::default());
     }
 }

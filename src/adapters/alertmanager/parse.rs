@@ -183,12 +183,12 @@ mod tests {
 
     const AT: &str = "2026-03-01T10:00:00Z";
 
-    fn arrival_time() -> Time {
+    fn fixed_arrival_time() -> Time {
         AT.parse().expect(AT)
     }
 
     fn parse_alerts(alerts: &str) -> ParsedDelivery {
-        parse_delivery(format!(r#"{{"version":"4","alerts":[{alerts}]}}"#).as_bytes(), arrival_time())
+        parse_delivery(format!(r#"{{"version":"4","alerts":[{alerts}]}}"#).as_bytes(), fixed_arrival_time())
             .expect("a delivery")
     }
 
@@ -206,7 +206,7 @@ mod tests {
         ] {
             let alert = FIRING.replace("firing", status).replace("0001-01-01T00:00:00Z", ends_at);
             let body = format!(r#"{{"status":"firing","alerts":[{alert}]}}"#);
-            let value = parse_delivery(body.as_bytes(), arrival_time()).expect("a delivery").episodes;
+            let value = parse_delivery(body.as_bytes(), fixed_arrival_time()).expect("a delivery").episodes;
             assert_eq!(value[0].ends_at, ended.map(|end| end.parse().expect("a time")), "{alert}");
         }
     }
@@ -239,8 +239,11 @@ mod tests {
         let body = format!("\u{feff}{{\"alerts\":[{FIRING}]}}\r\n");
         let wide: Vec<u8> = body.encode_utf16().flat_map(u16::to_le_bytes).collect();
         for bytes in [body.as_bytes(), &wide] {
-            assert_eq!(parse_delivery(bytes, arrival_time()), parse_delivery(&body.as_bytes()[3..], arrival_time()));
-            assert_eq!(parse_delivery(bytes, arrival_time()).expect("a delivery").episodes.len(), 1);
+            assert_eq!(
+                parse_delivery(bytes, fixed_arrival_time()),
+                parse_delivery(&body.as_bytes()[3..], fixed_arrival_time())
+            );
+            assert_eq!(parse_delivery(bytes, fixed_arrival_time()).expect("a delivery").episodes.len(), 1);
         }
     }
 
@@ -255,11 +258,11 @@ mod tests {
         for body in
             ["", "{", "[]", "null", "{}", r#"{"alerts":null}"#, r#"{"alerts":{}}"#, "\u{0}", "{\"alerts\":[]} x"]
         {
-            assert!(parse_delivery(body.as_bytes(), arrival_time()).is_err(), "{body:?}");
+            assert!(parse_delivery(body.as_bytes(), fixed_arrival_time()).is_err(), "{body:?}");
         }
         let cut = format!(r#"{{"alerts":[{FIRING},"#);
-        assert!(parse_delivery(cut.as_bytes(), arrival_time()).is_err());
-        assert!(parse_delivery(b"{\"alerts\":[\"\xff\"]}", arrival_time()).is_err());
+        assert!(parse_delivery(cut.as_bytes(), fixed_arrival_time()).is_err());
+        assert!(parse_delivery(b"{\"alerts\":[\"\xff\"]}", fixed_arrival_time()).is_err());
     }
 
     #[test]
@@ -275,9 +278,9 @@ mod tests {
     #[test]
     fn truncated_alerts_are_counted() {
         let body = br#"{"alerts":[],"truncatedAlerts":35,"routeLabels":{"new":"field"}}"#;
-        assert_eq!(parse_delivery(body, arrival_time()).expect("a delivery").truncated, 35);
+        assert_eq!(parse_delivery(body, fixed_arrival_time()).expect("a delivery").truncated, 35);
         let odd = br#"{"truncatedAlerts":"many","alerts":[]}"#;
-        assert_eq!(parse_delivery(odd, arrival_time()).expect("a delivery").truncated, 0);
+        assert_eq!(parse_delivery(odd, fixed_arrival_time()).expect("a delivery").truncated, 0);
     }
 
     #[test]

@@ -108,7 +108,7 @@ impl Alertmanagers {
         let limit = self.client.deadline;
         let (answer, receiver) = tokio::join!(
             tokio::time::timeout(limit, self.fetch_alerts(instance, polled_at)),
-            self.check_receiver(instance)
+            self.fail_if_receiver_is_unknown(instance)
         );
         receiver?;
         answer.unwrap_or(Err(HttpCallError::TooSlow(limit).into()))

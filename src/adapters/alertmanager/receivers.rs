@@ -21,7 +21,7 @@ struct ListedReceiver {
 impl Alertmanagers {
     /// # Errors
     /// The instance lists its receivers, and the configured one is not among them.
-    pub(super) async fn check_receiver(&self, instance: &AlertmanagerInstance) -> Result<(), PollError> {
+    pub(super) async fn fail_if_receiver_is_unknown(&self, instance: &AlertmanagerInstance) -> Result<(), PollError> {
         let Some(wanted) = &self.receiver else { return Ok(()) };
         // An empty list means that the receivers could not be read, since every Alertmanager has at least one. For
         // example, a proxy may allow only the path for alerts.

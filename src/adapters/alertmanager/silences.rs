@@ -122,13 +122,18 @@ impl Alertmanagers {
 
     /// Moves the end of a silence to `until`. The ID, the start and the order of the matchers are kept, because
     /// Alertmanager would otherwise create a new silence.
-    async fn extend_silence(&self, own: &OwnSilence, silence: &DesiredSilence, until: Time) -> Result<(), PortError> {
-        let RawSilence { id, starts_at, matchers, .. } = &own.raw;
+    async fn extend_silence(
+        &self,
+        existing: &OwnSilence,
+        silence: &DesiredSilence,
+        until: Time,
+    ) -> Result<(), PortError> {
+        let RawSilence { id, starts_at, matchers, .. } = &existing.raw;
         let body = json!({
             "id": id, "matchers": matchers, "startsAt": starts_at.to_string(), "endsAt": until.to_string(),
             "createdBy": CREATED_BY, "comment": silence.render_comment(),
         });
-        self.send_to_one_instance(&own.known_to, AlertmanagerCall::SetSilence, Some(body)).await
+        self.send_to_one_instance(&existing.known_to, AlertmanagerCall::SetSilence, Some(body)).await
     }
 
     async fn create_silence(
@@ -244,7 +249,7 @@ fn parse_own_silences(body: &[u8]) -> Result<Vec<(RawSilence, ListedSilence)>, s
     for item in list {
         let text = |key: &str| item[key].as_str().unwrap_or_default().to_owned();
         let (created_by, comment) = (text("createdBy"), text("comment"));
-        if SilenceMark::parse_from_comment(&created_by, &comment, &[]).is_none() {
+        if SilenceMark::parse_mark_and_detect_matcher_edit(&created_by, &comment, &[]).is_none() {
             continue;
         }
         let raw: RawSilence = serde_json::from_value(item)?;
@@ -252,7 +257,9 @@ fn parse_own_silences(body: &[u8]) -> Result<Vec<(RawSilence, ListedSilence)>, s
         if !raw.id.bytes().all(|b| b.is_ascii_alphanumeric() || b == b'-') {
             return Err(serde::de::Error::custom(format!("{:?} is no id of a silence", raw.id)));
         }
-        if let Some((mark, edited)) = SilenceMark::parse_from_comment(&created_by, &comment, &raw.matchers) {
+        if let Some((mark, edited)) =
+            SilenceMark::parse_mark_and_detect_matcher_edit(&created_by, &comment, &raw.matchers)
+        {
             let active = raw.status.state != RawSilenceState::Expired;
             let shown = ListedSilence { id: raw.id.clone(), mark, edited, active, ends_at: raw.ends_at };
             own.push((raw, shown));

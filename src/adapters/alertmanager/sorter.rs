@@ -73,20 +73,24 @@ impl AlertInbox for FleetInbox {
         Ok(sum)
     }
 
-    async fn save_unreadable(&self, body: &[u8], why: &str, at: Time) -> Result<(), PortError> {
-        self.refused.save_unreadable(body, why, at).await
+    async fn save_unparsable_delivery(&self, body: &[u8], why: &str, at: Time) -> Result<(), PortError> {
+        self.refused.save_unparsable_delivery(body, why, at).await
     }
 }
 
 impl FleetInbox {
     /// Saves all refused alerts of a body as one row.
-    async fn save_refused_alerts(&self, refused: &[(Labels, String)]) -> Result<(), PortError> {
-        let Some((_, first)) = refused.first() else { return Ok(()) };
-        tracing::warn!(alerts = refused.len(), "{} alerts of a delivery lead to no cluster: {first}", refused.len());
-        let labels: Vec<&Labels> = refused.iter().map(|(labels, _)| labels).collect();
+    async fn save_refused_alerts(&self, labels_and_reasons: &[(Labels, String)]) -> Result<(), PortError> {
+        let Some((_, first)) = labels_and_reasons.first() else { return Ok(()) };
+        tracing::warn!(
+            alerts = labels_and_reasons.len(),
+            "{} alerts of a delivery lead to no cluster: {first}",
+            labels_and_reasons.len()
+        );
+        let labels: Vec<&Labels> = labels_and_reasons.iter().map(|(labels, _)| labels).collect();
         let body = serde_json::to_vec(&labels).unwrap_or_default();
-        let why = format!("{} alerts lead to no cluster; the first: {first}", refused.len());
-        self.refused.save_unreadable(&body, &why, self.clock.now()).await
+        let why = format!("{} alerts lead to no cluster; the first: {first}", labels_and_reasons.len());
+        self.refused.save_unparsable_delivery(&body, &why, self.clock.now()).await
     }
 }
 
@@ -113,7 +117,7 @@ mod tests {
             Ok(IngestCounts { new, ..IngestCounts::default() })
         }
 
-        async fn save_unreadable(&self, _: &[u8], why: &str, _: Time) -> Result<(), PortError> {
+        async fn save_unparsable_delivery(&self, _: &[u8], why: &str, _: Time) -> Result<(), PortError> {
             self.refused.lock().expect("whole").push(why.to_owned());
             Ok(())
         }
@@ -135,7 +139,7 @@ mod tests {
 
     /// Builds an inbox for three clusters. Berlin has the nodes pve1 and pve7, and Paris has pve1. Oslo's nodes are
     /// known only if `oslo_observed` is true.
-    fn three_cluster_inbox(
+    fn fleet_cluster_and_refused_inboxes(
         oslo_observed: bool,
     ) -> (FleetInbox, BTreeMap<&'static str, Arc<RecordingInbox>>, Arc<RecordingInbox>) {
         let (mut inboxes, mut has) = (BTreeMap::new(), BTreeMap::new());
@@ -161,7 +165,7 @@ mod tests {
 
     #[tokio::test]
     async fn each_alert_goes_to_its_own_cluster_and_nothing_is_guessed() {
-        let (sorter, inboxes, refused) = three_cluster_inbox(true);
+        let (sorter, inboxes, refused) = fleet_cluster_and_refused_inboxes(true);
         let episodes = vec![
             episode_with_labels(&[("node", "pve7")]),
             episode_with_labels(&[("node", "pve1"), ("cluster", "paris")]),
@@ -181,7 +185,7 @@ mod tests {
 
     #[tokio::test]
     async fn an_alert_that_may_belong_to_an_unobserved_cluster_is_retried_and_the_others_are_stored() {
-        let (sorter, inboxes, refused) = three_cluster_inbox(false);
+        let (sorter, inboxes, refused) = fleet_cluster_and_refused_inboxes(false);
         let episodes = vec![
             episode_with_labels(&[("node", "web1")]),
             episode_with_labels(&[("node", "pve1"), ("cluster", "berlin")]),

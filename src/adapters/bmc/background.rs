@@ -43,7 +43,7 @@ impl<T: Clone + Send + Sync + 'static> BackgroundReader<T> {
     }
 
     /// Returns the last result, and starts a new read with `start_read` if one is due.
-    pub(crate) fn latest_result<F>(&self, start_read: impl FnOnce() -> F) -> Seen<T>
+    pub(crate) fn latest_result_refreshing_if_due<F>(&self, start_read: impl FnOnce() -> F) -> Seen<T>
     where
         F: Future<Output = Seen<T>> + Send + 'static,
     {
@@ -64,7 +64,7 @@ impl<T: Clone + Send + Sync + 'static> BackgroundReader<T> {
             *reading = Some(RunningRead { began: ran, answer, task });
         }
         match (&*last, reading) {
-            (Seen::NotAsked, Some(reading)) => pending_first_result(took(reading)),
+            (Seen::NotAsked, Some(reading)) => unknown_while_awaiting_first_read(took(reading)),
             (last, _) => last.clone(),
         }
     }
@@ -76,7 +76,7 @@ impl<T: Clone + Send + Sync + 'static> BackgroundReader<T> {
     }
 }
 
-fn pending_first_result<T>(elapsed: Duration) -> Seen<T> {
+fn unknown_while_awaiting_first_read<T>(elapsed: Duration) -> Seen<T> {
     let span = Period::secs(elapsed.as_secs());
     if elapsed < FIRST_RESULT_WAIT {
         return PortError::NotYet(format!("the BMC is being read, for {span} so far")).into();
@@ -124,7 +124,7 @@ mod tests {
 
         fn latest_result(&self) -> Seen<u64> {
             let (permits, asked, at) = (self.permits.clone(), self.read_count.clone(), self.clock.now());
-            self.background.latest_result(|| async move {
+            self.background.latest_result_refreshing_if_due(|| async move {
                 let number = asked.fetch_add(1, Ordering::Relaxed) + 1;
                 permits.acquire().await.expect("never closed").forget();
                 Seen::known(number, at)
@@ -135,9 +135,9 @@ mod tests {
             self.clock.0.fetch_add(secs, Ordering::Relaxed);
         }
 
-        async fn release_read_and_await_result(&self, expected: u64) {
+        async fn release_read_and_await_result(&self, expected_value: u64) {
             self.permits.add_permits(1);
-            while self.latest_result().last_value() != Some(&expected) {
+            while self.latest_result().last_value() != Some(&expected_value) {
                 tokio::task::yield_now().await;
             }
         }

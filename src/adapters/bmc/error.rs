@@ -66,7 +66,7 @@ impl From<BmcError> for PortError {
             | BmcError::File { .. }
             | BmcError::Account(_)
             | BmcError::SeveralSystems(_) => Self::NotConfigured(text),
-            BmcError::Call { failure, .. } => failure.to_read_error(text),
+            BmcError::Call { failure, .. } => failure.to_port_error_for_read(text),
             BmcError::TooSlow(_) | BmcError::NoLongerAnswering => Self::TooSlow(text),
             BmcError::Program { source, .. } => match source {
                 ChildError::Missing { .. } => Self::NotConfigured(format!("{source}: install freeipmi-tools")),

@@ -35,8 +35,8 @@ const STATUS_TIMEOUT: Duration = Duration::from_secs(120);
 const STATUS_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Returns every call that pitlane can make to a BMC. None of them switches power.
-pub fn list_calls() -> Vec<ExternalCall> {
-    [redfish::list_calls(), ipmi::list_calls()].concat()
+pub fn list_possible_bmc_calls() -> Vec<ExternalCall> {
+    [redfish::list_possible_redfish_calls(), ipmi::list_possible_ipmi_calls()].concat()
 }
 
 /// How one machine's controller is reached.
@@ -136,7 +136,9 @@ impl BmcPort for BmcAdapter {
             Err(why) => return why.into(),
         };
         let (controller, clock) = (machine.controller.clone(), self.clock.clone());
-        machine.view.latest_result(|| async move { await_as_observation(&*clock, controller.read_status()).await })
+        machine.view.latest_result_refreshing_if_due(|| async move {
+            await_as_observation(&*clock, controller.read_status()).await
+        })
     }
 
     async fn read_inventory(&self, node: &NodeName) -> Seen<PartInventory> {
@@ -145,7 +147,9 @@ impl BmcPort for BmcAdapter {
             Err(why) => return why.into(),
         };
         let (controller, clock) = (machine.controller.clone(), self.clock.clone());
-        machine.parts.latest_result(|| async move { await_as_observation(&*clock, controller.read_inventory()).await })
+        machine.parts.latest_result_refreshing_if_due(|| async move {
+            await_as_observation(&*clock, controller.read_inventory()).await
+        })
     }
 
     async fn set_locate_led(&self, node: &NodeName, target: &LocateTarget, to: OnOff) -> Result<(), PortError> {

@@ -56,7 +56,7 @@ impl CephCommand {
     }
 
     /// Returns one command of each kind, with upper-case placeholders as arguments.
-    pub fn all_examples() -> Vec<Self> {
+    pub fn one_example_of_each_kind() -> Vec<Self> {
         let host = || HostName::from("HOST");
         vec![
             Self::QuorumStatus,
@@ -79,7 +79,7 @@ impl CephCommand {
     }
 
     /// Returns the capability that the command needs, and whether it changes anything.
-    pub(super) fn capability_and_effect(&self) -> (&'static str, CallEffect) {
+    pub(super) fn required_capability_and_effect(&self) -> (&'static str, CallEffect) {
         match self {
             Self::QuorumStatus | Self::Status | Self::OsdTree | Self::OsdDump | Self::MgrDump => {
                 ("mon 'allow r'", CallEffect::Read)
@@ -99,16 +99,16 @@ impl CephCommand {
     }
 
     /// Returns every command that pitlane can send to Ceph.
-    pub fn list_calls() -> Vec<ExternalCall> {
+    pub fn list_possible_calls() -> Vec<ExternalCall> {
         let describe = |command: Self| {
-            let (needs, effect) = command.capability_and_effect();
+            let (needs, effect) = command.required_capability_and_effect();
             let words = match &command {
                 Self::OkToStop(_) => "osd ok-to-stop ID...".to_owned(),
                 command => command.command_line(),
             };
             ExternalCall::new(ExternalSystem::Ceph, "run", format!("ceph {words}"), effect, needs)
         };
-        Self::all_examples().into_iter().map(describe).collect()
+        Self::one_example_of_each_kind().into_iter().map(describe).collect()
     }
 
     /// Returns the command as one line, for messages and as the key in recordings.
@@ -118,7 +118,7 @@ impl CephCommand {
 }
 
 /// Whether a name is safe as an argument, so that the client cannot read it as an option, a list or a pattern.
-pub(crate) fn is_plain_name(name: &str) -> bool {
+pub(crate) fn is_safe_as_argument(name: &str) -> bool {
     (1..=128).contains(&name.len())
         && name.starts_with(|c: char| c.is_ascii_alphanumeric())
         && name.chars().all(|c| c.is_ascii_alphanumeric() || "._-".contains(c))
@@ -138,10 +138,10 @@ mod tests {
     #[test]
     fn a_name_is_neither_an_option_nor_a_list() {
         for good in ["node2", "pve-1.example", "a_b"] {
-            assert!(is_plain_name(good), "{good}");
+            assert!(is_safe_as_argument(good), "{good}");
         }
         for bad in ["", "--yes", "a b", "a,b", "node2~hdd", "*", "a\nb", "ä"] {
-            assert!(!is_plain_name(bad), "{bad:?}");
+            assert!(!is_safe_as_argument(bad), "{bad:?}");
         }
     }
 }

@@ -116,7 +116,7 @@ mod tests {
     use super::*;
 
     /// Builds a tree from buckets given as (name, type, OSDs). Every OSD is up and in.
-    fn tree_with_buckets(buckets: &[(&str, &str, &[i64])]) -> OsdTreeResponse {
+    fn tree_with_buckets(names_types_and_osds: &[(&str, &str, &[i64])]) -> OsdTreeResponse {
         let bucket = |(n, &(name, kind, ids)): (usize, &(&str, &str, &[i64]))| RawTreeNode {
             id: -(n as i64) - 2,
             name: name.into(),
@@ -137,12 +137,12 @@ mod tests {
             crush_weight: Some(1.0),
             device_class: None,
         };
-        let mut nodes: Vec<RawTreeNode> = buckets.iter().enumerate().map(bucket).collect();
-        nodes.extend(buckets.iter().flat_map(|(_, _, ids)| ids.iter().map(osd)));
+        let mut nodes: Vec<RawTreeNode> = names_types_and_osds.iter().enumerate().map(bucket).collect();
+        nodes.extend(names_types_and_osds.iter().flat_map(|(_, _, ids)| ids.iter().map(osd)));
         OsdTreeResponse { nodes }
     }
 
-    fn member_bucket_pairs(buckets: &[(&str, &str, &[i64])], daemons: &[(i64, &str)]) -> Vec<(String, String)> {
+    fn map_test_members_to_buckets(buckets: &[(&str, &str, &[i64])], daemons: &[(i64, &str)]) -> Vec<(String, String)> {
         let tree = tree_with_buckets(buckets);
         let osds = osds_from_tree(&tree).expect("a sound tree");
         let daemons: Vec<RawOsdMetadata> = daemons
@@ -165,7 +165,7 @@ mod tests {
         let buckets: [(&str, &str, &[i64]); 2] = [("rack1-a", "host", &[0, 1]), ("pve1", "host", &[2])];
         let daemons = [(0, "pve1.example.net"), (1, "pve1"), (2, "pve2")];
         assert_eq!(
-            member_bucket_pairs(&buckets, &daemons),
+            map_test_members_to_buckets(&buckets, &daemons),
             [member_and_bucket("pve1", "rack1-a"), member_and_bucket("pve2", "pve1")]
         );
     }
@@ -173,9 +173,9 @@ mod tests {
     #[test]
     fn ambiguous_hosts_are_not_mapped() {
         let two_machines: [(&str, &str, &[i64]); 2] = [("a", "host", &[0, 1]), ("b", "host", &[2])];
-        assert_eq!(member_bucket_pairs(&two_machines, &[(0, "pve1"), (1, "pve2"), (2, "pve2")]), []);
+        assert_eq!(map_test_members_to_buckets(&two_machines, &[(0, "pve1"), (1, "pve2"), (2, "pve2")]), []);
         let bare: [(&str, &str, &[i64]); 1] = [("default", "root", &[0])];
-        assert_eq!(member_bucket_pairs(&bare, &[(0, "pve1")]), []);
+        assert_eq!(map_test_members_to_buckets(&bare, &[(0, "pve1")]), []);
     }
 
     #[test]

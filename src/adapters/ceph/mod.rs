@@ -172,7 +172,7 @@ impl CephClient {
     }
 
     /// Fails unless the monitors have quorum. Every observation starts with this check.
-    async fn require_quorum(&self, deadline: Instant) -> Result<QuorumStatusResponse, CephError> {
+    async fn read_quorum_or_fail(&self, deadline: Instant) -> Result<QuorumStatusResponse, CephError> {
         let quorum: QuorumStatusResponse = self.query_json(&CephCommand::QuorumStatus, deadline).await?;
         let all: BTreeSet<&String> = quorum.monmap.mons.iter().map(|mon| &mon.name).collect();
         let have = quorum.quorum_names.iter().filter(|name| all.contains(name)).count();
@@ -181,13 +181,14 @@ impl CephClient {
 
     async fn read_view(&self) -> Result<CephView, CephError> {
         let deadline = Instant::now() + self.timeouts.observation;
-        let quorum = self.require_quorum(deadline).await?;
+        let quorum = self.read_quorum_or_fail(deadline).await?;
         let mut prefetched = self.prefetch_answers(deadline).await;
         let tree = self.query_unless_prefetched(&mut prefetched, &CephCommand::OsdTree, deadline).await?;
         let dump: OsdDumpResponse =
             self.query_unless_prefetched(&mut prefetched, &CephCommand::OsdDump, deadline).await?;
         let mgrs = self.query_unless_prefetched(&mut prefetched, &CephCommand::MgrDump, deadline).await?;
-        let MapCache { rules, metadata, .. } = self.rules_and_metadata(&dump, &mut prefetched, deadline).await?;
+        let MapCache { rules, metadata, .. } =
+            self.read_crush_rules_and_osd_metadata(&dump, &mut prefetched, deadline).await?;
         let status: CephStatusResponse =
             self.query_unless_prefetched(&mut prefetched, &CephCommand::Status, deadline).await?;
         // Skip `fs dump` if the status lists no filesystem, as in most clusters.
@@ -195,7 +196,8 @@ impl CephClient {
             true => None,
             false => Some(self.query_unless_prefetched(&mut prefetched, &CephCommand::FsDump, deadline).await?),
         };
-        let machines = self.locate_daemons(&quorum, &mgrs, filesystems.as_ref(), &metadata, deadline).await;
+        let machines =
+            self.read_machine_by_daemon_name(&quorum, &mgrs, filesystems.as_ref(), &metadata, deadline).await;
         let responses =
             view::CephResponses { quorum, tree, dump, mgrs, rules, metadata, status, filesystems, machines };
         let view = responses.into_view()?;
@@ -208,7 +210,7 @@ impl CephClient {
 
     /// Finds the machines of the daemons that are not named after their host. A daemon that cannot be located stays
     /// unknown, without failing the observation.
-    async fn locate_daemons(
+    async fn read_machine_by_daemon_name(
         &self,
         quorum: &QuorumStatusResponse,
         mgrs: &MgrDumpResponse,
@@ -238,7 +240,7 @@ impl CephClient {
 
     /// Returns the CRUSH rules and OSD metadata. They are read again only after the CRUSH map changes or an OSD starts,
     /// because each call costs a third of a second of CPU.
-    async fn rules_and_metadata(
+    async fn read_crush_rules_and_osd_metadata(
         &self,
         dump: &OsdDumpResponse,
         prefetched: &mut PrefetchedAnswers,
@@ -284,7 +286,7 @@ impl CephClient {
     async fn run_ok_to_stop(&self, osds: BTreeSet<OsdId>) -> Result<OkToStop, CephError> {
         let deadline = Instant::now() + self.timeouts.ok_to_stop;
         // Check the quorum first, because Ceph approves `ok-to-stop` even without quorum.
-        self.require_quorum(deadline).await?;
+        self.read_quorum_or_fail(deadline).await?;
         let command = CephCommand::OkToStop(osds.clone());
         let answer = loop {
             let answer = self.run_command(&command, deadline).await?;
@@ -327,7 +329,7 @@ impl CephClient {
 
     async fn switch_noout(&self, host: &HostName, state: OnOff) -> Result<(), CephError> {
         let deadline = Instant::now() + self.timeouts.write;
-        if !command::is_plain_name(host.as_str()) {
+        if !command::is_safe_as_argument(host.as_str()) {
             return Err(CephError::InvalidRequest(format!("{:?} is not the name of a host", host.0)));
         }
         // Every write creates a new OSD map, even if it changes nothing, so skip needless ones.
@@ -343,7 +345,7 @@ impl CephClient {
             }
         }
         let command = CephCommand::Noout(host.clone(), state);
-        let unclear_error = self.run_write(&command, deadline).await?;
+        let unclear_error = self.run_write_returning_inconclusive_error(&command, deadline).await?;
         match (self.has_noout(host, deadline).await, unclear_error) {
             (Ok(now), _) if now == (state == OnOff::On) => Ok(()),
             (_, Some(unclear_error)) => Err(unclear_error),
@@ -362,7 +364,7 @@ impl CephClient {
 
     async fn fail_over_manager(&self, mgr: &str) -> Result<(), CephError> {
         let deadline = Instant::now() + self.timeouts.write;
-        if !command::is_plain_name(mgr) {
+        if !command::is_safe_as_argument(mgr) {
             return Err(CephError::InvalidRequest(format!("{mgr:?} is not the name of a manager")));
         }
         let before: MgrDumpResponse = self.query_json(&CephCommand::MgrDump, deadline).await?;
@@ -375,7 +377,7 @@ impl CephClient {
             (true, _) => {}
         }
         let command = CephCommand::FailMgr(mgr.to_owned());
-        let unclear_error = self.run_write(&command, deadline).await?;
+        let unclear_error = self.run_write_returning_inconclusive_error(&command, deadline).await?;
         loop {
             let now: MgrDumpResponse = self.query_json(&CephCommand::MgrDump, deadline).await?;
             if now.active_manager().is_some_and(|active| active != mgr) {
@@ -391,7 +393,11 @@ impl CephClient {
 
     /// Runs a command that changes something. Returns `Ok(Some(error))` if the outcome is unclear; the caller must then
     /// read the state back.
-    async fn run_write(&self, command: &CephCommand, deadline: Instant) -> Result<Option<CephError>, CephError> {
+    async fn run_write_returning_inconclusive_error(
+        &self,
+        command: &CephCommand,
+        deadline: Instant,
+    ) -> Result<Option<CephError>, CephError> {
         match self.run_command(command, deadline).await {
             Ok(answer) if answer.rc == 0 => Ok(None),
             Ok(answer) => Err(CephError::from_output(&command.command_line(), &answer)),

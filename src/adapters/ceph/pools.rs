@@ -66,7 +66,7 @@ fn rule_device_class(steps: &[RawRuleStep]) -> Option<String> {
 /// these parts chooses independently, so their limits per host are added up.
 fn failure_domain_and_copy_limit(steps: &[RawRuleStep]) -> (String, Option<u32>) {
     let parts = steps.split(|step| step.op == "take").skip(1).filter(|part| !part.is_empty());
-    let parts: Vec<(String, Option<u32>)> = parts.map(failure_domain_of_take).collect();
+    let parts: Vec<(String, Option<u32>)> = parts.map(take_step_domain_and_copy_limit).collect();
     match parts.as_slice() {
         [] => (MIXED.to_owned(), None),
         [one] => one.clone(),
@@ -80,7 +80,7 @@ fn failure_domain_and_copy_limit(steps: &[RawRuleStep]) -> (String, Option<u32>)
 }
 
 /// Returns the failure domain and the limit on copies per bucket, for the rule steps that follow one `take`.
-fn failure_domain_of_take(steps: &[RawRuleStep]) -> (String, Option<u32>) {
+fn take_step_domain_and_copy_limit(steps: &[RawRuleStep]) -> (String, Option<u32>) {
     let mut chosen = steps.iter().rev().filter(|s| s.op.starts_with("choose")).peekable();
     while let Some(step) = chosen.next() {
         // A step that chooses one item does not spread copies, so the step above decides.

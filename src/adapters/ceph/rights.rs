@@ -28,7 +28,7 @@ impl CephClient {
             Err(error) => return Err(error.into()),
         };
         if !reads {
-            found.lacks.push(CephCommand::QuorumStatus.capability_and_effect().0.to_owned());
+            found.lacks.push(CephCommand::QuorumStatus.required_capability_and_effect().0.to_owned());
         }
         let changes = [
             CephCommand::Noout(IMPOSSIBLE_NAME.into(), OnOff::On),
@@ -36,8 +36,8 @@ impl CephClient {
             CephCommand::FailMgr(IMPOSSIBLE_NAME.to_owned()),
         ];
         for command in changes {
-            found.record_check(
-                command.capability_and_effect().0,
+            found.record_capability_check(
+                command.required_capability_and_effect().0,
                 self.is_command_allowed(&command).await.map_err(|error| error.to_string()),
             );
         }
@@ -47,7 +47,7 @@ impl CephClient {
             true => self.is_command_allowed(&CephCommand::OsdDf).await.map_err(|error| error.to_string()),
             false => Err("only a key that may read from the monitors finds the manager".to_owned()),
         };
-        found.record_check(MGR_READ, mgr);
+        found.record_capability_check(MGR_READ, mgr);
         Ok(found)
     }
 

@@ -1,8 +1,8 @@
 //! Runs Ceph's command-line client as a child process. It is behind a trait, so that tests can replay recordings.
 //!
-//! The client is written in Python, and each process costs 0.3 s. In return, a hanging call can be killed, whereas
-//! `--connect-timeout` covers only connecting. Also, no library has to be linked, and the key alone limits what is
-//! allowed.
+//! Each call costs 0.3 s, because the client is written in Python. It is still preferred to linking librados: a hanging
+//! process can be killed, whereas `--connect-timeout` covers only connecting. The capabilities of the Ceph key limit
+//! what it may do.
 
 use std::path::PathBuf;
 use std::time::Duration;

@@ -72,14 +72,14 @@ pub(crate) fn unlocated_daemon_addresses_by_kind(
 /// Maps daemons such as `mon.a` to the host name in their metadata, or else to their address.
 pub(crate) fn machine_by_daemon_name(
     kind: &str,
-    daemons: &BTreeMap<String, Option<String>>,
+    address_by_daemon: &BTreeMap<String, Option<String>>,
     metadata: &[RawDaemonMetadata],
 ) -> BTreeMap<String, String> {
     let machine = |name: &String| {
         let host = metadata.iter().find(|daemon| &daemon.name == name).and_then(|daemon| daemon.hostname.as_deref());
-        host.map(short_host_name).filter(|host| !host.is_empty()).map(str::to_owned).or(daemons[name].clone())
+        host.map(short_host_name).filter(|host| !host.is_empty()).map(str::to_owned).or(address_by_daemon[name].clone())
     };
-    daemons.keys().filter_map(|name| Some((format!("{kind}.{name}"), machine(name)?))).collect()
+    address_by_daemon.keys().filter_map(|name| Some((format!("{kind}.{name}"), machine(name)?))).collect()
 }
 
 #[cfg(test)]

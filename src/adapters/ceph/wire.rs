@@ -273,14 +273,14 @@ pub(crate) struct RawRuleStep {
 #[derive(Debug, Deserialize)]
 pub(crate) struct OkToStopResponse {
     pub ok_to_stop: bool,
-    #[serde(deserialize_with = "ids")]
+    #[serde(deserialize_with = "deserialize_osd_ids")]
     pub osds: BTreeSet<u32>,
     pub num_ok_pgs: u64,
     pub num_not_ok_pgs: u64,
 }
 
 /// Deserializes OSD IDs, which Ceph writes either as numbers or as strings of digits.
-fn ids<'de, D: Deserializer<'de>>(deserializer: D) -> Result<BTreeSet<u32>, D::Error> {
+fn deserialize_osd_ids<'de, D: Deserializer<'de>>(deserializer: D) -> Result<BTreeSet<u32>, D::Error> {
     #[derive(Deserialize)]
     #[serde(untagged)]
     enum RawOsdId {

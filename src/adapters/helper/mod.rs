@@ -56,13 +56,13 @@ struct HelperShowResponse {
     #[serde(default)]
     crush_node_flags: Option<BTreeMap<String, BTreeSet<String>>>,
     /// How many nodes the helper allows to be out at once. Older helpers omit it, and allow one.
-    #[serde(default = "one")]
+    #[serde(default = "default_nodes_max")]
     nodes_max: u32,
     #[serde(default)]
     votes_expected: Option<u32>,
 }
 
-fn one() -> u32 {
+fn default_nodes_max() -> u32 {
     1
 }
 
@@ -87,7 +87,7 @@ impl SshHelper {
     }
 
     /// Runs the verb on the first reachable member, and returns that member and its stdout.
-    async fn run_on_any_member(
+    async fn run_anywhere_returning_member_and_stdout(
         &self,
         verb: HelperVerb<'_>,
         avoided_nodes: &BTreeSet<NodeName>,
@@ -100,7 +100,7 @@ impl SshHelper {
             if left.is_zero() {
                 break;
             }
-            match self.run_on_member(member, &words, left.min(self.config.call_timeout)).await {
+            match self.run_on_member_capturing_stdout(member, &words, left.min(self.config.call_timeout)).await {
                 Ok(stdout) => return Ok((member, stdout)),
                 Err(error) if error.is_unreachable() => tried.push(error),
                 Err(error) => return Err(error),
@@ -117,7 +117,7 @@ impl SshHelper {
         }
     }
 
-    async fn run_on_member(
+    async fn run_on_member_capturing_stdout(
         &self,
         member: &HelperMember,
         args: &[&str],
@@ -131,14 +131,16 @@ impl SshHelper {
     }
 
     async fn read_helper_status(&self, avoided_nodes: &BTreeSet<NodeName>) -> Result<HelperShowResponse, HelperError> {
-        let (member, stdout) = self.run_on_any_member(HelperVerb::Show, avoided_nodes).await?;
+        let (member, stdout) = self.run_anywhere_returning_member_and_stdout(HelperVerb::Show, avoided_nodes).await?;
         HelperShowResponse::from_output(member, &stdout)
     }
 
     /// Returns the installed helper version of each member, in the order of the configuration.
     pub async fn installed_versions(&self) -> Vec<(NodeName, Result<HelperVersion, PortError>)> {
         let version = async |member: &HelperMember| {
-            let stdout = self.run_on_member(member, &HelperVerb::Show.to_args(), self.config.call_timeout).await?;
+            let stdout = self
+                .run_on_member_capturing_stdout(member, &HelperVerb::Show.to_args(), self.config.call_timeout)
+                .await?;
             Ok(HelperVersion { installed: HelperShowResponse::from_output(member, &stdout)?.hand, brought: VERSION })
         };
         let all = self.config.members.iter().map(|member| async {
@@ -152,12 +154,13 @@ impl SshHelper {
     /// by the next observation.
     async fn switch_noout(&self, host: &HostName, state: OnOff, avoid: &NodeName) -> Result<(), HelperError> {
         let avoid = BTreeSet::from([avoid.clone()]);
-        let name = validate_name(host.as_str())?;
-        let unclear_error = match self.run_on_any_member(HelperVerb::Noout(state, name), &avoid).await {
-            Ok(_) => None,
-            Err(unclear_error) if unclear_error.may_have_taken_effect() => Some(unclear_error),
-            Err(error) => return Err(error),
-        };
+        let name = validate_name_as_argument(host.as_str())?;
+        let unclear_error =
+            match self.run_anywhere_returning_member_and_stdout(HelperVerb::Noout(state, name), &avoid).await {
+                Ok(_) => None,
+                Err(unclear_error) if unclear_error.may_have_taken_effect() => Some(unclear_error),
+                Err(error) => return Err(error),
+            };
         let snapshot = self.read_helper_status(&avoid).await;
         let flags = snapshot.as_ref().ok().and_then(|snapshot| snapshot.crush_node_flags.as_ref());
         let has_noout = flags.map(|f| f.get(name).is_some_and(|of_host| of_host.contains("noout")));
@@ -176,8 +179,8 @@ impl SshHelper {
     }
 }
 
-fn validate_name(name: &str) -> Result<&str, HelperError> {
-    if ssh::is_plain_name(name) { Ok(name) } else { Err(HelperError::NotAName(name.to_owned())) }
+fn validate_name_as_argument(name: &str) -> Result<&str, HelperError> {
+    if ssh::is_safe_as_argument(name) { Ok(name) } else { Err(HelperError::NotAName(name.to_owned())) }
 }
 
 #[async_trait]
@@ -198,7 +201,7 @@ impl HelperPort for SshHelper {
     }
 
     async fn read_software(&self, node: &NodeName) -> Result<NodeSoftware, PortError> {
-        rounds::read_software(&self.config, node).await
+        rounds::read_node_software(&self.config, node).await
     }
 
     async fn begin_job(&self, node: &NodeName, id: &str, job: &HelperJob) -> Result<(), PortError> {
@@ -206,8 +209,8 @@ impl HelperPort for SshHelper {
     }
 
     async fn set_maintenance(&self, node: &NodeName, to: OnOff) -> Result<(), PortError> {
-        let verb = HelperVerb::Maintenance(to, validate_name(node.as_str())?);
-        self.run_on_any_member(verb, &BTreeSet::from([node.clone()])).await?;
+        let verb = HelperVerb::Maintenance(to, validate_name_as_argument(node.as_str())?);
+        self.run_anywhere_returning_member_and_stdout(verb, &BTreeSet::from([node.clone()])).await?;
         Ok(())
     }
 
@@ -216,7 +219,11 @@ impl HelperPort for SshHelper {
     }
 
     async fn fail_mgr(&self, mgr: &str, avoid: &NodeName) -> Result<(), PortError> {
-        self.run_on_any_member(HelperVerb::FailMgr(validate_name(mgr)?), &BTreeSet::from([avoid.clone()])).await?;
+        self.run_anywhere_returning_member_and_stdout(
+            HelperVerb::FailMgr(validate_name_as_argument(mgr)?),
+            &BTreeSet::from([avoid.clone()]),
+        )
+        .await?;
         Ok(())
     }
 }

@@ -7,11 +7,11 @@ use pitlane_model::rounds::software::NodeSoftware;
 use pitlane_model::seen::PortError;
 
 use super::verb::HelperVerb;
-use super::{HelperConfig, HelperError, validate_name};
+use super::{HelperConfig, HelperError, validate_name_as_argument};
 
-pub(super) async fn read_software(config: &HelperConfig, node: &NodeName) -> Result<NodeSoftware, PortError> {
+pub(super) async fn read_node_software(config: &HelperConfig, node: &NodeName) -> Result<NodeSoftware, PortError> {
     let garbled = |why: String| HelperError::BadResponse { member: node.clone(), why };
-    let printed = run_work_verb(config, node, HelperVerb::ReadSoftware).await?;
+    let printed = run_work_verb_capturing_stdout(config, node, HelperVerb::ReadSoftware).await?;
     let software: NodeSoftware = serde_json::from_str(&printed).map_err(|why| garbled(why.to_string()))?;
     match software.node.as_deref() {
         Some(name) if name == node.as_str() => Ok(software),
@@ -28,13 +28,17 @@ pub(crate) async fn start_job(
     job: &HelperJob,
 ) -> Result<(), PortError> {
     let verb = match job {
-        HelperJob::Upgrade { hash } => HelperVerb::Upgrade { id: validate_name(job_id)?, hash: validate_hash(hash)? },
-        HelperJob::Script { name, hash } => {
-            HelperVerb::Script { id: validate_name(job_id)?, name: validate_name(name)?, hash: validate_hash(hash)? }
+        HelperJob::Upgrade { hash } => {
+            HelperVerb::Upgrade { id: validate_name_as_argument(job_id)?, hash: validate_hash(hash)? }
         }
-        HelperJob::Reboot => HelperVerb::Reboot { id: validate_name(job_id)? },
+        HelperJob::Script { name, hash } => HelperVerb::Script {
+            id: validate_name_as_argument(job_id)?,
+            name: validate_name_as_argument(name)?,
+            hash: validate_hash(hash)?,
+        },
+        HelperJob::Reboot => HelperVerb::Reboot { id: validate_name_as_argument(job_id)? },
     };
-    run_work_verb(config, node, verb).await.map(drop)
+    run_work_verb_capturing_stdout(config, node, verb).await.map(drop)
 }
 
 fn validate_hash(hash: &str) -> Result<&str, HelperError> {
@@ -42,7 +46,11 @@ fn validate_hash(hash: &str) -> Result<&str, HelperError> {
     if good { Ok(hash) } else { Err(HelperError::NotAName(hash.to_owned())) }
 }
 
-async fn run_work_verb(config: &HelperConfig, node: &NodeName, verb: HelperVerb<'_>) -> Result<String, PortError> {
+async fn run_work_verb_capturing_stdout(
+    config: &HelperConfig,
+    node: &NodeName,
+    verb: HelperVerb<'_>,
+) -> Result<String, PortError> {
     let not_configured = PortError::NotConfigured;
     let key = config.work_key.clone().ok_or_else(|| not_configured("hand.work_key is not configured".to_owned()))?;
     let member = config.members.iter().find(|member| &member.node == node);

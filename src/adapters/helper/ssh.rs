@@ -87,7 +87,7 @@ impl HelperConfig {
 
 /// Applies the helper's own rule for names before sending one, because a name with a space would become two arguments
 /// on the member.
-pub(crate) fn is_plain_name(name: &str) -> bool {
+pub(crate) fn is_safe_as_argument(name: &str) -> bool {
     (1..=63).contains(&name.len())
         && name.starts_with(|c: char| c.is_ascii_alphanumeric())
         && name.chars().all(|c| c.is_ascii_alphanumeric() || c == '.' || c == '-')

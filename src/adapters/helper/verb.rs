@@ -43,7 +43,7 @@ impl<'a> HelperVerb<'a> {
     }
 
     /// Whether `pitlane-work` runs the verb, rather than `pitlane-hand`.
-    fn is_work_verb(self) -> bool {
+    fn needs_work_script(self) -> bool {
         match self {
             Self::Show | Self::Maintenance(..) | Self::Noout(..) | Self::FailMgr(_) => false,
             Self::ReadSoftware | Self::Upgrade { .. } | Self::Script { .. } | Self::Reboot { .. } => true,
@@ -58,7 +58,7 @@ impl<'a> HelperVerb<'a> {
     }
 
     /// Returns every request that pitlane can send to the helper.
-    pub(crate) fn list_calls() -> Vec<ExternalCall> {
+    pub(crate) fn list_possible_calls() -> Vec<ExternalCall> {
         use OnOff::{Off, On};
         let all = [
             HelperVerb::Show,
@@ -74,7 +74,7 @@ impl<'a> HelperVerb<'a> {
         ];
         let describe = |verb: HelperVerb| {
             let command = verb.to_args().join(" ");
-            let (script, right) = match verb.is_work_verb() {
+            let (script, right) = match verb.needs_work_script() {
                 true => ("pitlane-work", "the forced command of a second key, hand.work_key"),
                 false => ("pitlane-hand", "the forced command in root's authorized_keys"),
             };

@@ -11,7 +11,7 @@ pub use smtp::MailChannel;
 pub use webhook::{WebhookChannel, WebhookConfig, WebhookError};
 
 /// Returns every call that pitlane can make to send a notice.
-pub fn list_calls() -> Vec<ExternalCall> {
+pub fn list_possible_notice_calls() -> Vec<ExternalCall> {
     let url = "the channel's URL; redirects are not followed";
     vec![
         ExternalCall::new(ExternalSystem::Notify, "POST", url, CallEffect::Tell, "the channel's token, if it has one"),

@@ -64,11 +64,11 @@ enum ServiceChannelError {
     Setup(String),
     #[error("{service}: {failure}")]
     Call { service: String, failure: HttpCallError },
-    #[error("{service} did not take it ({status}){}", because(why))]
+    #[error("{service} did not take it ({status}){}", format_reason_suffix(why))]
     Rejected { service: String, status: StatusCode, why: String },
 }
 
-fn because(why: &str) -> String {
+fn format_reason_suffix(why: &str) -> String {
     if why.is_empty() { String::new() } else { format!(": {why}") }
 }
 
@@ -77,7 +77,7 @@ impl From<ServiceChannelError> for PortError {
         let text = error.to_string();
         match error {
             ServiceChannelError::Fill(_) | ServiceChannelError::Setup(_) => Self::NotConfigured(text),
-            ServiceChannelError::Call { failure, .. } => failure.to_write_error(text),
+            ServiceChannelError::Call { failure, .. } => failure.to_port_error_for_write(text),
             ServiceChannelError::Rejected { status, .. } if is_temporary_failure(status) => Self::Unreachable(text),
             ServiceChannelError::Rejected { .. } => Self::Refused(text),
         }
@@ -191,7 +191,7 @@ impl ServiceChannel {
             .map_err(|failure| ServiceChannelError::Call { service: self.template.service.clone(), failure })?;
         let (status, text) = (answer.status(), String::from_utf8_lossy(answer.body()));
         let response_body = serde_json::from_str(&text).unwrap_or_else(|_| Value::from(text.trim()));
-        if self.is_accepted(status, &response_body) {
+        if self.is_success_response(status, &response_body) {
             return Ok(());
         }
         let why = first_non_empty_text(&response_body, &self.template.why)
@@ -201,7 +201,7 @@ impl ServiceChannel {
         Err(ServiceChannelError::Rejected { service, status, why: sanitize_line(&why, ERROR_TEXT_MAX) })
     }
 
-    fn is_accepted(&self, status: StatusCode, response_body: &Value) -> bool {
+    fn is_success_response(&self, status: StatusCode, response_body: &Value) -> bool {
         let NoticeTemplate { ok, taken, .. } = &self.template;
         let good = if ok.is_empty() { status.is_success() } else { ok.contains(&status.as_u16()) };
         let holds = |sign: &AcceptanceCheck| match (non_null_value_at(response_body, &sign.at), &sign.is) {

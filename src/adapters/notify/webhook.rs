@@ -55,7 +55,7 @@ impl From<WebhookError> for PortError {
         match error {
             WebhookError::Setup(_) => Self::NotConfigured(text),
             // The notice may have arrived; it is sent again under the same ID.
-            WebhookError::Call(failure) => failure.to_write_error(text),
+            WebhookError::Call(failure) => failure.to_port_error_for_write(text),
             WebhookError::ErrorStatus(status) if is_temporary_failure(status) => Self::Unreachable(text),
             WebhookError::ErrorStatus(_) => Self::Refused(text),
         }

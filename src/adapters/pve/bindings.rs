@@ -32,7 +32,7 @@ pub(crate) struct GuestBindings {
     pub unreplicated: BTreeSet<String>,
 }
 
-pub(crate) fn find_bindings(
+pub(crate) fn find_guest_bindings(
     kind: GuestKind,
     config: &RawGuestConfig,
     storages: &BTreeMap<String, StorageStatus>,
@@ -42,10 +42,10 @@ pub(crate) fn find_bindings(
         GuestKind::Qemu => add_vm_bindings(&mut bindings, config, storages),
         GuestKind::Lxc => add_container_bindings(&mut bindings, config, storages),
     }
-    for part in config.numbered_entries("net").flat_map(|(_, value)| value.split(',')) {
+    for part in config.numbered_keys_and_values("net").flat_map(|(_, value)| value.split(',')) {
         match part.split_once('=') {
             Some(("bridge", bridge)) => drop(bindings.bridges.insert(bridge.to_owned())),
-            Some((_, text)) if is_mac(text) => drop(bindings.macs.insert(text.to_ascii_lowercase())),
+            Some((_, text)) if is_mac_address(text) => drop(bindings.macs.insert(text.to_ascii_lowercase())),
             _ => {}
         }
     }
@@ -68,14 +68,14 @@ pub(crate) fn is_cloudinit_drive(volume: &str) -> bool {
 
 fn add_vm_bindings(bindings: &mut GuestBindings, config: &RawGuestConfig, storages: &BTreeMap<String, StorageStatus>) {
     for family in ["hostpci", "usb", "serial", "parallel", "virtiofs"] {
-        let tied = config.numbered_entries(family).filter(|(_, value)| !is_emulated_device(family, value));
+        let tied = config.numbered_keys_and_values(family).filter(|(_, value)| !is_emulated_device(family, value));
         bindings.devices.extend(tied.map(|(key, _)| key.to_owned()));
     }
     if config.get("ivshmem").is_some() {
         bindings.devices.insert("ivshmem".to_owned());
     }
     for family in DRIVE_KEY_PREFIXES {
-        for (key, value) in config.numbered_entries(family) {
+        for (key, value) in config.numbered_keys_and_values(family) {
             let drive = DriveSetting::parse(value);
             if drive.is_cdrom() {
                 bindings.add_cdrom(key, &drive, storages);
@@ -110,11 +110,11 @@ fn add_container_bindings(
     storages: &BTreeMap<String, StorageStatus>,
 ) {
     let rootfs = config.get("rootfs").map(|value| ("rootfs", value));
-    for (key, value) in rootfs.into_iter().chain(config.numbered_entries("mp")) {
+    for (key, value) in rootfs.into_iter().chain(config.numbered_keys_and_values("mp")) {
         bindings.add_disk(key, &DriveSetting::parse(value), storages);
     }
     let bound_to = |(_, value): &(&str, &str)| !UNIVERSAL_DEVICES.contains(&device_path(value));
-    bindings.devices.extend(config.numbered_entries("dev").filter(bound_to).map(|(key, _)| key.to_owned()));
+    bindings.devices.extend(config.numbered_keys_and_values("dev").filter(bound_to).map(|(key, _)| key.to_owned()));
 }
 
 impl GuestBindings {
@@ -149,7 +149,7 @@ impl GuestBindings {
 }
 
 /// Whether the text is a MAC address, as in `virtio=BC:24:11:00:00:01` or `hwaddr=…`.
-fn is_mac(text: &str) -> bool {
+fn is_mac_address(text: &str) -> bool {
     text.len() == 17 && text.split(':').count() == 6 && text.split(':').all(|two| u8::from_str_radix(two, 16).is_ok())
 }
 
@@ -237,7 +237,7 @@ mod tests {
     fn a_guest_on_shared_storage_without_devices_has_no_bindings() {
         let json = r#"{"scsi0":"ceph:vm-1-disk-0,size=32G","ide2":"none,media=cdrom","serial0":"socket","usb0":"spice",
             "net0":"virtio=BC:24:11:00:00:01,bridge=vmbr0","cpu":"host,flags=+aes","ide3":"local:vm-1-cloudinit,media=cdrom","memory":"64"}"#;
-        let bindings = find_bindings(GuestKind::Qemu, &config_from_json(json), &shared_and_local_storages());
+        let bindings = find_guest_bindings(GuestKind::Qemu, &config_from_json(json), &shared_and_local_storages());
         assert!(bindings.devices.is_empty() && bindings.local_disks.is_empty() && bindings.local_cdrom.is_none());
         assert_eq!(bindings.storages, ["ceph".to_owned()].into());
         assert_eq!(bindings.macs, ["bc:24:11:00:00:01".to_owned()].into());
@@ -247,7 +247,7 @@ mod tests {
     fn disks_discs_and_devices_of_the_machine_are_found() {
         let json = r#"{"scsi0":"local:1/vm-1-disk-0.qcow2,size=1536M","efidisk0":"local:1/efi.raw,size=528K",
             "ide2":"local:iso/debian.iso,media=cdrom,size=1G","hostpci0":"0000:01:00","usb1":"host=1-2","virtio1":"/dev/sdb"}"#;
-        let bindings = find_bindings(GuestKind::Qemu, &config_from_json(json), &shared_and_local_storages());
+        let bindings = find_guest_bindings(GuestKind::Qemu, &config_from_json(json), &shared_and_local_storages());
         let disks = [("local:1/efi.raw".to_owned(), 528 << 10), ("local:1/vm-1-disk-0.qcow2".to_owned(), 1536 << 20)];
         assert_eq!(bindings.local_disks, disks.into());
         assert_eq!(bindings.local_cdrom.as_deref(), Some("local:iso/debian.iso"));
@@ -257,14 +257,14 @@ mod tests {
     #[test]
     fn a_container_is_tied_by_bind_mounts_but_not_by_shared_ones() {
         let json = r#"{"rootfs":"ceph:vm-2-disk-0,size=8G","mp0":"/srv/data,mp=/data","mp1":"/mnt/nfs,mp=/n,shared=1","dev0":"/dev/ttyUSB0"}"#;
-        let bindings = find_bindings(GuestKind::Lxc, &config_from_json(json), &shared_and_local_storages());
+        let bindings = find_guest_bindings(GuestKind::Lxc, &config_from_json(json), &shared_and_local_storages());
         assert_eq!(bindings.devices.into_iter().collect::<Vec<_>>(), ["dev0", "mp0"]);
         assert!(bindings.local_disks.is_empty());
     }
 
     #[test]
     fn a_storage_we_cannot_see_counts_as_local() {
-        let bindings = find_bindings(
+        let bindings = find_guest_bindings(
             GuestKind::Lxc,
             &config_from_json(r#"{"rootfs":"hidden:vm-2-disk-0,size=8G"}"#),
             &shared_and_local_storages(),

@@ -123,7 +123,7 @@ pub fn example_calls(newest_version: PveMajorVersion) -> Vec<UntypedCall> {
 }
 
 /// Returns every call that pitlane can make to Proxmox 9.x.
-pub fn list_calls() -> Vec<call_catalog::ExternalCall> {
+pub fn list_possible_proxmox_calls() -> Vec<call_catalog::ExternalCall> {
     let vmid = VMID.to_string();
     let upid = UPID.replace(':', "%3A").replace('@', "%40").replace('!', "%21");
     let describe = |call: UntypedCall| {

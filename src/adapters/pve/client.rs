@@ -64,12 +64,12 @@ pub struct MemberRoute {
 
 impl MemberRoute {
     /// Allows every member except these nodes.
-    pub(crate) fn avoiding<'a>(nodes: impl IntoIterator<Item = &'a NodeName>) -> MemberRoute {
+    pub(crate) fn excluding_nodes<'a>(nodes: impl IntoIterator<Item = &'a NodeName>) -> MemberRoute {
         MemberRoute { avoid: nodes.into_iter().map(NodeName::to_string).collect(), only: None }
     }
 
     /// Returns a copy of the route that allows only this member.
-    pub(crate) fn only_through(&self, node: &str) -> MemberRoute {
+    pub(crate) fn restricted_to_node(&self, node: &str) -> MemberRoute {
         MemberRoute { avoid: self.avoid.clone(), only: Some(node.to_owned()) }
     }
 
@@ -159,13 +159,13 @@ impl PveClient {
         let request = call.to_http(&self.token)?;
         let mut attempts = Vec::new();
         for endpoint in &self.ordered_endpoints(route) {
-            match self.try_endpoint(call, &request, endpoint, until).await? {
+            match self.send_call_to_endpoint(call, &request, endpoint, until).await? {
                 Ok(response) => {
                     self.set_unreachable_until(endpoint, None);
                     return Ok((endpoint.node.clone(), response));
                 }
                 Err(e) if e.failure.was_certainly_not_sent() => {
-                    self.demote_endpoint(endpoint);
+                    self.demote_unresponsive_endpoint(endpoint);
                     attempts.push(e);
                 }
                 Err(e) => return Err(connection_error(call, e)),
@@ -177,7 +177,7 @@ impl PveClient {
 
     /// Tries one endpoint. The outer error is final; the inner one is a transport error, after which another endpoint
     /// may be tried.
-    async fn try_endpoint<T>(
+    async fn send_call_to_endpoint<T>(
         &self,
         call: &PveCall<T>,
         request: &http::Request<Bytes>,
@@ -219,7 +219,7 @@ impl PveClient {
     }
 
     /// Moves an unresponsive endpoint to the end of the order for a while.
-    pub(super) fn demote_endpoint(&self, endpoint: &PveEndpoint) {
+    pub(super) fn demote_unresponsive_endpoint(&self, endpoint: &PveEndpoint) {
         self.set_unreachable_until(endpoint, Some(Instant::now() + self.limits.unreachable_for));
     }
 

@@ -13,13 +13,13 @@ const MEMBERS_MAX: usize = 5;
 
 pub(super) async fn read_clock_offsets_secs(
     pve: &ProxmoxAdapter,
-    avoid: &BTreeSet<NodeName>,
+    avoided_nodes: &BTreeSet<NodeName>,
     timeout: Duration,
 ) -> Vec<i64> {
-    let route = MemberRoute::avoiding(avoid);
+    let route = MemberRoute::excluding_nodes(avoided_nodes);
     let mut questions = Vec::new();
     for endpoint in pve.client.ordered_endpoints(&route).into_iter().take(MEMBERS_MAX) {
-        let route = route.only_through(&endpoint.node);
+        let route = route.restricted_to_node(&endpoint.node);
         questions.push(async move {
             let call = calls::node_time(&endpoint.node);
             let answer = tokio::time::timeout(timeout, pve.client.send_call(&call, &route)).await.ok()?.ok()?;

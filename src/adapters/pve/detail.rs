@@ -34,7 +34,7 @@ pub(crate) fn node_detail(name: &NodeName, responses: &NodeResponses, now: Time)
         .tasks
         .iter()
         .filter_map(|row| task_from_row(name, row))
-        .map(|task| adjust_task_times(task, clock_ahead))
+        .map(|task| shift_task_to_own_clock(task, clock_ahead))
         .collect();
     // `stopall` runs at the start of every node shutdown, and otherwise only on an operator's request.
     let going_down = tasks.iter().any(|task| task.is_running() && task.kind == "stopall");
@@ -50,7 +50,7 @@ pub(crate) fn node_detail(name: &NodeName, responses: &NodeResponses, now: Time)
 
 /// Converts a task's times from its node's clock to ours. An offset of a second or two is only the request's latency,
 /// and is ignored.
-fn adjust_task_times(mut task: PveTask, clock_ahead_secs: i64) -> PveTask {
+fn shift_task_to_own_clock(mut task: PveTask, clock_ahead_secs: i64) -> PveTask {
     const SAME_CLOCK_SECS: i64 = 3;
     if clock_ahead_secs.abs() > SAME_CLOCK_SECS {
         let shift = jiff::SignedDuration::from_secs(clock_ahead_secs);
@@ -108,12 +108,12 @@ pub fn guest_detail(
     preconditions: Option<&wire::PreconditionsResponse>,
     storages: &BTreeMap<String, StorageStatus>,
 ) -> GuestDetail {
-    let bindings_of_guest = bindings::find_bindings(kind, config, storages);
+    let bindings_of_guest = bindings::find_guest_bindings(kind, config, storages);
     let setup = super::setup::parse_guest_setup(kind, config);
     let running = live.as_ref().and_then(|live| live.machine.clone());
     let mut detail = GuestDetail {
         live,
-        onboot: config.is_set("onboot"),
+        onboot: config.is_option_enabled("onboot"),
         local_disks: bindings_of_guest.local_disks,
         local_cdrom: bindings_of_guest.local_cdrom,
         storages: bindings_of_guest.storages,
@@ -181,11 +181,11 @@ fn add_preconditions(
         detail.local_disks.insert(volume.clone(), size);
     }
     for (node, obstacles) in preconditions.not_allowed_nodes.iter().filter(|(_, obstacles)| !obstacles.is_empty()) {
-        detail.refused.insert(NodeName::from(node.as_str()), describe_obstacles(obstacles));
+        detail.refused.insert(NodeName::from(node.as_str()), describe_migration_obstacles(obstacles));
     }
 }
 
-pub(crate) fn describe_obstacles(obstacles: &wire::RawTargetObstacles) -> String {
+pub(crate) fn describe_migration_obstacles(obstacles: &wire::RawTargetObstacles) -> String {
     let storages = obstacles.unavailable_storages.0.iter().map(|name| format!("storage {name} is not available there"));
     let devices = obstacles.unavailable_resources.0.iter().map(|name| format!("device {name} is not mapped there"));
     let guests = obstacles.blocking_ha_resources.iter().map(|resource| {

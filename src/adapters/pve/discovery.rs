@@ -168,7 +168,7 @@ impl ProxmoxAdapter {
                 match self.client.send_call(&calls::storage_configs(), &route).await {
                     Ok(answer) => {
                         let of_ceph = answer.value.iter().filter(|s| matches!(&*s.kind, "rbd" | "cephfs"));
-                        external_or_no_ceph(of_ceph.map(|storage| storage.storage.to_string()))
+                        detect_external_ceph_from_storages(of_ceph.map(|storage| storage.storage.to_string()))
                     }
                     Err(e) => unclear(e),
                 }
@@ -193,7 +193,7 @@ impl ProxmoxAdapter {
     }
 }
 
-fn external_or_no_ceph(storages: impl Iterator<Item = String>) -> DetectedCeph {
+fn detect_external_ceph_from_storages(storages: impl Iterator<Item = String>) -> DetectedCeph {
     let storages: Vec<String> = storages.collect();
     if storages.is_empty() { DetectedCeph::None } else { DetectedCeph::External { storages } }
 }

@@ -31,10 +31,10 @@ const SHUTDOWN_SECS_MAX: u32 = 180;
 
 impl ProxmoxAdapter {
     pub(super) async fn request_migration(&self, request: &MigrationRequest) -> Result<Upid, PortError> {
-        let route = MemberRoute::avoiding([&request.avoid]);
+        let route = MemberRoute::excluding_nodes([&request.avoid]);
         let guest_on_node = GuestOnNode { node: request.from.as_str(), kind: request.kind, vmid: request.guest.0 };
         let preconditions = self.recheck_preconditions(guest_on_node, request, &route).await?;
-        let conntrack = self.conntrack_option(request, preconditions.as_ref(), &route).await;
+        let conntrack = self.decide_with_conntrack_state_parameter(request, preconditions.as_ref(), &route).await;
         let call = migration_call(request, conntrack)?;
         let since_secs = self.node_time_secs(&request.from) - CLOCK_SLACK_SECS;
         match self.client.send_call(&call, &route).await {
@@ -59,7 +59,7 @@ impl ProxmoxAdapter {
             Ok(answer) => answer.value,
             Err(PveError::NotImplemented { .. }) => return Ok(None),
             // Nothing has been requested yet, so the error must not suggest that the migration may have begun.
-            Err(e) => return Err(error_before_request(e)),
+            Err(e) => return Err(port_error_for_unsent_request(e)),
         };
         match preconditions.not_allowed_nodes.get(request.to.as_str()) {
             Some(obstacles) if !obstacles.is_empty() => {
@@ -67,7 +67,7 @@ impl ProxmoxAdapter {
                     "guest {} cannot go to {}: {}",
                     request.guest,
                     request.to,
-                    detail::describe_obstacles(obstacles)
+                    detail::describe_migration_obstacles(obstacles)
                 );
                 Err(PortError::Refused(why))
             }
@@ -78,7 +78,7 @@ impl ProxmoxAdapter {
     /// Returns `Some(true)` if the firewall's connection tracking state should be migrated. That needs a live
     /// migration, a source that supports it, and a target that runs 9.x. Otherwise the parameter is omitted, because an
     /// older node would refuse the whole request.
-    async fn conntrack_option(
+    async fn decide_with_conntrack_state_parameter(
         &self,
         request: &MigrationRequest,
         preconditions: Option<&PreconditionsResponse>,
@@ -121,33 +121,38 @@ impl ProxmoxAdapter {
         self.clock.now().as_second() + ahead.get(node).copied().unwrap_or(0)
     }
 
-    pub(super) async fn request_cancel(&self, node: &NodeName, task: &Upid, avoid: &NodeName) -> Result<(), PortError> {
+    pub(super) async fn request_task_cancellation(
+        &self,
+        node: &NodeName,
+        task: &Upid,
+        avoided_node: &NodeName,
+    ) -> Result<(), PortError> {
         let name: upid::ParsedUpid =
             task.as_str().parse().map_err(|e: upid::BadUpid| PortError::BadResponse(e.to_string()))?;
         if name.node != node.as_str() {
             return Err(PortError::BadResponse(format!("task {task} does not run on {node}")));
         }
-        match self.client.send_call(&calls::cancel_task(&name), &MemberRoute::avoiding([avoid])).await {
+        match self.client.send_call(&calls::cancel_task(&name), &MemberRoute::excluding_nodes([avoided_node])).await {
             // A task whose log is gone ended long ago.
             Ok(_) | Err(PveError::NoSuchTask { .. }) => Ok(()),
             Err(e) => Err(e.into()),
         }
     }
 
-    pub(super) async fn request_start(
+    pub(super) async fn request_guest_start(
         &self,
         guest: GuestId,
         kind: GuestKind,
         node: &NodeName,
-        avoid: &NodeName,
+        avoided_node: &NodeName,
     ) -> Result<(), PortError> {
-        let route = MemberRoute::avoiding([avoid]);
+        let route = MemberRoute::excluding_nodes([avoided_node]);
         let guest_on_node = GuestOnNode { node: node.as_str(), kind, vmid: guest.0 };
         let current = self
             .client
             .send_call(&calls::guest_status(guest_on_node), &route)
             .await
-            .map_err(error_before_request)?
+            .map_err(port_error_for_unsent_request)?
             .value;
         let live = detail::live_state(kind, &current);
         match (live.power, live.qemu.as_deref()) {
@@ -160,20 +165,20 @@ impl ProxmoxAdapter {
         }
     }
 
-    pub(super) async fn request_shutdown(
+    pub(super) async fn request_guest_shutdown(
         &self,
         guest: GuestId,
         kind: GuestKind,
         node: &NodeName,
-        avoid: &NodeName,
+        avoided_node: &NodeName,
     ) -> Result<(), PortError> {
-        let route = MemberRoute::avoiding([avoid]);
+        let route = MemberRoute::excluding_nodes([avoided_node]);
         let guest_on_node = GuestOnNode { node: node.as_str(), kind, vmid: guest.0 };
         let current = self
             .client
             .send_call(&calls::guest_status(guest_on_node), &route)
             .await
-            .map_err(error_before_request)?
+            .map_err(port_error_for_unsent_request)?
             .value;
         match detail::live_state(kind, &current).power {
             PowerState::Stopped => Ok(()),
@@ -189,7 +194,7 @@ impl ProxmoxAdapter {
 
 /// Converts an error that occurred before the request was sent. `TooSlow` becomes `Unreachable`, because `TooSlow`
 /// would imply that the action may have begun.
-fn error_before_request(error: PveError) -> PortError {
+fn port_error_for_unsent_request(error: PveError) -> PortError {
     match PortError::from(error) {
         PortError::TooSlow(text) => PortError::Unreachable(text),
         other => other,

@@ -13,6 +13,6 @@ pub(crate) fn identity_from_config(kind: GuestKind, config: &RawGuestConfig) -> 
     GuestIdentity {
         ctime: option("meta", "ctime=").and_then(|secs| Time::from_second(secs.parse().ok()?).ok()),
         uuid: option("smbios1", "uuid=").filter(|uuid| !uuid.is_empty()).map(str::to_ascii_lowercase),
-        macs: bindings::find_bindings(kind, config, &BTreeMap::new()).macs,
+        macs: bindings::find_guest_bindings(kind, config, &BTreeMap::new()).macs,
     }
 }

@@ -18,10 +18,10 @@ const UNKNOWN_VALUES: [&str; 3] = ["unknown", "n/a", ""];
 pub(super) async fn read_inventory(
     pve: &ProxmoxAdapter,
     node: &NodeName,
-    avoid: &BTreeSet<NodeName>,
+    avoided_nodes: &BTreeSet<NodeName>,
 ) -> Seen<PartInventory> {
     let at = pve.clock.now();
-    match tokio::time::timeout(pve.observation_timeout, fetch_part_lists(pve, node, avoid)).await {
+    match tokio::time::timeout(pve.observation_timeout, fetch_part_lists(pve, node, avoided_nodes)).await {
         Ok(Ok(inventory)) => Seen::known(inventory, at),
         Ok(Err(why)) => why.into(),
         Err(_) => {
@@ -33,9 +33,9 @@ pub(super) async fn read_inventory(
 async fn fetch_part_lists(
     pve: &ProxmoxAdapter,
     node: &NodeName,
-    avoid: &BTreeSet<NodeName>,
+    avoided_nodes: &BTreeSet<NodeName>,
 ) -> Result<PartInventory, PortError> {
-    let route = MemberRoute::avoiding(avoid);
+    let route = MemberRoute::excluding_nodes(avoided_nodes);
     let name = node.as_str();
     let (disks, network, status) = (calls::node_disks(name), calls::node_network(name), calls::node_status(name));
     let lists = async {

@@ -10,16 +10,19 @@ use super::{calls, client::MemberRoute, proxmox::ProxmoxAdapter, survey, views, 
 
 pub(super) async fn read_cluster_layout(
     pve: &ProxmoxAdapter,
-    avoid: &BTreeSet<NodeName>,
+    avoided_nodes: &BTreeSet<NodeName>,
 ) -> Result<ClusterLayout, PortError> {
-    let route = MemberRoute::avoiding(avoid);
+    let route = MemberRoute::excluding_nodes(avoided_nodes);
     // The calls run in sequence, so that a concurrent observation still gets a connection to the member.
     let storages = pve.client.send_call(&calls::storage_configs(), &route).await?.value;
     let members = pve.client.send_call(&calls::cluster_members(), &route).await?.value;
     let qdevice = pve.client.send_call(&calls::qdevice_status(), &route).await?.value;
     let enabled = storages.iter().filter(|row| !views::is_flag_set(row.disable));
     let links = members.iter().map(|member| {
-        (NodeName::from(member.node.0.as_str()), present_addresses([&member.ring0_addr, &member.ring1_addr]).collect())
+        (
+            NodeName::from(member.node.0.as_str()),
+            addresses_from_optional_fields([&member.ring0_addr, &member.ring1_addr]).collect(),
+        )
     });
     Ok(ClusterLayout {
         stores: enabled.map(|row| (row.storage.0.clone(), survey::storage_definition_from_row(row))).collect(),
@@ -31,14 +34,14 @@ pub(super) async fn read_cluster_layout(
 pub(super) async fn read_interface_addresses(
     pve: &ProxmoxAdapter,
     node: &NodeName,
-    avoid: &BTreeSet<NodeName>,
+    avoided_nodes: &BTreeSet<NodeName>,
 ) -> Result<AddressSet, PortError> {
-    let route = MemberRoute::avoiding(avoid);
+    let route = MemberRoute::excluding_nodes(avoided_nodes);
     let rows = pve.client.send_call(&calls::node_network(node.as_str()), &route).await?.value;
-    Ok(rows.iter().flat_map(|row| present_addresses([&row.address, &row.address6])).collect())
+    Ok(rows.iter().flat_map(|row| addresses_from_optional_fields([&row.address, &row.address6])).collect())
 }
 
-fn present_addresses(fields: [&Option<wire::PerlString>; 2]) -> impl Iterator<Item = String> {
+fn addresses_from_optional_fields(fields: [&Option<wire::PerlString>; 2]) -> impl Iterator<Item = String> {
     fields.into_iter().flatten().map(|address| address.0.clone())
 }
 

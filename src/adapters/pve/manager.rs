@@ -26,16 +26,16 @@ pub fn ha_view_from_status(status: ManagerStatusResponse) -> Result<HaView, Port
         ..HaView::default()
     };
     for (name, word) in manager_state.node_status.0 {
-        node_entry(&mut view, name).state = parse_node_state(&word);
+        get_or_insert_ha_node(&mut view, name).state = parse_node_state(&word);
     }
     for (name, request) in manager_state.node_request.0 {
-        node_entry(&mut view, name).maintenance_requested = is_flag_set(request.maintenance);
+        get_or_insert_ha_node(&mut view, name).maintenance_requested = is_flag_set(request.maintenance);
     }
     for (name, lrm) in status.lrm_status.0 {
         if lrm.state.as_deref() == Some("active") {
             view.watchdogs.insert(name.clone());
         }
-        let row = node_entry(&mut view, name);
+        let row = get_or_insert_ha_node(&mut view, name);
         row.lrm = lrm.mode.as_deref().map(parse_lrm_mode);
         row.lrm_at = time_from_secs(lrm.timestamp);
     }
@@ -45,7 +45,7 @@ pub fn ha_view_from_status(status: ManagerStatusResponse) -> Result<HaView, Port
     Ok(view)
 }
 
-fn node_entry(view: &mut HaView, node: NodeName) -> &mut HaNode {
+fn get_or_insert_ha_node(view: &mut HaView, node: NodeName) -> &mut HaNode {
     view.nodes.entry(node).or_insert(UNKNOWN_NODE)
 }
 

@@ -58,7 +58,7 @@ impl ObservationReader<'_> {
                 Some((_, Ok(start))) if is_acceptable(&start.status) => return Ok(start),
                 Some((_, Ok(start))) => other = other.or(Some(start)),
                 Some((endpoint, Err(why))) => {
-                    self.pve.client.demote_endpoint(endpoint);
+                    self.pve.client.demote_unresponsive_endpoint(endpoint);
                     failures.push((endpoint.node.as_str(), why));
                 }
                 None if failures.is_empty() && other.is_none() => {
@@ -72,8 +72,9 @@ impl ObservationReader<'_> {
     /// Reads the cluster status from this member, and checks that the member is the configured one.
     async fn read_member_status(&self, endpoint: &PveEndpoint, route: &MemberRoute) -> Result<ChosenMember, PortError> {
         let at = self.pve.clock.now();
-        let answer = self.call_before_deadline(calls::cluster_status(), &route.only_through(&endpoint.node)).await;
-        let PveResponse { value: status, via, .. } = answer.map_err(error_without_member)?;
+        let answer =
+            self.call_before_deadline(calls::cluster_status(), &route.restricted_to_node(&endpoint.node)).await;
+        let PveResponse { value: status, via, .. } = answer.map_err(port_error_without_member_name)?;
         self.pve.discover_members(&status);
         // Check which node answered. With a wrongly configured name or a load balancer, it could be the node that is
         // under maintenance.
@@ -87,7 +88,7 @@ impl ObservationReader<'_> {
 }
 
 /// Converts the error without naming the member, so that equal reasons of several members can be merged.
-fn error_without_member(error: PveError) -> PortError {
+fn port_error_without_member_name(error: PveError) -> PortError {
     match error {
         PveError::Unreachable { attempts, .. } => {
             PortError::Unreachable(format_list(attempts.iter().map(|attempt| &attempt.failure)))

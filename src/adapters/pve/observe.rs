@@ -38,20 +38,23 @@ pub(super) async fn observe_cluster(
     pve: &ProxmoxAdapter,
     nodes: &BTreeSet<NodeName>,
     guests: &BTreeSet<GuestId>,
-    avoid: &BTreeSet<NodeName>,
+    avoided_nodes: &BTreeSet<NodeName>,
 ) -> PveView {
-    let route = MemberRoute::avoiding(avoid);
+    let route = MemberRoute::excluding_nodes(avoided_nodes);
     let reader = ObservationReader { pve, route, until: Instant::now() + pve.observation_timeout };
     let mut view = reader.read_cluster_facts(!nodes.is_empty()).await;
     if !nodes.is_empty() || !guests.is_empty() {
-        reader.read_details(&mut view, nodes, guests).await;
+        reader.add_node_and_guest_details(&mut view, nodes, guests).await;
     }
     view
 }
 
 /// Reads only HA's rules, for the recovery cards; an idle observation does not include them.
-pub(super) async fn read_ha_rules(pve: &ProxmoxAdapter, avoid: &BTreeSet<NodeName>) -> Result<HaRules, PortError> {
-    let route = MemberRoute::avoiding(avoid);
+pub(super) async fn read_ha_rules(
+    pve: &ProxmoxAdapter,
+    avoided_nodes: &BTreeSet<NodeName>,
+) -> Result<HaRules, PortError> {
+    let route = MemberRoute::excluding_nodes(avoided_nodes);
     let reader = ObservationReader { pve, route, until: Instant::now() + pve.observation_timeout };
     let (mut rules, _) = reader.read_rules_and_groups(&reader.route).await?;
     if !rules.resources.is_empty() {
@@ -81,9 +84,9 @@ impl ObservationReader<'_> {
         let chosen_member =
             match self.choose_member(&self.route, |status| status.reported_quorum() != Some(false)).await {
                 Ok(chosen_member) => chosen_member,
-                Err(why) => return unknown_view(&why, include_details),
+                Err(why) => return view_with_all_facts_unknown(&why, include_details),
             };
-        let through = self.route.only_through(chosen_member.member.as_str());
+        let through = self.route.restricted_to_node(chosen_member.member.as_str());
         let quorate = chosen_member.status.reported_quorum() != Some(false);
         let (first, second, ha, ha_rules, votes, privileges) = tokio::join!(
             self.read_snapshot(&chosen_member),
@@ -111,7 +114,7 @@ impl ObservationReader<'_> {
     }
 
     async fn read_snapshot(&self, chosen_member: &ChosenMember) -> TimedReading<ClusterSnapshot> {
-        let through = self.route.only_through(chosen_member.member.as_str());
+        let through = self.route.restricted_to_node(chosen_member.member.as_str());
         let resources = self.call_before_deadline(calls::cluster_resources(), &through).await?.value;
         Ok((snapshot::build_snapshot(&chosen_member.member, &chosen_member.status, &resources)?, chosen_member.at))
     }
@@ -205,7 +208,7 @@ pub(super) fn observation_from_reading<T>(reading: TimedReading<T>) -> Seen<T> {
 }
 
 /// Returns the view for a cluster in which no member answered: everything requested is unknown, for the same reason.
-fn unknown_view(why: &PortError, include_details: bool) -> PveView {
+fn view_with_all_facts_unknown(why: &PortError, include_details: bool) -> PveView {
     let mut view = PveView {
         first: why.clone().into(),
         ha: why.clone().into(),

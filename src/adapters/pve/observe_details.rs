@@ -45,7 +45,7 @@ struct GuestReadContext<'a> {
 }
 
 impl ObservationReader<'_> {
-    pub(super) async fn read_details(
+    pub(super) async fn add_node_and_guest_details(
         &self,
         view: &mut PveView,
         nodes: &BTreeSet<NodeName>,
@@ -117,7 +117,7 @@ impl ObservationReader<'_> {
         name: &NodeName,
         snapshot: Option<&ClusterSnapshot>,
     ) -> TimedReading<(NodeDetail, BTreeMap<GuestId, GuestLiveState>)> {
-        ensure_not_offline(name, snapshot)?;
+        fail_if_node_offline(name, snapshot)?;
         let node = name.as_str();
         let at = self.pve.clock.now();
         let tasks = TaskFilter { limit: Some(TASKS_MAX), ..TaskFilter::default() };
@@ -152,7 +152,7 @@ impl ObservationReader<'_> {
         live_state: Option<GuestLiveState>,
         context: &GuestReadContext<'_>,
     ) -> TimedReading<GuestDetail> {
-        ensure_not_offline(&guest.node, context.snapshot)?;
+        fail_if_node_offline(&guest.node, context.snapshot)?;
         let at_node = GuestOnNode { node: guest.node.as_str(), kind: guest.kind, vmid: id.0 };
         let at = self.pve.clock.now();
         // For a running VM, read the configuration that it was started with. A live migration keeps that hardware and
@@ -161,7 +161,7 @@ impl ObservationReader<'_> {
             guest.kind == GuestKind::Qemu && guest.power != pitlane_model::observed::PowerState::Stopped;
         let config = if migrates_live { calls::guest_running_config(at_node) } else { calls::guest_config(at_node) };
         let config = self.call_before_deadline(config, &self.route).await?.value;
-        let preconditions = self.read_preconditions(at_node).await?;
+        let preconditions = self.read_migration_preconditions(at_node).await?;
         let live_state = match live_state {
             // For a locked VM, the node's list does not say whether it runs or is paused after an aborted migration.
             Some(live_state)
@@ -198,7 +198,10 @@ impl ObservationReader<'_> {
         }
     }
 
-    async fn read_preconditions(&self, guest: GuestOnNode<'_>) -> Result<Option<PreconditionsResponse>, PortError> {
+    async fn read_migration_preconditions(
+        &self,
+        guest: GuestOnNode<'_>,
+    ) -> Result<Option<PreconditionsResponse>, PortError> {
         match self.call_before_deadline(calls::migration_preconditions(guest), &self.route).await {
             Ok(answer) => Ok(Some(answer.value)),
             // Proxmox 8.x has no migration preconditions for containers, and no version has them for a locked guest.
@@ -211,7 +214,7 @@ impl ObservationReader<'_> {
 }
 
 /// Fails at once for an offline node, because a call to it would wait up to half a minute.
-fn ensure_not_offline(node: &NodeName, snapshot: Option<&ClusterSnapshot>) -> Result<(), PortError> {
+fn fail_if_node_offline(node: &NodeName, snapshot: Option<&ClusterSnapshot>) -> Result<(), PortError> {
     match snapshot {
         Some(snapshot) if snapshot.quorate && !snapshot.is_online(node) => {
             Err(PortError::Unreachable(format!("{node} is offline, says {}", snapshot.member)))

@@ -51,13 +51,13 @@ impl PinMonitor {
         if !watched.members.is_empty() && watched.read_at.is_none_or(|at| at.elapsed() >= CHECK_INTERVAL) {
             watched.read_at = Some(Instant::now());
             let watch = self.clone();
-            tokio::spawn(async move { watch.check_all_pins().await });
+            tokio::spawn(async move { watch.refresh_all_pin_states().await });
         }
         watched.states.clone()
     }
 
     /// Checks all members immediately. One that does not answer keeps its last result.
-    pub(crate) async fn check_all_pins(&self) -> BTreeMap<NodeName, PinState> {
+    pub(crate) async fn refresh_all_pin_states(&self) -> BTreeMap<NodeName, PinState> {
         let members = self.lock_state().members.clone();
         let readings = members.into_iter().map(|(node, member)| async move {
             Some((node, fetch_pin_state(&member.url, member.at, &member.trust).await?))

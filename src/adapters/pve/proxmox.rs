@@ -122,7 +122,7 @@ impl ProxmoxAdapter {
         if let Ok(status) = self.client.send_call(&calls::cluster_status(), &MemberRoute::default()).await {
             self.discover_members(&status.value);
         }
-        self.pins.check_all_pins().await
+        self.pins.refresh_all_pin_states().await
     }
 
     /// Updates the discovered members from the cluster's status.
@@ -148,11 +148,11 @@ impl PvePort for ProxmoxAdapter {
         super::observe::observe_cluster(self, nodes, guests, avoid).await
     }
 
-    fn skipped_members(&self) -> BTreeMap<NodeName, String> {
+    fn skip_reasons_by_member(&self) -> BTreeMap<NodeName, String> {
         self.discovery.as_ref().map(MemberDiscovery::exclusion_reasons_by_member).unwrap_or_default()
     }
 
-    async fn read_clock_offsets(&self, avoid: &BTreeSet<NodeName>, within: Duration) -> Vec<i64> {
+    async fn read_member_clock_offsets_secs(&self, avoid: &BTreeSet<NodeName>, within: Duration) -> Vec<i64> {
         super::clocks::read_clock_offsets_secs(self, avoid, within).await
     }
 
@@ -168,7 +168,7 @@ impl PvePort for ProxmoxAdapter {
         super::survey::read_node_survey(self, node, avoid, None).await
     }
 
-    async fn survey_node_slowly(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> NodeSurvey {
+    async fn survey_node_with_long_timeout(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> NodeSurvey {
         super::survey::read_node_survey(self, node, avoid, Some(super::survey::BACKUP_LIST_TIMEOUT)).await
     }
 
@@ -178,7 +178,7 @@ impl PvePort for ProxmoxAdapter {
         guest: &Guest,
         avoid: &BTreeSet<NodeName>,
     ) -> Result<GuestSetup, PortError> {
-        let route = MemberRoute::avoiding(avoid);
+        let route = MemberRoute::excluding_nodes(avoid);
         let at = calls::GuestOnNode { node: guest.node.as_str(), kind: guest.kind, vmid: id.0 };
         let mut setup = super::setup::parse_guest_setup(
             guest.kind,
@@ -199,7 +199,7 @@ impl PvePort for ProxmoxAdapter {
         node: &NodeName,
         avoid: &BTreeSet<NodeName>,
     ) -> Result<Vec<ReplicationJob>, PortError> {
-        let route = MemberRoute::avoiding(avoid);
+        let route = MemberRoute::excluding_nodes(avoid);
         let rows = self.client.send_call(&calls::replication_jobs(node.as_str()), &route).await?.value;
         Ok(rows.iter().filter_map(super::survey::replica_from_row).collect())
     }
@@ -209,7 +209,7 @@ impl PvePort for ProxmoxAdapter {
         node: &NodeName,
         avoid: &BTreeSet<NodeName>,
     ) -> Result<BTreeSet<String>, PortError> {
-        let route = MemberRoute::avoiding(avoid);
+        let route = MemberRoute::excluding_nodes(avoid);
         let rows = self.client.send_call(&calls::node_storages(node.as_str()), &route).await?.value;
         Ok(super::wire::StorageStatusRow::inactive_storage_names(rows.into_iter()))
     }
@@ -219,7 +219,7 @@ impl PvePort for ProxmoxAdapter {
     }
 
     async fn read_backup_jobs(&self, avoid: &BTreeSet<NodeName>) -> Result<Vec<BackupJob>, PortError> {
-        let route = MemberRoute::avoiding(avoid);
+        let route = MemberRoute::excluding_nodes(avoid);
         Ok(self
             .client
             .send_call(&calls::backup_jobs(), &route)
@@ -248,13 +248,13 @@ impl PvePort for ProxmoxAdapter {
         avoid: &BTreeSet<NodeName>,
     ) -> Result<BTreeSet<GuestId>, PortError> {
         let filter = TaskFilter { active_only: true, ..TaskFilter::default() };
-        let route = MemberRoute::avoiding(avoid);
+        let route = MemberRoute::excluding_nodes(avoid);
         let rows = self.client.send_call(&calls::node_tasks(node.as_str(), &filter), &route).await?.value;
         Ok(views::migrating_guests(&rows))
     }
 
     async fn read_running_tasks(&self, avoid: &BTreeSet<NodeName>) -> Result<Vec<PveTask>, PortError> {
-        let route = MemberRoute::avoiding(avoid);
+        let route = MemberRoute::excluding_nodes(avoid);
         let rows = self.client.send_call(&calls::cluster_tasks(), &route).await?.value;
         Ok(rows
             .iter()
@@ -268,7 +268,7 @@ impl PvePort for ProxmoxAdapter {
     }
 
     async fn cancel_task(&self, on: &NodeName, task: &Upid, avoid: &NodeName) -> Result<(), PortError> {
-        self.request_cancel(on, task, avoid).await
+        self.request_task_cancellation(on, task, avoid).await
     }
 
     async fn read_task_log(&self, task: &Upid, avoid: &BTreeSet<NodeName>) -> Result<TaskLog, PortError> {
@@ -282,7 +282,7 @@ impl PvePort for ProxmoxAdapter {
         on: &NodeName,
         avoid: &NodeName,
     ) -> Result<(), PortError> {
-        self.request_start(guest, kind, on, avoid).await
+        self.request_guest_start(guest, kind, on, avoid).await
     }
 
     async fn shut_down_guest(
@@ -292,6 +292,6 @@ impl PvePort for ProxmoxAdapter {
         on: &NodeName,
         avoid: &NodeName,
     ) -> Result<(), PortError> {
-        self.request_shutdown(guest, kind, on, avoid).await
+        self.request_guest_shutdown(guest, kind, on, avoid).await
     }
 }

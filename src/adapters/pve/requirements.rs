@@ -16,9 +16,9 @@ pub(crate) fn parse_requirements(kind: GuestKind, config: &RawGuestConfig) -> Gu
     let cpu = config.get("cpu").unwrap_or_default();
     let count = |key| config.get(key).and_then(|text| text.parse::<u32>().ok()).unwrap_or(1);
     // A machine type without a version, such as `q35`, means whichever version the node has.
-    let machine = config.get("machine").and_then(|value| default_property(value, "type"));
+    let machine = config.get("machine").and_then(|value| named_or_bare_property_value(value, "type"));
     GuestRequirements {
-        cpu: default_property(cpu, "cputype").map(str::to_owned),
+        cpu: named_or_bare_property_value(cpu, "cputype").map(str::to_owned),
         cpu_flags: added_cpu_flags(cpu),
         vcpus: Some(count("sockets").saturating_mul(count("cores"))),
         machine: machine.filter(|machine| machine.contains('.')).map(str::to_owned),
@@ -53,7 +53,7 @@ fn added_cpu_flags(cpu_setting: &str) -> BTreeSet<String> {
 fn required_files(config: &RawGuestConfig) -> BTreeMap<String, FileRole> {
     let drives = DRIVE_KEY_PREFIXES
         .iter()
-        .flat_map(|family| config.numbered_entries(family))
+        .flat_map(|family| config.numbered_keys_and_values(family))
         .map(|(_, value)| DriveSetting::parse(value));
     let discs = drives.filter(|drive| drive.is_cdrom() && drive.storage_name().is_some());
     let role = |volume| if is_cloudinit_drive(volume) { FileRole::CloudInitDrive } else { FileRole::CdImage };
@@ -72,13 +72,12 @@ fn resource_mappings(config: &RawGuestConfig) -> BTreeMap<String, ResourceMappin
     let mapping = |key: &str, name: &str, shareable| {
         (key.to_owned(), ResourceMapping { name: name.to_owned(), shareable, missing_on: None })
     };
-    let devices =
-        config.numbered_entries("hostpci").chain(config.numbered_entries("usb")).filter_map(|(key, value)| {
-            Some(mapping(key, property_value(value, "mapping")?, property_value(value, "mdev").is_some()))
-        });
+    let devices = config.numbered_keys_and_values("hostpci").chain(config.numbered_keys_and_values("usb")).filter_map(
+        |(key, value)| Some(mapping(key, property_value(value, "mapping")?, property_value(value, "mdev").is_some())),
+    );
     let directories = config
-        .numbered_entries("virtiofs")
-        .filter_map(|(key, value)| Some(mapping(key, default_property(value, "dirid")?, true)));
+        .numbered_keys_and_values("virtiofs")
+        .filter_map(|(key, value)| Some(mapping(key, named_or_bare_property_value(value, "dirid")?, true)));
     devices.chain(directories).collect()
 }
 
@@ -88,7 +87,7 @@ fn property_value<'a>(text: &'a str, name: &str) -> Option<&'a str> {
 }
 
 /// Returns the value of the property whose name may be omitted, as in `host,flags=+aes` or `cputype=host`.
-fn default_property<'a>(text: &'a str, name: &str) -> Option<&'a str> {
+fn named_or_bare_property_value<'a>(text: &'a str, name: &str) -> Option<&'a str> {
     property_value(text, name).or_else(|| text.split(',').find(|part| !part.is_empty() && !part.contains('=')))
 }
 

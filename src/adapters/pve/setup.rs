@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use pitlane_model::customers::customer_in_notes;
+use pitlane_model::customers::parse_customer_id_from_notes;
 use pitlane_model::ids::GuestId;
 use pitlane_model::observed::{BackupJob, GuestDisk, GuestKind, GuestSetup, JobGuests};
 
@@ -12,26 +12,26 @@ use super::wire::{BackupJobRow, PerlBool, PerlString, RawGuestConfig};
 
 pub(crate) fn parse_guest_setup(kind: GuestKind, config: &RawGuestConfig) -> GuestSetup {
     let order = |part: &str| part.trim_start_matches("order=").parse().ok();
-    let network = config.numbered_entries("net").chain(config.numbered_entries("ipconfig"));
+    let network = config.numbered_keys_and_values("net").chain(config.numbered_keys_and_values("ipconfig"));
     let mut setup = GuestSetup {
         identity: super::identity::identity_from_config(kind, config),
-        devices: bindings::find_bindings(kind, config, &BTreeMap::new()).devices,
+        devices: bindings::find_guest_bindings(kind, config, &BTreeMap::new()).devices,
         hookscript: config.get("hookscript").map(str::to_owned),
         requirements: super::requirements::parse_requirements(kind, config),
-        onboot: config.is_set("onboot"),
-        protected: config.is_set("protection"),
+        onboot: config.is_option_enabled("onboot"),
+        protected: config.is_option_enabled("protection"),
         has_snapshots: config.get("parent").is_some(),
         unused: config
-            .numbered_entries("unused")
+            .numbered_keys_and_values("unused")
             .map(|(_, value)| DriveSetting::parse(value).volume.to_owned())
             .collect(),
         start_order: config.get("startup").and_then(|startup| startup.split(',').find_map(order)),
         network: network.map(|(key, value)| (key.to_owned(), value.to_owned())).collect(),
         tags: config.get("tags").iter().flat_map(|tags| tags.split([';', ',', ' '])).map(str::to_lowercase).collect(),
-        customer: config.get("description").and_then(customer_in_notes),
+        customer: config.get("description").and_then(parse_customer_id_from_notes),
         ..GuestSetup::default()
     };
-    let numbered = DRIVE_KEY_PREFIXES.iter().chain(&["mp"]).flat_map(|family| config.numbered_entries(family));
+    let numbered = DRIVE_KEY_PREFIXES.iter().chain(&["mp"]).flat_map(|family| config.numbered_keys_and_values(family));
     for (key, value) in config.get("rootfs").map(|value| ("rootfs", value)).into_iter().chain(numbered) {
         let drive = DriveSetting::parse(value);
         let (key, volume) = (key.to_owned(), drive.volume.to_owned());
@@ -42,7 +42,9 @@ pub(crate) fn parse_guest_setup(kind: GuestKind, config: &RawGuestConfig) -> Gue
         } else if drive.storage_name().is_some() {
             // A container's additional mount points are excluded from backups unless they set `backup=1`.
             let backed_up = drive.bool_option("backup").unwrap_or(!key.starts_with("mp"));
-            setup.drive_options.extend(drive_options(value).map(|options| (key.clone(), options)));
+            setup
+                .drive_options
+                .extend(drive_options_without_volume_properties(value).map(|options| (key.clone(), options)));
             setup.disks.push(GuestDisk {
                 key,
                 volume,
@@ -57,7 +59,7 @@ pub(crate) fn parse_guest_setup(kind: GuestKind, config: &RawGuestConfig) -> Gue
 
 /// Returns a drive's options, except those that describe the volume itself, which Proxmox sets when the volume is
 /// attached.
-fn drive_options(drive_setting: &str) -> Option<String> {
+fn drive_options_without_volume_properties(drive_setting: &str) -> Option<String> {
     let of_volume = |part: &str| ["size=", "format=", "ms-cert="].iter().any(|name| part.starts_with(name));
     let options: Vec<_> = drive_setting.split(',').skip(1).filter(|part| !of_volume(part)).collect();
     (!options.is_empty()).then(|| options.join(","))
@@ -88,7 +90,7 @@ pub(crate) fn backup_job_from_row(row: &BackupJobRow) -> BackupJob {
 mod tests {
     use super::*;
 
-    fn disk_gib_and_flags(setup: &GuestSetup) -> Vec<(&str, u64, bool, bool)> {
+    fn disk_key_gib_backed_up_replicated(setup: &GuestSetup) -> Vec<(&str, u64, bool, bool)> {
         setup.disks.iter().map(|disk| (disk.key.as_str(), disk.bytes >> 30, disk.backed_up, disk.replicated)).collect()
     }
 
@@ -101,7 +103,7 @@ mod tests {
             "ide2":"local:iso/a.iso,media=cdrom","ide3":"tank:vm-1-cloudinit,media=cdrom","startup":"up=30,order=2",
             "protection":1,"parent":"before-upgrade"}"#,
         );
-        assert_eq!(disk_gib_and_flags(&vm), [("scsi0", 32, true, true), ("scsi1", 1024, false, false)]);
+        assert_eq!(disk_key_gib_backed_up_replicated(&vm), [("scsi0", 32, true, true), ("scsi1", 1024, false, false)]);
         assert_eq!((vm.backup_bytes(), vm.start_order, vm.discs.len()), (32 << 30, Some(2), 1));
         assert_eq!(vm.cloudinit, Some(("ide3".to_owned(), "tank:vm-1-cloudinit".to_owned())));
         assert_eq!(vm.unused, ["tank:vm-1-disk-2".to_owned()].into());
@@ -113,7 +115,7 @@ mod tests {
             "mp2":"/srv,mp=/c","net0":"name=eth0,bridge=vmbr0,ip=192.0.2.7/24,ip6=auto"}"#,
         );
         assert_eq!(
-            disk_gib_and_flags(&ct),
+            disk_key_gib_backed_up_replicated(&ct),
             [("rootfs", 8, true, true), ("mp0", 9, false, true), ("mp1", 1, true, true)]
         );
         assert_eq!((ct.network_option_values("ip").collect(), ct.devices.len()), (vec!["192.0.2.7/24"], 1));

@@ -10,10 +10,12 @@ use pitlane_model::observed::{ClusterSnapshot, Guest, GuestKind, NodeCapacity, N
 use pitlane_model::seen::PortError;
 use pitlane_model::text::address;
 
-use super::views::{guest_id_from_vmid, int_as_secs, is_flag_set, parse_power, stat_as_cores, stat_as_u64};
+use super::views::{
+    core_count_rounded_up, guest_id_from_vmid, int_as_secs, is_flag_set, parse_power, stat_as_u64_or_zero,
+};
 use super::wire::{self, ResourceRow};
 
-fn bad_response(message: String) -> PortError {
+fn bad_response_error(message: String) -> PortError {
     PortError::BadResponse(message)
 }
 
@@ -31,7 +33,7 @@ pub fn build_snapshot(
     for row in resources {
         match &*row.kind {
             "qemu" | "lxc" => {
-                let lost = || bad_response(format!("{member} lists {} without a place", &*row.id));
+                let lost = || bad_response_error(format!("{member} lists {} without a place", &*row.id));
                 guests.push(guest_from_row(row).ok_or_else(lost)?);
             }
             "node" => {
@@ -55,9 +57,9 @@ pub fn build_snapshot(
 
 fn parse_has_quorum(member: &NodeName, status: &wire::ClusterStatusResponse) -> Result<bool, PortError> {
     match status.cluster_row() {
-        Some(_) => {
-            status.reported_quorum().ok_or_else(|| bad_response(format!("{member} does not say if it is quorate")))
-        }
+        Some(_) => status
+            .reported_quorum()
+            .ok_or_else(|| bad_response_error(format!("{member} does not say if it is quorate"))),
         // A standalone node has no cluster row, and cannot lose quorum.
         None => Ok(true),
     }
@@ -69,7 +71,8 @@ fn parse_members<'a>(
 ) -> Result<BTreeMap<&'a str, NodeStatus>, PortError> {
     let mut nodes = BTreeMap::new();
     for row in status.member_rows() {
-        let name = row.name.as_ref().ok_or_else(|| bad_response(format!("{member} lists a node without a name")))?;
+        let name =
+            row.name.as_ref().ok_or_else(|| bad_response_error(format!("{member} lists a node without a name")))?;
         let online = row.online.is_some_and(|flag| flag.0);
         let address = row.ip.as_ref().map(|ip| address::canonical_address(&ip.0).into_owned());
         let row = NodeStatus { online, address, capacity: None, storages: BTreeMap::new() };
@@ -84,7 +87,7 @@ fn guest_from_row(row: &ResourceRow) -> Option<(GuestId, Guest)> {
         Some(vmid) => guest_id_from_vmid(vmid)?,
         None => GuestId(row.id.split_once('/')?.1.parse().ok()?),
     };
-    let memory = stat_as_u64(row.maxmem);
+    let memory = stat_as_u64_or_zero(row.maxmem);
     let guest = Guest {
         name: row.name.as_ref().unwrap_or(&row.id).0.as_str().to_owned(),
         kind: if &*row.kind == "lxc" { GuestKind::Lxc } else { GuestKind::Qemu },
@@ -92,8 +95,8 @@ fn guest_from_row(row: &ResourceRow) -> Option<(GuestId, Guest)> {
         power: parse_power(row.status.as_deref()),
         template: is_flag_set(row.template),
         memory,
-        memory_used: stat_as_u64(row.mem).max(stat_as_u64(row.memhost)).min(memory),
-        cpus: stat_as_cores(row.maxcpu),
+        memory_used: stat_as_u64_or_zero(row.mem).max(stat_as_u64_or_zero(row.memhost)).min(memory),
+        cpus: core_count_rounded_up(row.maxcpu),
         lock: row.lock.as_ref().map(|lock| lock.0.as_str().to_owned()),
         // A guest that HA ignores counts as unmanaged, so pitlane moves and starts it.
         ha: row.hastate.as_ref().is_some_and(|state| state.0 != "ignored"),
@@ -108,9 +111,9 @@ fn capacity_from_row(row: &ResourceRow) -> Option<NodeCapacity> {
     // zero would look like a full node.
     row.maxmem?.0?;
     Some(NodeCapacity {
-        cores: stat_as_cores(row.maxcpu),
-        memory: stat_as_u64(row.maxmem),
-        memory_used: stat_as_u64(row.mem),
+        cores: core_count_rounded_up(row.maxcpu),
+        memory: stat_as_u64_or_zero(row.maxmem),
+        memory_used: stat_as_u64_or_zero(row.mem),
         uptime: int_as_secs(row.uptime),
     })
 }

@@ -10,7 +10,7 @@ use std::time::Duration;
 use futures::{StreamExt, future::join_all, stream};
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{
-    GuestBackup, NodeCapabilities, NodeSurvey, ReplicationJob, StorageDefinition, storage_of,
+    GuestBackup, NodeCapabilities, NodeSurvey, ReplicationJob, StorageDefinition, storage_name_of_volume,
 };
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::text::sanitize::sanitize_name;
@@ -37,12 +37,12 @@ const SHARED_STORAGE_TYPES: [&str; 9] =
 pub(super) async fn read_node_survey(
     pve: &ProxmoxAdapter,
     node: &NodeName,
-    avoid: &BTreeSet<NodeName>,
+    avoided_nodes: &BTreeSet<NodeName>,
     backup_list_timeout: Option<Duration>,
 ) -> NodeSurvey {
     let at = pve.clock.now();
     let until = Instant::now() + pve.observation_timeout;
-    let route = MemberRoute::avoiding(avoid);
+    let route = MemberRoute::excluding_nodes(avoided_nodes);
     // Stop reading the backup lists when a tenth of the time is left. A list that hangs then becomes unknown, and the
     // rest can still be assembled.
     let listed_until = until - pve.observation_timeout / 10;
@@ -147,7 +147,8 @@ impl SurveyReader<'_> {
         let until = self.backup_list_timeout.map_or(self.until, |_| Instant::now() + self.pve.observation_timeout);
         let jobs = self.call_before_deadline(&calls::backup_jobs(), until).await.unwrap_or_default();
         for (name, store) in stores.iter_mut().filter(|(_, store)| has_notes(store)) {
-            let writing = jobs.iter().filter(|job| job.storage.as_deref().is_none_or(|to| to == storage_of(name)));
+            let writing =
+                jobs.iter().filter(|job| job.storage.as_deref().is_none_or(|to| to == storage_name_of_volume(name)));
             store.notes_templates = writing.filter_map(|job| Some(job.notes_template.as_ref()?.0.clone())).collect();
         }
     }
@@ -160,7 +161,7 @@ impl SurveyReader<'_> {
     ) -> Vec<(String, Seen<Vec<GuestBackup>>)> {
         let named: Vec<(&str, &StorageDefinition)> =
             storage_names.iter().filter_map(|name| Some((name.as_str(), stores.get(name)?))).collect();
-        let (groups, unlistable) = group_storages_by_member(self.node, &named, online);
+        let (groups, unlistable) = storages_by_member_and_unlistable(self.node, &named, online);
         let unreachable = || PortError::Unreachable("no member that has it is online".to_owned()).into();
         let mut lists: Vec<_> = unlistable.into_iter().map(|name| (name.to_owned(), unreachable())).collect();
         // A loop instead of a closure, because the compiler cannot prove that a closure's future is `Send`.
@@ -186,8 +187,8 @@ impl SurveyReader<'_> {
             let now = Instant::now();
             let until = self
                 .backup_list_timeout
-                .map_or(next_shared_deadline(now, self.listed_until, storage_names.len() - done), |each| now + each);
-            let mut call = calls::storage_backups(member.as_str(), storage_of(name));
+                .map_or(deadline_for_next_read(now, self.listed_until, storage_names.len() - done), |each| now + each);
+            let mut call = calls::storage_backups(member.as_str(), storage_name_of_volume(name));
             call.deadline = self.backup_list_timeout;
             let listed = self.call_before_deadline(&call, until).await;
             let backups = listed.map(|rows| rows.iter().filter_map(backup_from_row).collect());
@@ -261,14 +262,14 @@ fn local_storages_of_other_nodes(
 }
 
 /// Returns the deadline for the next read, when the remaining reads share the remaining time equally.
-fn next_shared_deadline(now: Instant, deadline: Instant, remaining_reads: usize) -> Instant {
+fn deadline_for_next_read(now: Instant, deadline: Instant, remaining_reads: usize) -> Instant {
     let each = deadline.saturating_duration_since(now) / u32::try_from(remaining_reads).unwrap_or(u32::MAX).max(1);
     now + each
 }
 
 /// Assigns each storage to the member on which its backups are listed, and also returns the storages that no member can
 /// list. Shared storages are spread over the members in turn.
-fn group_storages_by_member<'a>(
+fn storages_by_member_and_unlistable<'a>(
     node: &'a NodeName,
     stores: &[(&'a str, &StorageDefinition)],
     online: &'a BTreeSet<NodeName>,
@@ -276,7 +277,7 @@ fn group_storages_by_member<'a>(
     let (mut groups, mut unlistable) = (BTreeMap::<_, Vec<_>>::new(), Vec::new());
     let mut rotation = 0;
     for (name, store) in stores {
-        match member_for_storage(node, store, online, rotation) {
+        match choose_member_to_read_storage(node, store, online, rotation) {
             Some(member) => groups.entry(member).or_default().push(*name),
             None => unlistable.push(*name),
         }
@@ -288,11 +289,11 @@ fn group_storages_by_member<'a>(
 /// Chooses the member on which a storage is read. A shared storage is read on a member that stays in service, and a
 /// local one on its own node. The members take turns, so that hanging storages cannot use up one member's limit of
 /// concurrent calls.
-fn member_for_storage<'a>(
+fn choose_member_to_read_storage<'a>(
     node: &'a NodeName,
     store: &StorageDefinition,
     online: &'a BTreeSet<NodeName>,
-    rotation: usize,
+    round_robin_index: usize,
 ) -> Option<&'a NodeName> {
     let has = |name: &&NodeName| store.is_available_on(name);
     if !store.shared {
@@ -302,7 +303,7 @@ fn member_for_storage<'a>(
     let staying: Vec<&NodeName> = online.iter().filter(has).filter(|name| *name != node).collect();
     match staying.len() {
         0 => Some(node).filter(has),
-        n => Some(staying[rotation % n]),
+        n => Some(staying[round_robin_index % n]),
     }
 }
 
@@ -338,7 +339,8 @@ pub(super) fn storage_definition_from_row(row: &wire::StorageConfigRow) -> Stora
         row.content.0.iter().map(|kind| kind.to_string()).collect(),
         row.encryption_key.as_ref().map(|key| key.0.clone()),
     );
-    let on_storage = row.base.as_deref().map(|volume| pitlane_model::observed::storage_of(volume).to_owned());
+    let on_storage =
+        row.base.as_deref().map(|volume| pitlane_model::observed::storage_name_of_volume(volume).to_owned());
     let ceph = super::layout::ceph_storage_from_row(row);
     StorageDefinition {
         kind,
@@ -423,17 +425,17 @@ mod tests {
         let mut all = stores_from_json(
             r#"[{"storage":"a","type":"pbs"},{"storage":"b","type":"dir"},{"storage":"c","type":"dir","nodes":"pve3"}]"#,
         );
-        assert_eq!(member_for_storage(&leaving, &all[0], &online, 0), Some(&other));
+        assert_eq!(choose_member_to_read_storage(&leaving, &all[0], &online, 0), Some(&other));
         let three: BTreeSet<NodeName> = ["pve1", "pve2", "pve3"].map(NodeName::from).into();
         assert_ne!(
-            member_for_storage(&leaving, &all[0], &three, 0),
-            member_for_storage(&leaving, &all[0], &three, 1),
+            choose_member_to_read_storage(&leaving, &all[0], &three, 0),
+            choose_member_to_read_storage(&leaving, &all[0], &three, 1),
             "they take turns"
         );
-        assert_eq!(member_for_storage(&leaving, &all[1], &online, 0), Some(&leaving));
-        assert_eq!(member_for_storage(&leaving, &all[2], &online, 0), None);
+        assert_eq!(choose_member_to_read_storage(&leaving, &all[1], &online, 0), Some(&leaving));
+        assert_eq!(choose_member_to_read_storage(&leaving, &all[2], &online, 0), None);
         all[0].nodes = [leaving.clone()].into();
-        assert_eq!(member_for_storage(&leaving, &all[0], &online, 0), Some(&leaving));
+        assert_eq!(choose_member_to_read_storage(&leaving, &all[0], &online, 0), Some(&leaving));
     }
 
     #[test]
@@ -447,8 +449,11 @@ mod tests {
         let others: BTreeMap<String, StorageDefinition> =
             local_storages_of_other_nodes(&"pve1".into(), &names, &all, &online).into_iter().collect();
         assert_eq!(others.keys().collect::<Vec<_>>(), ["local@pve2", "local@pve3"]);
-        assert_eq!(member_for_storage(&"pve1".into(), &others["local@pve2"], &online, 0), Some(&"pve2".into()));
-        assert_eq!(member_for_storage(&"pve1".into(), &all["old"], &online, 0), Some(&"pve3".into()));
+        assert_eq!(
+            choose_member_to_read_storage(&"pve1".into(), &others["local@pve2"], &online, 0),
+            Some(&"pve2".into())
+        );
+        assert_eq!(choose_member_to_read_storage(&"pve1".into(), &all["old"], &online, 0), Some(&"pve3".into()));
     }
 
     #[test]
@@ -462,7 +467,7 @@ mod tests {
                 {"storage":"c","type":"pbs"},{"storage":"far","type":"dir","nodes":"pve9"},{"storage":"d","type":"pbs"}]"#,
         );
         let named: Vec<(&str, &StorageDefinition)> = ["a", "own", "b", "c", "far", "d"].into_iter().zip(&all).collect();
-        let (groups, unlistable) = group_storages_by_member(&leaving, &named, &online);
+        let (groups, unlistable) = storages_by_member_and_unlistable(&leaving, &named, &online);
         let expected = [(&leaving, vec!["own"]), (&two, vec!["a", "c"]), (&three, vec!["b", "d"])];
         assert_eq!((groups, unlistable), (expected.into(), vec!["far"]));
     }
@@ -471,10 +476,10 @@ mod tests {
     fn a_hanging_list_leaves_time_for_the_later_ones() {
         let now = Instant::now();
         let until = now + Duration::from_secs(9);
-        let second = next_shared_deadline(now, until, 3);
+        let second = deadline_for_next_read(now, until, 3);
         assert_eq!(second - now, Duration::from_secs(3));
-        assert_eq!(next_shared_deadline(second, until, 2) - second, Duration::from_secs(3));
-        assert_eq!(next_shared_deadline(until, until, 1), until, "the end stays the end");
+        assert_eq!(deadline_for_next_read(second, until, 2) - second, Duration::from_secs(3));
+        assert_eq!(deadline_for_next_read(until, until, 1), until, "the end stays the end");
     }
 
     #[test]

@@ -16,10 +16,14 @@ const TAIL_LINES: u32 = 400;
 const LINE_CHARS_MAX: usize = 400;
 
 impl ProxmoxAdapter {
-    pub(super) async fn read_task_log(&self, task: &Upid, avoid: &BTreeSet<NodeName>) -> Result<TaskLog, PortError> {
+    pub(super) async fn read_task_log(
+        &self,
+        task: &Upid,
+        avoided_nodes: &BTreeSet<NodeName>,
+    ) -> Result<TaskLog, PortError> {
         let name: upid::ParsedUpid =
             task.as_str().parse().map_err(|e: upid::BadUpid| PortError::BadResponse(e.to_string()))?;
-        let route = MemberRoute::avoiding(avoid);
+        let route = MemberRoute::excluding_nodes(avoided_nodes);
         let whole = HEAD_LINES + TAIL_LINES;
         let head = self.client.send_call(&calls::task_log(&name, 0, whole), &route).await?;
         let total = head.total.unwrap_or(0).min(u64::from(u32::MAX)) as u32;

@@ -143,12 +143,12 @@ pub(crate) fn is_flag_set(flag: Option<PerlBool>) -> bool {
     flag.is_some_and(|flag| flag.0)
 }
 
-pub(crate) fn stat_as_u64(stat: Option<PerlStat>) -> u64 {
+pub(crate) fn stat_as_u64_or_zero(stat: Option<PerlStat>) -> u64 {
     stat.and_then(|stat| stat.0).map_or(0, |x| x.max(0.0) as u64)
 }
 
 /// Converts a number of cores; a fraction of a core counts as a whole one.
-pub(crate) fn stat_as_cores(stat: Option<PerlStat>) -> u32 {
+pub(crate) fn core_count_rounded_up(stat: Option<PerlStat>) -> u32 {
     stat.and_then(|stat| stat.0).map_or(0, |x| x.max(0.0).ceil() as u32)
 }
 

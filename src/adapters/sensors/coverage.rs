@@ -28,7 +28,7 @@ impl PrometheusClient {
     ///
     /// # Errors
     /// A query to Prometheus failed.
-    pub async fn check_coverage(
+    pub async fn measure_sensor_coverage(
         &self,
         policies: &[Policy],
         nodes: &BTreeSet<NodeName>,
@@ -79,7 +79,9 @@ impl PrometheusClient {
         for node in nodes {
             let key = FaultKey { node: node.clone(), class: String::new(), component: String::new() };
             let mut targets = self.fetch_scrape_targets(&template::fill_placeholders(&query, &key)?).await?;
-            if let Some(has_other_source) = self.naming.fallback_query(&query, node).filter(|_| targets.is_empty()) {
+            if let Some(has_other_source) =
+                self.naming.query_by_alternative_node_labels(&query, node).filter(|_| targets.is_empty())
+            {
                 targets = self.fetch_scrape_targets(&template::fill_placeholders(&has_other_source, &key)?).await?;
             }
             if !targets.is_empty() {

@@ -90,7 +90,7 @@ impl From<SensorError> for PortError {
             | SensorError::Header(_)
             | SensorError::Setup(_)
             | SensorError::NoQuery => Self::NotConfigured(text),
-            SensorError::Call(failure) => failure.to_read_error(text),
+            SensorError::Call(failure) => failure.to_port_error_for_read(text),
             SensorError::ServerError(_) => Self::Unreachable(text),
             SensorError::Unauthorised(_) | SensorError::Refused(_) => Self::Refused(text),
             SensorError::BadResponse(_) => Self::BadResponse(text),
@@ -131,7 +131,7 @@ struct SampleRow {
 const QUERY_PATH: &str = "api/v1/query";
 
 /// Lists the calls that pitlane can make to Prometheus.
-pub fn list_calls() -> Vec<ExternalCall> {
+pub fn list_possible_prometheus_calls() -> Vec<ExternalCall> {
     let ask =
         ExternalCall::new(ExternalSystem::Prometheus, "GET", format!("/{QUERY_PATH}"), CallEffect::Read, "reading");
     vec![ExternalCall { parameters: ["query", "timeout"].map(str::to_owned).to_vec(), ..ask }]
@@ -173,14 +173,14 @@ impl PrometheusClient {
     /// Some queries select the alert's part by name, and others cover the whole node. If the policy has a query of the
     /// first kind, only that kind can report the part healthy. A query for the whole node still looks fine after a part
     /// has disappeared.
-    async fn read_all_queries(
+    async fn combined_reading_and_sample_time(
         &self,
         fault: &FaultKey,
         query: &SensorQuery,
     ) -> Result<(SensorReading, Time), SensorError> {
         let named = |promql: &&String| !fault.component.is_empty() && template::has_component_placeholder(promql);
         let by_name = query.promql.iter().any(|promql| named(&promql));
-        let results = query.promql.iter().map(|promql| self.read_one_query(fault, promql));
+        let results = query.promql.iter().map(|promql| self.query_reading_and_sample_time(fault, promql));
         let (mut good, mut blank, mut failed) = (None::<(SensorReading, Time)>, None, None);
         for (promql, result) in query.promql.iter().zip(futures::future::join_all(results).await) {
             match result {
@@ -210,17 +210,22 @@ impl PrometheusClient {
         }
     }
 
-    async fn read_one_query(&self, fault: &FaultKey, promql: &str) -> Result<(SensorReading, Time), SensorError> {
+    async fn query_reading_and_sample_time(
+        &self,
+        fault: &FaultKey,
+        promql: &str,
+    ) -> Result<(SensorReading, Time), SensorError> {
         match self.fetch_samples(&template::fill_placeholders(promql, fault)?).await {
             Err(SensorError::NoSample) => {}
-            result => return result.and_then(|samples| evaluate_samples(&samples, self.clock.now())),
+            result => return result.and_then(|samples| reading_and_oldest_sample_time(&samples, self.clock.now())),
         }
-        let fallback = self.naming.fallback_query(promql, &fault.node).ok_or(SensorError::NoSample)?;
+        let fallback =
+            self.naming.query_by_alternative_node_labels(promql, &fault.node).ok_or(SensorError::NoSample)?;
         match self.fetch_samples(&template::fill_placeholders(&fallback, fault)?).await {
             // The fallback query uses another label than `node`, which can make a PromQL join invalid. So treat a
             // refused query as having no samples.
             Err(SensorError::Refused(_)) => Err(SensorError::NoSample),
-            result => evaluate_samples(&result?, self.clock.now()),
+            result => reading_and_oldest_sample_time(&result?, self.clock.now()),
         }
     }
 
@@ -244,7 +249,7 @@ impl PrometheusClient {
     }
 }
 
-fn bad_response(why: &str) -> SensorError {
+fn bad_response_error(why: &str) -> SensorError {
     SensorError::BadResponse(why.to_owned())
 }
 
@@ -256,36 +261,36 @@ fn extract_samples(response: QueryResponse) -> Result<Vec<SampleRow>, SensorErro
     // A proxy in front of several metrics servers marks the result as partial, or adds a warning, if one of them did
     // not respond. Such a result is not used.
     if response.partial {
-        return Err(bad_response("it is partial: some of the storage did not answer"));
+        return Err(bad_response_error("it is partial: some of the storage did not answer"));
     }
     // Prometheus 2.48 and similar versions also put informational notes among the warnings; ignore those.
     if let Some(warning) = response.warnings.iter().find(|warning| !warning.starts_with("PromQL info")) {
-        return Err(bad_response(&format!("it warns: {}", warning.chars().take(200).collect::<String>())));
+        return Err(bad_response_error(&format!("it warns: {}", warning.chars().take(200).collect::<String>())));
     }
-    let data = response.data.ok_or_else(|| bad_response("it has no data"))?;
+    let data = response.data.ok_or_else(|| bad_response_error("it has no data"))?;
     if data.result_type != "vector" {
-        return Err(bad_response(&format!("the query gives a {}, not a vector", data.result_type)));
+        return Err(bad_response_error(&format!("the query gives a {}, not a vector", data.result_type)));
     }
     let samples: Vec<SampleRow> =
-        serde_json::from_value(data.result).map_err(|e| bad_response(&format!("its samples: {e}")))?;
+        serde_json::from_value(data.result).map_err(|e| bad_response_error(&format!("its samples: {e}")))?;
     if samples.is_empty() { Err(SensorError::NoSample) } else { Ok(samples) }
 }
 
 /// Returns a reading that is good only if every sample is 1, and the time of the oldest sample.
-fn evaluate_samples(samples: &[SampleRow], now: Time) -> Result<(SensorReading, Time), SensorError> {
+fn reading_and_oldest_sample_time(samples: &[SampleRow], now: Time) -> Result<(SensorReading, Time), SensorError> {
     let (mut good, mut oldest) = (0_usize, None::<Time>);
     for sample in samples {
         let Some((seconds, value)) = &sample.value else {
-            return Err(bad_response("a sample has no value"));
+            return Err(bad_response_error("a sample has no value"));
         };
         match value.parse::<f64>() {
             Ok(1.0) => good += 1,
             Ok(0.0) => {}
-            _ => return Err(bad_response(&format!("a sample is {value:?}; the query must give 1 or 0"))),
+            _ => return Err(bad_response_error(&format!("a sample is {value:?}; the query must give 1 or 0"))),
         }
-        let at = time_from_seconds(*seconds).ok_or_else(|| bad_response("a sample has no sensible time"))?;
+        let at = time_from_seconds(*seconds).ok_or_else(|| bad_response_error("a sample has no sensible time"))?;
         if at > time_after(now, CLOCK_SKEW_MAX) {
-            return Err(bad_response("a sample is of the future; the clocks disagree"));
+            return Err(bad_response_error("a sample is of the future; the clocks disagree"));
         }
         oldest = Some(oldest.map_or(at, |old| old.min(at)));
     }
@@ -308,7 +313,7 @@ fn time_from_seconds(seconds: f64) -> Option<Time> {
 impl SensorPort for PrometheusClient {
     /// The reading carries the sample's own timestamp, so an old response from a cache is recognised as stale.
     async fn read_sensor(&self, fault: &FaultKey, query: &SensorQuery) -> Seen<SensorReading> {
-        match self.read_all_queries(fault, query).await {
+        match self.combined_reading_and_sample_time(fault, query).await {
             Ok((reading, at)) => Seen::known(reading, at),
             Err(error) => PortError::from(error).into(),
         }

@@ -46,7 +46,7 @@ impl NodeMatchers {
 
     /// Rewrites the query to match the node by each alternative label, joined with `or`. Returns `None` if the query
     /// does not select by the label `node`.
-    pub(crate) fn fallback_query(&self, template: &str, node: &NodeName) -> Option<String> {
+    pub(crate) fn query_by_alternative_node_labels(&self, template: &str, node: &NodeName) -> Option<String> {
         let name = format!("(?i:{}){}", regex::escape(node.as_str()), self.domain);
         let hosts = self.addresses.get(node).into_iter().flatten().chain([&name]).cloned();
         let hosts = hosts.collect::<Vec<_>>().join("|");
@@ -97,7 +97,8 @@ mod tests {
             site: AlertSite::default(),
         };
         let naming = NodeMatchers::new(&mapping);
-        let asked = naming.fallback_query(r#"x{node="{{ node }}", name="F"} == bool 0"#, &"pve2".into());
+        let asked =
+            naming.query_by_alternative_node_labels(r#"x{node="{{ node }}", name="F"} == bool 0"#, &"pve2".into());
         let expected = concat!(
             r#"(x{hostname=~"(?i:pve2)(\\..+)?", name="F"} == bool 0"#,
             "\n) or (",
@@ -106,7 +107,11 @@ mod tests {
         );
         assert_eq!(asked.as_deref(), Some(expected));
         for own in [r#"x{node=~"{{ node }}"}"#, r#"x{chassis_node="{{ node }}"}"#, "up"] {
-            assert_eq!(naming.fallback_query(own, &"pve2".into()), None, "{own} is written for another label");
+            assert_eq!(
+                naming.query_by_alternative_node_labels(own, &"pve2".into()),
+                None,
+                "{own} is written for another label"
+            );
         }
     }
 
@@ -116,7 +121,8 @@ mod tests {
         let site = AlertSite { clusters: set("berlin"), domains: set("berlin.example.org"), configured: true };
         let naming =
             NodeMatchers::new(&NodeMapping { node_labels: vec!["host".into()], site, ..NodeMapping::default() });
-        let asked = naming.fallback_query(r#"up{node="{{ node }}"}"#, &"pve2".into()).expect("a question");
+        let asked =
+            naming.query_by_alternative_node_labels(r#"up{node="{{ node }}"}"#, &"pve2".into()).expect("a question");
         let first = r#"(up{host=~"(?i:pve2)(\\.(.+\\.)?(?i:berlin\\.example\\.org))?", cluster=~"(?i:|berlin)"}"#;
         assert!(asked.starts_with(first), "{asked}");
     }

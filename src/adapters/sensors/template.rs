@@ -51,11 +51,11 @@ pub(super) fn fill_placeholders(template: &str, fault: &FaultKey) -> Result<Stri
     while let Some(c) = rest.chars().next() {
         if rest.starts_with("{{") {
             let end = rest.find("}}").ok_or(QueryTemplateError::Unclosed)?;
-            let (name, value) = resolve_placeholder(rest[2..end].trim(), fault)?;
+            let (name, value) = placeholder_name_and_value(rest[2..end].trim(), fault)?;
             let ScanState::Text { quote, what: role @ (StringRole::Equal | StringRole::Regex) } = state else {
                 return Err(QueryTemplateError::OutsideMatcher(name));
             };
-            query.push_str(&escape_value(value, quote, role)?);
+            query.push_str(&escape_promql_string(value, quote, role)?);
             rest = &rest[end + 2..];
             continue;
         }
@@ -73,7 +73,9 @@ pub(super) fn fill_placeholders(template: &str, fault: &FaultKey) -> Result<Stri
                 '#' => state = ScanState::Comment,
                 '{' => braces += 1,
                 '}' => braces = braces.saturating_sub(1),
-                '"' | '\'' | '`' => state = ScanState::Text { quote: c, what: classify_string(&query, braces) },
+                '"' | '\'' | '`' => {
+                    state = ScanState::Text { quote: c, what: classify_promql_string_literal(&query, braces) }
+                }
                 _ => {}
             },
         }
@@ -95,7 +97,10 @@ pub(crate) fn query_for_all_parts(template: &str) -> String {
     any.replace("{{ component }}", ".*")
 }
 
-fn resolve_placeholder<'a>(name: &str, fault: &'a FaultKey) -> Result<(&'static str, &'a str), QueryTemplateError> {
+fn placeholder_name_and_value<'a>(
+    name: &str,
+    fault: &'a FaultKey,
+) -> Result<(&'static str, &'a str), QueryTemplateError> {
     match name {
         "node" => Ok(("node", fault.node.as_str())),
         // Refuse an empty component. In PromQL an empty value also matches series that lack the label, so the query
@@ -106,7 +111,7 @@ fn resolve_placeholder<'a>(name: &str, fault: &'a FaultKey) -> Result<(&'static 
     }
 }
 
-fn classify_string(preceding_text: &str, brace_depth: u32) -> StringRole {
+fn classify_promql_string_literal(preceding_text: &str, brace_depth: u32) -> StringRole {
     let preceding_text = preceding_text.trim_end();
     if brace_depth == 0 {
         StringRole::Other
@@ -120,7 +125,7 @@ fn classify_string(preceding_text: &str, brace_depth: u32) -> StringRole {
 }
 
 /// Escapes `value` so that it is matched literally inside a string delimited by `quote`.
-fn escape_value(value: &str, quote: char, role: StringRole) -> Result<String, QueryTemplateError> {
+fn escape_promql_string(value: &str, quote: char, role: StringRole) -> Result<String, QueryTemplateError> {
     let value = if role == StringRole::Regex { regex::escape(value) } else { value.to_owned() };
     if quote == '`' {
         return if value.contains('`') { Err(QueryTemplateError::Backquote) } else { Ok(value) };

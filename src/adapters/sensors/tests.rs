@@ -263,7 +263,8 @@ async fn the_coverage_check_lists_nodes_without_samples() {
     let mut policies = pitlane_config::policy::load_policies(None, &mut mistakes);
     policies.retain(|policy| ["fan", "storage-controller"].contains(&policy.name.as_str()));
     let nodes = ["pve1".into(), "pve2".into()].into();
-    let found = new_client(url, TIMEOUT).check_coverage(&policies, &nodes, |_, _| false).await.expect("it answers");
+    let found =
+        new_client(url, TIMEOUT).measure_sensor_coverage(&policies, &nodes, |_, _| false).await.expect("it answers");
     let lines = found.describe_gaps();
     assert_eq!(lines.len(), 2, "{lines:#?}");
     assert!(lines[0].starts_with("no sample of pve2 for the policy fan; 1 target "), "{lines:#?}");

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use pitlane_model::api::call_catalog::{CallEffect, ExternalCall, ExternalSystem};
 pub use read::{StatusPageCopyContents, read_status_page_copy};
-pub use write::{lock_directory, replace_directory, write_changed_files};
+pub use write::{lock_directory, replace_linked_directory_atomically, write_changed_files};
 
 use super::child::{self, ChildInvocation, last_error_line};
 
@@ -31,7 +31,7 @@ pub async fn run_shell_command(command: &str, dir: &Path, home: &Path, timeout: 
 }
 
 /// Lists the commands that pitlane can run to pull and push the static copy of the status page.
-pub fn list_calls() -> Vec<ExternalCall> {
+pub fn list_possible_status_page_calls() -> Vec<ExternalCall> {
     vec![
         ExternalCall::new(
             ExternalSystem::StatusCopy,

@@ -12,7 +12,7 @@ use pitlane_model::status_page::{POSTS_DIR, StatusPageFiles};
 ///
 /// # Errors
 /// Any I/O error. The link then still points to the old pages.
-pub fn replace_directory(link: &Path, files: &StatusPageFiles) -> io::Result<()> {
+pub fn replace_linked_directory_atomically(link: &Path, files: &StatusPageFiles) -> io::Result<()> {
     let on_a = fs::read_link(link).is_ok_and(|target| target.extension().is_some_and(|ending| ending == "a"));
     let spare = link.with_extension(if on_a { "b" } else { "a" });
     write_changed_files(&spare, files)?;

@@ -49,7 +49,7 @@ mod tests {
     }
 
     /// For each of these consecutive check times, whether deletion is allowed.
-    fn deletion_allowed_at(check_times_secs: &[u64]) -> Vec<bool> {
+    fn is_deletion_allowed_at_each(check_times_secs: &[u64]) -> Vec<bool> {
         let mut guard = ClockJumpGuard::default();
         let ask = |secs: &u64| {
             let (may_delete, next) = guard.may_delete_and_next_state(time_at(*secs));
@@ -61,21 +61,21 @@ mod tests {
 
     #[test]
     fn deletion_is_allowed_while_the_clock_advances_normally() {
-        assert_eq!(deletion_allowed_at(&[0, 3600, 7200, 7200 + 2 * DAY]), [true; 4]);
+        assert_eq!(is_deletion_allowed_at_each(&[0, 3600, 7200, 7200 + 2 * DAY]), [true; 4]);
     }
 
     #[test]
     fn a_clock_jump_pauses_deletion_for_a_week() {
         let leapt = 500 * DAY;
         let hours = [0, leapt, leapt + DAY, leapt + 3 * DAY - 1, leapt + 5 * DAY - 2, leapt + 7 * DAY - 3];
-        assert_eq!(deletion_allowed_at(&hours), [true, false, false, false, false, false]);
+        assert_eq!(is_deletion_allowed_at_each(&hours), [true, false, false, false, false, false]);
         let days: Vec<u64> = (0..=8).map(|day| leapt + day * DAY).collect();
-        let after = deletion_allowed_at(&[&[0][..], &days].concat());
+        let after = is_deletion_allowed_at_each(&[&[0][..], &days].concat());
         assert_eq!(after, [true, false, false, false, false, false, false, false, true, true]);
     }
 
     #[test]
     fn correcting_the_clock_ends_the_pause() {
-        assert_eq!(deletion_allowed_at(&[3600, 500 * DAY, 7200, 10_800]), [true, false, true, true]);
+        assert_eq!(is_deletion_allowed_at_each(&[3600, 500 * DAY, 7200, 10_800]), [true, false, true, true]);
     }
 }

@@ -92,7 +92,8 @@ impl EpisodeCache {
         let (rows, cursor) = if after.as_ref().is_some_and(|cursor| database.is_latest_change(cursor)) {
             (EpisodeRows::Changed { keys: Vec::new(), rows: Vec::new() }, after)
         } else {
-            let read = move |tx: &mut dyn SqlTransaction| read_rows(tx, after.as_ref(), since, &known);
+            let read =
+                move |tx: &mut dyn SqlTransaction| read_episode_rows_and_cursor(tx, after.as_ref(), since, &known);
             database.run_transaction(TransactionMode::Read, "reading the episodes", read).await?
         };
         let (EpisodeRows::All(read) | EpisodeRows::Changed { rows: read, .. }) = &rows;
@@ -109,13 +110,13 @@ impl EpisodeCache {
         Ok(episodes)
     }
 
-    pub(super) fn rows_read(&self) -> u64 {
+    pub(super) fn rows_read_count(&self) -> u64 {
         self.rows_read.load(Ordering::Relaxed)
     }
 }
 
 /// Reads the change log and the alert rows from one database snapshot, so that no write is seen in part.
-fn read_rows(
+fn read_episode_rows_and_cursor(
     tx: &mut dyn SqlTransaction,
     after: Option<&ChangeCursor>,
     since: Time,

@@ -20,12 +20,12 @@ pub(super) fn ingest_alerts(tx: &mut dyn SqlTransaction, alerts: &[AlertEpisode]
     let mut count = IngestCounts::default();
     for alert in alerts {
         stored.apply_merge(
-            firings::merge_delivered(&stored.episodes_with_fingerprint(&alert.fingerprint), alert),
+            firings::merge_delivered_episode(&stored.episodes_with_fingerprint(&alert.fingerprint), alert),
             &mut count,
         );
     }
     if count.new + count.resolved > 0 {
-        tx.request_wake();
+        tx.request_decision_loop_wake();
     }
     stored.save_changes(tx)?;
     Ok(count)
@@ -44,7 +44,10 @@ pub(super) fn sync_active_alerts(
     let mut count = IngestCounts::default();
     for listed in listed {
         stored.apply_merge(
-            firings::merge_listed(&stored.episodes_with_fingerprint(&listed.episode.fingerprint), listed),
+            firings::merge_listed_alert_into_episodes(
+                &stored.episodes_with_fingerprint(&listed.episode.fingerprint),
+                listed,
+            ),
             &mut count,
         );
     }
@@ -202,12 +205,12 @@ impl EpisodeBatch {
                 PendingChange::None => {}
                 // This INSERT deliberately fails if another instance has just inserted the row. The transaction is then
                 // retried, so each alert counts as new only once.
-                PendingChange::New => tx.execute(bind_episode(
+                PendingChange::New => tx.execute(query_with_episode_parameters(
                     "INSERT INTO episodes (cluster, fingerprint, starts_at, ends_at, received_at, labels, seal)
                      VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)",
                     episode,
                 )?)?,
-                PendingChange::Changed => tx.execute(bind_episode(
+                PendingChange::Changed => tx.execute(query_with_episode_parameters(
                     "UPDATE episodes SET ends_at = ?4, received_at = ?5, labels = ?6, seal = ?7
                      WHERE cluster = ?1 AND fingerprint = ?2 AND starts_at = ?3",
                     episode,
@@ -218,7 +221,7 @@ impl EpisodeBatch {
     }
 }
 
-fn bind_episode(sql: &'static str, episode: &AlertEpisode) -> Result<SqlQuery, StoreError> {
+fn query_with_episode_parameters(sql: &'static str, episode: &AlertEpisode) -> Result<SqlQuery, StoreError> {
     let (starts_at, ends_at) = (format_timestamp(episode.starts_at), episode.ends_at.map(format_timestamp));
     let (received_at, labels) = (format_timestamp(episode.received_at), to_json("an alert's labels", &episode.labels)?);
     let seal = episode_checksum(episode.fingerprint.as_str(), &starts_at, ends_at.as_deref(), &received_at, &labels);

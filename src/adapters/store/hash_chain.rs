@@ -52,7 +52,7 @@ impl JournalHead {
 }
 
 /// Returns the row that stores `entry` after `head`, the row's hash, and the journal's new head.
-pub(super) fn chain_entry_to_head(
+pub(super) fn next_row_hash_and_head(
     head: &JournalHead,
     entry: &JournalEntry,
 ) -> Result<(JournalRow, [u8; 32], JournalHead), StoreError> {
@@ -95,7 +95,7 @@ impl ChainVerifier {
     }
 
     /// Checks that the last verified entry is the separately recorded head, which detects a truncated journal.
-    pub(super) fn verify_end(self, recorded_head: &JournalHead) -> Result<JournalHead, StoreError> {
+    pub(super) fn verify_chain_ends_at_head(self, recorded_head: &JournalHead) -> Result<JournalHead, StoreError> {
         if *recorded_head != self.last {
             let why = format!("it is the last one, and entry {} should be", recorded_head.seq);
             return Err(StoreError::Journal { seq: self.last.seq, why });

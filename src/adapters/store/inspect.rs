@@ -91,11 +91,12 @@ fn verify_and_count_notices(tx: &mut dyn SqlTransaction) -> Result<usize, StoreE
 /// Checks that every document in the query's result parses as `T`, and returns their number.
 fn verify_and_count_documents<T: FromJson>(
     tx: &mut dyn SqlTransaction,
-    what: &str,
+    document_name: &str,
     documents_query: SqlQuery,
 ) -> Result<usize, StoreError> {
     let rows = tx.query_rows(documents_query)?;
-    let read = |row: &SqlRow| from_json::<T>(&format!("{what} {}", row.get_text(0)?), row.get_text(1)?).map(drop);
+    let read =
+        |row: &SqlRow| from_json::<T>(&format!("{document_name} {}", row.get_text(0)?), row.get_text(1)?).map(drop);
     rows.iter().try_for_each(read)?;
     Ok(rows.len())
 }

@@ -8,7 +8,7 @@ use pitlane_model::journal::JournalEntry;
 use super::checksum::to_hex;
 use super::documents::{from_json, to_json};
 use super::error::StoreError;
-use super::hash_chain::{ChainVerifier, JournalHead, JournalRow, chain_entry_to_head};
+use super::hash_chain::{ChainVerifier, JournalHead, JournalRow, next_row_hash_and_head};
 use super::meta::MetaTable;
 use super::sql::{SqlRow, SqlTransaction, query};
 
@@ -35,7 +35,7 @@ pub(crate) fn append_entries(
     }
     let mut head = recorded_head(meta)?;
     for note in entries {
-        let (entry, hash, next) = chain_entry_to_head(&head, note)?;
+        let (entry, hash, next) = next_row_hash_and_head(&head, note)?;
         tx.execute(query!(
             "INSERT INTO journal (cluster, seq, case_id, at, doc, hash) VALUES (?1, ?2, ?3, ?4, ?5, ?6)",
             entry.seq,
@@ -51,7 +51,7 @@ pub(crate) fn append_entries(
 }
 
 /// Reads the journal entries numbered above `after_seq`, oldest first. If `case` is given, only its entries are read.
-pub(crate) fn read_entries(
+pub(crate) fn read_numbered_journal_entries(
     tx: &mut dyn SqlTransaction,
     case: Option<CaseId>,
     after_seq: u64,
@@ -86,13 +86,13 @@ pub(crate) fn read_last_seq(tx: &mut dyn SqlTransaction) -> Result<u64, StoreErr
 
 /// Exports entries as JSON lines, each with its own hash and the previous one, so that the hash can be recomputed.
 /// Entries that break the chain are included, since the export may be meant to show them.
-pub(crate) fn export_json_lines(
+pub(crate) fn export_numbered_json_lines(
     tx: &mut dyn SqlTransaction,
     case: Option<CaseId>,
     after_seq: u64,
     limit: usize,
 ) -> Result<Vec<(u64, String)>, StoreError> {
-    let begin = recorded_beginning(&MetaTable::load(tx)?)?;
+    let begin = recorded_head_before_first_entry(&MetaTable::load(tx)?)?;
     let entries = query!(
         "SELECT it.seq, it.case_id, it.at, it.doc, it.hash, previous.hash FROM journal AS it
          LEFT JOIN journal AS previous ON previous.cluster = it.cluster AND previous.seq = it.seq - 1
@@ -122,7 +122,7 @@ pub(crate) fn verify_chain(
     mut on_entry: impl FnMut(&JournalRow) -> Result<(), StoreError>,
 ) -> Result<JournalHead, StoreError> {
     let meta = MetaTable::load(tx)?;
-    let (mut verifier, mut after) = (ChainVerifier::starting_after(recorded_beginning(&meta)?), 0);
+    let (mut verifier, mut after) = (ChainVerifier::starting_after(recorded_head_before_first_entry(&meta)?), 0);
     loop {
         let page = tx.query_rows(query!(
             "SELECT seq, case_id, at, doc, hash FROM journal WHERE cluster = ?1 AND seq > ?2 ORDER BY seq LIMIT ?3",
@@ -136,7 +136,7 @@ pub(crate) fn verify_chain(
         }
         match page.last() {
             Some(last) => after = last.get_i64(0)?,
-            None => return verifier.verify_end(&recorded_head(&meta)?),
+            None => return verifier.verify_chain_ends_at_head(&recorded_head(&meta)?),
         }
     }
 }
@@ -149,13 +149,13 @@ pub(crate) fn verify_chain(
 ///
 /// # Errors
 /// [`StoreError::Journal`] if the entries break the chain; they are kept as evidence.
-pub(crate) fn mark_expired_entries(
+pub(crate) fn mark_expired_returning_last_seq_and_count(
     tx: &mut dyn SqlTransaction,
     meta: &mut MetaTable,
     cutoff: &str,
     limit: usize,
 ) -> Result<Option<(u64, usize)>, StoreError> {
-    let begin = recorded_beginning(meta)?;
+    let begin = recorded_head_before_first_entry(meta)?;
     let answers = tx.query_batch(vec![
         query!("SELECT id FROM cases WHERE cluster = ?1 AND closed_at IS NULL"),
         query!(
@@ -191,7 +191,7 @@ fn recorded_head(meta: &MetaTable) -> Result<JournalHead, StoreError> {
     }
 }
 
-fn recorded_beginning(meta: &MetaTable) -> Result<JournalHead, StoreError> {
+fn recorded_head_before_first_entry(meta: &MetaTable) -> Result<JournalHead, StoreError> {
     match meta.get(BEGIN_KEY) {
         Some(text) => from_json("the journal's beginning", text),
         None => Ok(JournalHead::for_empty_journal()),

@@ -61,11 +61,11 @@ impl MetaTable {
         let changed = std::mem::take(&mut self.changed);
         for key in &changed {
             match self.get(key) {
-                Some(value) => tx.execute(upsert_entry(key, value))?,
+                Some(value) => tx.execute(upsert_entry_query(key, value))?,
                 None => tx.execute(query!("DELETE FROM meta WHERE cluster = ?1 AND key = ?2", key))?,
             }
         }
-        if changed.is_empty() { Ok(()) } else { tx.execute(upsert_entry(CHECKSUM_KEY, &self.compute_checksum())) }
+        if changed.is_empty() { Ok(()) } else { tx.execute(upsert_entry_query(CHECKSUM_KEY, &self.compute_checksum())) }
     }
 
     /// The number that the next case gets; numbers begin at 1.
@@ -87,7 +87,7 @@ impl MetaTable {
     }
 }
 
-fn upsert_entry(key: &str, value: &str) -> SqlQuery {
+fn upsert_entry_query(key: &str, value: &str) -> SqlQuery {
     query!(
         "INSERT INTO meta (cluster, key, value) VALUES (?1, ?2, ?3)
          ON CONFLICT (cluster, key) DO UPDATE SET value = excluded.value",

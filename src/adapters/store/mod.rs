@@ -41,8 +41,8 @@ pub use postgres::{
 pub use pruning::RetentionPeriods;
 pub use sql_store::SqlStore;
 pub use sqlite::{
-    BackupDirectory, BackupStatus, MemoryStore, SqliteFleet, SqliteStore, check_state_dir, create_backup,
-    ensure_no_unmoved_store, inspect_file, inspect_state_dir, open_store, open_store_read_only, restore_backup,
-    run_periodic_backups,
+    BackupDirectory, BackupStatus, MemoryStore, SqliteFleet, SqliteStore, create_backup,
+    fail_if_unmigrated_sqlite_store_exists, inspect_file, inspect_state_dir, open_store, open_store_read_only,
+    restore_backup_moving_old_store_aside, run_periodic_backups, validate_state_dir,
 };
 pub use work_orders::{TicketBoard, WorkOrderComment, WorkOrderSheet};

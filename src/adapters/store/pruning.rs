@@ -94,9 +94,9 @@ pub(crate) fn prune_expired(
     }
     let mut deletions = vec![query!(EXPIRED_REQUESTS.1, &horizon, ROWS_PER_PASS)];
     deletions.extend(notices::notice_pruning_queries(&horizon, ROWS_PER_PASS));
-    if update_clock_jump_guard(&mut meta, now) {
+    if update_jump_guard_returning_may_delete(&mut meta, now) {
         deletions.push(records::record_pruning_query(&timestamp_before(now, ARCHIVED_AGE_MAX.0)));
-        more |= queue_history_deletions(tx, &mut meta, retention_periods, now, &mut deletions)?;
+        more |= queue_history_deletions_returning_has_more(tx, &mut meta, retention_periods, now, &mut deletions)?;
     }
     if !more {
         meta.set(PRUNED_AT, Some(format_timestamp(now)));
@@ -109,7 +109,7 @@ pub(crate) fn prune_expired(
 
 /// Checks whether the clock has jumped, and stores the state for the next check. Returns whether long-term data may be
 /// deleted at `now`.
-fn update_clock_jump_guard(meta: &mut MetaTable, now: Time) -> bool {
+fn update_jump_guard_returning_may_delete(meta: &mut MetaTable, now: Time) -> bool {
     let time = |meta: &MetaTable, key| meta.get(key).and_then(|text| text.parse().ok());
     let [asked, rests] = ClockJumpGuard::KEYS;
     let (may_delete, next) = ClockJumpGuard { checked_at: time(meta, asked), paused_until: time(meta, rests) }
@@ -122,7 +122,7 @@ fn update_clock_jump_guard(meta: &mut MetaTable, now: Time) -> bool {
 
 /// Appends the statements that delete expired closed cases and journal entries. Returns whether more remain after this
 /// batch.
-fn queue_history_deletions(
+fn queue_history_deletions_returning_has_more(
     tx: &mut dyn SqlTransaction,
     meta: &mut MetaTable,
     retention_periods: RetentionPeriods,
@@ -137,7 +137,7 @@ fn queue_history_deletions(
         deletions.extend(old.into_iter().flat_map(case_deletion_queries));
     }
     if let Some(retention) = retention_periods.journal {
-        match journal::mark_expired_entries(tx, meta, &horizon(retention), ROWS_PER_PASS) {
+        match journal::mark_expired_returning_last_seq_and_count(tx, meta, &horizon(retention), ROWS_PER_PASS) {
             Ok(None) => {}
             Ok(Some((last, expired_count))) => {
                 more |= expired_count >= ROWS_PER_PASS;

@@ -7,7 +7,7 @@ use super::documents::from_json;
 use super::error::StoreError;
 use super::sql::{SqlQuery, SqlRow, SqlTransaction, query};
 
-/// Builds a query whose rows [`verified_document`] can read.
+/// Builds a query whose rows [`document_if_checksum_matches`] can read.
 macro_rules! select {
     ($which:literal $(, $value:expr)*) => {
         query!(
@@ -50,7 +50,7 @@ pub(crate) fn load_documents(
         RecordFilter::OfCase(case) => select!("AND kind = ?2 AND case_id = ?3", kind, case.0),
         RecordFilter::Pending => pending_records_query(kind),
     })?;
-    rows.iter().map(|row| verified_document(row).map(str::to_owned)).collect()
+    rows.iter().map(|row| document_if_checksum_matches(row).map(str::to_owned)).collect()
 }
 
 /// Loads the documents of one kind of record, with keys from `first_key` to `last_key`.
@@ -61,7 +61,7 @@ pub(super) fn load_documents_in_key_range(
     last_key: &str,
 ) -> Result<Vec<String>, StoreError> {
     let rows = tx.query_rows(select!("AND kind = ?2 AND key >= ?3 AND key <= ?4", kind, first_key, last_key))?;
-    rows.iter().map(|row| verified_document(row).map(str::to_owned)).collect()
+    rows.iter().map(|row| document_if_checksum_matches(row).map(str::to_owned)).collect()
 }
 
 /// Deletes the records of one kind, with keys up to and including `last_key`.
@@ -90,14 +90,14 @@ pub(crate) fn parse_records<R: Record>(rows: &[SqlRow]) -> Result<Vec<R>, StoreE
     let mut all = Vec::new();
     for row in rows {
         if row.get_text(0)? == R::KIND {
-            all.push(from_json(&format!("{} {}", R::KIND, row.get_text(1)?), verified_document(row)?)?);
+            all.push(from_json(&format!("{} {}", R::KIND, row.get_text(1)?), document_if_checksum_matches(row)?)?);
         }
     }
     Ok(all)
 }
 
 pub(crate) fn verify_checksums(tx: &mut dyn SqlTransaction) -> Result<(), StoreError> {
-    tx.for_each_row(select!(""), &mut |row| verified_document(row).map(drop))
+    tx.for_each_row(select!(""), &mut |row| document_if_checksum_matches(row).map(drop))
 }
 
 /// The statement that deletes the records of cases closed before `cutoff`.
@@ -108,7 +108,7 @@ pub(crate) fn record_pruning_query(cutoff: &str) -> SqlQuery {
     )
 }
 
-fn verified_document(row: &SqlRow) -> Result<&str, StoreError> {
+fn document_if_checksum_matches(row: &SqlRow) -> Result<&str, StoreError> {
     let (kind, key, doc) = (row.get_text(0)?, row.get_text(1)?, row.get_text(2)?);
     match row.get_bytes(3)? == record_checksum(kind, key, doc) {
         true => Ok(doc),

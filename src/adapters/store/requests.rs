@@ -34,7 +34,7 @@ pub(crate) fn save_request(tx: &mut dyn SqlTransaction, request: &OperatorReques
     }
     let (at, doc) = (format_timestamp(request.at), to_json(&what, request)?);
     let seal = request_checksum(&request.id.0, &at, &doc);
-    tx.request_wake();
+    tx.request_decision_loop_wake();
     tx.execute(query!(
         "INSERT INTO requests (cluster, id, at, doc, seal) VALUES (?1, ?2, ?3, ?4, ?5)",
         &request.id.0,
@@ -89,7 +89,7 @@ pub(crate) fn save_replies(
             format_timestamp(replied_at),
         ))?;
         if matches!(reply, RequestReply::Accepted { .. }) {
-            work_orders::apply_done_request(tx, &request)?;
+            work_orders::update_work_order_on_done_request(tx, &request)?;
         }
     }
     Ok(())

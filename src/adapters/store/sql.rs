@@ -191,7 +191,7 @@ pub trait SqlTransaction {
     fn execute(&mut self, query: SqlQuery) -> Result<(), StoreError>;
 
     /// Signals that this transaction stores input for a decision. Other instances see the signal after the commit.
-    fn request_wake(&mut self) {}
+    fn request_decision_loop_wake(&mut self) {}
 
     /// Logs the keys of the alert rows that this transaction inserts, updates or deletes. It must be called for every
     /// statement that changes alert rows.

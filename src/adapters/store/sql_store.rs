@@ -71,9 +71,9 @@ impl<D: SqlDatabase> SqlStore<D> {
         *self.shared.retention.lock_ignoring_poison() = periods;
     }
 
-    /// How many rows [`StorePort::load_episodes`] has read from the database so far.
+    /// How many rows [`StorePort::load_alert_episodes`] has read from the database so far.
     pub fn episode_rows_read(&self) -> u64 {
-        self.shared.episodes.rows_read()
+        self.shared.episodes.rows_read_count()
     }
 
     /// Verifies the journal's hash chain and returns its head, which can be recorded elsewhere for later comparison.
@@ -98,7 +98,7 @@ impl<D: SqlDatabase> SqlStore<D> {
         after_seq: u64,
         limit: usize,
     ) -> Result<Vec<(u64, String)>, StoreError> {
-        let read = move |tx: &mut dyn SqlTransaction| journal::export_json_lines(tx, case, after_seq, limit);
+        let read = move |tx: &mut dyn SqlTransaction| journal::export_numbered_json_lines(tx, case, after_seq, limit);
         self.run_transaction(TransactionMode::Read, "reading the journal", read).await
     }
 
@@ -186,7 +186,7 @@ impl<D: SqlDatabase> StorePort for SqlStore<D> {
         Ok(self.shared.database.write_count().await?)
     }
 
-    async fn load_episodes(&self, since: Time) -> Result<AlertEpisodes, PortError> {
+    async fn load_alert_episodes(&self, since: Time) -> Result<AlertEpisodes, PortError> {
         let SqlStoreInner { database, clock, episodes, .. } = &*self.shared;
         Ok(episodes.load_episodes(database.as_ref(), since, clock.monotonic_elapsed()).await?)
     }
@@ -239,8 +239,9 @@ impl<D: SqlDatabase> StorePort for SqlStore<D> {
         Ok(self.run_transaction(TransactionMode::Decide, "storing what fires", write).await?)
     }
 
-    async fn save_unreadable(&self, body: &[u8], why: &str, at: Time) -> Result<(), PortError> {
-        let (stored, size, why) = (unreadable::truncate_body(body).to_vec(), body.len(), why.to_owned());
+    async fn save_unreadable_alert_delivery(&self, body: &[u8], why: &str, at: Time) -> Result<(), PortError> {
+        let (stored, size, why) =
+            (unreadable::truncate_body_to_stored_length(body).to_vec(), body.len(), why.to_owned());
         let write =
             move |tx: &mut dyn SqlTransaction| unreadable::save_unreadable_delivery(tx, &stored, size, &why, at);
         Ok(self.run_transaction(TransactionMode::Ingest, "storing an unreadable delivery", write).await?)
@@ -294,7 +295,7 @@ impl<D: SqlDatabase> NoticeOutbox for SqlStore<D> {
 
 #[async_trait]
 impl<D: SqlDatabase> RecordPort for SqlStore<D> {
-    async fn read_documents(&self, kind: &'static str, select: RecordFilter) -> Result<Vec<String>, PortError> {
+    async fn read_records_as_json(&self, kind: &'static str, select: RecordFilter) -> Result<Vec<String>, PortError> {
         let read = move |tx: &mut dyn SqlTransaction| records::load_documents(tx, kind, &select);
         Ok(self.run_transaction(TransactionMode::Read, "reading records", read).await?)
     }
@@ -321,7 +322,7 @@ impl<D: SqlDatabase> ArchivePort for SqlStore<D> {
         after: u64,
         limit: usize,
     ) -> Result<Vec<(u64, JournalEntry)>, PortError> {
-        let read = move |tx: &mut dyn SqlTransaction| journal::read_entries(tx, case, after, limit);
+        let read = move |tx: &mut dyn SqlTransaction| journal::read_numbered_journal_entries(tx, case, after, limit);
         Ok(self.run_transaction(TransactionMode::Read, "reading the journal", read).await?)
     }
 

@@ -1,5 +1,5 @@
-//! The `steps` table: each step planned for a case, its number of attempts and its outcome. A step is stored as owed
-//! before it is executed.
+//! The `steps` table: each step planned for a case, its number of attempts and its outcome. A step is stored before it
+//! is executed.
 
 use std::collections::BTreeMap;
 

@@ -17,15 +17,15 @@ const ROWS_MAX: i64 = 1000;
 const SHOWN_BYTES_MAX: usize = 4 * 1024;
 
 /// Cuts a delivery's body to the length that is stored.
-pub(crate) fn truncate_body(body: &[u8]) -> &[u8] {
+pub(crate) fn truncate_body_to_stored_length(body: &[u8]) -> &[u8] {
     &body[..body.len().min(BYTES_MAX)]
 }
 
 /// Stores the beginning of a delivery. `size` is the length of the whole body.
 pub(super) fn save_unreadable_delivery(
     tx: &mut dyn SqlTransaction,
-    beginning: &[u8],
-    size: usize,
+    body_prefix: &[u8],
+    full_body_bytes: usize,
     parse_error: &str,
     received_at: Time,
 ) -> Result<(), StoreError> {
@@ -37,8 +37,8 @@ pub(super) fn save_unreadable_delivery(
         id,
         format_timestamp(received_at),
         parse_error,
-        size,
-        beginning,
+        full_body_bytes,
+        body_prefix,
     ))?;
     tx.execute(query!("DELETE FROM poison WHERE cluster = ?1 AND id <= ?2", id.saturating_sub(ROWS_MAX)))
 }

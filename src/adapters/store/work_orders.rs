@@ -203,7 +203,10 @@ fn update_work_order_if_exists(
 }
 
 /// If the accepted request is a technician's "done", updates the work order's status. Other requests are ignored.
-pub(super) fn apply_done_request(tx: &mut dyn SqlTransaction, request: &OperatorRequest) -> Result<(), StoreError> {
+pub(super) fn update_work_order_on_done_request(
+    tx: &mut dyn SqlTransaction,
+    request: &OperatorRequest,
+) -> Result<(), StoreError> {
     let RequestKind::Done { case, hands_off, .. } = &request.ask else { return Ok(()) };
     tx.execute(query!(
         "UPDATE work_orders SET status = ?3 WHERE cluster = ?1 AND case_id = ?2 AND closed_at IS NULL",
@@ -270,5 +273,5 @@ fn parse_work_order_sheet(row: &SqlRow, comments: Vec<WorkOrderComment>) -> Resu
 }
 
 fn ticket_ref(number: i64) -> TicketRef {
-    TicketRef::on_board(number)
+    TicketRef::from_board_number(number)
 }

@@ -22,7 +22,7 @@ use pitlane_model::ids::{CaseId, TicketRef};
 use pitlane_model::locks::MutexExt;
 use pitlane_model::observed::{WorkOrderStatus, WorkOrderView};
 use pitlane_model::seen::{PortError, Seen};
-use pitlane_model::settings::tickets::correlation_id;
+use pitlane_model::settings::tickets::ticket_correlation_id;
 use pitlane_model::step::{StepId, WorkOrder};
 use pitlane_model::time::{Time, age_at};
 use pitlane_ports::{Clock, TicketPort};
@@ -102,17 +102,17 @@ pub trait TicketSystem: Send + Sync {
     /// Writes the correlation id into the field of a ticket that has it only in its title.
     async fn set_correlation_id(&self, number: &str, correlation_id: &str) -> Result<(), TicketError>;
     async fn set_status(&self, number: &str, status: TargetStatus, text: &str) -> Result<(), TicketError>;
-    async fn add_comment(&self, number: &str, receipt: &str, text: &str) -> Result<(), TicketError>;
+    async fn add_comment(&self, number: &str, comment_marker: &str, text: &str) -> Result<(), TicketError>;
     /// Whether a comment on the ticket contains `receipt`. A receipt is a marker that identifies the step that posted
     /// the comment.
-    async fn has_comment(&self, number: &str, receipt: &str) -> Result<bool, TicketError>;
+    async fn has_comment(&self, number: &str, comment_marker: &str) -> Result<bool, TicketError>;
     /// Changes the ticket's title.
     async fn set_title(&self, number: &str, title: &str) -> Result<(), TicketError>;
     /// Checks that everything the configuration names exists in the system. Returns one message per problem.
-    async fn check_configuration(&self) -> Vec<String>;
+    async fn find_configuration_problems(&self) -> Vec<String>;
     /// Reports configured terms, such as status names, that the ticket system does not know. This additional check only
     /// reads, and runs when an operator tests the setup.
-    async fn check_configured_terms(&self, _survey: &mut TicketSetupReport) -> Result<(), TicketError> {
+    async fn report_unknown_configured_terms(&self, _survey: &mut TicketSetupReport) -> Result<(), TicketError> {
         Ok(())
     }
     /// Fails if the system does not accept the credentials. Needed because some systems answer an unauthenticated
@@ -121,11 +121,11 @@ pub trait TicketSystem: Send + Sync {
         Ok(())
     }
     /// Derives a ticket's API number from its display name, if the system allows that.
-    fn number_from_name(&self, name: &str) -> Option<String>;
+    fn ticket_number_from_display_name(&self, name: &str) -> Option<String>;
     /// The name of the status that means "done" in this system.
     fn done_status_name(&self) -> Option<&str>;
     /// How long a new ticket may be missing from search results; zero if the search is always current.
-    fn search_lag(&self) -> Duration;
+    fn search_index_lag(&self) -> Duration;
 }
 
 /// A ticket that was opened for a case.
@@ -166,14 +166,14 @@ impl TeamTickets {
     }
 
     /// Returns a message for each configured item that the ticket system lacks.
-    pub async fn check_configuration(&self) -> Vec<String> {
-        self.api.check_configuration().await
+    pub async fn find_configuration_problems(&self) -> Vec<String> {
+        self.api.find_configuration_problems().await
     }
 
     /// Checks the setup as far as possible without writing anything, for an operator's test.
-    pub async fn check_setup(&self) -> TicketSetupReport {
+    pub async fn diagnose_setup(&self) -> TicketSetupReport {
         let mut report =
-            TicketSetupReport { problems: self.check_configuration().await, ..TicketSetupReport::default() };
+            TicketSetupReport { problems: self.find_configuration_problems().await, ..TicketSetupReport::default() };
         if !report.problems.is_empty() {
             return report;
         }
@@ -186,7 +186,7 @@ impl TeamTickets {
                 return Ok(());
             }
             report.confirmed.push("its search answers, and finds nothing of a case that never was".to_owned());
-            self.api.check_configured_terms(&mut report).await
+            self.api.report_unknown_configured_terms(&mut report).await
         };
         if let Err(error) = looked.await {
             report.problems.push(error.to_string());
@@ -195,10 +195,10 @@ impl TeamTickets {
     }
 
     fn correlation_id(&self, case: CaseId) -> String {
-        correlation_id(&self.cluster, case)
+        ticket_correlation_id(&self.cluster, case)
     }
 
-    fn opened_ticket(&self, case: CaseId) -> Option<OpenedTicket> {
+    fn remembered_opened_ticket(&self, case: CaseId) -> Option<OpenedTicket> {
         self.opened.lock_ignoring_poison().get(&case).cloned()
     }
 
@@ -210,7 +210,7 @@ impl TeamTickets {
     async fn find_case_tickets(&self, case: CaseId, scope: SearchScope) -> Result<Vec<ExternalTicket>, TicketError> {
         let id = self.correlation_id(case);
         let mut found = self.api.find_tickets(&id, scope).await?;
-        let opened = self.opened_ticket(case);
+        let opened = self.remembered_opened_ticket(case);
         if let Some(number) = opened.as_ref().and_then(|opened| opened.number.as_ref())
             && !found.iter().any(|ticket| ticket.number == *number)
         {
@@ -224,7 +224,8 @@ impl TeamTickets {
         if let Some(OpenedTicket { name, .. }) = opened.filter(|_| found.is_empty()) {
             return Err(TicketError::Vanished { name, id });
         }
-        found.sort_by_key(|ticket| (ticket.case_link == CaseLink::TitleOnly, ticket_sort_key(&ticket.name)));
+        found
+            .sort_by_key(|ticket| (ticket.case_link == CaseLink::TitleOnly, natural_sort_key_for_ticket(&ticket.name)));
         if let Some(first) = found.first_mut().filter(|ticket| ticket.case_link == CaseLink::Id) {
             *first = self.refresh_ticket(first, &id).await?;
             let opened = OpenedTicket { name: first.name.clone(), number: Some(first.number.clone()) };
@@ -309,7 +310,7 @@ impl TeamTickets {
         };
         let mut first = self.resolve_case_ticket(case).await?;
         if first.is_none() {
-            self.confirm_no_ticket(case).await?;
+            self.fail_if_empty_search_is_unreliable(case).await?;
             match self.api.create_ticket(&ticket).await {
                 Ok(number) => {
                     self.opened
@@ -341,8 +342,8 @@ impl TeamTickets {
 
     /// Checks that an empty search result really means that no ticket exists. Fails if the search index may not yet
     /// show a recently created ticket, or if the credentials are rejected.
-    async fn confirm_no_ticket(&self, case: CaseId) -> Result<(), TicketError> {
-        let lag = self.api.search_lag();
+    async fn fail_if_empty_search_is_unreliable(&self, case: CaseId) -> Result<(), TicketError> {
+        let lag = self.api.search_index_lag();
         let unclear = self.uncertain_creates.lock_ignoring_poison().get(&case).copied();
         let since = unclear.map_or(self.started_at, |at| at.max(self.started_at));
         if age_at(self.clock.now(), since) < lag {
@@ -360,13 +361,13 @@ impl TeamTickets {
         self.api.add_comment(number, &receipt, text).await
     }
 
-    async fn require_case_ticket(&self, case: CaseId) -> Result<ExternalTicket, TicketError> {
+    async fn find_case_ticket_or_fail(&self, case: CaseId) -> Result<ExternalTicket, TicketError> {
         self.resolve_case_ticket(case).await?.ok_or_else(|| TicketError::NoTicket(self.correlation_id(case)))
     }
 
     async fn fetch_work_order_view(&self, case: CaseId) -> Result<WorkOrderView, TicketError> {
         let id = self.correlation_id(case);
-        if let Some(OpenedTicket { name, number: Some(number) }) = self.opened_ticket(case) {
+        if let Some(OpenedTicket { name, number: Some(number) }) = self.remembered_opened_ticket(case) {
             match self.api.read_ticket(&number, &id).await {
                 Ok(ticket) if ticket.case_link == CaseLink::Id => {
                     return Ok(to_work_order_view(ExternalTicket { name, ..ticket }));
@@ -395,7 +396,7 @@ impl TicketPort for TeamTickets {
     }
 
     async fn reopen_work_order(&self, key: &StepId, case: CaseId, text: &str) -> Result<(), PortError> {
-        let ticket = self.require_case_ticket(case).await?;
+        let ticket = self.find_case_ticket_or_fail(case).await?;
         // This step writes its comment last, so an existing comment proves that the step has already run. The
         // technician may have changed the status since then, and that change must not be undone.
         if self.api.has_comment(&ticket.number, &comment_marker_for_step(key)).await? {
@@ -408,14 +409,14 @@ impl TicketPort for TeamTickets {
     }
 
     async fn add_comment(&self, key: &StepId, case: CaseId, text: &str) -> Result<(), PortError> {
-        let ticket = self.require_case_ticket(case).await?;
+        let ticket = self.find_case_ticket_or_fail(case).await?;
         Ok(self.comment_once(&ticket.number, key, text).await?)
     }
 
     async fn close_work_order(&self, key: &StepId, case: CaseId, text: &str) -> Result<(), PortError> {
         let Some(ticket) = self.resolve_case_ticket(case).await? else {
             // The case was aborted before its ticket was created, so there is nothing to close.
-            return Ok(self.confirm_no_ticket(case).await?);
+            return Ok(self.fail_if_empty_search_is_unreliable(case).await?);
         };
         self.comment_once(&ticket.number, key, text).await?;
         if !is_finished(ticket.status) {
@@ -427,7 +428,7 @@ impl TicketPort for TeamTickets {
 
     async fn register_known_ticket(&self, case: CaseId, ticket: &TicketRef) {
         let name = ticket.0.clone();
-        let number = self.api.number_from_name(&name);
+        let number = self.api.ticket_number_from_display_name(&name);
         self.opened.lock_ignoring_poison().entry(case).or_insert(OpenedTicket { name, number });
     }
 
@@ -460,7 +461,7 @@ fn comment_marker_for_step(step_id: &StepId) -> String {
 }
 
 /// A key that sorts ticket numbers numerically: `9` before `10`, `OPS-9` before `OPS-10`.
-fn ticket_sort_key(number: &str) -> (usize, String, usize, String) {
+fn natural_sort_key_for_ticket(number: &str) -> (usize, String, usize, String) {
     let digits = number.trim_start_matches(|c: char| !c.is_ascii_digit());
     let digits = if digits.chars().all(|c| c.is_ascii_digit()) { digits } else { "" };
     let words = &number[..number.len() - digits.len()];

@@ -12,13 +12,13 @@ use crate::template::TemplateRenderError;
 pub enum TicketError {
     #[error("{0}")]
     Setup(String),
-    #[error("{system}, while {doing}: {failure}{}", unknown_outcome_suffix(failure))]
+    #[error("{system}, while {doing}: {failure}{}", message_suffix_if_outcome_unknown(failure))]
     Call { system: String, doing: &'static str, failure: HttpCallError },
     #[error("{system} is not at work ({status}) while {doing}")]
     Unavailable { system: String, doing: &'static str, status: StatusCode },
     #[error("{system} does not know our token ({status})")]
     Unauthorised { system: String, status: StatusCode },
-    #[error("{system} refused {doing} ({status}){}", reason_suffix(why))]
+    #[error("{system} refused {doing} ({status}){}", prefix_colon_unless_empty(why))]
     Refused { system: String, doing: &'static str, status: StatusCode, why: String },
     #[error("{system}: {why}")]
     BadResponse { system: String, why: String },
@@ -37,11 +37,11 @@ pub enum TicketError {
     Lagging { system: String, lag: Duration },
 }
 
-fn reason_suffix(reason: &str) -> String {
+fn prefix_colon_unless_empty(reason: &str) -> String {
     if reason.is_empty() { String::new() } else { format!(": {reason}") }
 }
 
-fn unknown_outcome_suffix(failure: &HttpCallError) -> &'static str {
+fn message_suffix_if_outcome_unknown(failure: &HttpCallError) -> &'static str {
     if failure.was_certainly_not_sent() { "" } else { "; it may have happened" }
 }
 
@@ -68,7 +68,7 @@ impl From<TicketError> for PortError {
         match error {
             TicketError::Setup(_) => Self::NotConfigured(text),
             TicketError::Unavailable { .. } => Self::Unreachable(text),
-            TicketError::Call { failure, .. } => failure.to_write_error(text),
+            TicketError::Call { failure, .. } => failure.to_port_error_for_write(text),
             TicketError::Lagging { .. } => Self::TooSlow(text),
             TicketError::Unauthorised { .. }
             | TicketError::Refused { .. }

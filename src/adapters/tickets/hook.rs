@@ -25,7 +25,7 @@ impl TicketWebhook {
         Self { sha256: Sha256::digest(secret).into(), wake }
     }
 
-    fn verify_and_wake(&self, secret: Option<&str>) -> StatusCode {
+    fn verify_secret_and_wake_controller(&self, secret: Option<&str>) -> StatusCode {
         let given: [u8; 32] = Sha256::digest(secret.unwrap_or_default()).into();
         if secret.is_none() || !bool::from(given.ct_eq(&self.sha256)) {
             return StatusCode::UNAUTHORIZED;
@@ -38,16 +38,16 @@ impl TicketWebhook {
 /// Routes `POST /tickets/hook/SECRET`, and `POST /tickets/hook` with the secret as a bearer token.
 pub fn webhook_router(hook: TicketWebhook) -> Router {
     Router::new()
-        .route("/tickets/hook/{secret}", post(handle_path_secret))
-        .route("/tickets/hook", post(handle_bearer_secret))
+        .route("/tickets/hook/{secret}", post(handle_webhook_with_path_secret))
+        .route("/tickets/hook", post(handle_webhook_with_bearer_secret))
         .with_state(hook)
 }
 
-async fn handle_path_secret(State(hook): State<TicketWebhook>, Path(secret): Path<String>) -> StatusCode {
-    hook.verify_and_wake(Some(&secret))
+async fn handle_webhook_with_path_secret(State(hook): State<TicketWebhook>, Path(secret): Path<String>) -> StatusCode {
+    hook.verify_secret_and_wake_controller(Some(&secret))
 }
 
-async fn handle_bearer_secret(State(hook): State<TicketWebhook>, headers: HeaderMap) -> StatusCode {
+async fn handle_webhook_with_bearer_secret(State(hook): State<TicketWebhook>, headers: HeaderMap) -> StatusCode {
     let bearer = headers.get(header::AUTHORIZATION).and_then(|value| value.to_str().ok());
-    hook.verify_and_wake(bearer.and_then(|value| value.strip_prefix("Bearer ")))
+    hook.verify_secret_and_wake_controller(bearer.and_then(|value| value.strip_prefix("Bearer ")))
 }

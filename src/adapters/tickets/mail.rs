@@ -10,7 +10,7 @@ use async_trait::async_trait;
 use pitlane_model::ids::{CaseId, TicketRef};
 use pitlane_model::observed::WorkOrderView;
 use pitlane_model::seen::{PortError, Seen};
-use pitlane_model::settings::tickets::correlation_id;
+use pitlane_model::settings::tickets::ticket_correlation_id;
 use pitlane_model::step::{StepId, WorkOrder};
 use pitlane_model::step_key::StepKey;
 use pitlane_ports::{Clock, TicketPort};
@@ -45,7 +45,7 @@ impl MailTickets {
     }
 
     async fn send_mail(&self, key: &StepId, case: CaseId, title: &str, text: &str) -> Result<(), PortError> {
-        let id = correlation_id(&self.cluster, case);
+        let id = ticket_correlation_id(&self.cluster, case);
         let key_of = |key: &StepId| format!("{}\n{key}", self.cluster);
         let mail = OutgoingMail {
             key: &key_of(key),
@@ -53,7 +53,7 @@ impl MailTickets {
             // of the opening step.
             thread: Some(&key_of(&StepId::new(case, &StepKey::OPEN_WORK_ORDER))),
             subject: &format!("{title} [{id}]"),
-            body: &format!("{}\n\n{}\n\n{id}\n", text.trim_end(), how_to_report_done(case)),
+            body: &format!("{}\n\n{}\n\n{id}\n", text.trim_end(), instructions_for_reporting_work_done(case)),
             at: self.clock.now(),
             important: false,
         };
@@ -70,7 +70,7 @@ impl MailTickets {
     }
 }
 
-fn how_to_report_done(case: CaseId) -> String {
+fn instructions_for_reporting_work_done(case: CaseId) -> String {
     format!(
         "Nobody reads answers to this mail. When the work is done, say so in pitlane's console, or: pitlane done {case}"
     )

@@ -31,7 +31,7 @@ pub use rt::{RequestTracker, RtConfig};
 /// For templates only the HTTP methods are listed, because the operator chooses the paths. A template may delete only
 /// its own session; the configuration rejects any other deletion.
 pub fn list_ticket_system_calls() -> Vec<ExternalCall> {
-    let mut all = rt::RtCall::list_calls();
+    let mut all = rt::RtCall::list_possible_api_calls();
     for method in ["GET", "POST", "PUT", "PATCH"] {
         let effect = if method == "GET" { CallEffect::Read } else { CallEffect::Tell };
         all.push(ExternalCall::new(

@@ -30,7 +30,7 @@ impl CountingTickets {
         Arc::new(Self { name, ..Self::default() })
     }
 
-    fn count_call(&self, counter: &AtomicUsize) -> Result<(), PortError> {
+    fn count_call_or_fail_if_down(&self, counter: &AtomicUsize) -> Result<(), PortError> {
         if self.down.load(SeqCst) {
             return Err(PortError::Unreachable(format!("{} is down", self.name)));
         }
@@ -42,19 +42,19 @@ impl CountingTickets {
 #[async_trait]
 impl TicketPort for CountingTickets {
     async fn open_work_order(&self, _key: &StepId, _case: CaseId, _order: &WorkOrder) -> Result<TicketRef, PortError> {
-        self.count_call(&self.opened).map(|()| TicketRef::from(self.name))
+        self.count_call_or_fail_if_down(&self.opened).map(|()| TicketRef::from(self.name))
     }
 
     async fn reopen_work_order(&self, _key: &StepId, _case: CaseId, _text: &str) -> Result<(), PortError> {
-        self.count_call(&self.changes)
+        self.count_call_or_fail_if_down(&self.changes)
     }
 
     async fn add_comment(&self, _key: &StepId, _case: CaseId, _text: &str) -> Result<(), PortError> {
-        self.count_call(&self.changes)
+        self.count_call_or_fail_if_down(&self.changes)
     }
 
     async fn close_work_order(&self, _key: &StepId, _case: CaseId, _text: &str) -> Result<(), PortError> {
-        self.count_call(&self.changes)
+        self.count_call_or_fail_if_down(&self.changes)
     }
 
     async fn register_known_ticket(&self, _case: CaseId, ticket: &TicketRef) {

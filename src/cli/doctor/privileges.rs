@@ -2,7 +2,7 @@
 //! because Proxmox just hides what a token may not see.
 
 use pitlane_config::ClusterConfig;
-use pitlane_model::api::rights::missing_optional_privileges;
+use pitlane_model::api::rights::missing_optional_privileges_with_path_and_effect;
 use pitlane_model::customers::OwnerSource;
 use pitlane_model::observed::TokenPrivileges;
 use pitlane_model::rules::{BackupRequired, ImmovablePolicy};
@@ -25,7 +25,7 @@ pub(crate) fn find_lacking_privileges(config: &ClusterConfig, privileges: &Token
     };
     let rules = &config.rules;
     let shuts_down = rules.policies.iter().any(|policy| policy.respond.immovable == ImmovablePolicy::ShutDown);
-    for (privilege, path, without) in missing_optional_privileges(privileges) {
+    for (privilege, path, without) in missing_optional_privileges_with_path_and_effect(privileges) {
         // The privileges to read storages and bridges are always needed; `VM.PowerMgmt` only if a policy shuts guests
         // down.
         add(privilege != "VM.PowerMgmt" || shuts_down, &format!("{privilege} on {path}: {without}"), INIT_REMEDY);

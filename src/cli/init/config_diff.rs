@@ -23,7 +23,10 @@ pub(crate) fn differing_config_keys(existing_config: &str, discovered_config: &s
     });
     let mut keys = DISCOVERED_KEYS.to_vec();
     keys.retain(|key| {
-        !contains_settings(value_at_dotted_key(&existing_config, key), value_at_dotted_key(&discovered_config, key))
+        !has_all_discovered_settings(
+            value_at_dotted_key(&existing_config, key),
+            value_at_dotted_key(&discovered_config, key),
+        )
     });
     let key = "proxmox.endpoints";
     if needs_endpoint_update(value_at_dotted_key(&existing_config, key), value_at_dotted_key(&discovered_config, key)) {
@@ -42,15 +45,15 @@ fn value_at_dotted_key<'a>(document: &'a Value, key: &str) -> &'a Value {
     key.split('.').fold(document, |value, name| &value[name])
 }
 
-fn contains_settings(existing: &Value, discovered: &Value) -> bool {
+fn has_all_discovered_settings(existing: &Value, discovered: &Value) -> bool {
     match (existing, discovered) {
         (_, Value::Null) => true,
         (_, Value::Object(discovered)) => {
-            discovered.iter().all(|(key, value)| contains_settings(&existing[key], value))
+            discovered.iter().all(|(key, value)| has_all_discovered_settings(&existing[key], value))
         }
         (Value::Array(existing), Value::Array(discovered)) => {
             existing.len() == discovered.len()
-                && discovered.iter().all(|new| existing.iter().any(|old| contains_settings(old, new)))
+                && discovered.iter().all(|new| existing.iter().any(|old| has_all_discovered_settings(old, new)))
         }
         _ => existing == discovered,
     }
@@ -72,7 +75,7 @@ mod tests {
     use crate::args::DiscoverArgs;
     use crate::discover::{DiscoveredCeph, DiscoveredCluster, ExistingSetup, render_config_yaml};
 
-    fn config_discovered_via(member_number: usize, member_count: usize) -> String {
+    fn config_yaml_discovered_via_member(member_number: usize, member_count: usize) -> String {
         let name = |n| format!("pve{n}").as_str().into();
         let found = DiscoveredCluster {
             member: name(member_number),
@@ -95,14 +98,17 @@ mod tests {
 
     #[test]
     fn keys_differ_for_a_changed_cluster_but_not_for_another_member() {
-        let existing = config_discovered_via(1, 5).replace("mode: observe", "mode: approve");
+        let existing = config_yaml_discovered_via_member(1, 5).replace("mode: observe", "mode: approve");
         for (found, expected) in [
-            (config_discovered_via(2, 5), &[][..]),
-            (config_discovered_via(5, 5), &[]),
-            (config_discovered_via(1, 6), &["hand"]),
-            (config_discovered_via(1, 4), &["hand"]),
-            (config_discovered_via(1, 5).replace("192.0.2.2", "192.0.2.22"), &["hand", "proxmox.endpoints"]),
-            (config_discovered_via(1, 5).replace("setup: none", "setup: external"), &["ceph"]),
+            (config_yaml_discovered_via_member(2, 5), &[][..]),
+            (config_yaml_discovered_via_member(5, 5), &[]),
+            (config_yaml_discovered_via_member(1, 6), &["hand"]),
+            (config_yaml_discovered_via_member(1, 4), &["hand"]),
+            (
+                config_yaml_discovered_via_member(1, 5).replace("192.0.2.2", "192.0.2.22"),
+                &["hand", "proxmox.endpoints"],
+            ),
+            (config_yaml_discovered_via_member(1, 5).replace("setup: none", "setup: external"), &["ceph"]),
         ] {
             assert_eq!(differing_config_keys(&existing, &found), expected, "{found}");
         }

@@ -6,16 +6,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use futures::future::join_all;
 
 use super::config_dir::ConfigDir;
-use super::parse_section_pairs;
+use super::parse_section_key_values;
 use crate::LocalBackend;
 use crate::args::DiscoverArgs;
 
 /// The valid domains that `hostname -d` printed on the members, in lower case.
-pub(crate) fn member_domains(sections: &BTreeMap<String, String>) -> BTreeSet<String> {
+pub(crate) fn parse_member_dns_domains(script_output_sections: &BTreeMap<String, String>) -> BTreeSet<String> {
     let is_domain = |text: &String| {
         text.split('.').all(|label| !label.is_empty() && label.chars().all(|c| c.is_ascii_alphanumeric() || c == '-'))
     };
-    parse_section_pairs(sections, "domains")
+    parse_section_key_values(script_output_sections, "domains")
         .into_values()
         .map(|domain| domain.to_ascii_lowercase())
         .filter(is_domain)
@@ -26,13 +26,13 @@ pub(crate) fn member_domains(sections: &BTreeMap<String, String>) -> BTreeSet<St
 /// its certificate. Such certificates need no pinned fingerprint, so renewing them is harmless.
 ///
 /// Returns an empty map if any member fails, because all members must be trusted in the same way.
-pub(crate) async fn find_trusted_urls(
+pub(crate) async fn find_ca_trusted_urls_by_member(
     config_dir: &ConfigDir,
-    sections: &BTreeMap<String, String>,
+    script_output_sections: &BTreeMap<String, String>,
     backend: &dyn LocalBackend,
 ) -> BTreeMap<String, String> {
-    let urls = parse_section_pairs(sections, "urls");
-    if !urls.keys().eq(parse_section_pairs(sections, "members").keys()) {
+    let urls = parse_section_key_values(script_output_sections, "urls");
+    if !urls.keys().eq(parse_section_key_values(script_output_sections, "members").keys()) {
         return BTreeMap::new();
     }
     let mut checks = Vec::new();

@@ -14,7 +14,7 @@ use crate::client::default_token_file;
 use crate::exit::CliError;
 
 /// Writes `tokens.yaml` unless it exists. Returns the path of the user's token file if `tokens.yaml` was written.
-pub(crate) fn register_first_operator(config_dir: &ConfigDir) -> Result<Option<PathBuf>, CliError> {
+pub(crate) fn ensure_first_operator_token_file(config_dir: &ConfigDir) -> Result<Option<PathBuf>, CliError> {
     let Some(file) = default_token_file().filter(|_| !config_dir.has_file("tokens.yaml")) else { return Ok(None) };
     if !file.exists() {
         write_new_token(&file)?;

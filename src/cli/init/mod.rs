@@ -56,7 +56,7 @@ pub(crate) async fn run_init(
     printer: Printer,
 ) -> CliResult {
     let dir = global.config.parent().filter(|dir| !dir.as_os_str().is_empty()).unwrap_or(Path::new("."));
-    args.member.as_deref().map_or(Ok(()), validate_root_login)?;
+    args.member.as_deref().map_or(Ok(()), validate_root_ssh_destination)?;
     if args.undo {
         let config_dir = ConfigDir::open(dir)?;
         return run_until_interrupted(
@@ -96,7 +96,7 @@ async fn perform_setup(
     backend: &dyn LocalBackend,
     printer: Printer,
 ) -> CliResult {
-    let key = ensure_ssh_key(config_dir).await?;
+    let key = read_or_generate_ssh_public_key(config_dir).await?;
     let script = assemble_script(MEMBER_SCRIPT, &setup_script_variables(&key, !config_dir.has_file("secrets/proxmox")));
     if args.print {
         let _ = std::io::stdout().write_all(script.as_bytes());
@@ -106,7 +106,7 @@ async fn perform_setup(
         (Some(file), _) => input::read_text(file)?,
         (None, member) => run_script_on_member(member.as_deref().unwrap_or_default(), &script).await?,
     };
-    let sections = script_output::parse_sections(&text).ok_or_else(|| {
+    let sections = script_output::parse_script_output_sections(&text).ok_or_else(|| {
         let again = match args.answer {
             Some(_) => "Copy the file again, or run the script again on the member",
             None => "Run the same command again",
@@ -114,8 +114,8 @@ async fn perform_setup(
         usage_error(format!("the member's answer is not whole: it has to end with `--- end`. {again}"))
     })?;
     save_setup_files(config_dir, &sections)?;
-    let token = first_operator::register_first_operator(config_dir)?;
-    let mut urls = dns_names::find_trusted_urls(config_dir, &sections, backend).await;
+    let token = first_operator::ensure_first_operator_token_file(config_dir)?;
+    let mut urls = dns_names::find_ca_trusted_urls_by_member(config_dir, &sections, backend).await;
     if args.endpoint.as_ref().is_some_and(|given| !urls.values().any(|url| url == given)) {
         urls.clear();
     }
@@ -143,9 +143,9 @@ async fn perform_setup(
         ceph_key: config_dir.has_file("secrets/ceph.client.pitlane.keyring"),
         tokens: config_dir.has_file("tokens.yaml"),
         policies: true,
-        fingerprints: parse_section_pairs(&sections, "fingerprints"),
+        fingerprints: parse_section_key_values(&sections, "fingerprints"),
         urls,
-        domains: dns_names::member_domains(&sections),
+        domains: dns_names::parse_member_dns_domains(&sections),
         runs_on: runs_on::determine_own_location(global, args, &found.nodes.keys().collect::<Vec<_>>()).await?,
     };
     let written =
@@ -154,7 +154,7 @@ async fn perform_setup(
     let question = CheckOptions { node: None, all: false, standalone: true };
     let global = GlobalArgs { config: written.file, ..global.clone() };
     warn_about_pin_expiry(&global, backend, printer).await;
-    check::run_check(&global, &question, backend, printer).await?;
+    check::run_check_command(&global, &question, backend, printer).await?;
     if let Some(token) = token {
         printer.print_hint(&format!("\nYour token for the service is in {}.", token.display()));
     }
@@ -163,7 +163,7 @@ async fn perform_setup(
     }
     printer.print_hint(&format!(
         "\nStart the service: {}\nThen connect your alarms: docs/INTO-SERVICE.md#2-connect-your-alarms",
-        systemd_unit::start_instructions()
+        systemd_unit::instructions_for_starting_service()
     ));
     Ok(CliExit::Done)
 }
@@ -172,7 +172,7 @@ async fn perform_setup(
 async fn warn_about_pin_expiry(global: &GlobalArgs, backend: &dyn LocalBackend, printer: Printer) {
     let Ok(service) = pitlane_config::load_service_config(&global.config) else { return };
     let Ok(config) = service.find_cluster(global.cluster.as_deref()) else { return };
-    let pins = backend.check_certificate_pins(config).await;
+    let pins = backend.certificate_pin_states_by_server(config).await;
     let first = pins.iter().min_by_key(|(_, pin)| match pin {
         PinState::Matches { expires_at, .. } => Some(*expires_at),
         PinState::Replaced { .. } => None,
@@ -183,7 +183,7 @@ async fn warn_about_pin_expiry(global: &GlobalArgs, backend: &dyn LocalBackend, 
 }
 
 /// Checks that `member` is `root@HOST` or a bare host.
-fn validate_root_login(member: &str) -> Result<(), CliError> {
+fn validate_root_ssh_destination(member: &str) -> Result<(), CliError> {
     let (user, host) = member.split_once('@').unwrap_or(("root", member));
     let host = host.split_once("://").map_or(host, |(_, rest)| rest);
     let bare = match host.split_once(':') {
@@ -201,7 +201,7 @@ fn validate_root_login(member: &str) -> Result<(), CliError> {
 }
 
 /// Returns the public SSH key that may run the helper, generating the key pair on first use.
-async fn ensure_ssh_key(config_dir: &ConfigDir) -> Result<String, CliError> {
+async fn read_or_generate_ssh_public_key(config_dir: &ConfigDir) -> Result<String, CliError> {
     let (private, public) = (config_dir.path("secrets/hand"), config_dir.path("secrets/hand.pub"));
     if !public.exists() {
         // A private key without its public half was never installed. Remove it, or ssh-keygen would ask whether to
@@ -285,7 +285,7 @@ async fn run_script_on_member(member: &str, script: &str) -> Result<String, CliE
 }
 
 /// Saves the credentials and files from the script's output, and the shipped policies and calendars.
-fn save_setup_files(config_dir: &ConfigDir, sections: &BTreeMap<String, String>) -> Result<(), CliError> {
+fn save_setup_files(config_dir: &ConfigDir, script_output_sections: &BTreeMap<String, String>) -> Result<(), CliError> {
     let files = [
         ("proxmox", "secrets/proxmox", true),
         ("ceph.client.pitlane.keyring", "secrets/ceph.client.pitlane.keyring", true),
@@ -294,7 +294,7 @@ fn save_setup_files(config_dir: &ConfigDir, sections: &BTreeMap<String, String>)
         ("known_hosts", "known_hosts", false),
     ];
     for (part, file, secret) in files {
-        if let Some(text) = sections.get(part).filter(|text| !text.is_empty()) {
+        if let Some(text) = script_output_sections.get(part).filter(|text| !text.is_empty()) {
             config_dir.write_file(file, text, secret)?;
         }
     }
@@ -310,17 +310,17 @@ fn save_setup_files(config_dir: &ConfigDir, sections: &BTreeMap<String, String>)
 /// Chooses the member through which the cluster is discovered: the one that the user named, or else the first one.
 fn choose_discovery_endpoint(
     config_dir: &ConfigDir,
-    sections: &BTreeMap<String, String>,
+    script_output_sections: &BTreeMap<String, String>,
     args: &InitArgs,
 ) -> Result<DiscoverArgs, CliError> {
-    let members = parse_section_pairs(sections, "members");
+    let members = parse_section_key_values(script_output_sections, "members");
     let host = args.member.as_deref().map(|member| member.rsplit('@').next().unwrap_or(member));
     let (node, address) = members
         .iter()
         .find(|(node, address)| Some(node.as_str()) == host || Some(address.as_str()) == host)
         .or_else(|| members.iter().next())
         .ok_or_else(|| usage_error("the member's answer names no members; is it a cluster?"))?;
-    let pins = parse_section_pairs(sections, "fingerprints");
+    let pins = parse_section_key_values(script_output_sections, "fingerprints");
     let fingerprint = pins.get(node).cloned();
     let shown = if address.contains(':') { format!("[{address}]") } else { address.clone() };
     Ok(DiscoverArgs {
@@ -332,7 +332,7 @@ fn choose_discovery_endpoint(
 }
 
 /// Parses the section `name` as lines of a key and a value, separated by a space.
-fn parse_section_pairs(sections: &BTreeMap<String, String>, name: &str) -> BTreeMap<String, String> {
+fn parse_section_key_values(sections: &BTreeMap<String, String>, name: &str) -> BTreeMap<String, String> {
     let lines = sections.get(name).into_iter().flat_map(|text| text.lines());
     lines.filter_map(|line| line.split_once(' ')).map(|(a, b)| (a.to_owned(), b.to_owned())).collect()
 }
@@ -343,7 +343,7 @@ mod tests {
     use pitlane_model::api::rights::{CEPH_CAPABILITIES, TokenRights};
     use pitlane_model::observed::TokenPrivileges;
 
-    use super::{MEMBER_SCRIPT, validate_root_login};
+    use super::{MEMBER_SCRIPT, validate_root_ssh_destination};
 
     fn rights_for_grants(root_privileges: &[&str], vm_privileges: &[&str]) -> TokenRights {
         let owned = |all: &[&str]| all.iter().map(|&one| one.to_owned()).collect();
@@ -379,10 +379,10 @@ mod tests {
     #[test]
     fn a_member_is_written_as_ssh_knows_it_and_the_login_is_roots() {
         for right in ["root@192.0.2.11", "pve1", "root@pve1.example.org", "2001:db8::1", "root@2001:db8::1"] {
-            assert_eq!(validate_root_login(right), Ok(()), "{right}");
+            assert_eq!(validate_root_ssh_destination(right), Ok(()), "{right}");
         }
         for wrong in ["admin@192.0.2.11", "https://192.0.2.11:8006", "https://192.0.2.11:8006/", "192.0.2.11:8006"] {
-            let told = validate_root_login(wrong).expect_err(wrong).text;
+            let told = validate_root_ssh_destination(wrong).expect_err(wrong).text;
             assert!(told.ends_with("pitlane init root@192.0.2.11"), "{told}");
         }
     }

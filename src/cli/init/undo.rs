@@ -39,7 +39,7 @@ pub(crate) async fn run_init_undo(
         );
         return Ok(CliExit::Done);
     }
-    ensure_nothing_owed(global, backend).await?;
+    fail_if_debts_remain(global, backend).await?;
     let text = match (&args.answer, &args.member) {
         (Some(file), _) => crate::input::read_text(file)?,
         (None, Some(member)) => {
@@ -63,13 +63,13 @@ pub(crate) async fn run_init_undo(
         "pitlane has no access to the cluster any more; pitlane init MEMBER gives it back. The secrets that opened it are removed here; \
          configuration and state are not. \
          To remove them too: {}",
-        systemd_unit::removal_instructions()
+        systemd_unit::instructions_for_uninstalling()
     ));
     Ok(CliExit::Done)
 }
 
 /// Refuses while anything is owed: without its permissions pitlane could not undo its changes to the cluster.
-async fn ensure_nothing_owed(global: &GlobalArgs, backend: &dyn LocalBackend) -> Result<(), CliError> {
+async fn fail_if_debts_remain(global: &GlobalArgs, backend: &dyn LocalBackend) -> Result<(), CliError> {
     let never_ran =
         |state: &StoreLocation| matches!(state, StoreLocation::Dir(dir) if !dir.join("pitlane.db").exists());
     if !global.config.exists() {

@@ -8,7 +8,7 @@ use clap_complete::ArgValueCandidates;
 use pitlane_model::ids::GuestId;
 use pitlane_model::recovery::{CardColour, RecoveryQuery, RecoveryRequest, RecoveryView};
 use pitlane_model::request::RequestKind;
-use pitlane_model::text::sanitize::one_line;
+use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::text::words::{capitalize_first, format_guest_ids};
 use pitlane_model::time::{Period, format_timestamp};
 
@@ -22,7 +22,7 @@ use source::RecoverySource;
 #[derive(Clone, Debug, Args)]
 pub struct RecoveryArgs {
     /// Only this node: its plan while its guests are down, and else its cards.
-    #[arg(add = ArgValueCandidates::new(complete::node_candidates))]
+    #[arg(add = ArgValueCandidates::new(complete::node_completion_candidates))]
     node: Option<String>,
     /// Read the store instead of asking the service.
     #[arg(long)]
@@ -35,7 +35,7 @@ pub struct RecoveryArgs {
 enum RecoveryCommand {
     /// The plan with its commands, also while the node is well: to be printed.
     Plan {
-        #[arg(add = ArgValueCandidates::new(complete::node_candidates))]
+        #[arg(add = ArgValueCandidates::new(complete::node_completion_candidates))]
         node: String,
         /// Read the store instead of asking the service.
         #[arg(long)]
@@ -43,7 +43,7 @@ enum RecoveryCommand {
     },
     /// Take an outage on: open its case, and tell customers and the status page.
     Begin {
-        #[arg(add = ArgValueCandidates::new(complete::node_candidates))]
+        #[arg(add = ArgValueCandidates::new(complete::node_completion_candidates))]
         node: String,
         /// This storage is lost, whatever Proxmox lists.
         #[arg(long, value_name = "NAME")]
@@ -51,7 +51,7 @@ enum RecoveryCommand {
     },
     /// You have seen that the machine is off.
     Off {
-        #[arg(add = ArgValueCandidates::new(complete::node_candidates))]
+        #[arg(add = ArgValueCandidates::new(complete::node_completion_candidates))]
         node: String,
         /// As you read it on the machine.
         #[arg(long)]
@@ -73,7 +73,7 @@ enum RecoveryCommand {
     },
     /// End the plan and its way home. Also takes back a storage that you gave up.
     Close {
-        #[arg(add = ArgValueCandidates::new(complete::node_candidates))]
+        #[arg(add = ArgValueCandidates::new(complete::node_completion_candidates))]
         node: String,
     },
     /// The commands for a trial restore: of this guest, or of the one that is longest untested.
@@ -88,7 +88,7 @@ enum RecoveryCommand {
         #[arg(long, value_name = "NAME")]
         to: String,
         /// How long the restore took: 12m30s, or as the shell prints it: 12m29.512s.
-        #[arg(long, value_name = "TIME", value_parser = Period::from_measurement, required_unless_present = "failed")]
+        #[arg(long, value_name = "TIME", value_parser = Period::parse_rounding_up_to_seconds, required_unless_present = "failed")]
         took: Option<Period>,
         /// It did not end, or the copy did not boot.
         #[arg(long, conflicts_with = "took")]
@@ -187,12 +187,12 @@ fn format_cards(view: &RecoveryView) -> String {
     let counts = CardColour::ALL.map(|colour| format!("{} {}", view.count_cards(colour), colour.name())).join(", ");
     let mut text =
         format!("{}\n{counts}; read {}.\n", render_table(rows), view.read_at.map(format_timestamp).unwrap_or_default());
-    for (colour, finding, ids) in view.grouped_findings() {
+    for (colour, finding, ids) in view.findings_with_affected_guests() {
         text += &format!(
             "{:<7} {}: {}.\n        {}.\n",
             colour.name(),
             format_guest_ids(&ids),
-            one_line(&finding.text),
+            join_into_one_line(&finding.text),
             capitalize_first(&finding.remedy)
         );
     }

@@ -43,5 +43,6 @@ pub(crate) async fn run_vendor_command(client: &ServiceClient, args: &VendorArgs
     let VendorArgs { case, number, opened, promised, by, ask: next, at, delivered } = args.clone();
     let entry =
         Box::new(VendorEntry { number, opened_at: opened, promised, promised_by: by, next, next_at: at, delivered });
-    request::request_for_case(client, &case, |case| RequestKind::Vendor { case, entry }, None, printer).await
+    request::submit_request_for_open_case(client, &case, |case| RequestKind::Vendor { case, entry }, None, printer)
+        .await
 }

@@ -28,9 +28,9 @@ const RESOLVED_SHOWN: usize = 3;
 /// A directory with the files of the status page.
 pub trait StatusPageCopy: Send + Sync {
     /// Reads the status page's data. Also returns the reason for each status update that had to be skipped.
-    fn read_site(&self) -> Result<(StatusPageData, Vec<String>), CliError>;
+    fn read_page_data_and_skip_reasons(&self) -> Result<(StatusPageData, Vec<String>), CliError>;
 
-    fn write_site(&self, site: &StatusPageData, now: Time) -> Result<(), CliError>;
+    fn write_static_site(&self, site: &StatusPageData, now: Time) -> Result<(), CliError>;
 }
 
 pub(crate) async fn run_news_command(
@@ -101,17 +101,17 @@ fn post_into_static_copy(
     // Round the time to milliseconds, because some feed readers reject more digits.
     let now = now.round(jiff::Unit::Millisecond).unwrap_or(now);
     let post = draft
-        .to_post(&site, random_hex::<ID_BYTES>(), now)
+        .validate_into_post(&site, random_hex::<ID_BYTES>(), now)
         .map_err(|all| CliError::new(CliExit::Usage, all.join("\n")))?;
     site.merge_posts(vec![post.clone()]);
-    static_copy.write_site(&site, now)?;
+    static_copy.write_static_site(&site, now)?;
     printer.print_result(&post, || describe_post(&site, &post));
     printer.print_hint("It is only in this directory: push it to the web server now.");
     Ok(())
 }
 
 fn read_static_copy(static_copy: &dyn StatusPageCopy, printer: Printer) -> Result<StatusPageData, CliError> {
-    let (site, skipped) = static_copy.read_site()?;
+    let (site, skipped) = static_copy.read_page_data_and_skip_reasons()?;
     skipped.iter().for_each(|why| printer.print_hint(&format!("A post is left out: {why}")));
     Ok(site)
 }
@@ -146,7 +146,7 @@ async fn export_site(
             format!("{} holds another site; name an empty directory", dir.display()),
         ));
     }
-    static_copy.write_site(&site, now)?;
+    static_copy.write_static_site(&site, now)?;
     printer
         .print_result(&json!({"dir": dir.to_string_lossy()}), || format!("The status page is in {}.\n", dir.display()));
     Ok(())
@@ -178,9 +178,10 @@ fn describe_post(site: &StatusPageData, post: &StatusPost) -> String {
 
 fn format_status_page_overview(StatusPageView { now, site, shifts, copy }: &StatusPageView) -> String {
     let (words, now) = (site.settings.default_wording(), *now);
-    let mut lines = vec![format!("{}: {}", site.settings.provider.url, words.headline(site.service_level(None)))];
+    let mut lines =
+        vec![format!("{}: {}", site.settings.provider.url, words.headline(site.service_status_level(None)))];
     lines.extend(site.next_promised_update(now).map(|promise| words.describe_promise(promise, now)));
-    lines.extend(site.shift_lead(now).map(|lead| words.describe_shift_lead(lead)));
+    lines.extend(site.shift_lead_name(now).map(|lead| words.describe_shift_lead(lead)));
     if let Some(shift) = shifts.iter().find(|shift| !shift.note.is_empty()) {
         lines.push(format!("Hand-over note by {}, {}:", shift.by, words.format_time(shift.at, now)));
         lines.extend(shift.note.lines().map(|line| format!("  {line}")));

@@ -1,7 +1,7 @@
 //! Tests that mistakes in calendar files are reported with their position.
 
 use super::*;
-use crate::tests::assert_each_reported_once;
+use crate::tests::assert_each_edit_causes_one_mistake;
 
 const GOOD: &str = "calendar: staffed-hours
 zone: Europe/Berlin
@@ -47,7 +47,7 @@ fn the_shipped_ones_are_good_and_are_not_named_by_shipped_policies() {
 
 #[test]
 fn every_mistake_has_its_place_and_its_remedy() {
-    assert_each_reported_once(
+    assert_each_edit_causes_one_mistake(
         GOOD,
         &[
             (
@@ -121,7 +121,7 @@ fn a_calendar_that_never_opens_is_reported() {
 
 /// Loads a policy that refers to `calendar_name`, with `files` in the same directory. Returns the name of the calendar
 /// that it got, or the mistakes.
-fn load_policy_with_calendars(calendar_name: &str, files: &[(&str, &str)]) -> String {
+fn loaded_calendar_name_or_mistakes(calendar_name: &str, files: &[(&str, &str)]) -> String {
     let dir = tempfile::tempdir().expect("a directory");
     let fan = crate::shipped::shipped_policy_text("fan").expect("it is shipped");
     let fan = fan.replace("mode: approve", &format!("mode: approve, when: {calendar_name}"));
@@ -140,37 +140,41 @@ fn load_policy_with_calendars(calendar_name: &str, files: &[(&str, &str)]) -> St
 
 #[test]
 fn a_policy_gets_the_calendar_that_it_names() {
-    assert_eq!(load_policy_with_calendars("staffed-hours", &[("staffed-hours.calendar.yaml", GOOD)]), "staffed-hours");
+    assert_eq!(
+        loaded_calendar_name_or_mistakes("staffed-hours", &[("staffed-hours.calendar.yaml", GOOD)]),
+        "staffed-hours"
+    );
     let line = "fan.yaml:7:47: respond.when: there is no calendar";
     assert_eq!(
-        load_policy_with_calendars("nights", &[]),
+        loaded_calendar_name_or_mistakes("nights", &[]),
         format!("{line} nights; put nights.calendar.yaml beside the policies, or take `when` out")
     );
     assert_eq!(
-        load_policy_with_calendars("stafed-hours", &[("staffed-hours.calendar.yaml", GOOD)]),
+        loaded_calendar_name_or_mistakes("stafed-hours", &[("staffed-hours.calendar.yaml", GOOD)]),
         format!("{line} stafed-hours; did you mean staffed-hours?")
     );
     assert_eq!(
-        load_policy_with_calendars("weekends", &[("staffed-hours.calendar.yaml", GOOD)]),
+        loaded_calendar_name_or_mistakes("weekends", &[("staffed-hours.calendar.yaml", GOOD)]),
         format!("{line} weekends; put weekends.calendar.yaml beside the policies, or write one of: staffed-hours")
     );
-    let said = load_policy_with_calendars("two words", &[]);
+    let said = loaded_calendar_name_or_mistakes("two words", &[]);
     assert!(said.contains("respond.when: \"two words\" is not a calendar's name"), "{said}");
 }
 
 #[test]
 fn an_invalid_calendar_is_not_reported_as_missing() {
     let wrong = GOOD.replace("Europe/Berlin", "Europe/Berlni");
-    let said = load_policy_with_calendars("staffed-hours", &[("staffed-hours.calendar.yaml", &wrong)]);
+    let said = loaded_calendar_name_or_mistakes("staffed-hours", &[("staffed-hours.calendar.yaml", &wrong)]);
     assert_eq!(said.lines().count(), 1, "{said}");
     assert!(said.starts_with("staffed-hours.calendar.yaml:2:7: zone: "), "{said}");
 }
 
 #[test]
 fn duplicate_calendars_and_calendars_with_a_policy_suffix_are_reported() {
-    let said = load_policy_with_calendars("staffed-hours", &[("a.calendar.yaml", GOOD), ("b.calendar.yaml", GOOD)]);
+    let said =
+        loaded_calendar_name_or_mistakes("staffed-hours", &[("a.calendar.yaml", GOOD), ("b.calendar.yaml", GOOD)]);
     assert!(said.contains("b.calendar.yaml:1:1: another file already holds the calendar staffed-hours"), "{said}");
-    let said = load_policy_with_calendars("staffed-hours", &[("staffed-hours.yaml", GOOD)]);
+    let said = loaded_calendar_name_or_mistakes("staffed-hours", &[("staffed-hours.yaml", GOOD)]);
     assert!(said.contains("staffed-hours.yaml:1:1: this is a calendar"), "{said}");
 }
 

@@ -73,7 +73,7 @@ impl CustomerListReader {
     pub fn read_file(&self, path: &Path, mistakes: &mut Mistakes) -> Result<CustomerList, String> {
         let text = read_text_limited(path, LIST_MAX as u64).map_err(|why| why.to_string())?;
         mistakes
-            .with_file(path, |mistakes| self.parse_list(&text, mistakes))
+            .with_mistakes_attributed_to_file(path, |mistakes| self.parse_list(&text, mistakes))
             .map_err(|why| format!("{}: {why}", path.display()))
     }
 

@@ -47,12 +47,14 @@ pub struct CustomerSettings {
 }
 
 /// Checks the rules that span several keys of `customers` and the sections that it depends on.
-pub(super) fn check_customers_section(checker: &mut SectionChecker) {
-    if checker.has_valid("customers") && !checker.is_written("public") {
+pub(super) fn report_customers_section_mistakes(checker: &mut SectionChecker) {
+    if checker.has_valid_value("customers") && !checker.is_key_in_file("public") {
         checker.report_mistake("customers", "their letters lead to the public pages; add the section public");
     }
     for (i, name) in checker.get_list("customers.mail").iter().enumerate() {
-        if let Some(name) = name.as_str().filter(|name| !checker.is_written(&format!("notify.channels.{name}.smtp"))) {
+        if let Some(name) =
+            name.as_str().filter(|name| !checker.is_key_in_file(&format!("notify.channels.{name}.smtp")))
+        {
             checker.report_mistake(
                 &format!("customers.mail.{i}"),
                 format!("{name} is no mail server; name one of notify.channels that has smtp"),
@@ -60,8 +62,8 @@ pub(super) fn check_customers_section(checker: &mut SectionChecker) {
         }
     }
     let Some(mut customers) = checker.subsection("customers") else { return };
-    customers.require_one_of(&["file", "url"]);
-    customers.forbid_both("ca_file", "fingerprint");
+    customers.report_unless_exactly_one_key_set(&["file", "url"]);
+    customers.report_if_both_keys_set("ca_file", "fingerprint");
     if customers.get_str("url").is_some_and(is_unencrypted_remote) {
         customers.report_mistake("url", "names and addresses would travel in the clear; write https://");
     }

@@ -3,7 +3,8 @@ use pitlane_model::customers::CustomerList;
 use super::*;
 use crate::Mistakes;
 use crate::tests::{
-    assert_each_reported_once, load_config_and_format_mistakes, load_config_and_format_notes, load_config_with_files,
+    assert_each_edit_causes_one_mistake, load_config_and_format_mistakes, load_config_and_format_notes,
+    load_config_with_files,
 };
 
 const GOOD: &str = "public: {provider: A, url: 'https://a.example', mail: help@a.example}
@@ -79,7 +80,7 @@ fn mistakes_in_the_section_are_reported() {
         ("holidays", "holydays", "did you mean holidays"),
         ("go_on", "goon", "go_on"),
     ];
-    assert_each_reported_once(GOOD, &changes, |config| {
+    assert_each_edit_causes_one_mistake(GOOD, &changes, |config| {
         load_config_and_format_mistakes(config, &[("list.csv", "id,mail\n")])
     });
 }

@@ -44,12 +44,12 @@ fn each_cluster_has_its_own_state_and_what_the_fleet_says() {
     let service = load_service_config(&path).unwrap_or_else(|m| panic!("{m}"));
     let names: Vec<_> = service.clusters().iter().filter_map(|config| config.cluster.as_deref()).collect();
     assert_eq!(names, ["berlin", "paris"]);
-    let hints = crate::service_hints(&service);
+    let hints = crate::config_hints_for_all_clusters(&service);
     assert_eq!(hints.iter().filter(|hint| hint.contains("paris.yaml.txt is not read")).count(), 1, "{hints:?}");
     let berlin = service.find_cluster(Some("berlin")).expect("is there");
     assert_eq!(berlin.state, dir.path().join("state/clusters/berlin"));
     assert_eq!(berlin.kill_files, [dir.path().join("stop"), dir.path().join("clusters/own")]);
-    assert_eq!(berlin.tokens, service.process_config().tokens);
+    assert_eq!(berlin.tokens, service.process_wide_config().tokens);
     assert_eq!(berlin.rules.mode, pitlane_model::rules::AutomationMode::Approve);
     assert!(berlin.rules.shared.is_none());
     assert!(service.find_cluster(None).expect_err("which one?").contains("berlin and paris"));

@@ -50,7 +50,7 @@ pub(crate) fn convert_instance(file: &InstanceFile) -> Result<PlannerInstance, V
     for (name, at) in &names.devices {
         devices[*at] = (*name).to_owned();
     }
-    mistakes.check_request(file, &names);
+    mistakes.report_parameter_and_node_list_mistakes(file, &names);
     let nodes =
         file.nodes.iter().enumerate().map(|(i, one)| convert_node(i, one, file, &names, &mut mistakes)).collect();
     let guests = file.guests.iter().enumerate().map(|(i, one)| convert_guest(i, one, &names, &mut mistakes)).collect();
@@ -130,7 +130,7 @@ impl InstanceMistakes {
         found
     }
 
-    fn check_number(&mut self, value: f64, must_be_positive: bool, path: impl FnOnce() -> String) {
+    fn report_number_out_of_range(&mut self, value: f64, must_be_positive: bool, path: impl FnOnce() -> String) {
         if !(0.0..MIB_MAX).contains(&value) || must_be_positive && value == 0.0 {
             let least = if must_be_positive { "more than 0" } else { "0 or more" };
             self.add_mistake(path(), format!("{value} makes no sense here; write {least}"));
@@ -138,8 +138,8 @@ impl InstanceMistakes {
     }
 
     /// Checks that `value` is a whole number of MiB, and converts it.
-    fn check_whole_mib(&mut self, value: f64, path: impl Fn() -> String) -> i64 {
-        self.check_number(value, false, &path);
+    fn convert_to_whole_mib_or_report(&mut self, value: f64, path: impl Fn() -> String) -> i64 {
+        self.report_number_out_of_range(value, false, &path);
         if value.is_finite() && value.fract() != 0.0 {
             self.add_mistake(path(), format!("{value} is no whole number of MiB"));
         }
@@ -147,7 +147,7 @@ impl InstanceMistakes {
     }
 
     /// Checks the parameters and the lists of nodes to drain or refill.
-    fn check_request(&mut self, file: &InstanceFile, names: &NameIndexes) {
+    fn report_parameter_and_node_list_mistakes(&mut self, file: &InstanceFile, names: &NameIndexes) {
         let p = &file.params;
         for (name, value, positive) in [
             ("setup_s", p.setup_s, false),
@@ -157,7 +157,7 @@ impl InstanceMistakes {
             ("stream_mbps", p.stream_mbps, true),
             ("cpu_overcommit", p.cpu_overcommit, true),
         ] {
-            self.check_number(value, positive, || format!("params.{name}"));
+            self.report_number_out_of_range(value, positive, || format!("params.{name}"));
         }
         for (name, slots) in
             [("slots_out", p.slots_out), ("slots_in", p.slots_in), ("max_parallel", p.max_parallel.unwrap_or(1))]
@@ -200,13 +200,13 @@ fn convert_node(
     mistakes: &mut InstanceMistakes,
 ) -> PlannerNode {
     let path = |key: &str| format!("nodes.{node_index}.{key}");
-    let all = mistakes.check_whole_mib(node.mem_mib, || path("mem_mib"));
-    let reserved = mistakes.check_whole_mib(node.mem_reserved_mib, || path("mem_reserved_mib"));
+    let all = mistakes.convert_to_whole_mib_or_report(node.mem_mib, || path("mem_mib"));
+    let reserved = mistakes.convert_to_whole_mib_or_report(node.mem_reserved_mib, || path("mem_reserved_mib"));
     if reserved > all {
         mistakes.add_mistake(path("mem_reserved_mib"), format!("{reserved} is more than mem_mib, {all}"));
     }
-    mistakes.check_number(node.cpu, false, || path("cpu"));
-    mistakes.check_number(node.nic_mbps, true, || path("nic_mbps"));
+    mistakes.report_number_out_of_range(node.cpu, false, || path("cpu"));
+    mistakes.report_number_out_of_range(node.nic_mbps, true, || path("nic_mbps"));
     let mut storages = Vec::with_capacity(node.storages.len());
     for (name, free) in &node.storages {
         let path = path(&format!("storages.{name}"));
@@ -250,12 +250,12 @@ fn convert_guest(
     mistakes: &mut InstanceMistakes,
 ) -> PlannerGuest {
     let path = |key: &str| format!("guests.{guest_index}.{key}");
-    let memory = mistakes.check_whole_mib(guest.mem_mib, || path("mem_mib"));
-    mistakes.check_number(guest.mem_used_mib, false, || path("mem_used_mib"));
-    mistakes.check_number(guest.dirty_mbps, false, || path("dirty_mbps"));
+    let memory = mistakes.convert_to_whole_mib_or_report(guest.mem_mib, || path("mem_mib"));
+    mistakes.report_number_out_of_range(guest.mem_used_mib, false, || path("mem_used_mib"));
+    mistakes.report_number_out_of_range(guest.dirty_mbps, false, || path("dirty_mbps"));
     let mut disks = Vec::with_capacity(guest.disks.len());
     for (j, (storage, mib)) in guest.disks.iter().enumerate() {
-        let mib = mistakes.check_whole_mib(*mib, || path(&format!("disks.{j}.1")));
+        let mib = mistakes.convert_to_whole_mib_or_report(*mib, || path(&format!("disks.{j}.1")));
         let at = mistakes.find_index_or_report(&names.storages, "storage", storage, || path(&format!("disks.{j}.0")));
         disks.extend(at.map(|at| (at, mib)));
     }

@@ -13,14 +13,14 @@ const QUERY_PLACEHOLDERS: [&str; 2] = ["node", "component"];
 /// The names allowed inside `{{ … }}` in a work order.
 const WORK_ORDER_PLACEHOLDERS: [&str; 3] = ["node", "component", "returns"];
 
-pub(crate) fn check_policy(file: &mut SectionChecker) {
-    if file.is_written("calendar") {
+pub(crate) fn report_policy_mistakes(file: &mut SectionChecker) {
+    if file.is_key_in_file("calendar") {
         let text = format!(
             "this is a calendar, and its file's name says that it is a policy; let the name end in {CALENDAR_SUFFIX}"
         );
         file.report_mistake("", text);
     }
-    check_durations(file);
+    report_inconsistent_durations(file);
     if file.get("respond.second_person") == Some(true) && file.get_str("respond.mode") == Some("act") {
         let text =
             "it wants two people to agree, and mode: act asks nobody; write mode: approve, or take second_person out";
@@ -28,7 +28,7 @@ pub(crate) fn check_policy(file: &mut SectionChecker) {
     }
     let needs_work = matches!(file.get_str("respond.action"), Some("drain" | "in_place"));
     for part in ["work_order", "prove"] {
-        if needs_work && !file.is_written(part) {
+        if needs_work && !file.is_key_in_file(part) {
             file.report_mistake(
                 "respond.action",
                 format!("it is a work on the machine, and {part} is not given; add {part}:"),
@@ -43,15 +43,15 @@ pub(crate) fn check_policy(file: &mut SectionChecker) {
     }
     let class = file.get_str("class").or(file.get_str("policy")).unwrap_or_default();
     let asks = file.get_list("prove.checks").iter().any(|check| check == "sensors_ok");
-    if asks && !file.is_written("sensor") && exporters::default_sensor_query(class).is_none() {
+    if asks && !file.is_key_in_file("sensor") && exporters::default_sensor_query(class).is_none() {
         let text =
             "it asks for sensors_ok and the policy names no sensor; add sensor: {promql: …} or take sensors_ok out";
         file.report_mistake("prove.checks", text);
     }
-    check_queries_and_texts(file);
+    report_query_and_text_mistakes(file);
 }
 
-fn check_durations(file: &mut SectionChecker) {
+fn report_inconsistent_durations(file: &mut SectionChecker) {
     let period = |file: &SectionChecker, key: &str| file.get::<Period>(key);
     if let Some(within) = period(file, "confirm.within") {
         if let Some(soak) = period(file, "prove.soak").filter(|soak| *soak < within) {
@@ -78,7 +78,7 @@ fn check_durations(file: &mut SectionChecker) {
     }
 }
 
-fn check_queries_and_texts(file: &mut SectionChecker) {
+fn report_query_and_text_mistakes(file: &mut SectionChecker) {
     let numbered = |file: &SectionChecker, key: &str| -> Vec<(String, String)> {
         let texts = file.get_list(key).iter().enumerate();
         texts.filter_map(|(i, text)| Some((format!("{key}.{i}"), text.as_str()?.to_owned()))).collect()
@@ -87,7 +87,7 @@ fn check_queries_and_texts(file: &mut SectionChecker) {
     let mut queries = numbered(file, "sensor.promql");
     queries.extend(single(file, "sensor.promql"));
     for (key, query) in queries {
-        check_placeholders(file, &key, &query, &QUERY_PLACEHOLDERS);
+        report_unknown_or_unclosed_placeholders(file, &key, &query, &QUERY_PLACEHOLDERS);
         for wrong in promql_lint::find_query_mistakes(&query) {
             file.report_mistake(&key, wrong);
         }
@@ -95,11 +95,16 @@ fn check_queries_and_texts(file: &mut SectionChecker) {
     let mut texts = numbered(file, "work_order.checklist");
     texts.extend(single(file, "work_order.title"));
     for (key, text) in texts {
-        check_placeholders(file, &key, &text, &WORK_ORDER_PLACEHOLDERS);
+        report_unknown_or_unclosed_placeholders(file, &key, &text, &WORK_ORDER_PLACEHOLDERS);
     }
 }
 
-fn check_placeholders(file: &mut SectionChecker, key: &str, text: &str, known_placeholders: &[&'static str]) {
+fn report_unknown_or_unclosed_placeholders(
+    file: &mut SectionChecker,
+    key: &str,
+    text: &str,
+    known_placeholders: &[&'static str],
+) {
     let mut rest = text;
     while let Some(start) = rest.find("{{") {
         let Some(end) = rest[start..].find("}}") else {

@@ -4,7 +4,7 @@ use pitlane_model::rules::{ContainerPolicy, FaultResponse};
 use pitlane_model::time::Period;
 
 use super::*;
-use crate::tests::assert_each_reported_once;
+use crate::tests::assert_each_edit_causes_one_mistake;
 
 const VALID_POLICY: &str = r#"policy: fan
 match: ['alarm_class="fan"']
@@ -40,7 +40,7 @@ fn a_good_file_becomes_a_policy_with_its_defaults() {
 
 #[test]
 fn every_mistake_has_its_place_and_its_remedy() {
-    assert_each_reported_once(
+    assert_each_edit_causes_one_mistake(
         VALID_POLICY,
         &[
             ("steady_for: 10m", "staedy_for: 10m", "3:11: confirm.staedy_for is not known; did you mean steady_for?"),

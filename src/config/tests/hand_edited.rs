@@ -6,10 +6,10 @@ use std::fs;
 use pitlane_model::time::Period;
 
 use super::{
-    CERTIFICATE, SSH_KEY, assert_each_reported_once, load_config_and_format_mistakes, load_config_and_format_notes,
-    load_config_with_files,
+    CERTIFICATE, SSH_KEY, assert_each_edit_causes_one_mistake, load_config_and_format_mistakes,
+    load_config_and_format_notes, load_config_with_files,
 };
-use crate::{Mistakes, cluster_hints, load_cluster_config, policy};
+use crate::{Mistakes, config_hints_for_cluster, load_cluster_config, policy};
 
 const TOKEN: &str = "pitlane@pve!ctl=12345678-1234-1234-1234-123456789abc";
 const PROXMOX: &str = "proxmox: {endpoints: [{node: pve1, url: 'https://192.0.2.11:8006'}], token_file: token}\n";
@@ -62,7 +62,7 @@ fn a_password_keeps_its_quotes_and_causes_a_hint() {
     let config = load_cluster_config(&dir.path().join("pitlane.yaml")).unwrap_or_else(|mistakes| panic!("{mistakes}"));
     let password = config.alertmanager.as_ref().and_then(|it| it.login.password.as_ref());
     assert_eq!(password.map(|secret| secret.0.as_str()), Some("\"a b \""));
-    assert!(cluster_hints(&config).iter().any(|hint| hint.contains("count as part of it")), "it is told");
+    assert!(config_hints_for_cluster(&config).iter().any(|hint| hint.contains("count as part of it")), "it is told");
 }
 
 #[test]
@@ -93,7 +93,7 @@ fn certificates_and_keys_are_read_as_they_will_be_used() {
                 hand: {key: ssh, known_hosts: hosts, members: [{node: pve1, address: 192.0.2.11}]}\n\
                 prometheus: {url: 'https://192.0.2.5', ca_file: ca.pem, cert_file: bom.pem, key_file: bom.key}\n";
     load_config_with_files(good, &files).unwrap_or_else(|mistakes| panic!("{mistakes}"));
-    assert_each_reported_once(
+    assert_each_edit_causes_one_mistake(
         good,
         &[
             ("ca_file: bom.pem", "ca_file: empty.pem", "1:98: proxmox.ca_file: "),
@@ -119,7 +119,7 @@ fn certificates_and_keys_are_read_as_they_will_be_used() {
         |text| load_config_and_format_mistakes(text, &files),
     );
     // Problems with SSH keys are only notes, because the rest of the service works without the helper.
-    assert_each_reported_once(
+    assert_each_edit_causes_one_mistake(
         good,
         &[
             ("key: ssh", "key: unended", "hand.key: "),
@@ -145,7 +145,7 @@ fn a_slip_in_a_number_or_an_address_is_corrected_and_noted() {
          alertmanager: {urls: ['http://127.0.0.1:9093']}\n\
          packing: {node_reserve: 2147483648, guest_overhead: 0}\n\
          limits: {restore_rate: 100MiB, migration_max: 1h, fresh_for: 15s, ha_stuck_after: 90s}\n";
-    assert_each_reported_once(
+    assert_each_edit_causes_one_mistake(
         good,
         &[
             (
@@ -201,7 +201,7 @@ fn a_secret_or_an_authority_that_looks_wrong_keeps_nothing_else_from_starting() 
         notify: {channels: {ops: {webhook: 'http://127.0.0.1:1/', ca_file: ca.pem}}}\n\
         tickets: {kind: http, url: 'https://192.0.2.5', template: gitlab.yaml, values: {project: ops}, secret_files: {token: gitlab}}\n";
     let files: Vec<(&str, &str)> = files.into_iter().chain([("gitlab", "abc")]).collect();
-    assert_each_reported_once(
+    assert_each_edit_causes_one_mistake(
         good,
         &[
             (
@@ -224,7 +224,7 @@ fn a_secret_or_an_authority_that_looks_wrong_keeps_nothing_else_from_starting() 
 #[test]
 fn lookalike_spaces_and_quotes_are_reported_with_their_position() {
     let good = "mode: observe\nself: {outside: true}\nname: lab\n";
-    assert_each_reported_once(
+    assert_each_edit_causes_one_mistake(
         good,
         &[
             ("mode: ", "mode:\u{a0}", "1:6: a no-break space stands here; write an ordinary one"),
@@ -235,7 +235,7 @@ fn lookalike_spaces_and_quotes_are_reported_with_their_position() {
         |text| load_config_and_format_mistakes(text, &[]),
     );
     // If an invisible character can simply be removed from a value, the cleaned value is used and a note is added.
-    assert_each_reported_once(
+    assert_each_edit_causes_one_mistake(
         good,
         &[
             (
@@ -330,7 +330,10 @@ fn invalid_utf8_is_reported_at_its_first_byte() {
     let file = dir.path().join("pitlane.yaml");
     let said = |bytes: &[u8]| {
         fs::write(&file, bytes).expect("writable");
-        load_cluster_config(&file).map(|config| cluster_hints(&config)).expect_err("it is no UTF-8").to_string()
+        load_cluster_config(&file)
+            .map(|config| config_hints_for_cluster(&config))
+            .expect_err("it is no UTF-8")
+            .to_string()
     };
     let latin = said(b"# caf\xe9\nmode: observe\n");
     assert!(latin.ends_with("pitlane.yaml:1:6: this is not UTF-8; save the file as UTF-8"), "{latin}");

@@ -23,7 +23,11 @@ pub(crate) const SSH_KEY: &str =
 pub(crate) type FileEdit = (&'static str, &'static str, &'static str);
 
 /// Applies each edit to `valid_text`, and asserts that it causes the expected message and no other.
-pub(crate) fn assert_each_reported_once(valid_text: &str, edits: &[FileEdit], mistakes_in: impl Fn(&str) -> String) {
+pub(crate) fn assert_each_edit_causes_one_mistake(
+    valid_text: &str,
+    edits: &[FileEdit],
+    mistakes_in: impl Fn(&str) -> String,
+) {
     let mut wrong = Vec::new();
     for (from, to, expected) in edits {
         assert!(valid_text.contains(from), "{from:?} is not in the good file");

@@ -4,7 +4,7 @@ use pitlane_model::ids::GuestId;
 use pitlane_model::notice::ChannelHost;
 use pitlane_model::settings::mail::{MailLogin, MailTls};
 
-use super::{assert_each_reported_once, load_config_and_format_mistakes, load_config_with_files};
+use super::{assert_each_edit_causes_one_mistake, load_config_and_format_mistakes, load_config_with_files};
 use crate::notice_template::SHIPPED_NOTICE_TEMPLATES;
 
 const VALID_CONFIG: &str = "notify:
@@ -33,7 +33,7 @@ fn a_template_is_named_or_a_file() {
 
 #[test]
 fn template_mistakes_are_reported_with_their_position() {
-    assert_each_reported_once(
+    assert_each_edit_causes_one_mistake(
         VALID_CONFIG,
         &[
             ("template: ntfy", "template: nfty", "ops.template: there is no template nfty; did you mean ntfy?"),
@@ -50,7 +50,7 @@ fn template_mistakes_are_reported_with_their_position() {
         ],
         |text| load_config_and_format_mistakes(text, &FILES),
     );
-    assert_each_reported_once(
+    assert_each_edit_causes_one_mistake(
         GATEWAY_TEMPLATE,
         &[
             ("title|cut", "titel|cut", "gateway.yaml:3:7: body: it cannot be filled"),
@@ -115,7 +115,7 @@ fn mail_works_with_an_oauth_token_or_without_a_login() {
     let relay = "        user: pitlane@example.org\n        oauth_token_file: token\n";
     let relay = smtp(&good.replace(relay, "        tls: unencrypted\n"));
     assert_eq!((relay.tls, relay.port(), relay.to_login().is_none()), (MailTls::Unencrypted, 25, true));
-    assert_each_reported_once(
+    assert_each_edit_causes_one_mistake(
         good,
         &[
             ("        user: pitlane@example.org\n", "", "oauth_token_file: it needs user beside it"),

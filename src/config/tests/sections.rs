@@ -4,7 +4,7 @@ use pitlane_model::rules::{AlarmsSetup, AutomationMode, Budgets, HelperSetup, Lo
 use pitlane_model::settings::mail::{MailLogin, MailTls};
 use pitlane_model::time::Period;
 
-use super::{assert_each_reported_once, load_config_and_format_mistakes, load_config_with_files};
+use super::{assert_each_edit_causes_one_mistake, load_config_and_format_mistakes, load_config_with_files};
 use crate::{ClusterConfig, load_cluster_config};
 
 const VALID_CONFIG: &str = r#"mode: approve
@@ -73,7 +73,10 @@ fn limits_are_read_in_the_units_that_people_write() {
     assert_eq!(config.rules.limits.ceph_benign.len(), 1);
     let packing = &config.rules.packing;
     assert_eq!(
-        (packing.configured_bandwidth(&"pve1".into()), packing.configured_bandwidth(&"pve3".into())),
+        (
+            packing.configured_network_bytes_per_sec(&"pve1".into()),
+            packing.configured_network_bytes_per_sec(&"pve3".into())
+        ),
         (Some(1_250_000_000), Some(125_000_000))
     );
 }
@@ -114,7 +117,7 @@ notify:
 
 #[test]
 fn every_mistake_has_its_place_and_its_remedy() {
-    assert_each_reported_once(
+    assert_each_edit_causes_one_mistake(
         VALID_CONFIG,
         &[
             ("mode: approve", "mode: aprove", "pitlane.yaml:1:7: mode cannot be \"aprove\"; did you mean approve?"),
@@ -182,7 +185,7 @@ fn every_mistake_has_its_place_and_its_remedy() {
 
 #[test]
 fn mistakes_in_the_http_section_are_reported() {
-    assert_each_reported_once(
+    assert_each_edit_causes_one_mistake(
         "http:\n  listen: 127.0.0.1:0\n  tls: {cert: ca.pem, key: ca.key, client_ca: ca.pem, alert_clients: [a.example.org]}\n",
         &[
             ("127.0.0.1:0", "localhost", "2:11: http.listen: \"localhost\" is no address with a port"),
@@ -207,7 +210,7 @@ fn mistakes_in_the_http_section_are_reported() {
 
 #[test]
 fn mistakes_in_alertmanager_and_prometheus_are_reported() {
-    assert_each_reported_once(
+    assert_each_edit_causes_one_mistake(
         "name: lab
 alertmanager:
   urls: ['http://127.0.0.1:9093']
@@ -253,7 +256,7 @@ prometheus: {url: 'http://127.0.0.1:9090'}
 #[test]
 fn mistakes_in_the_store_section_are_reported() {
     let file = "state: here\nstore:\n  backup: {dir: copies, every: 1d, keep: 7}\n  keep: {closed_cases: 400d}\n";
-    assert_each_reported_once(
+    assert_each_edit_causes_one_mistake(
         file,
         &[
             ("copies", "word", "3:17: store.backup.dir: "),
@@ -265,7 +268,7 @@ fn mistakes_in_the_store_section_are_reported() {
         |text| load_config_and_format_mistakes(text, &FILES),
     );
     let database = "name: lab\nstore:\n  postgres: {url: 'postgres://pitlane@db/pitlane', lease: 15s}\n";
-    assert_each_reported_once(
+    assert_each_edit_causes_one_mistake(
         database,
         &[
             ("name: lab\n", "", "store.postgres: several clusters may lie in one database, so each needs a name"),
@@ -285,7 +288,7 @@ fn mistakes_in_the_store_section_are_reported() {
 
 #[test]
 fn mistakes_in_the_bmc_section_are_reported() {
-    assert_each_reported_once(
+    assert_each_edit_causes_one_mistake(
         "bmc:
   nodes:
     pve1: {redfish: 'https://192.0.2.21', user: pitlane, password_file: word}
@@ -313,7 +316,7 @@ fn mistakes_in_the_bmc_section_are_reported() {
 
 #[test]
 fn mistakes_in_notify_channels_are_reported() {
-    assert_each_reported_once(
+    assert_each_edit_causes_one_mistake(
         "notify:
   channels:
     ops:

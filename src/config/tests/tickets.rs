@@ -4,9 +4,9 @@ use pitlane_model::settings::mail::MailTls;
 use pitlane_model::settings::tickets::TicketStatusNames;
 use pitlane_model::time::Period;
 
-use super::{assert_each_reported_once, load_config_and_format_mistakes, load_config_with_files};
+use super::{assert_each_edit_causes_one_mistake, load_config_and_format_mistakes, load_config_with_files};
 use crate::ticket_template::SHIPPED_TICKET_TEMPLATES;
-use crate::{ClusterConfig, TicketKind, cluster_hints};
+use crate::{ClusterConfig, TicketKind, config_hints_for_cluster};
 
 const REQUEST_TRACKER_CONFIG: &str = "name: lab
 tickets:
@@ -84,7 +84,7 @@ fn valid_ticket_sections_yield_their_settings() {
 #[test]
 fn every_mistake_has_its_place_and_its_remedy() {
     let said = |text: &str| load_config_and_format_mistakes(text, &FILES);
-    assert_each_reported_once(
+    assert_each_edit_causes_one_mistake(
         REQUEST_TRACKER_CONFIG,
         &[
             ("name: lab\n", "", "2:3: tickets: name is missing, by which ours are found again"),
@@ -118,7 +118,7 @@ fn every_mistake_has_its_place_and_its_remedy() {
         ],
         said,
     );
-    assert_each_reported_once(
+    assert_each_edit_causes_one_mistake(
         MAIL_CONFIG,
         &[
             (
@@ -144,7 +144,7 @@ fn every_mistake_has_its_place_and_its_remedy() {
 
 #[test]
 fn a_template_that_cannot_be_rendered_is_reported_on_loading() {
-    assert_each_reported_once(
+    assert_each_edit_causes_one_mistake(
         DESK_TEMPLATE,
         &[
             (
@@ -184,7 +184,7 @@ fn secrets_that_everybody_may_read_are_hinted_at() {
     ] {
         write("pitlane.yaml", text);
         let config = crate::load_cluster_config(&dir.path().join("pitlane.yaml")).unwrap_or_else(|m| panic!("{m}"));
-        let mut hints = cluster_hints(&config);
+        let mut hints = config_hints_for_cluster(&config);
         hints.retain(|hint| hint.contains("(mode 0644)"));
         assert!(hints.len() == 1 && hints[0].starts_with(&format!("{key}: everybody")), "{key}: {hints:?}");
     }
@@ -203,7 +203,7 @@ tickets:
     let config = load_config_with_files(good, &FILES).unwrap_or_else(|mistakes| panic!("{mistakes}"));
     let template = config.tickets.as_ref().and_then(|tickets| tickets.template.as_ref());
     assert_eq!(template.map(|template| template.system.as_str()), Some("Znuny"));
-    assert_each_reported_once(
+    assert_each_edit_causes_one_mistake(
         good,
         &[
             (": znuny", ": zunny", "5:13: tickets.template: there is no template zunny; did you mean znuny?"),

@@ -38,7 +38,7 @@ pub(super) fn obstacle_to_power_off(node: &NodeName, view: &DecisionView) -> Res
 }
 
 /// How many copies of the pool's worst-affected placement group remain while the host is down.
-pub(crate) fn copies_after_leaving(ceph: &CephView, pool: &CephPool, host: Option<&HostName>) -> u32 {
+pub(crate) fn copies_left_without_host(ceph: &CephView, pool: &CephPool, host: Option<&HostName>) -> u32 {
     copies_after_host_losses(
         pool,
         host.map(|host| count_pool_osds(ceph, pool, ceph.osds_on_host(host).map(|(id, _)| id))),
@@ -58,7 +58,7 @@ pub(crate) fn stoppages_by_failed_node<'a>(
 ) -> BTreeMap<&'a NodeName, Vec<CephStoppage>> {
     let mut by_host = BTreeMap::<&HostName, Vec<&OsdId>>::new();
     ceph.osds.iter().for_each(|(id, osd)| by_host.entry(&osd.host).or_default().push(id));
-    let offline = nodes.iter().filter(|(_, row)| !row.online).flat_map(|(node, _)| ceph.buckets_of_node(node));
+    let offline = nodes.iter().filter(|(_, row)| !row.online).flat_map(|(node, _)| ceph.crush_buckets_of_node(node));
     let with_osds_up: BTreeSet<_> = ceph.osds.values().filter(|osd| osd.up).map(|osd| &osd.host).collect();
     let down: BTreeSet<_> =
         by_host.keys().copied().filter(|host| !with_osds_up.contains(host)).chain(offline).collect();
@@ -70,8 +70,9 @@ pub(crate) fn stoppages_by_failed_node<'a>(
     for pool in &ceph.pools {
         let holders = by_host.iter().map(|(host, osds)| (*host, count_pool_osds(ceph, pool, osds.iter().copied())));
         let holders: Vec<_> = holders.filter(|(_, osds)| *osds > 0).collect();
-        for (node, stops) in stops.iter_mut().filter(|(node, _)| ceph.buckets_of_node(node).next().is_some()) {
-            let is_lost = |host: &HostName| down.contains(host) || ceph.buckets_of_node(node).any(|own| own == host);
+        for (node, stops) in stops.iter_mut().filter(|(node, _)| ceph.crush_buckets_of_node(node).next().is_some()) {
+            let is_lost =
+                |host: &HostName| down.contains(host) || ceph.crush_buckets_of_node(node).any(|own| own == host);
             let lost = holders.iter().filter(|(host, _)| is_lost(host)).map(|(_, osds)| *osds);
             let room: u32 = holders
                 .iter()
@@ -137,30 +138,42 @@ pub(crate) fn min_copies_for_data(pool: &CephPool) -> u32 {
 mod tests {
     use super::*;
 
-    fn shards_on_host(domain: &str, per_host: Option<u32>, pool_size: u32, osd_count: u32) -> u32 {
+    fn max_erasure_shards_on_host(domain: &str, shards_per_host: Option<u32>, pool_size: u32, osd_count: u32) -> u32 {
         let kind = PoolKind::Erasure { data: pool_size - 2 };
         let (name, failure_domain) = ("ec".to_owned(), domain.to_owned());
         max_copies_on_host(
-            &CephPool { name, kind, size: pool_size, min_size: pool_size - 1, failure_domain, per_host, class: None },
+            &CephPool {
+                name,
+                kind,
+                size: pool_size,
+                min_size: pool_size - 1,
+                failure_domain,
+                per_host: shards_per_host,
+                class: None,
+            },
             osd_count,
         )
     }
 
     #[test]
     fn a_host_holds_as_many_shards_as_the_rule_lets_it() {
-        assert_eq!(shards_on_host("host", None, 6, 8), 1);
-        assert_eq!(shards_on_host("datacenter", None, 6, 8), 1);
-        assert_eq!(shards_on_host("host", None, 6, 0), 0, "a host without OSDs holds nothing");
-        assert_eq!(shards_on_host("osd", None, 6, 8), 6, "all of them, if CRUSH likes");
-        assert_eq!(shards_on_host("osd", None, 6, 4), 4);
-        assert_eq!(shards_on_host("osd", Some(2), 6, 8), 2, "two on each of three hosts");
+        assert_eq!(max_erasure_shards_on_host("host", None, 6, 8), 1);
+        assert_eq!(max_erasure_shards_on_host("datacenter", None, 6, 8), 1);
+        assert_eq!(max_erasure_shards_on_host("host", None, 6, 0), 0, "a host without OSDs holds nothing");
+        assert_eq!(max_erasure_shards_on_host("osd", None, 6, 8), 6, "all of them, if CRUSH likes");
+        assert_eq!(max_erasure_shards_on_host("osd", None, 6, 4), 4);
+        assert_eq!(max_erasure_shards_on_host("osd", Some(2), 6, 8), 2, "two on each of three hosts");
     }
 
     #[test]
     fn what_a_rule_does_not_say_counts_as_the_worst() {
-        assert_eq!(shards_on_host("mixed", None, 3, 8), 3);
-        assert_eq!(shards_on_host("mixed", Some(2), 4, 8), 2, "one of each half");
-        assert_eq!(shards_on_host("shelf", None, 3, 2), 2, "somebody's own bucket type may lie below the host");
+        assert_eq!(max_erasure_shards_on_host("mixed", None, 3, 8), 3);
+        assert_eq!(max_erasure_shards_on_host("mixed", Some(2), 4, 8), 2, "one of each half");
+        assert_eq!(
+            max_erasure_shards_on_host("shelf", None, 3, 2),
+            2,
+            "somebody's own bucket type may lie below the host"
+        );
     }
 
     /// The test cluster has NVMe disks in every node. One node also has hard disks for an archive pool.

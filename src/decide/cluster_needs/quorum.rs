@@ -34,7 +34,7 @@ impl VoteCount {
     }
 
     /// The count after the remaining member with the most votes is lost as well.
-    pub(crate) fn after_another_loss(self) -> Self {
+    pub(crate) fn without_largest_remaining_voter(self) -> Self {
         Self { left: self.left - self.largest, largest: 0, ..self }
     }
 
@@ -47,19 +47,21 @@ impl VoteCount {
 ///
 /// # Errors
 /// The votes are not observed.
-pub(crate) fn votes_after_leaving(node: &NodeName, view: &DecisionView) -> Result<VoteCount, Wait> {
-    let (cluster, votes) = (view.cluster()?, view.require_fresh(ReadingSource::Votes, &view.seen.pve.votes)?);
+pub(crate) fn votes_left_without_node(node: &NodeName, view: &DecisionView) -> Result<VoteCount, Wait> {
+    let (cluster, votes) = (view.cluster()?, view.fresh_value_or_wait(ReadingSource::Votes, &view.seen.pve.votes)?);
     // Another node that is handed over still votes, but may be switched off at any moment.
     let off = view.nodes_off_for_other_cases(node);
     let count = VoteCount::from_votes(votes, |other| other != node && !off.contains(other) && cluster.is_online(other));
     // If the quorum device's daemon is stopped on the queried member, the device's votes are not listed. They are still
     // part of the total that corosync expects, so add the difference as missing votes.
-    let counted =
-        view.require_fresh(ReadingSource::Helper, &view.seen.helper).ok().and_then(|helper| helper.votes_expected);
+    let counted = view
+        .fresh_value_or_wait(ReadingSource::Helper, &view.seen.helper)
+        .ok()
+        .and_then(|helper| helper.votes_expected);
     let unlisted = counted.unwrap_or(0).saturating_sub(count.total);
     Ok(VoteCount { total: count.total + unlisted, qdevice_missing: count.qdevice_missing + unlisted, ..count })
 }
 
 pub(super) fn obstacle_to_power_off(node: &NodeName, view: &DecisionView) -> Result<Option<Wait>, Wait> {
-    Ok(votes_after_leaving(node, view)?.quorum_obstacle())
+    Ok(votes_left_without_node(node, view)?.quorum_obstacle())
 }

@@ -13,7 +13,7 @@ use pitlane_model::seen::Seen;
 use pitlane_model::wait::{ReadingSource, Wait};
 
 use super::storage_servers::{ServerCandidate, ServerFinder, StorageServer};
-use crate::view::{DecisionView, wait_for_unread_source};
+use crate::view::{DecisionView, unread_source_wait};
 
 /// How old a storage reading may be. The configuration seldom changes, and is read again every minute while that is
 /// possible.
@@ -78,7 +78,10 @@ pub(crate) fn storage_layout<'a>(node: &NodeName, view: &DecisionView<'a>) -> Re
 ///
 /// # Errors
 /// The storages or the node's addresses are not observed.
-pub(crate) fn storages_served_on<'a>(node: &NodeName, view: &DecisionView<'a>) -> Result<Vec<ServedStorage<'a>>, Wait> {
+pub(crate) fn storages_served_by_node_or_guests<'a>(
+    node: &NodeName,
+    view: &DecisionView<'a>,
+) -> Result<Vec<ServedStorage<'a>>, Wait> {
     let Some(layout) = storage_layout(node, view)? else { return Ok(Vec::new()) };
     let needs_addresses = layout.stores.values().any(|store| store.server.is_some() && may_hold_open_files(store));
     if needs_addresses && view.cluster()?.is_online(node) {
@@ -120,7 +123,7 @@ fn first_storage_obstacle(
     view: &DecisionView,
     is_affected: impl Fn(&ServedStorage, &ClusterSnapshot) -> bool,
 ) -> Result<Option<Wait>, Wait> {
-    let (cluster, all) = (view.cluster()?, storages_served_on(node, view)?);
+    let (cluster, all) = (view.cluster()?, storages_served_by_node_or_guests(node, view)?);
     let mut counted = all.iter().filter(|served| is_affected(served, cluster));
     counted.find_map(|served| served.obstacle_to_interruption(node, view).transpose()).transpose()
 }
@@ -149,7 +152,7 @@ fn may_hold_open_files(store: &StorageDefinition) -> bool {
 }
 
 /// The names of those `stores` whose server is the node itself.
-pub(crate) fn storages_served_by(
+pub(crate) fn storage_names_served_by_node(
     node: &NodeName,
     stores: &BTreeMap<String, StorageDefinition>,
     cluster: &ClusterSnapshot,
@@ -206,7 +209,7 @@ fn find_served_storages<'a>(
 fn recent_reading<'a, T>(reading: Option<&'a Seen<T>>, view: &DecisionView) -> Result<&'a T, Wait> {
     let source = ReadingSource::Storages;
     reading
-        .ok_or_else(|| wait_for_unread_source(source))?
+        .ok_or_else(|| unread_source_wait(source))?
         .fresh_value(view.now, READING_AGE_MAX)
         .map_err(|why| Wait::CannotSee { source, why })
 }

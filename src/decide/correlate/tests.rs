@@ -13,9 +13,9 @@ fn at_minute(minute: u64) -> Time {
 }
 
 /// Each tuple holds a node's number, the minute at which its power supply fails, and the minute at which it recovers.
-fn storms_at_minute(periods: &[(u32, u64, Option<u64>)], minute: u64) -> Vec<AlarmStorm> {
+fn storms_at_minute(node_start_end_minutes: &[(u32, u64, Option<u64>)], minute: u64) -> Vec<AlarmStorm> {
     let mut faults: BTreeMap<String, Fault> = BTreeMap::new();
-    for (node, began, ended) in periods.iter().filter(|spell| spell.1 <= minute) {
+    for (node, began, ended) in node_start_end_minutes.iter().filter(|spell| spell.1 <= minute) {
         let name = format!("pve{node}");
         let key = FaultKey { node: name.as_str().into(), class: "psu".into(), component: "PS1".into() };
         let fault = faults.entry(name).or_insert(Fault { key, policy: "psu".into(), episodes: Vec::new() });

@@ -67,7 +67,7 @@ impl<'a> AffectedCustomers<'a> {
 }
 
 pub(crate) fn customer_list<'a>(view: &DecisionView<'a>) -> Result<&'a CustomerList, Wait> {
-    view.require_fresh(ReadingSource::Customers, &view.seen.customers).map(|list| &**list)
+    view.fresh_value_or_wait(ReadingSource::Customers, &view.seen.customers).map(|list| &**list)
 }
 
 pub(crate) fn rule_for_harm(harm: GuestHarm, rules: &CustomerRules, case: &Case, view: &DecisionView) -> EffectRule {

@@ -12,7 +12,7 @@ use pitlane_model::wait::Wait;
 
 use super::audience::{AffectedCustomers, GuestOwner};
 use super::is_emergency;
-use crate::schedule::{harm_by_guest, time_until_date};
+use crate::schedule::{harm_by_guest, time_until_scheduled_date};
 use crate::turn::CaseContext;
 use crate::view::DecisionView;
 
@@ -52,10 +52,10 @@ pub(crate) fn check_customer_consent(context: &CaseContext, plan: &Plan) -> Resu
         let guests: Vec<_> = protected.filter(|id| new_harm.contains_key(id)).copied().collect();
         return if guests.is_empty() { Ok(()) } else { Err(Wait::HarmNotAnnounced { guests }) };
     }
-    let awaited = awaited_customers(&audience, case, view);
+    let awaited = customers_holding_up_work(&audience, case, view);
     let count = |hold: CustomerHold| awaited.values().filter(|known| **known == hold).count();
     let (objections, calls, left) =
-        (count(CustomerHold::Objection), count(CustomerHold::Call), time_until_date(case, view.now));
+        (count(CustomerHold::Objection), count(CustomerHold::Call), time_until_scheduled_date(case, view.now));
     if undated && !(awaited.is_empty() && unowned.is_empty()) {
         Err(Wait::WorkNotAnnounced { node, customers: awaited.len(), unowned })
     } else if objections + calls > 0 {
@@ -72,7 +72,7 @@ pub(crate) fn check_customer_consent(context: &CaseContext, plan: &Plan) -> Resu
 
 /// The customers who hold the work up. An objection counts even if its customer is missing from the current list or
 /// plan.
-pub(crate) fn awaited_customers<'a>(
+pub(crate) fn customers_holding_up_work<'a>(
     audience: &AffectedCustomers<'a>,
     case: &Case,
     view: &DecisionView<'a>,
@@ -106,7 +106,7 @@ fn why_customer_holds_work(
     // came after it.
     let waived = silence != NoAnswerRule::Wait
         && asked.zip(case.schedule.waived_at).is_some_and(|(correspondence, at)| {
-            correspondence.question_letter().update.at <= at
+            correspondence.first_letter_of_current_announcement().update.at <= at
                 && correspondence.current_answer().is_none_or(|answer| answer.at <= at)
         });
     match correspondence.map(Correspondence::contact_status) {
@@ -121,5 +121,7 @@ fn why_customer_holds_work(
 /// the notice period promised to the customer, and the time at which the last reminder is due.
 fn was_notified_in_time(owner: &GuestOwner, correspondence: &Correspondence) -> bool {
     let Period(notice) = owner.customer.notice.max(owner.rule.announce.iter().min().copied()).unwrap_or_default();
-    correspondence.accepted_at().is_some_and(|at| time_after(at, notice) <= correspondence.newest.update.begins)
+    correspondence
+        .current_announcement_accepted_at()
+        .is_some_and(|at| time_after(at, notice) <= correspondence.newest.update.begins)
 }

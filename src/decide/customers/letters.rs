@@ -35,7 +35,7 @@ pub(crate) fn write_due_letters(
     let correspondences = Correspondence::group_by_customer(case.id, &view.state.letters, &view.state.answers);
     let mut letters: Vec<CustomerLetter> = correspondences
         .values()
-        .filter_map(|correspondence| next_letter(correspondence, update, audience, rules, context))
+        .filter_map(|correspondence| next_due_letter(correspondence, update, audience, rules, context))
         .collect();
     if let Some(audience) =
         audience.filter(|_| update.stage == MaintenanceStage::Announced || update.stage.is_under_way())
@@ -79,7 +79,7 @@ pub(crate) fn draft_first_letters(
 }
 
 /// The next letter in this correspondence, if one is due.
-fn next_letter(
+fn next_due_letter(
     correspondence: &Correspondence,
     update: &MaintenanceUpdate,
     audience: Option<&AffectedCustomers>,

@@ -19,15 +19,15 @@ use pitlane_model::record::Record as _;
 use pitlane_model::state::TurnDecision;
 
 use super::clock::is_time_unknown;
-use super::schedule::time_until_date;
+use super::schedule::time_until_scheduled_date;
 use super::turn::CaseContext;
 
 /// Publishes what has changed in this turn, and writes the letters that are due.
 pub(super) fn inform_customers(context: &mut CaseContext, decision: &mut TurnDecision) {
     // In observe mode, publish nothing about work whose date is still to come. Work that has begun, and the end of
     // announced work, are published.
-    let muted =
-        context.ensure_not_observe_only().is_err() && time_until_date(&context.case, context.view.now) > Duration::ZERO;
+    let muted = context.ensure_not_observe_only().is_err()
+        && time_until_scheduled_date(&context.case, context.view.now) > Duration::ZERO;
     decision.display.outlooks.extend(customer_outlook(context).map(|outlook| (context.case.id, outlook)));
     // While work waits for its date and no operator has made a request, only the passing of time can cause an update.
     // So publish nothing while the current time is unknown.
@@ -84,7 +84,7 @@ fn customer_outlook(context: &CaseContext) -> Option<CustomerOutlook> {
             case,
             view,
         ),
-        awaited: gate::awaited_customers(&audience, case, view).into_keys().cloned().collect(),
+        awaited: gate::customers_holding_up_work(&audience, case, view).into_keys().cloned().collect(),
         undisturbed: audience.owners.len() - audience.recipients().count(),
         unowned: audience.unowned,
     })

@@ -13,22 +13,23 @@ pub(super) use evacuate::{
     check_ha_guests_still_fit, evacuate_guests, migrate_canary_and_make_room, record_guest_homes,
 };
 pub(super) use guest_health::restart::{
-    check_down_guests_reported, restart_evacuated_guests, restart_guests_on_home_node,
+    restart_evacuated_guests, restart_guests_on_home_node, wait_until_down_guests_reported,
 };
 pub(super) use guest_health::{observe_guests, plan_guest_reads};
 pub(super) use holds::flags::{
-    fail_over_mgr, hold_flags, hold_maintenance, hold_noout, release_maintenance, release_noout,
+    fail_over_mgr, hold_noout, keep_flags_set_after_handover, keep_node_in_ha_maintenance, release_maintenance,
+    release_noout,
 };
-pub(super) use holds::locate_led::{abandon_locate_leds, light_locate_leds, switch_off_locate_leds};
+pub(super) use holds::locate_led::{light_locate_leds, switch_off_locate_leds, try_abandon_locate_leds};
 pub(super) use holds::silence::{
-    hold_silence, leaked_silences, observe_silence, release_silence, silences_needed_since,
+    hold_silence, leaked_silences, newest_owed_silence_step_time, observe_silence, release_silence,
 };
 pub(super) use holds::work_order::{
-    close_work_order, comment_cancellation, is_ticket_open_again, open_work_order, work_order_status,
+    close_work_order, is_ticket_open_again, note_cancellation_on_work_order, open_work_order, work_order_status,
 };
 pub(super) use holds::work_order_warning::warn_on_work_order;
 pub(super) use moves::arrivals::{observe_arrivals, track_migrations};
-pub(super) use return_home::cpu_compatibility::check_ha_failback;
+pub(super) use return_home::cpu_compatibility::ensure_ha_failback_is_compatible;
 pub(super) use return_home::home_storages::wait_for_ha_storages;
 pub(super) use return_home::return_guests;
 

@@ -49,7 +49,7 @@ fn only_what_failed_since_the_drain_began_counts_as_a_failed_try() {
 
 /// The guest's location and the number of steps, for a move requested `secs_ago` seconds ago whose task is not listed
 /// yet.
-fn evacuate_after_request(secs_ago: u64) -> (GuestLocation, usize) {
+fn location_and_step_count_after_move_request(requested_secs_ago: u64) -> (GuestLocation, usize) {
     let (state, rules, seen) = (StoredState::default(), test_rules(), observed_with_tasks(Vec::new()));
     let view = DecisionView::new(&state, &seen, &rules);
     let go = PlannedMigration {
@@ -74,7 +74,7 @@ fn evacuate_after_request(secs_ago: u64) -> (GuestLocation, usize) {
         native: false,
         no_failback: false,
         first_home: None,
-        at: GuestLocation::Leaving { to: Some("pve3".into()), since: secs_after_noon(NOW - secs_ago) },
+        at: GuestLocation::Leaving { to: Some("pve3".into()), since: secs_after_noon(NOW - requested_secs_ago) },
         missing: None,
     };
     case.owed.guests.insert(GUEST, debt);
@@ -86,13 +86,17 @@ fn evacuate_after_request(secs_ago: u64) -> (GuestLocation, usize) {
 #[test]
 fn a_move_that_was_asked_for_a_moment_ago_has_time_to_show() {
     let leaving = |since| GuestLocation::Leaving { to: Some("pve3".into()), since: secs_after_noon(since) };
-    assert_eq!(evacuate_after_request(5), (leaving(NOW - 5), 0));
-    assert_eq!(evacuate_after_request(60), (leaving(NOW), 1), "it never began, and is asked for again");
+    assert_eq!(location_and_step_count_after_move_request(5), (leaving(NOW - 5), 0));
+    assert_eq!(
+        location_and_step_count_after_move_request(60),
+        (leaving(NOW), 1),
+        "it never began, and is asked for again"
+    );
 }
 
 /// Whether a drain sets HA maintenance in a cluster that uses HA. `plan_has_maintenance` says whether the drain's plan
 /// includes that step.
-fn drain_sets_maintenance(plan_has_maintenance: bool) -> bool {
+fn does_drain_set_ha_maintenance(plan_has_maintenance: bool) -> bool {
     let (state, mut seen) = (StoredState::default(), observed_cluster());
     let rules = Rules { helper: HelperSetup::Installed, ..test_rules() };
     let service = HaService {
@@ -108,7 +112,7 @@ fn drain_sets_maintenance(plan_has_maintenance: bool) -> bool {
     let mut plan = empty_test_plan();
     plan.maintenance = plan_has_maintenance;
     let mut context = CaseContext::new(&view, case_in_phase(draining_phase(NOW - 60, plan)));
-    let result = hold_maintenance(&mut context);
+    let result = keep_node_in_ha_maintenance(&mut context);
     assert_eq!(result.is_err(), plan_has_maintenance, "{result:?}");
     assert_eq!(context.steps.len(), usize::from(plan_has_maintenance));
     context.case.owed.maintenance.is_some()
@@ -116,8 +120,8 @@ fn drain_sets_maintenance(plan_has_maintenance: bool) -> bool {
 
 #[test]
 fn a_drain_takes_the_maintenance_that_was_approved_and_no_other() {
-    assert!(drain_sets_maintenance(true));
-    assert!(!drain_sets_maintenance(false), "HA came into use after the approval");
+    assert!(does_drain_set_ha_maintenance(true));
+    assert!(!does_drain_set_ha_maintenance(false), "HA came into use after the approval");
 }
 
 /// The ids of the silences that no case owes, if they were read `reading_age_secs` ago.
@@ -156,27 +160,27 @@ fn a_leaked_silence_is_ended_only_on_a_fresh_reading() {
 fn a_node_is_busy_while_anything_goes_there_or_leaves_it() {
     let mut slots = MigrationSlots::default();
     slots.record_started_move(&"pve2".into(), &"pve3".into());
-    assert_eq!(["pve2", "pve3", "pve4"].map(|node| slots.is_busy(&node.into())), [true, true, false]);
+    assert_eq!(["pve2", "pve3", "pve4"].map(|node| slots.has_migration_to_or_from(&node.into())), [true, true, false]);
 }
 
 /// The counts of failed tries and of journal entries for a move that was requested a minute ago and has not moved the
 /// guest.
-fn count_failures_and_entries(tasks: Vec<PveTask>, accepted: bool) -> (u32, usize) {
-    let (tries, notes) = check_repeated_move(None, tasks, accepted);
+fn count_failed_moves_and_journal_entries(tasks: Vec<PveTask>, was_accepted: bool) -> (u32, usize) {
+    let (tries, notes) = move_failures_and_journal_entry_count(None, tasks, was_accepted);
     (tries.map_or(0, |tries| tries.failed), notes)
 }
 
 /// Checks a move that was requested a minute ago. Returns the guest's failed migrations and the number of journal
 /// entries.
-fn check_repeated_move(
+fn move_failures_and_journal_entry_count(
     earlier_failures: Option<FailedMigrations>,
     tasks: Vec<PveTask>,
-    accepted: bool,
+    was_accepted: bool,
 ) -> (Option<FailedMigrations>, usize) {
     use pitlane_model::step::{StepAttempt, StepId, StepOutcome};
     use pitlane_model::step_key::StepKey;
     let (mut state, rules, seen) = (StoredState::default(), test_rules(), observed_with_tasks(tasks));
-    if accepted {
+    if was_accepted {
         let last = StepAttempt { tries: 1, at: secs_after_noon(NOW - 59), outcome: StepOutcome::Done { ticket: None } };
         state.ledger.insert(StepId::new(CaseId(1), &StepKey::Evacuate(GUEST)), last);
     }
@@ -185,7 +189,7 @@ fn check_repeated_move(
     context.case.owed.tries.extend(earlier_failures.map(|tries| (GUEST, tries)));
     let since = secs_after_noon(NOW - 60);
     let moving = migration_tasks(GUEST, &"pve2".into(), since, &view).expect("it is seen");
-    move_retries::check_move(&mut context, GUEST, &StepKey::Evacuate(GUEST), &moving, since);
+    move_retries::assess_move_and_record_failure(&mut context, GUEST, &StepKey::Evacuate(GUEST), &moving, since);
     (context.case.owed.tries.remove(&GUEST), context.journal.len())
 }
 
@@ -194,23 +198,27 @@ fn check_repeated_move(
 #[test]
 fn a_move_that_fails_at_once_tells_why_and_counts_once() {
     let at_once = || vec![migration_task(NOW - 61, Some((NOW - 61, "storage 'iso' is not online")))];
-    let (first, notes) = check_repeated_move(None, at_once(), true);
+    let (first, notes) = move_failures_and_journal_entry_count(None, at_once(), true);
     let first = first.expect("it failed");
     assert_eq!((first.failed, first.why.as_str(), notes), (1, "storage 'iso' is not online", 1));
 
-    let (again, notes) = check_repeated_move(Some(first), at_once(), false);
+    let (again, notes) = move_failures_and_journal_entry_count(Some(first), at_once(), false);
     assert_eq!((again.map(|tries| tries.failed), notes), (Some(1), 0), "the next one has not begun");
 }
 
 #[test]
 fn a_move_that_was_accepted_and_did_not_arrive_is_a_failed_try_whatever_the_list_says() {
-    assert_eq!(count_failures_and_entries(Vec::new(), true), (1, 1), "its task is missing from the list");
-    assert_eq!(count_failures_and_entries(Vec::new(), false), (0, 0), "nobody has accepted it");
+    assert_eq!(count_failed_moves_and_journal_entries(Vec::new(), true), (1, 1), "its task is missing from the list");
+    assert_eq!(count_failed_moves_and_journal_entries(Vec::new(), false), (0, 0), "nobody has accepted it");
     let ended = |status| vec![migration_task(NOW - 58, Some((NOW - 5, status)))];
-    assert_eq!(count_failures_and_entries(ended("no room"), true), (1, 1));
-    assert_eq!(count_failures_and_entries(ended("OK"), true), (0, 0), "the list of guests is older than that of tasks");
+    assert_eq!(count_failed_moves_and_journal_entries(ended("no room"), true), (1, 1));
     assert_eq!(
-        count_failures_and_entries(ended("VM 7 already running on pve3"), true),
+        count_failed_moves_and_journal_entries(ended("OK"), true),
+        (0, 0),
+        "the list of guests is older than that of tasks"
+    );
+    assert_eq!(
+        count_failed_moves_and_journal_entries(ended("VM 7 already running on pve3"), true),
         (0, 1),
         "it has cleared the remains"
     );

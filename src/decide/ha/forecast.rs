@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{ClusterSnapshot, HaRules, HaView, PowerState};
 
-use super::{BasicScheduler, is_moved_by_ha, nodes_counting_guest, usable_nodes};
+use super::{BasicScheduler, is_moved_by_ha, nodes_where_ha_counts_guest, usable_nodes};
 
 /// What HA will do with the guests of one node.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -25,7 +25,7 @@ pub(crate) fn forecast_ha_moves(
     ha: &HaView,
     rules: &HaRules,
 ) -> Option<HaForecast> {
-    let places = ha.services.keys().map(|id| (*id, nodes_counting_guest(*id, ha).collect())).collect();
+    let places = ha.services.keys().map(|id| (*id, nodes_where_ha_counts_guest(*id, ha).collect())).collect();
     let unmanaged =
         cluster.guests.iter().filter(|(id, guest)| guest.power == PowerState::Running && !ha.services.contains_key(id));
     let scheduler = BasicScheduler::new(rules, places, unmanaged.map(|(_, guest)| &guest.node))?;
@@ -46,7 +46,7 @@ mod tests {
 
     use super::*;
 
-    fn node_name(n: u32) -> NodeName {
+    fn numbered_node_name(n: u32) -> NodeName {
         NodeName::from(format!("pve{n}"))
     }
 
@@ -72,7 +72,7 @@ mod tests {
             world.ha.node_rules.push(NodeAffinity {
                 rule: "prefer".to_owned(),
                 guests: some(&mut rng, 4),
-                nodes: listed.into_iter().map(|n| (node_name(n), i64::from(n % 2))).collect(),
+                nodes: listed.into_iter().map(|n| (numbered_node_name(n), i64::from(n % 2))).collect(),
                 strict: rng.random_bool(0.5),
             });
         }
@@ -93,11 +93,11 @@ mod tests {
             let mut world = random_cluster(seed);
             // Let HA first move the guests that its rules consider misplaced.
             world.advance_secs(900);
-            let leaving = node_name(1);
-            let seen = world.cluster_snapshot(&node_name(2));
+            let leaving = numbered_node_name(1);
+            let seen = world.cluster_snapshot(&numbered_node_name(2));
             let (ha, rules) = (world.ha_view(), world.ha_rules());
             let predicted = forecast_ha_moves(&leaving, &seen, &ha, &rules).expect("basic can be predicted");
-            world.set_maintenance(SimActor::Pitlane, &node_name(2), &leaving, OnOff::On).expect("accepted");
+            world.set_maintenance(SimActor::Pitlane, &numbered_node_name(2), &leaving, OnOff::On).expect("accepted");
             world.advance_secs(900);
             for (guest, to) in &predicted.to {
                 assert_eq!(&world.guests[guest].node, to, "seed {seed}, guest {guest}");
@@ -117,7 +117,12 @@ mod tests {
         let mut rules = world.ha_rules();
         rules.datacenter.scheduler = HaScheduler::Weighing;
         assert_eq!(
-            forecast_ha_moves(&node_name(1), &world.cluster_snapshot(&node_name(2)), &world.ha_view(), &rules),
+            forecast_ha_moves(
+                &numbered_node_name(1),
+                &world.cluster_snapshot(&numbered_node_name(2)),
+                &world.ha_view(),
+                &rules
+            ),
             None
         );
     }

@@ -8,7 +8,7 @@ use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{AffinityKind, GuestKind, HaRules, HaScheduler, ResourceAffinity};
 
 use super::forecast::HaForecast;
-use super::{allowed_by_node_rules, ha_resource_id};
+use super::{ha_resource_id, nodes_allowed_by_node_affinity};
 
 /// A model of HA's `basic` scheduler. It starts from where the running guests are before HA moves any of them.
 pub(crate) struct BasicScheduler<'a> {
@@ -48,7 +48,7 @@ impl<'a> BasicScheduler<'a> {
         let mut cycle = ManagerCycle { scheduler: self, moved: BTreeMap::new(), guests_on: self.guests_on.clone() };
         let mut forecast = HaForecast::default();
         for guest in order.into_values() {
-            match allowed_by_node_rules(guest, usable, self.rules)
+            match nodes_allowed_by_node_affinity(guest, usable, self.rules)
                 .and_then(|candidates| cycle.place_guest(guest, candidates))
             {
                 Ok(node) => drop(forecast.to.insert(guest, node.clone())),

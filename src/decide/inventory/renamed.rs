@@ -44,7 +44,7 @@ fn match_renamed_parts(recorded: &BTreeMap<PartKey, HardwarePart>, current: &Par
     let mut names = Vec::new();
     let fits: [fn(NamedPart, NamedPart) -> bool; 2] = [
         |(old, was), (new, is)| old.kind == new.kind && was.serial.is_some() && was.serial == is.serial,
-        |(old, _), (new, _)| is_same_name_with_bay(old, new),
+        |(old, _), (new, _)| is_power_supply_renamed_with_bay(old, new),
     ];
     for same in fits {
         missing.retain(|old| {
@@ -58,7 +58,7 @@ fn match_renamed_parts(recorded: &BTreeMap<PartKey, HardwarePart>, current: &Par
 
 /// Whether `new` is the power supply `old` with its bay added to the name. Releases up to 0.1.0 record the power
 /// supplies of an HPE server as `NAME` and `NAME #2`. Later releases add the bay: `NAME 1`.
-fn is_same_name_with_bay(old: &PartKey, new: &PartKey) -> bool {
+fn is_power_supply_renamed_with_bay(old: &PartKey, new: &PartKey) -> bool {
     let Some((name, bay)) = new.slot.rsplit_once(' ') else { return false };
     let old_name = old.slot.split_once(" #").map_or(old.slot.as_str(), |(name, _)| name);
     old.kind == PartKind::PowerSupply && new.kind == old.kind && old_name == name && bay.parse::<u64>().is_ok()

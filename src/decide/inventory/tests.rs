@@ -187,7 +187,10 @@ fn a_kind_that_cannot_be_read_is_unknown_and_the_rest_is_compared() {
 }
 
 /// The baseline's slot names after a turn in which the BMC lists `after`, and the result of the comparison.
-fn rename_and_compare(before: PartInventory, after: PartInventory) -> (Vec<String>, Result<(), String>) {
+fn baseline_slots_and_comparison_after_renaming(
+    before: PartInventory,
+    after: PartInventory,
+) -> (Vec<String>, Result<(), String>) {
     let at = fixture::secs_after_noon(fixture::NOW);
     let mut case = fixture::case_in_phase(Phase::Confirming { since: at });
     case.parts.baseline.insert(PartSource::Bmc, InventoryBaseline { at, inventory: before });
@@ -213,16 +216,19 @@ fn a_renamed_part_is_the_same_part() {
     let bays = |names: [&str; 2]| names.map(str::to_owned).to_vec();
     // An update of pitlane changed the names. In the further examples a power supply was also replaced or pulled.
     let same = inventory_of(&[psu("HpePSU 1", Some("A")), psu("HpePSU 2", Some("B"))]);
-    assert_eq!(rename_and_compare(old(), same), (bays(["HpePSU 1", "HpePSU 2"]), Ok(())));
+    assert_eq!(baseline_slots_and_comparison_after_renaming(old(), same), (bays(["HpePSU 1", "HpePSU 2"]), Ok(())));
     let replaced = inventory_of(&[psu("HpePSU 1", Some("C")), psu("HpePSU 2", Some("B"))]);
-    assert_eq!(rename_and_compare(old(), replaced), (bays(["HpePSU 1", "HpePSU 2"]), Ok(())));
+    assert_eq!(baseline_slots_and_comparison_after_renaming(old(), replaced), (bays(["HpePSU 1", "HpePSU 2"]), Ok(())));
     let gone = inventory_of(&[psu("HpePSU 2", Some("B"))]);
     let said = Err("power supply HpePSU is gone, says the BMC".to_owned());
-    assert_eq!(rename_and_compare(old(), gone), (bays(["HpePSU", "HpePSU 2"]), said));
+    assert_eq!(baseline_slots_and_comparison_after_renaming(old(), gone), (bays(["HpePSU", "HpePSU 2"]), said));
     let nameless = inventory_of(&[psu("HpePSU", None), psu("HpePSU #2", None)]);
     let bay = inventory_of(&[psu("HpePSU 1", None), psu("HpePSU 2", None)]);
-    assert_eq!(rename_and_compare(nameless, bay), (bays(["HpePSU 1", "HpePSU 2"]), Ok(())));
+    assert_eq!(baseline_slots_and_comparison_after_renaming(nameless, bay), (bays(["HpePSU 1", "HpePSU 2"]), Ok(())));
     // An update of the BMC's firmware changed the name.
     let fan = |name| inventory_of(&[(PartKind::Fan, name, good_part(Some("F"), None))]);
-    assert_eq!(rename_and_compare(fan("Fan 1"), fan("System Fan 1")), (vec!["System Fan 1".to_owned()], Ok(())));
+    assert_eq!(
+        baseline_slots_and_comparison_after_renaming(fan("Fan 1"), fan("System Fan 1")),
+        (vec!["System Fan 1".to_owned()], Ok(()))
+    );
 }

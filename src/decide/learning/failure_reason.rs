@@ -3,7 +3,7 @@
 
 use pitlane_model::observed::TaskLog;
 
-use super::log_values::split_timestamp;
+use super::log_values::split_timestamp_secs_and_rest;
 
 /// The maximum length of a failure reason. A paging notice has room for one sentence.
 const REASON_CHARS_MAX: usize = 200;
@@ -32,7 +32,7 @@ const OUTPUT_LINES: usize = 6;
 
 /// The last specific error in the log, if there is one.
 pub fn parse_failure_reason(log: &TaskLog) -> Option<String> {
-    let lines: Vec<&str> = log.lines.iter().map(|line| split_timestamp(line).1.trim()).collect();
+    let lines: Vec<&str> = log.lines.iter().map(|line| split_timestamp_secs_and_rest(line).1.trim()).collect();
     let errors = lines.iter().enumerate().rev().filter_map(|(at, line)| Some((at, error_text(line)?)));
     let errors = errors.filter(|(_, text)| text.chars().any(char::is_alphanumeric));
     let specific = errors.clone().find(|(_, text)| !is_vague_error(text)).map(|(_, text)| text);

@@ -12,7 +12,7 @@ use pitlane_model::observed::{GuestKind, PveTask, TaskLog};
 use pitlane_model::rates::{MeasuredMigration, MeasuredTransfer};
 use pitlane_model::time::Time;
 
-use super::log_values::{parse_duration_secs, parse_size, split_timestamp};
+use super::log_values::{parse_duration_secs, parse_size_bytes_and_rest, split_timestamp_secs_and_rest};
 
 /// Progress is logged every second. A gap longer than this is a stall, and is left out of the rate.
 const STALL_SECS: i64 = 5;
@@ -28,7 +28,7 @@ const MIGRATION_SECS_MAX: i64 = 7 * 24 * 3600;
 pub(crate) fn parse_migration_log(task: &PveTask, ended: Time, log: &TaskLog) -> Option<MeasuredMigration> {
     let mut reading = LogParser::default();
     for line in &log.lines {
-        let (at, text) = split_timestamp(line);
+        let (at, text) = split_timestamp_secs_and_rest(line);
         reading.parse_line(at, text);
     }
     reading.into_measurement(task, ended, log.cut)
@@ -65,7 +65,7 @@ impl LogParser {
         } else if let Some(rest) = text.strip_prefix("migration active, transferred ") {
             self.parse_memory_progress(timestamp_secs, rest);
         } else if let Some(rest) = text.strip_prefix("migration completed, transferred ") {
-            self.flow.extend(timestamp_secs.zip(parse_size(rest).map(|(sent, _)| sent)));
+            self.flow.extend(timestamp_secs.zip(parse_size_bytes_and_rest(rest).map(|(sent, _)| sent)));
         } else if let Some(rest) = text.strip_prefix("average migration speed: ") {
             self.downtime_ms = rest.split_once("downtime ").and_then(|(_, rest)| parse_millis(rest));
             self.completed = self.completed.or(timestamp_secs);
@@ -85,15 +85,15 @@ impl LogParser {
     }
 
     fn parse_memory_progress(&mut self, timestamp_secs: Option<i64>, progress_text: &str) {
-        self.flow.extend(timestamp_secs.zip(parse_size(progress_text).map(|(sent, _)| sent)));
+        self.flow.extend(timestamp_secs.zip(parse_size_bytes_and_rest(progress_text).map(|(sent, _)| sent)));
         if let Some((_, progress_text)) = progress_text.split_once("VM dirties lots of memory: ") {
-            self.dirty.extend(parse_size(progress_text).map(|(rate, _)| rate));
+            self.dirty.extend(parse_size_bytes_and_rest(progress_text).map(|(rate, _)| rate));
         }
     }
 
     /// Parses a line like `drive-scsi0: transferred 1.1 GiB of 32.0 GiB (3.44%) in 5s`, which has no timestamp.
     fn parse_mirror_progress(&mut self, drive: &str, progress_text: &str) {
-        let sent = parse_size(progress_text).map(|(sent, _)| sent);
+        let sent = parse_size_bytes_and_rest(progress_text).map(|(sent, _)| sent);
         let secs = progress_text.rsplit_once(" in ").and_then(|(_, progress_text)| parse_duration_secs(progress_text));
         if let (true, Some(sent), Some(secs)) = (drive.len() < 64, sent, secs) {
             self.drives.insert(drive.to_owned(), (sent, secs));
@@ -136,7 +136,7 @@ impl LogParser {
         let millis = millis_between(start, self.completed.unwrap_or(last))?;
         // The last interval ends within a second and is imprecise, so use it only if the others give no rate.
         let (_, whole) = self.flow.split_last()?;
-        let rate = rate_without_stalls(whole).or_else(|| rate_without_stalls(&self.flow));
+        let rate = bytes_per_second_without_stalls(whole).or_else(|| bytes_per_second_without_stalls(&self.flow));
         Some(MeasuredTransfer { bytes, millis, rate })
     }
 
@@ -153,7 +153,7 @@ impl LogParser {
 }
 
 /// Bytes per second over the intervals that were not stalls.
-fn rate_without_stalls(timestamped_bytes_sent: &[(i64, u64)]) -> Option<u64> {
+fn bytes_per_second_without_stalls(timestamped_bytes_sent: &[(i64, u64)]) -> Option<u64> {
     let steps = timestamped_bytes_sent
         .windows(2)
         .map(|pair| (pair[1].0.saturating_sub(pair[0].0), pair[1].1.checked_sub(pair[0].1)));

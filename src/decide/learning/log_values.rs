@@ -5,7 +5,7 @@ use jiff::civil::DateTime;
 
 /// Splits a line into its timestamp, in seconds of the node's local time, and the rest. Only differences between
 /// timestamps are meaningful, and only if the clock was not set back.
-pub(crate) fn split_timestamp(line: &str) -> (Option<i64>, &str) {
+pub(crate) fn split_timestamp_secs_and_rest(line: &str) -> (Option<i64>, &str) {
     const TIMESTAMP_LEN: usize = "2026-01-01 00:00:00".len();
     let Some((stamp, rest)) = line.split_at_checked(TIMESTAMP_LEN) else { return (None, line) };
     match DateTime::strptime("%Y-%m-%d %H:%M:%S", stamp) {
@@ -15,7 +15,7 @@ pub(crate) fn split_timestamp(line: &str) -> (Option<i64>, &str) {
 }
 
 /// Parses a size like `80.6 MiB` or `512.0 B`, with or without `/s`. Returns the bytes and the rest of the text.
-pub(crate) fn parse_size(text: &str) -> Option<(u64, &str)> {
+pub(crate) fn parse_size_bytes_and_rest(text: &str) -> Option<(u64, &str)> {
     let (number, rest) = text.split_at(text.find(|c: char| !c.is_ascii_digit() && c != '.')?);
     let rest = rest.trim_start_matches(' ');
     let (unit, rest) = rest.split_at(rest.find(|c: char| !c.is_ascii_alphabetic()).unwrap_or(rest.len()));
@@ -51,11 +51,11 @@ mod tests {
 
     #[test]
     fn sizes_read_as_proxmox_writes_them() {
-        assert_eq!(parse_size("80.6 MiB/s - downtime"), Some((84_515_225, " - downtime")));
-        assert_eq!(parse_size("512.0 B"), Some((512, "")));
-        assert_eq!(parse_size("1.5 GiB VM-state"), Some((3 << 29, " VM-state")));
+        assert_eq!(parse_size_bytes_and_rest("80.6 MiB/s - downtime"), Some((84_515_225, " - downtime")));
+        assert_eq!(parse_size_bytes_and_rest("512.0 B"), Some((512, "")));
+        assert_eq!(parse_size_bytes_and_rest("1.5 GiB VM-state"), Some((3 << 29, " VM-state")));
         for wrong in ["", "MiB", "1.5", "1.5 GB", "1..5 GiB", "-1 MiB", "99999999999999999999.0 PiB", "１ B"] {
-            assert_eq!(parse_size(wrong), None, "{wrong}");
+            assert_eq!(parse_size_bytes_and_rest(wrong), None, "{wrong}");
         }
     }
 
@@ -70,9 +70,9 @@ mod tests {
 
     #[test]
     fn a_leading_timestamp_is_split_off() {
-        let (at, text) = split_timestamp("2026-11-21 23:00:27 migration status: completed");
+        let (at, text) = split_timestamp_secs_and_rest("2026-11-21 23:00:27 migration status: completed");
         assert_eq!((at, text), (Some(1_795_302_027), "migration status: completed"));
-        assert_eq!(split_timestamp("TASK OK"), (None, "TASK OK"));
-        assert_eq!(split_timestamp("drive-scsi0: transferred ü"), (None, "drive-scsi0: transferred ü"));
+        assert_eq!(split_timestamp_secs_and_rest("TASK OK"), (None, "TASK OK"));
+        assert_eq!(split_timestamp_secs_and_rest("drive-scsi0: transferred ü"), (None, "drive-scsi0: transferred ü"));
     }
 }

@@ -13,7 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 pub use failure_reason::parse_failure_reason;
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::observed::{NodeDetail, PveTask, TaskLog, is_task_dated_since};
+use pitlane_model::observed::{NodeDetail, PveTask, TaskLog, is_task_time_at_or_after};
 use pitlane_model::rates::MeasuredMigration;
 use pitlane_model::seen::Seen;
 use pitlane_model::state::StoredState;
@@ -40,7 +40,7 @@ pub fn failed_tasks_to_explain<'a>(
 ) -> Vec<&'a PveTask> {
     let owed = |guest: GuestId, task: &PveTask| {
         let owes = |case: &&pitlane_model::case::Case| case.owed.guests.contains_key(&guest);
-        state.cases.iter().find(owes).is_some_and(|case| is_task_dated_since(task.started, case.active_since()))
+        state.cases.iter().find(owes).is_some_and(|case| is_task_time_at_or_after(task.started, case.active_since()))
     };
     let mut failed: Vec<&PveTask> = nodes
         .values()

@@ -59,7 +59,7 @@ pub(crate) fn guest_migratability(
     if by_ha && !ha::is_moved_by_ha(id, view.ha_status()?, rules) {
         return Ok(match guest.power {
             PowerState::Stopped => Migratability::Stays("stopped, and managed by HA".to_owned()),
-            _ => Migratability::Stuck(match ha::error_state_remedy(id, guest.kind, view.ha_status()?) {
+            _ => Migratability::Stuck(match ha::commands_to_clear_ha_error(id, guest.kind, view.ha_status()?) {
                 Some(help) => MigrationObstacle::new("HA has given it up", help),
                 None => MigrationObstacle::new("it runs although HA wants it stopped", ""),
             }),
@@ -74,7 +74,8 @@ pub(crate) fn guest_migratability(
     if !by_ha && detail.current_power(guest.power) == PowerState::Stopped {
         return Ok(stopped_guest_migratability(guest, detail, &targets, view.cluster()?));
     }
-    if let Some(obstacle) = node_bindings::node_binding_while_running(targets.guest_needs(), detail, &guest.node, view)?
+    if let Some(obstacle) =
+        node_bindings::migration_obstacle_while_running(targets.guest_needs(), detail, &guest.node, view)?
     {
         return Ok(match policy.respond.immovable {
             // HA would treat a shutdown as the owner's request and keep the guest stopped.
@@ -104,7 +105,7 @@ pub(crate) fn guest_migratability(
 
 /// Chooses the migration method for a running guest that HA does not manage and nothing binds to its node.
 fn choose_move_method(kind: GuestKind, detail: &GuestDetail) -> MoveMethod {
-    let copies = detail.disks_to_copy().next().is_some();
+    let copies = detail.volumes_to_copy_with_bytes().next().is_some();
     match kind {
         GuestKind::Lxc if copies => MoveMethod::RestartWithDisks,
         GuestKind::Lxc => MoveMethod::Restart,

@@ -18,7 +18,10 @@ use crate::view::DecisionView;
 const SNAPSHOT_PRESERVING_STORAGES: [&str; 2] = ["zfspool", "btrfs"];
 
 /// Returns what binds a guest to its node whether it is running or stopped.
-pub(crate) fn node_binding_in_any_state(needs: &GuestNeeds, detail: &GuestDetail) -> Option<MigrationObstacle> {
+pub(crate) fn migration_obstacle_in_any_power_state(
+    needs: &GuestNeeds,
+    detail: &GuestDetail,
+) -> Option<MigrationObstacle> {
     if let Some(unmet) = placement::find_tie_to_node(needs) {
         return Some(MigrationObstacle::new(unmet.reason, unmet.remedy));
     }
@@ -36,14 +39,14 @@ pub(crate) fn node_binding_in_any_state(needs: &GuestNeeds, detail: &GuestDetail
 ///
 /// # Errors
 /// The result depends on a storage's type, and that type cannot be observed.
-pub(crate) fn node_binding_while_running(
+pub(crate) fn migration_obstacle_while_running(
     needs: &GuestNeeds,
     detail: &GuestDetail,
     survey_node: &NodeName,
     view: &DecisionView,
 ) -> Result<Option<MigrationObstacle>, Wait> {
     let (id, kind) = (needs.id, needs.kind);
-    if let Some(obstacle) = node_binding_in_any_state(needs, detail) {
+    if let Some(obstacle) = migration_obstacle_in_any_power_state(needs, detail) {
         return Ok(Some(obstacle));
     }
     if let Some((volume, names)) = find_unmovable_snapshots(kind, detail, survey_node, view)? {

@@ -23,7 +23,11 @@ pub(crate) fn failed_replication_obstacle(kind: GuestKind, detail: &GuestDetail)
 }
 
 /// Returns why replication keeps a running guest from migrating to `node`.
-pub(crate) fn replication_refusal(node: &NodeName, kind: GuestKind, detail: &GuestDetail) -> Option<String> {
+pub(crate) fn why_replication_prevents_migration_to(
+    node: &NodeName,
+    kind: GuestKind,
+    detail: &GuestDetail,
+) -> Option<String> {
     if detail.local_disks.is_empty() || detail.replicas.is_empty() {
         return None;
     }
@@ -33,7 +37,7 @@ pub(crate) fn replication_refusal(node: &NodeName, kind: GuestKind, detail: &Gue
     if is_replication_failing_to(node, detail) {
         return Some("its replication there fails".to_owned());
     }
-    let current = to(ReplicationJob::is_current);
+    let current = to(ReplicationJob::is_enabled_and_synced);
     let open = if current.is_empty() { to(|job| job.failed == 0) } else { current };
     // A container may go to any node; without a replica there, it is down while its disks are copied.
     let bound = kind == GuestKind::Qemu || detail.is_replicated();

@@ -107,12 +107,12 @@ impl<'a> MigrationTargets<'a> {
     }
 
     pub(crate) fn refusal_by_node(&self, node: &NodeName) -> Option<MigrationObstacle> {
-        if let Some(why) = self.detail.refused.get(node).cloned().or_else(|| self.refusal_by_replication(node)) {
+        if let Some(why) = self.detail.refused.get(node).cloned().or_else(|| self.why_replication_excludes_node(node)) {
             return Some(MigrationObstacle::new(why, ""));
         }
         match placement::find_unmet_requirement(&self.needs, &self.node_offer(node)?) {
             Some(unmet) => Some(MigrationObstacle::new(format!("it {}", unmet.reason), unmet.remedy)),
-            None => self.refusal_by_round(node),
+            None => self.package_mismatch_during_round(node),
         }
     }
 
@@ -124,10 +124,10 @@ impl<'a> MigrationTargets<'a> {
         self.node_offer(node).map_or_else(Vec::new, |offer| placement::find_uncertain_requirements(&needs, &offer))
     }
 
-    fn refusal_by_replication(&self, node: &NodeName) -> Option<String> {
+    fn why_replication_excludes_node(&self, node: &NodeName) -> Option<String> {
         let detail = self.detail;
         if !self.moved_by_ha && detail.current_power(self.row.power) != PowerState::Stopped {
-            return replicas::replication_refusal(node, self.row.kind, detail);
+            return replicas::why_replication_prevents_migration_to(node, self.row.kind, detail);
         }
         if replicas::is_replication_failing_to(node, detail) {
             return Some("its replication there fails".to_owned());
@@ -138,7 +138,7 @@ impl<'a> MigrationTargets<'a> {
             .then(|| "its snapshots are not replicated there".to_owned())
     }
 
-    fn refusal_by_round(&self, node: &NodeName) -> Option<MigrationObstacle> {
+    fn package_mismatch_during_round(&self, node: &NodeName) -> Option<MigrationObstacle> {
         let (work, leaving) = self.round.filter(|_| self.needs.arrival == ArrivalMethod::LiveMigration)?;
         let source = &self.row.node;
         // A guest that is moved only to make room must also be able to migrate back.

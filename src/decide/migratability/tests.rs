@@ -17,15 +17,15 @@ fn detail_with_local_disk(change: impl FnOnce(&mut GuestDetail)) -> GuestDetail 
     detail
 }
 
-fn replication_job(target: &str, failed: u32) -> ReplicationJob {
+fn replication_job(target: &str, failure_count: u32) -> ReplicationJob {
     ReplicationJob {
         job: "7-0".into(),
         guest: GUEST,
         target: Some(target.into()),
         disabled: false,
         synced: Some(secs_after_noon(NOW - 300)),
-        failed,
-        error: (failed > 0).then(|| "no route to host".to_owned()),
+        failed: failure_count,
+        error: (failure_count > 0).then(|| "no route to host".to_owned()),
     }
 }
 

@@ -28,10 +28,10 @@ pub(crate) fn notice_text(
     urgency: NoticeUrgency,
     subject: &str,
     title: String,
-    does: &str,
-    todo: String,
+    pitlane_action: &str,
+    operator_action: String,
 ) -> NoticeText {
-    NoticeText { urgency, subject: subject.to_owned(), title, does: does.to_owned(), todo }
+    NoticeText { urgency, subject: subject.to_owned(), title, does: pitlane_action.to_owned(), todo: operator_action }
 }
 
 /// A short hash for a notice's id, so that different texts get separate notices and a repeated text does not.

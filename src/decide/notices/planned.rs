@@ -8,7 +8,7 @@ use pitlane_model::wait::{ReadingSource, Wait};
 
 use super::case_texts::{NoticeText, notice_text};
 use crate::clock::{is_date_missed, is_time_unknown};
-use crate::schedule::time_until_date;
+use crate::schedule::time_until_scheduled_date;
 use crate::turn::CaseContext;
 
 const DOES_NOT_BEGIN: &str = "does not begin while this is so.";
@@ -51,7 +51,7 @@ pub(super) fn planned_work_notice(event: &JournalEvent, case: &Case) -> Option<N
             }
             notice_text(
                 Tell,
-                &dated_subject(case, wait.name()),
+                &notice_subject_with_work_date(case, wait.name()),
                 format!("{node}, planned work: {wait}"),
                 DOES_NOT_BEGIN,
                 wait.remedy_for_case(id),
@@ -69,10 +69,16 @@ pub(super) fn planned_date_notices(context: &CaseContext) -> Vec<NoticeText> {
     if !open || is_time_unknown(view) || !matches!(case.phase, Phase::Preparing { .. }) {
         return Vec::new();
     }
-    let (id, node, left) = (case.id, &case.node, time_until_date(case, view.now));
+    let (id, node, left) = (case.id, &case.node, time_until_scheduled_date(case, view.now));
     let to_call = |about: &str, title: &str| {
         let todo = format!("pitlane customers calls {id} lists them; write down what they say");
-        notice_text(Tell, &dated_subject(case, about), format!("{node}, planned work: {title}"), DOES_NOT_BEGIN, todo)
+        notice_text(
+            Tell,
+            &notice_subject_with_work_date(case, about),
+            format!("{node}, planned work: {title}"),
+            DOES_NOT_BEGIN,
+            todo,
+        )
     };
     let mut correspondences = Correspondence::group_by_customer(id, &view.state.letters, &view.state.answers);
     correspondences.retain(|_, correspondence| Some(correspondence.announced_date()) == case.schedule.date);
@@ -103,7 +109,7 @@ pub(super) fn planned_date_notices(context: &CaseContext) -> Vec<NoticeText> {
     {
         all.push(notice_text(
             Page,
-            &dated_subject(case, "due"),
+            &notice_subject_with_work_date(case, "due"),
             format!("{node}, planned for now: {wait}"),
             DOES_NOT_BEGIN,
             wait.remedy_for_case(id),
@@ -114,6 +120,6 @@ pub(super) fn planned_date_notices(context: &CaseContext) -> Vec<NoticeText> {
 
 /// Builds the part of a notice's id that says what it is about. It includes the work's date, so that rescheduled work
 /// gets new notices.
-fn dated_subject(case: &Case, topic: &str) -> String {
+fn notice_subject_with_work_date(case: &Case, topic: &str) -> String {
     format!("planned-{}/{topic}", case.schedule.date.map_or(0, |date| date.begins.as_second()))
 }

@@ -16,7 +16,7 @@ use crate::inventory::{self, PartsMismatch};
 use crate::part_health;
 use crate::turn::CaseContext;
 
-pub(super) fn run_confirming(context: &mut CaseContext) -> Result<Phase, Wait> {
+pub(super) fn run_confirming_phase(context: &mut CaseContext) -> Result<Phase, Wait> {
     // A case can return to this phase after a disk was repaired on the running node. It then still holds noout, so it
     // must notice if the node dies.
     if !context.case.owed.is_settled()
@@ -28,7 +28,7 @@ pub(super) fn run_confirming(context: &mut CaseContext) -> Result<Phase, Wait> {
     inventory::record_parts_baseline(context);
     match confirm_or_dismiss_alarm(context)? {
         Some(phase) => Ok(phase),
-        None => Err(unconfirmed_wait(context)?),
+        None => Err(unconfirmed_alarm_wait(context)?),
     }
 }
 
@@ -50,7 +50,7 @@ pub(super) fn dismiss_false_alarm(context: &mut CaseContext) -> Result<Option<Ph
     for key in &context.case.faults {
         let policy = context.view.fault_policy(&context.case, key)?;
         if let Some(fault) = context.view.find_fault(key)? {
-            match fault.quiet_since() {
+            match fault.last_alert_ended_at() {
                 Some(since) if age_at(now, since) >= policy.confirm.clears_after.0 => {}
                 _ => return Ok(None),
             }
@@ -92,7 +92,7 @@ fn has_inventory_check(context: &CaseContext) -> Result<bool, Wait> {
     Ok(context.view.case_policy(&context.case)?.prove.checks.contains(&ProofCheck::Inventory))
 }
 
-fn unconfirmed_wait(context: &CaseContext) -> Result<Wait, Wait> {
+fn unconfirmed_alarm_wait(context: &CaseContext) -> Result<Wait, Wait> {
     let policy = context.view.case_policy(&context.case)?;
     let mut episodes = 0;
     for key in &context.case.faults {

@@ -12,13 +12,14 @@ use super::presence::detect_node_death;
 use super::second_failure;
 use crate::cluster_needs::{obstacle_to_power_off, served_storage};
 use crate::effects::{
-    check_down_guests_reported, check_ha_guests_still_fit, evacuate_guests, fail_over_mgr, hold_maintenance,
-    hold_noout, hold_silence, migrate_canary_and_make_room, record_guest_homes, track_migrations, warn_on_work_order,
+    check_ha_guests_still_fit, evacuate_guests, fail_over_mgr, hold_noout, hold_silence, keep_node_in_ha_maintenance,
+    migrate_canary_and_make_room, record_guest_homes, track_migrations, wait_until_down_guests_reported,
+    warn_on_work_order,
 };
 use crate::emptiness;
 use crate::turn::CaseContext;
 
-pub(super) fn run_draining(context: &mut CaseContext) -> Result<Phase, Wait> {
+pub(super) fn run_draining_phase(context: &mut CaseContext) -> Result<Phase, Wait> {
     let next = advance_drain(context);
     // A guest outside the approved plan needs a new verdict and a new approval. The flags stay set meanwhile.
     if let Err(Wait::OutsideApproval { guest }) = &next {
@@ -60,7 +61,7 @@ fn advance_drain(context: &mut CaseContext) -> Result<Phase, Wait> {
     }
     context.ensure_not_observe_only()?;
     if matches!(&context.case.phase, Phase::Draining { clearance, .. } if !clearance.plan().in_place.is_empty()) {
-        return hand_over_in_place(context);
+        return hand_over_disks_without_drain(context);
     }
     record_guest_homes(context)?;
     track_migrations(context)?;
@@ -68,22 +69,22 @@ fn advance_drain(context: &mut CaseContext) -> Result<Phase, Wait> {
         let stopping = clearance.plan().stops.keys().copied().collect();
         served_storage::check_drain_keeps_storages(&context.case.node, &stopping, context.view)?;
     }
-    if has_early_moves(context) {
+    if has_moves_before_setting_flags(context) {
         start_drain_timer(context);
     }
     migrate_canary_and_make_room(context)?;
     check_ha_guests_still_fit(context)?;
     fail_over_mgr(context)?;
-    hold_maintenance(context)?;
+    keep_node_in_ha_maintenance(context)?;
     hold_noout(context)?;
     start_drain_timer(context);
     evacuate_guests(context)?;
     if let Some(wait) = obstacle_to_power_off(&context.case.node, context.view)? {
         return Err(wait);
     }
-    check_down_guests_reported(context)?;
-    let second = emptiness::observe_empty(&context.case.node, context.view)?;
-    let first = confirm_first_empty_read(context, &second)?;
+    wait_until_down_guests_reported(context)?;
+    let second = emptiness::confirm_node_is_empty(&context.case.node, context.view)?;
+    let first = wait_until_node_stays_empty(context, &second)?;
     let emptied = first.at;
     let proof =
         DrainedProof::from_observations(first, second).ok_or(Wait::EmptyNotConfirmed { since: context.view.now })?;
@@ -108,7 +109,7 @@ fn advance_drain(context: &mut CaseContext) -> Result<Phase, Wait> {
 }
 
 /// Whether some guests move before any flag is set: the trial guest (canary), or guests that make room.
-fn has_early_moves(context: &CaseContext) -> bool {
+fn has_moves_before_setting_flags(context: &CaseContext) -> bool {
     let Phase::Draining { clearance, .. } = &context.case.phase else { return false };
     let plan = clearance.plan();
     plan.canary.is_some() || plan.moves.iter().any(|m| m.from.is_some())
@@ -125,7 +126,7 @@ fn start_drain_timer(context: &mut CaseContext) {
 }
 
 /// Hands disks over without moving guests: sets noout, and asks Ceph once more whether their OSDs may stop.
-fn hand_over_in_place(context: &mut CaseContext) -> Result<Phase, Wait> {
+fn hand_over_disks_without_drain(context: &mut CaseContext) -> Result<Phase, Wait> {
     hold_noout(context)?;
     let node = context.case.node.clone();
     let Phase::Draining { clearance, .. } = &context.case.phase else { return Err(Wait::Technician) };
@@ -143,7 +144,10 @@ fn hand_over_in_place(context: &mut CaseContext) -> Result<Phase, Wait> {
 /// Returns the first observation of the empty node, once enough time has passed since then. If there is no first
 /// observation yet, `current` is recorded as the first. It is stored in the case, so even a process that restarts every
 /// few seconds makes progress.
-fn confirm_first_empty_read(context: &mut CaseContext, current: &EmptyObservation) -> Result<EmptyObservation, Wait> {
+fn wait_until_node_stays_empty(
+    context: &mut CaseContext,
+    current: &EmptyObservation,
+) -> Result<EmptyObservation, Wait> {
     let apart = context.view.rules.limits.empty_apart.0;
     let Phase::Draining { empty, .. } = &mut context.case.phase else { return Ok(current.clone()) };
     match empty {

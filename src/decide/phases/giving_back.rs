@@ -14,17 +14,17 @@ use pitlane_model::wait::Wait;
 use super::presence;
 use super::proving::return_to_technician;
 use crate::effects::{
-    abandon_locate_leds, check_ha_failback, close_work_order, release_maintenance, release_noout, release_silence,
-    return_guests, switch_off_locate_leds, wait_for_ha_storages,
+    close_work_order, ensure_ha_failback_is_compatible, release_maintenance, release_noout, release_silence,
+    return_guests, switch_off_locate_leds, try_abandon_locate_leds, wait_for_ha_storages,
 };
 use crate::emptiness;
 use crate::turn::CaseContext;
 
-pub(super) fn run_giving_back(context: &mut CaseContext) -> Result<Phase, Wait> {
+pub(super) fn run_giving_back_phase(context: &mut CaseContext) -> Result<Phase, Wait> {
     if context.case.owed.is_settled() {
         return close_case(context);
     }
-    if let Some(phase) = stop_return_on_relapse(context)? {
+    if let Some(phase) = stop_return_if_fault_recurs(context)? {
         return Ok(phase);
     }
     let Phase::GivingBack { why, .. } = &context.case.phase else { return Err(Wait::Technician) };
@@ -35,7 +35,7 @@ pub(super) fn run_giving_back(context: &mut CaseContext) -> Result<Phase, Wait> 
     let silence = release_silence(context);
     if let CaseEnding::Retired { .. } = why {
         give_up_returns_to_node(context);
-        abandon_locate_leds(context, "its node is retired");
+        try_abandon_locate_leds(context, "its node is retired");
         release_noout(context)?;
     } else {
         if context.case.owed.noout.is_some() {
@@ -46,7 +46,7 @@ pub(super) fn run_giving_back(context: &mut CaseContext) -> Result<Phase, Wait> 
             release_noout(context)?;
         }
         presence::check_node_back(context)?;
-        check_ha_failback(context)?;
+        ensure_ha_failback_is_compatible(context)?;
         wait_for_ha_storages(context)?;
     }
     release_maintenance(context)?;
@@ -59,7 +59,7 @@ pub(super) fn run_giving_back(context: &mut CaseContext) -> Result<Phase, Wait> 
 
 /// Stops the return if the node's fault fires again. If nothing has been released yet, the node goes straight back to
 /// the technician; otherwise it needs a new verdict and a new drain.
-fn stop_return_on_relapse(context: &mut CaseContext) -> Result<Option<Phase>, Wait> {
+fn stop_return_if_fault_recurs(context: &mut CaseContext) -> Result<Option<Phase>, Wait> {
     let Phase::GivingBack { why: CaseEnding::Returned | CaseEnding::RepairedInPlace, handover: Some(_), .. } =
         &context.case.phase
     else {
@@ -132,7 +132,7 @@ fn wait_for_clean_ceph(context: &mut CaseContext) -> Result<(), Wait> {
         context.view.ensure_pgs_clean_for_node(&context.case.node)
     })();
     let Phase::GivingBack { clean_since, .. } = &mut context.case.phase else { return Ok(()) };
-    match (checked, clean_since.filter(|since| context.view.is_watched_since(*since))) {
+    match (checked, clean_since.filter(|since| context.view.is_cluster_watched_continuously_since(*since))) {
         (Err(wait), _) => {
             *clean_since = None;
             Err(wait)
@@ -178,7 +178,7 @@ fn close_case(context: &mut CaseContext) -> Result<Phase, Wait> {
     context.record_event(JournalEvent::Closed {
         ending: ending.clone(),
         took,
-        stay: context.case.owed.count_staying_guests(),
+        stay: context.case.owed.count_guests_not_returning_home(),
     });
     Ok(Phase::Closed { at: context.view.now, ending, paid })
 }

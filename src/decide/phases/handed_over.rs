@@ -17,8 +17,8 @@ use super::presence::{self, detect_node_death};
 use super::second_failure;
 use crate::cluster_needs::obstacle_to_power_off;
 use crate::effects::{
-    comment_cancellation, hold_flags, hold_silence, light_locate_leds, open_work_order, release_noout, release_silence,
-    warn_on_work_order, work_order_status,
+    hold_silence, keep_flags_set_after_handover, light_locate_leds, note_cancellation_on_work_order, open_work_order,
+    release_noout, release_silence, warn_on_work_order, work_order_status,
 };
 use crate::emptiness;
 use crate::in_place::find_disks_to_service;
@@ -26,7 +26,7 @@ use crate::plan::needs_ha_maintenance;
 use crate::turn::CaseContext;
 use crate::view::DecisionView;
 
-pub(super) fn run_handed_over(context: &mut CaseContext) -> Result<Phase, Wait> {
+pub(super) fn run_handed_over_phase(context: &mut CaseContext) -> Result<Phase, Wait> {
     let in_place = matches!(&context.case.phase, Phase::HandedOver { handover: Handover::InPlace { .. }, .. });
     let halfway = matches!(&context.case.phase, Phase::HandedOver { handover: Handover::Halfway, .. });
     // During a service in place, or after an unfinished drain, the node still has guests. If it dies, they are
@@ -50,14 +50,14 @@ pub(super) fn run_handed_over(context: &mut CaseContext) -> Result<Phase, Wait> 
     let flags_held = match context.case.heal {
         true => release_noout(context),
         false if membership.is_err() => membership,
-        false if drained || in_place || halfway || on_again => hold_flags(context),
+        false if drained || in_place || halfway || on_again => keep_flags_set_after_handover(context),
         false => Ok(()),
     };
     // A work order error is reported later: `pitlane done` must work even while the ticket system is down.
     let work_order_result = match halfway {
         // The work is cancelled, so the work order is not reopened.
-        true => comment_cancellation(context),
-        false => open_work_order(context).and_then(|()| comment_cancellation(context)),
+        true => note_cancellation_on_work_order(context),
+        false => open_work_order(context).and_then(|()| note_cancellation_on_work_order(context)),
     };
     let led_result = light_locate_leds(context);
     // Only a drained node is silenced. Alerts of a node that died or keeps running must reach people.
@@ -65,7 +65,7 @@ pub(super) fn run_handed_over(context: &mut CaseContext) -> Result<Phase, Wait> 
         true => hold_silence(context),
         false => drop(release_silence(context)),
     }
-    let claim = match obtain_done_claim(context) {
+    let claim = match read_technician_done_report(context) {
         // Report dangers only until the technician says "done". After that, a second failure must not keep the repaired
         // node from returning.
         Err(wait) => {
@@ -92,7 +92,7 @@ pub(super) fn run_handed_over(context: &mut CaseContext) -> Result<Phase, Wait> 
                 (Some(parts), Wait::Technician) if in_place => {
                     Wait::DisksWithTechnician { osds: parts.osds.iter().copied().collect() }
                 }
-                (_, wait) => wait_or_led_error(wait, led_result),
+                (_, wait) => choose_wait_or_led_error(wait, led_result),
             });
         }
         Ok(claim) => claim,
@@ -126,7 +126,7 @@ fn add_newly_failed_disks(context: &mut CaseContext) {
 }
 
 /// Reports that the LED could not be lit, but only if the case otherwise just waits for the technician.
-fn wait_or_led_error(wait: Wait, led_result: Result<(), Wait>) -> Wait {
+fn choose_wait_or_led_error(wait: Wait, led_result: Result<(), Wait>) -> Wait {
     match led_result {
         Err(Wait::CannotSee { why, .. }) if why.is_first_read_pending() => wait,
         Err(led_result)
@@ -150,7 +150,7 @@ pub(crate) fn unexpected_guests_wait(context: &CaseContext) -> Result<Option<Wai
 }
 
 /// The technician's claim that the work is done, from a request or from the ticket system.
-fn obtain_done_claim(context: &mut CaseContext) -> Result<DoneClaim, Wait> {
+fn read_technician_done_report(context: &mut CaseContext) -> Result<DoneClaim, Wait> {
     let now = context.view.now;
     let ticket_status = work_order_status(context);
     let Phase::HandedOver { claim, cancelled, .. } = &mut context.case.phase else {
@@ -184,7 +184,7 @@ fn obtain_done_claim(context: &mut CaseContext) -> Result<DoneClaim, Wait> {
 ///
 /// # Errors
 /// Why it must not be switched off.
-pub(crate) fn check_safe_to_power_off(case: &Case, view: &DecisionView) -> Result<Time, Wait> {
+pub(crate) fn confirm_safe_to_power_off_now(case: &Case, view: &DecisionView) -> Result<Time, Wait> {
     if let Phase::HandedOver { handover: Handover::InPlace { .. }, .. } = &case.phase {
         return Err(Wait::ServedInPlace { node: case.node.clone() });
     }
@@ -192,7 +192,7 @@ pub(crate) fn check_safe_to_power_off(case: &Case, view: &DecisionView) -> Resul
         return Err(Wait::HandsOffPending);
     }
     presence::check_is_member(&case.node, view)?;
-    emptiness::observe_empty(&case.node, view)?;
+    emptiness::confirm_node_is_empty(&case.node, view)?;
     if let Some(wait) = second_failure::find_second_failure(case, view)? {
         return Err(wait);
     }
@@ -223,7 +223,7 @@ pub(crate) fn check_safe_to_power_off(case: &Case, view: &DecisionView) -> Resul
 
 /// Checks whether the serviced disks may be pulled at this moment. The result is never stored, and is valid for 15
 /// seconds. `None` if no disk is being serviced.
-pub(crate) fn check_safe_to_pull(case: &Case, view: &DecisionView) -> Option<Result<Time, Wait>> {
+pub(crate) fn confirm_disks_safe_to_pull_now(case: &Case, view: &DecisionView) -> Option<Result<Time, Wait>> {
     let (osds, claim, cancelled) = match &case.phase {
         Phase::HandedOver { handover: Handover::InPlace { osds, .. }, claim, cancelled, .. } => {
             (osds, claim, cancelled)
@@ -235,10 +235,10 @@ pub(crate) fn check_safe_to_pull(case: &Case, view: &DecisionView) -> Option<Res
     if claim.is_some() || cancelled.is_some() {
         return Some(Err(Wait::HandsOffPending));
     }
-    Some(check_osds_may_stop(case, osds, view))
+    Some(confirm_osds_may_stop_now(case, osds, view))
 }
 
-fn check_osds_may_stop(case: &Case, osds: &BTreeSet<OsdId>, view: &DecisionView) -> Result<Time, Wait> {
+fn confirm_osds_may_stop_now(case: &Case, osds: &BTreeSet<OsdId>, view: &DecisionView) -> Result<Time, Wait> {
     let host = view.crush_host(&case.node)?.ok_or_else(|| Wait::HostUnknown { node: case.node.clone() })?;
     if !case.heal && !view.ceph_status()?.has_noout(host) {
         return Err(Wait::NooutPending { host: host.clone() });
@@ -264,18 +264,22 @@ mod tests {
     fn an_led_error_is_shown_only_while_waiting_for_the_technician() {
         let fails = || Wait::StepFails { effect: "locate-on/the chassis".into(), error: "no".into() };
         let unseen = Wait::CannotSee { source: ReadingSource::Bmc, why: UnseenReason::NotAsked };
-        assert_eq!(wait_or_led_error(Wait::Technician, Err(fails())), fails());
+        assert_eq!(choose_wait_or_led_error(Wait::Technician, Err(fails())), fails());
         assert_eq!(
-            wait_or_led_error(Wait::HandsOffPending, Err(fails())),
+            choose_wait_or_led_error(Wait::HandsOffPending, Err(fails())),
             Wait::HandsOffPending,
             "somebody may have a hand in it"
         );
-        assert_eq!(wait_or_led_error(Wait::Technician, Err(unseen)), Wait::Technician, "the next look will look there");
         assert_eq!(
-            wait_or_led_error(Wait::Technician, Err(Wait::ObserveOnly)),
+            choose_wait_or_led_error(Wait::Technician, Err(unseen)),
+            Wait::Technician,
+            "the next look will look there"
+        );
+        assert_eq!(
+            choose_wait_or_led_error(Wait::Technician, Err(Wait::ObserveOnly)),
             Wait::Technician,
             "nobody wanted it lit"
         );
-        assert_eq!(wait_or_led_error(Wait::Technician, Ok(())), Wait::Technician);
+        assert_eq!(choose_wait_or_led_error(Wait::Technician, Ok(())), Wait::Technician);
     }
 }

@@ -31,18 +31,18 @@ pub(super) fn run_phase(context: &mut CaseContext) -> Result<Phase, Wait> {
         return crate::rounds::working::run_helper_work(context, work);
     }
     match &context.case.phase {
-        Phase::Confirming { .. } => confirming::run_confirming(context),
-        Phase::Preparing { .. } => preparing::run_preparing(context),
-        Phase::Draining { .. } => draining::run_draining(context),
-        Phase::HandedOver { .. } => handed_over::run_handed_over(context),
-        Phase::Proving { .. } => proving::run_proving(context),
-        Phase::GivingBack { .. } => giving_back::run_giving_back(context),
-        Phase::Stranded { .. } => stranded::run_stranded(context),
+        Phase::Confirming { .. } => confirming::run_confirming_phase(context),
+        Phase::Preparing { .. } => preparing::run_preparing_phase(context),
+        Phase::Draining { .. } => draining::run_draining_phase(context),
+        Phase::HandedOver { .. } => handed_over::run_handed_over_phase(context),
+        Phase::Proving { .. } => proving::run_proving_phase(context),
+        Phase::GivingBack { .. } => giving_back::run_giving_back_phase(context),
+        Phase::Stranded { .. } => stranded::run_stranded_phase(context),
         closed @ Phase::Closed { .. } => Ok(closed.clone()),
     }
 }
 
-pub(super) use handed_over::{check_safe_to_power_off, check_safe_to_pull};
+pub(super) use handed_over::{confirm_disks_safe_to_pull_now, confirm_safe_to_power_off_now};
 pub(super) use proving::{proof_check_results, reset_soak_timer};
 
 #[cfg(test)]

@@ -34,7 +34,7 @@ use crate::time_box;
 use crate::turn::CaseContext;
 use crate::view::DecisionView;
 
-pub(super) fn run_preparing(context: &mut CaseContext) -> Result<Phase, Wait> {
+pub(super) fn run_preparing_phase(context: &mut CaseContext) -> Result<Phase, Wait> {
     if matches!(context.case.origin, CaseOrigin::Alarm { .. })
         && context.case.owed.is_settled()
         && let Ok(Some(phase)) = dismiss_false_alarm(context)
@@ -47,24 +47,24 @@ pub(super) fn run_preparing(context: &mut CaseContext) -> Result<Phase, Wait> {
     {
         return Ok(died);
     }
-    schedule::check_date_not_missed(context)?;
+    schedule::escalate_faults_and_ensure_date_holds(context)?;
     // A case with a scheduled date is planned even while it may not start, because its letters need the plan.
     context.held_back.clone().filter(|_| context.case.schedule.date.is_none()).map_or(Ok(()), Err)?;
     restart_guests_on_home_node(context)?;
     inventory::record_parts_baseline(context);
     check_not_in_storm(&context.case, context.view)?;
-    queue::check_queue_position(context)?;
+    queue::ensure_not_held_in_queue(context)?;
     let policy = context.view.case_policy(&context.case)?;
     let (verdict, plan) = match context.case.in_place {
-        Some(_) => prepare_in_place(context)?,
+        Some(_) => prepare_in_place_disk_repair(context)?,
         None => {
             let (verdict, planned) =
                 verdict_and_plan(&context.case.node, Some(&context.case), policy, &context.view_with_new_moves());
             let plan = planned.as_ref().ok().map(|planned| planned.plan.clone());
             context.verdict_with_plan = Some((verdict.clone(), plan));
-            request_reads_to_make_room(context, &planned)?;
+            request_details_of_displaceable_guests(context, &planned)?;
             if !verdict.is_clear() && !may_approve_early(context, policy, &verdict) {
-                schedule::tolerate_early_refusal(
+                schedule::tolerate_refusal_before_scheduled_date(
                     Wait::Verdict { reasons: verdict.blocking_reasons() },
                     &planned,
                     context,
@@ -143,7 +143,10 @@ fn may_approve_early(context: &CaseContext, policy: &Policy, verdict: &Verdict) 
 
 /// If a guest has no target, moving other guests might make room for it. Requests the details of those guests for the
 /// next turn.
-fn request_reads_to_make_room(context: &mut CaseContext, planned: &Result<PlanWithProblems, Wait>) -> Result<(), Wait> {
+fn request_details_of_displaceable_guests(
+    context: &mut CaseContext,
+    planned: &Result<PlanWithProblems, Wait>,
+) -> Result<(), Wait> {
     let (Ok(planned), Phase::Preparing { room, .. }) = (planned, &mut context.case.phase) else { return Ok(()) };
     let before = room.len();
     room.extend(planned.guests_to_read.iter().copied());
@@ -155,7 +158,7 @@ fn request_reads_to_make_room(context: &mut CaseContext, planned: &Result<PlanWi
 
 /// The verdict and plan for a service in place. The disks are stored in the case, so that the next turn asks Ceph about
 /// exactly these.
-fn prepare_in_place(context: &mut CaseContext) -> Result<(Verdict, Plan), Wait> {
+fn prepare_in_place_disk_repair(context: &mut CaseContext) -> Result<(Verdict, Plan), Wait> {
     let (verdict, planned) = verdict_for_disk_service(&context.case, context.view);
     context.verdict_with_plan = Some((verdict.clone(), planned.as_ref().ok().map(|(plan, _)| plan.clone())));
     if let Ok((_, disks)) = &planned {
@@ -260,7 +263,7 @@ fn begin_drain(
     if let Some(first) = context.starting_node.clone() {
         return Err(Wait::OtherDrainFirst { first });
     }
-    inventory::wait_for_first_reading(context)?;
+    inventory::wait_for_first_parts_reading(context)?;
     inventory::journal_parts_baseline(context);
     record_expected_osds(context)?;
     super::storages_back::record_active_storages(context)?;

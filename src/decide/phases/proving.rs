@@ -11,12 +11,12 @@ use pitlane_model::journal::JournalEvent;
 use pitlane_model::rules::{AlarmsSetup, ProofCheck};
 use pitlane_model::seen::{PortError, UnseenReason};
 use pitlane_model::state::ProofCheckStatus;
-use pitlane_model::text::words::{format_list, format_osds_with_verb};
+use pitlane_model::text::words::{format_list, format_osds_with_is_or_are};
 use pitlane_model::time::{Time, age_at, time_after};
 use pitlane_model::wait::Wait;
 
 use super::presence::{self, detect_node_death};
-use crate::effects::{hold_flags, is_ticket_open_again, release_noout, release_silence};
+use crate::effects::{is_ticket_open_again, keep_flags_set_after_handover, release_noout, release_silence};
 use crate::in_place;
 use crate::inventory::{self, PartsMismatch};
 use crate::part_health;
@@ -31,7 +31,7 @@ const MAX_ALARM_AFTER_REPAIR: Duration = Duration::from_secs(3600);
 /// The services that a node needs to work as a cluster member.
 const REQUIRED_SERVICES: [&str; 5] = ["corosync", "pve-cluster", "pvedaemon", "pveproxy", "pvestatd"];
 
-pub(super) fn run_proving(context: &mut CaseContext) -> Result<Phase, Wait> {
+pub(super) fn run_proving_phase(context: &mut CaseContext) -> Result<Phase, Wait> {
     let next = advance_proof(context);
     if let Err(wait) = &next
         && !matches!(wait, Wait::Soaking { .. })
@@ -67,7 +67,7 @@ fn advance_proof(context: &mut CaseContext) -> Result<Phase, Wait> {
         presence::check_still_member(context)?;
         return Err(Wait::NodeNotBack);
     }
-    match hold_flags(context) {
+    match keep_flags_set_after_handover(context) {
         // In `observe` mode pitlane sets no flags, but still releases those that it has set.
         Ok(()) | Err(Wait::ObserveOnly) => {}
         Err(wait) => return Err(wait),
@@ -76,9 +76,10 @@ fn advance_proof(context: &mut CaseContext) -> Result<Phase, Wait> {
     let Phase::Proving { cancelled, good_since, .. } = &context.case.phase else {
         return Err(Wait::NodeNotBack);
     };
-    let (cancelled, good_since) = (cancelled.clone(), good_since.filter(|since| context.view.is_watched_since(*since)));
+    let (cancelled, good_since) =
+        (cancelled.clone(), good_since.filter(|since| context.view.is_cluster_watched_continuously_since(*since)));
     if policy.prove.checks.contains(&ProofCheck::Inventory) {
-        inventory::journal_replacements(context);
+        inventory::journal_replaced_parts(context);
     }
     for check in &policy.prove.checks {
         let about_the_part = matches!(check, ProofCheck::AlertsClear | ProofCheck::SensorsOk);
@@ -119,7 +120,7 @@ fn journal_replaced_osds(context: &mut CaseContext) {
     let Phase::Proving { handover: Handover::InPlace { osds, beside }, .. } = &context.case.phase else {
         return journal_replaced_host_osds(context);
     };
-    let Ok(new) = in_place::check_osds_back(&context.case, osds, beside, context.view) else { return };
+    let Ok(new) = in_place::ensure_osds_back_and_list_new(&context.case, osds, beside, context.view) else { return };
     let Ok(ceph) = context.view.ceph_status() else { return };
     let gone: Vec<_> = osds.iter().filter(|id| !ceph.osds.contains_key(id)).copied().collect();
     if !new.is_empty() && !gone.is_empty() {
@@ -359,7 +360,7 @@ fn check_osd_count(context: &CaseContext) -> Result<(), ProofFailure> {
     let gone: Vec<&OsdId> = parts.osds.difference(&now).collect();
     Err(ProofFailure::NotYet(format!(
         "{} gone from {}, and no other came in place",
-        format_osds_with_verb(&gone),
+        format_osds_with_is_or_are(&gone),
         context.case.node
     )))
 }
@@ -370,19 +371,19 @@ fn check_host_osds_up(context: &CaseContext) -> Result<(), ProofFailure> {
         // the operator.
         let none = BTreeSet::new();
         let beside = if cancelled.is_some() { &none } else { beside };
-        return in_place::check_osds_back(&context.case, osds, beside, context.view).map(|_| ()).map_err(|wait| {
-            match wait {
+        return in_place::ensure_osds_back_and_list_new(&context.case, osds, beside, context.view).map(|_| ()).map_err(
+            |wait| match wait {
                 unknown @ (Wait::CannotSee { .. } | Wait::CephNoQuorum { .. }) => ProofFailure::Unseen(unknown),
                 wait => ProofFailure::NotYet(wait.to_string()),
-            }
-        });
+            },
+        );
     }
     check_osd_count(context)?;
     let down = context.view.missing_osds(&context.case)?;
     if down.is_empty() {
         Ok(())
     } else {
-        Err(ProofFailure::NotYet(format!("{} not up and in", format_osds_with_verb(&down))))
+        Err(ProofFailure::NotYet(format!("{} not up and in", format_osds_with_is_or_are(&down))))
     }
 }
 
@@ -398,7 +399,7 @@ mod tests {
 
     /// Whose clock the time check blames. `node_ahead_secs` is the node's lead over pitlane's clock. `own_jump_secs` is
     /// how far pitlane's clock was changed since it last agreed with a member.
-    fn blamed_clock(node_ahead_secs: i64, own_jump_secs: i64) -> &'static str {
+    fn clock_blamed_by_time_check(node_ahead_secs: i64, own_jump_secs: i64) -> &'static str {
         let (rules, state, mut observed) = (test_rules(), StoredState::default(), observed_cluster());
         let detail = NodeDetail { clock_ahead: node_ahead_secs, ..node_detail_with_tasks(Vec::new()) };
         observed.pve.nodes.insert("pve2".into(), Seen::known(detail, secs_after_noon(NOW)));
@@ -419,9 +420,15 @@ mod tests {
     fn a_clock_that_differs_is_the_nodes_unless_ours_was_set_by_more_than_is_allowed() {
         let most = CLOCK_OFF_MAX_SECS;
         for off in [0, most, -most, most + 1] {
-            assert_eq!(blamed_clock(most, off), "nobody's");
+            assert_eq!(clock_blamed_by_time_check(most, off), "nobody's");
         }
-        assert_eq!((blamed_clock(most + 1, most), blamed_clock(-most - 1, -most)), ("the node's", "the node's"));
-        assert_eq!((blamed_clock(most + 1, most + 1), blamed_clock(-most - 1, -most - 1)), ("ours", "ours"));
+        assert_eq!(
+            (clock_blamed_by_time_check(most + 1, most), clock_blamed_by_time_check(-most - 1, -most)),
+            ("the node's", "the node's")
+        );
+        assert_eq!(
+            (clock_blamed_by_time_check(most + 1, most + 1), clock_blamed_by_time_check(-most - 1, -most - 1)),
+            ("ours", "ours")
+        );
     }
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use pitlane_model::case::Case;
 use pitlane_model::ids::OsdId;
 use pitlane_model::observed::Osd;
-use pitlane_model::text::words::{format_list, format_osds_with_verb};
+use pitlane_model::text::words::{format_list, format_osds_with_is_or_are};
 use pitlane_model::wait::{FailedNodes, Wait};
 
 use crate::cluster_needs::spare_nodes::is_off_on_purpose;
@@ -37,9 +37,10 @@ pub(crate) fn find_second_failure(case: &Case, view: &DecisionView) -> Result<Op
         let ceph = view.ceph_status()?;
         let host = ceph.hosts.get(&case.node);
         let worked_on: BTreeSet<_> =
-            held_nodes.iter().copied().chain([&case.node]).flat_map(|node| ceph.buckets_of_node(node)).collect();
+            held_nodes.iter().copied().chain([&case.node]).flat_map(|node| ceph.crush_buckets_of_node(node)).collect();
         // In a service in place only the serviced disks may be down; the rest of the host keeps running.
-        let served = case.in_place.as_ref().filter(|_| in_place::is_in_place_under_way(case)).map(|parts| &parts.osds);
+        let served =
+            case.in_place.as_ref().filter(|_| in_place::is_in_place_repair_under_way(case)).map(|parts| &parts.osds);
         let expected = |id: &OsdId, osd: &Osd| match served {
             Some(osds) if Some(&osd.host) == host => osds.contains(id),
             _ => worked_on.contains(&osd.host),
@@ -51,10 +52,10 @@ pub(crate) fn find_second_failure(case: &Case, view: &DecisionView) -> Result<Op
         if !down.is_empty() {
             let hosts: BTreeSet<_> = down.iter().map(|(_, osd)| &osd.host).collect();
             let osds: Vec<_> = down.iter().map(|(id, _)| *id).collect();
-            let theirs = ceph.node_buckets().filter(|(_, host)| hosts.contains(host));
+            let theirs = ceph.nodes_with_crush_buckets().filter(|(_, host)| hosts.contains(host));
             let nodes = theirs.map(|(node, _)| node.clone()).collect();
             return Ok(Some(Wait::SecondFailure {
-                what: format!("{} down on {}", format_osds_with_verb(&osds), format_list(&hosts)),
+                what: format!("{} down on {}", format_osds_with_is_or_are(&osds), format_list(&hosts)),
                 of: Some(FailedNodes { nodes, offline: false }),
             }));
         }

@@ -10,7 +10,7 @@ use crate::effects::{open_work_order, release_noout, release_silence};
 use crate::emptiness;
 use crate::turn::CaseContext;
 
-pub(super) fn run_stranded(context: &mut CaseContext) -> Result<Phase, Wait> {
+pub(super) fn run_stranded_phase(context: &mut CaseContext) -> Result<Phase, Wait> {
     let node = context.case.node.clone();
     let cluster = context.view.cluster()?;
     let order = open_work_order(context);

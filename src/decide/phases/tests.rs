@@ -24,7 +24,7 @@ fn observed_dead_node() -> Observed {
 }
 
 /// The outcome of the confirming phase for a case that does or does not hold noout.
-fn confirming_outcome(observed: &Observed, holds_noout: bool) -> &'static str {
+fn outcome_of_confirming_phase(observed: &Observed, holds_noout: bool) -> &'static str {
     let (state, rules) = (StoredState::default(), test_rules());
     let view = DecisionView::new(&state, observed, &rules);
     let mut case = case_in_phase(Phase::Confirming { since: secs_after_noon(0) });
@@ -37,7 +37,7 @@ fn confirming_outcome(observed: &Observed, holds_noout: bool) -> &'static str {
         unsure: false,
     };
     case.owed.noout = holds_noout.then(|| ("pve2".into(), debt));
-    match confirming::run_confirming(&mut CaseContext::new(&view, case)) {
+    match confirming::run_confirming_phase(&mut CaseContext::new(&view, case)) {
         Ok(Phase::Stranded { .. }) => "stranded",
         Ok(_) => "goes on",
         Err(_) => "waits",
@@ -46,9 +46,9 @@ fn confirming_outcome(observed: &Observed, holds_noout: bool) -> &'static str {
 
 #[test]
 fn a_dying_node_strands_a_confirming_case_only_if_it_holds_something() {
-    assert_eq!(confirming_outcome(&observed_dead_node(), true), "stranded");
-    assert_eq!(confirming_outcome(&observed_dead_node(), false), "waits", "nothing of it is ours yet");
-    assert_eq!(confirming_outcome(&observed_cluster(), true), "waits");
+    assert_eq!(outcome_of_confirming_phase(&observed_dead_node(), true), "stranded");
+    assert_eq!(outcome_of_confirming_phase(&observed_dead_node(), false), "waits", "nothing of it is ours yet");
+    assert_eq!(outcome_of_confirming_phase(&observed_cluster(), true), "waits");
 }
 
 /// The fault fires again while one guest is home, one is returning, one is away and one was given up.
@@ -96,7 +96,7 @@ fn a_stopped_return_records_every_guests_location() {
         case.owed.guests.insert(GuestId(id), debt);
     }
     let mut context = CaseContext::new(&view, case);
-    assert!(matches!(giving_back::run_giving_back(&mut context), Ok(Phase::Preparing { .. })));
+    assert!(matches!(giving_back::run_giving_back_phase(&mut context), Ok(Phase::Preparing { .. })));
     let now: Vec<_> = context.case.owed.guests.into_values().map(|debt| debt.at).collect();
     assert_eq!(now, [GuestLocation::OnNode, coming(5), away, stays]);
 }

@@ -3,7 +3,7 @@
 
 use super::{GuestNeeds, NodeOffer, UnmetRequirement};
 
-pub(super) fn check_bridges(guest: &GuestNeeds, node: &NodeOffer) -> Option<UnmetRequirement> {
+pub(super) fn find_missing_bridge(guest: &GuestNeeds, node: &NodeOffer) -> Option<UnmetRequirement> {
     let offered = &node.machine?.bridges;
     let bridge = guest.bridges.iter().find(|bridge| !offered.is_empty() && !offered.contains(**bridge))?;
     let remedy = format!("create {bridge} on {}, or connect guest {} to another bridge", node.name, guest.id);

@@ -1,7 +1,7 @@
 //! Checks that the node has every feature of the guest's named processor model. QEMU refuses to start the guest
 //! otherwise, live or cold.
 
-use super::host_processor::{describe_cpu_features, missing_visible_flags, sees_host_processor};
+use super::host_processor::{describe_cpu_features, is_host_cpu_passed_through, missing_visible_flags};
 use super::{GuestNeeds, NodeOffer, UnmetRequirement};
 
 // Each of the next four constants is one of Proxmox's generic CPU levels. It lists the flags that the level adds to the
@@ -39,7 +39,7 @@ const VENDOR_MODELS: [(&str, usize); 18] = [
     ("EPYC", 3),
 ];
 
-pub(super) fn check_cpu_model(guest: &GuestNeeds, node: &NodeOffer) -> Option<UnmetRequirement> {
+pub(super) fn find_cpu_model_mismatch(guest: &GuestNeeds, node: &NodeOffer) -> Option<UnmetRequirement> {
     let (offered, model) = (node.known_processor()?, guest.requirements.cpu.as_deref().unwrap_or("kvm64"));
     let source = guest.source_machine.filter(|source| !source.flags.is_empty());
     let generic = GENERIC_MODELS.iter().find(|(name, _)| *name == model);
@@ -59,7 +59,7 @@ pub(super) fn check_cpu_model(guest: &GuestNeeds, node: &NodeOffer) -> Option<Un
     }
     // Only QEMU knows the full feature list of a vendor or custom model, but it is a subset of what the guest's current
     // node has.
-    let source = source.filter(|_| generic.is_none() && !sees_host_processor(guest.requirements))?;
+    let source = source.filter(|_| generic.is_none() && !is_host_cpu_passed_through(guest.requirements))?;
     let missing = missing_visible_flags(source, offered);
     (!missing.is_empty()).then(|| {
         let reason = format!("lacks {}, which the guest's model {model} may need", describe_cpu_features(&missing));

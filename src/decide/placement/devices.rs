@@ -8,13 +8,13 @@ use super::{GuestNeeds, UnmetRequirement};
 const ANY_VIRTIOFS: &str = "virtiofs";
 const VNC_CLIPBOARD: &str = "clipboard=vnc";
 
-pub(super) fn check_local_devices(guest: &GuestNeeds) -> Option<UnmetRequirement> {
+pub(super) fn find_tie_to_local_devices(guest: &GuestNeeds) -> Option<UnmetRequirement> {
     let has_share =
         guest.devices.iter().any(|device_key| device_family(device_key) == ANY_VIRTIOFS && *device_key != ANY_VIRTIOFS);
     let devices: Vec<&str> =
         guest.devices.iter().copied().filter(|device_key| !has_share || *device_key != ANY_VIRTIOFS).collect();
     let first = *devices.first()?;
-    if guest.is_after_failure() {
+    if guest.is_recovery_after_node_failure() {
         let reason = format!("it uses {} of {}", format_list(&devices), guest.source);
         return Some(UnmetRequirement::new_certain(reason, remedy_for_recovery(first)));
     }

@@ -10,9 +10,9 @@ use super::{ArrivalMethod, GuestNeeds, NodeOffer, UnmetRequirement};
 /// The most features that a reason names; the rest are only counted.
 const NAMED_FEATURES_MAX: usize = 3;
 
-pub(crate) fn check_host_processor(guest: &GuestNeeds, node: &NodeOffer) -> Option<UnmetRequirement> {
+pub(crate) fn find_host_processor_mismatch(guest: &GuestNeeds, node: &NodeOffer) -> Option<UnmetRequirement> {
     let is_live = guest.arrival == ArrivalMethod::LiveMigration;
-    if !is_live || !guest.compares_host_processor || !sees_host_processor(guest.requirements) {
+    if !is_live || !guest.compares_host_processor || !is_host_cpu_passed_through(guest.requirements) {
         return None;
     }
     let source = guest.source_machine.filter(|source| !source.flags.is_empty());
@@ -37,7 +37,7 @@ pub(crate) fn check_host_processor(guest: &GuestNeeds, node: &NodeOffer) -> Opti
     })
 }
 
-pub(crate) fn sees_host_processor(requirements: &GuestRequirements) -> bool {
+pub(crate) fn is_host_cpu_passed_through(requirements: &GuestRequirements) -> bool {
     matches!(requirements.cpu.as_deref(), Some("host" | "max"))
 }
 

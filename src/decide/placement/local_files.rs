@@ -6,10 +6,10 @@ use pitlane_model::text::words::format_list;
 use super::{ArrivalMethod, GuestNeeds, NodeOffer, UnmetRequirement};
 
 /// Proxmox migrates no guest with a local CD image, even to a node that has the same file, and a start without the image fails.
-pub(super) fn check_cd_image(guest: &GuestNeeds) -> Option<UnmetRequirement> {
+pub(super) fn find_tie_to_local_cd_image(guest: &GuestNeeds) -> Option<UnmetRequirement> {
     let (cd, id) = (guest.local_cd.filter(|_| guest.arrival != ArrivalMethod::StartByHand)?, guest.id);
     let image = cd.image;
-    let node = if guest.is_after_failure() { guest.source.as_str() } else { "this node" };
+    let node = if guest.is_recovery_after_node_failure() { guest.source.as_str() } else { "this node" };
     Some(match (cd.drive, cd.snapshots) {
         (None, Some(names)) => UnmetRequirement::new_certain(
             format!("its snapshots ({}) hold the CD image {image}, which only {node} has", format_list(names)),
@@ -26,7 +26,7 @@ pub(super) fn check_cd_image(guest: &GuestNeeds) -> Option<UnmetRequirement> {
 
 /// Warns about hook scripts and cloud-init files on local storage, which every start of the guest reads. pitlane's
 /// token cannot list snippets, so it is unknown whether another node has them.
-pub(super) fn check_snippets(guest: &GuestNeeds, _: &NodeOffer) -> Option<UnmetRequirement> {
+pub(super) fn find_possibly_missing_snippets(guest: &GuestNeeds, _: &NodeOffer) -> Option<UnmetRequirement> {
     let named = |(role, file): &(FileRole, &str)| match role {
         FileRole::HookScript => format!("the hook script {file}"),
         _ => format!("the cloud-init file {file}"),

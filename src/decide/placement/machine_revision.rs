@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use super::{GuestNeeds, NodeOffer, UnmetRequirement};
 
-pub(super) fn check_machine_revision(guest: &GuestNeeds, node: &NodeOffer) -> Option<UnmetRequirement> {
+pub(super) fn find_unsupported_machine_revision(guest: &GuestNeeds, node: &NodeOffer) -> Option<UnmetRequirement> {
     let (machine, offered) = (guest.requirements.machine.as_ref()?, node.machine?);
     // Try an exact match first: parsing a hundred revisions for each pair of guest and node would dominate a verdict's
     // time.

@@ -2,7 +2,7 @@
 
 use super::{GuestNeeds, NodeOffer, UnmetRequirement};
 
-pub(super) fn check_resource_mappings(guest: &GuestNeeds, node: &NodeOffer) -> Option<UnmetRequirement> {
+pub(super) fn find_missing_resource_mapping(guest: &GuestNeeds, node: &NodeOffer) -> Option<UnmetRequirement> {
     let mappings = || guest.requirements.mappings.iter();
     let remedy = |mapping: &str| format!("add {} to {mapping} in Datacenter, Resource Mappings", node.name);
     let missing =
@@ -15,7 +15,8 @@ pub(super) fn check_resource_mappings(guest: &GuestNeeds, node: &NodeOffer) -> O
     }
     // The nodes of a mapping may be unknown. Warn about that only for a start after a failure. Before a migration,
     // Proxmox checks the mapping itself.
-    let (key, mapping) = mappings().find(|(_, mapping)| mapping.missing_on.is_none() && guest.is_after_failure())?;
+    let (key, mapping) =
+        mappings().find(|(_, mapping)| mapping.missing_on.is_none() && guest.is_recovery_after_node_failure())?;
     Some(UnmetRequirement::new_possible(
         format!("may not be in the mapping {} of {key}", mapping.name),
         remedy(&mapping.name),

@@ -38,23 +38,28 @@ pub(crate) struct MemoryDemand {
 
 impl MemoryDemand {
     /// The demand of a guest on a node other than its home node. The guest's use may grow there, so it counts with at
-    /// least [`share_of_size_limit`], even if it uses less now.
+    /// least [`bytes_counted_against_memory_limit`], even if it uses less now.
     pub(crate) fn for_arrival(kind: GuestKind, configured_bytes: u64, used_bytes: u64, packing: &PackingRules) -> Self {
         let part = (configured_bytes / USE_ROUNDING_STEPS).max(1);
         let used_bytes = used_bytes.div_ceil(part).saturating_mul(part).min(configured_bytes);
-        let cost = share_of_size_limit(kind, configured_bytes, packing)
+        let cost = bytes_counted_against_memory_limit(kind, configured_bytes, packing)
             .max(packing.memory_bytes_with_overhead(kind, used_bytes));
         Self { by_size: cost, by_use: cost }
     }
 
-    /// The demand of a guest that returns to its home node. Only its real use has to fit there, as it did before.
+    /// The memory demand of a guest that returns to its home node. It ran there before, so no reserve is added to the
+    /// memory that it uses.
     pub(crate) fn for_return(guest: &Guest, packing: &PackingRules) -> Self {
         Self { by_use: guest.memory_used, ..Self::for_arrival(guest.kind, guest.memory, guest.memory_used, packing) }
     }
 }
 
 /// The bytes that a running guest counts against the node's limit on configured memory, overhead included.
-pub(crate) fn share_of_size_limit(kind: GuestKind, configured_bytes: u64, packing: &PackingRules) -> u64 {
+pub(crate) fn bytes_counted_against_memory_limit(
+    kind: GuestKind,
+    configured_bytes: u64,
+    packing: &PackingRules,
+) -> u64 {
     packing.memory_bytes_with_overhead(kind, (configured_bytes as f64 / packing.memory_overcommit) as u64)
 }
 
@@ -101,7 +106,7 @@ impl MemoryRoom {
     }
 
     /// The most that the guests' configured sizes may add up to.
-    pub(crate) fn size_limit(&self) -> i128 {
+    pub(crate) fn configured_memory_limit_bytes(&self) -> i128 {
         self.limit
     }
 
@@ -110,13 +115,13 @@ impl MemoryRoom {
     }
 
     /// The memory that a plan may assign to arriving guests.
-    pub(crate) fn available_for_plan(&self) -> i128 {
-        self.by_size + self.free_beyond_size_limit().min(0)
+    pub(crate) fn bytes_available_for_plan(&self) -> i128 {
+        self.by_size + self.real_minus_configured_free_bytes().min(0)
     }
 
     /// The free memory by real use minus the free memory by configured size. It is negative if real use is the tighter
     /// limit.
-    pub(crate) fn free_beyond_size_limit(&self) -> i128 {
+    pub(crate) fn real_minus_configured_free_bytes(&self) -> i128 {
         let exact = self.by_use - self.by_size;
         if exact < 0 { exact - self.rounding } else { (exact - self.rounding).max(0) }
     }
@@ -124,9 +129,9 @@ impl MemoryRoom {
     /// The memory limit up to which the planner may fill this node. Real use lowers it only if the arriving guests
     /// might not all fit. On a spacious cluster the plan thus depends on the configuration alone and stays the same in
     /// every turn.
-    pub(crate) fn limit_for_plan(&self, max_arriving_bytes: u64) -> i128 {
+    pub(crate) fn memory_limit_bytes_for_plan(&self, max_arriving_bytes: u64) -> i128 {
         let has_room_for_all = self.by_use - self.rounding >= i128::from(max_arriving_bytes);
-        self.limit + if has_room_for_all { 0 } else { self.free_beyond_size_limit().min(0) }
+        self.limit + if has_room_for_all { 0 } else { self.real_minus_configured_free_bytes().min(0) }
     }
 
     /// The bytes that are missing for this demand; `None` if it fits.
@@ -149,13 +154,13 @@ impl MemoryRoom {
     }
 
     /// A clause for a remedy, naming the setting that may make room for the guest.
-    pub(crate) fn setting_that_may_help(&self, guest_used_bytes: u64) -> Option<&'static str> {
+    pub(crate) fn config_hint_for_more_room(&self, guest_used_bytes: u64) -> Option<&'static str> {
         let host_uses_more_than_reserved =
-            self.free_beyond_size_limit() < -i128::from(self.total / HEADROOM_DIVISOR) - self.rounding;
+            self.real_minus_configured_free_bytes() < -i128::from(self.total / HEADROOM_DIVISOR) - self.rounding;
         if host_uses_more_than_reserved {
             return Some("if ZFS's cache fills the nodes, limit it or set packing.reclaimable_memory");
         }
-        (self.free_beyond_size_limit() > 0 && self.by_use >= i128::from(guest_used_bytes))
+        (self.real_minus_configured_free_bytes() > 0 && self.by_use >= i128::from(guest_used_bytes))
             .then_some("if guests use less than their size, raise packing.memory_overcommit")
     }
 }

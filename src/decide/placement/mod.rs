@@ -30,20 +30,23 @@ pub(crate) use needs::{ArrivalMethod, GuestNeeds, NodeOffer};
 use pitlane_model::ids::NodeName;
 
 /// Checks for what ties a guest to its node, whatever the other nodes offer.
-const BINDINGS: [fn(&GuestNeeds) -> Option<UnmetRequirement>; 3] =
-    [devices::check_local_devices, local_files::check_cd_image, volume_owner::check_volume_owners];
+const BINDINGS: [fn(&GuestNeeds) -> Option<UnmetRequirement>; 3] = [
+    devices::find_tie_to_local_devices,
+    local_files::find_tie_to_local_cd_image,
+    volume_owner::find_volume_owned_by_other_guest,
+];
 
 /// Checks of a guest against one target node. The first that fails is the one reported.
 const REQUIREMENTS: [fn(&GuestNeeds, &NodeOffer) -> Option<UnmetRequirement>; 9] = [
-    storages::check_storages_active,
-    machine_revision::check_machine_revision,
-    bridges::check_bridges,
-    mappings::check_resource_mappings,
-    threads::check_thread_count,
-    proxmox_version::check_proxmox_version,
-    cpu_model::check_cpu_model,
-    host_processor::check_host_processor,
-    local_files::check_snippets,
+    storages::find_unusable_storage,
+    machine_revision::find_unsupported_machine_revision,
+    bridges::find_missing_bridge,
+    mappings::find_missing_resource_mapping,
+    threads::find_cpu_thread_shortage,
+    proxmox_version::find_proxmox_version_conflict,
+    cpu_model::find_cpu_model_mismatch,
+    host_processor::find_host_processor_mismatch,
+    local_files::find_possibly_missing_snippets,
 ];
 
 /// A requirement that is not met, or may not be.

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{
     FileRole, Guest, GuestDetail, GuestKind, GuestRequirements, NodeCapabilities, NodeStatus, NodeSurvey, PowerState,
-    storage_of,
+    storage_name_of_volume,
 };
 use pitlane_model::recovery::{ClusterSetup, GuestRecoveryInfo};
 
@@ -70,12 +70,14 @@ impl<'a> GuestNeeds<'a> {
     /// whether a guest with one moves.
     pub(crate) fn for_migration(id: GuestId, guest: &'a Guest, detail: &'a GuestDetail, source: NodeOffer<'a>) -> Self {
         let is_live = guest.kind == GuestKind::Qemu && detail.current_power(guest.power) != PowerState::Stopped;
-        let is_shared = |volume: &str| source.row.storages.get(storage_of(volume)).is_some_and(|one| one.shared);
+        let is_shared =
+            |volume: &str| source.row.storages.get(storage_name_of_volume(volume)).is_some_and(|one| one.shared);
         let snippets = files_with_role(&detail.requirements, FileRole::CloudInitSnippet);
         // A live migration does not regenerate the cloud-init drive, so it does not read the snippets.
         let read = detail.requirements.files.iter();
         let read = read.filter(|(_, role)| !is_live || **role != FileRole::CloudInitSnippet);
-        let storages = detail.storages.iter().map(String::as_str).chain(read.map(|(file, _)| storage_of(file)));
+        let storages =
+            detail.storages.iter().map(String::as_str).chain(read.map(|(file, _)| storage_name_of_volume(file)));
         let is_seen = |bridge: &&String| source.machine.is_some_and(|machine| machine.bridges.contains(*bridge));
         Self {
             id,
@@ -106,7 +108,7 @@ impl<'a> GuestNeeds<'a> {
         arrival: ArrivalMethod,
     ) -> Self {
         let (setup, source_machine) = (&recovery_info.setup, cluster.machines.get(&recovery_info.node));
-        let is_local = |volume: &str| !cluster.is_storage_shared(storage_of(volume));
+        let is_local = |volume: &str| !cluster.is_storage_shared(storage_name_of_volume(volume));
         let script = setup.hookscript.as_deref().map(|script| (FileRole::HookScript, script));
         let snippets = script.into_iter().chain(files_with_role(&setup.requirements, FileRole::CloudInitSnippet));
         let files = setup.requirements.files.iter();
@@ -115,8 +117,11 @@ impl<'a> GuestNeeds<'a> {
             FileRole::CloudInitDrive => arrival == ArrivalMethod::StartByHa,
             FileRole::CloudInitSnippet | FileRole::HookScript => true,
         });
-        let storages =
-            setup.disks.iter().map(|disk| disk.storage_name()).chain(files.map(|(file, _)| storage_of(file)));
+        let storages = setup
+            .disks
+            .iter()
+            .map(|disk| disk.storage_name())
+            .chain(files.map(|(file, _)| storage_name_of_volume(file)));
         let is_seen = |bridge: &&str| {
             source_machine.is_none_or(|machine| machine.bridges.is_empty() || machine.bridges.contains(*bridge))
         };
@@ -139,7 +144,7 @@ impl<'a> GuestNeeds<'a> {
         }
     }
 
-    pub(crate) fn is_after_failure(&self) -> bool {
+    pub(crate) fn is_recovery_after_node_failure(&self) -> bool {
         matches!(self.arrival, ArrivalMethod::StartByHand | ArrivalMethod::StartByHa)
     }
 }

@@ -4,15 +4,18 @@ use pitlane_model::observed::NodeCapabilities;
 
 use super::{ArrivalMethod, GuestNeeds, NodeOffer, UnmetRequirement};
 
-pub(super) fn check_proxmox_version(guest: &GuestNeeds, node: &NodeOffer) -> Option<UnmetRequirement> {
+pub(super) fn find_proxmox_version_conflict(guest: &GuestNeeds, node: &NodeOffer) -> Option<UnmetRequirement> {
     let source = guest.source_machine.filter(|_| guest.arrival == ArrivalMethod::LiveMigration)?;
-    let reason = version_conflict(source, node.machine?)?;
+    let reason = describe_proxmox_version_conflict(source, node.machine?)?;
     let remedy = format!("upgrade {} first, or shut the guest down", node.name);
     Some(UnmetRequirement::new_certain(reason, remedy))
 }
 
 /// Why a running virtual machine must not migrate from `source` to `target`.
-pub(crate) fn version_conflict(source: &NodeCapabilities, target: &NodeCapabilities) -> Option<String> {
+pub(crate) fn describe_proxmox_version_conflict(
+    source: &NodeCapabilities,
+    target: &NodeCapabilities,
+) -> Option<String> {
     is_older_release(&target.version, &source.version)
         .then(|| format!("runs Proxmox {}, older than {}", target.version, source.version))
 }

@@ -7,7 +7,7 @@ use pitlane_model::observed::NodeStatus;
 
 use super::{ArrivalMethod, GuestNeeds, NodeOffer, UnmetRequirement};
 
-pub(super) fn check_storages_active(guest: &GuestNeeds, node: &NodeOffer) -> Option<UnmetRequirement> {
+pub(super) fn find_unusable_storage(guest: &GuestNeeds, node: &NodeOffer) -> Option<UnmetRequirement> {
     if !is_node_reporting(node.row) {
         return None;
     }

@@ -3,7 +3,7 @@
 
 use super::{GuestNeeds, NodeOffer, UnmetRequirement};
 
-pub(super) fn check_thread_count(guest: &GuestNeeds, node: &NodeOffer) -> Option<UnmetRequirement> {
+pub(super) fn find_cpu_thread_shortage(guest: &GuestNeeds, node: &NodeOffer) -> Option<UnmetRequirement> {
     let (vcpus, threads) = (guest.requirements.vcpus?, node.row.capacity?.cores);
     (threads > 0 && vcpus > threads).then(|| {
         let remedy = format!("give guest {} at most {threads} vCPUs (sockets × cores) and restart it", guest.id);

@@ -5,8 +5,9 @@ use pitlane_model::observed::GuestKind;
 
 use super::{GuestNeeds, UnmetRequirement};
 
-pub(super) fn check_volume_owners(guest: &GuestNeeds) -> Option<UnmetRequirement> {
-    let mut owned = guest.local_volumes.iter().filter_map(|volume| Some((volume, parse_volume_owner(volume)?)));
+pub(super) fn find_volume_owned_by_other_guest(guest: &GuestNeeds) -> Option<UnmetRequirement> {
+    let mut owned =
+        guest.local_volumes.iter().filter_map(|volume| Some((volume, parse_volume_owner_guest_id(volume)?)));
     let (volume, owner) = owned.find(|(_, owner)| *owner != guest.id.0)?;
     let drain_it = if guest.kind == GuestKind::Qemu { " (on a Kubernetes worker: kubectl drain)" } else { "" };
     Some(UnmetRequirement::new_certain(
@@ -17,7 +18,7 @@ pub(super) fn check_volume_owners(guest: &GuestNeeds) -> Option<UnmetRequirement
 
 /// The id of the guest that owns the volume. On a directory storage it is in the folder's name, and on all others in
 /// the volume's name.
-fn parse_volume_owner(volume: &str) -> Option<u32> {
+fn parse_volume_owner_guest_id(volume: &str) -> Option<u32> {
     let mut parts = volume.split_once(':')?.1.rsplit('/');
     let name = parts.next()?;
     let by_name = || {
@@ -40,7 +41,7 @@ mod tests {
             ("local:126/base-126-disk-0.qcow2/125/vm-125-disk-0.qcow2", Some(125)),
             ("lun:0.0.1.scsi-36001405", None),
         ] {
-            assert_eq!(super::parse_volume_owner(volume), owner, "{volume}");
+            assert_eq!(super::parse_volume_owner_guest_id(volume), owner, "{volume}");
         }
     }
 }

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::observed::{Guest, GuestDetail, HaNodeState, PowerState, StorageStatus, storage_of};
+use pitlane_model::observed::{Guest, GuestDetail, HaNodeState, PowerState, StorageStatus, storage_name_of_volume};
 use pitlane_model::owed::GuestLocation;
 use pitlane_model::plan::MoveMethod;
 use pitlane_model::rules::PackingRules;
@@ -16,7 +16,7 @@ use crate::placement::memory::{self, MemoryDemand, MemoryRoom};
 use crate::view::DecisionView;
 
 /// The targets of guests that are moving, whoever moves them. They count on both nodes until they have arrived.
-pub(crate) fn moves_in_progress(view: &DecisionView) -> BTreeMap<GuestId, NodeName> {
+pub(crate) fn targets_of_moving_guests(view: &DecisionView) -> BTreeMap<GuestId, NodeName> {
     let mut all = BTreeMap::new();
     for (id, debt) in view.state.cases.iter().flat_map(|case| &case.owed.guests) {
         match &debt.at {
@@ -78,8 +78,8 @@ fn resources_needed_with_memory(
 /// The bytes that a move copies to each local storage. A replica already occupies its space, and is not counted.
 pub(crate) fn disk_bytes_by_storage(detail: &GuestDetail) -> BTreeMap<String, u64> {
     let mut disks = BTreeMap::new();
-    for (volume, bytes) in detail.disks_to_copy() {
-        let storage = storage_of(volume).to_owned();
+    for (volume, bytes) in detail.volumes_to_copy_with_bytes() {
+        let storage = storage_name_of_volume(volume).to_owned();
         *disks.entry(storage).or_insert(0) += bytes;
     }
     disks
@@ -119,7 +119,7 @@ pub(crate) fn free_capacity_of_targets(
         match if taken_by_others.contains(node) {
             Err("in maintenance".to_owned())
         } else {
-            free_capacity(node, residents.get(node), view)?
+            free_capacity_or_refusal(node, residents.get(node), view)?
         } {
             Ok(room) => {
                 rooms.insert(node.clone(), room);
@@ -134,8 +134,11 @@ pub(crate) fn free_capacity_of_targets(
 
 /// A node's free capacity for returning guests, or why it accepts none. It takes back what it ran before, even if it
 /// was overcommitted then; only memory that is really in use can keep a guest out.
-pub(crate) fn free_capacity_for_return(node: &NodeName, view: &DecisionView) -> Result<Result<NodeRoom, String>, Wait> {
-    let mut room = match free_capacity(node, guests_by_node(view)?.get(node), view)? {
+pub(crate) fn return_capacity_or_refusal(
+    node: &NodeName,
+    view: &DecisionView,
+) -> Result<Result<NodeRoom, String>, Wait> {
+    let mut room = match free_capacity_or_refusal(node, guests_by_node(view)?.get(node), view)? {
         Ok(room) => room,
         closed => return Ok(closed),
     };
@@ -155,7 +158,7 @@ pub(crate) fn free_capacity_for_return(node: &NodeName, view: &DecisionView) -> 
     Ok(Ok(room))
 }
 
-fn free_capacity(
+fn free_capacity_or_refusal(
     node: &NodeName,
     residents: Option<&NodeGuests>,
     view: &DecisionView,
@@ -204,7 +207,9 @@ fn deduct_guest_memory(room: &mut MemoryRoom, node: &NodeName, id: GuestId, gues
             let planned = arrival_memory_demand(guest, packing);
             room.reserve_memory(MemoryDemand { by_use: planned.by_use.saturating_sub(guest.memory_used), ..planned });
         }
-        (true, _) => room.deduct_resident_guest(memory::share_of_size_limit(guest.kind, guest.memory, packing)),
+        (true, _) => {
+            room.deduct_resident_guest(memory::bytes_counted_against_memory_limit(guest.kind, guest.memory, packing))
+        }
         (false, Some(false)) => room.reserve_memory(MemoryDemand::for_return(guest, packing)),
         (false, _) => room.reserve_memory(arrival_memory_demand(guest, packing)),
     }
@@ -224,7 +229,7 @@ fn guests_by_node<'a>(view: &DecisionView<'a>) -> Result<BTreeMap<NodeName, Node
     for (id, guest) in &cluster.guests {
         add(&guest.node, *id, guest);
     }
-    for (id, to) in moves_in_progress(view) {
+    for (id, to) in targets_of_moving_guests(view) {
         if let Some(guest) = cluster.guests.get(&id) {
             add(&to, id, guest);
         }

@@ -15,10 +15,10 @@ use pitlane_planner::instance::{
 use pitlane_planner::{HaMoveModel, PlannerOptions, SearchEffort};
 
 use super::capacity::{arrival_memory_demand, disk_bytes_by_storage};
-use super::real_memory_use::{guests_worth_displacing, max_arriving_memory};
+use super::real_memory_use::{guests_worth_displacing, max_arriving_memory_bytes};
 use super::{
-    ClosedNodes, GuestDeparture, LivePlanInput, NodeRoom, NodeRooms, PlacementRequest, free_capacity_for_return,
-    free_capacity_of_targets, moves_in_progress, problem_kind,
+    ClosedNodes, GuestDeparture, LivePlanInput, NodeRoom, NodeRooms, PlacementRequest, free_capacity_of_targets,
+    plan_kind_of_request, return_capacity_or_refusal, targets_of_moving_guests,
 };
 use crate::migratability::{MigrationObstacle, MigrationTargets};
 use crate::placement::{self, memory};
@@ -45,7 +45,7 @@ impl LivePlanInput {
     pub(super) fn from_request(request: &PlacementRequest, view: &DecisionView) -> Result<Self, Wait> {
         let cluster = view.cluster()?;
         let nodes: Vec<NodeName> = cluster.nodes.keys().cloned().collect();
-        let moving = moves_in_progress(view);
+        let moving = targets_of_moving_guests(view);
         let guests: Vec<GuestId> = cluster
             .guests
             .iter()
@@ -68,7 +68,7 @@ impl LivePlanInput {
         let (open, closed) = open_and_closed_nodes(request, view)?;
         live.closed = closed;
         let most_arriving =
-            request.leaving.as_ref().map(|_| max_arriving_memory(request, cluster, &view.rules.packing));
+            request.leaving.as_ref().map(|_| max_arriving_memory_bytes(request, cluster, &view.rules.packing));
         for name in live.nodes.clone() {
             live.add_node(&name, request, open.get(&name), most_arriving, view)?;
         }
@@ -79,7 +79,7 @@ impl LivePlanInput {
             live.add_guest(id, &cluster.guests[&id], request, moving.contains_key(&id), view)?;
         }
         live.add_affinity_rules(view.ha_rules()?);
-        live.build_timing_input(view);
+        live.build_duration_forecast_input(view);
         live.set_planner_options(request, &moving, view);
         Ok(live)
     }
@@ -120,8 +120,8 @@ impl LivePlanInput {
         // changes as guests leave.
         let memory = match (room, max_arriving_bytes) {
             (None, _) => i128::from(of_closed),
-            (Some(room), Some(most)) => room.memory.limit_for_plan(most),
-            (Some(room), None) => room.memory.size_limit(),
+            (Some(room), Some(most)) => room.memory.memory_limit_bytes_for_plan(most),
+            (Some(room), None) => room.memory.configured_memory_limit_bytes(),
         };
         let cores = row.capacity.map_or(0.0, |c| f64::from(c.cores));
         let cores_at_home = room.map_or(0.0, |room| room.cpus_max as f64 / 100.0 / packing.cpu_overcommit);
@@ -143,7 +143,7 @@ impl LivePlanInput {
             id: name.to_string(),
             cores: cores.max(cores_at_home),
             memory: (memory.max(0) / i128::from(MIB)) as i64,
-            nic: packing.configured_bandwidth(name).unwrap_or(WIRE_DEFAULT) as f64 * MBIT_PER_BYTE,
+            nic: packing.configured_network_bytes_per_sec(name).unwrap_or(WIRE_DEFAULT) as f64 * MBIT_PER_BYTE,
             role,
             storages,
             devices: Vec::new(),
@@ -185,7 +185,11 @@ impl LivePlanInput {
             .any(|case| case.owed.guests.get(&id).is_some_and(|debt| debt.home != observed_guest.node));
         let memory = match going.is_some() || is_moving || is_owed || request.promised.contains_key(&id) {
             true => arrival_memory_demand(observed_guest, &view.rules.packing).by_size,
-            false => memory::share_of_size_limit(observed_guest.kind, observed_guest.memory, &view.rules.packing),
+            false => memory::bytes_counted_against_memory_limit(
+                observed_guest.kind,
+                observed_guest.memory,
+                &view.rules.packing,
+            ),
         };
         let mut guest = PlannerGuest {
             // Zero-padded, so that the ids sort numerically.
@@ -278,7 +282,7 @@ impl LivePlanInput {
 
     /// Builds `timing`, the planner input that forecasts durations, from current readings. `placing`, which chooses
     /// targets, assumes that all memory is sent and no guest writes to it.
-    fn build_timing_input(&mut self, view: &DecisionView) {
+    fn build_duration_forecast_input(&mut self, view: &DecisionView) {
         self.timing = self.placing.clone();
         let (rates, rules) = (view.migration_rates(), view.ha_rules().ok());
         let limit = rules.and_then(|rules| rules.datacenter.bwlimit);
@@ -289,8 +293,9 @@ impl LivePlanInput {
         (p.setup, p.restart) = (secs(rates.setup_ms.value), secs(rates.restart_ms.value));
         (p.offline, p.cold) = (secs(rates.offline_ms.value), secs(rates.restart_ms.value));
         for (node, name) in self.timing.nodes.iter_mut().zip(&self.nodes) {
-            node.nic =
-                rates.network_bandwidth(name, view.rules.packing.configured_bandwidth(name)) as f64 * MBIT_PER_BYTE;
+            node.nic = rates.network_bytes_per_sec(name, view.rules.packing.configured_network_bytes_per_sec(name))
+                as f64
+                * MBIT_PER_BYTE;
         }
         for (guest, id) in self.timing.guests.iter_mut().zip(&self.guests) {
             let used = view.cluster().ok().and_then(|c| c.guests.get(id)).map_or(0, |row| row.memory_used);
@@ -364,7 +369,7 @@ fn open_and_closed_nodes(request: &PlacementRequest, view: &DecisionView) -> Res
     let (mut open, mut closed) = (NodeRooms::new(), ClosedNodes::new());
     for name in view.cluster()?.nodes.keys() {
         match if homes.contains(name) {
-            free_capacity_for_return(name, view)?
+            return_capacity_or_refusal(name, view)?
         } else {
             Err("nobody goes there".to_owned())
         } {
@@ -379,10 +384,10 @@ fn empty_planner_input(request: &PlacementRequest, view: &DecisionView) -> Plann
     let packing = &view.rules.packing;
     PlannerInstance {
         id: "live".to_owned(),
-        kind: problem_kind(request),
+        kind: plan_kind_of_request(request),
         params: PlannerParams {
             cpu_overcommit: packing.cpu_overcommit,
-            n_plus_one: match (packing.n_plus_one, problem_kind(request)) {
+            n_plus_one: match (packing.n_plus_one, plan_kind_of_request(request)) {
                 (_, PlanKind::Return) | (NPlusOne::Off, _) => PlannerNPlusOne::Off,
                 (NPlusOne::Required, _) => PlannerNPlusOne::Required,
                 (NPlusOne::Preferred, _) => PlannerNPlusOne::Preferred,

@@ -12,8 +12,8 @@ mod real_memory_use;
 use std::collections::{BTreeMap, BTreeSet};
 
 pub(crate) use capacity::{
-    ClosedNodes, NodeRoom, NodeRooms, ResourceNeed, free_capacity_for_return, free_capacity_of_targets,
-    moves_in_progress, resources_needed_at_home, resources_needed_on_target,
+    ClosedNodes, NodeRoom, NodeRooms, ResourceNeed, free_capacity_of_targets, resources_needed_at_home,
+    resources_needed_on_target, return_capacity_or_refusal, targets_of_moving_guests,
 };
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::plan::MoveMethod;
@@ -158,7 +158,7 @@ impl LivePlanInput {
     }
 }
 
-fn problem_kind(request: &PlacementRequest) -> PlanKind {
+fn plan_kind_of_request(request: &PlacementRequest) -> PlanKind {
     if request.leaving.is_some() { PlanKind::Drain } else { PlanKind::Return }
 }
 

@@ -79,7 +79,7 @@ impl LivePlanInput {
         let Some(room) = self.rooms.get(node) else {
             return MigrationObstacle::new(format!("memory: {short_mib} MiB short"), "");
         };
-        let setting = room.memory.setting_that_may_help((self.timing.guests[guest_index].used as u64) << 20);
+        let setting = room.memory.config_hint_for_more_room((self.timing.guests[guest_index].used as u64) << 20);
         let help = setting.map(|setting| format!("free memory elsewhere, or shut the guest down; {setting}"));
         MigrationObstacle::new(room.memory.describe_shortfall(short_mib.into()), help.unwrap_or_default())
     }

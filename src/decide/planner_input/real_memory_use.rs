@@ -13,7 +13,7 @@ use super::{NodeRooms, PlacementRequest};
 use crate::view::DecisionView;
 
 /// The most memory that can arrive on one node: every guest that moves, plus the HA guests of one more failed node.
-pub(super) fn max_arriving_memory(
+pub(super) fn max_arriving_memory_bytes(
     request: &PlacementRequest,
     cluster: &ClusterSnapshot,
     packing: &PackingRules,
@@ -41,7 +41,7 @@ pub(super) fn guests_worth_displacing(
 ) -> Result<BTreeMap<GuestId, MoveMethod>, Wait> {
     let (guests, packing) = (&view.cluster()?.guests, &view.rules.packing);
     let mut slack: BTreeMap<&NodeName, i128> =
-        open_nodes.iter().map(|(node, room)| (node, room.memory.free_beyond_size_limit().max(0))).collect();
+        open_nodes.iter().map(|(node, room)| (node, room.memory.real_minus_configured_free_bytes().max(0))).collect();
     let mut residents = request.residents.clone();
     residents.retain(|id, _| {
         let Some(guest) = guests.get(id) else { return false };

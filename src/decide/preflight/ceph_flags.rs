@@ -38,7 +38,7 @@ fn evaluate_ceph_flags(context: &CheckContext) -> Result<CheckResult, Wait> {
     }
     // Warn about a noout on a rack, a device class or a single OSD. It is not the flag of any member's host, but a
     // person has set it.
-    let members: BTreeSet<_> = ceph.node_buckets().map(|(_, host)| host).collect();
+    let members: BTreeSet<_> = ceph.nodes_with_crush_buckets().map(|(_, host)| host).collect();
     let own = context.view.crush_host_unless_split(context.node)?;
     for (place, flags) in ceph.host_flags.iter().filter(|(place, _)| !members.contains(place)) {
         if flags.contains("noout") {
@@ -53,7 +53,7 @@ fn evaluate_ceph_flags(context: &CheckContext) -> Result<CheckResult, Wait> {
             }
         }
     }
-    for (node, host) in ceph.node_buckets().filter(|(node, _)| *node != context.node) {
+    for (node, host) in ceph.nodes_with_crush_buckets().filter(|(node, _)| *node != context.node) {
         match context.view.host_flag_owner(node, host)? {
             Some(HostFlagOwner::Forgotten) => {
                 result.add_warning(Wait::NooutForgotten { host: host.clone(), node: node.clone() });

@@ -32,7 +32,7 @@ fn evaluate_ceph_health(context: &CheckContext) -> Result<CheckResult, Wait> {
         ceph.osds.len(),
         ceph.checks.len()
     ));
-    evaluate_health_codes(context, ceph, &[], &mut result);
+    add_ceph_health_code_findings(context, ceph, &[], &mut result);
     if let Err(unclean) = context.view.ensure_pgs_clean() {
         result.add_blocker(unclean);
     }
@@ -55,7 +55,7 @@ fn evaluate_ceph_health(context: &CheckContext) -> Result<CheckResult, Wait> {
 
 /// Adds a warning or a refusal for each of Ceph's health codes that matters. `expected_codes` are those that are the
 /// reason for the work.
-pub(super) fn evaluate_health_codes(
+pub(super) fn add_ceph_health_code_findings(
     context: &CheckContext,
     ceph: &CephView,
     expected_codes: &[&str],
@@ -82,7 +82,7 @@ fn evaluate_ceph_managers(context: &CheckContext, ceph: &CephView, result: &mut 
     let mut unknown = BTreeSet::new();
     let mut stays = false;
     for manager in ceph.standby_mgrs.iter().chain(&ceph.active_mgr) {
-        match context.view.daemon_stops_with_node(&format!("mgr.{manager}"), context.node)? {
+        match context.view.would_daemon_stop_with_node(&format!("mgr.{manager}"), context.node)? {
             Some(leaves) => stays |= !leaves,
             None => drop(unknown.insert(manager)),
         }

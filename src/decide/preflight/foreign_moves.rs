@@ -11,11 +11,15 @@ use pitlane_model::wait::Wait;
 
 use super::context::{CheckContext, CheckResult};
 
-pub(super) fn check_foreign_moves(context: &CheckContext) -> VerdictCheck {
-    context.finish_check(CheckName::Movers, &context.view.seen.pve.ha_rules, evaluate_foreign_moves(context))
+pub(super) fn check_migrations_started_by_others(context: &CheckContext) -> VerdictCheck {
+    context.finish_check(
+        CheckName::Movers,
+        &context.view.seen.pve.ha_rules,
+        evaluate_migrations_started_by_others(context),
+    )
 }
 
-fn evaluate_foreign_moves(context: &CheckContext) -> Result<CheckResult, Wait> {
+fn evaluate_migrations_started_by_others(context: &CheckContext) -> Result<CheckResult, Wait> {
     let cluster = context.view.cluster()?;
     let ha = context.view.ha_status()?;
     let ours = |guest: &GuestId| context.view.state.cases.iter().any(|case| case.owed.guests.contains_key(guest));

@@ -7,10 +7,10 @@ use pitlane_model::wait::Wait;
 use super::context::{CheckContext, CheckResult};
 
 pub(super) fn check_guests(context: &CheckContext) -> VerdictCheck {
-    context.finish_check(CheckName::Guests, &context.view.seen.pve.first, evaluate_guests(context))
+    context.finish_check(CheckName::Guests, &context.view.seen.pve.first, evaluate_guest_migratability(context))
 }
 
-fn evaluate_guests(context: &CheckContext) -> Result<CheckResult, Wait> {
+fn evaluate_guest_migratability(context: &CheckContext) -> Result<CheckResult, Wait> {
     let planned = context.plan_result()?;
     let plan = &planned.plan;
     let mut result = CheckResult::new(format!(

@@ -50,7 +50,7 @@ fn evaluate_ha(context: &CheckContext) -> Result<CheckResult, Wait> {
             });
         }
         HelperSetup::Installed => {
-            let helper = context.view.require_fresh(ReadingSource::Helper, &context.view.seen.helper)?;
+            let helper = context.view.fresh_value_or_wait(ReadingSource::Helper, &context.view.seen.helper)?;
             if !helper.quorate {
                 result.add_blocker(Wait::NoQuorum { member: helper.member.clone() });
             }

@@ -14,7 +14,7 @@ use pitlane_model::verdict::{CheckName, Verdict};
 use pitlane_model::wait::{ReadingSource, Wait};
 
 use super::budgets;
-use super::ceph_health::evaluate_health_codes;
+use super::ceph_health::add_ceph_health_code_findings;
 use super::context::{CheckContext, CheckResult};
 use super::ok_to_stop::is_pg_count_suspiciously_zero;
 use crate::cluster_needs::ceph::{count_pool_osds, max_copies_on_host, min_copies_for_data};
@@ -38,14 +38,20 @@ pub(crate) fn verdict_for_disk_service(
         budgets::check_budgets(&context),
         super::alarms::check_alarms(&context),
         context.finish_check(CheckName::Locks, &view.seen.pve.first, evaluate_foreign_maintenance(&context)),
-        context.finish_check(CheckName::CephHealth, &view.seen.ceph, evaluate_health_in_place(&context, &osds)),
+        context.finish_check(
+            CheckName::CephHealth,
+            &view.seen.ceph,
+            evaluate_ceph_health_for_disk_repair(&context, &osds),
+        ),
         super::ceph_flags::check_ceph_flags(&context),
         match view.seen.may_stop.get(&case.node) {
-            Some(seen) => context.finish_check(CheckName::OkToStop, seen, evaluate_ok_to_stop(&context, &osds)),
-            None => context.finish_check(CheckName::OkToStop, &view.seen.ceph, evaluate_ok_to_stop(&context, &osds)),
+            Some(seen) => context.finish_check(CheckName::OkToStop, seen, evaluate_osds_ok_to_stop(&context, &osds)),
+            None => {
+                context.finish_check(CheckName::OkToStop, &view.seen.ceph, evaluate_osds_ok_to_stop(&context, &osds))
+            }
         },
         context.finish_check(CheckName::Redundancy, &view.seen.ceph, evaluate_remaining_copies(&context, &osds)),
-        super::window::check_window(&context, view.case_policy(case)),
+        super::window::evaluate_work_window_check(&context, view.case_policy(case)),
     ];
     let verdict = Verdict { node: case.node.clone(), at: view.now, checks, cards: Vec::new() };
     let plan = disks.and_then(|disks| Ok((in_place_plan(case, &disks, &verdict, view)?, disks)));
@@ -109,7 +115,7 @@ fn evaluate_foreign_maintenance(context: &CheckContext) -> Result<CheckResult, W
 
 /// All PGs must be clean and all other OSDs up. The disks' own OSDs may already be down, if Ceph has healed without
 /// them.
-fn evaluate_health_in_place(
+fn evaluate_ceph_health_for_disk_repair(
     context: &CheckContext,
     serviced_osds: &Result<&BTreeSet<OsdId>, Wait>,
 ) -> Result<CheckResult, Wait> {
@@ -128,7 +134,7 @@ fn evaluate_health_in_place(
     if others.is_empty() {
         expected.push("OSD_DOWN");
     }
-    evaluate_health_codes(context, ceph, &expected, &mut result);
+    add_ceph_health_code_findings(context, ceph, &expected, &mut result);
     if let Err(unclean) = context.view.ensure_pgs_clean() {
         result.add_blocker(unclean);
     }
@@ -141,7 +147,7 @@ fn evaluate_health_in_place(
     Ok(result)
 }
 
-fn evaluate_ok_to_stop(
+fn evaluate_osds_ok_to_stop(
     context: &CheckContext,
     serviced_osds: &Result<&BTreeSet<OsdId>, Wait>,
 ) -> Result<CheckResult, Wait> {

@@ -34,7 +34,7 @@ fn evaluate_locks(context: &CheckContext) -> Result<CheckResult, Wait> {
             Some(lock) if lock == "migrate" && ours(*id) => {}
             // A hibernated guest or a template stays on the node, so its lock does not matter.
             Some(lock) if lock == HIBERNATED || guest.template => {}
-            Some(lock) => result.add_blocker(wait_for_locked_guest(context, *id, guest, lock, detail)),
+            Some(lock) => result.add_blocker(wait_reason_for_locked_guest(context, *id, guest, lock, detail)),
             None => {}
         }
     }
@@ -52,7 +52,13 @@ fn evaluate_locks(context: &CheckContext) -> Result<CheckResult, Wait> {
 
 /// The wait for a locked guest. It distinguishes a lock that a running task holds from one that a dead task left
 /// behind. A running task that names no guest may hold the lock too, because a backup task for many guests names none.
-fn wait_for_locked_guest(context: &CheckContext, id: GuestId, guest: &Guest, lock: &str, detail: &NodeDetail) -> Wait {
+fn wait_reason_for_locked_guest(
+    context: &CheckContext,
+    id: GuestId,
+    guest: &Guest,
+    lock: &str,
+    detail: &NodeDetail,
+) -> Wait {
     let (lock, kind, node) = (lock.to_owned(), guest.kind, guest.node.clone());
     let about = |of: Option<GuestId>| of.is_none() || of == Some(id);
     let works_on_guest = detail.tasks.iter().any(|task| task.is_running() && about(task.guest));

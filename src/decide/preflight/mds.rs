@@ -23,7 +23,7 @@ fn evaluate_metadata_servers(context: &CheckContext) -> Result<CheckResult, Wait
     let ceph = context.view.ceph_status()?;
     let (mut here, mut standing_by, mut unknown) = (Vec::new(), 0, Vec::new());
     for mds in &ceph.mds {
-        let leaves = context.view.daemon_stops_with_node(&format!("mds.{}", mds.name), context.node)?;
+        let leaves = context.view.would_daemon_stop_with_node(&format!("mds.{}", mds.name), context.node)?;
         if leaves.is_none() {
             unknown.push(&mds.name);
         }

@@ -68,7 +68,7 @@ pub(crate) fn verdict_and_plan(
         ceph_versions::check_ceph_versions(&question),
         mds::check_metadata_servers(&question),
         processors::check_processors(&question),
-        foreign_moves::check_foreign_moves(&question),
+        foreign_moves::check_migrations_started_by_others(&question),
         neighbours::check_other_nodes_faults(&question),
         own_host::check_pitlane_location(&question, policy),
     ];
@@ -76,7 +76,7 @@ pub(crate) fn verdict_and_plan(
     checks.extend(channel::check_channels(&question));
     let (recoverability, cards) = recoverability::check_recoverability(&question);
     checks.push(recoverability);
-    checks.push(window::check_window(&question, Ok(policy)));
+    checks.push(window::evaluate_work_window_check(&question, Ok(policy)));
     let verdict = Verdict { node: node.clone(), at: view.now, checks, cards };
     let planned = question.planned.map(|mut planned| {
         planned.plan.warnings = verdict.warnings().filter(|wait| !wait.is_transient_warning()).cloned().collect();

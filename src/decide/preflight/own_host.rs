@@ -13,7 +13,7 @@ use pitlane_model::verdict::{CheckName, VerdictCheck};
 use pitlane_model::wait::Wait;
 
 use super::context::{CheckContext, CheckResult};
-use crate::own_guest::{can_move_own_guest, find_own_guest};
+use crate::own_guest::{can_move_guest_running_pitlane, find_guest_running_pitlane};
 
 pub(super) fn check_pitlane_location(context: &CheckContext, policy: &Policy) -> VerdictCheck {
     context.finish_check(CheckName::Itself, &context.view.seen.pve.first, evaluate_pitlane_location(context, policy))
@@ -23,16 +23,16 @@ fn evaluate_pitlane_location(context: &CheckContext, policy: &Policy) -> Result<
     let cluster = context.view.cluster()?;
     let mode = context.view.rules.effective_mode(policy);
     let declared = &context.view.rules.own.declared;
-    if let Some((id, guest)) = find_own_guest(context.node, context.view)? {
+    if let Some((id, guest)) = find_guest_running_pitlane(context.node, context.view)? {
         let mut result = CheckResult::new(format!("pitlane is guest {id}"));
         let moves_itself = match context.case.map(Case::worker) {
-            Some(Worker::Helper(_)) => can_move_own_guest(id, guest, &context.plan_result()?.plan),
+            Some(Worker::Helper(_)) => can_move_guest_running_pitlane(id, guest, &context.plan_result()?.plan),
             Some(Worker::Technician) | None => false,
         };
         if moves_itself {
             return Ok(result);
         }
-        let command = Some(own_migration_command(context, id, guest));
+        let command = Some(command_to_migrate_pitlane_guest(context, id, guest));
         result.add_blocker(Wait::PitlaneOnNode { node: context.node.clone(), command });
         return Ok(result);
     }
@@ -46,15 +46,18 @@ fn evaluate_pitlane_location(context: &CheckContext, policy: &Policy) -> Result<
         DeclaredLocation::Outside => CheckResult::new("declared: pitlane runs outside of the cluster"),
         DeclaredLocation::Guest(id) => match cluster.guests.get(id) {
             Some(guest) => CheckResult::new(format!("pitlane is guest {id}, on {}", guest.node)),
-            None => unknown_location_result(mode, format!("declared: guest {id}, which the cluster does not have")),
+            None => result_for_unknown_pitlane_location(
+                mode,
+                format!("declared: guest {id}, which the cluster does not have"),
+            ),
         },
-        DeclaredLocation::Unset => unknown_location_result(mode, "not declared".to_owned()),
+        DeclaredLocation::Unset => result_for_unknown_pitlane_location(mode, "not declared".to_owned()),
     })
 }
 
 /// The result if pitlane's location is unknown: a refusal in `act` mode, and a warning in the modes where a person
 /// reads the plan first.
-fn unknown_location_result(mode: AutomationMode, reading: String) -> CheckResult {
+fn result_for_unknown_pitlane_location(mode: AutomationMode, reading: String) -> CheckResult {
     let mut result = CheckResult::new(reading);
     match mode {
         AutomationMode::Act => result.add_blocker(Wait::OwnLocationUnset),
@@ -64,7 +67,7 @@ fn unknown_location_result(mode: AutomationMode, reading: String) -> CheckResult
 }
 
 /// The command that moves pitlane's own guest to its planned target, or to a placeholder node if it has none.
-fn own_migration_command(context: &CheckContext, id: GuestId, guest: &Guest) -> String {
+fn command_to_migrate_pitlane_guest(context: &CheckContext, id: GuestId, guest: &Guest) -> String {
     let planned = context.planned.as_ref().ok();
     let target = planned.and_then(|p| p.plan.moves.iter().find(|m| m.guest == id)).map(|m| m.to.to_string());
     let target = target.unwrap_or_else(|| "NODE".to_owned());

@@ -18,7 +18,7 @@ pub(super) fn check_privileges(context: &CheckContext) -> VerdictCheck {
 }
 
 fn evaluate_privileges(context: &CheckContext) -> Result<CheckResult, Wait> {
-    let privileges = context.view.require_fresh(ReadingSource::Privileges, &context.view.seen.pve.privileges)?;
+    let privileges = context.view.fresh_value_or_wait(ReadingSource::Privileges, &context.view.seen.pve.privileges)?;
     let mut needed = REQUIRED_PRIVILEGES.to_vec();
     if context.plan_result().is_ok_and(|p| !p.plan.stops.is_empty()) {
         needed.push(("VM.PowerMgmt", "/vms"));
@@ -35,19 +35,19 @@ fn evaluate_privileges(context: &CheckContext) -> Result<CheckResult, Wait> {
             result.add_blocker(Wait::MissingPrivilege { privilege: privilege.to_owned(), path: place.clone() });
         }
     }
-    for (privilege, path, _) in rights::missing_optional_privileges(privileges) {
+    for (privilege, path, _) in rights::missing_optional_privileges_with_path_and_effect(privileges) {
         result.add_warning(Wait::MissingPrivilege { privilege: privilege.to_owned(), path: path.to_owned() });
     }
     // Ignore errors here: other checks report an unobserved HA or guest list, and the missing privilege is the useful
     // reason.
-    if let Ok(Some(guests)) = hidden_guests(context) {
+    if let Ok(Some(guests)) = ha_guests_missing_from_guest_list(context) {
         result.add_blocker(Wait::HiddenGuests { guests });
     }
     Ok(result)
 }
 
 /// The guests that HA manages but that the guest list omits. The two lists need different privileges.
-fn hidden_guests(context: &CheckContext) -> Result<Option<Vec<GuestId>>, Wait> {
+fn ha_guests_missing_from_guest_list(context: &CheckContext) -> Result<Option<Vec<GuestId>>, Wait> {
     let listed = &context.view.cluster()?.guests;
     let managed = context.view.ha_status()?.services.keys();
     let hidden: Vec<GuestId> = managed.filter(|id| !listed.contains_key(id)).copied().collect();

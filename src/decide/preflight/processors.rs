@@ -13,7 +13,7 @@ use pitlane_model::wait::Wait;
 
 use super::context::{CheckContext, CheckResult};
 use crate::migratability::MigrationTargets;
-use crate::placement::host_processor::{self, missing_cpu_features, sees_host_processor};
+use crate::placement::host_processor::{self, is_host_cpu_passed_through, missing_cpu_features};
 use crate::placement::proxmox_version;
 
 pub(super) fn check_processors(context: &CheckContext) -> VerdictCheck {
@@ -31,8 +31,8 @@ fn evaluate_processors(context: &CheckContext) -> Result<CheckResult, Wait> {
         let targets =
             MigrationTargets::for_drain(*guest, row, context.view.guest_detail(*guest)?, context.node, context.view)?;
         for node in nodes.iter().filter_map(|node| targets.node_offer(node)) {
-            if let Some(unmet) =
-                host_processor::check_host_processor(targets.guest_needs(), &node).filter(|unmet| unmet.is_certain)
+            if let Some(unmet) = host_processor::find_host_processor_mismatch(targets.guest_needs(), &node)
+                .filter(|unmet| unmet.is_certain)
             {
                 let why = format!("it {}", unmet.reason);
                 result.add_blocker(Wait::HaTargetCpuDiffers { guest: *guest, node: node.name.clone(), why });
@@ -46,7 +46,7 @@ fn evaluate_processors(context: &CheckContext) -> Result<CheckResult, Wait> {
             continue;
         };
         let model = |node| node_processor(context, node).map(|machine| &machine.model);
-        if sees_host_processor(&detail.requirements) && model(&row.node) != model(&step.to) {
+        if is_host_cpu_passed_through(&detail.requirements) && model(&row.node) != model(&step.to) {
             others.push(step.guest);
         }
     }
@@ -74,7 +74,7 @@ fn evaluate_processors(context: &CheckContext) -> Result<CheckResult, Wait> {
 fn guests_going_to_newer_proxmox(context: &CheckContext, plan: &Plan) -> Vec<GuestId> {
     let is_newer = |node| {
         let both = node_processor(context, node).zip(node_processor(context, context.node));
-        both.is_some_and(|(there, home)| proxmox_version::version_conflict(there, home).is_some())
+        both.is_some_and(|(there, home)| proxmox_version::describe_proxmox_version_conflict(there, home).is_some())
     };
     let live = plan.moves.iter().filter(|step| step.kind == GuestKind::Qemu && step.how != MoveMethod::Offline);
     let guests: BTreeSet<GuestId> =
@@ -91,12 +91,12 @@ fn guests_unable_to_return(context: &CheckContext, plan: &Plan) -> BTreeSet<Gues
     let ours = ours.map(|step| (step.guest, &step.to));
     let more = |(guest, node): &(GuestId, &NodeName)| {
         let (home, there) = (node_processor(context, context.node), node_processor(context, node));
-        context.view.guest_detail(*guest).is_ok_and(|detail| sees_host_processor(&detail.requirements))
+        context.view.guest_detail(*guest).is_ok_and(|detail| is_host_cpu_passed_through(&detail.requirements))
             && home.zip(there).is_some_and(|(home, there)| !missing_cpu_features(there, home).is_empty())
     };
     ha.chain(ours).filter(more).map(|(guest, _)| guest).collect()
 }
 
 fn node_processor<'a>(context: &CheckContext<'a>, node: &NodeName) -> Option<&'a NodeCapabilities> {
-    context.view.node_survey(context.node).ok()?.capabilities_with_cpu_flags(node)
+    context.view.node_survey(context.node).ok()?.capabilities_if_cpu_flags_known(node)
 }

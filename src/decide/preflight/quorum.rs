@@ -4,7 +4,7 @@ use pitlane_model::verdict::{CheckName, VerdictCheck};
 use pitlane_model::wait::Wait;
 
 use super::context::{CheckContext, CheckResult};
-use crate::cluster_needs::quorum::votes_after_leaving;
+use crate::cluster_needs::quorum::votes_left_without_node;
 
 pub(super) fn check_quorum(context: &CheckContext) -> VerdictCheck {
     context.finish_check(CheckName::Quorum, &context.view.seen.pve.first, evaluate_quorum(context))
@@ -22,7 +22,7 @@ fn evaluate_quorum(context: &CheckContext) -> Result<CheckResult, Wait> {
         return Ok(result);
     }
     let second = context.view.second_member_snapshot(context.node)?;
-    let votes = votes_after_leaving(context.node, context.view)?;
+    let votes = votes_left_without_node(context.node, context.view)?;
     let (left, total) = (votes.left, votes.total);
 
     let who = second.map_or_else(|| cluster.member.to_string(), |s| format!("{} and {}", cluster.member, s.member));
@@ -41,7 +41,7 @@ fn evaluate_quorum(context: &CheckContext) -> Result<CheckResult, Wait> {
     if second.is_none() {
         result.add_warning(Wait::TwoNodesOnly);
     }
-    let worst = votes.after_another_loss();
+    let worst = votes.without_largest_remaining_voter();
     if !worst.has_majority() {
         result.add_warning(Wait::NoSpareQuorum { votes_left: worst.left, votes_total: total });
     }

@@ -11,11 +11,11 @@ use pitlane_model::verdict::{CheckName, VerdictCheck};
 use pitlane_model::wait::{BackupProblem, ReplicationProblem, Wait};
 
 use super::context::{CheckContext, CheckResult};
-use crate::recovery::verdict::verdict_cards;
+use crate::recovery::verdict::guest_cards_for_verdict;
 
 /// Returns the check, and the cards that it is based on.
 pub(super) fn check_recoverability(context: &CheckContext) -> (VerdictCheck, Vec<RecoverabilityCard>) {
-    let cards = verdict_cards(context.node, context.view);
+    let cards = guest_cards_for_verdict(context.node, context.view);
     let result = cards.as_ref().map_err(Wait::clone).map(|cards| evaluate_recoverability(context, cards));
     let source = context.view.seen.surveys.get(context.node).map(|survey| &survey.stores);
     let check = match source {

@@ -7,7 +7,7 @@ use pitlane_model::verdict::{CheckName, VerdictCheck};
 use pitlane_model::wait::Wait;
 
 use super::context::{CheckContext, CheckResult};
-use crate::cluster_needs::ceph::{copies_after_leaving, min_copies_for_data};
+use crate::cluster_needs::ceph::{copies_left_without_host, min_copies_for_data};
 
 pub(super) fn check_redundancy(context: &CheckContext) -> VerdictCheck {
     let name = CheckName::Redundancy;
@@ -23,7 +23,7 @@ pub(super) fn check_redundancy(context: &CheckContext) -> VerdictCheck {
 fn evaluate_redundancy(context: &CheckContext) -> Result<CheckResult, Wait> {
     let ceph = context.view.ceph_status()?;
     let host = context.view.crush_host(context.node)?;
-    let left = |pool: &CephPool| copies_after_leaving(ceph, pool, host);
+    let left = |pool: &CephPool| copies_left_without_host(ceph, pool, host);
     let mut result = CheckResult::new(format_list(
         ceph.pools.iter().map(|pool| format!("{} keeps {} of {} copies", pool.name, left(pool), pool.size)),
     ));

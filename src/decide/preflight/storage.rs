@@ -11,7 +11,7 @@ use pitlane_model::wait::Wait;
 
 use super::context::{CheckContext, CheckResult};
 use crate::cluster_needs::replicated_storage::may_store_data_on_members;
-use crate::cluster_needs::served_storage::{ServedStorage, storage_layout, storages_served_on};
+use crate::cluster_needs::served_storage::{ServedStorage, storage_layout, storages_served_by_node_or_guests};
 
 pub(super) fn check_served_storage(context: &CheckContext) -> Option<VerdictCheck> {
     // If the cluster is not observed, every other check already reports that.
@@ -21,7 +21,8 @@ pub(super) fn check_served_storage(context: &CheckContext) -> Option<VerdictChec
 
 fn evaluate_served_storage(context: &CheckContext, cluster: &ClusterSnapshot) -> Result<Option<CheckResult>, Wait> {
     let Some(layout) = storage_layout(context.node, context.view)? else { return Ok(None) };
-    let (served, rules) = (storages_served_on(context.node, context.view)?, &context.view.rules.recovery);
+    let (served, rules) =
+        (storages_served_by_node_or_guests(context.node, context.view)?, &context.view.rules.recovery);
     let (mut obstacles, mut warnings) = (Vec::new(), missing_storage_server_warnings(rules, cluster));
     let stopping =
         if served.iter().any(|one| one.guest.is_some()) { stopping_guests(context)? } else { BTreeSet::new() };

@@ -25,7 +25,7 @@ use crate::view::DecisionView;
 
 /// Checks whether the calendar lets the work begin. `own_policy` is the policy of the case, or of the drain that is
 /// being asked about.
-pub(super) fn check_window(context: &CheckContext, own_policy: Result<&Policy, Wait>) -> VerdictCheck {
+pub(super) fn evaluate_work_window_check(context: &CheckContext, own_policy: Result<&Policy, Wait>) -> VerdictCheck {
     let own_policy = match own_policy {
         Ok(own_policy) => own_policy,
         Err(gone) => return context.finish_check(CheckName::Window, &Seen::<()>::NotAsked, Err(gone)),
@@ -43,10 +43,10 @@ pub(super) fn check_window(context: &CheckContext, own_policy: Result<&Policy, W
         Ok(WindowOpen { calendar: Some(calendar), .. }) => context.finish_check(
             CheckName::Window,
             &Seen::<()>::NotAsked,
-            Ok(CheckResult::new(describe_window(&calendar, context.view.now))),
+            Ok(CheckResult::new(describe_calendar_window(&calendar, context.view.now))),
         ),
         Err(WindowClosed { calendar: Some(calendar), wait }) => {
-            let mut result = CheckResult::new(describe_window(&calendar, context.view.now));
+            let mut result = CheckResult::new(describe_calendar_window(&calendar, context.view.now));
             result.add_blocker(wait);
             context.finish_check(CheckName::Window, &Seen::<()>::NotAsked, Ok(result))
         }
@@ -58,7 +58,7 @@ pub(super) fn check_window(context: &CheckContext, own_policy: Result<&Policy, W
 
 /// Describes how long the window stays open or closed. The text changes in every turn, so it is kept out of the reasons
 /// for a refusal.
-fn describe_window(calendar: &Calendar, now: Time) -> String {
+fn describe_calendar_window(calendar: &Calendar, now: Time) -> String {
     let name = &calendar.name;
     let left = |then: Time| Period::secs(age_at(then, now).as_secs());
     match calendar.find_open_span(now, |_| true) {
@@ -160,7 +160,7 @@ fn other_applicable_policies<'a>(case: &Case, own_policy: &Policy, view: &Decisi
                 && policy.class == fault.key.class
                 && policy.respond.action == own_policy.respond.action
                 && view.rules.effective_mode(policy) >= view.rules.effective_mode(own_policy)
-                && crate::resolve::unknown_domain::is_confirmed_without_unknown_domains(&theirs, view);
+                && crate::resolve::unknown_domain::is_confirmed_ignoring_unknown_domain_alerts(&theirs, view);
             if alike && theirs.is_firing() && fault_confirmation(&theirs, policy, view.now).is_some() {
                 found.push(policy);
             }

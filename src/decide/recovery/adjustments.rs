@@ -2,16 +2,16 @@
 //! new node and can migrate from there. Each command can be repeated, and none frees a volume that holds data.
 
 use pitlane_model::ids::NodeName;
-use pitlane_model::observed::{GuestDisk, GuestKind, storage_of};
+use pitlane_model::observed::{GuestDisk, GuestKind, storage_name_of_volume};
 use pitlane_model::recovery::{GuestRecoveryInfo, GuestRestore, Outage, RestoreMethod};
-use pitlane_model::text::sanitize::shell_word;
+use pitlane_model::text::sanitize::quote_for_shell;
 
 use super::backups::LostResources;
 use super::commands;
 use super::facts::RecoveryFacts;
 
 /// The commands for root on `node`, to be run once the guest's configuration file is there.
-pub(crate) fn adjustment_commands(
+pub(crate) fn commands_to_adjust_guest_config(
     restore: &GuestRestore,
     node: &NodeName,
     outage: &Outage,
@@ -48,7 +48,7 @@ impl GuestAdjuster<'_> {
         let removed = left_out.iter().filter(|disk| !disk.is_firmware_state());
         let mut all = with_protection_lifted(
             recovery_info,
-            removed.map(|disk| format!("{program} set {id} --delete {}", shell_word(&disk.key))).collect(),
+            removed.map(|disk| format!("{program} set {id} --delete {}", quote_for_shell(&disk.key))).collect(),
         );
         if let Some(storage) = kept.first().map(|disk| disk.storage_name()) {
             for disk in left_out.iter().filter(|disk| disk.is_firmware_state()) {
@@ -59,7 +59,7 @@ impl GuestAdjuster<'_> {
             let unreachable =
                 recovery_info.setup.cloudinit.iter().filter(|(_, volume)| !self.new_node_has_storage_of(volume));
             all.extend(unreachable.map(|(key, old)| {
-                self.command_to_replace_drive(key, old, &shell_word(&format!("{storage}:cloudinit")))
+                self.command_to_replace_drive(key, old, &quote_for_shell(&format!("{storage}:cloudinit")))
             }));
         }
         let left_out = left_out.iter().map(|disk| &disk.volume);
@@ -99,7 +99,7 @@ impl GuestAdjuster<'_> {
         let is_replica = matches!(self.restore.restore_plan.way, RestoreMethod::Replica { .. });
         self.recovery_info.setup.unused.iter().filter(move |volume| {
             !self.is_volume_reachable(volume)
-                && (!is_replica || self.facts.cluster.is_storage_shared(storage_of(volume)))
+                && (!is_replica || self.facts.cluster.is_storage_shared(storage_name_of_volume(volume)))
         })
     }
 
@@ -107,24 +107,27 @@ impl GuestAdjuster<'_> {
     /// lacks would make migrations and replication fail. The command edits the file, because `--delete unused0` would
     /// also free the volume.
     fn command_to_forget_volume(&self, volume: &str) -> String {
-        let script = shell_word(&format!("\\|^unused[0-9]*: {volume}$|d"));
+        let script = quote_for_shell(&format!("\\|^unused[0-9]*: {volume}$|d"));
         format!("sed -i {script} {}", commands::config_path(self.recovery_info, self.node))
     }
 
     /// The command that replaces a drive, which Proxmox allows even on a protected machine. It first looks for the old
     /// volume, so that a second run does not replace the new drive.
     fn command_to_replace_drive(&self, drive_key: &str, old_volume: &str, new_volume: &str) -> String {
-        let (id, entry) = (self.recovery_info.guest, shell_word(&format!("{drive_key}: {old_volume}")));
-        format!("if qm config {id} | grep -qF {entry}; then qm set {id} --{} {new_volume}; fi", shell_word(drive_key))
+        let (id, entry) = (self.recovery_info.guest, quote_for_shell(&format!("{drive_key}: {old_volume}")));
+        format!(
+            "if qm config {id} | grep -qF {entry}; then qm set {id} --{} {new_volume}; fi",
+            quote_for_shell(drive_key)
+        )
     }
 
     fn new_node_has_storage_of(&self, volume: &str) -> bool {
-        node_can_use_storage(self.node, storage_of(volume), &self.loss, self.facts)
+        node_can_use_storage(self.node, storage_name_of_volume(volume), &self.loss, self.facts)
     }
 
     /// Whether the new node can reach the same volume as the old one.
     fn is_volume_reachable(&self, volume: &str) -> bool {
-        self.facts.cluster.is_storage_shared(storage_of(volume)) && self.new_node_has_storage_of(volume)
+        self.facts.cluster.is_storage_shared(storage_name_of_volume(volume)) && self.new_node_has_storage_of(volume)
     }
 }
 
@@ -153,7 +156,7 @@ pub(crate) fn commands_to_attach_disks<'d>(
     let commands = known.map(|disk| {
         format!(
             "{program} set {id} --{} {}",
-            shell_word(&disk.key),
+            quote_for_shell(&disk.key),
             volume_with_options(recovery_info, &disk.key, &disk.volume)
         )
     });
@@ -161,14 +164,14 @@ pub(crate) fn commands_to_attach_disks<'d>(
 }
 
 pub(crate) fn command_to_eject_cd(recovery_info: &GuestRecoveryInfo, drive: &str) -> String {
-    format!("qm set {} --{} none,media=cdrom", recovery_info.guest, shell_word(drive))
+    format!("qm set {} --{} none,media=cdrom", recovery_info.guest, quote_for_shell(drive))
 }
 
 /// A command that empties a restored machine's CD drives, except the cloud-init drive and the `kept` images. A backup
 /// may name images that are on another node or were deleted since.
-pub(crate) fn command_to_eject_images<'i>(guest_id: &str, kept: impl IntoIterator<Item = &'i String>) -> String {
-    let kept: String = kept.into_iter().map(|image| format!(" -e {}", shell_word(image))).collect();
-    let others = format!("grep -vF -e ': none,' -e vm-{guest_id}-cloudinit{kept}");
+pub(crate) fn command_to_eject_images<'i>(guest_id: &str, kept_images: impl IntoIterator<Item = &'i String>) -> String {
+    let kept_images: String = kept_images.into_iter().map(|image| format!(" -e {}", quote_for_shell(image))).collect();
+    let others = format!("grep -vF -e ': none,' -e vm-{guest_id}-cloudinit{kept_images}");
     let keys = r"sed -nE 's/^((ide|sata|scsi)[0-9]+): .*media=cdrom.*/\1/p'";
     format!(
         "for key in $(qm config {guest_id} | {others} | {keys}); do qm set {guest_id} \"--$key\" none,media=cdrom; done"
@@ -190,5 +193,5 @@ fn with_protection_lifted(recovery_info: &GuestRecoveryInfo, commands: Vec<Strin
 
 fn volume_with_options(recovery_info: &GuestRecoveryInfo, drive_key: &str, volume: &str) -> String {
     let options = recovery_info.setup.drive_options.get(drive_key).map(|options| format!(",{options}"));
-    shell_word(&format!("{volume}{}", options.unwrap_or_default()))
+    quote_for_shell(&format!("{volume}{}", options.unwrap_or_default()))
 }

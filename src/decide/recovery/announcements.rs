@@ -45,7 +45,7 @@ pub(crate) fn announce_outage(
     {
         return;
     }
-    let recovery_times = announceable_forecast(outage, earlier_outages, facts);
+    let recovery_times = recovery_forecast_for_customers(outage, earlier_outages, facts);
     if !outage.guests_still_down().any(|restore| backup_reading::is_waiting_for_backups(restore, outage, facts)) {
         post_status_update(outage, &recovery_times, view, decision);
     }
@@ -78,7 +78,7 @@ pub(crate) fn announce_outage(
 
 /// Returns the forecast that may be announced to customers. It omits waiting guests whose recovery commands may not be
 /// run yet, and those that the outage no longer affects.
-pub(crate) fn announceable_forecast(
+pub(crate) fn recovery_forecast_for_customers(
     outage: &Outage,
     earlier_outages: &[Outage],
     facts: &RecoveryFacts,
@@ -96,7 +96,7 @@ pub(crate) fn announceable_forecast(
     recovery_times
 }
 
-fn latest_recovery_time<'a>(
+fn time_when_all_guests_recovered<'a>(
     restores: impl Iterator<Item = &'a GuestRestore>,
     recovery_times: &RecoveryForecast,
 ) -> Option<Time> {
@@ -106,7 +106,7 @@ fn latest_recovery_time<'a>(
 }
 
 /// Returns a new end time to announce, or `None` if the last of the `announcements` is still correct.
-fn next_announced_end(
+fn new_end_time_to_announce(
     announcements: &[(EtaStatus, Time)],
     estimate: Option<Time>,
     now: Time,
@@ -138,7 +138,11 @@ fn post_status_update(
     let announcement = if over {
         Some((EtaStatus::Unknown, now))
     } else {
-        next_announced_end(&outage.posted, latest_recovery_time(outage.guests_still_down(), recovery_times), now)
+        new_end_time_to_announce(
+            &outage.posted,
+            time_when_all_guests_recovered(outage.guests_still_down(), recovery_times),
+            now,
+        )
     };
     let Some((eta, ends)) = announcement.filter(|_| last.is_none_or(|last| last.is_open() || last.by.is_none())) else {
         return;
@@ -191,8 +195,11 @@ fn next_outage_letter(
             Some(ended) => (LetterOccasion::Recovered, MaintenanceStage::Done, (EtaStatus::OnTime, ended)),
             None => {
                 let occasion = if said.is_empty() { LetterOccasion::Outage } else { LetterOccasion::OutageUpdate };
-                let announcement =
-                    next_announced_end(&said, latest_recovery_time(restores.iter().copied(), recovery_times), view.now);
+                let announcement = new_end_time_to_announce(
+                    &said,
+                    time_when_all_guests_recovered(restores.iter().copied(), recovery_times),
+                    view.now,
+                );
                 let unchanged =
                     said.last().copied().filter(|_| has_unannounced_disk_loss(restores, of_outage.next_back()));
                 (occasion, MaintenanceStage::Working, announcement.or(unchanged)?)
@@ -241,7 +248,7 @@ fn guest_effects(restores: &[&GuestRestore]) -> GuestEffects {
             name: restore.recovery_info.name.clone(),
             harm,
             off_for: None,
-            data: Some(restore.recovered_data()),
+            data: Some(restore.data_state_after_recovery()),
             losses: restore.recovery_losses(),
         }
     };

@@ -24,7 +24,7 @@ pub(crate) fn jobs_selecting_guest<'a>(
     facts.cluster.jobs.iter().flatten().filter(names).collect()
 }
 
-pub(crate) fn is_job_enabled_on(job: &BackupJob, node: &NodeName) -> bool {
+pub(crate) fn is_job_enabled_on_node(job: &BackupJob, node: &NodeName) -> bool {
     job.enabled && job.node.as_ref().is_none_or(|only| only == node)
 }
 
@@ -38,9 +38,9 @@ pub(crate) fn backup_job_finding(
 ) -> Option<RecoveryFinding> {
     facts.cluster.jobs.as_ref()?;
     let jobs = jobs_selecting_guest(recovery_info, facts);
-    let risk = |job: &BackupJob| facts.backup_stores().why_lost_with_guest(job.storage.as_deref()?, loss);
+    let risk = |job: &BackupJob| facts.backup_stores().why_storage_is_lost_with_guest(job.storage.as_deref()?, loss);
     let (safe, at_risk): (Vec<&BackupJob>, Vec<_>) = jobs.iter().partition(|job| risk(job).is_none());
-    let taking = |node: &NodeName| safe.iter().find(|job| is_job_enabled_on(job, node));
+    let taking = |node: &NodeName| safe.iter().find(|job| is_job_enabled_on_node(job, node));
     let finding = |kind, text, remedy: &str| {
         Some(RecoveryFinding { kind, text, remedy: format!("{remedy} in Datacenter, Backup") })
     };
@@ -48,7 +48,7 @@ pub(crate) fn backup_job_finding(
     match (
         taking(&recovery_info.node),
         safe.first(),
-        at_risk.iter().find(|job| is_job_enabled_on(job, &recovery_info.node)),
+        at_risk.iter().find(|job| is_job_enabled_on_node(job, &recovery_info.node)),
     ) {
         (Some(_), ..) if facts.nodes.keys().all(|node| taking(node).is_some()) => None,
         (Some(job), ..) => finding(

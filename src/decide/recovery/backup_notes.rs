@@ -29,7 +29,7 @@ pub(crate) fn guest_named_in_notes(notes: &str, guest_names: &[&str], templates:
         NotesSubject::ThisGuest
     } else if notes.is_empty() || others.iter().any(|template| matches_template(template, &notes)) {
         NotesSubject::Nobody
-    } else if naming.iter().any(|template| matches_template(template, &notes)) || !is_free_text(&notes) {
+    } else if naming.iter().any(|template| matches_template(template, &notes)) || !has_only_plain_words(&notes) {
         NotesSubject::AnotherGuest
     } else {
         NotesSubject::Nobody
@@ -69,7 +69,7 @@ fn matches_template(template: &str, notes: &str) -> bool {
 
 /// Whether the notes are several plain words or numbers, like "before the upgrade to 9.1", with no list and nothing
 /// like a host name.
-fn is_free_text(notes: &str) -> bool {
+fn has_only_plain_words(notes: &str) -> bool {
     let is_plain = |word: &str| {
         let word = word.trim_end_matches(['.', '!']);
         word.chars().all(char::is_alphabetic) || !word.contains(char::is_alphabetic)

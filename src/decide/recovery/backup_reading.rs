@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use pitlane_model::observed::storage_of;
+use pitlane_model::observed::storage_name_of_volume;
 use pitlane_model::recovery::{
     DataState, GuestRestore, GuestRestoreState, GuestRestoreView, Outage, RecoveryInstruction, RestoreMethod,
 };
@@ -21,7 +21,7 @@ const WAIT_MAX: Period = Period::mins(3);
 const REREAD_EVERY: Duration = Duration::from_secs(3 * 60);
 
 /// The latest time at which any outage asked for the backup lists to be read again.
-pub fn backups_requested_at(state: &StoredState) -> Option<Time> {
+pub fn backup_lists_requested_at(state: &StoredState) -> Option<Time> {
     state.outages.iter().filter_map(|outage| outage.backups_requested_at).max()
 }
 
@@ -33,11 +33,11 @@ pub(crate) fn is_backup_reading_due(state: &StoredState, read_at: Option<Time>, 
     };
     let guests_wait =
         state.outages.iter().any(|outage| outage.is_cause_present() && outage.lines.iter().any(needs_backup));
-    backups_requested_at(state).is_some_and(|at| !is_read_since_request(at, read_at, now))
+    backup_lists_requested_at(state).is_some_and(|at| !are_backups_read_since_request(at, read_at, now))
         || (guests_wait && !read_at.is_some_and(|at| is_within_last(now, at, REREAD_EVERY)))
 }
 
-fn is_read_since_request(requested_at: Time, read_at: Option<Time>, now: Time) -> bool {
+fn are_backups_read_since_request(requested_at: Time, read_at: Option<Time>, now: Time) -> bool {
     read_at.is_some_and(|at| (requested_at..=now).contains(&at))
 }
 
@@ -47,12 +47,12 @@ fn is_not_started(restore: &GuestRestore) -> bool {
 
 /// Ends the outage's wait once the lists have been read or take too long. The guests that waited are then planned
 /// again.
-pub(crate) fn observe_backup_reading(outage: &mut Outage, facts: &RecoveryFacts) {
+pub(crate) fn update_wait_for_backup_lists(outage: &mut Outage, facts: &RecoveryFacts) {
     let Some(requested_at) = outage.backups_requested_at else { return };
     let view = facts.view;
-    if !is_read_since_request(requested_at, facts.cluster.read_at, view.now) {
+    if !are_backups_read_since_request(requested_at, facts.cluster.read_at, view.now) {
         // Time in which pitlane was not running does not count towards the time-out.
-        if !view.is_watched_since(requested_at) {
+        if !view.is_cluster_watched_continuously_since(requested_at) {
             outage.backups_requested_at = Some(view.now);
             return;
         } else if is_within_last(view.now, requested_at, WAIT_MAX.0) {
@@ -108,18 +108,27 @@ pub(crate) fn waiting_for_backups_view(
 }
 
 /// Notes for a guest's entry: when the backup lists were read, and which could not be read.
-pub(crate) fn backup_list_notes(restore: &GuestRestore, outage: &Outage, facts: &RecoveryFacts) -> Vec<String> {
+pub(crate) fn notes_on_backup_list_freshness(
+    restore: &GuestRestore,
+    outage: &Outage,
+    facts: &RecoveryFacts,
+) -> Vec<String> {
     if !depends_on_backups(restore, outage.since, facts) {
         return Vec::new();
     }
     let (stores, loss) = (facts.backup_stores(), facts.loss_in_outage(outage));
     let (mut notes, mut is_listed) = (Vec::new(), false);
-    for (name, store) in stores.stores.iter().filter(|(name, _)| stores.why_lost_with_guest(name, &loss).is_none()) {
+    for (name, store) in
+        stores.stores.iter().filter(|(name, _)| stores.why_storage_is_lost_with_guest(name, &loss).is_none())
+    {
         match &store.backups {
             Seen::Unknown { why } => {
                 let last = facts.cluster.listed_at.get(name).map(|at| format_timestamp(*at));
                 let last = last.map(|at| format!("; its list is of {at}")).unwrap_or_default();
-                notes.push(format!("storage {} did not answer the last time: {why}{last}", storage_of(name)));
+                notes.push(format!(
+                    "storage {} did not answer the last time: {why}{last}",
+                    storage_name_of_volume(name)
+                ));
             }
             Seen::Known { .. } => is_listed |= stores.why_backups_unlisted(name, restore.recovery_info.guest).is_none(),
             Seen::NotAsked => {}

@@ -7,7 +7,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::observed::{StorageDefinition, TokenPrivileges, storage_of};
+use pitlane_model::observed::{StorageDefinition, TokenPrivileges, storage_name_of_volume};
 use pitlane_model::recovery::{BackupCopy, FoundBackup, LastBackup};
 use pitlane_model::rules::RecoveryLimits;
 use pitlane_model::seen::{PortError, Seen};
@@ -102,7 +102,7 @@ impl BackupStores<'_> {
     }
 
     /// Summarises the choice for the guest's card.
-    pub(crate) fn last_backup(
+    pub(crate) fn summarize_last_backup(
         &self,
         guest: GuestId,
         choice: &BackupChoice,
@@ -110,7 +110,8 @@ impl BackupStores<'_> {
         now: Time,
     ) -> LastBackup {
         let unseen = |survives: bool| {
-            let names = self.stores.keys().filter(|name| self.why_lost_with_guest(name, loss).is_none() == survives);
+            let names =
+                self.stores.keys().filter(|name| self.why_storage_is_lost_with_guest(name, loss).is_none() == survives);
             names.into_iter().find_map(|name| {
                 let backups = &self.stores.get(name)?.backups;
                 let unanswered = matches!(backups, Seen::Unknown { why } if !matches!(why, PortError::Refused(_)));
@@ -157,7 +158,7 @@ impl BackupStores<'_> {
             BackupOwnership::Doubtful(why) => Some(BackupFlaw::Doubtful(why)),
             BackupOwnership::Own => None,
         };
-        match self.why_lost_with_guest(&copy.store, loss) {
+        match self.why_storage_is_lost_with_guest(&copy.store, loss) {
             _ if backup.is_unfinished() => Some(BackupFlaw::Unfinished),
             Some(why) => Some(BackupFlaw::OutOfReach(why)),
             None if backup.verified == Some(false) => Some(BackupFlaw::Broken),
@@ -171,11 +172,11 @@ impl BackupStores<'_> {
         match &self.stores.get(storage_name)?.backups {
             Seen::NotAsked => None,
             Seen::Unknown { why } => Some(format!("{storage_name}: {why}")),
-            Seen::Known { .. } => self.missing_privilege(storage_of(storage_name), guest),
+            Seen::Known { .. } => self.describe_missing_backup_privilege(storage_name_of_volume(storage_name), guest),
         }
     }
 
-    fn missing_privilege(&self, storage: &str, guest: GuestId) -> Option<String> {
+    fn describe_missing_backup_privilege(&self, storage: &str, guest: GuestId) -> Option<String> {
         let (storage, vm) = (format!("/storage/{storage}"), format!("/vms/{guest}"));
         let allows = |privilege, path: &str| self.privileges.has_privilege(privilege, path);
         if allows("Datastore.Allocate", &storage) {
@@ -191,7 +192,7 @@ impl BackupStores<'_> {
     }
 
     /// Why this storage's content would be lost together with the guest.
-    pub(crate) fn why_lost_with_guest(&self, storage_name: &str, loss: &LostResources) -> Option<String> {
+    pub(crate) fn why_storage_is_lost_with_guest(&self, storage_name: &str, loss: &LostResources) -> Option<String> {
         let (store, LostResources { node, served, storages }) = (self.stores.get(storage_name)?, loss);
         if !store.shared {
             return store.is_available_on(node).then(|| format!("that lies on {node} itself"));

@@ -48,7 +48,7 @@ impl<'a> RecoveryCapacity<'a> {
         let mut rooms = Self { facts, memory, reserved_bytes: BTreeMap::new(), device_users: BTreeMap::new(), ha };
         for recovery_info in facts.guests.values().filter(|recovery_info| recovery_info.runs) {
             if let Some(room) = rooms.memory.get_mut(&recovery_info.node) {
-                room.deduct_resident_guest(memory::share_of_size_limit(
+                room.deduct_resident_guest(memory::bytes_counted_against_memory_limit(
                     recovery_info.kind,
                     recovery_info.memory,
                     packing,
@@ -62,17 +62,17 @@ impl<'a> RecoveryCapacity<'a> {
     /// Returns the other nodes that can take guests, those with the most unassigned memory first. Actual memory use is
     /// ignored, because the targets would otherwise change with every poll.
     pub(crate) fn other_nodes_by_free_memory(&self, node: &NodeName) -> Vec<&'a NodeName> {
-        let mut others: Vec<_> = self.ranked_other_nodes(node).collect();
+        let mut others: Vec<_> = self.other_nodes_with_negated_free_bytes(node).collect();
         others.sort();
         others.into_iter().map(|(_, other)| other).collect()
     }
 
     /// Returns the first of [`Self::other_nodes_by_free_memory`] without sorting.
     pub(crate) fn other_node_with_most_free_memory(&self, node: &NodeName) -> Option<&'a NodeName> {
-        self.ranked_other_nodes(node).min().map(|(_, other)| other)
+        self.other_nodes_with_negated_free_bytes(node).min().map(|(_, other)| other)
     }
 
-    fn ranked_other_nodes(&self, node: &NodeName) -> impl Iterator<Item = (i128, &'a NodeName)> {
+    fn other_nodes_with_negated_free_bytes(&self, node: &NodeName) -> impl Iterator<Item = (i128, &'a NodeName)> {
         let others = self.memory.iter().filter(move |(other, _)| **other != node);
         others.map(|(other, room)| (-room.bytes_under_size_limit(), *other))
     }
@@ -110,14 +110,12 @@ impl<'a> RecoveryCapacity<'a> {
     /// The storage's free bytes after reservations, or `None` if the node cannot use it.
     pub(crate) fn free_storage_bytes(&self, node: &NodeName, storage: &str) -> Option<u64> {
         let row = self.facts.nodes.get(node)?.storages.get(storage).filter(|row| !row.inactive)?;
-        Some(
-            row.free
-                .unwrap_or(0)
-                .saturating_sub(self.reserved_bytes.get(&self.reservation_key(node, storage)).copied().unwrap_or(0)),
-        )
+        Some(row.free.unwrap_or(0).saturating_sub(
+            self.reserved_bytes.get(&self.storage_reservation_key(node, storage)).copied().unwrap_or(0),
+        ))
     }
 
-    fn reservation_key(&self, node: &NodeName, storage: &str) -> (String, Option<NodeName>) {
+    fn storage_reservation_key(&self, node: &NodeName, storage: &str) -> (String, Option<NodeName>) {
         (storage.to_owned(), (!self.facts.cluster.is_storage_shared(storage)).then(|| node.clone()))
     }
 
@@ -165,23 +163,25 @@ impl<'a> RecoveryCapacity<'a> {
         node: &NodeName,
     ) -> Option<UnmetRequirement> {
         let demand = self.memory_demand(recovery_info);
-        let short = i128::from(demand.by_size) - self.memory.get(node).map_or(0, MemoryRoom::available_for_plan);
+        let short = i128::from(demand.by_size) - self.memory.get(node).map_or(0, MemoryRoom::bytes_available_for_plan);
         let short = u64::try_from(short).ok().filter(|short| recovery_info.runs && *short > 0)?;
         let reason = format!("{node} lacks {} of memory", format_size(short));
-        let key = self.memory.get(node).and_then(|room| room.setting_that_may_help(demand.by_use));
+        let key = self.memory.get(node).and_then(|room| room.config_hint_for_more_room(demand.by_use));
         let remedy = key.map_or_else(String::new, |key| format!("free memory on another node; {key}"));
         Some(UnmetRequirement { reason, remedy, is_certain: true })
     }
 
     /// Returns a requirement that `node` does not meet. Free memory is not considered.
     pub(crate) fn unmet_requirement(&self, needs: &GuestNeeds, node: &NodeName) -> Option<UnmetRequirement> {
-        placement::find_unmet_requirement(needs, &self.node_offer(node)?).map(|unmet| unmet.with_node_name(node))
+        placement::find_unmet_requirement(needs, &self.resources_offered_by_node(node)?)
+            .map(|unmet| unmet.with_node_name(node))
     }
 
     /// Returns the reasons why the guest might not start on `node`.
     pub(crate) fn possible_start_obstacles(&self, needs: &GuestNeeds, node: &NodeName) -> Vec<UnmetRequirement> {
-        let mut all =
-            self.node_offer(node).map_or_else(Vec::new, |offer| placement::find_uncertain_requirements(needs, &offer));
+        let mut all = self
+            .resources_offered_by_node(node)
+            .map_or_else(Vec::new, |offer| placement::find_uncertain_requirements(needs, &offer));
         let whole_devices = needs.requirements.mappings.values().filter(|mapping| !mapping.shareable);
         all.extend(whole_devices.filter_map(|mapping| {
             let user = self.device_users.get(&(node.clone(), mapping.name.clone()))?;
@@ -194,7 +194,7 @@ impl<'a> RecoveryCapacity<'a> {
         all.into_iter().map(|unmet| unmet.with_node_name(node)).collect()
     }
 
-    fn node_offer(&self, node: &NodeName) -> Option<NodeOffer<'a>> {
+    fn resources_offered_by_node(&self, node: &NodeName) -> Option<NodeOffer<'a>> {
         let (name, row) = self.facts.nodes.get_key_value(node)?;
         Some(NodeOffer { name, row, machine: self.facts.cluster.machines.get(node) })
     }
@@ -217,7 +217,7 @@ impl<'a> RecoveryCapacity<'a> {
     /// with the most free memory.
     pub(crate) fn expected_ha_target(&self, recovery_info: &GuestRecoveryInfo) -> Option<NodeName> {
         self.ha.predicted_node(recovery_info).cloned().or_else(|| {
-            let candidates = self.ha.allowed_nodes(recovery_info).ok()?;
+            let candidates = self.ha.allowed_nodes_or_reason(recovery_info).ok()?;
             self.other_nodes_by_free_memory(&recovery_info.node)
                 .into_iter()
                 .find(|node| candidates.contains(node))
@@ -226,25 +226,30 @@ impl<'a> RecoveryCapacity<'a> {
     }
 
     /// Reserves the memory, devices and storage that this guest's recovery will use.
-    pub(crate) fn reserve_for_guest(
+    pub(crate) fn reserve_capacity_for_open_restore(
         &mut self,
         GuestRestore { recovery_info, restore_plan, progress, .. }: &GuestRestore,
     ) {
         if progress.is_open() {
-            self.reserve_for_plan(recovery_info, restore_plan);
+            self.reserve_capacity_for_plan(recovery_info, restore_plan);
         }
     }
 
     /// Reserves what the guest needs on the plan's target, or on the node that HA is expected to choose.
-    pub(crate) fn reserve_for_plan(&mut self, recovery_info: &GuestRecoveryInfo, plan: &RestorePlan) {
+    pub(crate) fn reserve_capacity_for_plan(&mut self, recovery_info: &GuestRecoveryInfo, plan: &RestorePlan) {
         let by_ha = || (plan.way == RestoreMethod::Ha).then(|| self.expected_ha_target(recovery_info)).flatten();
         if let Some(target) = plan.target.clone().or_else(by_ha) {
-            self.reserve_on_node(recovery_info, plan, &target);
+            self.reserve_capacity_on_node(recovery_info, plan, &target);
         }
     }
 
     /// Reserves the guest's memory, devices and storage on `target`, even if the plan names another node.
-    pub(crate) fn reserve_on_node(&mut self, recovery_info: &GuestRecoveryInfo, plan: &RestorePlan, target: &NodeName) {
+    pub(crate) fn reserve_capacity_on_node(
+        &mut self,
+        recovery_info: &GuestRecoveryInfo,
+        plan: &RestorePlan,
+        target: &NodeName,
+    ) {
         if recovery_info.runs && plan.obstacle.is_none() {
             let demand = self.memory_demand(recovery_info);
             if let Some(room) = self.memory.get_mut(target) {
@@ -253,7 +258,7 @@ impl<'a> RecoveryCapacity<'a> {
             self.reserve_devices(recovery_info, target);
         }
         if let RestoreMethod::Restore { to, .. } = &plan.way {
-            let booked = self.reserved_bytes.entry(self.reservation_key(target, to)).or_default();
+            let booked = self.reserved_bytes.entry(self.storage_reservation_key(target, to)).or_default();
             *booked = booked.saturating_add(recovery_info.restore_bytes());
         }
     }

@@ -66,7 +66,7 @@ struct CachedPlan {
 }
 
 impl CardCache {
-    pub fn last_work(&self) -> CardWork {
+    pub fn work_done_in_last_update(&self) -> CardWork {
         self.last_work
     }
 
@@ -132,7 +132,7 @@ impl NodeCards {
 
     /// Whether the cached plans still hold with the current capacity.
     ///
-    /// This replays both passes of [`plan::complete_restore_plans`]. The first plans each guest as if it were alone,
+    /// This replays both passes of [`plan::add_missing_restore_plans`]. The first plans each guest as if it were alone,
     /// which decides the order of recovery. The second plans each guest with the capacity that the earlier guests
     /// leave. `replanned_count` is increased for each guest that had to be planned again.
     fn are_plans_unchanged(
@@ -151,7 +151,7 @@ impl NodeCards {
                 && alone.preferred_node_with_room(cached).is_some()
                 && let Some(target) = in_turn.preferred_node_with_room(cached)
             {
-                remaining.reserve_on_node(guest, cached, &target);
+                remaining.reserve_capacity_on_node(guest, cached, &target);
                 continue;
             }
             *replanned_count += 1;
@@ -159,7 +159,7 @@ impl NodeCards {
             if !has_same_recovery_rank(&alone.best_plan(guest.ha), cached) || !has_same_findings(&current, cached) {
                 return false;
             }
-            remaining.reserve_for_plan(guest, &current);
+            remaining.reserve_capacity_for_plan(guest, &current);
         }
         true
     }

@@ -46,7 +46,7 @@ fn build_card(
     let planner =
         RestorePlanner { recovery_info: &recovery_info, loss: &loss, at: failure_time, failed: &[], capacity, facts };
     let choice = planner.choose_backup();
-    let backup = facts.backup_stores().last_backup(recovery_info.guest, &choice, &loss, failure_time);
+    let backup = facts.backup_stores().summarize_last_backup(recovery_info.guest, &choice, &loss, failure_time);
     let findings =
         CardInputs { planner: &planner, restore_plan: &restore_plan, recovery_time, choice: &choice, backup: &backup }
             .findings();

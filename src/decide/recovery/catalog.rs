@@ -11,7 +11,7 @@ use pitlane_model::customers::CustomerList;
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{
     AddressSet, BackupJob, ClusterLayout, ClusterSnapshot, Guest, GuestSetup, HaRules, NodeSurvey, PowerState,
-    ReplicationJob, StorageDefinition, storage_of,
+    ReplicationJob, StorageDefinition, storage_name_of_volume,
 };
 use pitlane_model::recovery::{BackupCopy, ClusterSetup, GuestRecoveryInfo, KnownGuest, RecoveryCatalog};
 use pitlane_model::seen::{PortError, Seen};
@@ -64,7 +64,7 @@ impl CatalogReadPlan {
         let copies =
             Self::is_backup_poll_due(catalog.cluster.read_at, state, now) || cluster.guests.iter().any(is_back);
         // While operators wait for the backup lists, routine reads are postponed to the next poll.
-        let routine = copies && backup_reading::backups_requested_at(state).is_none();
+        let routine = copies && backup_reading::backup_lists_requested_at(state).is_none();
         let all_configs =
             routine && !catalog.cluster.setups_read_at.is_some_and(|at| is_within_last(now, at, CONFIG_POLL_INTERVAL));
         let mut nodes = BTreeMap::<_, Vec<_>>::new();
@@ -73,7 +73,7 @@ impl CatalogReadPlan {
             let due = all_configs
                 || catalog.guests.get(id).is_none_or(|recovery_info| {
                     differs_from_listed_guest(recovery_info, listed)
-                        || has_started_since(
+                        || has_guest_started_since_read(
                             listed,
                             guest_identity::last_config_read_time(recovery_info, &catalog.cluster),
                             now,
@@ -103,7 +103,7 @@ fn is_config_readable(listed: &Guest, cluster: &ClusterSnapshot) -> bool {
 
 /// Whether the guest has started since its configuration was read. It may then be another guest with the same ID, name
 /// and size.
-fn has_started_since(listed: &Guest, read_at: Option<Time>, now: Time) -> bool {
+fn has_guest_started_since_read(listed: &Guest, read_at: Option<Time>, now: Time) -> bool {
     listed.power == PowerState::Running && read_at.is_some_and(|at| listed.uptime < age_at(now, at).as_secs())
 }
 
@@ -137,7 +137,7 @@ pub(crate) fn updated_catalog(
         for (node, machine) in machines.iter().filter_map(|(node, seen)| Some((node, seen.last_value()?))) {
             setup.update_node_capabilities(node.clone(), machine);
         }
-        setup.stores = key_stores_by_node(stores, &node, setup);
+        setup.stores = qualify_local_storages_with_node(stores, &node, setup);
         setup.listed_at.retain(|name, _| setup.stores.contains_key(name));
         let listed = setup.stores.iter().filter_map(|(name, store)| Some((name.clone(), store.backups.observed_at()?)));
         setup.listed_at.extend(listed);
@@ -162,7 +162,7 @@ fn updated_guest_info(
         read.or_else(|| old.filter(|old| !differs_from_listed_guest(old, listed)).map(|old| old.setup.clone()))?;
     let mut recovery_info = GuestRecoveryInfo { setup, ..GuestRecoveryInfo::from_listed_guest(id, listed) };
     let mut known = KnownGuest::from(&recovery_info);
-    let is_same_guest = guest_identity::fill_guest_history(id, &mut known, catalog, view.now);
+    let is_same_guest = guest_identity::fill_history_and_match_stored_guest(id, &mut known, catalog, view.now);
     (recovery_info.created_at, recovery_info.history) = (known.created_at, known.history);
     recovery_info.history.setup_read_at = is_read_alone.then_some(view.now).or(recovery_info.history.setup_read_at);
     if let Some(old) = old.filter(|_| is_same_guest).cloned() {
@@ -205,7 +205,7 @@ pub(crate) fn inactive_storages(node: &NodeName, cluster: &ClusterSnapshot) -> B
 /// Stores the backups of a node-local storage under the key `NAME@NODE`. A survey lists only one node's local backups,
 /// under the plain storage name. It omits offline nodes, so their entries are taken from `old_setup` and marked as
 /// unreachable.
-fn key_stores_by_node(
+fn qualify_local_storages_with_node(
     mut stores: BTreeMap<String, StorageDefinition>,
     node: &NodeName,
     old_setup: &ClusterSetup,
@@ -223,7 +223,7 @@ fn key_stores_by_node(
     for (name, store) in &old_setup.stores {
         let offline =
             store.nodes.first().filter(|node| old_setup.nodes.get(*node).is_some_and(|listed| !listed.online));
-        if let Some(node) = offline.filter(|_| stores.contains_key(storage_of(name))) {
+        if let Some(node) = offline.filter(|_| stores.contains_key(storage_name_of_volume(name))) {
             let backups = PortError::Unreachable(format!("{node} is offline")).into();
             stores.entry(name.clone()).or_insert(StorageDefinition { backups, ..store.clone() });
         }

@@ -5,7 +5,7 @@
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::GuestKind;
 use pitlane_model::recovery::{GuestRecoveryInfo, GuestRestore, Outage, RestoreMethod};
-use pitlane_model::text::sanitize::shell_word;
+use pitlane_model::text::sanitize::quote_for_shell;
 
 use super::adjustments;
 use super::facts::RecoveryFacts;
@@ -14,8 +14,8 @@ use super::find_backup::commands_to_find_backup;
 const PARKED_TIME_FORMAT: &str = "%Y%m%d%H%M";
 
 /// Wraps the commands into one block for root's shell on `node`.
-pub(crate) fn shell_block(node: &NodeName, commands: impl IntoIterator<Item = String>) -> Vec<String> {
-    let here = format!("test \"$(hostname -s)\" = {}", shell_word(node.as_str()));
+pub(crate) fn wrap_commands_in_shell_block(node: &NodeName, commands: impl IntoIterator<Item = String>) -> Vec<String> {
+    let here = format!("test \"$(hostname -s)\" = {}", quote_for_shell(node.as_str()));
     let mut block = vec!["( set -e; trap 'echo \"STOPPED at: $BASH_COMMAND\"' ERR".to_owned()];
     block.extend([here].into_iter().chain(commands).map(|command| format!("  {command}")));
     block.push(")".to_owned());
@@ -42,14 +42,14 @@ pub(crate) fn recovery_shell_block(
     let checked =
         lost.iter().enumerate().filter(|(n, disk)| *n == 0 || restore.restore_plan.without.contains(&disk.key));
     all.extend(checked.filter(|_| is_listed && restore.failed.is_empty()).map(|(_, disk)| {
-        format!("grep -m1 ^{}: {old} | grep -qF {}", shell_word(&disk.key), shell_word(&disk.volume))
+        format!("grep -m1 ^{}: {old} | grep -qF {}", quote_for_shell(&disk.key), quote_for_shell(&disk.volume))
     }));
     match &restore.restore_plan.way {
         RestoreMethod::Restore { from, volume, .. } => {
             all.extend(commands_to_find_backup(recovery_info, from, volume.as_ref()))
         }
         RestoreMethod::Replica { job } => {
-            all.extend(assert_same_snapshot_commands(recovery_info, job, &restore.restore_plan.without, facts))
+            all.extend(commands_to_assert_same_snapshot(recovery_info, job, &restore.restore_plan.without, facts))
         }
         _ => {}
     }
@@ -59,7 +59,7 @@ pub(crate) fn recovery_shell_block(
     all.extend(commands_to_disable_replication(recovery_info));
     if let RestoreMethod::Restore { to, .. } = &restore.restore_plan.way {
         all.extend(commands_to_park_config(restore, &restore.folder, outage).into_iter().filter(|_| is_listed));
-        all.extend(commands_to_free_cloudinit(recovery_info, to));
+        all.extend(commands_to_free_cloudinit_volume(recovery_info, to));
         all.push(command_to_restore_backup(recovery_info.kind, &id.to_string(), to));
         // Check again that the failed node is offline. The restore may have taken hours, and if the node is back, its
         // disks are newer than the backup.
@@ -69,25 +69,25 @@ pub(crate) fn recovery_shell_block(
         all.extend(has_stale_lock.then(|| format!("{program} unlock {id}")));
     }
     all.extend(adjust_and_start_commands(restore, target, outage, facts));
-    shell_block(target, all)
+    wrap_commands_in_shell_block(target, all)
 }
 
 /// Returns the commands that finish a recovery whose shell block stopped after the guest had reached `node`. Returns
 /// `None` if the guest only has to be started.
-pub(crate) fn remaining_shell_block(
+pub(crate) fn shell_block_to_finish_recovery(
     restore: &GuestRestore,
     node: &NodeName,
     outage: &Outage,
     facts: &RecoveryFacts,
 ) -> Option<Vec<String>> {
     if restore.restore_plan.target.as_ref() != Some(node)
-        || adjustments::adjustment_commands(restore, node, outage, facts).is_empty()
+        || adjustments::commands_to_adjust_guest_config(restore, node, outage, facts).is_empty()
     {
         return None;
     }
     let checks = outage.is_node_offline().then(|| command_to_assert_offline(&outage.node)).into_iter();
     let checks = checks.chain(commands_to_ensure_stopped(&restore.recovery_info, node, false));
-    Some(shell_block(node, checks.chain(adjust_and_start_commands(restore, node, outage, facts))))
+    Some(wrap_commands_in_shell_block(node, checks.chain(adjust_and_start_commands(restore, node, outage, facts))))
 }
 
 fn adjust_and_start_commands(
@@ -96,7 +96,7 @@ fn adjust_and_start_commands(
     outage: &Outage,
     facts: &RecoveryFacts,
 ) -> Vec<String> {
-    let mut all = adjustments::adjustment_commands(restore, node, outage, facts);
+    let mut all = adjustments::commands_to_adjust_guest_config(restore, node, outage, facts);
     all.extend(
         (restore.recovery_info.runs && restore.restore_plan.obstacle.is_none())
             .then(|| command_to_start_guest(&restore.recovery_info)),
@@ -106,11 +106,11 @@ fn adjust_and_start_commands(
 
 /// The commands that delete an old cloud-init drive before a restore. A restore creates that drive under a fixed name,
 /// and fails if the storage already has one. It is deleted only if no guest has the ID, because it could be in use.
-fn commands_to_free_cloudinit(recovery_info: &GuestRecoveryInfo, storage: &str) -> Vec<String> {
+fn commands_to_free_cloudinit_volume(recovery_info: &GuestRecoveryInfo, storage: &str) -> Vec<String> {
     if recovery_info.setup.cloudinit.is_none() {
         return Vec::new();
     }
-    let (id, storage) = (recovery_info.guest, shell_word(storage));
+    let (id, storage) = (recovery_info.guest, quote_for_shell(storage));
     let listed = format!("pvesm list {storage} --vmid {id} | grep -oE '^\\S+vm-{id}-cloudinit\\S*'");
     vec![
         format!("test -z \"$(find /etc/pve/nodes -name {id}.conf)\""),
@@ -119,7 +119,7 @@ fn commands_to_free_cloudinit(recovery_info: &GuestRecoveryInfo, storage: &str) 
 }
 
 pub(crate) fn config_path(recovery_info: &GuestRecoveryInfo, node: &NodeName) -> String {
-    shell_word(&format!("/etc/pve/nodes/{node}/{}", relative_config_path(recovery_info)))
+    quote_for_shell(&format!("/etc/pve/nodes/{node}/{}", relative_config_path(recovery_info)))
 }
 
 fn relative_config_path(recovery_info: &GuestRecoveryInfo) -> String {
@@ -128,9 +128,9 @@ fn relative_config_path(recovery_info: &GuestRecoveryInfo) -> String {
 }
 
 /// The guest's path in the API, for `pvesh`.
-pub(crate) fn api_path(recovery_info: &GuestRecoveryInfo, node: &NodeName) -> String {
+pub(crate) fn quoted_guest_api_path(recovery_info: &GuestRecoveryInfo, node: &NodeName) -> String {
     let guest_type = if recovery_info.kind == GuestKind::Lxc { "lxc" } else { "qemu" };
-    shell_word(&format!("/nodes/{node}/{guest_type}/{}", recovery_info.guest))
+    quote_for_shell(&format!("/nodes/{node}/{guest_type}/{}", recovery_info.guest))
 }
 
 /// The path to which the guest's configuration file is renamed to free its ID. Each attempt gets its own name, so that
@@ -179,11 +179,11 @@ pub(super) fn command_to_start_guest(recovery_info: &GuestRecoveryInfo) -> Strin
 /// Disables the guest's replication jobs. After the move they would reverse direction, and their first run would
 /// overwrite the old disks.
 pub(crate) fn commands_to_disable_replication(recovery_info: &GuestRecoveryInfo) -> impl Iterator<Item = String> {
-    recovery_info.replicas.iter().map(|job| format!("pvesr disable {}", shell_word(&job.job)))
+    recovery_info.replicas.iter().map(|job| format!("pvesr disable {}", quote_for_shell(&job.job)))
 }
 
 pub(crate) fn command_to_assert_offline(node: &NodeName) -> String {
-    format!("grep -q {} /etc/pve/.members", shell_word(&format!("\"{node}\": .*\"online\": 0")))
+    format!("grep -q {} /etc/pve/.members", quote_for_shell(&format!("\"{node}\": .*\"online\": 0")))
 }
 
 /// The commands that make sure that the guest is stopped. They check its status, because the stop's own result is
@@ -193,16 +193,16 @@ pub(crate) fn commands_to_ensure_stopped(
     node: &NodeName,
     stop_first: bool,
 ) -> Vec<String> {
-    let status = format!("{}/status", api_path(recovery_info, node));
+    let status = format!("{}/status", quoted_guest_api_path(recovery_info, node));
     let check = format!("pvesh get {status}/current --output-format json | grep -q '\"status\":\"stopped\"'");
     stop_first.then(|| format!("pvesh create {status}/stop || true")).into_iter().chain([check]).collect()
 }
 
 /// Returns commands that check that all replicated disks have the same snapshot. A snapshot's name contains its time.
 /// Replication sends the disks one after another, so a failure in between leaves them with data from different times.
-fn assert_same_snapshot_commands(
+fn commands_to_assert_same_snapshot(
     recovery_info: &GuestRecoveryInfo,
-    job: &str,
+    replication_job_id: &str,
     omitted_disks: &[String],
     facts: &RecoveryFacts,
 ) -> Vec<String> {
@@ -213,7 +213,7 @@ fn assert_same_snapshot_commands(
         .filter(|disk| !omitted_disks.contains(&disk.key) && !facts.cluster.is_storage_shared(disk.storage_name()))
         .map(|disk| {
             let pool = facts.cluster.stores.get(disk.storage_name()).and_then(|store| store.pool.as_deref());
-            shell_word(&format!(
+            quote_for_shell(&format!(
                 "{}/{}",
                 pool.unwrap_or(disk.storage_name()),
                 disk.volume.rsplit([':', '/']).next().unwrap_or_default()
@@ -221,7 +221,7 @@ fn assert_same_snapshot_commands(
         });
     let datasets: Vec<_> = datasets.collect();
     let Some((first, others)) = datasets.split_first() else { return Vec::new() };
-    let snapshots = shell_word(&format!("@__replicate_{job}_.*"));
+    let snapshots = quote_for_shell(&format!("@__replicate_{replication_job_id}_.*"));
     let mut all = vec![
         format!("copied() {{ zfs list -H -t snapshot -o name \"$1\" | grep -o {snapshots} | sort | tail -n 1; }}"),
         format!("test -n \"$(copied {first})\""),
@@ -234,8 +234,8 @@ fn assert_same_snapshot_commands(
 /// Proxmox would delete that guest's disks and replicas before copying any data.
 pub(crate) fn command_to_restore_backup(kind: GuestKind, guest_id: &str, target_storage: &str) -> String {
     match kind {
-        GuestKind::Qemu => format!("qmrestore \"$backup\" {guest_id} --storage {}", shell_word(target_storage)),
-        GuestKind::Lxc => format!("pct restore {guest_id} \"$backup\" --storage {}", shell_word(target_storage)),
+        GuestKind::Qemu => format!("qmrestore \"$backup\" {guest_id} --storage {}", quote_for_shell(target_storage)),
+        GuestKind::Lxc => format!("pct restore {guest_id} \"$backup\" --storage {}", quote_for_shell(target_storage)),
     }
 }
 

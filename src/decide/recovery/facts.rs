@@ -7,7 +7,7 @@ use pitlane_model::observed::{GuestDisk, NodeStatus};
 use pitlane_model::recovery::{ClusterSetup, GuestRecoveryInfo, Outage, RecoveryCatalog, RecoveryRules};
 
 use super::backups::{BackupStores, LostResources};
-use super::node_loss::{NodeLosses, add_served_storages};
+use super::node_loss::{NodeLosses, add_storages_lost_with_their_server};
 use crate::cluster_needs::storage_servers::StorageServer;
 use crate::view::DecisionView;
 
@@ -44,7 +44,7 @@ impl<'a> RecoveryFacts<'a> {
     }
 
     pub(crate) fn loss_of_node(&self, node: &NodeName, storages: BTreeSet<String>) -> LostResources {
-        let served = self.losses.servers.keys().filter(|name| self.losses.is_served_by(name, node));
+        let served = self.losses.servers.keys().filter(|name| self.losses.is_storage_served_by_node(name, node));
         LostResources { node: node.clone(), served: served.map(|name| (*name).to_owned()).collect(), storages }
     }
 
@@ -58,7 +58,7 @@ impl<'a> RecoveryFacts<'a> {
         let mut loss = self
             .loss_of_node(&outage.node, lost.filter(|name| self.cluster.is_storage_shared(name)).cloned().collect());
         if outage.is_node_offline() {
-            add_served_storages(&mut loss, self);
+            add_storages_lost_with_their_server(&mut loss, self);
         }
         loss
     }

@@ -4,12 +4,12 @@
 mod migration;
 mod old_volumes;
 
-use old_volumes::old_cloudinit_drive;
+use old_volumes::cloudinit_volume_left_at_home;
 pub(crate) use old_volumes::old_cloudinit_warnings;
 use pitlane_model::fault::Fault;
 use pitlane_model::observed::{ClusterSnapshot, Guest};
 use pitlane_model::recovery::{DataState, GuestRestore, Outage, RecoveryInstruction, RestoreMethod, RestoreResult};
-use pitlane_model::text::sanitize::shell_word;
+use pitlane_model::text::sanitize::quote_for_shell;
 use pitlane_model::text::words::format_list;
 
 use super::commands;
@@ -26,7 +26,8 @@ fn has_left_data_behind(restore: &GuestRestore) -> bool {
 /// drive.
 pub(crate) fn needs_manual_failback(restore: &GuestRestore, facts: Option<&RecoveryFacts>) -> bool {
     let is_shared = |storage: &str| facts.is_none_or(|facts| facts.cluster.is_storage_shared(storage));
-    has_left_data_behind(restore) || (!restore.recovery_info.ha && old_cloudinit_drive(restore, is_shared).is_some())
+    has_left_data_behind(restore)
+        || (!restore.recovery_info.ha && cloudinit_volume_left_at_home(restore, is_shared).is_some())
 }
 
 fn has_left_home_node(restore: &GuestRestore) -> bool {
@@ -136,7 +137,7 @@ fn replication_advice(outage: &Outage, facts: &RecoveryFacts) -> Vec<RecoveryIns
             hold.extend(commands::commands_to_disable_replication(&restore.recovery_info));
         }
         let held = now.replicas.iter().filter(|job| job.disabled && !restore.progress.is_open());
-        release.extend(held.map(|job| format!("pvesr enable {}", shell_word(&job.job))));
+        release.extend(held.map(|job| format!("pvesr enable {}", quote_for_shell(&job.job))));
     }
     let all = [
         (

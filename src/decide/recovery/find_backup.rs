@@ -2,7 +2,7 @@
 
 use pitlane_model::observed::GuestKind;
 use pitlane_model::recovery::GuestRecoveryInfo;
-use pitlane_model::text::sanitize::shell_word;
+use pitlane_model::text::sanitize::quote_for_shell;
 use pitlane_model::time::{Time, format_timestamp};
 
 /// Returns commands that set `$backup`. They fail if the storage does not list the backup, or if its configuration
@@ -12,10 +12,11 @@ pub(crate) fn commands_to_find_backup(
     backup_storage: &str,
     volume: Option<&String>,
 ) -> Vec<String> {
-    let list = format!("pvesm list {} --content backup --vmid {}", shell_word(backup_storage), recovery_info.guest);
+    let list =
+        format!("pvesm list {} --content backup --vmid {}", quote_for_shell(backup_storage), recovery_info.guest);
     let Some(volume) = volume else { return commands_for_newest_backup(recovery_info, backup_storage, &list) };
     let mut commands = vec![
-        format!("backup=$({list} | grep -oF {} | tail -n 1)", shell_word(volume)),
+        format!("backup=$({list} | grep -oF {} | tail -n 1)", quote_for_shell(volume)),
         "test -n \"$backup\"".to_owned(),
     ];
     commands.extend(
@@ -42,8 +43,8 @@ fn commands_for_newest_backup(
     commands.extend(earliest_backup_time(recovery_info).map(|at| {
         format!(
             "backups=$(echo \"$backups\" | awk -v s={} -v a={}\"$(date -d @{} +%Y_%m_%d-%H_%M_%S)\" '$0 >= (/vzdump-/ ? a : s)')",
-            shell_word(&format!("{backup_storage}:backup{snapshot}{}/{}", recovery_info.guest, format_timestamp(at))),
-            shell_word(&format!("{backup_storage}:backup{archive}{}-", recovery_info.guest)),
+            quote_for_shell(&format!("{backup_storage}:backup{snapshot}{}/{}", recovery_info.guest, format_timestamp(at))),
+            quote_for_shell(&format!("{backup_storage}:backup{archive}{}-", recovery_info.guest)),
             at.as_second()
         )
     }));
@@ -73,6 +74,6 @@ fn earliest_backup_time(recovery_info: &GuestRecoveryInfo) -> Option<Time> {
 fn identity_check_command(recovery_info: &GuestRecoveryInfo, backup: &str) -> Option<String> {
     let mut values = recovery_info.setup.identity.uuid_or_macs();
     values.extend(&recovery_info.history.former_macs);
-    let patterns: String = values.iter().flat_map(|value| [" -e ".to_owned(), shell_word(value)]).collect();
+    let patterns: String = values.iter().flat_map(|value| [" -e ".to_owned(), quote_for_shell(value)]).collect();
     (!values.is_empty()).then(|| format!("pvesm extractconfig \"{backup}\" | grep -iF{patterns}"))
 }

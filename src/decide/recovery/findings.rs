@@ -21,7 +21,7 @@ pub(crate) struct CardInputs<'a> {
     pub recovery_time: Option<Period>,
 }
 
-fn some_finding(kind: FindingKind, text: String, remedy: &str) -> Option<RecoveryFinding> {
+fn build_finding(kind: FindingKind, text: String, remedy: &str) -> Option<RecoveryFinding> {
     Some(RecoveryFinding { kind, text, remedy: remedy.to_owned() })
 }
 
@@ -43,7 +43,7 @@ impl CardInputs<'_> {
             job,
             self.replication_finding(),
             self.excluded_disk_finding(),
-            self.newer_disk_finding(),
+            self.disk_newer_than_backup_finding(),
         ];
         all.extend(super::node_loss_texts::node_loss_findings(recovery_info, facts));
         // If storages are hidden from the API token, it is unknown which disks are local.
@@ -55,7 +55,7 @@ impl CardInputs<'_> {
                 self.recovery_time_finding(),
             ]);
             all.extend(self.restore_plan.doubts.iter().map(|doubt| {
-                some_finding(
+                build_finding(
                     FindingKind::MayNotStart,
                     format!("it may not start elsewhere: {}", doubt.reason),
                     &doubt.remedy,
@@ -70,12 +70,12 @@ impl CardInputs<'_> {
 
     fn restore_plan_finding(&self) -> Option<RecoveryFinding> {
         match &self.restore_plan.way {
-            RestoreMethod::None { why } => some_finding(
+            RestoreMethod::None { why } => build_finding(
                 FindingKind::NoWayBack,
                 format!("no way back: {why}"),
                 "give it shared disks, a replica, or a backup elsewhere with room to restore it",
             ),
-            _ => some_finding(
+            _ => build_finding(
                 FindingKind::CannotStart,
                 format!("it cannot start elsewhere: {}", self.restore_plan.obstacle.as_ref()?),
                 self.restore_plan
@@ -94,24 +94,24 @@ impl CardInputs<'_> {
             | LastBackup::Doubtful { .. }
             | LastBackup::Broken { .. }
             | LastBackup::ForeignKey { .. } => None,
-            LastBackup::Missing => some_finding(kind, "it has no backup".to_owned(), elsewhere),
+            LastBackup::Missing => build_finding(kind, "it has no backup".to_owned(), elsewhere),
             LastBackup::AtRisk { found, why } => {
-                some_finding(kind, format!("its only backup is on {}, and {why}", found.store), elsewhere)
+                build_finding(kind, format!("its only backup is on {}, and {why}", found.store), elsewhere)
             }
             LastBackup::Old { found } => {
                 let max = self.planner.facts.view.rules.limits.recovery.backup_max_age;
-                some_finding(
+                build_finding(
                     kind,
                     format!("its newest good backup, on {}, is older than {max}", found.store),
                     "see why its backup job fails, or raise limits.backup_max_age",
                 )
             }
-            LastBackup::Unseen { why, unanswered: true } => some_finding(
+            LastBackup::Unseen { why, unanswered: true } => build_finding(
                 FindingKind::BackupsUnseen,
                 format!("its backups are not observable: {why}"),
                 pitlane_model::wait::BackupProblem::unlisted_backups_remedy(true),
             ),
-            LastBackup::Unseen { why, .. } => some_finding(
+            LastBackup::Unseen { why, .. } => build_finding(
                 FindingKind::BackupsUnseen,
                 format!("its backups are not observable: {why}"),
                 "look at them by hand; docs/ACCESS.md names the rights that let pitlane list them",
@@ -133,7 +133,7 @@ impl CardInputs<'_> {
         });
         let own = self.choice.best.zip(self.choice.doubt.as_ref());
         let own = own.map(|(copy, why)| format!("its backup on {} may be another guest's: {why}", copy.store));
-        some_finding(
+        build_finding(
             FindingKind::BackupDoubtful,
             own.or(newer)?,
             "back it up now; give each cluster its own namespace or directory",
@@ -149,7 +149,7 @@ impl CardInputs<'_> {
                 }
                 _ => return None,
             };
-            some_finding(
+            build_finding(
                 FindingKind::BackupUnreadable,
                 format!("a recent backup on {} cannot be restored: {flaw}", copy.store),
                 remedy,
@@ -164,7 +164,7 @@ impl CardInputs<'_> {
             .filter(|trial| trial.guest == guest)
             .max_by_key(|trial| trial.at)
             .filter(|last| last.took.is_none())?;
-        some_finding(
+        build_finding(
             FindingKind::TrialFailed,
             format!("its last trial restore, from {}, failed", last.from),
             &format!("mend the cause and try again: pitlane recovery trial {guest}"),
@@ -189,7 +189,7 @@ impl CardInputs<'_> {
                     "let it run more often, or raise limits.replication_max_lag",
                 ),
             };
-            some_finding(
+            build_finding(
                 FindingKind::Replication,
                 format!("its replication to {} {state}", format_list(&job.target)),
                 remedy,
@@ -206,7 +206,7 @@ impl CardInputs<'_> {
             recovery_info.setup.disks.iter().find(|disk| {
                 !disk.replicated && disk.backed_up && !facts.cluster.is_storage_shared(disk.storage_name())
             })?;
-        some_finding(
+        build_finding(
             FindingKind::DiskNotReplicated,
             format!("its replica lacks {}", disk.key),
             "clear \"Skip replication\" on that disk",
@@ -215,21 +215,21 @@ impl CardInputs<'_> {
 
     fn excluded_disk_finding(&self) -> Option<RecoveryFinding> {
         let disk = self.planner.recovery_info.setup.disks.iter().find(|disk| !disk.backed_up)?;
-        some_finding(
+        build_finding(
             FindingKind::DiskNotBackedUp,
             format!("its backups lack {}", disk.key),
             "set \"Backup\" on that disk, if its data matters",
         )
     }
 
-    fn newer_disk_finding(&self) -> Option<RecoveryFinding> {
+    fn disk_newer_than_backup_finding(&self) -> Option<RecoveryFinding> {
         let (recovery_info, data) = (self.planner.recovery_info, DataState::AsOf(self.choice.best?.backup.at));
         let disk = recovery_info
             .setup
             .disks
             .iter()
             .find(|disk| disk.backed_up && !recovery_info.is_disk_in_backup(disk, data))?;
-        some_finding(
+        build_finding(
             FindingKind::DiskNotBackedUp,
             format!("its backup is older than its disk {}", disk.key),
             "back it up now",
@@ -239,7 +239,7 @@ impl CardInputs<'_> {
     fn ha_local_disk_finding(&self) -> Option<RecoveryFinding> {
         let text = (self.planner.recovery_info.ha && self.restore_plan.way != RestoreMethod::Ha)
             .then_some("HA would move it to a node that lacks its local disks")?;
-        some_finding(
+        build_finding(
             FindingKind::HaOnLocalDisk,
             text.to_owned(),
             "give it shared or replicated disks, or take it out of HA",
@@ -248,7 +248,7 @@ impl CardInputs<'_> {
 
     fn recovery_time_finding(&self) -> Option<RecoveryFinding> {
         if let (None, Some(basis)) = (self.restore_plan.takes, &self.restore_plan.basis) {
-            return some_finding(FindingKind::RateUnknown, basis.clone(), "measure it: pitlane recovery trial");
+            return build_finding(FindingKind::RateUnknown, basis.clone(), "measure it: pitlane recovery trial");
         }
         let promised = self
             .planner
@@ -256,7 +256,7 @@ impl CardInputs<'_> {
             .rules
             .promised_recovery_time(self.planner.recovery_info)
             .filter(|promised| self.recovery_time > Some(*promised))?;
-        some_finding(
+        build_finding(
             FindingKind::TooSlow,
             format!("it needs longer than the promised {promised}"),
             "give it a replica or shared disks",

@@ -9,7 +9,7 @@ use pitlane_model::recovery::{GuestRestore, Outage, RestoreMethod, RestoreProgre
 use pitlane_model::time::{Time, time_after};
 
 use super::facts::RecoveryFacts;
-use super::node_loss::has_no_forecast;
+use super::node_loss::is_recovery_time_unpredictable;
 
 /// An overdue restore is assumed to need its planned duration divided by this number, counted from the present.
 const OVERDUE_DIVISOR: u32 = 5;
@@ -63,16 +63,16 @@ fn schedule_restores<'a>(
         let ends = if restore.restore_plan.way == RestoreMethod::Ha {
             end(outage.availability.offline_since().filter(|since| now < time_after(*since, HA_RESTART_TIMEOUT)))
         } else {
-            let mut needed = open[..n]
-                .iter()
-                .filter(|other| restore.progress.started_at().is_none() && must_wait_for(restore, other, facts));
+            let mut needed = open[..n].iter().filter(|other| {
+                restore.progress.started_at().is_none() && must_wait_for_other_restore(restore, other, facts)
+            });
             let ready = needed.try_fold(restore.progress.started_at().unwrap_or(now), |at, other| {
                 Some(at.max(*recovery_times.get(&other.recovery_info.guest)?))
             });
-            let free = queues.entry(backup_server(restore, facts)).or_insert(Some(Time::MIN));
+            let free = queues.entry(source_backup_server_name(restore, facts)).or_insert(Some(Time::MIN));
             let ends = end(ready.zip(*free).map(|(ready, free)| ready.max(free)));
             // While one guest waits for another, the operator continues with the next guest.
-            *free = if backup_server(restore, facts).is_some() && ready.is_some() {
+            *free = if source_backup_server_name(restore, facts).is_some() && ready.is_some() {
                 ends
             } else {
                 end(free.map(|free| free.max(now)))
@@ -81,7 +81,7 @@ fn schedule_restores<'a>(
         };
         let ends = ends.filter(|_| {
             !(outage.is_node_offline()
-                && has_no_forecast(&restore.recovery_info, &restore.restore_plan, &outage.node, facts))
+                && is_recovery_time_unpredictable(&restore.recovery_info, &restore.restore_plan, &outage.node, facts))
         });
         recovery_times.extend(
             ends.filter(|_| restore.restore_plan.obstacle.is_none()).map(|at| (restore.recovery_info.guest, at)),
@@ -90,14 +90,14 @@ fn schedule_restores<'a>(
     recovery_times
 }
 
-fn backup_server<'a>(restore: &'a GuestRestore, facts: &RecoveryFacts<'a>) -> Option<&'a String> {
+fn source_backup_server_name<'a>(restore: &'a GuestRestore, facts: &RecoveryFacts<'a>) -> Option<&'a String> {
     let RestoreMethod::Restore { from, .. } = &restore.restore_plan.way else { return None };
     facts.cluster.stores.get(from).and_then(|store| store.base.as_ref()).or(Some(from))
 }
 
 /// Whether the guest of `restore` must wait for the guest of `other`. It must if all guests need that guest, if that
 /// guest serves one of its storages, or if that guest comes earlier in the owner's start order.
-pub(crate) fn must_wait_for(restore: &GuestRestore, other: &GuestRestore, facts: &RecoveryFacts) -> bool {
+pub(crate) fn must_wait_for_other_restore(restore: &GuestRestore, other: &GuestRestore, facts: &RecoveryFacts) -> bool {
     let serves =
         |storage: &str| facts.servers.get(storage).is_some_and(|server| server.guest == other.recovery_info.guest);
     let order = |restore: &GuestRestore| restore.recovery_info.setup.start_order.unwrap_or(u32::MAX);

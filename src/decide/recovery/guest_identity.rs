@@ -14,7 +14,12 @@ const FORMER_NAMES_KEPT: usize = 5;
 
 /// Fills in the history of `current`, which so far has only its name, kind and identity. Returns `true` if `current` is
 /// the same guest as the one whose recovery info is stored under `id`.
-pub(crate) fn fill_guest_history(id: GuestId, current: &mut KnownGuest, catalog: &RecoveryCatalog, now: Time) -> bool {
+pub(crate) fn fill_history_and_match_stored_guest(
+    id: GuestId,
+    current: &mut KnownGuest,
+    catalog: &RecoveryCatalog,
+    now: Time,
+) -> bool {
     let known = catalog.guests.get(&id).map(KnownGuest::from);
     let earlier = known.as_ref().or(catalog.cluster.destroyed_guests.get(&id));
     let same = earlier.and_then(|earlier| is_same_guest(earlier, current));

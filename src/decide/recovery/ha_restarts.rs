@@ -48,14 +48,17 @@ impl<'a> HaRestarts<'a> {
     ///
     /// # Errors
     /// The reason, if there is no such node.
-    pub(crate) fn allowed_nodes(&self, recovery_info: &GuestRecoveryInfo) -> Result<BTreeSet<&'a NodeName>, String> {
+    pub(crate) fn allowed_nodes_or_reason(
+        &self,
+        recovery_info: &GuestRecoveryInfo,
+    ) -> Result<BTreeSet<&'a NodeName>, String> {
         if let Some(why) =
             self.forecasts.get(&recovery_info.node).and_then(|forecast| forecast.stalls.get(&recovery_info.guest))
         {
             return Err(why.clone());
         }
         let others = self.in_service.iter().copied().filter(|node| **node != recovery_info.node).collect();
-        ha::allowed_by_node_rules(recovery_info.guest, &others, self.rules.unwrap_or(&HaRules::default()))
+        ha::nodes_allowed_by_node_affinity(recovery_info.guest, &others, self.rules.unwrap_or(&HaRules::default()))
     }
 
     pub(crate) fn predicted_node(&self, recovery_info: &GuestRecoveryInfo) -> Option<&NodeName> {
@@ -71,7 +74,7 @@ pub(crate) fn find_ha_start_obstacles(
     capacity: &RecoveryCapacity,
 ) -> Vec<UnmetRequirement> {
     let unmet = |reason, remedy: &str, is_certain| UnmetRequirement { reason, remedy: remedy.to_owned(), is_certain };
-    let candidates = match capacity.ha.allowed_nodes(recovery_info) {
+    let candidates = match capacity.ha.allowed_nodes_or_reason(recovery_info) {
         Ok(candidates) => candidates,
         Err(why) => return vec![unmet(format!("HA has no place for it: {why}"), "change the HA rule", true)],
     };

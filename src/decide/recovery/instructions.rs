@@ -28,14 +28,14 @@ pub(crate) fn build_recovery_plan(node: &NodeName, facts: &RecoveryFacts) -> Opt
     let Some(at) = outages.iter().rposition(|outage| {
         &outage.node == node && !outage.response.is_closed() && !(offline && outage.only_failback_remains())
     }) else {
-        return facts.nodes.contains_key(node).then(|| hypothetical_plan(node, offline, facts));
+        return facts.nodes.contains_key(node).then(|| plan_for_hypothetical_outage(node, offline, facts));
     };
     let outage = &outages[at];
     let builder = InstructionBuilder {
         outage,
         facts,
         may_run_commands: power_off_evidence::may_run_recovery_commands(outage, view),
-        forecast: announcements::announceable_forecast(outage, &outages[..at], facts),
+        forecast: announcements::recovery_forecast_for_customers(outage, &outages[..at], facts),
     };
     let of_node = outages.iter().filter(|outage| &outage.node == node && !outage.response.is_closed());
     let open = outage.lines.iter().any(|restore| restore.progress.is_open());
@@ -65,7 +65,7 @@ pub(crate) fn build_recovery_plan(node: &NodeName, facts: &RecoveryFacts) -> Opt
     })
 }
 
-fn hypothetical_plan(node: &NodeName, is_offline: bool, facts: &RecoveryFacts) -> RecoveryPlan {
+fn plan_for_hypothetical_outage(node: &NodeName, is_offline: bool, facts: &RecoveryFacts) -> RecoveryPlan {
     let outage = plan::hypothetical_outage(node, &RecoveryCapacity::new(facts), facts);
     let reader =
         InstructionBuilder { outage: &outage, facts, may_run_commands: false, forecast: RecoveryForecast::new() };
@@ -87,7 +87,7 @@ fn hypothetical_plan(node: &NodeName, is_offline: bool, facts: &RecoveryFacts) -
         begun: false,
         first: no_quorum_advice(facts)
             .into_iter()
-            .chain(lost_quorum::hypothetical_quorum_advice(node, facts))
+            .chain(lost_quorum::quorum_advice_if_node_died(node, facts))
             .chain(node_loss_texts::node_loss_advice(&facts.loss_in_outage(&outage), facts))
             .chain([RecoveryInstruction::new(rule, [])])
             .collect(),
@@ -183,13 +183,15 @@ impl InstructionBuilder<'_> {
             let earlier =
                 self.outage.guests_still_down().take_while(|other| other.recovery_info.guest != recovery_info.guest);
             let needed: Vec<_> = earlier
-                .filter(|other| way.target.is_some() && forecast::must_wait_for(restore, other, self.facts))
+                .filter(|other| {
+                    way.target.is_some() && forecast::must_wait_for_other_restore(restore, other, self.facts)
+                })
                 .map(|other| other.recovery_info.guest)
                 .collect();
             notes.extend((!needed.is_empty()).then(|| format!("wait for {}", format_list(needed))));
             notes.extend(way.obstacle.iter().map(|why| format!("before it can start, mend this: {why}")));
             notes.extend(way.basis.iter().chain(&way.notes).cloned());
-            notes.extend(backup_reading::backup_list_notes(restore, self.outage, self.facts));
+            notes.extend(backup_reading::notes_on_backup_list_freshness(restore, self.outage, self.facts));
         }
         let stays = state.is_open() && !planned;
         GuestRestoreView {
@@ -202,7 +204,9 @@ impl InstructionBuilder<'_> {
             back_at: self.forecast.get(&recovery_info.guest).copied().filter(|_| !stays),
             lost: match stays {
                 true => DataState::Whole.describe_loss(self.outage.since, &[]),
-                false => restore.recovered_data().describe_loss(self.outage.since, &restore.lost_disk_keys()),
+                false => {
+                    restore.data_state_after_recovery().describe_loss(self.outage.since, &restore.lost_disk_keys())
+                }
             },
             notes,
             todo,
@@ -224,12 +228,12 @@ impl InstructionBuilder<'_> {
         if let Some(row) = row.filter(|row| {
             restore.progress.running_since().is_some() || (restore.progress.started_at().is_some() && goes_on(row))
         }) {
-            let rest = commands::remaining_shell_block(restore, &row.node, self.outage, self.facts);
-            return (GuestRestoreState::UnderWay, in_progress_advice(restore, row, rest));
+            let rest = commands::shell_block_to_finish_recovery(restore, &row.node, self.outage, self.facts);
+            return (GuestRestoreState::UnderWay, advice_for_recovery_in_progress(restore, row, rest));
         } else if row.map_or(recovery_info.ha, |row| row.ha) && !unlisted {
             return self.next_action_for_ha(restore);
         } else if !self.outage.affects_guest(recovery_info) {
-            return self.next_action_at_home(restore, row);
+            return self.next_action_with_own_disks_back(restore, row);
         }
         let (Some(target), true) = (&restore.restore_plan.target, restore.has_restore_method()) else {
             let why = if let RestoreMethod::None { why } = &restore.restore_plan.way {
@@ -310,7 +314,7 @@ impl InstructionBuilder<'_> {
     }
 
     /// The next action for a guest whose own disks are available again. They are newer than any copy.
-    fn next_action_at_home(
+    fn next_action_with_own_disks_back(
         &self,
         restore: &GuestRestore,
         listed_guest: Option<&Guest>,
@@ -362,7 +366,7 @@ impl InstructionBuilder<'_> {
                 return (GuestRestoreState::NoWay, RecoveryInstruction::new(text, []));
             }
         };
-        let block = commands::shell_block(
+        let block = commands::wrap_commands_in_shell_block(
             node,
             back.into_iter().chain(recovery_info.runs.then(|| commands::command_to_start_guest(recovery_info))),
         );
@@ -375,7 +379,7 @@ impl InstructionBuilder<'_> {
 
 /// Advice for a guest whose recovery has begun. `remaining_commands` follow the move or restore; they are `None` if
 /// only the start is left.
-fn in_progress_advice(
+fn advice_for_recovery_in_progress(
     restore: &GuestRestore,
     listed_guest: &Guest,
     remaining_commands: Option<Vec<String>>,

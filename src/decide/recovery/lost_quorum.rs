@@ -24,11 +24,11 @@ const SPLIT_BRAIN_WARNING: &str = "If a missing member runs after all, both side
 
 /// Returns the snapshot of the member that answers, if that member has no quorum.
 fn snapshot_without_quorum<'a>(view: &DecisionView<'a>) -> Option<&'a ClusterSnapshot> {
-    view.require_fresh(ReadingSource::Cluster, &view.seen.pve.first).ok().filter(|cluster| !cluster.quorate)
+    view.fresh_value_or_wait(ReadingSource::Cluster, &view.seen.pve.first).ok().filter(|cluster| !cluster.quorate)
 }
 
-/// Opens an outage for a missing member, so that an operator's power-off confirmation can be stored in it. Otherwise
-/// outages are detected only with quorum.
+/// Opens an outage for a missing member while the cluster has no quorum, so that an operator's power-off confirmation
+/// can be stored in it. The regular detection of outages needs quorum.
 pub(crate) fn open_outage_without_quorum(node: &NodeName, all_outages: &mut Vec<Outage>, facts: &RecoveryFacts) {
     let is_missing = |cluster: &&ClusterSnapshot| cluster.nodes.get(node).is_some_and(|row| !row.online);
     let Some(cluster) = snapshot_without_quorum(facts.view).filter(is_missing) else { return };
@@ -42,17 +42,17 @@ pub(crate) fn open_outage_without_quorum(node: &NodeName, all_outages: &mut Vec<
     let outage = &mut all_outages[at];
     outage.seen_at = facts.view.now;
     progress::update_outage_cause(outage, cluster, facts);
-    plan::complete_restore_plans(outage, &mut RecoveryCapacity::new(facts), facts, true);
+    plan::add_missing_restore_plans(outage, &mut RecoveryCapacity::new(facts), facts, true);
 }
 
 /// Drops an operator's power-off confirmation if the member shows up or was not observed for too long.
-pub(crate) fn expire_off_confirmations(all_outages: &mut [Outage], view: &DecisionView) {
+pub(crate) fn expire_power_off_confirmations(all_outages: &mut [Outage], view: &DecisionView) {
     let Some(cluster) = snapshot_without_quorum(view) else { return };
-    for outage in all_outages.iter_mut().filter(|outage| outage.availability.seen_off_by().is_some()) {
+    for outage in all_outages.iter_mut().filter(|outage| outage.availability.power_off_confirmed_by().is_some()) {
         let unseen = age_at(view.now, outage.seen_at);
         if cluster.is_online(&outage.node)
             || unseen > MAX_OBSERVATION_GAP
-            || power_off_evidence::verified_power_state(&outage.node, view) == Ok(OnOff::On)
+            || power_off_evidence::verified_power_state_or_reason(&outage.node, view) == Ok(OnOff::On)
         {
             outage.availability.clear_power_off_confirmation();
         } else if unseen > MAX_OBSERVATION_GAP / 5 {
@@ -70,7 +70,8 @@ pub(crate) fn lost_quorum_advice(facts: &RecoveryFacts) -> Option<RecoveryInstru
         let mut outages =
             view.state.outages.iter().filter(|outage| &outage.node == node && !outage.only_failback_remains());
         outages.any(|outage| {
-            outage.availability.seen_off_by().is_some() && age_at(view.now, outage.seen_at) <= MAX_OBSERVATION_GAP
+            outage.availability.power_off_confirmed_by().is_some()
+                && age_at(view.now, outage.seen_at) <= MAX_OBSERVATION_GAP
         })
     };
     let member = &cluster.member;
@@ -96,7 +97,7 @@ pub(crate) fn lost_quorum_advice(facts: &RecoveryFacts) -> Option<RecoveryInstru
 }
 
 /// Returns the advice for a plan printed in advance, if the failure of this node would cost quorum.
-pub(crate) fn hypothetical_quorum_advice(node: &NodeName, facts: &RecoveryFacts) -> Option<RecoveryInstruction> {
+pub(crate) fn quorum_advice_if_node_died(node: &NodeName, facts: &RecoveryFacts) -> Option<RecoveryInstruction> {
     let votes = facts.losses.quorum.get(node).filter(|_| snapshot_without_quorum(facts.view).is_none())?;
     let stays = |other: &&NodeName| *other != node && facts.nodes.get(*other).is_some_and(|row| row.online);
     let (present, missing): (Vec<_>, Vec<_>) = facts.nodes.keys().partition(stays);
@@ -121,5 +122,5 @@ fn commands_to_lower_votes(
     let votes_of = |node: &&NodeName| facts.losses.votes.and_then(|votes| votes.nodes.get(*node)).copied().unwrap_or(1);
     let expected = present_nodes.iter().map(votes_of).sum::<u32>().max(1);
     let checks = missing_nodes.iter().map(|node| commands::command_to_assert_offline(node));
-    commands::shell_block(executing_node, checks.chain([format!("pvecm expected {expected}")]))
+    commands::wrap_commands_in_shell_block(executing_node, checks.chain([format!("pvecm expected {expected}")]))
 }

@@ -40,7 +40,7 @@ pub(super) mod verdict;
 
 use std::cmp::Reverse;
 
-pub use backup_reading::backups_requested_at;
+pub use backup_reading::backup_lists_requested_at;
 pub(crate) use card_cache::CardSummary;
 pub use card_cache::{CardCache, CardWork};
 pub use catalog::{CatalogReadPlan, CatalogReadings};

@@ -70,7 +70,7 @@ impl<'a> NodeLosses<'a> {
             .find_map(|disk| Some((disk.storage_name(), self.ceph.get(disk.storage_name())?.get(node)?)))
     }
 
-    pub(crate) fn is_served_by(&self, storage: &str, node: &NodeName) -> bool {
+    pub(crate) fn is_storage_served_by_node(&self, storage: &str, node: &NodeName) -> bool {
         matches!(self.servers.get(storage), Some(StorageServer::Node(server)) if server == node)
     }
 }
@@ -131,10 +131,13 @@ fn ceph_stoppages_by_storage<'a>(
 
 /// Adds the disk storages that are lost with a dead node: those that the node serves, and those served by guests that
 /// lose their data.
-pub(crate) fn add_served_storages(loss: &mut LostResources, facts: &RecoveryFacts) {
+pub(crate) fn add_storages_lost_with_their_server(loss: &mut LostResources, facts: &RecoveryFacts) {
     let holds_disks = |name: &str| facts.cluster.stores.get(name).is_some_and(|store| store.may_hold_disks());
-    let of_node =
-        facts.losses.servers.keys().filter(|name| holds_disks(name) && facts.losses.is_served_by(name, &loss.node));
+    let of_node = facts
+        .losses
+        .servers
+        .keys()
+        .filter(|name| holds_disks(name) && facts.losses.is_storage_served_by_node(name, &loss.node));
     let of_node: Vec<_> = of_node.map(|name| (*name).to_owned()).collect();
     loss.storages.extend(of_node);
     // A guest that serves a storage may itself have disks on a lost storage.
@@ -149,7 +152,7 @@ pub(crate) fn add_served_storages(loss: &mut LostResources, facts: &RecoveryFact
 /// because it then cannot start elsewhere. It also does if it loses a disk that has no current replica.
 pub(crate) fn is_server_data_lost(server: &GuestRecoveryInfo, loss: &LostResources, facts: &RecoveryFacts) -> bool {
     let is_hit = server.node == loss.node || server.has_disk_on(&loss.storages);
-    let has_replica = server.replicas.iter().any(|job| job.is_current());
+    let has_replica = server.replicas.iter().any(|job| job.is_enabled_and_synced());
     let mut lost = facts.lost_disks(server, loss);
     lost.retain(|disk| !disk.is_firmware_state());
     // The data behind a passed-through disk controller stays on the node. So every PCI device ties the guest to its
@@ -171,7 +174,7 @@ fn disk_servers_on_same_node<'f>(
 
 /// Adjusts how old the guest's data is after the recovery. If the guest that serves its shared disks starts from a
 /// replica, those disks are only as recent as that replica.
-pub(crate) fn with_server_replica_age(
+pub(crate) fn backdate_data_to_storage_server_replica(
     plan: RestorePlan,
     recovery_info: &GuestRecoveryInfo,
     loss: &LostResources,
@@ -190,7 +193,7 @@ pub(crate) fn with_server_replica_age(
 
 /// Whether the guest's recovery time is impossible to forecast. That is so if the guest waits for quorum or for Ceph.
 /// It is also so if HA tries to start the guest before an operator has started the guest that serves its disks.
-pub(crate) fn has_no_forecast(
+pub(crate) fn is_recovery_time_unpredictable(
     recovery_info: &GuestRecoveryInfo,
     plan: &RestorePlan,
     dead_node: &NodeName,
@@ -211,6 +214,7 @@ pub(crate) fn has_no_forecast(
 /// Returns the shared storages that stop with the node, because the node or one of its guests serves them.
 pub(crate) fn storages_served_on(node: &NodeName, facts: &RecoveryFacts) -> BTreeSet<String> {
     let by_guest = |name: &str| facts.servers.get(name).is_some_and(|server| &server.node == node);
-    let served = facts.losses.servers.keys().filter(|name| facts.losses.is_served_by(name, node) || by_guest(name));
+    let served =
+        facts.losses.servers.keys().filter(|name| facts.losses.is_storage_served_by_node(name, node) || by_guest(name));
     served.map(|name| (*name).to_owned()).collect()
 }

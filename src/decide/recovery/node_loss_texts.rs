@@ -25,11 +25,11 @@ pub(crate) fn node_loss_findings(
         quorum_finding(recovery_info, facts),
         ceph_finding(recovery_info, facts),
         storage_server_finding(recovery_info, facts),
-        unknown_copies_finding(recovery_info, facts),
+        unknown_storage_redundancy_finding(recovery_info, facts),
     ]
 }
 
-fn some_finding(kind: FindingKind, text: String, remedy: &str) -> Option<RecoveryFinding> {
+fn build_finding(kind: FindingKind, text: String, remedy: &str) -> Option<RecoveryFinding> {
     Some(RecoveryFinding { kind, text, remedy: remedy.to_owned() })
 }
 
@@ -39,10 +39,10 @@ fn quorum_finding(recovery_info: &GuestRecoveryInfo, facts: &RecoveryFacts) -> O
         let (left, total) = (votes.left, votes.total);
         let text =
             format!("without its node {left} of {total} votes stay: the cluster has no quorum, and no guest can start");
-        return some_finding(FindingKind::QuorumLost, text, ADD_VOTE_REMEDY);
+        return build_finding(FindingKind::QuorumLost, text, ADD_VOTE_REMEDY);
     }
     let (other, _) = losses.first_key_value().filter(|_| recovery_info.ha)?;
-    some_finding(
+    build_finding(
         FindingKind::NeedsAnotherMachine,
         format!("if {other} dies, the cluster has no quorum, and HA resets its node"),
         ADD_VOTE_REMEDY,
@@ -68,7 +68,7 @@ fn ceph_finding(recovery_info: &GuestRecoveryInfo, facts: &RecoveryFacts) -> Opt
         CephStoppage::Monitors { .. } => "run three monitors, each on a node of its own",
         CephStoppage::Pool { .. } => "give the pool a size above its min_size, and enough hosts for that size",
     };
-    some_finding(
+    build_finding(
         FindingKind::CephStops,
         format!("storage {storage} stops if {which} dies: {}", describe_ceph_stop(stop)),
         remedy,
@@ -96,7 +96,7 @@ fn storage_server_finding(recovery_info: &GuestRecoveryInfo, facts: &RecoveryFac
             }
             StorageServer::Guest(_) => return None,
         };
-        some_finding(
+        build_finding(
             FindingKind::NeedsAnotherMachine,
             format!("its disks go down with {server}, which serves storage {storage}"),
             "keep a backup on another machine, or move its disks to a storage that needs no single node",
@@ -104,13 +104,16 @@ fn storage_server_finding(recovery_info: &GuestRecoveryInfo, facts: &RecoveryFac
     })
 }
 
-fn unknown_copies_finding(recovery_info: &GuestRecoveryInfo, facts: &RecoveryFacts) -> Option<RecoveryFinding> {
+fn unknown_storage_redundancy_finding(
+    recovery_info: &GuestRecoveryInfo,
+    facts: &RecoveryFacts,
+) -> Option<RecoveryFinding> {
     let mut stores =
         recovery_info.setup.disks.iter().filter_map(|disk| facts.cluster.stores.get_key_value(disk.storage_name()));
     let (name, store) = stores.find(|(name, store)| {
         may_store_data_on_members(name, store, facts.rules) && !facts.losses.servers.contains_key(name.as_str())
     })?;
-    some_finding(
+    build_finding(
         FindingKind::CopiesUnknown,
         format!("pitlane cannot see whether storage {name} ({}) has a complete copy without its node", store.kind),
         "watch it with its own tools; if no member holds its data, list it in recovery.served_outside",
@@ -132,10 +135,14 @@ pub(crate) fn node_loss_advice(loss: &LostResources, facts: &RecoveryFacts) -> V
     });
     let mut served = storages_served_on(node, facts);
     served.extend(loss.storages.iter().filter(|name| facts.servers.contains_key(name.as_str())).cloned());
-    ceph.chain(served.iter().filter_map(|storage| storage_users_advice(storage, loss, facts))).collect()
+    ceph.chain(served.iter().filter_map(|storage| advice_for_guests_using_lost_storage(storage, loss, facts))).collect()
 }
 
-fn storage_users_advice(storage: &str, loss: &LostResources, facts: &RecoveryFacts) -> Option<RecoveryInstruction> {
+fn advice_for_guests_using_lost_storage(
+    storage: &str,
+    loss: &LostResources,
+    facts: &RecoveryFacts,
+) -> Option<RecoveryInstruction> {
     let uses = |recovery_info: &&GuestRecoveryInfo| {
         recovery_info.setup.disks.iter().any(|disk| disk.storage_name() == storage)
     };

@@ -5,9 +5,11 @@ use pitlane_model::journal::JournalEvent;
 use pitlane_model::notice::NoticeUrgency::{Page, Tell};
 use pitlane_model::notice::{NoticeId, NoticeRecipients};
 use pitlane_model::record::Record as _;
-use pitlane_model::recovery::{GuestRestore, Outage, RestoreMethod, RestoreTestPlan, VendorEntry, group_findings};
+use pitlane_model::recovery::{
+    GuestRestore, Outage, RestoreMethod, RestoreTestPlan, VendorEntry, group_guests_by_finding,
+};
 use pitlane_model::state::TurnDecision;
-use pitlane_model::text::sanitize::one_line;
+use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::text::words::{self, capitalize_first, format_count, format_list};
 use pitlane_model::time::format_timestamp;
 
@@ -19,8 +21,8 @@ use crate::view::DecisionView;
 
 /// The most findings listed in one notice and in the journal.
 const FINDINGS_MAX: usize = 20;
-/// The last part of the subject of the notice that says that an outage is over. That notice resolves the incidents that
-/// the outage's urgent notices opened.
+/// A notice whose subject ends with this word reports the end of an outage. It resolves the outage's alerts in the
+/// paging service.
 const OVER_SUBJECT: &str = "over";
 
 fn add_recovery_notice(
@@ -42,16 +44,17 @@ fn add_recovery_notice(
 
 /// Sends one notice about the cards that turned red. `new_cards` holds them with only their new findings.
 pub(crate) fn notify_red_cards(new_cards: &[CardSummary], view: &DecisionView, decision: &mut TurnDecision) {
-    let grouped = group_findings(new_cards.iter().map(|card| (card.guest, card.colour, card.red_findings.as_slice())));
+    let grouped =
+        group_guests_by_finding(new_cards.iter().map(|card| (card.guest, card.colour, card.red_findings.as_slice())));
     let mut todo = "pitlane recovery shows all cards.".to_owned();
     for (_, finding, guests) in grouped.iter().take(FINDINGS_MAX).cloned() {
         todo += &format!(
             "\n- {}: {}. {}.",
             capitalize_first(&words::format_guest_ids(&guests)),
-            one_line(&finding.text),
+            join_into_one_line(&finding.text),
             capitalize_first(&finding.remedy)
         );
-        add_journal_entry(view, decision, JournalEvent::RedCard { guests, finding: one_line(&finding.text) });
+        add_journal_entry(view, decision, JournalEvent::RedCard { guests, finding: join_into_one_line(&finding.text) });
     }
     if let Some(worst) = grouped.first() {
         let title = format!("{}; the worst: {}", format_count(new_cards.len(), "new red card"), worst.1.text);

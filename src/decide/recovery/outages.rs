@@ -73,13 +73,13 @@ impl<'a> OutageTracker<'a> {
             for outage in outages.iter_mut().filter(|outage| !outage.only_failback_remains()) {
                 progress::update_outage(outage, cluster, facts, decision);
             }
-            outages.iter_mut().for_each(|outage| backup_reading::observe_backup_reading(outage, facts));
+            outages.iter_mut().for_each(|outage| backup_reading::update_wait_for_backup_lists(outage, facts));
             outages.retain(|outage| {
                 outage.response.is_reported()
                     || (outage.is_cause_present() && outage.guests_still_down().next().is_some())
             });
         }
-        super::lost_quorum::expire_off_confirmations(&mut outages, view);
+        super::lost_quorum::expire_power_off_confirmations(&mut outages, view);
         Self { view, facts, outages }
     }
 
@@ -119,7 +119,7 @@ impl<'a> OutageTracker<'a> {
             if restore.progress.may_be_replanned() && !capacity.is_target_still_usable(restore) {
                 restore.reset_restore_plan();
             }
-            capacity.reserve_for_guest(restore);
+            capacity.reserve_capacity_for_open_restore(restore);
         }
         for outage in &mut self.outages {
             if outage.is_cause_present() {
@@ -127,7 +127,9 @@ impl<'a> OutageTracker<'a> {
             }
             journal_outage_changes(outage, facts, decision);
             for restore in outage.lines.iter().filter(|restore| {
-                outage.is_shown() && outage.is_cause_present() && failback::has_active_replication(restore, facts)
+                outage.is_reported_or_in_recovery()
+                    && outage.is_cause_present()
+                    && failback::has_active_replication(restore, facts)
             }) {
                 notices::notify_replication_reversal(outage, restore, self.view, decision);
             }
@@ -137,7 +139,7 @@ impl<'a> OutageTracker<'a> {
 
     /// Writes the customer announcements and the outage records. Call it after the cases are decided. Returns `true` if
     /// the next turn should come soon.
-    pub(crate) fn finish_turn(mut self, decision: &mut TurnDecision) -> bool {
+    pub(crate) fn finish_turn_and_report_if_busy(mut self, decision: &mut TurnDecision) -> bool {
         if let Some(facts) = &self.facts {
             for n in 0..self.outages.len() {
                 let (earlier, rest) = self.outages.split_at_mut(n);
@@ -172,9 +174,9 @@ pub(super) fn record_outage_event(
 fn update_outage_plan(outage: &mut Outage, capacity: &mut RecoveryCapacity, facts: &RecoveryFacts) {
     let stored = facts.view.state.outages.iter().find(|old| old.key() == outage.key());
     let grown = stored.is_none_or(|old| old.lines.len() != outage.lines.len());
-    plan::complete_restore_plans(outage, capacity, facts, grown);
+    plan::add_missing_restore_plans(outage, capacity, facts, grown);
     if outage.guests_still_down().any(|restore| restore.forecast.is_none()) {
-        let back = announcements::announceable_forecast(outage, &[], facts);
+        let back = announcements::recovery_forecast_for_customers(outage, &[], facts);
         for restore in outage.lines.iter_mut().filter(|restore| restore.progress.is_open()) {
             restore.forecast = restore.forecast.or(back
                 .get(&restore.recovery_info.guest)
@@ -199,12 +201,12 @@ fn journal_outage_changes(outage: &mut Outage, facts: &RecoveryFacts, decision: 
 /// Writes a journal entry when the node is proved to be off, and when that proof is lost.
 fn track_power_off_proof(outage: &mut Outage, view: &DecisionView, decision: &mut TurnDecision) {
     let node = outage.node.clone();
-    if outage.availability.seen_off_by().is_some()
-        && power_off_evidence::verified_power_state(&node, view) == Ok(OnOff::On)
+    if outage.availability.power_off_confirmed_by().is_some()
+        && power_off_evidence::verified_power_state_or_reason(&node, view) == Ok(OnOff::On)
     {
         outage.availability.clear_power_off_confirmation();
     }
-    let proof = power_off_evidence::power_off_proof(outage, view);
+    let proof = power_off_evidence::name_of_source_proving_power_off(outage, view);
     let NodeAvailability::Offline { proof_journaled, .. } = &mut outage.availability else { return };
     let changed = *proof_journaled != proof.is_some();
     *proof_journaled = proof.is_some();

@@ -10,7 +10,7 @@ use pitlane_model::time::Time;
 use super::backups::LostResources;
 use super::capacity::RecoveryCapacity;
 use super::facts::RecoveryFacts;
-use super::node_loss::with_server_replica_age;
+use super::node_loss::backdate_data_to_storage_server_replica;
 use super::restore_planner::RestorePlanner;
 
 /// Returns a planned outage, as if the node had died when the recovery catalog was last read.
@@ -22,21 +22,21 @@ pub(crate) fn hypothetical_outage(node: &NodeName, capacity: &RecoveryCapacity, 
         lines: on_node.cloned().map(GuestRestore::new).collect(),
         ..Outage::new(node.clone(), at)
     };
-    complete_restore_plans(&mut outage, &mut capacity.clone(), facts, true);
+    add_missing_restore_plans(&mut outage, &mut capacity.clone(), facts, true);
     outage
 }
 
 /// Finds restore plans for the guests that have none. Existing plans stay unchanged, because an operator may be running
 /// their commands. `card_cache` replays the two passes of this function, so a change here must be made there too.
-pub(crate) fn complete_restore_plans(
+pub(crate) fn add_missing_restore_plans(
     outage: &mut Outage,
     capacity: &mut RecoveryCapacity,
     facts: &RecoveryFacts,
-    reorder: bool,
+    should_reorder_guests: bool,
 ) {
     let (loss, at, offline) = (facts.loss_in_outage(outage), outage.since, outage.is_node_offline());
     let needs_plan = |restore: &GuestRestore| restore.progress.is_open() && !restore.has_restore_method();
-    if reorder {
+    if should_reorder_guests {
         // Capacity goes to the guests in order, but the order depends on the restore times. So each guest is first
         // planned as if it were alone.
         let alone = |restore: &GuestRestore| {
@@ -51,7 +51,7 @@ pub(crate) fn complete_restore_plans(
     }
     for restore in outage.lines.iter_mut().filter(|restore| needs_plan(restore)) {
         restore.restore_plan = find_restore_plan(restore, &loss, at, offline, capacity, facts);
-        capacity.reserve_for_guest(restore);
+        capacity.reserve_capacity_for_open_restore(restore);
     }
 }
 
@@ -71,7 +71,7 @@ fn find_restore_plan(
         capacity,
         facts,
     };
-    let way = with_server_replica_age(
+    let way = backdate_data_to_storage_server_replica(
         planner.best_plan(restore.recovery_info.ha && is_node_offline),
         &restore.recovery_info,
         loss,

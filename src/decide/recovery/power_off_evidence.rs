@@ -22,7 +22,7 @@ const POWER_STATE_MAX_AGE: Duration = Duration::from_secs(90);
 type EvidenceResult = Result<String, String>;
 
 pub(crate) fn collect_power_off_evidence(outage: &Outage, view: &DecisionView) -> Vec<NodeOffEvidence> {
-    let bmc = verified_power_state(&outage.node, view).and_then(|power| match power {
+    let bmc = verified_power_state_or_reason(&outage.node, view).and_then(|power| match power {
         OnOff::Off => Ok("the power is off, and the serial number fits".to_owned()),
         OnOff::On => Err("the power is on".to_owned()),
     });
@@ -41,7 +41,7 @@ pub(crate) fn collect_power_off_evidence(outage: &Outage, view: &DecisionView) -
 }
 
 /// Returns the name of the first source that proves that the node is off.
-pub(crate) fn power_off_proof(outage: &Outage, view: &DecisionView) -> Option<String> {
+pub(crate) fn name_of_source_proving_power_off(outage: &Outage, view: &DecisionView) -> Option<String> {
     view.cluster().ok().filter(|cluster| outage.is_node_offline() && !cluster.is_online(&outage.node))?;
     collect_power_off_evidence(outage, view).into_iter().find(|witness| witness.proves).map(|witness| witness.witness)
 }
@@ -50,7 +50,7 @@ pub(crate) fn power_off_proof(outage: &Outage, view: &DecisionView) -> Option<St
 /// commands stop each guest themselves.
 pub(crate) fn may_run_recovery_commands(outage: &Outage, view: &DecisionView) -> bool {
     match outage.is_node_offline() {
-        true => power_off_proof(outage, view).is_some(),
+        true => name_of_source_proving_power_off(outage, view).is_some(),
         false => outage.is_cause_present() && outage.response.was_begun() && view.cluster().is_ok(),
     }
 }
@@ -77,7 +77,7 @@ fn watchdog_evidence(outage: &Outage, view: &DecisionView) -> EvidenceResult {
 }
 
 /// Returns the power state, provided that the BMC's serial number shows it to be this machine's.
-pub(crate) fn verified_power_state(node: &NodeName, view: &DecisionView) -> Result<OnOff, String> {
+pub(crate) fn verified_power_state_or_reason(node: &NodeName, view: &DecisionView) -> Result<OnOff, String> {
     let seen = view.seen.bmc.get(node).ok_or("it is not configured, or not read yet")?;
     let power = seen
         .fresh_value(view.now, POWER_STATE_MAX_AGE)
@@ -98,9 +98,13 @@ pub(crate) fn verified_power_state(node: &NodeName, view: &DecisionView) -> Resu
 }
 
 fn operator_evidence(outage: &Outage, view: &DecisionView) -> EvidenceResult {
-    let by = outage.availability.seen_off_by().ok_or("no person has said that it is off")?;
-    let compared =
-        view.rules.recovery.machines.get(&outage.node).is_some_and(|machine| machine.split_serial().is_some());
+    let by = outage.availability.power_off_confirmed_by().ok_or("no person has said that it is off")?;
+    let compared = view
+        .rules
+        .recovery
+        .machines
+        .get(&outage.node)
+        .is_some_and(|machine| machine.split_serial_into_shown_and_hidden().is_some());
     Ok(format!(
         "{by} has seen it off; {}",
         if compared { "the serial number fits" } else { "jobs.machines has no serial number to compare" }

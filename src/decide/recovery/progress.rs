@@ -46,7 +46,7 @@ pub(crate) fn update_outage(
     for n in 0..outage.lines.len() {
         let hit = outage.affects_guest(&outage.lines[n].recovery_info);
         let restore = &mut outage.lines[n];
-        let Some(row) = track_guest_recovery(restore, hit, cluster, facts) else { continue };
+        let Some(row) = update_progress_returning_recovered_guest(restore, hit, cluster, facts) else { continue };
         let (guest, name) = (restore.recovery_info.guest, restore.recovery_info.name.clone());
         let down = Period::rounded_up_to_minutes(age_at(restore.recovered_at().unwrap_or(now), outage.since));
         let what = JournalEvent::GuestRecovered { guest, name, node: row.node.clone(), down };
@@ -106,7 +106,7 @@ pub(crate) fn update_outage_cause(outage: &mut Outage, cluster: &ClusterSnapshot
 fn add_affected_guests(outage: &mut Outage, cluster: &ClusterSnapshot, facts: &RecoveryFacts) {
     let node = outage.node.clone();
     for (id, row) in cluster.guests_on(&node) {
-        let recovery_info = guest_info_at_fault(*id, row, facts);
+        let recovery_info = guest_info_at_outage_start(*id, row, facts);
         let known = outage.find_restore(*id).is_some_and(|restore| {
             !matches!(restore.progress.result(), Some(RestoreResult::AtHome | RestoreResult::Elsewhere))
         });
@@ -130,7 +130,7 @@ pub(crate) fn reset_unstarted_plans(outage: &mut Outage) {
 
 /// Combines the saved recovery info with the resource list. The list is newer, but a node that is shutting down lists
 /// its guests as stopped.
-fn guest_info_at_fault(id: GuestId, listed_guest: &Guest, facts: &RecoveryFacts) -> GuestRecoveryInfo {
+fn guest_info_at_outage_start(id: GuestId, listed_guest: &Guest, facts: &RecoveryFacts) -> GuestRecoveryInfo {
     // Nothing is known about the guests of a spare node that has always been off.
     let is_spare = facts.view.rules.budgets.spare_nodes.contains(&listed_guest.node);
     let listed = || GuestRecoveryInfo {
@@ -154,7 +154,7 @@ fn guest_info_at_fault(id: GuestId, listed_guest: &Guest, facts: &RecoveryFacts)
 
 /// Updates one guest's progress. In the turn that confirms the guest's recovery, it returns the guest as Proxmox lists
 /// it; in other turns it returns `None`.
-fn track_guest_recovery<'c>(
+fn update_progress_returning_recovered_guest<'c>(
     restore: &mut GuestRestore,
     is_affected: bool,
     cluster: &'c ClusterSnapshot,
@@ -238,7 +238,7 @@ pub(crate) fn update_restore_estimates(outage: &mut Outage, ended_index: usize, 
         .partition(|restore| !restore.progress.is_open());
     let spans = over.iter().filter_map(|restore| {
         Some((
-            restore.progress.started_at().filter(|at| facts.view.is_watched_since(*at))?,
+            restore.progress.started_at().filter(|at| facts.view.is_cluster_watched_continuously_since(*at))?,
             restore.recovered_at()?,
             restore.recovery_info.setup.backup_bytes(),
         ))

@@ -2,7 +2,7 @@
 
 use std::cmp::Reverse;
 
-use pitlane_model::observed::storage_of;
+use pitlane_model::observed::storage_name_of_volume;
 use pitlane_model::recovery::RestoreTime;
 use pitlane_model::text::words::format_size;
 use pitlane_model::time::Period;
@@ -21,7 +21,8 @@ pub(crate) fn estimate_restore_time(
     target_storage: &str,
     view: &DecisionView,
 ) -> RestoreTime {
-    let (source_storage, unknown) = (storage_of(source_storage), |basis| RestoreTime { at_least: None, basis });
+    let (source_storage, unknown) =
+        (storage_name_of_volume(source_storage), |basis| RestoreTime { at_least: None, basis });
     match (
         measured_bytes_per_sec(source_storage, target_storage, view),
         configured_bytes_per_sec(source_storage, target_storage, view),

@@ -46,7 +46,7 @@ pub(crate) fn apply_recovery_request<'a>(
     let mut request = RecoveryRequestHandler { by: operator, outages: all, facts, out: decision };
     match kind {
         RecoveryRequest::Begin { node, storages } => {
-            let outage = request.declare_outage(node, storages)?;
+            let outage = request.declare_outage_returning_index(node, storages)?;
             let context = open_or_strand_case(&request.outages[outage], operator, contexts, next_case_id, view)?;
             let outage = &mut request.outages[outage];
             outage.case = Some(context.case.id);
@@ -109,7 +109,7 @@ impl RecoveryRequestHandler<'_> {
     }
 
     /// Opens or updates the node's outage, declares `storages` lost, and returns the outage's index.
-    fn declare_outage(&mut self, node: &NodeName, storages: &[String]) -> Result<usize, String> {
+    fn declare_outage_returning_index(&mut self, node: &NodeName, lost_storages: &[String]) -> Result<usize, String> {
         let (view, at) = (self.facts.view, self.current_outage_index(node));
         let cluster =
             view.cluster().map_err(|wait| format!("{wait}; pitlane recovery {node} shows the plan all the same"))?;
@@ -120,9 +120,9 @@ impl RecoveryRequestHandler<'_> {
                 format_list(cluster.nodes.keys())
             ));
         }
-        self.check_storages_exist(storages)?;
-        if storages.iter().any(|name| !outage.declared.contains(name)) {
-            outage.declared.extend(storages.iter().cloned());
+        self.ensure_storages_exist(lost_storages)?;
+        if lost_storages.iter().any(|name| !outage.declared.contains(name)) {
+            outage.declared.extend(lost_storages.iter().cloned());
             progress::reset_unstarted_plans(&mut outage);
         } else if let OutageResponse::Begun { by: first } = &outage.response {
             return Err(format!("{first} has begun it already, and there is only one plan: pitlane recovery {node}"));
@@ -149,7 +149,7 @@ impl RecoveryRequestHandler<'_> {
         Ok(at.unwrap_or(self.outages.len() - 1))
     }
 
-    fn check_storages_exist(&self, names: &[String]) -> Result<(), String> {
+    fn ensure_storages_exist(&self, names: &[String]) -> Result<(), String> {
         let known: Vec<_> = self.facts.cluster.stores.keys().filter(|name| !name.contains('@')).collect();
         let unknown: Vec<_> =
             names.iter().filter(|name| !known.contains(name)).map(|name| sanitize_name(name)).collect();
@@ -167,7 +167,7 @@ impl RecoveryRequestHandler<'_> {
             return Err("write the serial number that stands on the machine".to_owned());
         } else if fits == Some(false) {
             return Err(format!("{serial} is not the serial number of {node}; you may be at the wrong machine"));
-        } else if power_off_evidence::verified_power_state(node, view) == Ok(OnOff::On) {
+        } else if power_off_evidence::verified_power_state_or_reason(node, view) == Ok(OnOff::On) {
             return Err(format!("the BMC of {node} says that its power is on; switch it off first"));
         }
         lost_quorum::open_outage_without_quorum(node, self.outages, self.facts);
@@ -175,7 +175,7 @@ impl RecoveryRequestHandler<'_> {
         let outage = &mut self.outages[at.ok_or_else(|| {
             format!("no cluster with quorum lists {node} as offline with guests; pitlane recovery {node} tells more")
         })?];
-        outage.availability.confirm_off(self.by.clone());
+        outage.availability.record_power_off_confirmation(self.by.clone());
         record_outage_event(
             outage,
             JournalEvent::PowerOffAttested { node: node.clone(), by: self.by.clone(), serial: serial.to_owned() },
@@ -294,7 +294,7 @@ impl RecoveryRequestHandler<'_> {
             .ok_or_else(|| format!("guest {guest} has no card; name the guest whose backup you restored"))?;
         let (source_storage, target_storage, at) =
             (source_storage.to_owned(), target_storage.to_owned(), self.facts.view.now);
-        self.check_storages_exist(&[source_storage.clone(), target_storage.clone()])?;
+        self.ensure_storages_exist(&[source_storage.clone(), target_storage.clone()])?;
         if duration.is_some_and(|duration| duration < Period::secs(1) || duration > Period::hours(30 * 24)) {
             return Err("write how long the restore took, between 1s and 30d, such as 12m30s".to_owned());
         }

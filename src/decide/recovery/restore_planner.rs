@@ -6,7 +6,7 @@ mod restore_target;
 
 pub(crate) use lost_disks::firmware_state_finding;
 use pitlane_model::ids::NodeName;
-use pitlane_model::observed::storage_of;
+use pitlane_model::observed::storage_name_of_volume;
 use pitlane_model::recovery::{DataState, GuestRecoveryInfo, RestoreMethod, RestorePlan, RestoreTime, StartDoubt};
 use pitlane_model::text::words::{format_list, format_size};
 use pitlane_model::time::{Period, Time};
@@ -83,7 +83,7 @@ impl RestorePlanner<'_> {
         let is_fit = |node: &&&NodeName| self.capacity.unmet_requirement(&needs, node).is_none();
         let best = able.iter().filter(can_start).find(is_sure).or_else(|| able.iter().find(can_start));
         match best.or_else(|| able.iter().find(is_fit)).or(able.first()) {
-            Some(node) => self.with_start_target(
+            Some(node) => self.with_target_and_start_obstacles(
                 node,
                 &needs,
                 RestorePlan::new(RestoreMethod::Move, Some(MANUAL_START_TIME), DataState::Whole),
@@ -96,10 +96,10 @@ impl RestorePlanner<'_> {
 
     /// Completes the plan of a restore with `node` as its target.
     fn with_restore_target(&self, node: &NodeName, plan: RestorePlan) -> RestorePlan {
-        self.with_start_target(node, &self.capacity.guest_needs_after_restore(self.recovery_info), plan)
+        self.with_target_and_start_obstacles(node, &self.capacity.guest_needs_after_restore(self.recovery_info), plan)
     }
 
-    fn with_start_target(&self, node: &NodeName, needs: &GuestNeeds, plan: RestorePlan) -> RestorePlan {
+    fn with_target_and_start_obstacles(&self, node: &NodeName, needs: &GuestNeeds, plan: RestorePlan) -> RestorePlan {
         let obstacle = self.capacity.start_obstacle(self.recovery_info, needs, node);
         let found = obstacle.into_iter().chain(self.capacity.possible_start_obstacles(needs, node)).collect();
         with_obstacles(RestorePlan { target: Some(node.clone()), ..plan }, found)
@@ -146,14 +146,14 @@ impl RestorePlanner<'_> {
         let job_of = |name: &String| {
             jobs.iter()
                 .filter(|job| job.storage.as_ref() == Some(name))
-                .map(|job| backup_jobs::is_job_enabled_on(job, &self.recovery_info.node))
+                .map(|job| backup_jobs::is_job_enabled_on_node(job, &self.recovery_info.node))
                 .max()
         };
         let possible = stores.stores.iter().filter(|(name, store)| {
             store.shared
                 && stores.why_backups_unlisted(name, self.recovery_info.guest).is_some()
                 && stores
-                    .why_lost_with_guest(name, self.loss)
+                    .why_storage_is_lost_with_guest(name, self.loss)
                     .or_else(|| self.reason_to_reject_backup(name, name))
                     .is_none()
         });
@@ -161,8 +161,8 @@ impl RestorePlanner<'_> {
     }
 
     fn plan_restore_from(&self, store: &str, volume: Option<&String>, data: DataState) -> RestorePlan {
-        let (setup, from) = (&self.recovery_info.setup, storage_of(store));
-        let Some((node, to)) = self.find_restore_target(store) else {
+        let (setup, from) = (&self.recovery_info.setup, storage_name_of_volume(store));
+        let Some((node, to)) = self.find_target_node_and_storage(store) else {
             return RestorePlan::unrecoverable(format!(
                 "no other node that reaches {from} has {} free on one storage",
                 format_size(self.recovery_info.restore_bytes())

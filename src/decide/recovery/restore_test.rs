@@ -7,7 +7,7 @@ use pitlane_model::recovery::{
     GuestRecoveryInfo, RecoveryCatalog, RecoveryInstruction, RestoreMethod, RestoreTestPlan,
 };
 use pitlane_model::state::TurnDecision;
-use pitlane_model::text::sanitize::shell_word;
+use pitlane_model::text::sanitize::quote_for_shell;
 use pitlane_model::time::age_at;
 
 use super::capacity::RecoveryCapacity;
@@ -78,14 +78,17 @@ fn plan_restore_test(
     ]);
     block.extend((recovery_info.kind == GuestKind::Qemu).then(|| adjustments::command_to_eject_images(&copy, [])));
     block.push(format!("{program} start {copy}"));
-    let tried =
-        format!("pitlane recovery tried {guest} --from {} --to {} --took TIME", shell_word(&from), shell_word(&to));
+    let tried = format!(
+        "pitlane recovery tried {guest} --from {} --to {} --took TIME",
+        quote_for_shell(&from),
+        quote_for_shell(&to)
+    );
     let steps = vec![
         RecoveryInstruction::new(
             format!(
                 "As root on {node}, at a quiet hour. The copy has no network, and the guest itself is not touched:"
             ),
-            commands::shell_block(&node, block),
+            commands::wrap_commands_in_shell_block(&node, block),
         ),
         RecoveryInstruction::new(
             "See in its console that it boots. Then note the \"real\" time, such as 12m30s, or write --failed:",

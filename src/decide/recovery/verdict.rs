@@ -22,7 +22,7 @@ use super::backups::{BackupStores, LostResources};
 use super::guest_identity;
 use super::ownership::BackupOwner;
 use super::rates::estimate_restore_time;
-use crate::cluster_needs::served_storage::storages_served_by;
+use crate::cluster_needs::served_storage::storage_names_served_by_node;
 use crate::view::DecisionView;
 
 /// The maximum age of a backup list that a verdict takes from the recovery catalog. The catalog's lists are read every
@@ -33,17 +33,20 @@ const SLOW_LIST_MAX_AGE: Duration = Duration::from_secs(20 * 60);
 ///
 /// # Errors
 /// The backups have not been read yet, or the cluster cannot be observed.
-pub(crate) fn verdict_cards(node: &NodeName, view: &DecisionView) -> Result<Vec<RecoverabilityCard>, Wait> {
+pub(crate) fn guest_cards_for_verdict(node: &NodeName, view: &DecisionView) -> Result<Vec<RecoverabilityCard>, Wait> {
     let (survey, cluster, limits) = (view.node_survey(node)?, view.cluster()?, &view.rules.limits.recovery);
-    let privileges = view.require_fresh(ReadingSource::Privileges, &view.seen.pve.privileges)?;
-    let served =
-        survey.stores.last_value().map(|stores| storages_served_by(node, stores, cluster, view)).unwrap_or_default();
+    let privileges = view.fresh_value_or_wait(ReadingSource::Privileges, &view.seen.pve.privileges)?;
+    let served = survey
+        .stores
+        .last_value()
+        .map(|stores| storage_names_served_by_node(node, stores, cluster, view))
+        .unwrap_or_default();
     let slow = survey.stores.last_value().and_then(|stores| SlowBackupLists::from_catalog(stores, view));
     let mut cards = Vec::new();
     for (id, guest) in cluster.guests_on(node).filter(|(_, guest)| !guest.template) {
         let detail = view.guest_detail(*id)?;
         let loss = LostResources { node: node.clone(), served: served.clone(), storages: detail.storages.clone() };
-        let backup = match value_or_reason(&survey.stores) {
+        let backup = match value_or_why_unknown(&survey.stores) {
             Ok(stores) => {
                 let (stores, mut copies) =
                     slow.as_ref().and_then(|slow| slow.backups_of_guest(*id, view)).unwrap_or((stores, Vec::new()));
@@ -51,7 +54,7 @@ pub(crate) fn verdict_cards(node: &NodeName, view: &DecisionView) -> Result<Vec<
                 let stores = BackupStores { stores, privileges, limits };
                 let choice =
                     stores.choose_backup(&backup_owner(*id, guest, detail, view), &copies, &loss, view.now, |_| None);
-                stores.last_backup(*id, &choice, &loss, view.now)
+                stores.summarize_last_backup(*id, &choice, &loss, view.now)
             }
             Err(why) => {
                 let unanswered = !matches!(survey.stores, Seen::Unknown { why: PortError::Refused(_) });
@@ -65,13 +68,13 @@ pub(crate) fn verdict_cards(node: &NodeName, view: &DecisionView) -> Result<Vec<
             restore: guest_restore_time(&backup, detail, view),
             backup,
             replicas: jobs.map(|job| replica_status(job, view.now, limits)).collect(),
-            replicas_unseen: value_or_reason(&survey.replicas).err(),
+            replicas_unseen: value_or_why_unknown(&survey.replicas).err(),
         });
     }
     Ok(cards)
 }
 
-fn value_or_reason<T>(reading: &Seen<T>) -> Result<&T, String> {
+fn value_or_why_unknown<T>(reading: &Seen<T>) -> Result<&T, String> {
     match reading {
         Seen::Known { value, .. } => Ok(value),
         Seen::Unknown { why } => Err(why.to_string()),
@@ -100,7 +103,7 @@ fn backup_owner(id: GuestId, listed_guest: &Guest, detail: &GuestDetail, view: &
         gone_at: None,
     };
     if let Some(catalog) = view.seen.recovery_catalog.last_value() {
-        guest_identity::fill_guest_history(id, &mut guest, catalog, view.now);
+        guest_identity::fill_history_and_match_stored_guest(id, &mut guest, catalog, view.now);
     }
     BackupOwner::new(guest, detail.backup_bytes, !detail.devices.is_empty())
 }

@@ -7,7 +7,7 @@ use pitlane_model::time::{age_at, format_timestamp};
 use crate::view::DecisionView;
 
 /// Returns the refusal for an expired request. A request dated in the future has an unknown age and expires too.
-pub(super) fn expiry_refusal(request: &OperatorRequest, view: &DecisionView) -> Option<String> {
+pub(super) fn refusal_message_if_expired(request: &OperatorRequest, view: &DecisionView) -> Option<String> {
     let asked_at = view.seen.clock.corrected_time(request.at);
     let distance = age_at(view.now, asked_at).max(age_at(asked_at, view.now));
     (request.ask.has_expiry() && distance > REQUEST_VALID_FOR.0).then(|| {

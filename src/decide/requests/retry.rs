@@ -30,7 +30,7 @@ pub(super) fn retry_failed_guests(
         return Err(format!("{whose} has failed in case {id}; pitlane show {id} tells what it waits for"));
     }
     for guest in &guests {
-        reset_failures(context, *guest);
+        reset_guest_step_failures(context, *guest);
     }
     context.record_event(JournalEvent::Retried { by: operator, guests: guests.into_iter().collect() });
     Ok(())
@@ -62,11 +62,11 @@ fn failed_guests(context: &CaseContext) -> BTreeSet<GuestId> {
 fn guest_attempts<'a>(context: &CaseContext<'a>, guest: GuestId) -> Vec<(&'a StepId, &'a StepAttempt)> {
     let case = context.case.id;
     attempts_of_case(&context.view.state.ledger, case)
-        .filter(|(id, _)| id.key_in_case(case).is_some_and(|key| key.affected_guest() == Some(guest)))
+        .filter(|(id, _)| id.step_key_if_in_case(case).is_some_and(|key| key.affected_guest() == Some(guest)))
         .collect()
 }
 
-fn reset_failures(context: &mut CaseContext, guest: GuestId) {
+fn reset_guest_step_failures(context: &mut CaseContext, guest: GuestId) {
     for (id, attempt) in guest_attempts(context, guest) {
         context.case.owed.disregarded_attempts.insert(id.clone(), attempt.tries);
     }

@@ -21,7 +21,9 @@ impl<'a> AmbiguousHostNames<'a> {
         let mut domains: BTreeMap<String, String> = BTreeMap::new();
         let mut names = BTreeSet::new();
         if mapping.site.domains.is_empty() {
-            for (_, value) in episodes.iter().flat_map(|episode| machine_labels(&episode.labels, mapping)) {
+            for (_, value) in
+                episodes.iter().flat_map(|episode| unmapped_labels_naming_a_machine(&episode.labels, mapping))
+            {
                 let Some(domain) = domain_of_host(value) else { continue };
                 let first = domains.entry(short_host_name(value)).or_insert_with(|| domain.clone());
                 if !is_related_domain(first, &domain) {
@@ -33,18 +35,21 @@ impl<'a> AmbiguousHostNames<'a> {
     }
 
     /// Returns why this alert may be about another site's machine.
-    pub(crate) fn other_site_reason(&self, labels: &Labels) -> Option<UnmappedReason> {
+    pub(crate) fn why_alert_may_concern_other_site(&self, labels: &Labels) -> Option<UnmappedReason> {
         if self.names.is_empty() {
             return None;
         }
-        let (label, value) = machine_labels(labels, self.mapping)
+        let (label, value) = unmapped_labels_naming_a_machine(labels, self.mapping)
             .find(|(_, value)| domain_of_host(value).is_some() && self.names.contains(&short_host_name(value)))?;
         Some(UnmappedReason::OtherSite { label: label.to_owned(), value: value.to_owned() })
     }
 }
 
 /// Returns the labels that name a machine, except those whose value is in the configured map.
-fn machine_labels<'a>(labels: &'a Labels, mapping: &'a NodeMapping) -> impl Iterator<Item = (&'a str, &'a str)> {
+fn unmapped_labels_naming_a_machine<'a>(
+    labels: &'a Labels,
+    mapping: &'a NodeMapping,
+) -> impl Iterator<Item = (&'a str, &'a str)> {
     let named = mapping.node_labels.iter().filter_map(|label| Some((label.as_str(), labels.get(label)?)));
     named.filter(|(_, value)| !mapping.map.contains_key(*value))
 }
@@ -75,7 +80,7 @@ mod tests {
             ["pve1.paris.example.org", "pve1.berlin.example.org", "pve2.dc2.example.org", "pve1"].map(episode_for_node);
         let doubted = |mapping: &NodeMapping| {
             let namesakes = AmbiguousHostNames::from_episodes(&all, mapping);
-            all.iter().map(|one| namesakes.other_site_reason(&one.labels).is_some()).collect::<Vec<_>>()
+            all.iter().map(|one| namesakes.why_alert_may_concern_other_site(&one.labels).is_some()).collect::<Vec<_>>()
         };
         let mut mapping = NodeMapping::default();
         assert_eq!(doubted(&mapping), [true, true, false, false]);

@@ -13,7 +13,7 @@ const CEPH_MANAGER_PORT: &str = ":9283";
 
 /// Returns the Ceph health check that the alert reports, if any. Such an alert concerns no single host, because the
 /// metric `ceph_health_detail` covers the whole cluster.
-pub(super) fn ceph_health_check(labels: &Labels) -> Option<&str> {
+pub(super) fn ceph_health_check_name(labels: &Labels) -> Option<&str> {
     let name = labels.get("name").filter(|_| labels.get("ceph_daemon").is_none())?;
     // Also accept a name that only looks like a health code, because a newer Ceph may have codes that pitlane does not
     // know. No other metric of the Ceph manager has an upper-case `name` label.

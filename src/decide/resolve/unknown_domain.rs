@@ -35,19 +35,19 @@ pub(crate) fn unknown_domain_warning(case: &Case, view: &DecisionView) -> Option
         return None;
     }
     let mut episodes = faults_of_case(case, view).flat_map(|fault| &fault.episodes);
-    let domain = episodes.find_map(|episode| find_unknown_domain(&episode.labels, view))?;
+    let domain = episodes.find_map(|episode| find_unknown_dns_domain(&episode.labels, view))?;
     let acts_alone = |fault: &Fault| {
         let acts = view.rules.find_policy(&fault.policy).is_some_and(|policy| {
             policy.respond.action.needs_case() && view.rules.effective_mode(policy) == AutomationMode::Act
         });
-        (acts || fault.policy == case.policy) && is_confirmed_without_unknown_domains(fault, view)
+        (acts || fault.policy == case.policy) && is_confirmed_ignoring_unknown_domain_alerts(fault, view)
     };
     (!faults_of_case(case, view).any(acts_alone)).then(|| Wait::UnknownDomain { domain: sanitize_name(&domain) })
 }
 
 /// Whether the fault is confirmed even without the alerts from unknown domains.
-pub(crate) fn is_confirmed_without_unknown_domains(fault: &Fault, view: &DecisionView) -> bool {
-    let own = fault.episodes.iter().filter(|episode| find_unknown_domain(&episode.labels, view).is_none());
+pub(crate) fn is_confirmed_ignoring_unknown_domain_alerts(fault: &Fault, view: &DecisionView) -> bool {
+    let own = fault.episodes.iter().filter(|episode| find_unknown_dns_domain(&episode.labels, view).is_none());
     let own = Fault { episodes: own.cloned().collect(), ..fault.clone() };
     own.episodes.len() == fault.episodes.len()
         || view
@@ -61,7 +61,7 @@ fn faults_of_case<'a>(case: &'a Case, view: &'a DecisionView) -> impl Iterator<I
 }
 
 /// Returns the first domain that follows a member's name in the labels and is not configured for this cluster.
-fn find_unknown_domain(labels: &Labels, view: &DecisionView) -> Option<String> {
+fn find_unknown_dns_domain(labels: &Labels, view: &DecisionView) -> Option<String> {
     let (mapping, members) = (&view.rules.mapping, view.seen.pve.first.last_value()?);
     let names = mapping.node_labels.iter().map(String::as_str).chain(["instance"]);
     names.filter_map(|label| labels.get(label)).find_map(|value| {

@@ -14,7 +14,7 @@ use super::round_turn::RoundContext;
 use super::{software_checks, versions};
 use crate::preflight::next_opening_and_wait;
 use crate::requests::MANUAL_POLICY;
-use crate::schedule::time_until_date;
+use crate::schedule::time_until_scheduled_date;
 use crate::time_box::is_clock_trusted;
 use crate::turn::CaseContext;
 use crate::view::DecisionView;
@@ -28,14 +28,14 @@ pub(crate) fn ensure_not_halted(round: &Round) -> Result<(), Wait> {
 
 /// Waits for other cases: a faulty node goes first, and so does planned work whose date comes before this node would be
 /// back.
-pub(crate) fn ensure_no_other_case_first(
+pub(crate) fn ensure_no_other_case_has_priority(
     turn: &RoundContext,
     node: &NodeName,
     cases: &[CaseContext],
 ) -> Result<(), Wait> {
     let needs = time_needed_for_node(&turn.round, node);
     let comes_soon = |other: &Case| {
-        time_until_date(other, turn.view.now) <= needs && !matches!(other.wait, Some(Wait::DateMissed { .. }))
+        time_until_scheduled_date(other, turn.view.now) <= needs && !matches!(other.wait, Some(Wait::DateMissed { .. }))
     };
     let others = cases.iter().map(|other| &other.case).filter(|other| !other.belongs_to_round());
     // Prefer to report a case that is due soon. The round would have to wait for that case even if an operator skipped
@@ -43,7 +43,7 @@ pub(crate) fn ensure_no_other_case_first(
     let first = others.filter(|other| &other.node == node || comes_soon(other)).min_by_key(|other| !comes_soon(other));
     let Some(first) = first else { return Ok(()) };
     let (case, node) = (first.id, first.node.clone());
-    Err(match first.schedule.pending_date().filter(|_| time_until_date(first, turn.view.now) > needs) {
+    Err(match first.schedule.pending_date().filter(|_| time_until_scheduled_date(first, turn.view.now) > needs) {
         Some(date) => Wait::PlannedWorkFirst { round: turn.round_name(), case, node, begins: date.begins },
         None => Wait::OtherCaseFirst { case, node },
     })
@@ -52,7 +52,7 @@ pub(crate) fn ensure_no_other_case_first(
 /// Checks that the mode allows work, that the first node's soak is over, and that the round's time window is open.
 /// `case` is the node's open case, if any. The window does not apply if an operator gave that case a date or declared
 /// it an emergency.
-pub(crate) fn ensure_may_begin_now(turn: &RoundContext, node: &NodeName, case: Option<&Case>) -> Result<(), Wait> {
+pub(crate) fn ensure_node_may_begin_now(turn: &RoundContext, node: &NodeName, case: Option<&Case>) -> Result<(), Wait> {
     let (round, view) = (&turn.round, turn.view);
     let policy = view
         .rules
@@ -92,15 +92,18 @@ fn time_needed_for_node(round: &Round, node: &NodeName) -> std::time::Duration {
 ///
 /// # Errors
 /// A restart task is running, or the running tasks are unknown.
-pub(crate) fn ensure_no_service_restart(view: &DecisionView) -> Result<(), Wait> {
-    let tasks = view.require_fresh(ReadingSource::Cluster, &view.seen.running_tasks)?;
+pub(crate) fn wait_if_proxmox_services_restart(view: &DecisionView) -> Result<(), Wait> {
+    let tasks = view.fresh_value_or_wait(ReadingSource::Cluster, &view.seen.running_tasks)?;
     let restart = tasks.iter().find(|task| task.kind == "srvrestart");
     restart.map_or(Ok(()), |task| Err(Wait::ServicesRestart { node: task.node.clone() }))
 }
 
 /// Checks that the node can do the approved work. If it would get other packages, an adjusted plan is offered for
 /// approval.
-pub(crate) fn check_node_software<'a>(turn: &mut RoundContext<'a>, node: &NodeName) -> Result<&'a NodeSoftware, Wait> {
+pub(crate) fn ensure_software_fits_approved_plan<'a>(
+    turn: &mut RoundContext<'a>,
+    node: &NodeName,
+) -> Result<&'a NodeSoftware, Wait> {
     let view = turn.view;
     let software = view.node_software(node).map_err(|unseen| match view.cluster() {
         Ok(cluster) if !cluster.is_online(node) => node_unfit_wait(&turn.round, node, "it is offline".to_owned()),
@@ -111,13 +114,13 @@ pub(crate) fn check_node_software<'a>(turn: &mut RoundContext<'a>, node: &NodeNa
     };
     let mut refusals = software_checks::reasons_to_refuse_work(&turn.round.file, software);
     refusals.extend(software_checks::describe_script_mismatch(&turn.round.file, approved, software));
-    refusals.extend(versions::version_refusal(&turn.round, approved, node, software, view)?);
-    let other =
-        software_checks::find_package_mismatch(&turn.round.file, approved, software).filter(|_| refusals.is_empty());
+    refusals.extend(versions::why_running_versions_forbid_work(&turn.round, approved, node, software, view)?);
+    let other = software_checks::adjusted_plan_and_package_differences(&turn.round.file, approved, software)
+        .filter(|_| refusals.is_empty());
     let (offer, differences) = other.unzip();
     match offer {
-        Some(plan) => turn.round.plan.make_offer(plan),
-        None => turn.round.plan.withdraw_change(),
+        Some(plan) => turn.round.plan.offer_plan_for_approval(plan),
+        None => turn.round.plan.withdraw_changed_plan(),
     }
     if !refusals.is_empty() {
         return Err(node_unfit_wait(&turn.round, node, refusals.join(". Also: ")));
@@ -126,10 +129,10 @@ pub(crate) fn check_node_software<'a>(turn: &mut RoundContext<'a>, node: &NodeNa
         return Ok(software);
     };
     if !turn.round.file.stop_on.contains(&StopOn::OtherPackages) {
-        turn.round.plan.adopt_change();
+        turn.round.plan.adopt_changed_plan();
         turn.record_event(JournalEvent::RoundTakesPackages { round: turn.round_name(), news: differences.clone() });
     }
-    turn.ensure_offer_approved(differences).map(|()| software)
+    turn.ensure_no_plan_awaits_approval(differences).map(|()| software)
 }
 
 fn node_unfit_wait(round: &Round, node: &NodeName, reason: String) -> Wait {

@@ -19,7 +19,7 @@ mod software_checks;
 mod versions;
 pub(crate) mod working;
 
-pub(super) use gate::{approval_from_round, ensure_no_service_restart};
+pub(super) use gate::{approval_from_round, wait_if_proxmox_services_restart};
 pub(super) use outcome::update_round_from_case;
 use pitlane_model::case::{CaseOrigin, Phase};
 use pitlane_model::ids::{CaseId, NodeName};
@@ -36,7 +36,7 @@ pub(super) use software_checks::outdated_osds_reason;
 
 use super::requests::{MANUAL_POLICY, new_case};
 use super::turn::CaseContext;
-use super::view::wait_for_unread_source;
+use super::view::unread_source_wait;
 
 /// Opens the round's next case, or holds back the open one. Call it before the cases are decided.
 pub(super) fn advance_round<'a>(turn: &mut RoundContext<'a>, cases: &mut Vec<CaseContext<'a>>, next_case_id: &mut u64) {
@@ -44,7 +44,7 @@ pub(super) fn advance_round<'a>(turn: &mut RoundContext<'a>, cases: &mut Vec<Cas
     outcome::halt_on_cluster_changes(turn, cases);
     let result = match own {
         Some(own) => {
-            let result = own_case::control_round_case(turn, cases, own);
+            let result = own_case::continue_or_withdraw_round_case(turn, cases, own);
             cases[own].held_back = result.clone().err();
             result
         }
@@ -73,15 +73,15 @@ fn open_next_case<'a>(
     }
     gate::ensure_not_halted(&turn.round)?;
     if !turn.round.plan.was_approved() {
-        return turn.ensure_offer_approved(String::new());
+        return turn.ensure_no_plan_awaits_approval(String::new());
     }
     loop {
         let Some(RoundNode { node, result: done, .. }) = turn.round.remaining_nodes().next().cloned() else {
             turn.end_round(RoundEnding::Finished);
             return Ok(());
         };
-        gate::ensure_no_other_case_first(turn, &node, cases)?;
-        let software = gate::check_node_software(turn, &node)?;
+        gate::ensure_no_other_case_has_priority(turn, &node, cases)?;
+        let software = gate::ensure_software_fits_approved_plan(turn, &node)?;
         if !software_checks::has_work_on_node(&turn.round.file, software, &done, turn.view) {
             let earlier = done.job_done || done.rebooted_at.is_some();
             turn.mark_node_skipped(
@@ -95,7 +95,7 @@ fn open_next_case<'a>(
             );
             continue;
         }
-        gate::ensure_may_begin_now(turn, &node, None)?;
+        gate::ensure_node_may_begin_now(turn, &node, None)?;
         let work = new_node_work(&turn.round, software, done, turn.view.now);
         cases.push(open_round_case(turn, &node, work, CaseId(*next_case_id)));
         *next_case_id += 1;
@@ -113,7 +113,7 @@ fn open_round_case<'a>(turn: &mut RoundContext<'a>, node: &NodeName, work: NodeW
     case.record_event(JournalEvent::PersonOpened { node: node.clone(), by, reason });
     // Hold the new case back for this turn, because the node's details have not been read yet. From the next turn on,
     // the round checks whether the case may begin.
-    case.held_back = Some(wait_for_unread_source(ReadingSource::Node));
+    case.held_back = Some(unread_source_wait(ReadingSource::Node));
     if let Some(entry) = round.node_mut(node) {
         entry.cases.push(id);
     }

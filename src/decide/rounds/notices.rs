@@ -5,7 +5,7 @@ use pitlane_model::case::Case;
 use pitlane_model::journal::JournalEvent;
 use pitlane_model::notice::NoticeUrgency::{Page, Tell};
 use pitlane_model::rounds::NodeWork;
-use pitlane_model::text::sanitize::one_line;
+use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::wait::Wait;
 
 use crate::notices::case_texts::{NoticeText, notice_text, short_hash};
@@ -38,7 +38,8 @@ pub(crate) fn round_notice(event: &JournalEvent) -> Option<NoticeText> {
         _ => return None,
     };
     let title = event.to_string().trim_end_matches('.').to_owned();
-    let subject = if let JournalEvent::RoundWaits { wait, .. } = event { wait.subject() } else { title.clone() };
+    let subject =
+        if let JournalEvent::RoundWaits { wait, .. } = event { wait.deduplication_key() } else { title.clone() };
     let urgency = if matches!(event, JournalEvent::NodeDownAgain { .. }) { Page } else { Tell };
     Some(notice_text(urgency, &short_hash(&subject), title, does, todo))
 }
@@ -82,7 +83,7 @@ pub(crate) fn round_case_notice(
         | Wait::HaFailbackToOlder { .. } => wait.remedy_for_case(id),
         _ => return default_notice,
     };
-    let output: String = work.result.lines.iter().map(|line| format!("\n> {}", one_line(line))).collect();
+    let output: String = work.result.lines.iter().map(|line| format!("\n> {}", join_into_one_line(line))).collect();
     let does = format!(
         "keeps {node} out of service. Its guests stay where they are, and no other node leaves for the round.{output}"
     );

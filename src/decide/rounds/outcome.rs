@@ -10,7 +10,7 @@ use pitlane_model::step_key::StepKey;
 use pitlane_model::time::age_at;
 use pitlane_model::wait::Wait;
 
-use super::restarts::{has_restarted, member_uptimes};
+use super::restarts::{has_restarted, uptime_secs_by_member};
 use super::round_turn::RoundContext;
 use crate::turn::CaseContext;
 use crate::view::DecisionView;
@@ -37,7 +37,7 @@ pub(crate) fn halt_on_cluster_changes(turn: &mut RoundContext, cases: &[CaseCont
     turn.round.known_faults.extend(alarms);
     turn.round.known_faults.retain(|key| !is_fault_cleared(key, turn.view));
 
-    let (mut down, uptimes) = (Vec::new(), member_uptimes(cluster));
+    let (mut down, uptimes) = (Vec::new(), uptime_secs_by_member(cluster));
     for entry in &mut turn.round.nodes {
         let RoundNodeState::Done { at, watched: watched @ true } = &mut entry.state else { continue };
         let restarted = has_restarted(&entry.node, &entry.uptimes_when_done, &uptimes, age_at(turn.view.now, *at));
@@ -51,14 +51,14 @@ pub(crate) fn halt_on_cluster_changes(turn: &mut RoundContext, cases: &[CaseCont
     for node in down {
         turn.record_event(JournalEvent::NodeDownAgain { round: turn.round_name(), node: node.clone() });
         turn.halt_round(format!("{node} went down"), None);
-        turn.round.status.hold_jobs();
+        turn.round.status.extend_halt_to_helper_jobs();
     }
 }
 
 /// Whether the fault's alerts ended so long ago that a new one counts as a new alarm.
 fn is_fault_cleared(key: &FaultKey, view: &DecisionView) -> bool {
     let cleared = |fault: &Fault| {
-        let quiet = fault.quiet_since().zip(view.rules.find_policy(&fault.policy));
+        let quiet = fault.last_alert_ended_at().zip(view.rules.find_policy(&fault.policy));
         quiet.is_some_and(|(since, policy)| age_at(view.now, since) >= policy.confirm.clears_after.0)
     };
     view.find_fault(key).is_ok_and(|fault| fault.is_none_or(cleared))
@@ -101,7 +101,7 @@ fn record_closed_case(turn: &mut RoundContext, case: &CaseContext, work: &NodeWo
         _ if entry.state != RoundNodeState::Waiting => {}
         CaseEnding::Returned if work.stage == WorkStage::Over => {
             entry.state = RoundNodeState::Done { at: turn.view.now, watched: true };
-            entry.uptimes_when_done = turn.view.cluster().map(member_uptimes).unwrap_or_default();
+            entry.uptimes_when_done = turn.view.cluster().map(uptime_secs_by_member).unwrap_or_default();
             turn.record_event(JournalEvent::NodeDone { round, node, result: work.result.describe_result() });
         }
         CaseEnding::Retired { .. } => turn.mark_node_skipped(&node, ending.to_string()),

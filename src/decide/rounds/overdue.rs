@@ -18,7 +18,7 @@ const JUST_BOOTED_SECS: u64 = 300;
 ///
 /// # Errors
 /// The node is overdue, or the cluster is not observed.
-pub(super) fn await_node_answer<'a>(
+pub(super) fn poll_node_software_until_overdue<'a>(
     context: &CaseContext<'a>,
     work: &mut NodeWork,
 ) -> Result<Option<&'a NodeSoftware>, Wait> {
@@ -59,7 +59,7 @@ pub(super) fn await_node_answer<'a>(
 ///
 /// # Errors
 /// The time is up and the node has not rebooted.
-pub(super) fn check_reboot_starts(context: &CaseContext, work: &mut NodeWork) -> Result<(), Wait> {
+pub(super) fn enforce_reboot_start_deadline(context: &CaseContext, work: &mut NodeWork) -> Result<(), Wait> {
     let since = work.since;
     if age_at(context.view.now, since) < work.back_within.0 {
         return Ok(());

@@ -18,32 +18,32 @@ use crate::turn::CaseContext;
 ///
 /// # Errors
 /// The reason why the case may not begin its drain or its next job.
-pub(crate) fn control_round_case(
+pub(crate) fn continue_or_withdraw_round_case(
     turn: &mut RoundContext,
     cases: &mut [CaseContext],
-    own_index: usize,
+    round_case_index: usize,
 ) -> Result<(), Wait> {
-    let case = &cases[own_index].case;
+    let case = &cases[round_case_index].case;
     if !matches!(case.phase, Phase::Preparing { .. }) || !case.owed.is_settled() {
-        return control_begun_case(turn, &mut cases[own_index]);
+        return supervise_started_round_case(turn, &mut cases[round_case_index]);
     }
     let faulty = !case.faults.is_empty() && case.schedule.date.is_none();
     if faulty || turn.round.status.is_stopping() {
         withdraw_case(
-            &mut cases[own_index],
+            &mut cases[round_case_index],
             if faulty { "the node has an alarm, which goes first" } else { "its round was stopped" },
         );
         return Ok(());
     }
     gate::ensure_not_halted(&turn.round)?;
-    gate::ensure_no_other_case_first(turn, &case.node, cases)?;
-    gate::check_node_software(turn, &case.node)?;
-    gate::ensure_may_begin_now(turn, &case.node, Some(case))?;
-    gate::ensure_no_service_restart(turn.view)
+    gate::ensure_no_other_case_has_priority(turn, &case.node, cases)?;
+    gate::ensure_software_fits_approved_plan(turn, &case.node)?;
+    gate::ensure_node_may_begin_now(turn, &case.node, Some(case))?;
+    gate::wait_if_proxmox_services_restart(turn.view)
 }
 
 /// Controls a case that has begun. It runs to its end, regardless of the window or a pause.
-fn control_begun_case(turn: &mut RoundContext, case: &mut CaseContext) -> Result<(), Wait> {
+fn supervise_started_round_case(turn: &mut RoundContext, case: &mut CaseContext) -> Result<(), Wait> {
     let Some(work) = &mut case.case.work else { return Ok(()) };
     let (not_begun, installed) = (work.stage == WorkStage::NotBegun, work.stage == WorkStage::Installed);
     let seen = turn.view.node_software(&case.case.node).ok().and_then(NodeSoftware::hypervisor_versions);
@@ -63,12 +63,12 @@ fn control_begun_case(turn: &mut RoundContext, case: &mut CaseContext) -> Result
         // The result can be ignored. The abort is refused only if the node has died, and the case has then already
         // alerted an operator.
         drop(abort_case(case, stop));
-    } else if case.case.active_helper_work().is_some() && !convert_to_alarm_case(turn, case) {
+    } else if case.case.active_helper_work().is_some() && !try_convert_to_alarm_case(turn, case) {
         if jobs_held {
             gate::ensure_not_halted(&turn.round)?;
         }
         if not_begun {
-            gate::check_node_software(turn, &case.case.node)?;
+            gate::ensure_software_fits_approved_plan(turn, &case.case.node)?;
         }
     }
     Ok(())
@@ -76,7 +76,7 @@ fn control_begun_case(turn: &mut RoundContext, case: &mut CaseContext) -> Result
 
 /// Turns the case into a repair if a confirmed fault would drain the node, and returns whether it did. The node is
 /// already empty, and a reboot would clear many alarms without repairing anything.
-fn convert_to_alarm_case(turn: &mut RoundContext, case: &mut CaseContext) -> bool {
+fn try_convert_to_alarm_case(turn: &mut RoundContext, case: &mut CaseContext) -> bool {
     let view = turn.view;
     let confirmed = case
         .case

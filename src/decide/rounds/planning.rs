@@ -18,7 +18,7 @@ use pitlane_model::wait::Wait;
 use super::round_turn::RoundContext;
 use super::{obstacles, software_checks, versions};
 use crate::cluster_needs::spare_nodes::is_off_on_purpose;
-use crate::own_guest::{can_move_own_guest, find_own_guest};
+use crate::own_guest::{can_move_guest_running_pitlane, find_guest_running_pitlane};
 use crate::placement::proxmox_version::is_older_release;
 use crate::preflight::verdict_and_plan;
 use crate::requests::MANUAL_POLICY;
@@ -121,7 +121,7 @@ pub(super) fn plan_round(turn: &mut RoundContext) -> Result<(), Wait> {
     let read = round.remaining_nodes().map(|entry| Ok((entry.node.clone(), view.node_software(&entry.node)?)));
     let all: Vec<(NodeName, &NodeSoftware)> = read.collect::<Result<_, Wait>>()?;
 
-    let mut plan = plan_shared_work(&round.file, &all, view)?;
+    let mut plan = plan_work_common_to_all_nodes(&round.file, &all, view)?;
     let (file, mut warnings, mut refusals) = (round.file.clone(), NodesByMessage::default(), NodesByMessage::default());
     for (node, software) in &all {
         let Some(RoundNode { plan: Some(own), result, .. }) = round.node_mut(node) else { continue };
@@ -155,7 +155,7 @@ pub(super) fn plan_round(turn: &mut RoundContext) -> Result<(), Wait> {
     plan.warnings.extend(warnings.into_lines(all.len()));
     plan.refusals.extend(refusals.into_lines(all.len()));
     let refused = !plan.refusals.is_empty();
-    round.plan.make_offer(plan);
+    round.plan.offer_plan_for_approval(plan);
     if refused {
         turn.end_round(RoundEnding::Refused);
     }
@@ -170,9 +170,9 @@ fn plan_node_drain(node: &NodeName, view: &DecisionView) -> Result<RoundNodePlan
     view.node_detail(node)?;
     view.node_survey(node)?;
     let (verdict, planned) = verdict_and_plan(node, None, policy, view);
-    let (plan, cluster, own) = (planned?.plan, view.cluster()?, find_own_guest(node, view)?);
+    let (plan, cluster, own) = (planned?.plan, view.cluster()?, find_guest_running_pitlane(node, view)?);
     let counts = |reason: &Wait| match reason {
-        Wait::PitlaneOnNode { .. } => !own.is_some_and(|(id, guest)| can_move_own_guest(id, guest, &plan)),
+        Wait::PitlaneOnNode { .. } => !own.is_some_and(|(id, guest)| can_move_guest_running_pitlane(id, guest, &plan)),
         Wait::DailyDrainLimit { .. } | Wait::OutsideWindow { .. } | Wait::HaDisarmed => false,
         _ => true,
     };
@@ -203,22 +203,24 @@ fn plan_node_drain(node: &NodeName, view: &DecisionView) -> Result<RoundNodePlan
 
 /// Plans the work that all nodes share. `software_by_node` is in the order of the work; the first node's packages and
 /// script become the plan for all.
-fn plan_shared_work(
+fn plan_work_common_to_all_nodes(
     file: &RoundFile,
     software_by_node: &[(NodeName, &NodeSoftware)],
     view: &DecisionView,
 ) -> Result<RoundPlan, Wait> {
-    let mut plan =
-        RoundPlan { versions: versions::running_versions(view)?.into_keys().collect(), ..RoundPlan::default() };
+    let mut plan = RoundPlan {
+        versions: versions::example_host_by_running_version(view)?.into_keys().collect(),
+        ..RoundPlan::default()
+    };
     for (_, software) in software_by_node.iter().rev() {
-        plan.versions.extend(versions::product_versions(|package| software.packages.get(package)));
+        plan.versions.extend(versions::proxmox_and_ceph_versions(|package| software.packages.get(package)));
         plan.script = file.script.as_ref().and_then(|name| software.scripts.get(name).cloned()).or(plan.script);
         if let Some(upgrade) = software_checks::pending_upgrade(file, software) {
             plan.packages.extend(upgrade.installs.clone());
             plan.removals.extend(upgrade.removals.clone());
         }
     }
-    plan.refusals.extend(versions::three_ceph_versions_refusal(
+    plan.refusals.extend(versions::refusal_if_three_ceph_versions_coexist(
         file,
         software_by_node.iter().map(|(node, software)| (node, *software)),
         view,
@@ -238,7 +240,7 @@ fn differences_from_first_node(
     file: &RoundFile,
     plan: &RoundPlan,
     software: &NodeSoftware,
-    (first, of_first): &(NodeName, &NodeSoftware),
+    (first, first_software): &(NodeName, &NodeSoftware),
 ) -> Vec<String> {
     if file.work != RoundWork::Upgrade {
         return Vec::from_iter(
@@ -246,16 +248,16 @@ fn differences_from_first_node(
                 .map(|why| format!("{why}, which {first} has")),
         );
     }
-    let other: Vec<&String> = software.repositories.symmetric_difference(&of_first.repositories).collect();
-    if software.suite != of_first.suite {
+    let other: Vec<&String> = software.repositories.symmetric_difference(&first_software.repositories).collect();
+    if software.suite != first_software.suite {
         vec![format!(
             "it runs Debian {}, and {first} runs {}; finish that upgrade by hand",
-            software.suite, of_first.suite
+            software.suite, first_software.suite
         )]
     } else if !other.is_empty() {
         vec![format!("its repositories differ from those of {first} in {}; make them the same", format_list(other))]
     } else {
-        let other = software_checks::find_package_mismatch(file, plan, software);
+        let other = software_checks::adjusted_plan_and_package_differences(file, plan, software);
         Vec::from_iter(
             other.map(|(_, mismatch)| format!("it would end with {mismatch}; run apt-get update on every node")),
         )

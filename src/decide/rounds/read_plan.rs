@@ -57,7 +57,7 @@ mod tests {
 
     use super::*;
 
-    fn nodes_read_after(wait: Option<&Wait>) -> usize {
+    fn count_nodes_read_during_wait(wait: Option<&Wait>) -> usize {
         let nodes = ["pve1", "pve2", "pve3"].map(|node| json!({"node": node, "state": RoundNodeState::Waiting, "cases": [], "result": WorkResult::default()}));
         let round = json!({
             "file": {"round": "december", "work": "upgrade"}, "by": "operator", "started_at": "2026-03-01T10:00:00Z",
@@ -73,6 +73,6 @@ mod tests {
     fn after_a_stale_observation_only_one_node_is_read() {
         let stale =
             Wait::CannotSee { source: ReadingSource::Cluster, why: UnseenReason::Stale { age: Period::secs(20) } };
-        assert_eq!((nodes_read_after(None), nodes_read_after(Some(&stale))), (3, 1));
+        assert_eq!((count_nodes_read_during_wait(None), count_nodes_read_during_wait(Some(&stale))), (3, 1));
     }
 }

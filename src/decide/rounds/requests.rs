@@ -5,7 +5,7 @@ use pitlane_model::ids::{NodeName, Person, PlanHash};
 use pitlane_model::journal::JournalEvent;
 use pitlane_model::rounds::{Round, RoundFile, RoundNodeState, RoundRequest, WorkStage};
 use pitlane_model::rules::AutomationMode;
-use pitlane_model::text::words::{format_list, reason_suffix};
+use pitlane_model::text::words::{format_list, format_reason_as_suffix};
 use pitlane_model::wait::Wait;
 
 use super::planning::draft_round;
@@ -35,7 +35,7 @@ pub(crate) fn apply_round_request<'a>(
             approve_round(find_running_round(round, current_round)?, operator, hash)?
         }
         RoundRequest::Pause { round, reason } => find_running_round(round, current_round)?
-            .halt_round(format!("paused by {operator}{}", reason_suffix(reason)), None),
+            .halt_round(format!("paused by {operator}{}", format_reason_as_suffix(reason)), None),
         RoundRequest::Resume { round, reason } => {
             let turn = find_running_round(round, current_round)?;
             if !turn.round.status.is_halted() {
@@ -102,7 +102,7 @@ fn approve_round(turn: &mut RoundContext, operator: &Person, hash: &PlanHash) ->
         .plan
         .pending_offer()
         .ok_or_else(|| format!("round {name} has no plan to approve; see pitlane round show"))?;
-    offer.plan.approval_hash(&round.file).check_prefix(&hash.0).map_err(|why| format!("round {name}: {why}"))?;
+    offer.plan.approval_hash(&round.file).verify_starts_with(&hash.0).map_err(|why| format!("round {name}: {why}"))?;
     if offer
         .first_approver
         .as_ref()
@@ -130,7 +130,7 @@ fn skip_node(
             turn.round_name()
         ));
     }
-    let why = format!("{} says so{}", cancellation.by, reason_suffix(&cancellation.reason));
+    let why = format!("{} says so{}", cancellation.by, format_reason_as_suffix(&cancellation.reason));
     if let Some(case) = case {
         abort_case(case, cancellation)?;
     }

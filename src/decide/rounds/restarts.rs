@@ -11,7 +11,7 @@ use pitlane_model::observed::ClusterSnapshot;
 const UPTIME_LAG: Duration = Duration::from_secs(300);
 
 /// Returns the uptime in seconds of each member that reports one.
-pub(super) fn member_uptimes(cluster: &ClusterSnapshot) -> BTreeMap<NodeName, u64> {
+pub(super) fn uptime_secs_by_member(cluster: &ClusterSnapshot) -> BTreeMap<NodeName, u64> {
     let known = cluster.nodes.iter().filter_map(|(node, row)| Some((node.clone(), row.capacity?.uptime)));
     known.filter(|(_, secs)| *secs > 0).collect()
 }

@@ -38,7 +38,7 @@ impl<'a> RoundContext<'a> {
     pub(crate) fn set_wait(&mut self, wait: Option<Wait>) {
         let wait = super::gate::ensure_not_halted(&self.round).err().or(wait);
         let wait = wait.filter(|wait| !self.round.status.has_ended() && !wait.needs_detailed_read());
-        if wait.as_ref().map(Wait::subject) == self.round.wait.as_ref().map(Wait::subject) {
+        if wait.as_ref().map(Wait::deduplication_key) == self.round.wait.as_ref().map(Wait::deduplication_key) {
             return;
         }
         self.round.wait.clone_from(&wait);
@@ -107,7 +107,7 @@ impl<'a> RoundContext<'a> {
     ///
     /// # Errors
     /// A plan is offered and not approved yet.
-    pub(crate) fn ensure_offer_approved(&self, differences: String) -> Result<(), Wait> {
+    pub(crate) fn ensure_no_plan_awaits_approval(&self, differences: String) -> Result<(), Wait> {
         let Some(offer) = self.round.plan.pending_offer() else { return Ok(()) };
         let (hash, second) = (offer.plan.approval_hash(&self.round.file), offer.first_approver.is_some());
         Err(Wait::RoundApproval { round: self.round_name(), hash, news: differences, second })
@@ -130,7 +130,7 @@ impl<'a> RoundContext<'a> {
     }
 
     /// Adds the round's changes to the decision. Returns `true` if the next turn should come soon.
-    pub(crate) fn finish_turn(mut self, decision: &mut TurnDecision) -> bool {
+    pub(crate) fn finish_turn_and_report_if_busy(mut self, decision: &mut TurnDecision) -> bool {
         self.flush_events(decision);
         if self.view.state.round.as_ref() != Some(&self.round) {
             decision.records.push(self.round.to_write());

@@ -20,7 +20,7 @@ pub(crate) fn pending_upgrade<'s>(file: &RoundFile, software: &'s NodeSoftware) 
 
 /// Returns why the round would reboot the node, or `None` if it would not.
 pub(crate) fn reboot_reason(file: &RoundFile, software: &NodeSoftware, view: &DecisionView) -> Option<String> {
-    let due = software.reboot_reason_after(
+    let due = software.reboot_reason_after_installing(
         pending_upgrade(file, software).map_or(&PackageVersions::new(), |upgrade| &upgrade.installs),
     );
     let due = due.or_else(|| outdated_osds_reason(software, view));
@@ -120,7 +120,7 @@ pub(crate) fn describe_script_mismatch(file: &RoundFile, plan: &RoundPlan, softw
 
 /// If the node would end up with other packages than planned, returns an adjusted plan and a description of the
 /// differences.
-pub(crate) fn find_package_mismatch(
+pub(crate) fn adjusted_plan_and_package_differences(
     file: &RoundFile,
     plan: &RoundPlan,
     software: &NodeSoftware,

@@ -14,7 +14,7 @@ use crate::view::DecisionView;
 
 /// Maps each running version, such as `Proxmox 9.2.11` or `Ceph 19.2.3`, to one host that runs it. Proxmox versions are
 /// known only in a turn that has a node survey.
-pub(crate) fn running_versions(view: &DecisionView) -> Result<BTreeMap<String, String>, Wait> {
+pub(crate) fn example_host_by_running_version(view: &DecisionView) -> Result<BTreeMap<String, String>, Wait> {
     let machines = view.seen.surveys.values().flat_map(|survey| &survey.machines);
     let proxmox = machines.filter_map(|(node, machine)| {
         let version = Some(upstream_version(&machine.last_value()?.version)).filter(|version| !version.is_empty())?;
@@ -28,7 +28,7 @@ pub(crate) fn running_versions(view: &DecisionView) -> Result<BTreeMap<String, S
 }
 
 /// Returns why the running versions forbid the work on this node, if they do.
-pub(crate) fn version_refusal(
+pub(crate) fn why_running_versions_forbid_work(
     round: &Round,
     plan: &RoundPlan,
     node: &NodeName,
@@ -37,26 +37,26 @@ pub(crate) fn version_refusal(
 ) -> Result<Option<String>, Wait> {
     let mut known = plan.versions.clone();
     for packages in round.nodes.iter().map(|done| &done.result.installed).chain([&plan.packages]) {
-        known.extend(product_versions(|package| packages.get(package)));
+        known.extend(proxmox_and_ceph_versions(|package| packages.get(package)));
     }
-    let foreign = running_versions(view)?.into_iter().find(|(version, _)| !known.contains(version));
+    let foreign = example_host_by_running_version(view)?.into_iter().find(|(version, _)| !known.contains(version));
     // A script may install any version, so the check is skipped for scripts.
     match foreign.filter(|_| round.file.work != RoundWork::Script) {
         Some((version, place)) => Ok(Some(format!("{place} runs {version}, which the round neither found nor brings"))),
-        None => three_ceph_versions_refusal(&round.file, [(node, software)], view),
+        None => refusal_if_three_ceph_versions_coexist(&round.file, [(node, software)], view),
     }
 }
 
 /// Returns the Proxmox and Ceph versions among some packages.
-pub(crate) fn product_versions<'p>(version_of: impl Fn(&str) -> Option<&'p String>) -> Vec<String> {
+pub(crate) fn proxmox_and_ceph_versions<'p>(version_of_package: impl Fn(&str) -> Option<&'p String>) -> Vec<String> {
     let products = [("Proxmox", PROXMOX_PACKAGE), ("Ceph", CEPH_PACKAGE)].into_iter();
     products
-        .filter_map(|(product, package)| Some(format!("{product} {}", upstream_version(version_of(package)?))))
+        .filter_map(|(product, package)| Some(format!("{product} {}", upstream_version(version_of_package(package)?))))
         .collect()
 }
 
 /// Returns a refusal if the OSDs would ever run three versions while these nodes are updated in this order.
-pub(crate) fn three_ceph_versions_refusal<'a>(
+pub(crate) fn refusal_if_three_ceph_versions_coexist<'a>(
     file: &RoundFile,
     nodes: impl IntoIterator<Item = (&'a NodeName, &'a NodeSoftware)>,
     view: &DecisionView<'a>,

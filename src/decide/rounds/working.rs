@@ -15,11 +15,11 @@ use pitlane_model::time::{age_at, is_within_last};
 use pitlane_model::wait::Wait;
 
 use super::overdue;
-use crate::effects::{hold_flags, hold_silence, release_noout, release_silence};
+use crate::effects::{hold_silence, keep_flags_set_after_handover, release_noout, release_silence};
 use crate::faults::whole_seconds;
-use crate::phases::handed_over::{check_safe_to_power_off, unexpected_guests_wait};
+use crate::phases::handed_over::{confirm_safe_to_power_off_now, unexpected_guests_wait};
 use crate::phases::{presence, second_failure};
-use crate::rounds::{ensure_no_service_restart, outdated_osds_reason};
+use crate::rounds::{outdated_osds_reason, wait_if_proxmox_services_restart};
 use crate::turn::CaseContext;
 
 /// The wait before a job is requested again. A node lists a job as soon as it has accepted it.
@@ -34,7 +34,7 @@ const BRIDGES_WITHIN: Duration = Duration::from_secs(120);
 pub(crate) fn run_helper_work(context: &mut CaseContext, mut work: NodeWork) -> Result<Phase, Wait> {
     let flags_held = match context.case.heal {
         true => release_noout(context),
-        false => presence::check_still_member(context).and_then(|()| hold_flags(context)),
+        false => presence::check_still_member(context).and_then(|()| keep_flags_set_after_handover(context)),
     };
     let was_stuck = work.is_stuck();
     let progress = advance_work_stage(context, &mut work, flags_held);
@@ -72,7 +72,7 @@ fn advance_work_stage(
     work: &mut NodeWork,
     flags_result: Result<(), Wait>,
 ) -> Result<(), Wait> {
-    let Some(software) = overdue::await_node_answer(context, work)? else { return Ok(()) };
+    let Some(software) = overdue::poll_node_software_until_overdue(context, work)? else { return Ok(()) };
     let called_off = context.case.pending_cancellation().is_some();
     let mut node = NodeWorker { turn: context, work, software, flags_held: flags_result };
     match node.work.stage.clone() {
@@ -80,9 +80,9 @@ fn advance_work_stage(
         WorkStage::Rebooting { boot_id, kernel } if software.boot_id != boot_id => node.record_reboot(kernel),
         WorkStage::Rebooting { .. } => {
             node.watch_job(&HelperJob::Reboot, PackageVersions::new())?;
-            overdue::check_reboot_starts(node.turn, node.work)
+            overdue::enforce_reboot_start_deadline(node.turn, node.work)
         }
-        WorkStage::Back if !(called_off && node.work.reported) => node.check_bridges(),
+        WorkStage::Back if !(called_off && node.work.reported) => node.finish_once_network_bridges_return(),
         _ if called_off => node.enter_stage(WorkStage::Over),
         WorkStage::NotBegun => node.start_work(),
         WorkStage::Installed => node.reboot_if_needed(),
@@ -120,7 +120,7 @@ impl NodeWorker<'_, '_> {
         let installed = &self.work.result.installed;
         let due = match software.next_kernel {
             Some(_) => software.reboot_reason().or_else(|| ceph_restart_reason(installed)),
-            None => software.reboot_reason_after(installed),
+            None => software.reboot_reason_after_installing(installed),
         };
         let due = due.or_else(|| outdated_osds_reason(software, self.turn.view));
         let wanted =
@@ -154,9 +154,9 @@ impl NodeWorker<'_, '_> {
         unexpected_guests_wait(context)?
             .or(guests.map(|guests| Wait::GuestsStartedOnNode { guests }))
             .map_or(Ok(()), Err)?;
-        check_safe_to_power_off(&context.case, context.view)?;
-        ensure_no_service_restart(context.view)?;
-        context.plan_step(
+        confirm_safe_to_power_off_now(&context.case, context.view)?;
+        wait_if_proxmox_services_restart(context.view)?;
+        context.plan_step_if_due(
             &key,
             StepAction::BeginJob { node: context.case.node.clone(), id, job: job.clone() },
             JOB_SETTLE_TIME,
@@ -166,7 +166,7 @@ impl NodeWorker<'_, '_> {
 
     fn watch_job(&mut self, job: &HelperJob, installs: PackageVersions) -> Result<(), Wait> {
         let Some(JobReport { state, code, lines }) = self.software.jobs.get(&self.job_id(job)) else {
-            return self.retry_unlisted_job(job);
+            return self.retry_job_unknown_to_node(job);
         };
         let how = match (state, code) {
             (JobState::Running, _) => {
@@ -196,7 +196,7 @@ impl NodeWorker<'_, '_> {
     }
 
     /// Handles a job that the node does not list.
-    fn retry_unlisted_job(&mut self, job: &HelperJob) -> Result<(), Wait> {
+    fn retry_job_unknown_to_node(&mut self, job: &HelperJob) -> Result<(), Wait> {
         let (key, now) = (self.job_step_key(job), self.turn.view.now);
         let may_arrive =
             self.turn.last_attempt(&key).is_some_and(|attempt| is_within_last(now, attempt.at, CALL_DELAY_MAX));
@@ -237,7 +237,7 @@ impl NodeWorker<'_, '_> {
         self.enter_stage(WorkStage::Back)
     }
 
-    fn check_bridges(&mut self) -> Result<(), Wait> {
+    fn finish_once_network_bridges_return(&mut self) -> Result<(), Wait> {
         let bridges: Vec<String> = self.work.bridges.difference(&self.software.bridges).cloned().collect();
         match bridges.is_empty() {
             true => self.enter_stage(WorkStage::Over),

@@ -14,7 +14,7 @@ use pitlane_model::text::words::format_list;
 use pitlane_model::time::age_at;
 use pitlane_model::wait::{ReadingSource, Wait};
 
-use super::{DecisionView, wait_for_unread_source};
+use super::{DecisionView, unread_source_wait};
 
 /// Operators who set noout by hand switch the machine off soon after. If nothing has happened after this long, the flag
 /// counts as forgotten.
@@ -38,7 +38,7 @@ impl<'a> DecisionView<'a> {
 
     /// Returns Ceph's status, but only if its monitors have quorum; without it, everything may be out of date.
     pub(crate) fn ceph_status(&self) -> Result<&'a CephView, Wait> {
-        let ceph = self.require_fresh(ReadingSource::Ceph, &self.seen.ceph)?;
+        let ceph = self.fresh_value_or_wait(ReadingSource::Ceph, &self.seen.ceph)?;
         if ceph.has_quorum() {
             Ok(ceph)
         } else {
@@ -59,7 +59,7 @@ impl<'a> DecisionView<'a> {
             return Err(Wait::HostSplit { node: node.clone(), hosts: hosts.iter().cloned().collect() });
         }
         match ceph.hosts.get(node) {
-            None if !ceph.unmatched_hosts().is_empty() => Err(Wait::HostUnknown { node: node.clone() }),
+            None if !ceph.crush_hosts_without_member().is_empty() => Err(Wait::HostUnknown { node: node.clone() }),
             host => Ok(host),
         }
     }
@@ -75,8 +75,8 @@ impl<'a> DecisionView<'a> {
 
     pub(crate) fn host_ok_to_stop(&self, host: &HostName) -> Result<&'a OkToStop, Wait> {
         match self.seen.ok_to_stop.get(host) {
-            Some(seen) => self.require_fresh(ReadingSource::OkToStop, seen),
-            None => Err(wait_for_unread_source(ReadingSource::OkToStop)),
+            Some(seen) => self.fresh_value_or_wait(ReadingSource::OkToStop, seen),
+            None => Err(unread_source_wait(ReadingSource::OkToStop)),
         }
     }
 
@@ -84,16 +84,16 @@ impl<'a> DecisionView<'a> {
     pub(crate) fn osds_ok_to_stop(&self, node: &NodeName, osds: &BTreeSet<OsdId>) -> Result<&'a OkToStop, Wait> {
         match self.seen.may_stop.get(node) {
             Some(seen) => {
-                let answer = self.require_fresh(ReadingSource::OkToStop, seen)?;
+                let answer = self.fresh_value_or_wait(ReadingSource::OkToStop, seen)?;
                 // The answer counts only if it covers all of these OSDs. If a failed disk was found after Ceph was
                 // asked, wait for the next observation, which asks about all of them.
                 if osds.is_subset(&answer.asked) {
                     Ok(answer)
                 } else {
-                    Err(wait_for_unread_source(ReadingSource::OkToStop))
+                    Err(unread_source_wait(ReadingSource::OkToStop))
                 }
             }
-            None => Err(wait_for_unread_source(ReadingSource::OkToStop)),
+            None => Err(unread_source_wait(ReadingSource::OkToStop)),
         }
     }
 
@@ -174,7 +174,7 @@ impl<'a> DecisionView<'a> {
         let ceph = self.ceph_status()?;
         let (mut stay, mut unknown) = (0, Vec::new());
         for monitor in &ceph.quorum {
-            match self.daemon_stops_with_node(&format!("mon.{monitor}"), node)? {
+            match self.would_daemon_stop_with_node(&format!("mon.{monitor}"), node)? {
                 Some(true) => {}
                 Some(false) => stay += 1,
                 None => unknown.push(monitor),
@@ -192,7 +192,7 @@ impl<'a> DecisionView<'a> {
     ///
     /// # Errors
     /// Ceph or the cluster cannot be observed.
-    pub(crate) fn daemon_stops_with_node(&self, daemon: &str, node: &NodeName) -> Result<Option<bool>, Wait> {
+    pub(crate) fn would_daemon_stop_with_node(&self, daemon: &str, node: &NodeName) -> Result<Option<bool>, Wait> {
         let host = self.ceph_status()?.machines.get(daemon);
         let name = daemon.split_once('.').map_or(daemon, |(_, name)| name);
         let machine = host.map_or(name, String::as_str);

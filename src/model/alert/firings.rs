@@ -28,12 +28,12 @@ pub enum EpisodeChange {
     Known,
 }
 
-/// Merges a webhook delivery into the stored firings of the same label set. `known` must hold every firing that is
-/// still active, that ended after `episode` began, or that began with it or later.
+/// Merges a delivered episode into the stored episodes of the same label set. The caller may leave out of `known` only
+/// episodes that both began earlier and were over when `episode` began.
 ///
 /// The result does not depend on the order of deliveries: a reported end wins over an inferred one, and the earliest of
 /// several inferred ends wins.
-pub fn merge_delivered(known: &[&AlertEpisode], episode: &AlertEpisode) -> MergedEpisodes {
+pub fn merge_delivered_episode(known: &[&AlertEpisode], episode: &AlertEpisode) -> MergedEpisodes {
     let start = episode.starts_at;
     let same = known.iter().find(|one| one.starts_at == start);
     let end = episode.ends_at.map(|end| if is_inferred_end(end) { end - INFERRED_END_OFFSET } else { end });
@@ -44,7 +44,7 @@ pub fn merge_delivered(known: &[&AlertEpisode], episode: &AlertEpisode) -> Merge
         (_, Some(end)) => Some(end),
         (known @ Some(_), None) => known,
         (None, None) if same.is_some() => None,
-        (None, None) => infer_end(known, start),
+        (None, None) => infer_episode_end(known, start),
     };
     let superseded_at = |one: &AlertEpisode| match end {
         _ if same.is_none() && one.starts_at < start => Some(start),
@@ -61,9 +61,9 @@ pub fn merge_delivered(known: &[&AlertEpisode], episode: &AlertEpisode) -> Merge
     MergedEpisodes { change, changed: changed_episodes(known, merged, superseded_at) }
 }
 
-/// Like [`merge_delivered`], for an alert that Alertmanager's API lists. It counts as firing even if a later episode
+/// Like [`merge_delivered_episode`], for an alert that Alertmanager's API lists. It counts as firing even if a later episode
 /// exists.
-pub fn merge_listed(known: &[&AlertEpisode], listed: &ListedAlert) -> MergedEpisodes {
+pub fn merge_listed_alert_into_episodes(known: &[&AlertEpisode], listed: &ListedAlert) -> MergedEpisodes {
     let start = listed.episode.starts_at;
     let same = known.iter().find(|one| one.starts_at == start);
     let now = same.map_or_else(
@@ -91,7 +91,7 @@ fn with_inferred_end(episode: &AlertEpisode, next_start: Time) -> AlertEpisode {
 ///
 /// Older versions of pitlane stored such episodes. Use this only if there is no Alertmanager to poll, because
 /// Alertmanager's own list is more reliable.
-pub fn find_superseded_firing(episodes: &[AlertEpisode]) -> Vec<(EpisodeKey, Time)> {
+pub fn superseded_episodes_with_successor_start(episodes: &[AlertEpisode]) -> Vec<(EpisodeKey, Time)> {
     let mut next: HashMap<&Fingerprint, Time> = HashMap::with_capacity(episodes.len());
     let mut superseded = Vec::new();
     for episode in episodes.iter().rev() {
@@ -110,7 +110,7 @@ fn is_inferred_end(end: Time) -> bool {
 }
 
 /// The latest possible end of an alert firing that began at `start` and has no reported end.
-fn infer_end(known: &[&AlertEpisode], start: Time) -> Option<Time> {
+fn infer_episode_end(known: &[&AlertEpisode], start: Time) -> Option<Time> {
     let part_of = |one: &&&AlertEpisode| {
         one.starts_at < start && one.ends_at.is_some_and(|end| end > start && !is_inferred_end(end))
     };
@@ -158,12 +158,12 @@ mod tests {
     }
 
     /// Delivers the episodes in order, and returns the resulting start and end of each.
-    fn deliver_all(episodes: &[AlertEpisode]) -> Vec<(i64, Option<i64>)> {
+    fn start_and_end_secs_after_delivering(episodes: &[AlertEpisode]) -> Vec<(i64, Option<i64>)> {
         let mut known: Vec<AlertEpisode> = Vec::new();
         for one in episodes {
             let near =
                 |k: &&AlertEpisode| k.starts_at >= one.starts_at || k.ends_at.is_none_or(|end| end >= one.starts_at);
-            let merged = merge_delivered(&known.iter().filter(near).collect::<Vec<_>>(), one);
+            let merged = merge_delivered_episode(&known.iter().filter(near).collect::<Vec<_>>(), one);
             for changed in merged.changed {
                 known.retain(|k| k.starts_at != changed.starts_at);
                 known.push(changed);
@@ -176,15 +176,25 @@ mod tests {
 
     #[test]
     fn a_new_start_ends_the_firing_before_it() {
-        assert_eq!(deliver_all(&[test_episode(0, None), test_episode(10, None)]), [(0, Some(10)), (10, None)]);
-        assert_eq!(deliver_all(&[test_episode(0, None), test_episode(10, Some(11))]), [(0, Some(10)), (10, Some(11))]);
         assert_eq!(
-            deliver_all(&[test_episode(10, Some(11)), test_episode(0, None)]),
+            start_and_end_secs_after_delivering(&[test_episode(0, None), test_episode(10, None)]),
+            [(0, Some(10)), (10, None)]
+        );
+        assert_eq!(
+            start_and_end_secs_after_delivering(&[test_episode(0, None), test_episode(10, Some(11))]),
+            [(0, Some(10)), (10, Some(11))]
+        );
+        assert_eq!(
+            start_and_end_secs_after_delivering(&[test_episode(10, Some(11)), test_episode(0, None)]),
             [(0, Some(10)), (10, Some(11))],
             "told late"
         );
         assert_eq!(
-            deliver_all(&[test_episode(0, None), test_episode(10, None), test_episode(0, None)]),
+            start_and_end_secs_after_delivering(&[
+                test_episode(0, None),
+                test_episode(10, None),
+                test_episode(0, None)
+            ]),
             [(0, Some(10)), (10, None)],
             "echo"
         );
@@ -193,7 +203,11 @@ mod tests {
     #[test]
     fn a_late_reported_end_replaces_the_inferred_one() {
         assert_eq!(
-            deliver_all(&[test_episode(0, None), test_episode(10, None), test_episode(0, Some(4))]),
+            start_and_end_secs_after_delivering(&[
+                test_episode(0, None),
+                test_episode(10, None),
+                test_episode(0, Some(4))
+            ]),
             [(0, Some(4)), (10, None)]
         );
     }
@@ -205,7 +219,8 @@ mod tests {
         for order in [[0, 15], [15, 0]] {
             let [first, second] = order.map(|start| test_episode(start, None));
             for last in order {
-                let ends = deliver_all(&[first.clone(), second.clone(), test_episode(last, Some(60))]);
+                let ends =
+                    start_and_end_secs_after_delivering(&[first.clone(), second.clone(), test_episode(last, Some(60))]);
                 assert!(ends.iter().all(|(_, end)| end.is_some()), "{order:?}, {last}: {ends:?}");
             }
         }
@@ -215,16 +230,16 @@ mod tests {
     fn what_an_older_version_left_firing_is_found_where_it_fired_again() {
         let other = AlertEpisode { fingerprint: "b".into(), ..test_episode(1, None) };
         let all = [test_episode(0, None), other, test_episode(2, Some(3)), test_episode(5, None)];
-        assert_eq!(find_superseded_firing(&all), [(all[0].key(), at_second(2))]);
+        assert_eq!(superseded_episodes_with_successor_start(&all), [(all[0].key(), at_second(2))]);
     }
 
     #[test]
     fn what_is_listed_fires_whatever_began_later() {
         let (old, new) = (with_inferred_end(&test_episode(0, None), at_second(10)), test_episode(10, Some(20)));
         let listed = ListedAlert { episode: test_episode(0, None), updated_at: at_second(30), suppressed: false };
-        let merged = merge_listed(&[&old, &new], &listed);
+        let merged = merge_listed_alert_into_episodes(&[&old, &new], &listed);
         assert_eq!((merged.change, merged.changed), (EpisodeChange::New, vec![test_episode(0, None)]));
-        let again = merge_delivered(&[&test_episode(0, None), &new], &test_episode(0, None));
+        let again = merge_delivered_episode(&[&test_episode(0, None), &new], &test_episode(0, None));
         assert_eq!(again, MergedEpisodes { change: EpisodeChange::Known, changed: Vec::new() });
     }
 }

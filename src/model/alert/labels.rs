@@ -35,8 +35,8 @@ impl Labels {
         let size = |text: &str| text.len() + 2;
         let mut packed = String::with_capacity(pairs.iter().map(|(n, v)| size(n.as_ref()) + size(v.as_ref())).sum());
         for (name, value) in &pairs {
-            pack_text(&mut packed, name.as_ref());
-            pack_text(&mut packed, value.as_ref());
+            append_length_prefixed_text(&mut packed, name.as_ref());
+            append_length_prefixed_text(&mut packed, value.as_ref());
         }
         Self(packed.into())
     }
@@ -76,7 +76,7 @@ impl Default for Labels {
 
 /// Appends the length and then the text. The length takes six bits per byte, lowest first, and bit 0x40 marks a
 /// continuation. These bytes are ASCII, so the result remains valid UTF-8.
-fn pack_text(packed: &mut String, text: &str) {
+fn append_length_prefixed_text(packed: &mut String, text: &str) {
     let mut remaining_length = text.len();
     while remaining_length > 0x3f {
         packed.push(char::from(0x40 | (remaining_length & 0x3f) as u8));
@@ -87,7 +87,7 @@ fn pack_text(packed: &mut String, text: &str) {
 }
 
 /// Splits off the first packed text and returns it with the remainder, or `None` at the end.
-fn unpack_text(packed: &str) -> Option<(&str, &str)> {
+fn split_first_packed_text_from_rest(packed: &str) -> Option<(&str, &str)> {
     let (mut length, mut shift) = (0, 0);
     for (at, byte) in packed.bytes().enumerate() {
         length |= usize::from(byte & 0x3f) << shift;
@@ -107,8 +107,8 @@ impl<'a> Iterator for LabelIter<'a> {
     type Item = (&'a str, &'a str);
 
     fn next(&mut self) -> Option<Self::Item> {
-        let (name, rest) = unpack_text(self.0)?;
-        let (value, rest) = unpack_text(rest)?;
+        let (name, rest) = split_first_packed_text_from_rest(self.0)?;
+        let (value, rest) = split_first_packed_text_from_rest(rest)?;
         self.0 = rest;
         Some((name, value))
     }

@@ -115,7 +115,11 @@ fn matchers_checksum(matchers: &[SilenceMatcher]) -> String {
 impl SilenceMark {
     /// Parses a silence's mark, and reports whether its matchers were edited. Returns `None` if the silence is not
     /// pitlane's.
-    pub fn parse_from_comment(created_by: &str, comment: &str, matchers: &[SilenceMatcher]) -> Option<(Self, bool)> {
+    pub fn parse_mark_and_detect_matcher_edit(
+        created_by: &str,
+        comment: &str,
+        matchers: &[SilenceMatcher],
+    ) -> Option<(Self, bool)> {
         if created_by != CREATED_BY {
             return None;
         }
@@ -202,12 +206,12 @@ mod tests {
         let silence = test_silence();
         let mut matchers = silence.matchers();
         assert_eq!(
-            SilenceMark::parse_from_comment("pitlane", &silence.render_comment(), &matchers),
+            SilenceMark::parse_mark_and_detect_matcher_edit("pitlane", &silence.render_comment(), &matchers),
             Some((silence.mark.clone(), false))
         );
         matchers.reverse();
         assert_eq!(
-            SilenceMark::parse_from_comment("pitlane", &silence.render_comment(), &matchers),
+            SilenceMark::parse_mark_and_detect_matcher_edit("pitlane", &silence.render_comment(), &matchers),
             Some((silence.mark, false))
         );
     }
@@ -218,14 +222,14 @@ mod tests {
         let comment = silence.render_comment();
         let mut wider = silence.matchers();
         wider[0].value = ".+".to_owned();
-        let read = SilenceMark::parse_from_comment("pitlane", &comment, &wider);
+        let read = SilenceMark::parse_mark_and_detect_matcher_edit("pitlane", &comment, &wider);
         assert_eq!(read.map(|(_, edited)| edited), Some(true));
         let whole = silence.matchers();
-        assert_eq!(SilenceMark::parse_from_comment("alice", &comment, &whole), None);
+        assert_eq!(SilenceMark::parse_mark_and_detect_matcher_edit("alice", &comment, &whole), None);
         for foreign in
             ["", "maintenance of pve2", "[pitlane lab/7/pve2]", "[pitlane lab/x/pve2/00]", "[pitlane a/1/b/c/d]"]
         {
-            assert_eq!(SilenceMark::parse_from_comment("pitlane", foreign, &whole), None, "{foreign}");
+            assert_eq!(SilenceMark::parse_mark_and_detect_matcher_edit("pitlane", foreign, &whole), None, "{foreign}");
         }
     }
 

@@ -33,7 +33,7 @@ impl PinState {
     /// Whether pitlane has lost access to the server, or soon will unless somebody acts. The expiry of a self-signed
     /// certificate does not count: no authority renews such a certificate, and a pinned certificate is accepted even
     /// after it expires.
-    pub fn is_access_ending(&self, now: Time) -> bool {
+    pub fn is_server_access_lost_or_expiring(&self, now: Time) -> bool {
         self.needs_attention(now) && !matches!(self, Self::Matches { self_signed: true, .. })
     }
 

@@ -73,7 +73,7 @@ impl JobSheetSettings {
 impl MachineDetails {
     /// Splits the serial number in two. The job sheet shows the first part; the technician must read the last
     /// characters from the machine.
-    pub fn split_serial(&self) -> Option<(&str, &str)> {
+    pub fn split_serial_into_shown_and_hidden(&self) -> Option<(&str, &str)> {
         let serial = self.serial.as_deref()?.trim();
         let (at, _) = serial.char_indices().rev().nth(SERIAL_TYPED - 1)?;
         Some(serial.split_at(at))
@@ -84,7 +84,7 @@ impl MachineDetails {
         let plain = |text: &str| -> String {
             text.chars().filter(char::is_ascii_alphanumeric).map(|c| c.to_ascii_uppercase()).collect()
         };
-        let (_, end) = self.split_serial()?;
+        let (_, end) = self.split_serial_into_shown_and_hidden()?;
         Some(plain(typed_serial).ends_with(&plain(end)))
     }
 }
@@ -107,7 +107,7 @@ mod tests {
     #[test]
     fn the_end_of_the_serial_says_which_machine_it_is() {
         let machine = MachineDetails { serial: Some("5N81-4D0W".into()), ..MachineDetails::default() };
-        assert_eq!(machine.split_serial(), Some(("5N81-", "4D0W")));
+        assert_eq!(machine.split_serial_into_shown_and_hidden(), Some(("5N81-", "4D0W")));
         assert_eq!(
             (machine.matches_serial("4d0w "), machine.matches_serial("5n814d0w"), machine.matches_serial("4D0X")),
             (Some(true), Some(true), Some(false))

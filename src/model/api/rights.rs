@@ -38,7 +38,7 @@ pub(crate) const OPTIONAL_PRIVILEGES: [(&[&str], &str, &str); 3] = [
 ];
 
 /// The entries of `OPTIONAL_PRIVILEGES` that the token lacks.
-pub fn missing_optional_privileges(
+pub fn missing_optional_privileges_with_path_and_effect(
     privileges: &TokenPrivileges,
 ) -> impl Iterator<Item = (&'static str, &'static str, &'static str)> {
     let lacking = |(any, path, _): &(&[&str], &str, &str)| !any.iter().any(|one| privileges.has_privilege(one, path));
@@ -56,15 +56,16 @@ pub struct TokenRights {
     pub also_lacks: Vec<String>,
     /// Destructive privileges that the token has, such as `Sys.Modify on /: changes nodes …`.
     pub too_much: Vec<String>,
-    /// The entries of `too_much` that are needed to list backups.
+    /// The dangerous privileges in `too_much` without which Proxmox does not list backups.
     #[serde(skip)]
     needed_for_backups: Vec<String>,
 }
 
 impl TokenRights {
     /// Compares a token's privileges with `needed`, the pairs of privilege and path that the verdict's checks require.
-    pub fn from_privileges(privileges: &TokenPrivileges, needed: &[(&str, &str)]) -> Self {
-        let lacks = needed.iter().filter(|(privilege, path)| !privileges.has_privilege(privilege, path));
+    pub fn from_privileges(privileges: &TokenPrivileges, needed_privileges_and_paths: &[(&str, &str)]) -> Self {
+        let lacks =
+            needed_privileges_and_paths.iter().filter(|(privilege, path)| !privileges.has_privilege(privilege, path));
         let describe_if_granted = |(privilege, how): &(&str, &str)| {
             let paths = privileges.granted.iter().filter(|(_, granted)| granted.contains(*privilege));
             // A privilege on `/` is inherited by all other paths, so only `/` is reported.
@@ -77,7 +78,7 @@ impl TokenRights {
         let for_backups = DESTRUCTIVE_PRIVILEGES.iter().filter(|(privilege, _)| BACKUP_PRIVILEGES.contains(privilege));
         Self {
             lacks: lacks.map(|(privilege, path)| format!("{privilege} on {path}")).collect(),
-            also_lacks: missing_optional_privileges(privileges)
+            also_lacks: missing_optional_privileges_with_path_and_effect(privileges)
                 .map(|(privilege, path, without)| format!("{privilege} on {path}: {without}"))
                 .collect(),
             too_much: DESTRUCTIVE_PRIVILEGES.iter().filter_map(describe_if_granted).collect(),
@@ -126,7 +127,7 @@ pub struct CephRights {
 }
 
 impl CephRights {
-    pub fn record_check(&mut self, capability: &str, allowed: Result<bool, String>) {
+    pub fn record_capability_check(&mut self, capability: &str, allowed: Result<bool, String>) {
         match allowed {
             Ok(true) => {}
             Ok(false) => self.lacks.push(capability.to_owned()),

@@ -216,22 +216,22 @@ impl Calendar {
         {
             return true;
         }
-        self.closed_entry_for(wall.date()).is_none()
+        self.closed_days_covering_date(wall.date()).is_none()
             && days().any(|(day, minute)| {
                 let weekday = Day::from_date(day);
                 self.open.iter().any(|w| w.days.contains(&weekday) && w.hours.contains_minute(minute))
-                    && self.closed_entry_for(day).is_none()
+                    && self.closed_days_covering_date(day).is_none()
             })
     }
 
     /// The entry in the calendar's closed days that covers this local date, if any.
-    fn closed_entry_for(&self, day: civil::Date) -> Option<&ClosedDays> {
+    fn closed_days_covering_date(&self, day: civil::Date) -> Option<&ClosedDays> {
         self.closed.iter().find(|closed| (closed.day.0..=closed.until.0).contains(&day))
     }
 
     /// Why the day of `at` is closed, if the calendar gives a reason.
     pub fn closure_reason(&self, at: Time) -> Option<&str> {
-        self.closed_entry_for(self.zone.local_time(at).date())?.why.as_deref()
+        self.closed_days_covering_date(self.zone.local_time(at).date())?.why.as_deref()
     }
 
     /// The first instant at or after `at` at which the calendar is open.
@@ -246,13 +246,16 @@ impl Calendar {
         // Skip a span that is still open at the end of the first search, because its length is unknown.
         let found = near.into_iter().filter(|span| span.closes.is_some()).find(&predicate);
         found.or_else(|| {
-            self.open_spans(at, FAR_DAYS).into_iter().map(|span| self.extend_cut_off_span(span)).find(predicate)
+            self.open_spans(at, FAR_DAYS)
+                .into_iter()
+                .map(|span| self.extend_span_beyond_search_limit(span))
+                .find(predicate)
         })
     }
 
     /// Looks for the end of a span that was still open when the search ended, by searching again from the span's
     /// beginning.
-    fn extend_cut_off_span(&self, span: OpenSpan) -> OpenSpan {
+    fn extend_span_beyond_search_limit(&self, span: OpenSpan) -> OpenSpan {
         let again = || self.open_spans(span.opens, FAR_DAYS).into_iter().next();
         if span.closes.is_some() { span } else { again().unwrap_or(span) }
     }
@@ -273,7 +276,7 @@ impl Calendar {
     fn open_spans(&self, from: Time, days: u32) -> Vec<OpenSpan> {
         let mut spans = Vec::new();
         let mut since = None;
-        for at in self.possible_transitions(from, days) {
+        for at in self.possible_opening_and_closing_times(from, days) {
             match (self.is_open(at), since) {
                 (true, None) => since = Some(at),
                 (false, Some(opens)) => {
@@ -289,7 +292,7 @@ impl Calendar {
 
     /// Every instant at which the calendar may open or close: the ends of windows, midnight, and the zone's clock
     /// changes.
-    fn possible_transitions(&self, from: Time, days: u32) -> BTreeSet<Time> {
+    fn possible_opening_and_closing_times(&self, from: Time, days: u32) -> BTreeSet<Time> {
         let zone = &self.zone.0;
         let until = time_after(from, Duration::from_secs(u64::from(days) * 24 * 3600));
         let mut transitions = BTreeSet::from([from]);

@@ -200,7 +200,7 @@ const ZONES: [(&str, &str); 8] = [
 ];
 
 /// A reference implementation that decides from the local date and minute alone, without arithmetic on instants.
-fn is_open_by_reference(calendar: &Calendar, local_time: civil::DateTime) -> bool {
+fn is_open_in_naive_implementation(calendar: &Calendar, local_time: civil::DateTime) -> bool {
     let shut = |day: civil::Date| calendar.closed.iter().any(|c| c.day.0 <= day && day <= c.until.0);
     let minute = local_time.hour() as u32 * 60 + local_time.minute() as u32;
     let inside = |h: OpeningHours, day: civil::Date| {
@@ -275,7 +275,7 @@ proptest::proptest! {
             let whole = from.as_second() - from.as_second().rem_euclid(60);
             Time::from_second(whole + n * 60).expect("within time")
         };
-        let by_table = |at: Time| is_open_by_reference(&calendar, calendar.zone.local_time(at));
+        let by_table = |at: Time| is_open_in_naive_implementation(&calendar, calendar.zone.local_time(at));
         proptest::prop_assert_eq!(calendar.is_open(from), by_table(from));
         let days = 5;
         let opens = if by_table(from) { Some(from) } else {

@@ -67,8 +67,8 @@ impl WorkSchedule {
 }
 
 impl WorkDate {
-    /// Whether more than half of the announced window has passed. Work that began later would end far from the
-    /// announced time.
+    /// Whether more than half of the announced window has passed. If the work began now, it would end long after the
+    /// announced end.
     pub fn is_missed(&self, now: Time) -> bool {
         now > time_after(self.begins, age_at(self.ends, self.begins) / 2)
     }
@@ -79,7 +79,7 @@ impl WorkDate {
 ///
 /// # Errors
 /// Fails for any other format, and for a local time that the zone skips or repeats.
-pub fn parse_typed_time(text: &str, zone: &TimeZone, now: Time) -> Result<Time, String> {
+pub fn parse_time_typed_by_user(text: &str, zone: &TimeZone, now: Time) -> Result<Time, String> {
     let text = text.trim();
     if let Some(Ok(Period(span))) = text.strip_prefix('+').map(str::parse) {
         return Ok(Time::from_second(time_after(now, span).as_second()).unwrap_or(Time::MAX));
@@ -109,7 +109,7 @@ mod tests {
     fn a_typed_time_means_one_instant_or_is_refused() {
         let (zone, now) =
             (TimeZone::get("Europe/Berlin").expect("a zone"), "2027-01-05T21:00:00.5Z".parse().expect("a time"));
-        let read = |text| parse_typed_time(text, &zone, now).map(|at| at.to_string());
+        let read = |text| parse_time_typed_by_user(text, &zone, now).map(|at| at.to_string());
         for text in
             ["2027-01-12 22:00", " 2027-01-12T22:00", "2027-01-12T21:00Z", "2027-01-12 16:00[America/New_York]", "+7d"]
         {

@@ -69,8 +69,8 @@ pub fn find_health_code(name: &str) -> Option<&'static CephHealthCode> {
 }
 
 /// The impact of a code that Ceph reports. `benign` holds the codes that the configuration declares harmless.
-pub fn health_impact(code_name: &str, muted: bool, benign: &BTreeSet<String>) -> HealthImpact {
-    if benign.contains(code_name) {
+pub fn health_impact(code_name: &str, muted: bool, harmless_codes: &BTreeSet<String>) -> HealthImpact {
+    if harmless_codes.contains(code_name) {
         return HealthImpact::Nothing;
     }
     let impact = match find_health_code(code_name) {
@@ -98,14 +98,17 @@ pub(crate) fn health_code_advice(code_name: &str) -> String {
 mod tests {
     use super::*;
 
-    fn impact_of_code(code_name: &str, muted: bool) -> HealthImpact {
+    fn impact_with_fullness_declared_harmless(code_name: &str, muted: bool) -> HealthImpact {
         health_impact(code_name, muted, &["OSD_NEARFULL".to_owned(), "OSD_FULL".to_owned()].into())
     }
 
     #[test]
     fn an_unknown_code_blocks_until_it_is_muted() {
         assert_eq!(
-            (impact_of_code("NEW_CODE", false), impact_of_code("NEW_CODE", true)),
+            (
+                impact_with_fullness_declared_harmless("NEW_CODE", false),
+                impact_with_fullness_declared_harmless("NEW_CODE", true)
+            ),
             (HealthImpact::No, HealthImpact::Warning)
         );
         assert!(health_code_advice("NEW_CODE").contains("add NEW_CODE to limits.ceph_benign"));
@@ -114,7 +117,7 @@ mod tests {
     #[test]
     fn a_dangerous_code_blocks_even_when_muted() {
         for name in ["OSD_DOWN", "OSD_RACK_DOWN", "PG_DAMAGED", "MON_DOWN", "OBJECT_UNFOUND"] {
-            assert_eq!(impact_of_code(name, true), HealthImpact::Danger, "{name}");
+            assert_eq!(impact_with_fullness_declared_harmless(name, true), HealthImpact::Danger, "{name}");
             assert!(!health_code_advice(name).contains("ceph_benign") || find_health_code(name).is_none(), "{name}");
         }
     }
@@ -122,7 +125,10 @@ mod tests {
     #[test]
     fn a_code_configured_as_benign_is_always_ignored() {
         assert_eq!(
-            (impact_of_code("OSD_FULL", false), impact_of_code("OSD_NEARFULL", true)),
+            (
+                impact_with_fullness_declared_harmless("OSD_FULL", false),
+                impact_with_fullness_declared_harmless("OSD_NEARFULL", true)
+            ),
             (HealthImpact::Nothing, HealthImpact::Nothing)
         );
     }

@@ -8,7 +8,7 @@ use super::letter::CustomerLetter;
 use crate::ids::{CaseId, Person};
 use crate::record::Record;
 use crate::text::hex;
-use crate::text::sanitize::one_line;
+use crate::text::sanitize::join_into_one_line;
 use crate::time::Time;
 
 /// The number of answers kept per customer and case, so that a link cannot be used to fill the store.
@@ -69,7 +69,7 @@ impl CustomerAnswer {
     pub const TEXT_MAX: usize = 400;
 
     pub fn for_letter(letter: &CustomerLetter, choice: AnswerChoice, text: &str, at: Time) -> Self {
-        let text = one_line(text).chars().take(Self::TEXT_MAX).collect();
+        let text = join_into_one_line(text).chars().take(Self::TEXT_MAX).collect();
         Self { at, question: letter.question, begins: letter.update.begins, choice, text, by: None }
     }
 }
@@ -106,7 +106,7 @@ impl Record for AnswerHistory {
     const KIND: &'static str = "answers";
 
     fn key(&self) -> String {
-        CustomerLetter::key_prefix(&self.customer, self.case)
+        CustomerLetter::store_key_prefix(&self.customer, self.case)
     }
 
     fn owning_case(&self) -> Option<CaseId> {
@@ -130,7 +130,7 @@ impl Record for LinkOpened {
     const KIND: &'static str = "link-opened";
 
     fn key(&self) -> String {
-        format!("{}{:05}", CustomerLetter::key_prefix(&self.customer, self.case), self.question)
+        format!("{}{:05}", CustomerLetter::store_key_prefix(&self.customer, self.case), self.question)
     }
 
     fn owning_case(&self) -> Option<CaseId> {

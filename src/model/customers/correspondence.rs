@@ -64,7 +64,7 @@ impl<'a> Correspondence<'a> {
     /// A request for a call holds until the next answer.
     pub fn current_answer(&self) -> Option<&'a CustomerAnswer> {
         let mut since_read = self.answers.iter().rev().take_while(|answer| answer.choice != AnswerChoice::Read);
-        let asked_about = self.question_letter().update.begins;
+        let asked_about = self.first_letter_of_current_announcement().update.begins;
         let objection = since_read.find(|answer| answer.choice == AnswerChoice::Later && answer.begins == asked_about);
         let counts =
             |last: &&CustomerAnswer| last.choice == AnswerChoice::Call || last.question == self.newest.question;
@@ -73,8 +73,8 @@ impl<'a> Correspondence<'a> {
 
     /// When a mail relay or gateway first accepted a letter that announces the current date and the current effect on
     /// the customer's guests.
-    pub fn accepted_at(&self) -> Option<Time> {
-        self.letters_of_current_question().find_map(|letter| letter.delivery.accepted_at())
+    pub fn current_announcement_accepted_at(&self) -> Option<Time> {
+        self.letters_of_current_announcement().find_map(|letter| letter.delivery.accepted_by_channel_at())
     }
 
     pub fn contact_status(&self) -> ContactStatus {
@@ -83,7 +83,7 @@ impl<'a> Correspondence<'a> {
             Some(AnswerChoice::Read) => ContactStatus::Answered,
             Some(AnswerChoice::Later) => ContactStatus::Objected,
             Some(AnswerChoice::Call) => ContactStatus::WantsACall,
-            None if self.accepted_at().is_some() => ContactStatus::Accepted,
+            None if self.current_announcement_accepted_at().is_some() => ContactStatus::Accepted,
             None if !delivery.exhausted && !delivery.ended => ContactStatus::Queued,
             None if delivery.bounced_attempts().next().is_some() => ContactStatus::Bounced,
             None => ContactStatus::NotReached,
@@ -107,11 +107,11 @@ impl<'a> Correspondence<'a> {
     }
 
     /// The first letter that announced the current date of the work and its current effect on the customer's guests.
-    pub fn question_letter(&self) -> &'a CustomerLetter {
-        self.letters_of_current_question().next().unwrap_or(self.newest)
+    pub fn first_letter_of_current_announcement(&self) -> &'a CustomerLetter {
+        self.letters_of_current_announcement().next().unwrap_or(self.newest)
     }
 
-    fn letters_of_current_question(&self) -> impl Iterator<Item = &'a CustomerLetter> {
+    fn letters_of_current_announcement(&self) -> impl Iterator<Item = &'a CustomerLetter> {
         self.letters.iter().copied().filter(|letter| letter.question == self.newest.question)
     }
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use super::directory::CustomerRoute;
-use crate::notice::{ChannelName, retry_at};
+use crate::notice::{ChannelName, next_retry_time};
 use crate::time::{Time, age_at};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -61,7 +61,7 @@ pub enum DeliveryStep<'a> {
 
 impl LetterDelivery {
     pub fn next_step<'a>(&self, routes: &'a [CustomerRoute], fallback_delay: Duration, now: Time) -> DeliveryStep<'a> {
-        if self.accepted_at().is_some() {
+        if self.accepted_by_channel_at().is_some() {
             return DeliveryStep::Done;
         }
         let mut again = None;
@@ -73,7 +73,7 @@ impl LetterDelivery {
                 continue;
             }
             // An attempt dated in the future was made before the clock was set back.
-            let due = now >= retry_at(last.last_at, last.count) || last.last_at > now;
+            let due = now >= next_retry_time(last.last_at, last.count) || last.last_at > now;
             again = again.or(due.then_some(route));
             if age_at(now, last.first_at) < fallback_delay && !self.channels_on_node.contains(&route.channel) {
                 return again.map_or(DeliveryStep::Wait, DeliveryStep::Send);
@@ -102,7 +102,7 @@ impl LetterDelivery {
     }
 
     /// When the letter was accepted by a channel. Channels that run on the node under maintenance do not count.
-    pub fn accepted_at(&self) -> Option<Time> {
+    pub fn accepted_by_channel_at(&self) -> Option<Time> {
         let enough = |last: &&RouteAttempt| {
             last.outcome == RouteOutcome::Accepted && !self.channels_on_node.contains(&last.route.channel)
         };
@@ -126,7 +126,7 @@ mod tests {
 
     const GIVE_WAY_AFTER: Duration = Duration::from_secs(300);
 
-    fn at_second(secs: i64) -> Time {
+    fn test_time_at_second(secs: i64) -> Time {
         Time::from_second(secs).expect("a time")
     }
 
@@ -138,11 +138,11 @@ mod tests {
     #[test]
     fn a_failing_route_is_retried_before_the_next_is_used() {
         let (routes, mut delivery) = (test_routes(), LetterDelivery::default());
-        delivery.record_attempt(&routes[0], RouteOutcome::Failed("451".into()), at_second(0));
-        let next = [1, 5, 300].map(|secs| delivery.next_step(&routes, GIVE_WAY_AFTER, at_second(secs)));
+        delivery.record_attempt(&routes[0], RouteOutcome::Failed("451".into()), test_time_at_second(0));
+        let next = [1, 5, 300].map(|secs| delivery.next_step(&routes, GIVE_WAY_AFTER, test_time_at_second(secs)));
         assert_eq!(next, [DeliveryStep::Wait, DeliveryStep::Send(&routes[0]), DeliveryStep::Send(&routes[1])]);
         assert_eq!(
-            delivery.next_step(&routes[..1], GIVE_WAY_AFTER, at_second(300)),
+            delivery.next_step(&routes[..1], GIVE_WAY_AFTER, test_time_at_second(300)),
             DeliveryStep::Send(&routes[0]),
             "the only one is tried on"
         );
@@ -151,19 +151,19 @@ mod tests {
     #[test]
     fn a_dead_address_is_not_given_to_another_relay() {
         let (routes, mut delivery) = (test_routes(), LetterDelivery::default());
-        delivery.record_attempt(&routes[0], RouteOutcome::Bounced("550".into()), at_second(0));
-        assert_eq!(delivery.next_step(&routes, GIVE_WAY_AFTER, at_second(0)), DeliveryStep::Send(&routes[2]));
-        assert_eq!(delivery.next_step(&routes[..2], GIVE_WAY_AFTER, at_second(0)), DeliveryStep::Exhausted);
+        delivery.record_attempt(&routes[0], RouteOutcome::Bounced("550".into()), test_time_at_second(0));
+        assert_eq!(delivery.next_step(&routes, GIVE_WAY_AFTER, test_time_at_second(0)), DeliveryStep::Send(&routes[2]));
+        assert_eq!(delivery.next_step(&routes[..2], GIVE_WAY_AFTER, test_time_at_second(0)), DeliveryStep::Exhausted);
     }
 
     #[test]
     fn a_channel_on_the_node_is_not_enough() {
         let routes = test_routes();
         let mut delivery = LetterDelivery { channels_on_node: ["mail".into()].into(), ..LetterDelivery::default() };
-        delivery.record_attempt(&routes[0], RouteOutcome::Accepted, at_second(0));
-        assert_eq!(delivery.next_step(&routes[..1], GIVE_WAY_AFTER, at_second(900)), DeliveryStep::Exhausted);
-        assert_eq!(delivery.next_step(&routes, GIVE_WAY_AFTER, at_second(0)), DeliveryStep::Send(&routes[1]));
-        delivery.record_attempt(&routes[1], RouteOutcome::Accepted, at_second(0));
-        assert_eq!(delivery.next_step(&routes, GIVE_WAY_AFTER, at_second(0)), DeliveryStep::Done);
+        delivery.record_attempt(&routes[0], RouteOutcome::Accepted, test_time_at_second(0));
+        assert_eq!(delivery.next_step(&routes[..1], GIVE_WAY_AFTER, test_time_at_second(900)), DeliveryStep::Exhausted);
+        assert_eq!(delivery.next_step(&routes, GIVE_WAY_AFTER, test_time_at_second(0)), DeliveryStep::Send(&routes[1]));
+        delivery.record_attempt(&routes[1], RouteOutcome::Accepted, test_time_at_second(0));
+        assert_eq!(delivery.next_step(&routes, GIVE_WAY_AFTER, test_time_at_second(0)), DeliveryStep::Done);
     }
 }

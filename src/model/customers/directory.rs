@@ -83,7 +83,7 @@ impl CustomerList {
 
 /// Extracts the ID from a line `customer: acme` in a guest's Markdown notes. The rest is discarded, because notes may
 /// contain passwords.
-pub fn customer_in_notes(notes: &str) -> Option<String> {
+pub fn parse_customer_id_from_notes(notes: &str) -> Option<String> {
     let bare = |text: &str| text.trim_matches(|c: char| c.is_whitespace() || "*`#->".contains(c)).to_lowercase();
     let (_, name) =
         notes.lines().filter_map(|line| line.split_once([':', '='])).find(|(key, _)| bare(key) == "customer")?;
@@ -96,7 +96,7 @@ impl CustomerId {
     }
 
     /// The prefix of the store keys of this customer's records.
-    pub fn key_prefix(&self) -> String {
+    pub fn store_key_prefix(&self) -> String {
         format!("{self}/")
     }
 }
@@ -143,8 +143,8 @@ mod tests {
     #[test]
     fn notes_name_the_customer_in_any_markdown() {
         for notes in ["customer: acme", "root: secret\r\n\r\n- **Customer:** ACME  \r\n", "# Shop\ncustomer=`acme`"] {
-            assert_eq!(customer_in_notes(notes).as_deref(), Some("acme"), "{notes}");
+            assert_eq!(parse_customer_id_from_notes(notes).as_deref(), Some("acme"), "{notes}");
         }
-        assert_eq!(customer_in_notes("former customer: acme"), None);
+        assert_eq!(parse_customer_id_from_notes("former customer: acme"), None);
     }
 }

@@ -92,8 +92,8 @@ pub fn has_worse_harm(effects: &GuestEffects, baseline: &GuestEffects) -> bool {
 
 impl CustomerLetter {
     /// The prefix of the store keys of one customer's letters about one case.
-    pub fn key_prefix(customer: &CustomerId, case: CaseId) -> String {
-        format!("{}{case}/", customer.key_prefix())
+    pub fn store_key_prefix(customer: &CustomerId, case: CaseId) -> String {
+        format!("{}{case}/", customer.store_key_prefix())
     }
 }
 
@@ -101,14 +101,14 @@ impl Record for CustomerLetter {
     const KIND: &'static str = "letter";
 
     fn key(&self) -> String {
-        format!("{}{:05}", Self::key_prefix(&self.customer, self.case), self.number)
+        format!("{}{:05}", Self::store_key_prefix(&self.customer, self.case), self.number)
     }
 
     fn owning_case(&self) -> Option<CaseId> {
         Some(self.case)
     }
 
-    fn is_pending(&self) -> bool {
+    fn is_unfinished_work(&self) -> bool {
         !self.delivery.ended
     }
 }

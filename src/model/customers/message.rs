@@ -105,11 +105,11 @@ fn short_hash(text: &str) -> String {
 
 impl LetterWording<'_> {
     pub fn title(&self) -> String {
-        self.language.render_text(&format!("letter.title.{}", self.occasion_key()), &[])
+        self.language.render_text(&format!("letter.title.{}", self.occasion_translation_key()), &[])
     }
 
     pub fn introduction(&self) -> String {
-        self.language.render_text(&format!("letter.intro.{}", self.occasion_key()), &[])
+        self.language.render_text(&format!("letter.intro.{}", self.occasion_translation_key()), &[])
     }
 
     pub fn describe_period(&self) -> String {
@@ -154,7 +154,7 @@ impl LetterWording<'_> {
                 .render_text("letter.data.as_of", &[("time", &self.language.format_date_time(at, self.zone))]),
             DataState::Unknown => self.language.render_text("letter.data.unknown", &[]),
         };
-        let mut sentences = vec![self.language.raw_text(state).to_owned()];
+        let mut sentences = vec![self.language.template_for_key(state).to_owned()];
         sentences.extend(losses.disks.iter().map(|disk| {
             let size = crate::text::words::format_size(disk.bytes);
             self.language.render_text("letter.data.disk_lost", &[("disk", &sanitize_name(&disk.key)), ("size", &size)])
@@ -166,7 +166,7 @@ impl LetterWording<'_> {
 
     /// The sentence that says what happens if the customer does not answer.
     pub fn describe_no_answer_rule(&self) -> &str {
-        self.language.raw_text(match self.letter.silence {
+        self.language.template_for_key(match self.letter.silence {
             NoAnswerRule::GoOn => "letter.silence.go_on",
             NoAnswerRule::Ask => "letter.silence.ask",
             NoAnswerRule::Wait => "letter.silence.wait",
@@ -215,7 +215,7 @@ impl LetterWording<'_> {
         self.language.render_text("letter.servers", &[]) + &lines.collect::<String>()
     }
 
-    fn occasion_key(&self) -> &'static str {
+    fn occasion_translation_key(&self) -> &'static str {
         match self.letter.occasion {
             LetterOccasion::Begun if self.letter.update.emergency => "emergency",
             occasion => occasion.name(),

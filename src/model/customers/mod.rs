@@ -17,7 +17,7 @@ pub use answer::{AnswerChoice, AnswerHistory, AnswerLink, CustomerAnswer, LinkOp
 pub use business_hours::{BusinessHours, Holiday, has_holidays};
 pub use correspondence::{ContactStatus, Correspondence};
 pub use delivery::{DeliveryStep, LetterDelivery, RouteAttempt, RouteOutcome};
-pub use directory::{Customer, CustomerId, CustomerList, CustomerRoute, customer_in_notes};
+pub use directory::{Customer, CustomerId, CustomerList, CustomerRoute, parse_customer_id_from_notes};
 pub use ledger::{CustomerData, CustomerLedger, CustomerLedgerRow, LetterPreview, RecordedAnswer, ReportedAnswer};
 pub use letter::{
     CustomerLetter, CustomerOutlook, GuestEffect, GuestEffects, LetterOccasion, has_worse_harm, worst_harm,

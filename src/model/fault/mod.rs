@@ -55,7 +55,7 @@ impl Fault {
     }
 
     /// When the fault's last alert ended; `None` while one still fires.
-    pub fn quiet_since(&self) -> Option<Time> {
+    pub fn last_alert_ended_at(&self) -> Option<Time> {
         if self.is_firing() { None } else { self.episodes.iter().filter_map(|e| e.ends_at).max() }
     }
 
@@ -148,7 +148,7 @@ impl UnmappedReason {
     }
 
     /// The category under which the alert is counted.
-    pub fn counter_label(&self) -> &'static str {
+    pub fn metric_category_label(&self) -> &'static str {
         match self {
             Self::NoPolicy => "no_policy",
             Self::NoNode | Self::NotAMember { .. } | Self::OtherSite { .. } | Self::CephWide { .. } => "no_node",
@@ -195,7 +195,7 @@ mod tests {
     use super::*;
     use crate::alert::labels::Labels;
 
-    fn at_second(second: i64) -> Time {
+    fn test_time_at_second(second: i64) -> Time {
         Time::from_second(1_800_000_000 + second).expect("in range")
     }
 
@@ -203,9 +203,9 @@ mod tests {
         AlertEpisode {
             fingerprint: fingerprint.into(),
             labels: Labels::new(),
-            starts_at: at_second(start_second),
-            received_at: at_second(start_second + 1),
-            ends_at: end_second.map(at_second),
+            starts_at: test_time_at_second(start_second),
+            received_at: test_time_at_second(start_second + 1),
+            ends_at: end_second.map(test_time_at_second),
         }
     }
 
@@ -232,15 +232,15 @@ mod tests {
             test_episode("hwmon", 1, Some(4)),
             test_episode("ipmi", 8, None),
         ]);
-        assert_eq!(fault.count_failures_since(at_second(-1)), 2);
-        assert_eq!(fault.firing_since(at_second(100)), Some(at_second(8)));
-        assert_eq!(fault.quiet_since(), None);
+        assert_eq!(fault.count_failures_since(test_time_at_second(-1)), 2);
+        assert_eq!(fault.firing_since(test_time_at_second(100)), Some(test_time_at_second(8)));
+        assert_eq!(fault.last_alert_ended_at(), None);
     }
 
     #[test]
     fn a_repeated_delivery_is_no_new_episode() {
         let fault = fan_fault(vec![test_episode("ipmi", 0, Some(4)), test_episode("ipmi", 0, Some(4))]);
-        assert_eq!(fault.count_failures_since(at_second(-1)), 1);
-        assert_eq!(fault.quiet_since(), Some(at_second(4)));
+        assert_eq!(fault.count_failures_since(test_time_at_second(-1)), 1);
+        assert_eq!(fault.last_alert_ended_at(), Some(test_time_at_second(4)));
     }
 }

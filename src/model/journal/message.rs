@@ -4,12 +4,12 @@ use std::fmt;
 
 use super::JournalEvent;
 use super::message_parts::{
-    describe_clock_error, describe_occasion, describe_paging, describe_remaining_debt, describe_replacement,
-    describe_unread_sources,
+    describe_clock_offset, describe_occasion, describe_remaining_debt, describe_replacement, describe_unread_sources,
+    describe_whether_operator_is_paged,
 };
 use crate::notice::NoticeUrgency;
 use crate::text::words::{
-    capitalize_first, format_count, format_guest_ids, format_list, format_osd_ids, reason_suffix,
+    capitalize_first, format_count, format_guest_ids, format_list, format_osd_ids, format_reason_as_suffix,
 };
 use crate::time::{Period, format_in_days, format_timestamp};
 
@@ -19,9 +19,11 @@ impl fmt::Display for JournalEvent {
             // Sentences about opening a case.
             Self::AlarmOpened { node, fault } => write!(f, "An alarm opens a case for {node}: {fault}."),
             Self::PersonOpened { node, by, reason } => {
-                write!(f, "{by} opens a case for {node}{}.", reason_suffix(reason))
+                write!(f, "{by} opens a case for {node}{}.", format_reason_as_suffix(reason))
             }
-            Self::PersonJoined { by, reason } => write!(f, "{by} asks for the drain too{}.", reason_suffix(reason)),
+            Self::PersonJoined { by, reason } => {
+                write!(f, "{by} asks for the drain too{}.", format_reason_as_suffix(reason))
+            }
             Self::FaultJoined { fault } => write!(f, "Another alarm joins the case: {fault}."),
             Self::ConfirmedSteady { fault, spell } => write!(f, "Believed: {fault} has been failing for {spell}."),
             Self::ConfirmedFlapping { fault, episodes, within } => {
@@ -83,7 +85,11 @@ impl fmt::Display for JournalEvent {
             ),
             Self::DisksAdded { disks } => write!(f, "To be served as well: {}.", format_list(disks)),
             Self::CalledOffInPlace { by, reason } => {
-                write!(f, "{by} calls it off{}; noout stays until nobody works on the machine.", reason_suffix(reason))
+                write!(
+                    f,
+                    "{by} calls it off{}; noout stays until nobody works on the machine.",
+                    format_reason_as_suffix(reason)
+                )
             }
             Self::FaultRequiresDrain { fault } => {
                 write!(f, "{fault} wants the whole node: the service in place becomes a drain, judged anew.")
@@ -101,7 +107,7 @@ impl fmt::Display for JournalEvent {
                 "{by} plans the work from {} to {}{}.",
                 format_timestamp(*begins),
                 format_timestamp(*ends),
-                reason_suffix(reason)
+                format_reason_as_suffix(reason)
             ),
             Self::ApprovalCarried { by, from, to } => write!(
                 f,
@@ -116,12 +122,12 @@ impl fmt::Display for JournalEvent {
                 describe_occasion(*occasion)
             ),
             Self::AnswersWaived { by, reason } => {
-                write!(f, "{by} lets the work go on without the missing answers{}.", reason_suffix(reason))
+                write!(f, "{by} lets the work go on without the missing answers{}.", format_reason_as_suffix(reason))
             }
             Self::Emergency { by, reason } => write!(
                 f,
                 "{by} declares an emergency{}. The work waits for no date and no customer.",
-                reason_suffix(reason)
+                format_reason_as_suffix(reason)
             ),
             Self::FaultBeforeTheDate { fault, emergency } => write!(
                 f,
@@ -245,24 +251,30 @@ impl fmt::Display for JournalEvent {
                  more; it is ended when Alertmanager answers again.",
                 format_timestamp(*until)
             ),
-            Self::ClaimedDone { by, note } => write!(f, "{by} says that the work is done{}.", reason_suffix(note)),
+            Self::ClaimedDone { by, note } => {
+                write!(f, "{by} says that the work is done{}.", format_reason_as_suffix(note))
+            }
             Self::HandsOff { by } => write!(f, "{by} says that nobody works on the machine any more."),
             Self::WorkResumed => {
                 f.write_str("The work order was opened again in the ticket system: the technician has the node.")
             }
             Self::Cancelled { by, reason } => {
-                write!(f, "{by} calls it off{}; guests wait until nobody works on the machine.", reason_suffix(reason))
+                write!(
+                    f,
+                    "{by} calls it off{}; guests wait until nobody works on the machine.",
+                    format_reason_as_suffix(reason)
+                )
             }
             Self::CalledOffHalfway { by, reason } => write!(
                 f,
                 "{by} calls it off{}; the technician has a work order, so everything stays as it is until nobody \
                  works on the machine.",
-                reason_suffix(reason)
+                format_reason_as_suffix(reason)
             ),
             Self::CalledOffProving { by, reason } => write!(
                 f,
                 "{by} calls it off{}; the machine's own return is watched for a moment, then everything goes back.",
-                reason_suffix(reason)
+                format_reason_as_suffix(reason)
             ),
             Self::TimeBoxOverrun { time_box } => {
                 write!(f, "The time box of {time_box} is over and the case is still open.")
@@ -277,16 +289,16 @@ impl fmt::Display for JournalEvent {
                 write!(f, "{} {}.", capitalize_first(&part.to_string()), describe_replacement(old, new))
             }
             Self::PartAccepted { part, by, reason } => {
-                write!(f, "{by} explains {part}{}; the proof goes on without it.", reason_suffix(reason))
+                write!(f, "{by} explains {part}{}; the proof goes on without it.", format_reason_as_suffix(reason))
             }
             Self::SourceGivenUp { source, by, reason } => {
-                write!(f, "{by} goes on without {source}'s list of parts{}.", reason_suffix(reason))
+                write!(f, "{by} goes on without {source}'s list of parts{}.", format_reason_as_suffix(reason))
             }
             Self::OsdsGivenUp { osds, by, reason } => write!(
                 f,
                 "{by} explains that not all of {} come back{}; the proof goes on without them.",
                 format_osd_ids(osds),
-                reason_suffix(reason)
+                format_reason_as_suffix(reason)
             ),
             Self::ProofBegins { soak } => write!(f, "All checks are good; they have to stay so for {soak}."),
             Self::ProofBroken { why, .. } => write!(f, "Not proved: {why}."),
@@ -337,16 +349,16 @@ impl fmt::Display for JournalEvent {
             }
 
             // Sentences about notices, operators' requests and pitlane itself.
-            Self::Paged { fault, nobody } => write!(f, "{}: {fault}.", describe_paging(*nobody)),
+            Self::Paged { fault, nobody } => write!(f, "{}: {fault}.", describe_whether_operator_is_paged(*nobody)),
             Self::FaultRecorded { fault } => write!(f, "Recorded: {fault}. Nothing is done about it."),
             Self::CorrelatedAlarms { class, nodes, nobody } => write!(
                 f,
                 "{}: {class} on {} at once looks like a room or a feed; none is drained for it.",
-                describe_paging(*nobody),
+                describe_whether_operator_is_paged(*nobody),
                 format_list(nodes)
             ),
             Self::ClusterUnseen { span, nobody } => {
-                write!(f, "{}: the cluster has not been seen for {span}.", describe_paging(*nobody))
+                write!(f, "{}: the cluster has not been seen for {span}.", describe_whether_operator_is_paged(*nobody))
             }
             Self::ChannelFails { channel, error } => {
                 write!(f, "Notices do not reach {channel}: {error}. It is tried on and on.")
@@ -363,7 +375,7 @@ impl fmt::Display for JournalEvent {
             Self::HelpRequested { by, text } => write!(f, "{by} calls for a person: {text}"),
             Self::Refused { by, why } => write!(f, "A request by {by} is refused: {why}."),
             Self::Paused { by, reason } => {
-                write!(f, "{by} pulls the kill switch{}. Nothing new is begun.", reason_suffix(reason))
+                write!(f, "{by} pulls the kill switch{}. Nothing new is begun.", format_reason_as_suffix(reason))
             }
             Self::Resumed { by } => write!(f, "{by} releases the kill switch."),
             Self::ClockJumped { secs } => write!(
@@ -376,7 +388,7 @@ impl fmt::Display for JournalEvent {
                 f,
                 "This machine's clock is {}. pitlane keeps the members' time, and begins no work that has a date or \
                  a calendar.",
-                describe_clock_error(*secs)
+                describe_clock_offset(*secs)
             ),
             Self::MachineClockRight => f.write_str("This machine's clock agrees with the members' again."),
 
@@ -392,9 +404,11 @@ impl fmt::Display for JournalEvent {
             Self::RoundWaits { round, wait } => write!(f, "Round {round} waits: {wait}."),
             Self::RoundHalted { round, why } => write!(f, "Round {round} halts: {why}."),
             Self::RoundResumed { round, by, reason } => {
-                write!(f, "{by} lets round {round} go on{}.", reason_suffix(reason))
+                write!(f, "{by} lets round {round} go on{}.", format_reason_as_suffix(reason))
             }
-            Self::RoundStops { round, by, reason } => write!(f, "{by} stops round {round}{}.", reason_suffix(reason)),
+            Self::RoundStops { round, by, reason } => {
+                write!(f, "{by} stops round {round}{}.", format_reason_as_suffix(reason))
+            }
             Self::NodeSkipped { round, node, why } => write!(f, "Round {round} skips {node}: {why}."),
             Self::NodeRetried { round, node, by } => write!(f, "{by} has round {round} try {node} again."),
             Self::NodeDone { round, node, result } => write!(f, "Round {round} is done with {node}: {result}."),
@@ -403,11 +417,11 @@ impl fmt::Display for JournalEvent {
                 write!(f, "Round {round} is over: {done} of {} done.", format_count(*nodes, "node"))
             }
             Self::HandedToHelper { node } => write!(f, "The work on {node} can begin."),
-            Self::JobAsked { node, doing, why } => write!(f, "{node} {doing}{}.", reason_suffix(why)),
+            Self::JobAsked { node, doing, why } => write!(f, "{node} {doing}{}.", format_reason_as_suffix(why)),
             Self::WorkCalledOff { by, reason } => write!(
                 f,
                 "{by} calls it off{}. A job that runs is waited for, and no other one begins.",
-                reason_suffix(reason)
+                format_reason_as_suffix(reason)
             ),
             Self::JobEnded { job } => write!(f, "The {job} ended well."),
             Self::Rebooted { node, kernel, took } => {
@@ -435,7 +449,7 @@ impl fmt::Display for JournalEvent {
                 write!(f, "{guest} ({name}) is back on {node} after {down}.")
             }
             Self::RestoreMarked { guest, name, by, mark, reason } => {
-                write!(f, "{by} marks {guest} ({name}) as {mark}{}.", reason_suffix(reason))
+                write!(f, "{by} marks {guest} ({name}) as {mark}{}.", format_reason_as_suffix(reason))
             }
             Self::OutageCauseGone { node } => write!(f, "{node} works again, so its plan stops."),
             Self::OutageOver { node, guests } => write!(

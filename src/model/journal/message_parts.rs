@@ -36,16 +36,16 @@ pub(super) fn describe_unread_sources(
     clause("nothing", false) + &clause("not everything", true)
 }
 
-pub(super) fn describe_paging(has_no_channel: bool) -> &'static str {
+pub(super) fn describe_whether_operator_is_paged(has_no_channel: bool) -> &'static str {
     if has_no_channel { "Nobody is called, for notify.page is empty" } else { "A person is called" }
 }
 
 /// Describes a clock's offset, such as `2h ahead`. From an hour on, it is rounded to minutes, because the seconds are
 /// measurement noise.
-pub fn describe_clock_error(secs: i64) -> String {
-    let size = secs.unsigned_abs();
+pub fn describe_clock_offset(secs_ahead: i64) -> String {
+    let size = secs_ahead.unsigned_abs();
     let size = if size < 3570 { size } else { size.saturating_add(30) / 60 * 60 };
-    format!("{} {}", Period::secs(size), if secs < 0 { "behind" } else { "ahead" })
+    format!("{} {}", Period::secs(size), if secs_ahead < 0 { "behind" } else { "ahead" })
 }
 
 pub(super) fn describe_remaining_debt(guests_away: usize) -> String {

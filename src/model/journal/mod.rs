@@ -10,7 +10,7 @@ mod message_parts;
 use serde::{Deserialize, Serialize};
 
 pub use self::event::JournalEvent;
-pub use self::message_parts::describe_clock_error;
+pub use self::message_parts::describe_clock_offset;
 use crate::ids::CaseId;
 use crate::time::Time;
 

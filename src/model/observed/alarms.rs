@@ -49,7 +49,7 @@ impl AlarmsView {
     /// Combines this poll, made at `at`, with the history in the previous one. `firing` holds the alerts stored as
     /// firing, and `retention` is how long a listing is remembered.
     #[must_use]
-    pub fn with_history(
+    pub fn merged_with_previous_poll(
         mut self,
         previous: Option<&Self>,
         firing: &BTreeSet<EpisodeKey>,
@@ -93,7 +93,7 @@ mod tests {
 
     const HOUR: Duration = Duration::from_secs(3600);
 
-    fn at_second(secs: u64) -> Time {
+    fn test_time_at_second(secs: u64) -> Time {
         time_after("2026-03-01T10:00:00Z".parse().expect("a time"), Duration::from_secs(secs))
     }
 
@@ -101,24 +101,24 @@ mod tests {
         let episode = AlertEpisode {
             fingerprint: "fan".into(),
             labels: Labels::new(),
-            starts_at: at_second(0),
-            received_at: at_second(0),
+            starts_at: test_time_at_second(0),
+            received_at: test_time_at_second(0),
             ends_at: None,
         };
-        ListedAlert { episode, updated_at: at_second(0), suppressed: false }
+        ListedAlert { episode, updated_at: test_time_at_second(0), suppressed: false }
     }
 
     /// Runs the polls and returns, after each one, whether the fan alert counts as ended. A poll is given as its time
     /// in seconds, whether it is complete, and whether it lists the alert. The alert is stored as firing throughout.
-    fn alert_ended_after_each_poll(poll_results: &[(u64, bool, bool)]) -> Vec<bool> {
+    fn alert_ended_after_each_poll(polls_as_second_complete_listed: &[(u64, bool, bool)]) -> Vec<bool> {
         let firing = [fan_alert().episode.key()].into();
         let mut before = None;
-        poll_results
+        polls_as_second_complete_listed
             .iter()
             .map(|(second, whole, lists)| {
                 let listed = if *lists { vec![fan_alert()] } else { Vec::new() };
                 let view = AlarmsView { whole: *whole, listed, ..AlarmsView::default() };
-                let view = view.with_history(before.as_ref(), &firing, at_second(*second), HOUR);
+                let view = view.merged_with_previous_poll(before.as_ref(), &firing, test_time_at_second(*second), HOUR);
                 let gone = !view.vanished_episodes().is_empty();
                 before = Some(view);
                 gone
@@ -162,10 +162,12 @@ mod tests {
     fn when_it_was_last_listed_is_remembered_for_a_while() {
         let none = BTreeSet::new();
         let first = AlarmsView { whole: true, listed: vec![fan_alert()], ..AlarmsView::default() };
-        let first = first.with_history(None, &none, at_second(0), HOUR);
-        let later = AlarmsView::default().with_history(Some(&first), &none, at_second(3600), HOUR);
-        assert_eq!(later.last_listed.get(&fan_alert().episode.key()), Some(&at_second(0)));
-        let much_later = AlarmsView::default().with_history(Some(&later), &none, at_second(3601), HOUR);
+        let first = first.merged_with_previous_poll(None, &none, test_time_at_second(0), HOUR);
+        let later =
+            AlarmsView::default().merged_with_previous_poll(Some(&first), &none, test_time_at_second(3600), HOUR);
+        assert_eq!(later.last_listed.get(&fan_alert().episode.key()), Some(&test_time_at_second(0)));
+        let much_later =
+            AlarmsView::default().merged_with_previous_poll(Some(&later), &none, test_time_at_second(3601), HOUR);
         assert!(much_later.last_listed.is_empty());
     }
 }

@@ -63,12 +63,12 @@ impl CephView {
     }
 
     /// All CRUSH host buckets of a member.
-    pub fn buckets_of_node<'a>(&'a self, node: &NodeName) -> impl Iterator<Item = &'a HostName> {
+    pub fn crush_buckets_of_node<'a>(&'a self, node: &NodeName) -> impl Iterator<Item = &'a HostName> {
         self.hosts.get(node).into_iter().chain(self.split.get(node).into_iter().flatten())
     }
 
     /// Every member that has OSDs, with each of its buckets.
-    pub fn node_buckets(&self) -> impl Iterator<Item = (&NodeName, &HostName)> {
+    pub fn nodes_with_crush_buckets(&self) -> impl Iterator<Item = (&NodeName, &HostName)> {
         let split = self.split.iter().flat_map(|(node, hosts)| hosts.iter().map(move |host| (node, host)));
         self.hosts.iter().chain(split)
     }
@@ -88,8 +88,8 @@ impl CephView {
 
     /// Host buckets that could not be matched to a member. While one exists, a member that is absent from `hosts` may
     /// still have OSDs.
-    pub fn unmatched_hosts(&self) -> BTreeSet<&HostName> {
-        let matched: BTreeSet<&HostName> = self.node_buckets().map(|(_, host)| host).collect();
+    pub fn crush_hosts_without_member(&self) -> BTreeSet<&HostName> {
+        let matched: BTreeSet<&HostName> = self.nodes_with_crush_buckets().map(|(_, host)| host).collect();
         self.osds.values().map(|osd| &osd.host).filter(|host| !matched.contains(host)).collect()
     }
 

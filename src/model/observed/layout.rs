@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-use super::{CorosyncVotes, GuestSetup, StorageDefinition, storage_of};
+use super::{CorosyncVotes, GuestSetup, StorageDefinition, storage_name_of_volume};
 use crate::ids::{GuestId, NodeName};
 use crate::seen::Seen;
 
@@ -50,9 +50,9 @@ pub struct CephStorage {
 
 impl From<&GuestSetup> for GuestStorages {
     fn from(setup: &GuestSetup) -> Self {
-        let cd_images = setup.discs.values().map(|image| storage_of(image).to_owned()).collect();
+        let cd_images = setup.discs.values().map(|image| storage_name_of_volume(image).to_owned()).collect();
         let mut disks = setup.disk_storages();
-        disks.extend(setup.cloudinit.iter().map(|(_, volume)| storage_of(volume).to_owned()));
+        disks.extend(setup.cloudinit.iter().map(|(_, volume)| storage_name_of_volume(volume).to_owned()));
         Self { disks, cd_images }
     }
 }

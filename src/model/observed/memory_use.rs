@@ -32,7 +32,7 @@ pub struct MemoryUse {
 
 impl MemoryUse {
     /// Updates the memory use of every node that reports it, based on the previous observation.
-    pub fn update_nodes(
+    pub fn updated_for_each_node(
         cluster: &ClusterSnapshot,
         previous: &BTreeMap<NodeName, Self>,
         now: Time,
@@ -85,9 +85,9 @@ mod tests {
 
     /// Applies readings taken 10 s apart on a node with 128 GiB. Each reading is a pair in MiB: the memory use that the
     /// node reports, and the memory of its guests.
-    fn apply_readings(readings: &[(u64, u64)]) -> Vec<MemoryUse> {
+    fn memory_use_after_each_reading(node_and_guest_mib_readings: &[(u64, u64)]) -> Vec<MemoryUse> {
         let mut all: Vec<MemoryUse> = Vec::new();
-        for (n, (reported, guests)) in (0..).zip(readings) {
+        for (n, (reported, guests)) in (0..).zip(node_and_guest_mib_readings) {
             let capacity = NodeCapacity { cores: 8, memory: 128 << 30, memory_used: reported * MIB, uptime: 1 };
             let now = Time::from_second(1_000 + 10 * n).expect("a time");
             all.push(MemoryUse::from_reading(all.last(), capacity, (guests * MIB) as i64, now));
@@ -97,7 +97,7 @@ mod tests {
 
     #[test]
     fn a_guest_that_has_left_is_not_counted_while_the_node_still_reports_it() {
-        let uses = apply_readings(&[(50_000, 40_000), (50_000, 0), (50_000, 0), (10_000, 0)]);
+        let uses = memory_use_after_each_reading(&[(50_000, 40_000), (50_000, 0), (50_000, 0), (10_000, 0)]);
         assert_eq!(uses.iter().map(|one| one.bytes / MIB).collect::<Vec<_>>(), [50_000, 10_000, 10_000, 10_000]);
     }
 
@@ -105,12 +105,19 @@ mod tests {
     fn memory_that_stays_in_use_counts_once_the_reports_are_current() {
         let mut readings = vec![(50_000, 40_000)];
         readings.extend([(50_000, 0); 5]);
-        assert_eq!(apply_readings(&readings).last().map(|one| one.bytes / MIB), Some(50_000));
+        assert_eq!(memory_use_after_each_reading(&readings).last().map(|one| one.bytes / MIB), Some(50_000));
     }
 
     #[test]
     fn growth_counts_at_once_and_jitter_leaves_the_figure_for_plans_alone() {
-        let uses = apply_readings(&[(10_300, 0), (10_100, 0), (10_900, 0), (9_900, 0), (30_000, 0), (10_000, 0)]);
+        let uses = memory_use_after_each_reading(&[
+            (10_300, 0),
+            (10_100, 0),
+            (10_900, 0),
+            (9_900, 0),
+            (30_000, 0),
+            (10_000, 0),
+        ]);
         let steady: Vec<u64> = uses.iter().map(|one| one.steady >> 30).collect();
         assert_eq!(steady, [11, 11, 11, 11, 30, 10]);
     }

@@ -31,11 +31,11 @@ pub use layout::{AddressSet, CephStorage, ClusterLayout, GuestStorages, StorageR
 pub use memory_use::MemoryUse;
 pub use pve::{
     ClusterSnapshot, Guest, GuestDetail, GuestKind, GuestLiveState, NodeCapacity, NodeDetail, NodeStatus, PowerState,
-    PveTask, PveView, ShutdownState, StorageStatus, TaskEnd, TaskLog, TokenPrivileges, is_task_dated_since,
+    PveTask, PveView, ShutdownState, StorageStatus, TaskEnd, TaskLog, TokenPrivileges, is_task_time_at_or_after,
 };
 pub use requirements::{FileRole, GuestRequirements, ResourceMapping};
 use serde::{Deserialize, Serialize};
-pub use setup::{BackupJob, GuestDisk, GuestSetup, JobGuests, storage_of};
+pub use setup::{BackupJob, GuestDisk, GuestSetup, JobGuests, storage_name_of_volume};
 pub use survey::{GuestBackup, NodeCapabilities, NodeSurvey, ReplicationJob, StorageDefinition};
 pub use votes::CorosyncVotes;
 

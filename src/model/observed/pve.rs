@@ -219,7 +219,7 @@ impl PveTask {
 /// Whether a task's timestamp is at or after `since`, with a tolerance of two seconds. Proxmox dates tasks in whole
 /// seconds of the node's clock, and pitlane knows that clock's offset only to a second. Without the tolerance, a task
 /// that fails at once could seem to end before it was requested.
-pub fn is_task_dated_since(task_time: Time, since: Time) -> bool {
+pub fn is_task_time_at_or_after(task_time: Time, since: Time) -> bool {
     time_after(task_time, Duration::from_secs(2)) > since
 }
 

@@ -102,12 +102,12 @@ impl GuestDisk {
     }
 
     pub fn storage_name(&self) -> &str {
-        storage_of(&self.volume)
+        storage_name_of_volume(&self.volume)
     }
 }
 
 /// Extracts the storage's name: `tank` from the volume `tank:vm-101-disk-0`, or `local` from the node-local
 /// `local@pve2`.
-pub fn storage_of(volume: &str) -> &str {
+pub fn storage_name_of_volume(volume: &str) -> &str {
     volume.split([':', '@']).next().unwrap_or(volume)
 }

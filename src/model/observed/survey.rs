@@ -27,7 +27,7 @@ pub struct NodeSurvey {
 
 impl NodeSurvey {
     /// The node's capabilities, or `None` if its CPU flags are unknown.
-    pub fn capabilities_with_cpu_flags(&self, node: &NodeName) -> Option<&NodeCapabilities> {
+    pub fn capabilities_if_cpu_flags_known(&self, node: &NodeName) -> Option<&NodeCapabilities> {
         self.machines.get(node)?.last_value().filter(|machine| !machine.flags.is_empty())
     }
 }
@@ -50,7 +50,7 @@ pub struct ReplicationJob {
 
 impl ReplicationJob {
     /// Whether the job is enabled and its last run succeeded, so the target lacks only later changes.
-    pub fn is_current(&self) -> bool {
+    pub fn is_enabled_and_synced(&self) -> bool {
         !self.disabled && self.failed == 0 && self.synced.is_some()
     }
 }

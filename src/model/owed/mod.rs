@@ -172,7 +172,7 @@ impl Owed {
     }
 
     /// The number of guests that will not return to their home node.
-    pub fn count_staying_guests(&self) -> usize {
+    pub fn count_guests_not_returning_home(&self) -> usize {
         self.guests.values().filter(|debt| matches!(debt.at, GuestLocation::Stays { .. })).count()
     }
 

@@ -4,8 +4,8 @@
 use super::{GuestDebt, GuestLocation, Owed};
 use crate::ids::{GuestId, NodeName};
 use crate::observed::{GuestKind, PowerState};
+use crate::text::sanitize::quote_for_shell;
 use crate::text::sanitize::sanitize_name;
-use crate::text::sanitize::shell_word;
 use crate::time::format_timestamp;
 
 /// The commands that undo a case's changes, in a safe order: noout first (only once the OSDs are up), then HA, then the
@@ -15,9 +15,9 @@ use crate::time::format_timestamp;
 /// pasted lines as its own input. Also, since Proxmox 9 the members do not know each other's host keys by name.
 pub fn commands_to_undo(node: &NodeName, owed: &Owed) -> Vec<String> {
     let mut lines = Vec::new();
-    let name = shell_word(node.as_str());
+    let name = quote_for_shell(node.as_str());
     if let Some((host, _)) = &owed.noout {
-        let host = shell_word(host.as_str());
+        let host = quote_for_shell(host.as_str());
         lines
             .push(format!("ceph osd unset-group noout {host}    # only when the OSDs of {host} are up: ceph osd tree"));
     }
@@ -27,7 +27,7 @@ pub fn commands_to_undo(node: &NodeName, owed: &Owed) -> Vec<String> {
     let (by_ha, others): (Vec<_>, Vec<_>) =
         owed.guests_to_return().partition(|(_, debt)| debt.ha && !matches!(debt.at, GuestLocation::ShutDown));
     for (guest, debt) in by_ha {
-        let home = shell_word(debt.first_home.as_ref().unwrap_or(&debt.home).as_str());
+        let home = quote_for_shell(debt.first_home.as_ref().unwrap_or(&debt.home).as_str());
         let bring = format!("ha-manager crm-command migrate {}:{guest} {home}", ha_service_type(debt.kind));
         let name = sanitize_name(&debt.name);
         // HA's migrate commands are printed only as shell comments, because it is too early to run them. HA silently
@@ -50,7 +50,7 @@ pub fn commands_to_undo(node: &NodeName, owed: &Owed) -> Vec<String> {
         let until = format_timestamp(silence.until);
         lines.push(match &silence.id {
             Some(id) => {
-                let id = shell_word(&id.to_string());
+                let id = quote_for_shell(&id.to_string());
                 format!("amtool silence expire {id}    # alarms of {name}; it ends by itself at {until}")
             }
             None => format!("# a silence for {name} in Alertmanager ends by itself at {until}"),
@@ -81,10 +81,10 @@ fn known_location(debt: &GuestDebt) -> KnownLocation<'_> {
 
 /// The command that returns or restarts a guest. It is for guests outside HA, and for guests that pitlane shut down.
 pub fn command_to_return_guest(guest: GuestId, debt: &GuestDebt) -> String {
-    let (name, home) = (sanitize_name(&debt.name), shell_word(debt.home.as_str()));
+    let (name, home) = (sanitize_name(&debt.name), quote_for_shell(debt.home.as_str()));
     match known_location(debt) {
         KnownLocation::Home if debt.was == PowerState::Running => {
-            let start = shell_word(&format!("{}/status/start", guest_api_path(&debt.home, debt.kind, guest)));
+            let start = quote_for_shell(&format!("{}/status/start", guest_api_path(&debt.home, debt.kind, guest)));
             format!("pvesh create {start}    # {name}; \"already running\" is good, too")
         }
         KnownLocation::Home => format!("# guest {guest} ({name}) is where it belongs"),
@@ -106,8 +106,8 @@ pub fn command_to_migrate_guest(from: &NodeName, guest: GuestId, kind: GuestKind
         GuestKind::Qemu => "--online 1 --with-local-disks 1",
         GuestKind::Lxc => "--restart 1",
     };
-    let path = shell_word(&format!("{}/migrate", guest_api_path(from, kind, guest)));
-    format!("pvesh create {path} --target {} {how}", shell_word(to))
+    let path = quote_for_shell(&format!("{}/migrate", guest_api_path(from, kind, guest)));
+    format!("pvesh create {path} --target {} {how}", quote_for_shell(to))
 }
 
 fn guest_api_path(node: &NodeName, kind: GuestKind, guest: GuestId) -> String {

@@ -53,7 +53,7 @@ impl Plan {
     pub fn approval_hash(&self) -> PlanHash {
         let moves: BTreeMap<GuestId, (&NodeName, MoveMethod)> =
             self.moves.iter().map(|m| (m.guest, (&m.to, m.how))).collect();
-        let warnings: BTreeSet<String> = self.warnings.iter().map(Wait::subject).collect();
+        let warnings: BTreeSet<String> = self.warnings.iter().map(Wait::deduplication_key).collect();
         let stays: BTreeSet<GuestId> = self.stays.keys().copied().collect();
         let stops: BTreeSet<GuestId> = self.stops.keys().copied().collect();
         let what = (&self.node, self.maintenance, &self.noout, moves, &self.ha, stops, stays, warnings);

@@ -58,7 +58,7 @@ pub struct RateEstimate {
 }
 
 impl RateEstimate {
-    pub(crate) const fn from_default(value: u64) -> Self {
+    pub(crate) const fn from_unmeasured_default(value: u64) -> Self {
         Self { value, rests_on: 0 }
     }
 }
@@ -126,16 +126,16 @@ impl Default for MigrationRates {
     /// The default figures, used until something is measured.
     fn default() -> Self {
         Self {
-            stream: RateEstimate::from_default(STREAM_DEFAULT),
+            stream: RateEstimate::from_unmeasured_default(STREAM_DEFAULT),
             wires: BTreeMap::new(),
             carried: None,
-            disk: RateEstimate::from_default(DISK_DEFAULT),
-            dirty: RateEstimate::from_default(DIRTY_DEFAULT),
+            disk: RateEstimate::from_unmeasured_default(DISK_DEFAULT),
+            dirty: RateEstimate::from_unmeasured_default(DIRTY_DEFAULT),
             dirties: BTreeMap::new(),
-            downtime_ms: RateEstimate::from_default(DOWNTIME_MS_DEFAULT),
-            setup_ms: RateEstimate::from_default(SETUP_MS_DEFAULT),
-            restart_ms: RateEstimate::from_default(RESTART_MS_DEFAULT),
-            offline_ms: RateEstimate::from_default(OFFLINE_MS_DEFAULT),
+            downtime_ms: RateEstimate::from_unmeasured_default(DOWNTIME_MS_DEFAULT),
+            setup_ms: RateEstimate::from_unmeasured_default(SETUP_MS_DEFAULT),
+            restart_ms: RateEstimate::from_unmeasured_default(RESTART_MS_DEFAULT),
+            offline_ms: RateEstimate::from_unmeasured_default(OFFLINE_MS_DEFAULT),
             migrations: 0,
             window_days: WINDOW_DAYS,
         }
@@ -149,7 +149,7 @@ impl MigrationRates {
     }
 
     /// The observed limit of this node's outgoing migrations in bytes per second, if one was reached.
-    pub(crate) fn observed_network_limit(&self, source: &NodeName) -> Option<RateEstimate> {
+    pub(crate) fn observed_outgoing_bytes_per_sec(&self, source: &NodeName) -> Option<RateEstimate> {
         self.wires.get(source).copied()
     }
 
@@ -160,8 +160,8 @@ impl MigrationRates {
     ///
     /// If none of these is known, the result is the highest rate seen plus the rate of one migration, and at least
     /// `WIRE_DEFAULT`. The addition lets plans try one more parallel migration.
-    pub fn network_bandwidth(&self, node: &NodeName, configured_bytes_per_sec: Option<u64>) -> u64 {
-        let measured = self.observed_network_limit(node).map(|wire| wire.value);
+    pub fn network_bytes_per_sec(&self, node: &NodeName, configured_bytes_per_sec: Option<u64>) -> u64 {
+        let measured = self.observed_outgoing_bytes_per_sec(node).map(|wire| wire.value);
         let others = || self.wires.values().map(|wire| wire.value).max();
         let seen = self.carried.map_or(0, |carried| carried.value.saturating_add(self.stream.value));
         measured.or(configured_bytes_per_sec).or_else(others).unwrap_or(seen.max(WIRE_DEFAULT))

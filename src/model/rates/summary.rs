@@ -41,21 +41,24 @@ pub(super) fn compute_rates(measurements: &[MeasuredMigration], now: Time) -> Mi
         counted.iter().filter_map(|one| MemoryStream::from_migration(one, &counted, now)).collect();
     rates.migrations = u32::try_from(counted.len()).unwrap_or(u32::MAX);
     rates.window_days = days;
-    rates.stream = single_stream_rate(&streams).unwrap_or(rates.stream);
-    rates.wires = network_limits(&streams, rates.stream);
+    rates.stream = estimate_unshared_migration_rate(&streams).unwrap_or(rates.stream);
+    rates.wires = estimate_network_limit_per_node(&streams, rates.stream);
     rates.carried = weighted_quantile(streams.iter().map(|one| (one.combined_rate, one.weight)).collect(), 75);
     let live = |one: &&&MeasuredMigration| one.kind == GuestKind::Qemu && one.ran;
     let of = |which: &dyn Fn(&&&MeasuredMigration) -> bool,
               what: &dyn Fn(&MeasuredMigration) -> Option<u64>,
               percent: u64| {
         let values = counted.iter().filter(|one| which(one));
-        weighted_quantile(values.filter_map(|one| Some((what(one)?, age_weight(one, now)))).collect(), percent)
+        weighted_quantile(
+            values.filter_map(|one| Some((what(one)?, measurement_weight_by_age(one, now)))).collect(),
+            percent,
+        )
     };
     let container = |one: &&&MeasuredMigration| one.kind == GuestKind::Lxc && one.ran;
     let stopped = |one: &&&MeasuredMigration| !one.ran;
     rates.disk = of(&|_| true, &|one| one.disks?.rate, 50).unwrap_or(rates.disk);
     rates.dirty = of(&live, &|one| one.dirty, 50).unwrap_or(rates.dirty);
-    rates.dirties = dirty_rates_by_guest(&counted);
+    rates.dirties = latest_dirty_rates_by_guest(&counted);
     // The downtime is the 90th percentile. An average would hide how long the slower guests are down.
     rates.downtime_ms = of(&live, &|one| one.downtime_ms, 90).unwrap_or(rates.downtime_ms);
     rates.setup_ms = of(&live, &|one| one.fixed_ms, 50).unwrap_or(rates.setup_ms);
@@ -121,7 +124,7 @@ impl MemoryStream {
         let mut stream = Self {
             from: migration.from.clone(),
             rate,
-            weight: (sent.bytes.min(WEIGHT_BYTES_MAX) >> 20).max(1) * age_weight(migration, now),
+            weight: (sent.bytes.min(WEIGHT_BYTES_MAX) >> 20).max(1) * measurement_weight_by_age(migration, now),
             concurrent_percent: 0,
             same_source_percent: 0,
             combined_rate: rate,
@@ -150,7 +153,7 @@ fn overlap_percent(migration: &MeasuredMigration, other: &MeasuredMigration) -> 
 
 /// The rate of a migration that no other one slows down. If too few ran alone, the upper quartile is the best estimate,
 /// because concurrency only ever lowers the rate.
-fn single_stream_rate(streams: &[MemoryStream]) -> Option<RateEstimate> {
+fn estimate_unshared_migration_rate(streams: &[MemoryStream]) -> Option<RateEstimate> {
     let alone: Vec<(u64, u64)> =
         streams.iter().filter(|one| one.concurrent_percent <= ALONE_MAX).map(|one| (one.rate, one.weight)).collect();
     if alone.len() >= ALONE_MIN {
@@ -161,7 +164,10 @@ fn single_stream_rate(streams: &[MemoryStream]) -> Option<RateEstimate> {
 
 /// Estimates each node's network limit as the combined rate of its parallel migrations. A node gets an entry only if
 /// those migrations were clearly slower than a migration that runs alone.
-fn network_limits(streams: &[MemoryStream], single_stream_rate: RateEstimate) -> BTreeMap<NodeName, RateEstimate> {
+fn estimate_network_limit_per_node(
+    streams: &[MemoryStream],
+    single_stream_rate: RateEstimate,
+) -> BTreeMap<NodeName, RateEstimate> {
     let limited = |one: &&MemoryStream| {
         let each_alone = u128::from(single_stream_rate.value) * u128::from(100 + one.same_source_percent) / 100;
         one.same_source_percent >= 50 && u128::from(one.combined_rate) * 100 < each_alone * u128::from(LIMITED_PERCENT)
@@ -178,7 +184,7 @@ fn network_limits(streams: &[MemoryStream], single_stream_rate: RateEstimate) ->
 }
 
 /// The most recently measured dirty rate of each guest.
-fn dirty_rates_by_guest(measurements: &[&MeasuredMigration]) -> BTreeMap<GuestId, u64> {
+fn latest_dirty_rates_by_guest(measurements: &[&MeasuredMigration]) -> BTreeMap<GuestId, u64> {
     let mut newest: BTreeMap<GuestId, (Time, u64)> = BTreeMap::new();
     for one in measurements {
         let known = newest.get(&one.guest).is_some_and(|(at, _)| *at >= one.ended);
@@ -190,7 +196,7 @@ fn dirty_rates_by_guest(measurements: &[&MeasuredMigration]) -> BTreeMap<GuestId
 }
 
 /// The weight of a measurement: 1024 when new, halved after each half-life.
-fn age_weight(migration: &MeasuredMigration, now: Time) -> u64 {
+fn measurement_weight_by_age(migration: &MeasuredMigration, now: Time) -> u64 {
     let halvings = age_at(now, migration.ended).as_secs() / (HALF_LIFE_DAYS * 86_400);
     1024 >> halvings.min(10)
 }

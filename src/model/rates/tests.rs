@@ -7,7 +7,7 @@ use crate::time::time_after;
 
 const MIB: u64 = 1 << 20;
 
-fn at_second(secs: u64) -> Time {
+fn test_time_at_second(secs: u64) -> Time {
     time_after("2026-03-01T10:00:00Z".parse().expect("a time"), Duration::from_secs(secs))
 }
 
@@ -19,8 +19,8 @@ fn live_migration(guest_id: u32, start_second: u64, mib_per_sec: u64) -> Measure
         kind: GuestKind::Qemu,
         from: "pve1".into(),
         to: "pve2".into(),
-        started: at_second(start_second),
-        ended: at_second(start_second + 60),
+        started: test_time_at_second(start_second),
+        ended: test_time_at_second(start_second + 60),
         ran: true,
         memory: Some(MeasuredTransfer { bytes: mib_per_sec * 60 * MIB, millis: 55_000, rate: Some(mib_per_sec * MIB) }),
         disks: None,
@@ -32,7 +32,7 @@ fn live_migration(guest_id: u32, start_second: u64, mib_per_sec: u64) -> Measure
 
 #[test]
 fn without_measurements_there_are_defaults_and_they_say_so() {
-    let none = MigrationRates::from_measurements(&[], at_second(0));
+    let none = MigrationRates::from_measurements(&[], test_time_at_second(0));
     assert_eq!(
         (none.forecast_basis(), none.stream.value, none.stream.rests_on),
         (ForecastBasis::Default, STREAM_DEFAULT, 0)
@@ -44,7 +44,7 @@ fn an_outlier_does_not_change_the_figures() {
     let mut all: Vec<MeasuredMigration> =
         (0..9).map(|n| live_migration(n, u64::from(n) * 100, 100 + u64::from(n))).collect();
     all.push(live_migration(9, 900, 1));
-    let found = MigrationRates::from_measurements(&all, at_second(2_000));
+    let found = MigrationRates::from_measurements(&all, test_time_at_second(2_000));
     assert_eq!(found.forecast_basis(), ForecastBasis::Measured { migrations: 10, days: 30 });
     assert_eq!(found.stream.value / MIB, 104);
     assert_eq!(found.setup_ms, RateEstimate { value: 5_000, rests_on: 10 });
@@ -59,14 +59,17 @@ fn what_is_old_counts_less_and_then_not_at_all() {
     let mut all: Vec<MeasuredMigration> = (0..6).map(|n| live_migration(n, u64::from(n) * 100, 100)).collect();
     all.extend((6..12).map(|n| live_migration(n, 28 * DAY + u64::from(n) * 100, 300)));
     assert_eq!(
-        MigrationRates::from_measurements(&all, at_second(29 * DAY)).stream.value / MIB,
+        MigrationRates::from_measurements(&all, test_time_at_second(29 * DAY)).stream.value / MIB,
         300,
         "the network was made faster"
     );
     // On day 40 only six measurements lie in the last 30 days, so the window is widened.
-    let found = MigrationRates::from_measurements(&all, at_second(40 * DAY));
+    let found = MigrationRates::from_measurements(&all, test_time_at_second(40 * DAY));
     assert_eq!(found.forecast_basis(), ForecastBasis::Measured { migrations: 12, days: 90 });
-    assert_eq!(MigrationRates::from_measurements(&all, at_second(500 * DAY)).forecast_basis(), ForecastBasis::Default);
+    assert_eq!(
+        MigrationRates::from_measurements(&all, test_time_at_second(500 * DAY)).forecast_basis(),
+        ForecastBasis::Default
+    );
 }
 
 #[test]
@@ -74,30 +77,30 @@ fn migrations_that_slow_each_other_down_reveal_the_network_limit() {
     let alone = (0..3).map(|n| live_migration(n, u64::from(n) * 100, 400));
     let pairs = (3..9).map(|n| live_migration(n, 1_000 + u64::from(n / 2) * 100, 250));
     let all: Vec<MeasuredMigration> = alone.chain(pairs).collect();
-    let found = MigrationRates::from_measurements(&all, at_second(3_000));
+    let found = MigrationRates::from_measurements(&all, test_time_at_second(3_000));
     assert_eq!(found.stream.value / MIB, 400, "company is no reason to think a stream slow");
-    let wire = found.observed_network_limit(&"pve1".into()).expect("seen").value / MIB;
+    let wire = found.observed_outgoing_bytes_per_sec(&"pve1".into()).expect("seen").value / MIB;
     assert!((480..=500).contains(&wire), "{wire}");
-    assert_eq!(found.observed_network_limit(&"pve2".into()), None);
-    let nic = |node: &str, configured| found.network_bandwidth(&node.into(), configured) / MIB;
+    assert_eq!(found.observed_outgoing_bytes_per_sec(&"pve2".into()), None);
+    let nic = |node: &str, configured| found.network_bytes_per_sec(&node.into(), configured) / MIB;
     assert_eq!((nic("pve1", Some(1 << 40)), nic("pve2", Some(9 * MIB)), nic("pve2", None)), (wire, 9, wire));
     // Parallel migrations that do not slow each other down reveal no limit.
     let free: Vec<MeasuredMigration> =
         (0..9).map(|n| live_migration(n, u64::from(n / 2 + n.min(4)) * 100, 400)).collect();
-    let found = MigrationRates::from_measurements(&free, at_second(3_000));
+    let found = MigrationRates::from_measurements(&free, test_time_at_second(3_000));
     assert!(found.wires.is_empty());
-    let nic = found.network_bandwidth(&"pve1".into(), None) / MIB;
+    let nic = found.network_bytes_per_sec(&"pve1".into(), None) / MIB;
     assert!(nic >= 1_100, "two were carried, a third may be tried: {nic}");
-    assert_eq!(MigrationRates::default().network_bandwidth(&"pve1".into(), None), WIRE_DEFAULT);
+    assert_eq!(MigrationRates::default().network_bytes_per_sec(&"pve1".into(), None), WIRE_DEFAULT);
 }
 
 #[test]
 fn the_order_of_the_measurements_does_not_matter() {
     let mut all: Vec<MeasuredMigration> =
         (0..40).map(|n| live_migration(n, u64::from(n * 7 % 13) * 30, u64::from(n * 11 % 17) * 20 + 5)).collect();
-    let found = MigrationRates::from_measurements(&all, at_second(5_000));
+    let found = MigrationRates::from_measurements(&all, test_time_at_second(5_000));
     all.reverse();
-    assert_eq!(MigrationRates::from_measurements(&all, at_second(5_000)), found);
+    assert_eq!(MigrationRates::from_measurements(&all, test_time_at_second(5_000)), found);
 }
 
 #[test]
@@ -121,9 +124,10 @@ fn a_forecast_says_what_it_rests_on() {
 #[test]
 fn drain_times_show_planned_and_actual_duration() {
     let planned = DrainForecast { secs: 830, stream: STREAM_DEFAULT, basis: ForecastBasis::Default };
-    let took = |until, planned| DrainTimes { since: at_second(0), until, planned, total_secs: None }.to_string();
-    assert_eq!(took(Some(at_second(905)), Some(planned)), "took 15 min, planned 14 min");
-    assert_eq!(took(Some(at_second(7_190)), None), "took 2 h 0 min");
+    let took =
+        |until, planned| DrainTimes { since: test_time_at_second(0), until, planned, total_secs: None }.to_string();
+    assert_eq!(took(Some(test_time_at_second(905)), Some(planned)), "took 15 min, planned 14 min");
+    assert_eq!(took(Some(test_time_at_second(7_190)), None), "took 2 h 0 min");
     assert_eq!(took(None, Some(planned)), "planned 14 min, since 2026-03-01T10:00:00Z");
 }
 
@@ -140,14 +144,14 @@ fn a_guest_without_a_figure_of_its_own_has_the_clusters() {
 fn a_few_migrations_make_no_forecast_shorter() {
     let quick = |n| MeasuredMigration { fixed_ms: Some(2_000), ..live_migration(n, u64::from(n) * 100, 900) };
     let usual = MigrationRates::default();
-    let few = MigrationRates::from_measurements(&(0..4).map(quick).collect::<Vec<_>>(), at_second(1_000));
+    let few = MigrationRates::from_measurements(&(0..4).map(quick).collect::<Vec<_>>(), test_time_at_second(1_000));
     assert_eq!((few.stream, few.setup_ms, few.migrations), (usual.stream, usual.setup_ms, 4));
     assert!(few.padded_forecast_secs(23.0) >= 81 && usual.padded_forecast_secs(23.0) >= 81);
     let slow = MigrationRates::from_measurements(
         &[MeasuredMigration { fixed_ms: Some(20_000), ..live_migration(1, 0, 50) }],
-        at_second(1_000),
+        test_time_at_second(1_000),
     );
     assert_eq!((slow.stream.value / MIB, slow.setup_ms.value), (50, 20_000), "what is slower is believed at once");
-    let many = MigrationRates::from_measurements(&(0..5).map(quick).collect::<Vec<_>>(), at_second(1_000));
+    let many = MigrationRates::from_measurements(&(0..5).map(quick).collect::<Vec<_>>(), test_time_at_second(1_000));
     assert_eq!((many.setup_ms.value, many.padded_forecast_secs(23.0)), (2_000, 23));
 }

@@ -31,5 +31,5 @@ pub use rules::{DeclaredRate, RecoveryRules};
 pub use vendor::{VendorCase, VendorEntry};
 pub use view::{
     GuestCard, GuestRestoreState, GuestRestoreView, NodeOffEvidence, RecoveryInstruction, RecoveryPlan, RecoveryQuery,
-    RecoveryView, RestoreTestPlan, group_findings,
+    RecoveryView, RestoreTestPlan, group_guests_by_finding,
 };

@@ -129,7 +129,7 @@ impl Outage {
         self.over_at.is_some() && self.returned_at.is_some()
     }
 
-    pub fn is_shown(&self) -> bool {
+    pub fn is_reported_or_in_recovery(&self) -> bool {
         matches!(self.response, OutageResponse::Reported | OutageResponse::Begun { .. })
     }
 
@@ -201,7 +201,7 @@ impl GuestRestore {
         }
     }
 
-    pub fn recovered_data(&self) -> DataState {
+    pub fn data_state_after_recovery(&self) -> DataState {
         match self.progress.result() {
             Some(RestoreResult::AtHome) => DataState::Whole,
             Some(RestoreResult::Skipped) => DataState::Unknown,
@@ -227,7 +227,8 @@ impl GuestRestore {
     pub fn to_outcome(&self, outage_start: Time, promised_recovery_time: Option<Period>) -> GuestOutcome {
         // Name the lost disks in the text too, although `losses` lists them. Otherwise the text would wrongly say that
         // "only memory" was lost.
-        let named = if self.recovered_data() == DataState::Whole { self.lost_disk_keys() } else { Vec::new() };
+        let named =
+            if self.data_state_after_recovery() == DataState::Whole { self.lost_disk_keys() } else { Vec::new() };
         GuestOutcome {
             guest: self.recovery_info.guest,
             name: self.recovery_info.name.clone(),
@@ -235,7 +236,7 @@ impl GuestRestore {
             down: self.recovered_at().map(|at| Period::rounded_up_to_minutes(age_at(at, outage_start))),
             forecast: self.forecast,
             promised: promised_recovery_time,
-            lost: self.recovered_data().describe_loss(outage_start, &named),
+            lost: self.data_state_after_recovery().describe_loss(outage_start, &named),
             losses: self.recovery_losses(),
             red_since: self.recovery_info.red_since,
         }

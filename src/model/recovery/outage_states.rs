@@ -31,7 +31,7 @@ impl NodeAvailability {
         }
     }
 
-    pub fn seen_off_by(&self) -> Option<&Person> {
+    pub fn power_off_confirmed_by(&self) -> Option<&Person> {
         match self {
             Self::Online => None,
             Self::Offline { seen_off_by, .. } => seen_off_by.as_ref(),
@@ -39,7 +39,7 @@ impl NodeAvailability {
     }
 
     /// Records an operator's confirmation that the machine is off. It has no effect on an online node.
-    pub fn confirm_off(&mut self, operator: Person) {
+    pub fn record_power_off_confirmation(&mut self, operator: Person) {
         if let Self::Offline { seen_off_by, .. } = self {
             *seen_off_by = Some(operator);
         }

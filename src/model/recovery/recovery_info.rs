@@ -67,7 +67,7 @@ pub struct ClusterSetup {
     pub setups_read_at: Option<Time>,
     pub nodes: BTreeMap<NodeName, NodeStatus>,
     /// Processor, packages and bridges of each node, as they were last seen.
-    #[serde(alias = "bridges", deserialize_with = "machines_or_bridges")]
+    #[serde(alias = "bridges", deserialize_with = "deserialize_capabilities_or_legacy_bridges")]
     pub machines: BTreeMap<NodeName, NodeCapabilities>,
     /// The HA rules; `None` if they could never be read.
     #[serde(default)]
@@ -163,7 +163,7 @@ impl GuestRecoveryInfo {
 }
 
 /// Reads each node's capabilities. Also accepts store format 7, which has only the bridges of each node.
-fn machines_or_bridges<'de, D: Deserializer<'de>>(
+fn deserialize_capabilities_or_legacy_bridges<'de, D: Deserializer<'de>>(
     deserializer: D,
 ) -> Result<BTreeMap<NodeName, NodeCapabilities>, D::Error> {
     #[derive(Deserialize)]

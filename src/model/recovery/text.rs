@@ -3,7 +3,7 @@
 use std::fmt;
 
 use super::{GuestRestoreView, RecoveryInstruction, RecoveryPlan, RestoreTest, RestoreTestPlan};
-use crate::text::sanitize::one_line;
+use crate::text::sanitize::join_into_one_line;
 use crate::text::words::{capitalize_first, format_size};
 use crate::time::format_timestamp;
 
@@ -21,7 +21,7 @@ impl fmt::Display for RecoveryPlan {
                 "   {:<9} {:<14} {}",
                 if one.proves { "PROOF" } else { "no proof" },
                 one.witness,
-                one_line(&one.says)
+                join_into_one_line(&one.says)
             )?;
         }
         write_section(f, "First", &self.first)?;
@@ -57,17 +57,17 @@ impl fmt::Display for GuestRestoreView {
             self.state.name(),
             self.guest,
             self.name,
-            one_line(&self.way),
+            join_into_one_line(&self.way),
             self.describe_times()
         )?;
-        self.notes.iter().try_for_each(|note| writeln!(f, "   {}.", capitalize_first(&one_line(note))))?;
+        self.notes.iter().try_for_each(|note| writeln!(f, "   {}.", capitalize_first(&join_into_one_line(note))))?;
         self.todo.iter().try_for_each(|todo| write!(f, "{todo}"))
     }
 }
 
 impl fmt::Display for RecoveryInstruction {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        writeln!(f, "   {}", one_line(&self.text))?;
+        writeln!(f, "   {}", join_into_one_line(&self.text))?;
         self.commands.iter().try_for_each(|line| writeln!(f, "      {line}"))
     }
 }

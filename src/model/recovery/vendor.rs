@@ -50,7 +50,7 @@ impl VendorEntry {
     }
 
     /// The known details, as pairs of heading and text.
-    pub fn labelled_facts(&self) -> Vec<(&'static str, String)> {
+    pub fn details_as_heading_and_text(&self) -> Vec<(&'static str, String)> {
         let both = |text: &Option<String>, word: &str, at: Option<Time>| {
             let parts = text.iter().cloned().chain(at.map(|at| format!("{word} {}", format_timestamp(at))));
             parts.collect::<Vec<_>>().join(", ")
@@ -71,7 +71,8 @@ impl VendorEntry {
 
 impl fmt::Display for VendorEntry {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let facts: Vec<_> = self.labelled_facts().iter().map(|(what, text)| format!("{what}: {text}")).collect();
+        let facts: Vec<_> =
+            self.details_as_heading_and_text().iter().map(|(what, text)| format!("{what}: {text}")).collect();
         f.write_str(&facts.join("; "))
     }
 }

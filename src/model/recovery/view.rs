@@ -134,14 +134,14 @@ impl RecoveryView {
 
     /// Each distinct finding with the guests that have it. Findings that make a card red come first. Each group is
     /// sorted by severity.
-    pub fn grouped_findings(&self) -> Vec<(CardColour, &RecoveryFinding, Vec<GuestId>)> {
-        group_findings(self.cards.iter().map(|card| (card.guest, card.colour, card.findings.as_slice())))
+    pub fn findings_with_affected_guests(&self) -> Vec<(CardColour, &RecoveryFinding, Vec<GuestId>)> {
+        group_guests_by_finding(self.cards.iter().map(|card| (card.guest, card.colour, card.findings.as_slice())))
     }
 }
 
 /// Lists each distinct finding with the guests that have it. Each card is given as its guest, colour and findings.
 /// Findings that make a card red come first. Each group is sorted by severity.
-pub fn group_findings<'a>(
+pub fn group_guests_by_finding<'a>(
     cards: impl Iterator<Item = (GuestId, CardColour, &'a [RecoveryFinding])>,
 ) -> Vec<(CardColour, &'a RecoveryFinding, Vec<GuestId>)> {
     let mut all = BTreeMap::new();

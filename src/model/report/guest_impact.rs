@@ -39,7 +39,7 @@ enum Interruption {
 pub(super) fn collect_guest_impacts(entries: &[JournalEntry], end: Time) -> Vec<GuestImpact> {
     let mut all: BTreeMap<GuestId, (GuestImpact, Option<(Interruption, Time)>)> = BTreeMap::new();
     for JournalEntry { at, what, .. } in entries {
-        let Some((guest, name, next)) = guest_impact_change_of_event(what) else { continue };
+        let Some((guest, name, next)) = guest_name_and_impact_change(what) else { continue };
         let new = || {
             let zero = Period::secs(0);
             (GuestImpact { guest, name: String::new(), locked: zero, restarting: zero, off: zero }, None)
@@ -82,7 +82,7 @@ enum ImpactChange {
     Over,
 }
 
-fn guest_impact_change_of_event(event: &JournalEvent) -> Option<(GuestId, Option<&String>, ImpactChange)> {
+fn guest_name_and_impact_change(event: &JournalEvent) -> Option<(GuestId, Option<&String>, ImpactChange)> {
     let moving = |how: &MoveMethod| match how {
         MoveMethod::Offline => ImpactChange::Moved,
         how if how.is_restart() => ImpactChange::Begins(Interruption::Restarting),

@@ -10,9 +10,9 @@ use crate::observed::LocateTarget;
 pub(super) fn collect_held_items(entries: &[JournalEntry]) -> Vec<HeldItem> {
     let mut all: Vec<(Hold, HeldItem)> = Vec::new();
     for entry in entries {
-        if let Some(hold) = Hold::taken_by(&entry.what) {
+        if let Some(hold) = Hold::taken_in_event(&entry.what) {
             all.push((hold, HeldItem { what: hold.to_string(), since: entry.at, until: None }));
-        } else if let Some(released) = Hold::released_by(&entry.what)
+        } else if let Some(released) = Hold::released_in_event(&entry.what)
             && let Some((_, item)) = all.iter_mut().rev().find(|(hold, item)| *hold == released && item.until.is_none())
         {
             item.until = Some(entry.at);
@@ -32,7 +32,7 @@ enum Hold<'a> {
 }
 
 impl<'a> Hold<'a> {
-    fn taken_by(event: &'a JournalEvent) -> Option<Self> {
+    fn taken_in_event(event: &'a JournalEvent) -> Option<Self> {
         match event {
             JournalEvent::MaintenanceAsked { .. } => Some(Self::Maintenance),
             JournalEvent::NooutAsked { host } => Some(Self::Noout(host)),
@@ -43,7 +43,7 @@ impl<'a> Hold<'a> {
         }
     }
 
-    fn released_by(event: &'a JournalEvent) -> Option<Self> {
+    fn released_in_event(event: &'a JournalEvent) -> Option<Self> {
         match event {
             JournalEvent::MaintenanceGone { .. } => Some(Self::Maintenance),
             JournalEvent::NooutGone { host } => Some(Self::Noout(host)),

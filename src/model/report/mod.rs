@@ -138,8 +138,11 @@ impl CaseReport {
             _ => None,
         });
         let end = closed.as_ref().map_or(now, |(at, _)| *at);
-        let promises =
-            [collect_promises(entries, end, closed.is_some()), recovery::recovery_promises(entries, end)].concat();
+        let promises = [
+            collect_promised_durations(entries, end, closed.is_some()),
+            recovery::promised_recovery_durations(entries, end),
+        ]
+        .concat();
         Self {
             case,
             node,
@@ -188,7 +191,7 @@ fn period_between(from: Time, to: Time) -> Period {
 }
 
 /// Compares a promised duration with the actual one.
-fn evaluate_promise(activity: &str, promised: Period, actual: Period) -> PromisedDuration {
+fn compare_promised_with_actual_duration(activity: &str, promised: Period, actual: Period) -> PromisedDuration {
     let in_time = actual.0 <= promised.0 + promise_tolerance(promised);
     PromisedDuration { what: activity.to_owned(), promised, by: None, took: Some(actual), kept: Some(in_time) }
 }
@@ -199,7 +202,7 @@ fn promise_tolerance(promised: Period) -> Duration {
     (promised.0 / 20).clamp(Duration::from_secs(15), Duration::from_secs(60))
 }
 
-fn collect_promises(entries: &[JournalEntry], end: Time, is_case_closed: bool) -> Vec<PromisedDuration> {
+fn collect_promised_durations(entries: &[JournalEntry], end: Time, is_case_closed: bool) -> Vec<PromisedDuration> {
     let mut all = Vec::new();
     let mut soaking: Option<(Time, Period)> = None;
     for entry in entries {
@@ -207,7 +210,7 @@ fn collect_promises(entries: &[JournalEntry], end: Time, is_case_closed: bool) -
             JournalEvent::DrainTimed { took, .. } => {
                 if let (Some(until), Some(planned)) = (took.until, took.planned) {
                     let (promised, took) = (Period::secs(planned.secs), period_between(took.since, until));
-                    all.push(evaluate_promise("emptying the node", promised, took));
+                    all.push(compare_promised_with_actual_duration("emptying the node", promised, took));
                 }
             }
             JournalEvent::ProofBegins { soak } => soaking = Some((soaking.map_or(entry.at, |(first, _)| first), *soak)),
@@ -215,7 +218,7 @@ fn collect_promises(entries: &[JournalEntry], end: Time, is_case_closed: bool) -
                 if let Some((since, promised)) = soaking.take() {
                     // The actual soak time is longer than promised if the soak was interrupted and restarted.
                     let took = period_between(since, entry.at);
-                    all.push(evaluate_promise("watching the repair", promised, took));
+                    all.push(compare_promised_with_actual_duration("watching the repair", promised, took));
                 }
             }
             JournalEvent::ProofBroken { .. } => {

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::{LINES_MAX, TimelineEntry};
 use crate::job_note::JobNote;
 use crate::journal::{JournalEntry, JournalEvent};
-use crate::text::sanitize::one_line;
+use crate::text::sanitize::join_into_one_line;
 use crate::text::words;
 
 /// The failed parts (`fan FAN3 and fan FAN4`), or the reason that the operator gave.
@@ -13,10 +13,12 @@ pub(super) fn describe_case_reason(entries: &[JournalEntry]) -> String {
     let mut faults = BTreeSet::new();
     for entry in entries {
         match &entry.what {
-            JournalEvent::PersonOpened { reason, .. } if !reason.trim().is_empty() => return one_line(reason),
-            JournalEvent::RecoveryBegun { cause, .. } => return one_line(cause),
+            JournalEvent::PersonOpened { reason, .. } if !reason.trim().is_empty() => {
+                return join_into_one_line(reason);
+            }
+            JournalEvent::RecoveryBegun { cause, .. } => return join_into_one_line(cause),
             JournalEvent::AlarmOpened { fault, .. } | JournalEvent::FaultJoined { fault } => {
-                faults.insert(one_line(&format!("{} {}", fault.class, fault.component)).trim().to_owned());
+                faults.insert(join_into_one_line(&format!("{} {}", fault.class, fault.component)).trim().to_owned());
             }
             _ => {}
         }

@@ -21,7 +21,7 @@ pub(super) fn vendor_updates(entries: &[JournalEntry]) -> Vec<TimelineEntry> {
         .collect()
 }
 
-pub(super) fn recovery_promises(entries: &[JournalEntry], end: Time) -> Vec<PromisedDuration> {
+pub(super) fn promised_recovery_durations(entries: &[JournalEntry], end: Time) -> Vec<PromisedDuration> {
     let of_guests = guest_outcomes(entries).into_iter().filter_map(|guest| {
         let (what, promised) = (format!("bringing guest {} back", guest.guest), guest.promised?);
         Some(PromisedDuration {
@@ -32,12 +32,12 @@ pub(super) fn recovery_promises(entries: &[JournalEntry], end: Time) -> Vec<Prom
             kept: Some(guest.down.is_some_and(|down| down <= promised)),
         })
     });
-    of_guests.chain(vendor_promise(entries, end)).collect()
+    of_guests.chain(promised_vendor_delivery(entries, end)).collect()
 }
 
 /// Compares the vendor's delivery with the first time that it promised. Promising a later time does not extend the
 /// deadline.
-fn vendor_promise(notes: &[JournalEntry], end: Time) -> Option<PromisedDuration> {
+fn promised_vendor_delivery(notes: &[JournalEntry], end: Time) -> Option<PromisedDuration> {
     let entries = notes.iter().filter_map(|note| match &note.what {
         JournalEvent::VendorNoted { entry, .. } => Some((note.at, entry)),
         _ => None,

@@ -6,12 +6,12 @@ use crate::plan::MoveMethod;
 use crate::rules::ProofCheck;
 use crate::time::time_after;
 
-fn at_second(secs: u64) -> Time {
+fn test_time_at_second(secs: u64) -> Time {
     time_after("2026-03-01T10:00:00Z".parse().expect("a time"), Duration::from_secs(secs))
 }
 
 fn journal_entry(secs: u64, event: JournalEvent) -> JournalEntry {
-    JournalEntry { at: at_second(secs), case: Some(CaseId(1)), what: event }
+    JournalEntry { at: test_time_at_second(secs), case: Some(CaseId(1)), what: event }
 }
 
 fn test_person() -> Person {
@@ -62,7 +62,7 @@ fn simple_case_journal() -> Vec<JournalEntry> {
 
 #[test]
 fn waits_are_summed_and_a_remark_does_not_end_one() {
-    let report = CaseReport::from_journal(CaseId(1), "pve2".into(), &simple_case_journal(), at_second(9_999));
+    let report = CaseReport::from_journal(CaseId(1), "pve2".into(), &simple_case_journal(), test_time_at_second(9_999));
     let waits: Vec<(u64, u32)> = report.waits.iter().map(|w| (w.took.0.as_secs(), w.times)).collect();
     assert_eq!(waits, [(90, 2), (60, 1)], "{:?}", report.waits);
     assert!(report.waits[0].would_have.as_ref().is_some_and(|text| text.contains("majority")));
@@ -70,13 +70,17 @@ fn waits_are_summed_and_a_remark_does_not_end_one() {
 
 #[test]
 fn promises_are_compared_with_actual_durations() {
-    let report = CaseReport::from_journal(CaseId(1), "pve2".into(), &simple_case_journal(), at_second(9_999));
+    let report = CaseReport::from_journal(CaseId(1), "pve2".into(), &simple_case_journal(), test_time_at_second(9_999));
     let soak = report.promises.first().expect("the soak was promised");
     assert_eq!((soak.promised, soak.took, soak.kept), (Period::secs(60), Some(Period::secs(120)), Some(false)));
     assert_eq!((report.guests.moved, report.guests.restarted, report.guests.home), (1, 1, 1));
     assert_eq!(
         report.held,
-        [HeldItem { what: "noout on pve2".into(), since: at_second(110), until: Some(at_second(440)) }]
+        [HeldItem {
+            what: "noout on pve2".into(),
+            since: test_time_at_second(110),
+            until: Some(test_time_at_second(440))
+        }]
     );
     let phases: Vec<(PhaseName, u64)> = report.phases.iter().map(|s| (s.phase, s.took.0.as_secs())).collect();
     let expected = [
@@ -119,7 +123,8 @@ fn troubled_case_journal() -> Vec<JournalEntry> {
 
 #[test]
 fn each_work_period_is_reported_and_a_failed_repair_begins_a_new_one() {
-    let report = CaseReport::from_journal(CaseId(1), "pve2".into(), &troubled_case_journal(), at_second(9_999));
+    let report =
+        CaseReport::from_journal(CaseId(1), "pve2".into(), &troubled_case_journal(), test_time_at_second(9_999));
     let phases: Vec<(PhaseName, u64)> = report.phases.iter().map(|s| (s.phase, s.took.0.as_secs())).collect();
     let expected = [
         (PhaseName::Confirming, 5),
@@ -138,14 +143,15 @@ fn each_work_period_is_reported_and_a_failed_repair_begins_a_new_one() {
 
 #[test]
 fn guests_that_stayed_away_and_moves_that_failed_are_counted_one_by_one() {
-    let guests = CaseReport::from_journal(CaseId(1), "pve2".into(), &troubled_case_journal(), at_second(9_999)).guests;
+    let guests =
+        CaseReport::from_journal(CaseId(1), "pve2".into(), &troubled_case_journal(), test_time_at_second(9_999)).guests;
     assert_eq!((guests.moves_failed, guests.stay, guests.home), (2, 2, 0));
 }
 
 #[test]
 fn unpaid_debts_stand_out_in_the_report() {
     let entries = &simple_case_journal()[..9];
-    let text = CaseReport::from_journal(CaseId(1), "pve2".into(), entries, at_second(1_000)).to_string();
+    let text = CaseReport::from_journal(CaseId(1), "pve2".into(), entries, test_time_at_second(1_000)).to_string();
     assert!(text.contains("noout on pve2: since 2026-03-01T10:01:50Z, HELD STILL"), "{text}");
     assert!(text.contains("It is open still."), "{text}");
 }
@@ -156,21 +162,21 @@ fn a_promised_time_is_compared_with_the_end() {
     let mut entries = simple_case_journal();
     let late = JournalEvent::LastSafeAbort {
         within: Period::secs(600),
-        ends: at_second(400),
+        ends: test_time_at_second(400),
         way_back: Period::secs(30),
         choose: false,
     };
     entries.insert(9, journal_entry(310, late));
-    let report = CaseReport::from_journal(CaseId(1), "pve2".into(), &entries, at_second(9_999));
+    let report = CaseReport::from_journal(CaseId(1), "pve2".into(), &entries, test_time_at_second(9_999));
     let time_box = report.promises.last().expect("the time box was promised");
-    assert_eq!((time_box.by, time_box.kept), (Some(at_second(400)), Some(false)), "{time_box}");
+    assert_eq!((time_box.by, time_box.kept), (Some(test_time_at_second(400)), Some(false)), "{time_box}");
     let text = report.to_string();
     assert!(text.contains("(people were told 2026-03-01T10:06:40Z), took 5m50s: NOT kept"), "{text}");
 }
 
 #[test]
 fn a_months_cases_are_summed() {
-    let now = at_second(9_999);
+    let now = test_time_at_second(9_999);
     let closed =
         CaseSummary::from_report(&CaseReport::from_journal(CaseId(1), "pve2".into(), &simple_case_journal(), now), now);
     let open = CaseSummary::from_report(
@@ -179,7 +185,7 @@ fn a_months_cases_are_summed() {
     );
     assert_eq!((closed.held_for, open.held_for), (Period::secs(330), Period::secs(9_889)));
     assert_eq!((closed.promised, closed.kept, open.promised), (1, 0, 0));
-    let all = CaseReportList { since: at_second(0), until: now, cases: vec![open, closed], cut: false };
+    let all = CaseReportList { since: test_time_at_second(0), until: now, cases: vec![open, closed], cut: false };
     let text = all.to_string();
     for line in [
         "- cases: 2, of these open still: 1",
@@ -196,10 +202,13 @@ fn a_months_cases_are_summed() {
 #[test]
 fn an_end_that_the_next_turn_sees_keeps_its_promise() {
     for (took, kept) in [(62, true), (75, true), (76, false)] {
-        let promise = evaluate_promise("the soak", Period::secs(60), Period::secs(took));
+        let promise = compare_promised_with_actual_duration("the soak", Period::secs(60), Period::secs(took));
         assert_eq!(promise.kept, Some(kept), "{promise}");
     }
-    assert_eq!(evaluate_promise("the box", Period::hours(4), Period::secs(4 * 3600 + 61)).kept, Some(false));
+    assert_eq!(
+        compare_promised_with_actual_duration("the box", Period::hours(4), Period::secs(4 * 3600 + 61)).kept,
+        Some(false)
+    );
 }
 
 #[test]
@@ -225,7 +234,7 @@ fn interruptions_are_summed_per_guest() {
         journal_entry(300, leaves(4, MoveMethod::Offline)),
         journal_entry(310, arrived(4)),
     ];
-    let report = CaseReport::from_journal(CaseId(1), "pve2".into(), &entries, at_second(400));
+    let report = CaseReport::from_journal(CaseId(1), "pve2".into(), &entries, test_time_at_second(400));
     let touched: Vec<String> = report.touched.iter().map(ToString::to_string).collect();
     assert_eq!(touched, ["3 (c): off 3m20s", "2 (c): restarting 30s", "1 (c): locked while it moved 1m5s"]);
 }

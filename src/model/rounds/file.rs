@@ -40,12 +40,12 @@ pub struct RoundFile {
     #[serde(default = "default_soak")]
     pub soak: Period,
     /// A person is called when a node is not back from its reboot after this time.
-    #[serde(default = "default_back_within")]
+    #[serde(default = "default_reboot_timeout")]
     pub back_within: Period,
-    #[serde(default = "default_stop_on")]
+    #[serde(default = "default_stop_conditions")]
     pub stop_on: BTreeSet<StopOn>,
     /// Nodes at a time. Only 1 is possible.
-    #[serde(default = "default_at_once")]
+    #[serde(default = "default_parallel_node_count")]
     pub at_once: usize,
 }
 
@@ -121,9 +121,9 @@ impl RoundFile {
             reboot: None,
             when: None,
             soak: default_soak(),
-            back_within: default_back_within(),
-            stop_on: default_stop_on(),
-            at_once: default_at_once(),
+            back_within: default_reboot_timeout(),
+            stop_on: default_stop_conditions(),
+            at_once: default_parallel_node_count(),
         }
     }
 
@@ -185,7 +185,7 @@ impl RoundFile {
 ///
 /// # Errors
 /// Fails if `text` can be neither.
-pub fn check_round_name(text: &str) -> Result<(), String> {
+pub fn validate_round_name(text: &str) -> Result<(), String> {
     if is_valid_name(text, 2 * NAME_MAX) {
         Ok(())
     } else {
@@ -217,14 +217,14 @@ fn default_soak() -> Period {
 }
 
 /// How long a node may take to reboot by default. Users of other tools found limits of 5 and 10 minutes too short.
-fn default_back_within() -> Period {
+fn default_reboot_timeout() -> Period {
     Period::mins(30)
 }
 
-fn default_stop_on() -> BTreeSet<StopOn> {
+fn default_stop_conditions() -> BTreeSet<StopOn> {
     [StopOn::Failure, StopOn::Alarm, StopOn::OtherPackages, StopOn::StoppedGuest].into()
 }
 
-fn default_at_once() -> usize {
+fn default_parallel_node_count() -> usize {
     1
 }

@@ -49,7 +49,9 @@ impl Round {
         for (done, node) in (self.completion_times().len() + 1..).zip(left) {
             let own = own.filter(|case| case.node == node.node);
             let ends = match node.left_at {
-                Some(left) => time_after(left, self.expected_node_duration(node)).max(earliest_finish(node, own, now)),
+                Some(left) => {
+                    time_after(left, self.expected_node_duration(node)).max(earliest_node_finish_time(node, own, now))
+                }
                 None => {
                     let earliest = soak_ends.map_or(at, |ends| ends.max(at));
                     time_after(
@@ -84,7 +86,7 @@ impl Round {
         let (needs, calendar) = (self.expected_node_duration(node), calendar.filter(|_| !has_own_time));
         let mut begins = match (date, node_case.and_then(|case| case.wait.as_ref())) {
             (Some(date), _) if date.begins > earliest => date.begins,
-            (_, Some(wait)) => expected_clear_time(wait, earliest)?,
+            (_, Some(wait)) => expected_end_of_wait(wait, earliest)?,
             _ => earliest,
         };
         let mut dates = Vec::new();
@@ -111,7 +113,7 @@ impl Round {
 }
 
 /// When the reasons that block a verdict will have ended; `None` if that is unknown.
-fn expected_clear_time(wait: &Wait, earliest: Time) -> Option<Time> {
+fn expected_end_of_wait(wait: &Wait, earliest: Time) -> Option<Time> {
     match wait {
         Wait::Verdict { reasons } if !wait.needs_detailed_read() => {
             reasons.iter().try_fold(earliest, |at, reason| match reason {
@@ -124,7 +126,7 @@ fn expected_clear_time(wait: &Wait, earliest: Time) -> Option<Time> {
 }
 
 /// The earliest time at which an overdue node can be finished, given its remaining soak and the return of its guests.
-fn earliest_finish(node: &RoundNode, case: Option<&Case>, now: Time) -> Time {
+fn earliest_node_finish_time(node: &RoundNode, case: Option<&Case>, now: Time) -> Time {
     let soak = case.and_then(|case| case.work.as_ref()).map(|work| work.soak.0).unwrap_or_default();
     let soaked = match case.map(|case| &case.phase) {
         Some(Phase::Proving { good_since: Some(since), .. }) => time_after(*since, soak).max(now),

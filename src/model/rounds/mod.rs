@@ -15,7 +15,7 @@ mod work;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-pub use file::{AllNodes, FirstNodes, NodeSelection, RebootMode, RoundFile, RoundWork, StopOn, check_round_name};
+pub use file::{AllNodes, FirstNodes, NodeSelection, RebootMode, RoundFile, RoundWork, StopOn, validate_round_name};
 pub use plan::{DowntimeKind, PlannedDowntime, RoundNodePlan, RoundPlan};
 pub use plan_state::{ApprovedRoundPlan, PlanOffer, RoundPlanState};
 pub use report::RoundReport;
@@ -162,7 +162,7 @@ impl Round {
     /// Ends the round. That lifts its halt and drops a changed plan that awaits approval.
     pub fn end_with(&mut self, end: RoundEnd) {
         self.status = RoundStatus::Ended { end, stop_request: self.status.stop_request().cloned() };
-        self.plan.abandon_change();
+        self.plan.abandon_changed_plan_at_round_end();
     }
 
     /// The nodes that are neither done nor skipped, including the one being worked on.
@@ -204,7 +204,7 @@ impl Record for Round {
         format!("{}-{}", self.name(), self.started_at.strftime("%Y%m%d-%H%M%S"))
     }
 
-    fn is_pending(&self) -> bool {
+    fn is_unfinished_work(&self) -> bool {
         !self.status.has_ended()
     }
 }

@@ -66,7 +66,7 @@ impl RoundPlanState {
 
     /// Offers a plan for approval. If the previous offer has the first of two approvals, that approval is kept only if
     /// the plan is the same.
-    pub fn make_offer(&mut self, plan: RoundPlan) {
+    pub fn offer_plan_for_approval(&mut self, plan: RoundPlan) {
         if self.pending_offer().is_some_and(|offer| offer.plan == plan) {
             return;
         }
@@ -92,7 +92,7 @@ impl RoundPlanState {
     }
 
     /// Puts a changed plan in force under the earlier approval.
-    pub fn adopt_change(&mut self) {
+    pub fn adopt_changed_plan(&mut self) {
         if let Self::ChangeOffered { approved, .. } = self {
             let approval = approved.approval.clone();
             self.approve_offer(approval);
@@ -100,14 +100,14 @@ impl RoundPlanState {
     }
 
     /// Drops a changed plan that is no longer needed, together with its first approval.
-    pub fn withdraw_change(&mut self) {
+    pub fn withdraw_changed_plan(&mut self) {
         if let Self::ChangeOffered { approved, .. } = self {
             *self = Self::Approved(approved.clone());
         }
     }
 
     /// Drops a changed plan because the round ends.
-    pub(super) fn abandon_change(&mut self) {
+    pub(super) fn abandon_changed_plan_at_round_end(&mut self) {
         if let Self::ChangeOffered { approved, offer } = self {
             let approved = approved.clone();
             *self = match offer.first_approver.take() {

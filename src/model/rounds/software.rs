@@ -102,7 +102,7 @@ impl NodeSoftware {
     }
 
     /// Why the node will need a reboot once `installs` are installed, if it will.
-    pub fn reboot_reason_after(&self, installs: &PackageVersions) -> Option<String> {
+    pub fn reboot_reason_after_installing(&self, installs: &PackageVersions) -> Option<String> {
         let kernel = installs.keys().filter_map(|name| kernel_release(name)).next_back();
         let kernel = kernel.filter(|_| self.pinned_kernel.is_none()).map(|kernel| format!("kernel {kernel}"));
         let microcode = installs.keys().any(|name| name.ends_with("-microcode"));

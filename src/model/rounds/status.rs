@@ -101,7 +101,7 @@ impl RoundStatus {
     }
 
     /// Makes the current halt also keep a job from starting on a node that is already drained.
-    pub fn hold_jobs(&mut self) {
+    pub fn extend_halt_to_helper_jobs(&mut self) {
         if let Self::Halted(halt) | Self::Stopping { halt: Some(halt), .. } = self {
             halt.holds_jobs = true;
         }

@@ -10,7 +10,7 @@ use crate::case::{Case, Phase};
 use crate::ids::{CaseId, NodeName, PlanHash};
 use crate::record::Record as _;
 use crate::report::TimelineEntry;
-use crate::text::sanitize::one_line;
+use crate::text::sanitize::join_into_one_line;
 use crate::text::words::{capitalize_first, format_count, format_list};
 use crate::time::{Time, format_timestamp};
 use crate::wait::Wait;
@@ -184,14 +184,14 @@ impl fmt::Display for RoundView {
         writeln!(f, "{}", self.line)?;
         let width = self.nodes.iter().map(|line| line.node.0.len()).max().unwrap_or(0);
         for NodeProgress { node, state, text, lines, .. } in &self.nodes {
-            writeln!(f, "  {node:width$}  {state:9}  {}", one_line(text))?;
-            lines.iter().try_for_each(|line| writeln!(f, "    | {}", one_line(line)))?;
+            writeln!(f, "  {node:width$}  {state:9}  {}", join_into_one_line(text))?;
+            lines.iter().try_for_each(|line| writeln!(f, "    | {}", join_into_one_line(line)))?;
         }
         if let Some(plan) = self.plan.as_ref().filter(|_| self.to_approve.is_some() || self.is_refused()) {
             write_plan(f, plan)?;
         }
-        self.waits_for.iter().try_for_each(|wait| writeln!(f, "Waiting: {}.", one_line(wait)))?;
-        self.remedy.iter().try_for_each(|remedy| writeln!(f, "To do: {}", one_line(remedy)))
+        self.waits_for.iter().try_for_each(|wait| writeln!(f, "Waiting: {}.", join_into_one_line(wait)))?;
+        self.remedy.iter().try_for_each(|remedy| writeln!(f, "To do: {}", join_into_one_line(remedy)))
     }
 }
 
@@ -200,15 +200,15 @@ fn write_plan(f: &mut fmt::Formatter<'_>, plan: &RoundPlan) -> fmt::Result {
         writeln!(f, "{}:", format_count(plan.packages.len(), "package"))?;
     }
     for (name, version) in &plan.packages {
-        writeln!(f, "  {}", one_line(&format!("{name} {version}")))?;
+        writeln!(f, "  {}", join_into_one_line(&format!("{name} {version}")))?;
     }
     if !plan.removals.is_empty() {
-        writeln!(f, "Removed: {}.", one_line(&format_list(&plan.removals)))?;
+        writeln!(f, "Removed: {}.", join_into_one_line(&format_list(&plan.removals)))?;
     }
-    plan.script.iter().try_for_each(|hash| writeln!(f, "The script has the SHA-256 {}.", one_line(hash)))?;
+    plan.script.iter().try_for_each(|hash| writeln!(f, "The script has the SHA-256 {}.", join_into_one_line(hash)))?;
     writeln!(f, "{}.", capitalize_first(&plan.downtime.describe_downtime()))?;
-    plan.warnings.iter().try_for_each(|text| writeln!(f, "Warning: {}.", one_line(text)))?;
-    plan.refusals.iter().try_for_each(|text| writeln!(f, "Refused: {}.", one_line(text)))
+    plan.warnings.iter().try_for_each(|text| writeln!(f, "Warning: {}.", join_into_one_line(text)))?;
+    plan.refusals.iter().try_for_each(|text| writeln!(f, "Refused: {}.", join_into_one_line(text)))
 }
 
 #[cfg(test)]

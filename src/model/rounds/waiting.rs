@@ -24,7 +24,7 @@ impl RoundBlocker {
             return Self { what, remedy, needs_a_person: true };
         }
         let Some(wait) = &round.wait else {
-            return current_case.and_then(|case| Self::for_lost_nodes(case, cases)).unwrap_or_default();
+            return current_case.and_then(|case| Self::for_nodes_no_case_brings_back(case, cases)).unwrap_or_default();
         };
         if let Wait::OtherCaseFirst { case, .. } = wait
             && let Some(first) = cases.iter().find(|first| first.id == *case)
@@ -51,22 +51,22 @@ impl RoundBlocker {
             Wait::Technician | Wait::DisksWithTechnician { .. } => {
                 Some(Self { what, remedy: Some(wait.remedy_for_case(id)), needs_a_person: false })
             }
-            _ => Self::for_nodes_that_are_out(case, cases),
+            _ => Self::for_awaited_out_of_service_nodes(case, cases),
         }
     }
 
     /// If `case` waits for other nodes to return to service, reports what keeps those nodes from returning.
-    fn for_nodes_that_are_out(case: &Case, cases: &[Case]) -> Option<Self> {
+    fn for_awaited_out_of_service_nodes(case: &Case, cases: &[Case]) -> Option<Self> {
         let out = awaited_nodes(case);
         let mut holders = cases.iter().filter(|other| out.contains(&&other.node) && awaited_nodes(other).is_empty());
-        Self::for_lost_nodes(case, cases).or_else(|| {
+        Self::for_nodes_no_case_brings_back(case, cases).or_else(|| {
             let (holder, behind) = holders.find_map(|holder| Some((holder, Self::for_case(holder, cases)?)))?;
             Some(Self { what: behind.what.map(|what| format!("{} is out: {what}", holder.node)), ..behind })
         })
     }
 
     /// Reports a blocker if `case` waits for nodes that are out of service and that no case will bring back.
-    fn for_lost_nodes(case: &Case, cases: &[Case]) -> Option<Self> {
+    fn for_nodes_no_case_brings_back(case: &Case, cases: &[Case]) -> Option<Self> {
         let is_held = |node: &NodeName| cases.iter().any(|other| &other.node == node && other.is_holding_node());
         let lost: Vec<&NodeName> = awaited_nodes(case).into_iter().filter(|node| !is_held(node)).collect();
         (!lost.is_empty()).then(|| Self {

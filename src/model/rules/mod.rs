@@ -400,7 +400,7 @@ impl PackingRules {
     }
 
     /// The configured network bandwidth of a node in bytes per second.
-    pub fn configured_bandwidth(&self, node: &NodeName) -> Option<u64> {
+    pub fn configured_network_bytes_per_sec(&self, node: &NodeName) -> Option<u64> {
         self.nics.get(node).copied().or(self.nic)
     }
 }

@@ -325,7 +325,7 @@ impl fmt::Display for ProofCheck {
 pub struct SensorQuery {
     /// Prometheus expressions, one or a list; each sample 1 (good) or 0 (bad), and none where this witness does not see the
     /// part. `{{ node }}` and `{{ component }}` are filled in. Not given: the usual ones of the policy's class.
-    #[serde(deserialize_with = "one_or_many")]
+    #[serde(deserialize_with = "deserialize_one_or_many_queries")]
     #[schemars(with = "Option<OneOrManyQueries>")]
     pub promql: Vec<String>,
     /// Ask the machine's own controller, too, where one is configured for the node.
@@ -350,7 +350,7 @@ enum OneOrManyQueries {
 }
 
 /// Reads a list of Prometheus expressions. Also accepts a single expression, as found in bug reports of older versions.
-fn one_or_many<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<Vec<String>, D::Error> {
+fn deserialize_one_or_many_queries<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<Vec<String>, D::Error> {
     Ok(match OneOrManyQueries::deserialize(deserializer)? {
         OneOrManyQueries::One(one) => vec![one],
         OneOrManyQueries::Several(many) => many,

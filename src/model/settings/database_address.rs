@@ -118,7 +118,7 @@ impl DatabaseAddress {
     }
 
     /// The certificate and key files that the URL names, each with its parameter.
-    pub fn tls_files(&self) -> impl Iterator<Item = (&'static str, &PathBuf)> {
+    pub fn tls_files_by_url_parameter(&self) -> impl Iterator<Item = (&'static str, &PathBuf)> {
         let root = match &self.root {
             Some(RootCert::File(path)) => Some(("sslrootcert", path)),
             _ => None,

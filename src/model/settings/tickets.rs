@@ -66,7 +66,7 @@ impl TicketStatusNames {
 }
 
 /// The ID by which a case's ticket can be found even if stored data is lost: `pitlane:CLUSTER:case-7`.
-pub fn correlation_id(cluster: &str, case: CaseId) -> String {
+pub fn ticket_correlation_id(cluster: &str, case: CaseId) -> String {
     format!("pitlane:{cluster}:case-{case}")
 }
 
@@ -98,7 +98,7 @@ mod tests {
 
     #[test]
     fn a_correlation_id_is_plain() {
-        assert_eq!(correlation_id("lab", CaseId(7)), "pitlane:lab:case-7");
+        assert_eq!(ticket_correlation_id("lab", CaseId(7)), "pitlane:lab:case-7");
         assert!(is_valid_in_correlation_id("dc1.lab_2-a"));
         for bad in ["", "a b", "a'b", "a:b", "zürich"] {
             assert!(!is_valid_in_correlation_id(bad), "{bad}");

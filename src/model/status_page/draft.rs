@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::post::length_error;
 use super::{Impact, NAME_MAX, OperatorShift, Progress, Sentence, StatusPageData, StatusPost, TEXT_MAX};
 use crate::ids::Person;
-use crate::text::sanitize::one_line;
+use crate::text::sanitize::join_into_one_line;
 use crate::text::words::format_list;
 use crate::time::{Period, Time, time_after};
 
@@ -43,7 +43,12 @@ impl PostDraft {
     ///
     /// # Errors
     /// Returns all mistakes, each with the field's name and a remedy.
-    pub fn to_post(&self, status_page: &StatusPageData, id: String, now: Time) -> Result<StatusPost, Vec<String>> {
+    pub fn validate_into_post(
+        &self,
+        status_page: &StatusPageData,
+        id: String,
+        now: Time,
+    ) -> Result<StatusPost, Vec<String>> {
         let mut mistakes = Vec::new();
         let before = self.find_previous_post(status_page).map_err(|why| mistakes.push(why)).unwrap_or_default();
         let corrected = before.filter(|_| self.corrects.is_some());
@@ -62,16 +67,16 @@ impl PostDraft {
         };
         let services = match before {
             Some(post) if self.services.is_empty() => post.services.clone(),
-            _ => self.resolve_services(&status_page.settings.services, &mut mistakes),
+            _ => self.match_known_services(&status_page.settings.services, &mut mistakes),
         };
         let after_the_last = before.map_or(now, |post| time_after(post.order, Duration::from_millis(1)).max(now));
-        let lead = corrected.map_or_else(|| status_page.shift_lead(now), |post| post.lead.as_deref());
+        let lead = corrected.map_or_else(|| status_page.shift_lead_name(now), |post| post.lead.as_deref());
         let mut post = StatusPost {
             incident: before.map_or(&id, |post| &post.incident).clone(),
             id,
             at: corrected.map_or(now, |post| post.at),
             order: corrected.map_or(after_the_last, |post| post.order),
-            title: non_empty_line(self.title.as_deref()).or_else(|| before?.title.clone()),
+            title: as_single_line_unless_empty(self.title.as_deref()).or_else(|| before?.title.clone()),
             progress: self
                 .say
                 .and_then(Sentence::implied_progress)
@@ -83,7 +88,7 @@ impl PostDraft {
             text: clean_paragraphs(&self.text),
             ends,
             next,
-            lead: non_empty_line(self.lead.as_deref()).or_else(|| non_empty_line(lead)),
+            lead: as_single_line_unless_empty(self.lead.as_deref()).or_else(|| as_single_line_unless_empty(lead)),
             corrects: corrected.map(|post| post.id.clone()),
             by: None,
         };
@@ -124,7 +129,7 @@ impl PostDraft {
     }
 
     /// The draft's services in the page's spelling and order. Unknown names are added to `mistakes`.
-    fn resolve_services(&self, known_services: &[String], mistakes: &mut Vec<String>) -> Vec<String> {
+    fn match_known_services(&self, known_services: &[String], mistakes: &mut Vec<String>) -> Vec<String> {
         let among = |all: &[String], name: &str| all.iter().any(|one| one.to_lowercase() == name.to_lowercase());
         let unknown = self.services.iter().filter(|name| !among(known_services, name));
         mistakes.extend(
@@ -147,7 +152,7 @@ impl ShiftDraft {
     /// # Errors
     /// Returns all mistakes in the draft.
     pub fn to_shift(&self, id: String, author: Person, at: Time) -> Result<OperatorShift, Vec<String>> {
-        let (lead, note) = (one_line(&self.lead), clean_paragraphs(&self.note));
+        let (lead, note) = (join_into_one_line(&self.lead), clean_paragraphs(&self.note));
         let empty = lead.is_empty().then(|| "lead: it is empty; write the name that customers see".to_owned());
         let mistakes = [empty, length_error("lead", &lead, NAME_MAX), length_error("note", &note, TEXT_MAX)];
         let mistakes: Vec<String> = mistakes.into_iter().flatten().collect();
@@ -170,10 +175,10 @@ fn parse_future_time(text: &str, now: Time, zone: &TimeZone) -> Result<Time, Str
     })
 }
 
-fn non_empty_line(text: Option<&str>) -> Option<String> {
-    text.map(one_line).filter(|line| !line.is_empty())
+fn as_single_line_unless_empty(text: Option<&str>) -> Option<String> {
+    text.map(join_into_one_line).filter(|line| !line.is_empty())
 }
 
 fn clean_paragraphs(text: &str) -> String {
-    text.lines().filter_map(|text| non_empty_line(Some(text))).collect::<Vec<_>>().join("\n")
+    text.lines().filter_map(|text| as_single_line_unless_empty(Some(text))).collect::<Vec<_>>().join("\n")
 }

@@ -106,7 +106,7 @@ impl Record for PublicMaintenance {
         Some(self.case)
     }
 
-    fn is_pending(&self) -> bool {
+    fn is_unfinished_work(&self) -> bool {
         !self.latest.stage.is_over()
     }
 }

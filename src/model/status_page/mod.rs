@@ -84,8 +84,11 @@ impl StatusPageSettings {
         let of_the_page = |code: &String| texts.language_or_default(code).status_page_subset();
         let others = other_languages.iter().filter(|code| **code != provider.language);
         let (language, other_languages) = (of_the_page(&provider.language), others.map(of_the_page).collect());
-        let services =
-            if services.is_empty() { vec![language.raw_text("status.servers").to_owned()] } else { services.to_vec() };
+        let services = if services.is_empty() {
+            vec![language.template_for_key("status.servers").to_owned()]
+        } else {
+            services.to_vec()
+        };
         Self { provider, language, other_languages, services, copy_url: None }
     }
 
@@ -160,7 +163,7 @@ impl StatusPageData {
     }
 
     /// The state of one service, or of all services if `service` is `None`.
-    pub fn service_level(&self, service: Option<&String>) -> Level {
+    pub fn service_status_level(&self, service: Option<&String>) -> Level {
         let incidents = self.open_incidents().filter(|one| service.is_none_or(|name| one.latest.affects_service(name)));
         let first = service.is_none() || service == self.settings.services.first();
         let works = self.running_maintenances().filter(|work| first && work.latest.harm > GuestHarm::Nothing);
@@ -172,7 +175,7 @@ impl StatusPageData {
     }
 
     /// The name of the operator in charge of the current shift.
-    pub fn shift_lead(&self, now: Time) -> Option<&str> {
+    pub fn shift_lead_name(&self, now: Time) -> Option<&str> {
         let of_posts = self.posts.iter().filter_map(|post| Some((post.order, post.lead.as_deref()?)));
         let of_shift = self.shift.iter().map(|(at, lead)| (*at, lead.as_str()));
         let (at, lead) = of_posts.chain(of_shift).max_by_key(|(at, _)| *at)?;

@@ -63,8 +63,10 @@ pub fn decide_reminders(
     rules: &NotifyRules,
     now: Time,
 ) -> TurnDecision {
-    let mut causes = causes_for_promised_updates(status_page, now);
-    causes.extend(copy_status.and_then(|copy_status| cause_for_static_copy_failure(copy_status, status_page, now)));
+    let mut causes = reminder_causes_for_promised_updates(status_page, now);
+    causes.extend(
+        copy_status.and_then(|copy_status| reminder_cause_for_static_copy_failure(copy_status, status_page, now)),
+    );
     let notice = |id, urgency, title: &str, todo: &str| Notice {
         id,
         at: now,
@@ -101,9 +103,9 @@ pub fn decide_reminders(
     out
 }
 
-fn causes_for_promised_updates(status_page: &StatusPageData, now: Time) -> Vec<ReminderCause> {
+fn reminder_causes_for_promised_updates(status_page: &StatusPageData, now: Time) -> Vec<ReminderCause> {
     let wording = status_page.settings.default_wording();
-    let lead = status_page.shift_lead(now).map(|lead| format!(" The shift lead is {lead}.")).unwrap_or_default();
+    let lead = status_page.shift_lead_name(now).map(|lead| format!(" The shift lead is {lead}.")).unwrap_or_default();
     let mut causes = Vec::new();
     for incident in status_page.open_incidents() {
         let (post, Some(promise)) = (incident.latest, incident.promised_update(now)) else { continue };
@@ -128,7 +130,7 @@ fn causes_for_promised_updates(status_page: &StatusPageData, now: Time) -> Vec<R
 
 /// The reason for a reminder if the status page's static copy cannot be updated. It pages the operator only while an
 /// incident is open.
-fn cause_for_static_copy_failure(
+fn reminder_cause_for_static_copy_failure(
     copy_status: &StaticCopyStatus,
     status_page: &StatusPageData,
     now: Time,

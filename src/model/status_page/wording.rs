@@ -20,58 +20,59 @@ impl<'a> StatusWording<'a> {
         self.settings.provider.zone.time_zone()
     }
 
-    fn status_text(&self, group: &str, name: &str) -> String {
+    fn translate_status_key(&self, group: &str, name: &str) -> String {
         self.language.render_text(&format!("status.{group}.{name}"), &[])
     }
 
     pub fn headline(&self, level: Level) -> String {
-        self.status_text("all", level.name())
+        self.translate_status_key("all", level.name())
     }
 
     pub fn level_label(&self, level: Level) -> String {
-        self.status_text("service", level.name())
+        self.translate_status_key("service", level.name())
     }
 
     pub fn progress_label(&self, progress: Progress) -> String {
-        self.status_text("incident", progress.name())
+        self.translate_status_key("incident", progress.name())
     }
 
     /// The service's name in this language, or its configured name if there is no translation.
     pub fn service_name(&self, name: &'a str) -> &'a str {
         match self.language.texts.get(&format!("{SERVICE_NAME_PREFIX}{name}")) {
             Some(translated) => translated,
-            None if name == self.settings.language.raw_text("status.servers") => {
-                self.language.raw_text("status.servers")
+            None if name == self.settings.language.template_for_key("status.servers") => {
+                self.language.template_for_key("status.servers")
             }
             None => name,
         }
     }
 
-    pub fn service_list(&self, post: &StatusPost) -> String {
+    pub fn format_affected_services(&self, post: &StatusPost) -> String {
         let names = if post.services.is_empty() { &self.settings.services } else { &post.services };
         names.iter().map(|name| self.service_name(name)).collect::<Vec<_>>().join(", ")
     }
 
     pub fn post_title(&self, post: &StatusPost) -> String {
         post.title.clone().unwrap_or_else(|| {
-            self.language.render_text("status.incident.title", &[("services", &self.service_list(post))])
+            self.language.render_text("status.incident.title", &[("services", &self.format_affected_services(post))])
         })
     }
 
-    pub fn prepared_sentence(&self, sentence: Sentence, services: &str) -> String {
+    pub fn render_prepared_sentence(&self, sentence: Sentence, services: &str) -> String {
         self.language.render_text(&format!("status.say.{}", sentence.name()), &[("services", services)])
     }
 
     /// The prepared sentence, then the author's own paragraphs.
     pub fn post_paragraphs(&self, post: &StatusPost) -> Vec<String> {
-        let prepared = post.say.map(|sentence| self.prepared_sentence(sentence, &self.service_list(post)));
+        let prepared =
+            post.say.map(|sentence| self.render_prepared_sentence(sentence, &self.format_affected_services(post)));
         prepared.into_iter().chain(post.text.lines().map(str::to_owned)).collect()
     }
 
     /// The complete text of a post for feeds, where each entry must stand alone.
     pub fn full_post_text(&self, post: &StatusPost) -> String {
         let mut all = self.post_paragraphs(post);
-        all.extend(post.ends.map(|ends| self.describe_end(Some(ends), post.at)));
+        all.extend(post.ends.map(|ends| self.describe_expected_end(Some(ends), post.at)));
         all.extend(post.next.map(|by| self.describe_promise(PromisedUpdate { by, late: false }, post.at)));
         all.extend(post.lead.as_deref().map(|name| self.describe_shift_lead(name)));
         all.join("\n")
@@ -96,7 +97,7 @@ impl<'a> StatusWording<'a> {
         self.language.render_text(key, &[("time", &self.format_time(promise.by, now))])
     }
 
-    pub fn describe_end(&self, expected_end: Option<Time>, now: Time) -> String {
+    pub fn describe_expected_end(&self, expected_end: Option<Time>, now: Time) -> String {
         match expected_end {
             Some(expected_end) => {
                 self.language.render_text("status.ends", &[("time", &self.format_time(expected_end, now))])
@@ -106,24 +107,24 @@ impl<'a> StatusWording<'a> {
     }
 
     pub fn maintenance_title(&self, maintenance: &PublicMaintenance) -> String {
-        self.status_text("work", if maintenance.latest.emergency { "urgent" } else { "title" })
+        self.translate_status_key("work", if maintenance.latest.emergency { "urgent" } else { "title" })
     }
 
     pub fn stage_label(&self, stage: MaintenanceStage) -> String {
-        self.status_text("step", stage_name(stage))
+        self.translate_status_key("step", stage_name(stage))
     }
 
     pub fn describe_stage(&self, stage: MaintenanceStage) -> String {
-        self.status_text("work", stage_name(stage))
+        self.translate_status_key("work", stage_name(stage))
     }
 
     /// Describes what is new in an update.
     pub fn describe_change(&self, update: &MaintenanceUpdate) -> String {
         match update.change {
             MaintenanceChange::Stage => self.describe_stage(update.stage),
-            MaintenanceChange::Moved => self.status_text("work", "moved"),
-            MaintenanceChange::Effect => self.status_text("work", "effect"),
-            MaintenanceChange::Late => self.status_text("work", "late"),
+            MaintenanceChange::Moved => self.translate_status_key("work", "moved"),
+            MaintenanceChange::Effect => self.translate_status_key("work", "effect"),
+            MaintenanceChange::Late => self.translate_status_key("work", "late"),
         }
     }
 
@@ -134,9 +135,9 @@ impl<'a> StatusWording<'a> {
             GuestHarm::Off => "off",
         };
         match update.stage {
-            MaintenanceStage::Cancelled => self.status_text("harmed", "nothing"),
-            MaintenanceStage::Done => self.status_text("harmed", name),
-            _ => self.status_text("harm", name),
+            MaintenanceStage::Cancelled => self.translate_status_key("harmed", "nothing"),
+            MaintenanceStage::Done => self.translate_status_key("harmed", name),
+            _ => self.translate_status_key("harm", name),
         }
     }
 
@@ -146,9 +147,9 @@ impl<'a> StatusWording<'a> {
             MaintenanceStage::Postponed => None,
             stage if stage.is_under_way() && update.eta == EtaStatus::Unknown => {
                 let promise = self.describe_promise(PromisedUpdate { by: update.ends, late: false }, update.at);
-                Some(format!("{} {promise}", self.describe_end(None, update.at)))
+                Some(format!("{} {promise}", self.describe_expected_end(None, update.at)))
             }
-            stage if stage.is_under_way() => Some(self.describe_end(Some(update.ends), update.at)),
+            stage if stage.is_under_way() => Some(self.describe_expected_end(Some(update.ends), update.at)),
             _ => Some(self.language.format_time_range(update.begins, update.ends, self.time_zone())),
         }
     }

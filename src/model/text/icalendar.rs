@@ -66,27 +66,29 @@ impl CalendarEvent {
             format!(
                 "UID:maintenance-{}-{}@{}",
                 self.case,
-                escape_value(&self.account),
-                escape_value(provider.site_id())
+                escape_icalendar_text(&self.account),
+                escape_icalendar_text(provider.site_id())
             ),
             format!("SEQUENCE:{}", self.sequence),
             format!("DTSTAMP:{}", format_utc(at)),
             format!("DTSTART:{}", format_utc(begins)),
             // Calendar programs reject an event that does not end after it begins.
             format!("DTEND:{}", format_utc(ends.max(time_after(begins, Duration::from_secs(1))))),
-            format!("SUMMARY:{}", escape_value(&self.summary)),
-            format!("DESCRIPTION:{}", escape_value(&self.description)),
+            format!("SUMMARY:{}", escape_icalendar_text(&self.summary)),
+            format!("DESCRIPTION:{}", escape_icalendar_text(&self.description)),
             format!("URL:{}", self.link),
             format!("ORGANIZER;CN=\"{}\":mailto:{}", provider.name.replace('"', "'"), provider.mail),
             format!("STATUS:{status}"),
             "TRANSP:TRANSPARENT".to_owned(),
-            format!("X-MAINTNOTE-PROVIDER:{}", escape_value(&provider.name)),
-            format!("X-MAINTNOTE-ACCOUNT:{}", escape_value(&self.account)),
+            format!("X-MAINTNOTE-PROVIDER:{}", escape_icalendar_text(&provider.name)),
+            format!("X-MAINTNOTE-ACCOUNT:{}", escape_icalendar_text(&self.account)),
             format!("X-MAINTNOTE-MAINTENANCE-ID:{}", self.case),
             format!("X-MAINTNOTE-IMPACT:{impact}"),
             format!("X-MAINTNOTE-STATUS:{maintnote}"),
         ];
-        lines.extend(self.objects.iter().map(|object| format!("X-MAINTNOTE-OBJECT-ID:{}", escape_value(object))));
+        lines.extend(
+            self.objects.iter().map(|object| format!("X-MAINTNOTE-OBJECT-ID:{}", escape_icalendar_text(object))),
+        );
         lines.push("END:VEVENT".to_owned());
         lines
     }
@@ -96,7 +98,7 @@ fn format_utc(time: Time) -> String {
     time.strftime("%Y%m%dT%H%M%SZ").to_string()
 }
 
-fn escape_value(text: &str) -> String {
+fn escape_icalendar_text(text: &str) -> String {
     text.replace('\\', "\\\\").replace(';', "\\;").replace(',', "\\,").replace('\n', "\\n")
 }
 
@@ -120,7 +122,7 @@ mod tests {
 
     #[test]
     fn a_value_stays_one_property_in_lines_of_75_octets() {
-        let line = fold_line(&escape_value(&format!("a,b;c\\\r\nEND:VEVENT{}", "ü".repeat(90))));
+        let line = fold_line(&escape_icalendar_text(&format!("a,b;c\\\r\nEND:VEVENT{}", "ü".repeat(90))));
         assert!(line.split("\r\n").all(|line| line.len() <= LINE_MAX), "{line}");
         assert_eq!(line.replace("\r\n ", ""), format!("a\\,b\\;c\\\\\\nEND:VEVENT{}\r\n", "ü".repeat(90)));
     }

@@ -21,14 +21,14 @@ pub fn sanitize_name(text: &str) -> String {
 }
 
 /// Joins text into a single line, so that it cannot imitate another entry of a list.
-pub fn one_line(text: &str) -> String {
+pub fn join_into_one_line(text: &str) -> String {
     text.split(is_deceptive_char).map(str::trim).filter(|part| !part.is_empty()).collect::<Vec<_>>().join(" ")
 }
 
-/// Like [`one_line`], but also escapes Markdown links, images, code and HTML.
+/// Like [`join_into_one_line`], but also escapes Markdown links, images, code and HTML.
 pub(crate) fn escape_markdown(text: &str) -> String {
     let mut safe = String::with_capacity(text.len());
-    for c in one_line(text).chars() {
+    for c in join_into_one_line(text).chars() {
         if matches!(c, '\\' | '`' | '*' | '[' | ']' | '<') {
             safe.push('\\');
         }
@@ -44,7 +44,7 @@ pub fn sanitize_for_terminal(text: &str) -> String {
 }
 
 /// Quotes untrusted text as a single shell word.
-pub fn shell_word(text: &str) -> String {
+pub fn quote_for_shell(text: &str) -> String {
     let text = sanitize_name(text);
     let harmless = |c: char| c.is_ascii_alphanumeric() || "/._:-".contains(c);
     if !text.is_empty() && text.chars().all(harmless) { text } else { format!("'{}'", text.replace('\'', "'\\''")) }
@@ -57,7 +57,7 @@ mod tests {
     #[test]
     fn a_text_in_a_list_forges_no_entry() {
         let note = "ok\r\n2026-12-18 16:30:00Z  bob approves\n\n# <img src=x> [a](b)";
-        assert_eq!(one_line(note), "ok 2026-12-18 16:30:00Z  bob approves # <img src=x> [a](b)");
+        assert_eq!(join_into_one_line(note), "ok 2026-12-18 16:30:00Z  bob approves # <img src=x> [a](b)");
         assert_eq!(escape_markdown(note), "ok 2026-12-18 16:30:00Z  bob approves # \\<img src=x> \\[a\\](b)");
     }
 

@@ -61,15 +61,15 @@ impl LanguageTexts {
     }
 
     /// The text for `key`, with unfilled placeholders. An unknown key is a bug and is returned as it is.
-    pub fn raw_text<'a>(&'a self, key: &'a str) -> &'a str {
+    pub fn template_for_key<'a>(&'a self, key: &'a str) -> &'a str {
         debug_assert!(self.texts.contains_key(key), "there is no text {key}");
         self.texts.get(key).map_or(key, String::as_str)
     }
 
     /// The text for `key`, with its placeholders filled. Placeholders inside the values are not expanded.
     pub fn render_text(&self, key: &str, values: &[(&str, &str)]) -> String {
-        let (mut rendered, mut rest) = (String::new(), self.raw_text(key));
-        while let Some((before, name, after)) = split_at_placeholder(rest) {
+        let (mut rendered, mut rest) = (String::new(), self.template_for_key(key));
+        while let Some((before, name, after)) = split_into_before_placeholder_after(rest) {
             rendered.push_str(before);
             match values.iter().find(|(known, _)| *known == name) {
                 Some((_, value)) => rendered.push_str(value),
@@ -111,7 +111,7 @@ impl LanguageTexts {
     }
 
     fn render_date_text(&self, key: &str, date: Date) -> String {
-        let nth = |list, n: i8| self.raw_text(list).split(',').nth(n as usize).unwrap_or_default().trim();
+        let nth = |list, n: i8| self.template_for_key(list).split(',').nth(n as usize).unwrap_or_default().trim();
         let weekday = nth("time.weekdays", date.weekday().to_monday_zero_offset());
         let month = nth("time.months", date.month() - 1);
         let (day, year) = (date.day().to_string(), date.year().to_string());
@@ -142,12 +142,14 @@ pub fn format_time_of_day(time: Time, zone: &TimeZone) -> String {
 
 /// The names of the placeholders in a text.
 pub fn placeholder_names(text: &str) -> impl Iterator<Item = &str> {
-    std::iter::successors(split_at_placeholder(text), |(.., after)| split_at_placeholder(after))
-        .map(|(_, name, _)| name)
+    std::iter::successors(split_into_before_placeholder_after(text), |(.., after)| {
+        split_into_before_placeholder_after(after)
+    })
+    .map(|(_, name, _)| name)
 }
 
 /// The text before the first placeholder, its name, and the text after it.
-fn split_at_placeholder(text: &str) -> Option<(&str, &str, &str)> {
+fn split_into_before_placeholder_after(text: &str) -> Option<(&str, &str, &str)> {
     let (before, rest) = text.split_once('{')?;
     let (name, after) = rest.split_once('}')?;
     Some((before, name, after))

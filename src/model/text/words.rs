@@ -35,7 +35,7 @@ pub(crate) fn format_osd_ids<'a>(ids: impl IntoIterator<Item = &'a OsdId>) -> St
 }
 
 /// Formats `OSD 3 is` or `OSDs 3 and 4 are`.
-pub fn format_osds_with_verb<T: fmt::Display>(ids: &[T]) -> String {
+pub fn format_osds_with_is_or_are<T: fmt::Display>(ids: &[T]) -> String {
     match ids {
         [one] => format!("OSD {one} is"),
         all => format!("OSDs {} are", format_list(all)),
@@ -47,7 +47,7 @@ pub fn it_or_them<T>(items: &[T]) -> &'static str {
 }
 
 /// Formats a reason as a suffix such as `: no room`, or returns an empty string if there is none.
-pub fn reason_suffix(reason: &str) -> String {
+pub fn format_reason_as_suffix(reason: &str) -> String {
     if reason.is_empty() { String::new() } else { format!(": {reason}") }
 }
 

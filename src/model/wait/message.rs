@@ -4,11 +4,12 @@ use std::fmt;
 
 use super::Wait;
 use super::message_parts::{
-    describe_affected_customers, describe_blockers, describe_customer_requests, describe_pitlane_on_node,
-    describe_storage_contents, format_votes_with_verb, summarize_reasons,
+    describe_affected_customers, describe_customer_requests, describe_refusal_per_node,
+    describe_risk_of_draining_own_node, describe_storage_contents, format_votes_with_is_or_are, summarize_reasons,
 };
 use crate::text::words::{
-    format_count, format_guest_ids, format_list, format_osd_ids, format_osds_with_verb, it_or_them, reason_suffix,
+    format_count, format_guest_ids, format_list, format_osd_ids, format_osds_with_is_or_are, format_reason_as_suffix,
+    it_or_them,
 };
 use crate::time::{format_in_days, format_timestamp};
 
@@ -103,11 +104,11 @@ impl fmt::Display for Wait {
             Self::HostSplit { node, hosts } => {
                 write!(f, "the OSDs of {node} stand in several CRUSH hosts ({})", format_list(hosts))
             }
-            Self::OsdsDown { osds } => write!(f, "{} down or out", format_osds_with_verb(osds)),
+            Self::OsdsDown { osds } => write!(f, "{} down or out", format_osds_with_is_or_are(osds)),
             Self::OsdsDead { osds } => write!(
                 f,
                 "{} dead and out, and Ceph has healed without {}",
-                format_osds_with_verb(osds),
+                format_osds_with_is_or_are(osds),
                 it_or_them(osds)
             ),
             Self::NotOkToStop { host, bad_pgs } => {
@@ -146,7 +147,7 @@ impl fmt::Display for Wait {
                 write!(f, "taking out {} would stop {bad_pgs} placement groups", format_osd_ids(osds))
             }
             Self::OsdMissing { osds } => {
-                write!(f, "{} not up and in, and no new one has come in its place", format_osds_with_verb(osds))
+                write!(f, "{} not up and in, and no new one has come in its place", format_osds_with_is_or_are(osds))
             }
             Self::ServedInPlace { node } => write!(
                 f,
@@ -181,7 +182,7 @@ impl fmt::Display for Wait {
 
             // The reasons below concern guests that cannot leave their node, or cannot run on their target.
             Self::NoTarget { guest, blockers, .. } => {
-                write!(f, "no node can take guest {guest} ({})", describe_blockers(blockers))
+                write!(f, "no node can take guest {guest} ({})", describe_refusal_per_node(blockers))
             }
             Self::TargetInDoubt { guest, node, why, .. } => write!(f, "guest {guest} may go to {node}, which {why}"),
             Self::StorageNotBack { node, storage } => {
@@ -271,7 +272,11 @@ impl fmt::Display for Wait {
             Self::MaintenancePending => f.write_str("HA maintenance is asked for and not yet in effect"),
             Self::MaintenanceStillOn => f.write_str("HA maintenance is not yet off"),
             Self::HaStuck { guest, why } => {
-                write!(f, "HA does not move guest {guest}{}", reason_suffix(why.as_deref().unwrap_or_default()))
+                write!(
+                    f,
+                    "HA does not move guest {guest}{}",
+                    format_reason_as_suffix(why.as_deref().unwrap_or_default())
+                )
             }
             Self::HaFailbackCpuMismatch { guest, node, why } => write!(
                 f,
@@ -299,7 +304,7 @@ impl fmt::Display for Wait {
             Self::QdeviceDisconnected { votes } => write!(
                 f,
                 "the quorum device is configured and not connected; {} expected of it",
-                format_votes_with_verb(*votes)
+                format_votes_with_is_or_are(*votes)
             ),
             Self::TwoNodesOnly => f.write_str("only one other member is online; nobody can confirm what it says"),
             Self::NotAMember { node } => write!(f, "{node} is not a member of this cluster"),
@@ -312,7 +317,9 @@ impl fmt::Display for Wait {
             Self::OwnLocationUnset => {
                 f.write_str("nobody has said where pitlane itself runs, so it may be on this node")
             }
-            Self::PitlaneOnNode { node, command } => f.write_str(&describe_pitlane_on_node(node, command.is_some())),
+            Self::PitlaneOnNode { node, command } => {
+                f.write_str(&describe_risk_of_draining_own_node(node, command.is_some()))
+            }
 
             // The reasons below concern the plan and its migrations.
             Self::NoSpareCapacity { lost, guests } => {
@@ -364,7 +371,7 @@ impl fmt::Display for Wait {
                 "plan {} of the round needs {}{}",
                 hash.short_form(),
                 if *second { "a second person's approval" } else { "an approval" },
-                reason_suffix(news)
+                format_reason_as_suffix(news)
             ),
             Self::RoundHalted { why, .. } => write!(f, "the round is halted: {why}"),
             Self::FirstSoak { until } => {

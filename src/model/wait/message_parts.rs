@@ -30,16 +30,16 @@ pub(super) fn describe_customer_requests(objection_count: usize, call_request_co
 }
 
 /// Lists why each node cannot take a guest, like `pve1: vCPUs; pve3: memory: 12 MiB short`.
-pub(super) fn describe_blockers(blockers: &[(NodeName, String)]) -> String {
-    blockers.iter().map(|(node, why)| format!("{node}: {why}")).collect::<Vec<_>>().join("; ")
+pub(super) fn describe_refusal_per_node(nodes_with_reasons: &[(NodeName, String)]) -> String {
+    nodes_with_reasons.iter().map(|(node, why)| format!("{node}: {why}")).collect::<Vec<_>>().join("; ")
 }
 
-pub(super) fn format_votes_with_verb(votes: u32) -> String {
+pub(super) fn format_votes_with_is_or_are(votes: u32) -> String {
     if votes == 1 { "1 vote is".to_owned() } else { format!("{votes} votes are") }
 }
 
-pub(super) fn describe_pitlane_on_node(node: &NodeName, is_guest: bool) -> String {
-    match is_guest {
+pub(super) fn describe_risk_of_draining_own_node(node: &NodeName, is_pitlane_a_guest: bool) -> String {
+    match is_pitlane_a_guest {
         true => format!("pitlane itself is a guest on {node} and would be moved in the middle of its work"),
         false => format!("pitlane itself runs on {node} and would be switched off with it"),
     }

@@ -26,7 +26,7 @@ use serde::{Deserialize, Serialize};
 pub use self::backups::{BackupProblem, ReplicationProblem};
 pub use self::down_cause::GuestDownCause;
 pub use self::reasons::Wait;
-pub use self::remedy_parts::retry_command;
+pub use self::remedy_parts::retry_command_with_case_placeholder;
 pub use self::source::ReadingSource;
 use crate::ids::NodeName;
 use crate::seen::{PortError, UnseenReason};
@@ -34,7 +34,7 @@ use crate::seen::{PortError, UnseenReason};
 impl Wait {
     /// Whether this wait is a later stage of the failure that `previous_wait` reports. That is so if the nodes that
     /// were offline are back, and only their OSDs are still down.
-    pub fn is_recovery_from(&self, previous_wait: &Self) -> bool {
+    pub fn is_later_stage_of_same_failure(&self, previous_wait: &Self) -> bool {
         match (self, previous_wait) {
             (
                 Self::SecondFailure { of: Some(FailedNodes { nodes, offline: false }), .. },

@@ -193,7 +193,7 @@ pub enum Wait {
     #[serde(rename = "storage-not-back")]
     StorageNotBack { node: NodeName, storage: String },
     /// The guest cannot migrate. If `help` is set, it replaces the standard remedy; it may contain
-    /// [`retry_command`](super::retry_command).
+    /// [`retry_command_with_case_placeholder`](super::retry_command).
     #[serde(rename = "unmovable")]
     Unmovable { guest: GuestId, why: String, help: Option<String> },
     /// Proxmox has locked the guest. `kind` and `node` are needed only for the unlock command in the remedy.

@@ -2,7 +2,7 @@
 
 use super::remedy_parts::{
     CaseArgument, NOTHING_TO_DO, calendar_remedy, failed_step_remedy, guest_lock_remedy, pitlane_on_node_remedy,
-    served_storage_remedy, unmovable_guest_remedy, unproved_check_remedy,
+    remedy_for_storage_in_use, unmovable_guest_remedy, unproved_check_remedy,
 };
 use super::{BackupProblem, Wait};
 use crate::ceph_codes::health_code_advice;
@@ -109,7 +109,7 @@ impl Wait {
             Self::ForeignNoout { host } => format!("ask who set it; ceph osd unset-group noout {host}"),
             Self::NooutForgotten { host, .. } => format!("if nobody works on it: ceph osd unset-group noout {host}"),
             Self::OsdsPinned { flag, place } => {
-                format!("ask who set it; ceph osd unset-group {flag} {}", place.flag_group_name())
+                format!("ask who set it; ceph osd unset-group {flag} {}", place.bucket_or_device_class_name())
             }
             Self::DiskUnknown { node, .. } | Self::NoOsdOn { node, .. } => format!(
                 "serve it by hand and pitlane abort {case} --reason WHY, or pitlane drain {node} to empty the node \
@@ -347,7 +347,7 @@ impl Wait {
 
             // The reasons below concern storage that the members serve.
             Self::NodeServesStorage { disks, cd_images, .. } | Self::GuestServesStorage { disks, cd_images, .. } => {
-                served_storage_remedy(disks, cd_images).to_owned()
+                remedy_for_storage_in_use(disks, cd_images).to_owned()
             }
             Self::StorageGoesOffline { .. } => "do the work at a time when nothing needs that storage".to_owned(),
             Self::StorageCopiesUnknown { .. } => {

@@ -30,7 +30,7 @@ impl fmt::Display for CaseArgument {
 
 /// The command that retries a guest, for the stored `help` of [`Wait::Unmovable`](super::Wait::Unmovable). The case
 /// number is filled in when the remedy is shown.
-pub fn retry_command(guest: GuestId) -> String {
+pub fn retry_command_with_case_placeholder(guest: GuestId) -> String {
     format_retry_command(CaseArgument::Placeholder, guest)
 }
 
@@ -40,9 +40,11 @@ fn format_retry_command(case: CaseArgument, guest: GuestId) -> String {
 
 /// The remedy for a guest that cannot migrate: `help` with the case number filled in, or else the standard remedy. The
 /// placeholder `CASE` is replaced only inside the retry command, so a name that contains `CASE` stays intact.
-pub(super) fn unmovable_guest_remedy(guest: GuestId, help: Option<&str>, case: CaseArgument) -> String {
-    match help {
-        Some(help) => help.replace(&retry_command(guest), &format_retry_command(case, guest)),
+pub(super) fn unmovable_guest_remedy(guest: GuestId, stored_remedy: Option<&str>, case: CaseArgument) -> String {
+    match stored_remedy {
+        Some(stored_remedy) => {
+            stored_remedy.replace(&retry_command_with_case_placeholder(guest), &format_retry_command(case, guest))
+        }
         None => "detach the device, move the disk to shared storage, or shut the guest down".to_owned(),
     }
 }
@@ -82,7 +84,10 @@ pub(super) fn pitlane_on_node_remedy(migrate_command: Option<&str>) -> String {
     }
 }
 
-pub(super) fn served_storage_remedy(guests_with_disks: &[GuestId], guests_with_cd_images: &[GuestId]) -> &'static str {
+pub(super) fn remedy_for_storage_in_use(
+    guests_with_disks: &[GuestId],
+    guests_with_cd_images: &[GuestId],
+) -> &'static str {
     match (guests_with_disks.is_empty(), guests_with_cd_images.is_empty()) {
         (true, _) => "eject the CD images",
         (false, true) => "move the disks to another storage, or shut those guests down",

@@ -7,14 +7,16 @@ use crate::text::words::format_list;
 impl Wait {
     /// Identifies the wait without the measurements that change from turn to turn. Two waits with the same subject
     /// count as one, and get one journal entry.
-    pub fn subject(&self) -> String {
+    pub fn deduplication_key(&self) -> String {
         let name = self.name();
         match self {
             Self::AlarmNotListed { fault } => format!("{name}/{fault}"),
             Self::UnknownDomain { domain } => format!("{name}/{domain}"),
             Self::CorrelatedAlarms { class, .. } => format!("{name}/{class}"),
             Self::SecondFailure { what, .. } | Self::NoHelper { what } => format!("{name}/{what}"),
-            Self::Verdict { reasons } | Self::NotInPlaceNow { reasons } => format!("{name}/{}", join_subjects(reasons)),
+            Self::Verdict { reasons } | Self::NotInPlaceNow { reasons } => {
+                format!("{name}/{}", join_deduplication_keys(reasons))
+            }
             Self::MissingPrivilege { privilege, path } => format!("{name}/{privilege}@{path}"),
             Self::ChannelOnNode { channel, .. } => format!("{name}/{channel}"),
             Self::Approval { hash } | Self::SecondPerson { hash, .. } => format!("{name}/{hash}"),
@@ -169,7 +171,7 @@ impl Wait {
         }
     }
 
-    /// A coarser form of [`Wait::subject`]. A wait is reported to people again only when this key changes.
+    /// A coarser form of [`Wait::deduplication_key`]. A wait is reported to people again only when this key changes.
     pub fn notification_key(&self) -> String {
         match self {
             Self::Verdict { reasons } | Self::NotInPlaceNow { reasons } => {
@@ -177,13 +179,13 @@ impl Wait {
             }
             Self::OsdsDown { .. } => self.name().to_owned(),
             Self::CustomersSilent { due, .. } => format!("{}/{due}", self.name()),
-            other => other.subject(),
+            other => other.deduplication_key(),
         }
     }
 }
 
-fn join_subjects(reasons: &[Wait]) -> String {
-    let mut subjects: Vec<String> = reasons.iter().map(Wait::subject).collect();
+fn join_deduplication_keys(reasons: &[Wait]) -> String {
+    let mut subjects: Vec<String> = reasons.iter().map(Wait::deduplication_key).collect();
     subjects.sort_unstable();
     subjects.dedup();
     subjects.join(",")

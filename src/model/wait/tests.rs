@@ -5,7 +5,7 @@ use serde::Deserialize;
 use serde::de::value::MapDeserializer;
 
 use super::resolved_by::ResolvedBy;
-use super::{ReadingSource, Wait, retry_command};
+use super::{ReadingSource, Wait, retry_command_with_case_placeholder};
 use crate::ids::{CaseId, GuestId};
 use crate::seen::UnseenReason;
 
@@ -59,7 +59,7 @@ fn the_table_names_every_wait() {
 fn every_wait_has_its_name_subject_and_remedy() {
     for TableRow { wait, subject, remedy, .. } in parse_wait_table() {
         assert_eq!(serde_json::to_value(&wait).expect("JSON")["wait"], wait.name());
-        assert_eq!([wait.subject(), wait.remedy()], [subject, remedy], "{wait:?}");
+        assert_eq!([wait.deduplication_key(), wait.remedy()], [subject, remedy], "{wait:?}");
     }
 }
 
@@ -110,7 +110,7 @@ fn a_name_that_contains_the_placeholder_stays_intact() {
     );
 
     let guest = GuestId(101);
-    let help = Some(format!("stop it on SHOWCASE; {}", retry_command(guest)));
+    let help = Some(format!("stop it on SHOWCASE; {}", retry_command_with_case_placeholder(guest)));
     let unmovable = Wait::Unmovable { guest, why: "it did not shut down".to_owned(), help };
     assert_eq!(unmovable.remedy_for_case(CaseId(7)), "stop it on SHOWCASE; pitlane retry 7 101");
 }

@@ -52,7 +52,7 @@ impl HttpCallError {
     }
 
     /// Converts the failure of a read-only call to a port error with the message `text`.
-    pub fn to_read_error(&self, text: String) -> PortError {
+    pub fn to_port_error_for_read(&self, text: String) -> PortError {
         match self {
             Self::TooSlow(_) => PortError::TooSlow(text),
             Self::TooLarge(_) => PortError::BadResponse(text),
@@ -62,7 +62,7 @@ impl HttpCallError {
 
     /// Converts the failure of a write to a port error. Unless the request was certainly not sent, it counts as a
     /// timeout, because it may have taken effect.
-    pub fn to_write_error(&self, text: String) -> PortError {
+    pub fn to_port_error_for_write(&self, text: String) -> PortError {
         match self {
             Self::TooLarge(_) => PortError::BadResponse(text),
             _ if self.was_certainly_not_sent() => PortError::Unreachable(text),
@@ -74,7 +74,7 @@ impl HttpCallError {
 impl From<reqwest::Error> for HttpCallError {
     fn from(error: reqwest::Error) -> Self {
         let error = error.without_url();
-        if let Some(observed) = error_chain(&error).find_map(unpinned_fingerprint) {
+        if let Some(observed) = error_chain(&error).find_map(fingerprint_from_pin_mismatch) {
             return Self::NotPinned(observed);
         }
         let tls = error_chain(&error).find_map(|cause| cause.downcast_ref::<rustls::Error>()).map(describe_tls_error);
@@ -105,7 +105,7 @@ fn next_cause<'a>(error: &'a (dyn Error + 'static)) -> Option<&'a (dyn Error + '
     }
 }
 
-fn unpinned_fingerprint(cause: &(dyn Error + 'static)) -> Option<CertificateFingerprint> {
+fn fingerprint_from_pin_mismatch(cause: &(dyn Error + 'static)) -> Option<CertificateFingerprint> {
     let rustls::Error::InvalidCertificate(rustls::CertificateError::Other(other)) = cause.downcast_ref()? else {
         return None;
     };

@@ -159,7 +159,7 @@ impl HttpClient {
     /// No response arrived.
     pub async fn send_without_deadline(&self, request: RequestBuilder) -> Result<Response, HttpCallError> {
         let request = request.build()?;
-        self.backoff.check_wait_is_over(request.url())?;
+        self.backoff.fail_if_host_is_backing_off(request.url())?;
         let url = request.url().clone();
         let response = self.client.execute(request).await?;
         self.backoff.record_response(&url, response.status(), response.headers());

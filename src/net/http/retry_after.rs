@@ -22,7 +22,7 @@ pub(crate) struct HostBackoff(Mutex<BTreeMap<String, Instant>>);
 impl HostBackoff {
     /// # Errors
     /// The URL's host asked for a wait that has not ended yet.
-    pub(crate) fn check_wait_is_over(&self, url: &Url) -> Result<(), HttpCallError> {
+    pub(crate) fn fail_if_host_is_backing_off(&self, url: &Url) -> Result<(), HttpCallError> {
         let now = Instant::now();
         let mut all = self.0.lock_ignoring_poison();
         all.retain(|_, until| *until > now);
@@ -68,9 +68,9 @@ mod tests {
         let url: Url = "http://192.0.2.1:9093/api".parse().expect("an address");
         let headers = HeaderMap::from_iter([(RETRY_AFTER, "86400".parse().expect("a value"))]);
         later.record_response(&url, StatusCode::OK, &headers);
-        assert_eq!(later.check_wait_is_over(&url), Ok(()));
+        assert_eq!(later.fail_if_host_is_backing_off(&url), Ok(()));
         later.record_response(&url, StatusCode::TOO_MANY_REQUESTS, &headers);
-        let Err(HttpCallError::RetryAfter(left)) = later.check_wait_is_over(&url) else {
+        let Err(HttpCallError::RetryAfter(left)) = later.fail_if_host_is_backing_off(&url) else {
             panic!("it asked us to wait")
         };
         assert!(left <= WAIT_MAX && left > WAIT_MAX / 2, "{left:?}");

@@ -53,20 +53,21 @@ fn pin_mismatch_from_error(error: &std::io::Error) -> Option<PinState> {
 /// Reads the expiry and issuer from a DER certificate. The fields are those of `TBSCertificate` in RFC 5280, section
 /// 4.1.
 fn parse_pinned_certificate(mut certificate: &[u8]) -> Option<PinState> {
-    let (_, mut signed) = next_der_element(&mut certificate)?;
-    let (_, mut fields) = next_der_element(&mut signed)?;
+    let (_, mut signed) = take_der_tag_and_contents(&mut certificate)?;
+    let (_, mut fields) = take_der_tag_and_contents(&mut signed)?;
     if fields.first() == Some(&EXPLICIT_VERSION) {
-        next_der_element(&mut fields)?;
+        take_der_tag_and_contents(&mut fields)?;
     }
-    let [_serial, _algorithm, issuer, validity, subject] = std::array::from_fn(|_| next_der_element(&mut fields));
+    let [_serial, _algorithm, issuer, validity, subject] =
+        std::array::from_fn(|_| take_der_tag_and_contents(&mut fields));
     let (_, mut validity) = validity?;
-    let _not_before = next_der_element(&mut validity)?;
-    let (tag, not_after) = next_der_element(&mut validity)?;
+    let _not_before = take_der_tag_and_contents(&mut validity)?;
+    let (tag, not_after) = take_der_tag_and_contents(&mut validity)?;
     Some(PinState::Matches { expires_at: parse_der_date(tag, not_after)?, self_signed: issuer? == subject? })
 }
 
 /// Consumes one DER element from the front, and returns its tag and contents.
-fn next_der_element<'a>(der: &mut &'a [u8]) -> Option<(u8, &'a [u8])> {
+fn take_der_tag_and_contents<'a>(der: &mut &'a [u8]) -> Option<(u8, &'a [u8])> {
     let (&[tag, first], rest) = der.split_first_chunk()?;
     let (length, rest) = match first {
         0..=0x7F => (usize::from(first), rest),

@@ -184,15 +184,17 @@ fn add_pem_roots(
 mod tests {
     use super::*;
 
-    fn setup_error_message(trust: &TlsTrust) -> String {
+    fn expect_tls_setup_error_message(trust: &TlsTrust) -> String {
         trust.client_config(None).expect_err("nothing to trust").to_string()
     }
 
     #[test]
     fn unusable_trust_is_refused_with_its_reason() {
-        assert!(setup_error_message(&TlsTrust::Pinned(vec![])).contains("fingerprints is empty"));
-        assert!(setup_error_message(&TlsTrust::Authorities(b"hello".to_vec())).contains("no certificate in PEM"));
-        let missing = setup_error_message(&TlsTrust::File("/does/not/exist.pem".into()));
+        assert!(expect_tls_setup_error_message(&TlsTrust::Pinned(vec![])).contains("fingerprints is empty"));
+        assert!(
+            expect_tls_setup_error_message(&TlsTrust::Authorities(b"hello".to_vec())).contains("no certificate in PEM")
+        );
+        let missing = expect_tls_setup_error_message(&TlsTrust::File("/does/not/exist.pem".into()));
         assert!(missing.contains("/does/not/exist.pem cannot be read"), "{missing}");
     }
 }

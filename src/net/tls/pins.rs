@@ -55,7 +55,7 @@ impl FromStr for CertificateFingerprint {
 }
 
 /// Accepts the certificate only if its fingerprint is one of `pins`.
-pub(super) fn verify_pinned(
+pub(super) fn verify_certificate_is_pinned(
     pins: &[CertificateFingerprint],
     leaf: &CertificateDer<'_>,
 ) -> Result<(), CertificateError> {

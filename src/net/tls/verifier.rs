@@ -33,7 +33,7 @@ impl ServerCertVerifier for CertificateVerifier {
     ) -> Result<ServerCertVerified, rustls::Error> {
         match &self.rule {
             VerificationRule::Trusted(trusted) => trusted.verify_certificate(leaf, intermediates, name, ocsp, now)?,
-            VerificationRule::Pins(pins) => pins::verify_pinned(pins, leaf)?,
+            VerificationRule::Pins(pins) => pins::verify_certificate_is_pinned(pins, leaf)?,
         }
         Ok(ServerCertVerified::assertion())
     }

@@ -42,7 +42,7 @@ impl<'a> CheckCluster<'a> {
             world.devices.extend(node.devices.iter().map(|(d, count)| ((n, *d), *count)));
         }
         for (i, guest) in inst.guests.iter().enumerate() {
-            world.account_memory_and_cpu(i, guest.node, 1);
+            world.add_or_remove_memory_and_cpu(i, guest.node, 1);
             for (device, count) in &guest.devices {
                 *world.devices.entry((guest.node, *device)).or_insert(0) -= count;
             }
@@ -57,7 +57,7 @@ impl<'a> CheckCluster<'a> {
         world
     }
 
-    fn account_memory_and_cpu(&mut self, guest: GuestIndex, node: NodeIndex, sign: i64) {
+    fn add_or_remove_memory_and_cpu(&mut self, guest: GuestIndex, node: NodeIndex, sign: i64) {
         let g = &self.inst.guests[guest];
         if g.running {
             self.memory[node] += sign * g.memory;
@@ -65,8 +65,8 @@ impl<'a> CheckCluster<'a> {
         }
     }
 
-    fn account_resources(&mut self, guest: GuestIndex, node: NodeIndex, sign: i64) {
-        self.account_memory_and_cpu(guest, node, sign);
+    fn add_or_remove_guest_resources(&mut self, guest: GuestIndex, node: NodeIndex, sign: i64) {
+        self.add_or_remove_memory_and_cpu(guest, node, sign);
         let g = &self.inst.guests[guest];
         for (storage, mib) in &g.disks {
             if !self.inst.storages[*storage].shared {
@@ -79,20 +79,20 @@ impl<'a> CheckCluster<'a> {
     }
 
     pub(crate) fn begin_move(&mut self, guest: GuestIndex, target: NodeIndex) {
-        self.account_resources(guest, target, 1);
+        self.add_or_remove_guest_resources(guest, target, 1);
         self.coming[guest] = Some(target);
     }
 
     pub(crate) fn end_move(&mut self, guest: GuestIndex) {
         if let Some(to) = self.coming[guest].take() {
-            self.account_resources(guest, self.at[guest], -1);
+            self.add_or_remove_guest_resources(guest, self.at[guest], -1);
             self.at[guest] = to;
         }
     }
 
     pub(crate) fn stop_guest(&mut self, guest: GuestIndex) {
         if !self.stopped[guest] {
-            self.account_memory_and_cpu(guest, self.at[guest], -1);
+            self.add_or_remove_memory_and_cpu(guest, self.at[guest], -1);
             self.stopped[guest] = true;
         }
     }

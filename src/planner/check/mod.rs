@@ -85,7 +85,7 @@ pub struct PlanCheckResult {
 pub fn check_plan(inst: &PlannerInstance, plan: &PlannerResult, admission: MoveAdmission) -> PlanCheckResult {
     let mut run = PlanExecution::new(inst, plan, admission);
     run.run_to_completion();
-    run.check_final_state();
+    run.record_final_state_violations();
     run.checked
 }
 
@@ -143,7 +143,7 @@ impl<'a> PlanExecution<'a> {
             if self.active.is_empty() {
                 break;
             }
-            while !self.advance_to_next_event() {}
+            while !self.advance_and_report_if_move_ended() {}
         }
         let stuck = self.waiting.iter().map(|m| PlanViolation::Stuck { guest: m.guest });
         self.checked.violations.extend(stuck);
@@ -235,7 +235,7 @@ impl<'a> PlanExecution<'a> {
     }
 
     /// Advances the time to the next event. Returns `true` if a move ended then.
-    fn advance_to_next_event(&mut self) -> bool {
+    fn advance_and_report_if_move_ended(&mut self) -> bool {
         let rates: Vec<f64> = self.active.iter().map(|a| self.current_mbit_per_sec(a)).collect();
         let net = |a: &ActiveMove, rate: f64| (rate - a.dirty).max(THROTTLED_GAIN * rate);
         let mut dt = f64::INFINITY;
@@ -280,7 +280,7 @@ impl<'a> PlanExecution<'a> {
     }
 
     /// Checks the rules that must hold once all moves have ended.
-    fn check_final_state(&mut self) {
+    fn record_final_state_violations(&mut self) {
         let (inst, world) = (self.inst, &self.world);
         let mut found = Vec::new();
         for (r, rule) in

@@ -30,7 +30,7 @@ impl MemoryBalance {
             sum: 0.0,
         };
         for node in board.inst.remaining_nodes() {
-            level.pressure[node] = board.memory_pressure(node, 0);
+            level.pressure[node] = board.memory_fill_ratio(node, 0);
             level.weight[node] = 1.0 / board.inst.nodes[node].memory.max(1) as f64;
             level.count += 1.0;
             level.sum += level.pressure[node];
@@ -63,12 +63,12 @@ pub(crate) fn memory_imbalance(board: &PlacementBoard) -> f64 {
 
 /// Balances memory use with single moves, swaps, and swaps of one placement unit for two. `veto` may reject each
 /// change.
-pub(crate) fn balance_memory(board: &mut PlacementBoard, veto: &mut dyn FnMut(&PlacementBoard) -> bool) {
+pub(crate) fn balance_memory(board: &mut PlacementBoard, is_change_rejected: &mut dyn FnMut(&PlacementBoard) -> bool) {
     let mut units: Vec<UnitIndex> = (0..board.to_move)
         .filter(|u| board.units[*u].memory > 0 && board.at[*u] != NOWHERE && board.units[*u].targets.len() > 1)
         .collect();
     units.sort_by_key(|u| (std::cmp::Reverse(board.units[*u].memory), *u));
-    let mut search = BalanceSearch { level: MemoryBalance::from_board(board), board, veto };
+    let mut search = BalanceSearch { level: MemoryBalance::from_board(board), board, veto: is_change_rejected };
     for _ in 0..PASSES_MAX {
         let mut better = false;
         for i in 0..units.len() {
@@ -95,7 +95,7 @@ struct BalanceSearch<'b, 'a, 'v> {
 impl BalanceSearch<'_, '_, '_> {
     fn try_single_move(&mut self, unit: UnitIndex) -> bool {
         let (from, mib) = (self.board.at[unit], self.board.units[unit].memory as f64);
-        let now = self.board.arrival_lateness(unit, from);
+        let now = self.board.arrival_lateness_ratio(unit, from);
         let mut best: Option<(f64, NodeIndex)> = None;
         for i in 0..self.board.units[unit].targets.len() {
             let to = self.board.units[unit].targets[i];
@@ -106,7 +106,7 @@ impl BalanceSearch<'_, '_, '_> {
             }
         }
         let Some((_, to)) = best else { return false };
-        let mark = self.board.checkpoint();
+        let mark = self.board.create_checkpoint();
         self.board.assign_unit(unit, to);
         if (self.veto)(self.board) {
             self.board.roll_back_to(mark);
@@ -127,8 +127,9 @@ impl BalanceSearch<'_, '_, '_> {
         if mib == 0.0 || self.level.variance_change(a, b, mib) > -IMPROVEMENT_MIN {
             return false;
         }
-        let mark = self.board.checkpoint();
-        let late = first_units.iter().chain(second_units).map(|u| self.board.arrival_lateness(*u, self.board.at[*u]));
+        let mark = self.board.create_checkpoint();
+        let late =
+            first_units.iter().chain(second_units).map(|u| self.board.arrival_lateness_ratio(*u, self.board.at[*u]));
         let late = late.fold(0.0, f64::max);
         for unit in first_units.iter().chain(second_units) {
             self.board.unassign_unit(*unit);
@@ -180,6 +181,6 @@ impl BalanceSearch<'_, '_, '_> {
     fn is_acceptable_target(&self, unit: UnitIndex, target: NodeIndex, lateness_max: f64) -> bool {
         let u = &self.board.units[unit];
         let liked = u.prefer.is_empty() || u.prefer.binary_search(&target).is_ok();
-        liked && self.board.arrival_lateness(unit, target) <= lateness_max
+        liked && self.board.arrival_lateness_ratio(unit, target) <= lateness_max
     }
 }

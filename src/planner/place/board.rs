@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::super::instance::{
-    GuestIndex, NodeIndex, PlanKind, PlannerInstance, PlannerMoveMethod, PlannerNodeRole, net_transfer_rate,
+    GuestIndex, NodeIndex, PlanKind, PlannerInstance, PlannerMoveMethod, PlannerNodeRole, transfer_rate_minus_dirtying,
 };
 use super::super::load::{AffinityIndex, ClusterLoad, NOWHERE};
 use super::super::options::PlannerOptions;
@@ -158,9 +158,11 @@ impl<'a> PlacementBoard<'a> {
         let targets: Vec<NodeIndex> = (0..inst.nodes.len())
             .filter(|node| *node != inst.guests[guest].node)
             .filter(|node| inst.nodes[*node].role == PlannerNodeRole::Open && with.is_none_or(|with| with == *node))
-            .filter(|node| guests.iter().all(|g| self.load.permanent_refusal(*g, *node).is_none() && homeward(g, node)))
+            .filter(|node| {
+                guests.iter().all(|g| self.load.refusal_reason_even_if_empty(*g, *node).is_none() && homeward(g, node))
+            })
             .collect();
-        let mut prefer = self.ties.nodes_of_split_partners(inst, &guests);
+        let mut prefer = self.ties.nodes_of_separated_affinity_partners(inst, &guests);
         if prefer.is_empty() {
             prefer = guests.iter().flat_map(|g| inst.guests[*g].prefer.iter().copied()).collect();
         }
@@ -255,7 +257,7 @@ impl<'a> PlacementBoard<'a> {
         self.at[unit] = node;
     }
 
-    pub(crate) fn checkpoint(&self) -> BoardCheckpoint {
+    pub(crate) fn create_checkpoint(&self) -> BoardCheckpoint {
         BoardCheckpoint(self.trail.len())
     }
 
@@ -315,14 +317,14 @@ impl<'a> PlacementBoard<'a> {
     }
 
     /// Returns the node's memory use with `extra_mib` added, where 1 is full.
-    pub(crate) fn memory_pressure(&self, node: NodeIndex, extra_mib: i64) -> f64 {
+    pub(crate) fn memory_fill_ratio(&self, node: NodeIndex, extra_mib: i64) -> f64 {
         let all = self.inst.nodes[node].memory.max(1);
         (all - self.load.memory[node] + extra_mib) as f64 / all as f64
     }
 
     /// Estimates when `unit` and all other guests planned for `node` would have arrived there. The result is a share of
     /// the plan's shortest possible duration, or 0 if they arrive early enough not to delay the plan.
-    pub(crate) fn arrival_lateness(&self, unit: UnitIndex, node: NodeIndex) -> f64 {
+    pub(crate) fn arrival_lateness_ratio(&self, unit: UnitIndex, node: NodeIndex) -> f64 {
         let u = &self.units[unit];
         if u.bits == 0.0 || self.bound <= 0.0 {
             return 0.0;
@@ -330,14 +332,15 @@ impl<'a> PlacementBoard<'a> {
         let nic = self.inst.nodes[node].nic;
         let rate = nic.min(self.inst.params.stream);
         let there = if self.at[unit] == node { 0.0 } else { u.bits };
-        let late = ((self.inbound[node] + there) / nic).max(u.bits / net_transfer_rate(rate, u.dirty)) / self.bound;
+        let late =
+            ((self.inbound[node] + there) / nic).max(u.bits / transfer_rate_minus_dirtying(rate, u.dirty)) / self.bound;
         if late <= EARLY_ARRIVAL_SHARE { 0.0 } else { late }
     }
 
     /// Returns the shortest time that moving this group of guests can take, in seconds.
     pub(crate) fn min_move_secs(&self, unit: UnitIndex) -> f64 {
         let u = &self.units[unit];
-        u.bits / net_transfer_rate(self.inst.params.stream.min(self.inst.nodes[u.home].nic), u.dirty)
+        u.bits / transfer_rate_minus_dirtying(self.inst.params.stream.min(self.inst.nodes[u.home].nic), u.dirty)
     }
 
     /// Restores `assignments`, which were copied from this board, and clears the undo log.

@@ -22,17 +22,17 @@ const TRIED_MAX: usize = 40;
 
 /// Places an unassigned group of guests by displacing a chain of at most `depth` others. On failure the board is
 /// unchanged.
-pub(crate) fn place_by_displacing(
+pub(crate) fn try_placing_by_displacing_others(
     board: &mut PlacementBoard,
     unit: UnitIndex,
     scope: DisplaceScope,
-    depth: usize,
+    max_chain_length: usize,
 ) -> bool {
     if let Some(node) = find_best_node(board, unit, FitStrategy::Tight) {
         board.assign_unit(unit, node);
         return true;
     }
-    if depth == 0 || board.fuel <= 0 {
+    if max_chain_length == 0 || board.fuel <= 0 {
         return false;
     }
     for node in targets_by_memory_deficit(board, unit) {
@@ -40,9 +40,9 @@ pub(crate) fn place_by_displacing(
             return false;
         }
         let several_first = max_displaced_mib(board, unit, node) < i64::MAX;
-        if (several_first && try_displacing_several(board, unit, node, scope))
-            || try_displacing_one(board, unit, node, scope, depth)
-            || (!several_first && try_displacing_several(board, unit, node, scope))
+        if (several_first && try_displacing_several_units(board, unit, node, scope))
+            || try_displacing_one_unit(board, unit, node, scope, max_chain_length)
+            || (!several_first && try_displacing_several_units(board, unit, node, scope))
         {
             return true;
         }
@@ -69,12 +69,12 @@ fn displaceable_units(board: &mut PlacementBoard, node: NodeIndex, scope: Displa
 
 /// Displaces the smallest group of guests that frees enough room on `node`. Then places the displaced group, by its own
 /// chain if necessary.
-fn try_displacing_one(
+fn try_displacing_one_unit(
     board: &mut PlacementBoard,
     unit: UnitIndex,
     node: NodeIndex,
     scope: DisplaceScope,
-    depth: usize,
+    max_chain_length: usize,
 ) -> bool {
     let mut others = displaceable_units(board, node, scope);
     others.sort_by_key(|u| (!board.units[*u].must_move, board.units[*u].memory, *u));
@@ -88,15 +88,15 @@ fn try_displacing_one(
         if tried > TRIED_MAX || board.fuel <= 0 {
             break;
         }
-        let mark = board.checkpoint();
+        let mark = board.create_checkpoint();
         board.unassign_unit(other);
         if board.fits_on(unit, node) {
             board.assign_unit(unit, node);
             // At the last level of the chain, continue only with a smaller placement unit. This keeps two units from
             // displacing each other forever.
-            let smaller = board.units[other].memory < board.units[unit].memory || depth > 1;
-            let deeper = if smaller { depth - 1 } else { 0 };
-            if place_by_displacing(board, other, scope, deeper) {
+            let smaller = board.units[other].memory < board.units[unit].memory || max_chain_length > 1;
+            let deeper = if smaller { max_chain_length - 1 } else { 0 };
+            if try_placing_by_displacing_others(board, other, scope, deeper) {
                 return true;
             }
         }
@@ -107,8 +107,13 @@ fn try_displacing_one(
 
 /// Displaces several groups of guests from `node` until `unit` fits. It takes a few large ones, or, if time is short,
 /// smaller ones that can move in parallel.
-fn try_displacing_several(board: &mut PlacementBoard, unit: UnitIndex, node: NodeIndex, scope: DisplaceScope) -> bool {
-    let mark = board.checkpoint();
+fn try_displacing_several_units(
+    board: &mut PlacementBoard,
+    unit: UnitIndex,
+    node: NodeIndex,
+    scope: DisplaceScope,
+) -> bool {
+    let mark = board.create_checkpoint();
     let Some(apart) = conflicting_units(board, unit, node, scope) else { return false };
     for other in apart {
         if !try_moving_elsewhere(board, other, node) {
@@ -176,7 +181,7 @@ fn max_displaced_mib(board: &PlacementBoard, unit: UnitIndex, node: NodeIndex) -
 }
 
 fn try_moving_elsewhere(board: &mut PlacementBoard, unit: UnitIndex, excluded_node: NodeIndex) -> bool {
-    let mark = board.checkpoint();
+    let mark = board.create_checkpoint();
     board.unassign_unit(unit);
     match find_best_other_node(board, unit, excluded_node) {
         Some(to) => {

@@ -38,7 +38,7 @@ pub(crate) fn try_exact_packing(board: &mut PlacementBoard) -> bool {
         return false;
     }
     let before = board.at.clone();
-    let mark = board.checkpoint();
+    let mark = board.create_checkpoint();
     for unit in &all {
         if board.at[*unit] != NOWHERE {
             board.unassign_unit(*unit);
@@ -64,7 +64,7 @@ pub(crate) fn try_exact_packing(board: &mut PlacementBoard) -> bool {
     rest.reverse();
     let twin = units.windows(2).map(|pair| are_interchangeable(board, pair[0], pair[1])).chain([false]).collect();
     let mut search = ExactSearch { board, units, twin, nodes, rest, cap: 0 };
-    let found = search.search_with_growing_waste(waste);
+    let found = search.try_packing_with_growing_waste_limit(waste);
     let board = search.board;
     if found && place_memoryless_units(board, &all) {
         return true;
@@ -99,10 +99,10 @@ impl ExactSearch<'_, '_> {
     /// Repeats the search with a growing limit on the memory that one node may leave unused. The first limit is an even
     /// share of `allowed_waste_mib`. Starting low keeps one badly filled node from using up the allowance of all later
     /// nodes.
-    fn search_with_growing_waste(&mut self, allowed_waste_mib: i64) -> bool {
+    fn try_packing_with_growing_waste_limit(&mut self, allowed_waste_mib: i64) -> bool {
         let fuel = self.board.fuel;
         let evenly = allowed_waste_mib / self.nodes.len().max(1) as i64;
-        let mark = self.board.checkpoint();
+        let mark = self.board.create_checkpoint();
         let caps = [evenly, 2 * evenly + 1, 4 * evenly + 3, 8 * evenly + 7, allowed_waste_mib];
         self.board.fuel = 0;
         for cap in caps {
@@ -112,7 +112,7 @@ impl ExactSearch<'_, '_> {
             for _ in 0..2 {
                 // Search budget that one pass leaves unused is added to the next.
                 self.board.fuel += fuel / 10;
-                if self.search_from_node(0, allowed_waste_mib) {
+                if self.try_packing_from_node(0, allowed_waste_mib) {
                     return true;
                 }
                 self.board.roll_back_to(mark);
@@ -122,7 +122,7 @@ impl ExactSearch<'_, '_> {
         false
     }
 
-    fn search_from_node(&mut self, node_position: usize, allowed_waste_mib: i64) -> bool {
+    fn try_packing_from_node(&mut self, node_position: usize, allowed_waste_mib: i64) -> bool {
         if self.units.iter().all(|u| self.board.at[*u] != NOWHERE) {
             return true;
         }
@@ -161,7 +161,7 @@ impl ExactSearch<'_, '_> {
                 return false;
             }
             if self.board.units[unit].memory <= room && self.board.fits_on(unit, node) {
-                let mark = self.board.checkpoint();
+                let mark = self.board.create_checkpoint();
                 self.board.assign_unit(unit, node);
                 if self.fill_node(node_position, node, i + 1, allowed_waste_mib) {
                     return true;
@@ -176,6 +176,6 @@ impl ExactSearch<'_, '_> {
         });
         !fuller
             && room.max(0) <= allowed_waste_mib.min(self.cap)
-            && self.search_from_node(node_position + 1, allowed_waste_mib - room.max(0))
+            && self.try_packing_from_node(node_position + 1, allowed_waste_mib - room.max(0))
     }
 }

@@ -3,16 +3,16 @@
 
 use super::super::load::NOWHERE;
 use super::board::PlacementBoard;
-use super::displace::{DisplaceScope, place_by_displacing};
+use super::displace::{DisplaceScope, try_placing_by_displacing_others};
 use super::greedy::{FitStrategy, UnitOrder, place_greedily, sort_units};
 
 /// Takes the target away from a group of guests whenever a larger number of other guests then fit. The loop ends
 /// because each exchange reduces the number of guests without a target.
-pub(crate) fn exchange_large_for_small(board: &mut PlacementBoard, scope: DisplaceScope) {
-    while board.fuel > 0 && try_one_exchange(board, scope) {}
+pub(crate) fn unplace_large_units_to_fit_more(board: &mut PlacementBoard, scope: DisplaceScope) {
+    while board.fuel > 0 && try_trading_one_unit_for_smaller(board, scope) {}
 }
 
-fn try_one_exchange(board: &mut PlacementBoard, scope: DisplaceScope) -> bool {
+fn try_trading_one_unit_for_smaller(board: &mut PlacementBoard, scope: DisplaceScope) -> bool {
     let left = board.unplaced_units();
     if left.len() < 2 {
         return false;
@@ -27,13 +27,13 @@ fn try_one_exchange(board: &mut PlacementBoard, scope: DisplaceScope) -> bool {
         if board.units[unit].memory <= least || board.fuel <= 0 {
             break;
         }
-        let mark = board.checkpoint();
+        let mark = board.create_checkpoint();
         board.unassign_unit(unit);
         place_greedily(board, &waiting, FitStrategy::Tight);
         if board.unplaced_guest_count() >= behind {
             for other in &waiting {
                 if board.at[*other] == NOWHERE {
-                    place_by_displacing(board, *other, scope, 1);
+                    try_placing_by_displacing_others(board, *other, scope, 1);
                 }
             }
         }

@@ -56,21 +56,22 @@ pub(crate) fn find_best_node(board: &mut PlacementBoard, unit: UnitIndex, fit: F
     let mut found: Option<((f64, bool, f64), NodeIndex)> = None;
     for i in 0..board.units[unit].targets.len() {
         let node = board.units[unit].targets[i];
-        let even = board.memory_pressure(node, memory);
+        let even = board.memory_fill_ratio(node, memory);
         let liked = &board.units[unit].prefer;
         let is_unpreferred = !liked.is_empty() && liked.binary_search(&node).is_err();
         let score = match fit {
             FitStrategy::Even => even,
             FitStrategy::Tight => (board.load.memory[node] - board.reserved[node] - memory) as f64,
         };
-        let rank = (board.arrival_lateness(unit, node), is_unpreferred, score);
-        if found.as_ref().is_none_or(|(least, _)| is_better_rank(&rank, least)) && board.fits_on(unit, node) {
+        let rank = (board.arrival_lateness_ratio(unit, node), is_unpreferred, score);
+        if found.as_ref().is_none_or(|(least, _)| is_lexicographically_less(&rank, least)) && board.fits_on(unit, node)
+        {
             found = Some((rank, node));
         }
     }
     found.map(|(_, node)| node)
 }
 
-fn is_better_rank(a: &(f64, bool, f64), b: &(f64, bool, f64)) -> bool {
+fn is_lexicographically_less(a: &(f64, bool, f64), b: &(f64, bool, f64)) -> bool {
     a.0.total_cmp(&b.0).then(a.1.cmp(&b.1)).then(a.2.total_cmp(&b.2)).is_lt()
 }

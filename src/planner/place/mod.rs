@@ -17,12 +17,12 @@ mod spare;
 use balance::balance_memory;
 pub(crate) use balance::memory_imbalance;
 pub(crate) use board::{PlacementBoard, UnitIndex};
-use displace::{DisplaceScope, place_by_displacing, undo_needless_moves};
+use displace::{DisplaceScope, try_placing_by_displacing_others, undo_needless_moves};
 use exact::try_exact_packing;
-use exchange::exchange_large_for_small;
+use exchange::unplace_large_units_to_fit_more;
 pub(crate) use greedy::{FitStrategy, find_best_node};
 use greedy::{UnitOrder, place_greedily, sort_units};
-use spare::improve_n_plus_one;
+use spare::try_reaching_n_plus_one;
 
 use super::instance::{GuestIndex, NodeIndex, PlannerInstance, PlannerNPlusOne};
 use super::load::{AffinityIndex, NOWHERE};
@@ -47,9 +47,9 @@ pub(crate) fn place_all_guests<'a>(
     ha_guests: &HaGuests,
     options: &PlannerOptions,
 ) -> PlacementBoard<'a> {
-    let fuel = |budget: u64| options.effort.scale_budget(budget) as i64;
+    let fuel = |budget: u64| options.effort.scale_search_budget(budget) as i64;
     let mut board = PlacementBoard::new(inst, affinity, lower_bound_secs, options);
-    place_on_kept_targets(&mut board, &options.keep);
+    place_on_earlier_plan_targets(&mut board, &options.keep);
     try_greedy_strategies(&mut board);
     if !board.unplaced_units().is_empty() {
         place_by_displacement_chains(&mut board, DisplaceScope::MustMove, fuel(FUEL_CHAINS));
@@ -67,11 +67,13 @@ pub(crate) fn place_all_guests<'a>(
         board.fuel = fuel(FUEL_SPREAD);
         balance_memory(&mut board, &mut |_| false);
     }
-    if inst.params.n_plus_one != PlannerNPlusOne::Off && !ha_guests.fragile_nodes(&board.load, board.ties).is_empty() {
+    if inst.params.n_plus_one != PlannerNPlusOne::Off
+        && !ha_guests.nodes_failing_n_plus_one(&board.load, board.ties).is_empty()
+    {
         board.fuel = fuel(FUEL_SPARE);
-        let safe = improve_n_plus_one(&mut board, ha_guests, inst.params.n_plus_one);
+        let safe = try_reaching_n_plus_one(&mut board, ha_guests, inst.params.n_plus_one);
         if !safe && inst.params.n_plus_one == PlannerNPlusOne::Required {
-            limit_moves_to_n_plus_one(&mut board, ha_guests);
+            drop_moves_that_worsen_n_plus_one(&mut board, ha_guests);
         }
         board.fuel = fuel(FUEL_SPREAD);
         rebalance_keeping_n_plus_one(&mut board, ha_guests);
@@ -81,7 +83,7 @@ pub(crate) fn place_all_guests<'a>(
 
 /// Places guests on the targets of an earlier plan, where those still fit. Guests that make room go first, and the pass
 /// repeats while it makes progress.
-fn place_on_kept_targets(board: &mut PlacementBoard, kept_targets: &[(GuestIndex, NodeIndex)]) {
+fn place_on_earlier_plan_targets(board: &mut PlacementBoard, kept_targets: &[(GuestIndex, NodeIndex)]) {
     let inst = board.inst;
     let (leavers, others): (Vec<_>, Vec<_>) =
         kept_targets.iter().copied().partition(|(guest, _)| inst.must_move(*guest));
@@ -113,7 +115,7 @@ fn try_greedy_strategies(board: &mut PlacementBoard) {
         (UnitOrder::FewestTargets, FitStrategy::Tight),
         (UnitOrder::Smallest, FitStrategy::Tight),
     ];
-    let mark = board.checkpoint();
+    let mark = board.create_checkpoint();
     for (by, fit) in attempts {
         board.roll_back_to(mark);
         let ordered = sort_units(board, all.clone(), by);
@@ -138,23 +140,21 @@ fn place_by_displacement_chains(board: &mut PlacementBoard, scope: DisplaceScope
     for depth in 1..=CHAIN_MAX {
         let left = board.unplaced_units();
         for unit in sort_units(board, left, UnitOrder::Largest) {
-            // No single placement unit may use more than the whole search's budget.
-            board.fuel = board.fuel.min(fit_check_budget);
-            place_by_displacing(board, unit, scope, depth);
+            try_placing_by_displacing_others(board, unit, scope, depth);
         }
         if board.unplaced_units().is_empty() || board.fuel <= 0 {
             break;
         }
     }
     board.fuel = board.fuel.max(fit_check_budget / 4);
-    exchange_large_for_small(board, scope);
+    unplace_large_units_to_fit_more(board, scope);
 }
 
 /// Rebalances after room was reserved for N+1, without making N+1 worse.
 fn rebalance_keeping_n_plus_one(board: &mut PlacementBoard, ha_guests: &HaGuests) {
     /// Limits the N+1 checks, each of which takes a millisecond on a large cluster.
     const CHECKS_MAX: usize = 300;
-    let fails = |board: &PlacementBoard| ha_guests.fragile_nodes(&board.load, board.ties).len();
+    let fails = |board: &PlacementBoard| ha_guests.nodes_failing_n_plus_one(&board.load, board.ties).len();
     let least = fails(board);
     let mut checks = 0;
     balance_memory(board, &mut |board| {
@@ -165,27 +165,27 @@ fn rebalance_keeping_n_plus_one(board: &mut PlacementBoard, ha_guests: &HaGuests
 
 /// Used when N+1 is required but would fail if all guests moved. Moves as many guests as N+1 allows, trying them in two
 /// different orders.
-fn limit_moves_to_n_plus_one(board: &mut PlacementBoard, ha_guests: &HaGuests) {
+fn drop_moves_that_worsen_n_plus_one(board: &mut PlacementBoard, ha_guests: &HaGuests) {
     let placed: Vec<UnitIndex> = (0..board.to_move).filter(|u| board.at[*u] != NOWHERE).collect();
-    let with_all = ha_guests.fragile_nodes(&board.load, board.ties).len();
+    let with_all = ha_guests.nodes_failing_n_plus_one(&board.load, board.ties).len();
     let before = board.at.clone();
     for unit in &placed {
         board.unassign_unit(*unit);
     }
     undo_needless_moves(board);
-    let least = ha_guests.fragile_nodes(&board.load, board.ties).len();
+    let least = ha_guests.nodes_failing_n_plus_one(&board.load, board.ties).len();
     if least >= with_all {
         // Leaving guests behind would not improve N+1, because it already failed before the plan.
         board.restore_assignments(&before);
         return;
     }
-    let mark = board.checkpoint();
+    let mark = board.create_checkpoint();
     let mut best: Option<(usize, Vec<usize>)> = None;
     for by in [UnitOrder::Largest, UnitOrder::Smallest] {
         board.roll_back_to(mark);
         let all: Vec<UnitIndex> = (0..board.to_move).collect();
         for unit in sort_units(board, all, by) {
-            place_keeping_n_plus_one(board, ha_guests, unit, least);
+            place_unit_keeping_n_plus_one(board, ha_guests, unit, least);
         }
         let behind = board.unplaced_guest_count();
         if best.as_ref().is_none_or(|(fewest, _)| behind < *fewest) {
@@ -198,7 +198,7 @@ fn limit_moves_to_n_plus_one(board: &mut PlacementBoard, ha_guests: &HaGuests) {
 }
 
 /// Places a group of guests on the emptiest node that does not make N+1 worse, or leaves it unassigned.
-fn place_keeping_n_plus_one(
+fn place_unit_keeping_n_plus_one(
     board: &mut PlacementBoard,
     ha_guests: &HaGuests,
     unit: UnitIndex,
@@ -207,12 +207,12 @@ fn place_keeping_n_plus_one(
     /// The number of nodes to try. If the emptiest ones break N+1, the others almost certainly do too.
     const TRIED_MAX: usize = 12;
     let mut nodes = board.units[unit].targets.clone();
-    nodes.sort_by(|a, b| board.memory_pressure(*a, 0).total_cmp(&board.memory_pressure(*b, 0)).then(a.cmp(b)));
+    nodes.sort_by(|a, b| board.memory_fill_ratio(*a, 0).total_cmp(&board.memory_fill_ratio(*b, 0)).then(a.cmp(b)));
     nodes.retain(|node| board.fits_on(unit, *node));
     for node in nodes.into_iter().take(TRIED_MAX) {
-        let mark = board.checkpoint();
+        let mark = board.create_checkpoint();
         board.assign_unit(unit, node);
-        if ha_guests.fragile_nodes(&board.load, board.ties).len() <= fragile_nodes_max {
+        if ha_guests.nodes_failing_n_plus_one(&board.load, board.ties).len() <= fragile_nodes_max {
             return;
         }
         board.roll_back_to(mark);

@@ -14,24 +14,24 @@ use super::greedy::{FitStrategy, UnitOrder, place_greedily, sort_units};
 const GAPS_MAX: usize = 16;
 
 /// Improves N+1 without leaving more guests behind. Returns `true` if the loss of any node can be absorbed.
-pub(crate) fn improve_n_plus_one(
+pub(crate) fn try_reaching_n_plus_one(
     board: &mut PlacementBoard,
     ha_guests: &HaGuests,
     n_plus_one: PlannerNPlusOne,
 ) -> bool {
-    let fails = |board: &PlacementBoard| ha_guests.fragile_nodes(&board.load, board.ties);
+    let fails = |board: &PlacementBoard| ha_guests.nodes_failing_n_plus_one(&board.load, board.ties);
     let mut failing = fails(board);
     if failing.is_empty() {
         return true;
     }
     let mut best = (failing.len(), board.at.clone());
     let behind = board.unplaced_guest_count();
-    for size in gap_sizes_mib(board, &failing) {
+    for size in reserve_sizes_to_try_mib(board, &failing) {
         for gaps in 1..=GAPS_MAX.min(board.reserved.len()) {
             if board.fuel <= 0 {
                 break;
             }
-            place_with_reserved_gaps(board, gaps, size);
+            place_again_reserving_free_memory(board, gaps, size);
             if board.unplaced_guest_count() <= behind {
                 let now = fails(board).len();
                 if now < best.0 {
@@ -47,15 +47,15 @@ pub(crate) fn improve_n_plus_one(
     board.reserved.fill(0);
     board.restore_assignments(&best.1);
     failing = fails(board);
-    improve_by_single_moves(board, ha_guests, &mut failing, false);
+    improve_n_plus_one_by_single_moves(board, ha_guests, &mut failing, false);
     if !failing.is_empty() && n_plus_one == PlannerNPlusOne::Required {
-        improve_by_single_moves(board, ha_guests, &mut failing, true);
+        improve_n_plus_one_by_single_moves(board, ha_guests, &mut failing, true);
     }
     failing.is_empty()
 }
 
 /// The gap sizes worth reserving, in MiB: those of the largest HA guests on the nodes that fail N+1.
-fn gap_sizes_mib(board: &PlacementBoard, fragile_nodes: &[NodeIndex]) -> Vec<i64> {
+fn reserve_sizes_to_try_mib(board: &PlacementBoard, fragile_nodes: &[NodeIndex]) -> Vec<i64> {
     let guests = board.inst.guests.iter().enumerate();
     let mut sizes: Vec<i64> = guests
         .filter(|(at, g)| g.ha && g.running && fragile_nodes.contains(&board.load.place[*at]))
@@ -68,7 +68,11 @@ fn gap_sizes_mib(board: &PlacementBoard, fragile_nodes: &[NodeIndex]) -> Vec<i64
 }
 
 /// Places all moving guests again, so that the `gap_count` emptiest nodes keep `gap_mib` free.
-fn place_with_reserved_gaps(board: &mut PlacementBoard, gap_count: usize, gap_mib: i64) {
+fn place_again_reserving_free_memory(
+    board: &mut PlacementBoard,
+    reserving_node_count: usize,
+    reserved_mib_per_node: i64,
+) {
     let all: Vec<UnitIndex> = (0..board.to_move).collect();
     for unit in &all {
         if board.at[*unit] != NOWHERE {
@@ -78,11 +82,11 @@ fn place_with_reserved_gaps(board: &mut PlacementBoard, gap_count: usize, gap_mi
     board.reserved.fill(0);
     let mut nodes: Vec<NodeIndex> = board.inst.remaining_nodes().collect();
     nodes.sort_by_key(|n| (std::cmp::Reverse(board.load.memory[*n]), *n));
-    for node in nodes.into_iter().take(gap_count) {
-        board.reserved[node] = gap_mib.min(board.load.memory[node]).max(0);
+    for node in nodes.into_iter().take(reserving_node_count) {
+        board.reserved[node] = reserved_mib_per_node.min(board.load.memory[node]).max(0);
     }
     let largest = sort_units(board, all, UnitOrder::Largest);
-    let mark = board.checkpoint();
+    let mark = board.create_checkpoint();
     place_greedily(board, &largest, FitStrategy::Even);
     if !board.unplaced_units().is_empty() {
         board.roll_back_to(mark);
@@ -92,7 +96,7 @@ fn place_with_reserved_gaps(board: &mut PlacementBoard, gap_count: usize, gap_mi
 
 /// Moves one group of guests at a time, as long as that reduces the number of nodes that fail N+1. Guests that move
 /// anyway and emptier targets are tried first.
-fn improve_by_single_moves(
+fn improve_n_plus_one_by_single_moves(
     board: &mut PlacementBoard,
     ha_guests: &HaGuests,
     fragile_nodes: &mut Vec<NodeIndex>,
@@ -111,13 +115,13 @@ fn improve_by_single_moves(
         }
         units.retain(|u| board.units[*u].memory > 0);
         units.sort_by_key(|u| (!board.units[*u].must_move, std::cmp::Reverse(board.units[*u].memory), *u));
-        if !try_one_improving_move(board, ha_guests, fragile_nodes, &units, &mut checks, CHECKS_MAX) {
+        if !try_one_move_improving_n_plus_one(board, ha_guests, fragile_nodes, &units, &mut checks, CHECKS_MAX) {
             return;
         }
     }
 }
 
-fn try_one_improving_move(
+fn try_one_move_improving_n_plus_one(
     board: &mut PlacementBoard,
     ha_guests: &HaGuests,
     fragile_nodes: &mut Vec<NodeIndex>,
@@ -127,7 +131,7 @@ fn try_one_improving_move(
 ) -> bool {
     for unit in units {
         let mut nodes = board.units[*unit].targets.clone();
-        nodes.sort_by(|a, b| board.memory_pressure(*a, 0).total_cmp(&board.memory_pressure(*b, 0)).then(a.cmp(b)));
+        nodes.sort_by(|a, b| board.memory_fill_ratio(*a, 0).total_cmp(&board.memory_fill_ratio(*b, 0)).then(a.cmp(b)));
         let from = board.at[*unit];
         for node in nodes.into_iter().filter(|n| *n != from) {
             if *checks_made >= checks_max || board.fuel <= 0 {
@@ -136,10 +140,10 @@ fn try_one_improving_move(
             if !board.fits_on(*unit, node) {
                 continue;
             }
-            let mark = board.checkpoint();
+            let mark = board.create_checkpoint();
             board.assign_unit(*unit, node);
             *checks_made += 1;
-            let now = ha_guests.fragile_nodes(&board.load, board.ties);
+            let now = ha_guests.nodes_failing_n_plus_one(&board.load, board.ties);
             if now.len() < fragile_nodes.len() {
                 *fragile_nodes = now;
                 return true;
@@ -164,7 +168,7 @@ mod tests {
         inst.guests[5].node = 2;
         let ties = AffinityIndex::from_instance(&inst);
         let board = PlacementBoard::new(&inst, &ties, 0.0, &quick_options());
-        assert_eq!(gap_sizes_mib(&board, &[1]), [50_000, 20_000, 10_000]);
-        assert_eq!(gap_sizes_mib(&board, &[1, 2]), [50_000, 40_000, 20_000]);
+        assert_eq!(reserve_sizes_to_try_mib(&board, &[1]), [50_000, 20_000, 10_000]);
+        assert_eq!(reserve_sizes_to_try_mib(&board, &[1, 2]), [50_000, 40_000, 20_000]);
     }
 }

@@ -45,7 +45,7 @@ fn one_large_unit_is_exchanged_for_two_small_ones() {
     let inst = test_instance(2, all.map(|(id, node, memory)| live_guest(id, node, memory)).to_vec());
     with_board(&inst, |board| {
         board.assign_unit(0, 1);
-        exchange_large_for_small(board, DisplaceScope::MustMove);
+        unplace_large_units_to_fit_more(board, DisplaceScope::MustMove);
         assert_eq!(board.unplaced_units(), [0]);
     });
 }
@@ -58,7 +58,7 @@ fn a_unit_too_small_to_make_room_costs_no_try() {
     all.iter_mut().for_each(|guest| guest.cpus = 1);
     with_board(&test_instance(3, all), |board| {
         board.fuel = 20;
-        assert!(place_by_displacing(board, 0, DisplaceScope::All, 1));
+        assert!(try_placing_by_displacing_others(board, 0, DisplaceScope::All, 1));
     });
 }
 

@@ -159,11 +159,11 @@ impl<'a> ScheduleSimulator<'a> {
         }
     }
 
-    fn start_job(&mut self, job: JobIndex, trigger: Option<JobIndex>, record: &mut Option<&mut Vec<JobStart>>) {
+    fn start_job(&mut self, job: JobIndex, trigger: Option<JobIndex>, start_log: &mut Option<&mut Vec<JobStart>>) {
         self.flow.start_job(job);
         self.state[job] = SimulatedJobState::Running;
-        if let Some(record) = record {
-            record.push(JobStart { job, starts: self.flow.now, ends: f64::INFINITY, trigger });
+        if let Some(start_log) = start_log {
+            start_log.push(JobStart { job, starts: self.flow.now, ends: f64::INFINITY, trigger });
         }
     }
 

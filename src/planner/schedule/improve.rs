@@ -35,7 +35,8 @@ pub(crate) fn search_best_schedule(
     let mut cost = best_score.weighted_cost();
     let mut spent = 0;
     for (effort, until) in SEARCH_STAGES {
-        let effort = search_effort.scale_budget(effort.min(EVENTS_PER_JOB_PAIR * (workload.jobs.len() as u64).pow(2)));
+        let effort =
+            search_effort.scale_search_budget(effort.min(EVENTS_PER_JOB_PAIR * (workload.jobs.len() as u64).pow(2)));
         let goal = GOAL_FACTOR.max(until) * lower_bound_secs;
         let begun = spent;
         let mut improved = spent;
@@ -125,8 +126,8 @@ fn write_heavy_first_order(workload: &ScheduleWorkload) -> Vec<JobIndex> {
 
 fn mutate_candidate(candidate: &mut ScheduleCandidate, workload: &ScheduleWorkload, rng: &mut XorShiftRng) {
     let n = candidate.order.len();
-    let (i, j) = (rng.next_below(n), rng.next_below(n));
-    match rng.next_below(10) {
+    let (i, j) = (rng.next_random_below(n), rng.next_random_below(n));
+    match rng.next_random_below(10) {
         0..=2 => candidate.order.swap(i, j),
         3 | 4 => {
             let job = candidate.order.remove(i);
@@ -155,14 +156,14 @@ fn nudge_parallel_limit(
     let job = candidate.order[order_position];
     let most = workload.lanes[workload.jobs[job].lane].slots as u16;
     let room = &mut candidate.parallel_max[job];
-    *room = if rng.next_below(2) == 0 { *room + 1 } else { room.saturating_sub(1) }.clamp(1, most.max(1));
+    *room = if rng.next_random_below(2) == 0 { *room + 1 } else { room.saturating_sub(1) }.clamp(1, most.max(1));
 }
 
 /// A xorshift generator, which gives the same pseudo-random sequence on every run.
 struct XorShiftRng(u64);
 
 impl XorShiftRng {
-    fn next_below(&mut self, bound: usize) -> usize {
+    fn next_random_below(&mut self, bound: usize) -> usize {
         self.0 ^= self.0 << 13;
         self.0 ^= self.0 >> 7;
         self.0 ^= self.0 << 17;

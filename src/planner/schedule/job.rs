@@ -98,7 +98,7 @@ impl ScheduleWorkload {
                 from: guest.node,
                 to: m.to,
                 lane,
-                secs: work.secs_at_rate(rate),
+                secs: work.duration_secs_at_rate(rate),
                 rate,
                 never_throttled: !is_throttled(worst, work.dirty),
                 work,

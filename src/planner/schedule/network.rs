@@ -3,7 +3,7 @@
 //! A migration uses no bandwidth during its fixed overhead. After that, migrations share their source's and their
 //! target's bandwidth evenly. Disks are sent first, once; then memory, which the guest rewrites meanwhile.
 
-use super::super::instance::{is_throttled, net_transfer_rate};
+use super::super::instance::{is_throttled, transfer_rate_minus_dirtying};
 use super::job::{JobIndex, ScheduleWorkload};
 
 /// A remaining time below this many seconds counts as zero. `MBIT_DONE` is the same for remaining data.
@@ -114,7 +114,7 @@ impl<'a> NetworkSimulation<'a> {
             } else if r.disk > 0.0 {
                 r.disk / rate
             } else if r.memory > 0.0 {
-                r.memory / net_transfer_rate(rate, self.workload.jobs[r.job].work.dirty)
+                r.memory / transfer_rate_minus_dirtying(rate, self.workload.jobs[r.job].work.dirty)
             } else {
                 0.0
             };
@@ -129,15 +129,16 @@ impl<'a> NetworkSimulation<'a> {
         self.landed.clear();
         for (r, rate) in self.running.iter_mut().zip(&self.rates) {
             if r.fixed > 0.0 {
-                r.fixed = subtract_with_tolerance(r.fixed, dt, SECS_DONE);
+                r.fixed = subtract_snapping_to_zero(r.fixed, dt, SECS_DONE);
                 if r.fixed == 0.0 {
                     self.landed.push(r.job);
                 }
             } else if r.disk > 0.0 {
-                r.disk = subtract_with_tolerance(r.disk, rate * dt, MBIT_DONE);
+                r.disk = subtract_snapping_to_zero(r.disk, rate * dt, MBIT_DONE);
             } else if r.memory > 0.0 {
                 let dirty = self.workload.jobs[r.job].work.dirty;
-                r.memory = subtract_with_tolerance(r.memory, net_transfer_rate(*rate, dirty) * dt, MBIT_DONE);
+                r.memory =
+                    subtract_snapping_to_zero(r.memory, transfer_rate_minus_dirtying(*rate, dirty) * dt, MBIT_DONE);
                 if is_throttled(*rate, dirty) {
                     self.throttled += dt;
                 }
@@ -198,7 +199,7 @@ impl<'a> NetworkSimulation<'a> {
 }
 
 /// Subtracts `amount` from `value`, and treats a remainder of at most `tolerance` as zero.
-fn subtract_with_tolerance(value: f64, amount: f64, tolerance: f64) -> f64 {
+fn subtract_snapping_to_zero(value: f64, amount: f64, tolerance: f64) -> f64 {
     let value = value - amount;
     if value <= tolerance { 0.0 } else { value }
 }
@@ -219,7 +220,7 @@ mod tests {
     }
 
     /// How many jobs start before one more would throttle a guest.
-    fn max_parallel_jobs(dirty_rate: f64) -> usize {
+    fn max_parallel_jobs_without_throttling(dirty_rate: f64) -> usize {
         let workload = workload_of_three_moves(dirty_rate);
         let mut flow = NetworkSimulation::new(&workload);
         while flow.running.len() < 3 && !flow.would_throttle(flow.running.len()) {
@@ -232,6 +233,6 @@ mod tests {
     fn as_many_jobs_run_in_parallel_as_possible_without_throttling() {
         // A guest is throttled if it writes faster than four fifths of its migration's rate. In Mbit/s, that is 6400
         // with one job (limited by the rate of one stream), 4000 with two jobs and 2667 with three.
-        assert_eq!([2600.0, 2700.0, 3900.0, 4100.0, 6300.0].map(max_parallel_jobs), [3, 2, 2, 1, 1]);
+        assert_eq!([2600.0, 2700.0, 3900.0, 4100.0, 6300.0].map(max_parallel_jobs_without_throttling), [3, 2, 2, 1, 1]);
     }
 }

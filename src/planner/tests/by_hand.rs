@@ -5,11 +5,11 @@ use super::super::instance::{
 };
 use super::super::{
     HaMoveModel, MoveAdmission, PlanViolation, PlannerOptions, PlannerResult, UnplacedReason, check_plan,
-    duration_lower_bound, plan_moves, plan_with_stable_targets,
+    plan_duration_lower_bound_secs, plan_moves, plan_with_stable_targets,
 };
 use super::{live_guest, quick_options, strict_rule, test_instance};
 
-fn quick_plan(inst: &PlannerInstance) -> PlannerResult {
+fn plan_with_quick_search(inst: &PlannerInstance) -> PlannerResult {
     plan_moves(inst, &quick_options()).expect("the check agrees")
 }
 
@@ -21,16 +21,16 @@ fn target_node_of(plan: &PlannerResult, guest: usize) -> Option<usize> {
 fn one_guest_takes_what_the_model_says() {
     let mut inst = test_instance(3, vec![live_guest("x", 0, 10_000)]);
     inst.guests[0].dirty = 2000.0;
-    let plan = quick_plan(&inst);
+    let plan = plan_with_quick_search(&inst);
     let secs = 3.0 + 10_000.0 * MBIT_PER_MIB / 6000.0;
     assert!((plan.forecast.makespan - secs).abs() < 0.01, "{:?}", plan.forecast);
-    assert!((duration_lower_bound(&inst, |_| true) - secs).abs() < 0.01);
+    assert!((plan_duration_lower_bound_secs(&inst, |_| true) - secs).abs() < 0.01);
 }
 
 #[test]
 fn two_guests_go_to_different_nodes_and_share_the_bandwidth() {
     let inst = test_instance(3, vec![live_guest("x", 0, 10_000), live_guest("y", 0, 10_000)]);
-    let plan = quick_plan(&inst);
+    let plan = plan_with_quick_search(&inst);
     assert_ne!(target_node_of(&plan, 0), target_node_of(&plan, 1), "evenly");
     assert!((plan.forecast.makespan - (3.0 + 10_000.0 * MBIT_PER_MIB / 5000.0)).abs() < 0.02);
 }
@@ -40,9 +40,9 @@ fn a_local_disk_goes_where_there_is_room_for_it() {
     let mut inst = test_instance(3, vec![live_guest("x", 0, 10_000), live_guest("w", 2, 50_000)]);
     inst.guests[0].disks = vec![(1, 4000)];
     inst.nodes[1].storages[1].1 = Some(4000);
-    assert_eq!(target_node_of(&quick_plan(&inst), 0), Some(1), "it just fits on the emptier node");
+    assert_eq!(target_node_of(&plan_with_quick_search(&inst), 0), Some(1), "it just fits on the emptier node");
     inst.nodes[1].storages[1].1 = Some(3999);
-    assert_eq!(target_node_of(&quick_plan(&inst), 0), Some(2));
+    assert_eq!(target_node_of(&plan_with_quick_search(&inst), 0), Some(2));
 }
 
 /// The planner sorts nodes by name, but its result must use their original indices.
@@ -53,7 +53,7 @@ fn a_refusal_names_the_right_node() {
         node.id = id.to_owned();
     }
     inst.nodes[2].role = PlannerNodeRole::Closed;
-    let mut why = quick_plan(&inst).left[0].blockers.clone();
+    let mut why = plan_with_quick_search(&inst).left[0].blockers.clone();
     why.sort_unstable_by_key(|(node, _)| *node);
     assert_eq!(why, [(1, UnplacedReason::Memory), (2, UnplacedReason::NodeClosed)]);
 }
@@ -62,7 +62,7 @@ fn a_refusal_names_the_right_node() {
 fn a_guest_that_writes_much_is_not_slowed_down() {
     let mut inst = test_instance(3, vec![live_guest("x", 0, 10_000), live_guest("y", 0, 10_000)]);
     inst.guests[0].dirty = 4500.0;
-    let plan = quick_plan(&inst);
+    let plan = plan_with_quick_search(&inst);
     assert_eq!(plan.forecast.throttled, 0.0);
     assert!(plan.guard_dirty);
 }
@@ -71,7 +71,7 @@ fn a_guest_that_writes_much_is_not_slowed_down() {
 fn residents_make_room_and_the_guest_waits_for_them() {
     let inst =
         test_instance(3, vec![live_guest("x", 0, 60_000), live_guest("z", 1, 45_000), live_guest("w", 2, 50_000)]);
-    let plan = quick_plan(&inst);
+    let plan = plan_with_quick_search(&inst);
     assert!(plan.left.is_empty());
     assert_eq!(plan.forecast.made_room, 1);
     let x = plan.moves.iter().find(|m| m.guest == 0).expect("x moves");
@@ -85,7 +85,7 @@ fn residents_make_room_and_the_guest_waits_for_them() {
 fn the_check_rejects_a_plan_without_its_dependencies() {
     let inst =
         test_instance(3, vec![live_guest("x", 0, 60_000), live_guest("z", 1, 45_000), live_guest("w", 2, 50_000)]);
-    let mut plan = quick_plan(&inst);
+    let mut plan = plan_with_quick_search(&inst);
     plan.moves.iter_mut().for_each(|m| m.after.clear());
     let why = check_plan(&inst, &plan, MoveAdmission::Unguarded).violations;
     assert!(matches!(why[..], [PlanViolation::Refused { guest: 0, why: UnplacedReason::Memory, .. }]), "{why:?}");
@@ -97,7 +97,7 @@ fn what_fits_nowhere_stays_and_every_node_is_named() {
         test_instance(3, vec![live_guest("x", 0, 60_000), live_guest("z", 1, 50_000), live_guest("w", 2, 50_000)]);
     inst.guests[1].way = PlannerMoveMethod::No;
     inst.guests[2].way = PlannerMoveMethod::No;
-    let plan = quick_plan(&inst);
+    let plan = plan_with_quick_search(&inst);
     assert!(plan.moves.is_empty());
     assert_eq!(plan.left[0].blockers, [(1, UnplacedReason::Memory), (2, UnplacedReason::Memory)]);
     let mut silent = plan.clone();
@@ -116,7 +116,7 @@ fn one_large_guest_stays_rather_than_two_small_ones() {
     ];
     let mut inst = test_instance(2, all);
     inst.guests[3].way = PlannerMoveMethod::No;
-    let plan = quick_plan(&inst);
+    let plan = plan_with_quick_search(&inst);
     assert_eq!(plan.left.iter().map(|l| l.guest).collect::<Vec<_>>(), [0]);
 }
 
@@ -124,7 +124,7 @@ fn one_large_guest_stays_rather_than_two_small_ones() {
 fn those_kept_apart_are_apart_and_wait_for_the_one_that_leaves() {
     let mut inst = test_instance(3, vec![live_guest("x", 0, 1000), live_guest("y", 1, 1000), live_guest("z", 2, 1000)]);
     inst.rules.push(strict_rule(PlannerAffinityKind::Apart, &[0, 1, 2]));
-    let plan = quick_plan(&inst);
+    let plan = plan_with_quick_search(&inst);
     assert!(plan.moves.is_empty(), "there is no third node");
     assert_eq!(plan.left[0].why, UnplacedReason::Apart);
 }
@@ -133,13 +133,13 @@ fn those_kept_apart_are_apart_and_wait_for_the_one_that_leaves() {
 fn those_that_belong_together_go_together_or_stay() {
     let mut inst = test_instance(3, vec![live_guest("x", 0, 1000), live_guest("y", 0, 2000)]);
     inst.rules.push(strict_rule(PlannerAffinityKind::Together, &[0, 1]));
-    let plan = quick_plan(&inst);
+    let plan = plan_with_quick_search(&inst);
     assert_eq!(target_node_of(&plan, 0), target_node_of(&plan, 1));
     inst.guests[1].way = PlannerMoveMethod::No;
-    let plan = quick_plan(&inst);
+    let plan = plan_with_quick_search(&inst);
     assert_eq!(plan.left.len(), 2, "one cannot, so neither does");
     inst.guests[1].may_stop = true;
-    let plan = quick_plan(&inst);
+    let plan = plan_with_quick_search(&inst);
     assert_eq!((plan.stops.as_slice(), plan.moves.len()), ([1].as_slice(), 1), "one is shut down, one moves");
 }
 
@@ -151,9 +151,9 @@ fn a_resident_is_not_parted_from_one_that_cannot_move() {
     let mut inst = test_instance(3, all.map(|(id, node, memory)| live_guest(id, node, memory)).to_vec());
     (inst.guests[2].way, inst.guests[2].may_stop) = (PlannerMoveMethod::No, true);
     inst.guests[3].way = PlannerMoveMethod::No;
-    assert_eq!(target_node_of(&quick_plan(&inst), 1), Some(2), "it makes room where nothing holds it");
+    assert_eq!(target_node_of(&plan_with_quick_search(&inst), 1), Some(2), "it makes room where nothing holds it");
     inst.rules = vec![strict_rule(PlannerAffinityKind::Together, &[1, 2])];
-    let plan = quick_plan(&inst);
+    let plan = plan_with_quick_search(&inst);
     assert!(plan.moves.is_empty(), "{:?}", plan.moves);
     assert_eq!(plan.left.iter().map(|left| left.guest).collect::<Vec<_>>(), [0]);
 }
@@ -189,10 +189,10 @@ fn n_plus_one_reserves_a_gap_where_even_spreading_leaves_none() {
     let mut inst = test_instance(5, all);
     inst.nodes.iter_mut().for_each(|node| node.memory = 105_000);
     inst.params.n_plus_one = PlannerNPlusOne::Required;
-    let plan = quick_plan(&inst);
+    let plan = plan_with_quick_search(&inst);
     assert_eq!((plan.left.len(), plan.forecast.n_plus_one_fails), (0, 0));
     inst.params.n_plus_one = PlannerNPlusOne::Off;
-    assert!(quick_plan(&inst).forecast.n_plus_one_fails > 0, "the trap is one");
+    assert!(plan_with_quick_search(&inst).forecast.n_plus_one_fails > 0, "the trap is one");
 }
 
 #[test]
@@ -200,7 +200,7 @@ fn closed_nodes_and_lists_of_allowed_nodes_are_respected() {
     let mut inst = test_instance(4, vec![live_guest("x", 0, 1000), live_guest("y", 0, 1000)]);
     inst.nodes[1].role = PlannerNodeRole::Closed;
     inst.guests[0].allowed = Some(vec![0, 3]);
-    let plan = quick_plan(&inst);
+    let plan = plan_with_quick_search(&inst);
     assert_eq!((target_node_of(&plan, 0), target_node_of(&plan, 1)), (Some(3), Some(2)));
 }
 
@@ -210,7 +210,7 @@ fn a_newcomer_makes_room_for_a_returning_guest() {
     inst.kind = PlanKind::Return;
     inst.nodes[0].role = PlannerNodeRole::Open;
     inst.guests[0].home = Some(0);
-    let plan = quick_plan(&inst);
+    let plan = plan_with_quick_search(&inst);
     assert_eq!(target_node_of(&plan, 0), Some(0));
     assert_eq!(plan.forecast.made_room, 1);
 }
@@ -257,12 +257,12 @@ fn guests_that_could_not_restart_after_a_node_loss_are_named() {
         test_instance(3, vec![live_guest("a", 1, 70_000), live_guest("b", 2, 40_000), live_guest("x", 0, 5_000)]);
     inst.params.n_plus_one = PlannerNPlusOne::Preferred;
     inst.guests[2].ha = false;
-    let plan = quick_plan(&inst);
+    let plan = plan_with_quick_search(&inst);
     assert!(plan.left.is_empty());
     assert_eq!(plan.fragile, vec![(1, vec![0]), (2, vec![1])]);
     inst.guests[1].memory = 20_000;
     inst.guests[0].memory = 60_000;
-    assert_eq!(quick_plan(&inst).fragile, vec![]);
+    assert_eq!(plan_with_quick_search(&inst).fragile, vec![]);
 }
 
 #[test]

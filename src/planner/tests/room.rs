@@ -4,7 +4,7 @@ use super::super::instance::{PlannerGuest, PlannerNPlusOne};
 use super::super::{PlannerResult, UnplacedReason, plan_moves};
 use super::{live_guest, quick_options, test_instance};
 
-fn quick_plan(inst: &super::PlannerInstance) -> PlannerResult {
+fn plan_with_quick_search(inst: &super::PlannerInstance) -> PlannerResult {
     plan_moves(inst, &quick_options()).expect("the check agrees")
 }
 
@@ -20,7 +20,8 @@ fn unplaced_guests(plan: &PlannerResult) -> Vec<usize> {
 #[test]
 fn several_residents_make_room_for_one() {
     let large = guest_restricted_to("x", 0, 90_000, &[1]);
-    let plan = quick_plan(&test_instance(3, vec![large, live_guest("a", 1, 40_000), live_guest("b", 1, 40_000)]));
+    let plan =
+        plan_with_quick_search(&test_instance(3, vec![large, live_guest("a", 1, 40_000), live_guest("b", 1, 40_000)]));
     assert_eq!((unplaced_guests(&plan), plan.forecast.made_room), (vec![], 2));
 }
 
@@ -31,7 +32,7 @@ fn a_resident_makes_room_for_the_one_that_makes_room() {
         guest_restricted_to("a", 1, 60_000, &[1, 2]),
         guest_restricted_to("b", 2, 60_000, &[2, 3]),
     ];
-    let plan = quick_plan(&test_instance(4, all));
+    let plan = plan_with_quick_search(&test_instance(4, all));
     assert_eq!((unplaced_guests(&plan), plan.forecast.made_room), (vec![], 2));
 }
 
@@ -44,10 +45,10 @@ fn a_resident_moves_where_a_loss_could_not_be_absorbed_otherwise() {
     all.push(PlannerGuest { ha: false, ..live_guest("x", 0, 1000) });
     let mut inst = test_instance(4, all);
     inst.params.n_plus_one = PlannerNPlusOne::Required;
-    let plan = quick_plan(&inst);
+    let plan = plan_with_quick_search(&inst);
     assert_eq!((unplaced_guests(&plan), plan.fragile.len(), plan.forecast.made_room), (vec![], 0, 1));
     inst.params.n_plus_one = PlannerNPlusOne::Preferred;
-    let plan = quick_plan(&inst);
+    let plan = plan_with_quick_search(&inst);
     assert_eq!((plan.fragile.len(), plan.forecast.made_room), (2, 0), "nobody moves for a wish");
 }
 
@@ -58,7 +59,7 @@ fn as_many_go_as_the_loss_of_a_node_allows() {
     let all = vec![live_guest("a", 0, 50_000), live_guest("b", 0, 40_000), live_guest("large", 0, 90_000)];
     let mut inst = test_instance(3, all);
     inst.params.n_plus_one = PlannerNPlusOne::Required;
-    let plan = quick_plan(&inst);
+    let plan = plan_with_quick_search(&inst);
     assert_eq!((unplaced_guests(&plan), plan.fragile.len()), (vec![2], 0));
 }
 
@@ -66,6 +67,6 @@ fn as_many_go_as_the_loss_of_a_node_allows() {
 fn a_local_disk_takes_room_from_the_next() {
     let mut inst = test_instance(2, vec![live_guest("x", 0, 1000), live_guest("y", 0, 1000)]);
     inst.guests.iter_mut().for_each(|guest| guest.disks = vec![(1, 60_000)]);
-    let plan = quick_plan(&inst);
+    let plan = plan_with_quick_search(&inst);
     assert_eq!((plan.moves.len(), plan.left[0].why), (1, UnplacedReason::Storage));
 }

@@ -34,7 +34,7 @@ impl StorePort for CountingStore {
     async fn read_change_counter(&self) -> Result<Option<u64>, PortError> {
         Ok(self.counts.then(|| self.written.load(SeqCst)))
     }
-    async fn load_episodes(&self, _: Time) -> Result<AlertEpisodes, PortError> {
+    async fn load_alert_episodes(&self, _: Time) -> Result<AlertEpisodes, PortError> {
         unsupported_in_test()
     }
     async fn commit_decision(&self, _: &TurnDecision, _: Time) -> Result<(), CommitError> {
@@ -54,7 +54,7 @@ impl StorePort for CountingStore {
     ) -> Result<IngestCounts, PortError> {
         unsupported_in_test()
     }
-    async fn save_unreadable(&self, _: &[u8], _: &str, _: Time) -> Result<(), PortError> {
+    async fn save_unreadable_alert_delivery(&self, _: &[u8], _: &str, _: Time) -> Result<(), PortError> {
         unsupported_in_test()
     }
     async fn save_measurements(&self, _: Vec<MeasuredMigration>) -> Result<(), PortError> {

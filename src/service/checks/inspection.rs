@@ -25,7 +25,7 @@ pub(crate) async fn fetch_privileges(config: &ClusterConfig, clock: Arc<dyn Cloc
 }
 
 /// The state of each pinned certificate, keyed by member name or by configuration key.
-pub(crate) async fn check_certificate_pins(
+pub(crate) async fn probe_pin_states_by_server(
     config: &ClusterConfig,
     clock: Arc<dyn Clock>,
 ) -> BTreeMap<String, PinState> {
@@ -59,7 +59,7 @@ pub(crate) async fn check_certificate_pins(
 
 /// Detects that the configured Alertmanager receiver is wrong or that no route leads to it. If the receiver gets no
 /// alerts at all, returns the names of the firing alerts that concern a member.
-pub(crate) async fn find_unrouted_alerts(config: &ClusterConfig, clock: Arc<dyn Clock>) -> BTreeSet<String> {
+pub(crate) async fn find_unrouted_alert_names(config: &ClusterConfig, clock: Arc<dyn Clock>) -> BTreeSet<String> {
     let mut unfiltered = config.clone();
     if unfiltered.file.alertmanager.as_mut().and_then(|settings| settings.receiver.take()).is_none() {
         return BTreeSet::new();

@@ -7,7 +7,7 @@ mod sensors;
 
 use std::sync::Arc;
 
-pub(crate) use inspection::check_certificate_pins;
+pub(crate) use inspection::probe_pin_states_by_server;
 use pitlane_adapters::pve::ProxmoxAdapter;
 use pitlane_cli::{ConnectionTestResults, Diagnosis, SystemChecks, TicketCheckResult};
 use pitlane_config::ClusterConfig;
@@ -24,37 +24,40 @@ use super::{notify, tickets, wiring};
 pub(crate) async fn test_connections(config: &ClusterConfig, clock: Arc<dyn Clock>) -> ConnectionTestResults {
     let (channels, systems, alertmanager) = tokio::join!(
         notify::send_test_notices(config),
-        check_outside_systems(config, clock.clone()),
-        reachability::check_alertmanager(config, clock.clone()),
+        probe_outside_systems(config, clock.clone()),
+        reachability::probe_alertmanagers_if_configured(config, clock.clone()),
     );
     ConnectionTestResults { systems, channels, alertmanager }
 }
 
 pub(crate) async fn diagnose_systems(config: &ClusterConfig, clock: Arc<dyn Clock>) -> Diagnosis {
     let (systems, reachability, privileges, pins, unrouted_alerts) = tokio::join!(
-        check_outside_systems(config, clock.clone()),
-        reachability::check_reachability(config, clock.clone()),
+        probe_outside_systems(config, clock.clone()),
+        reachability::probe_reachability_of_systems(config, clock.clone()),
         inspection::fetch_privileges(config, clock.clone()),
-        check_certificate_pins(config, clock.clone()),
-        inspection::find_unrouted_alerts(config, clock.clone()),
+        probe_pin_states_by_server(config, clock.clone()),
+        inspection::find_unrouted_alert_names(config, clock.clone()),
     );
     Diagnosis { systems, reachability, privileges, pins, unrouted_alerts }
 }
 
-async fn check_outside_systems(config: &ClusterConfig, clock: Arc<dyn Clock>) -> SystemChecks {
+async fn probe_outside_systems(config: &ClusterConfig, clock: Arc<dyn Clock>) -> SystemChecks {
     let (token_rights, ceph_rights, helpers, sensors, tickets) = tokio::join!(
-        check_token_rights(config, clock.clone()),
-        check_ceph_rights(config, clock.clone()),
+        fetch_proxmox_token_rights(config, clock.clone()),
+        probe_ceph_key_rights(config, clock.clone()),
         fetch_helper_versions(config, clock.clone()),
-        sensors::check_sensor_coverage(config, clock.clone()),
-        tickets::check_ticket_setup(config, clock.clone()),
+        sensors::query_sensor_coverage(config, clock.clone()),
+        tickets::probe_ticket_system_setup(config, clock.clone()),
     );
     let tickets = tickets.map(|report| TicketCheckResult { saw: report.confirmed, lacks: report.problems });
     SystemChecks { token_rights, ceph_rights, helpers, sensors, tickets }
 }
 
 /// Queries the token's privileges. Returns `None` if no Proxmox cluster is configured.
-async fn check_token_rights(config: &ClusterConfig, clock: Arc<dyn Clock>) -> Option<Result<TokenRights, PortError>> {
+async fn fetch_proxmox_token_rights(
+    config: &ClusterConfig,
+    clock: Arc<dyn Clock>,
+) -> Option<Result<TokenRights, PortError>> {
     let proxmox = config.proxmox.as_ref()?;
     let request = async {
         let unfit = |why: String| PortError::NotConfigured(why);
@@ -67,7 +70,7 @@ async fn check_token_rights(config: &ClusterConfig, clock: Arc<dyn Clock>) -> Op
 
 /// Tests the key that `ceph.client` names, without changing anything in Ceph. Returns `None` if pitlane does not use
 /// Ceph in this cluster.
-async fn check_ceph_rights(config: &ClusterConfig, clock: Arc<dyn Clock>) -> Option<Result<CephRights, PortError>> {
+async fn probe_ceph_key_rights(config: &ClusterConfig, clock: Arc<dyn Clock>) -> Option<Result<CephRights, PortError>> {
     if config.rules.ceph != CephSetup::Hyperconverged {
         return None;
     }

@@ -13,15 +13,20 @@ use pitlane_model::seen::{PortError, Seen};
 use pitlane_ports::{Clock, CustomerSource as _, random_hex};
 
 use crate::service::customers::CustomerListSource;
-use crate::service::{failure_error, wiring};
+use crate::service::{command_failed_error, wiring};
 
 /// The result of each check, keyed by its section of the configuration.
 pub(crate) type ReachabilityResults = BTreeMap<String, Result<(), PortError>>;
 
-pub(crate) async fn check_reachability(config: &ClusterConfig, clock: Arc<dyn Clock>) -> ReachabilityResults {
+pub(crate) async fn probe_reachability_of_systems(
+    config: &ClusterConfig,
+    clock: Arc<dyn Clock>,
+) -> ReachabilityResults {
     let unfit = |error: CliError| Err(PortError::NotConfigured(error.text));
-    let (alertmanager, bmcs) =
-        tokio::join!(check_alertmanager(config, clock.clone()), check_bmcs(config, clock.clone()));
+    let (alertmanager, bmcs) = tokio::join!(
+        probe_alertmanagers_if_configured(config, clock.clone()),
+        probe_bmc_reachability(config, clock.clone())
+    );
     let mut answers: ReachabilityResults = bmcs.unwrap_or_else(|error| [("bmc".to_owned(), unfit(error))].into());
     answers.extend(alertmanager.map(|answer| ("alertmanager".to_owned(), answer)));
     if let Some(source) = CustomerListSource::from_config(config).transpose() {
@@ -34,7 +39,10 @@ pub(crate) async fn check_reachability(config: &ClusterConfig, clock: Arc<dyn Cl
     answers
 }
 
-pub(crate) async fn check_alertmanager(config: &ClusterConfig, clock: Arc<dyn Clock>) -> Option<Result<(), PortError>> {
+pub(crate) async fn probe_alertmanagers_if_configured(
+    config: &ClusterConfig,
+    clock: Arc<dyn Clock>,
+) -> Option<Result<(), PortError>> {
     let alertmanagers = match wiring::build_alarm_port(config, clock) {
         Ok(alertmanagers) => alertmanagers?,
         Err(error) => return Some(Err(PortError::NotConfigured(error.text))),
@@ -47,7 +55,10 @@ pub(crate) async fn check_alertmanager(config: &ClusterConfig, clock: Arc<dyn Cl
     })
 }
 
-async fn check_bmcs(config: &ClusterConfig, clock: Arc<dyn Clock>) -> Result<ReachabilityResults, CliError> {
+async fn probe_bmc_reachability(
+    config: &ClusterConfig,
+    clock: Arc<dyn Clock>,
+) -> Result<ReachabilityResults, CliError> {
     let nodes = wiring::bmc_configs(config)?;
     if nodes.is_empty() {
         return Ok(ReachabilityResults::new());
@@ -56,7 +67,7 @@ async fn check_bmcs(config: &ClusterConfig, clock: Arc<dyn Clock>) -> Result<Rea
     // Use a temporary directory for the BMC adapter, because its usual one in the state directory belongs to the
     // running service.
     let private = std::env::temp_dir().join(format!("pitlane-{}", random_hex::<8>()));
-    std::fs::DirBuilder::new().mode(0o700).create(&private).map_err(|why| failure_error("bmc", why))?;
+    std::fs::DirBuilder::new().mode(0o700).create(&private).map_err(|why| command_failed_error("bmc", why))?;
     let answers = match BmcAdapter::new(nodes, private.clone(), clock) {
         Ok(bmcs) => {
             let bmcs = &bmcs;
@@ -65,7 +76,7 @@ async fn check_bmcs(config: &ClusterConfig, clock: Arc<dyn Clock>) -> Result<Rea
             };
             Ok(join_all(names.into_iter().map(ask)).await.into_iter().collect())
         }
-        Err(why) => Err(failure_error("bmc", why)),
+        Err(why) => Err(command_failed_error("bmc", why)),
     };
     let _ = std::fs::remove_dir_all(&private);
     answers

@@ -12,7 +12,7 @@ use pitlane_ports::{Clock, PvePort};
 
 /// Checks that Prometheus has a sample of each node for each active policy. Returns `None` if Prometheus or the cluster
 /// is not configured.
-pub(crate) async fn check_sensor_coverage(
+pub(crate) async fn query_sensor_coverage(
     config: &ClusterConfig,
     clock: Arc<dyn Clock>,
 ) -> Option<Result<SensorCoverage, PortError>> {
@@ -27,9 +27,9 @@ pub(crate) async fn check_sensor_coverage(
     let by_bmc = |policy: &Policy, node: &NodeName| {
         policy.sensor.as_ref().is_some_and(|sensor| sensor.bmc)
             && config.bmc.nodes.contains_key(node)
-            && exporters::is_listed_by_bmc(&policy.class)
+            && exporters::is_part_class_listed_by_bmc(&policy.class)
     };
-    Some(prometheus.check_coverage(&config.rules.policies, &nodes, by_bmc).await)
+    Some(prometheus.measure_sensor_coverage(&config.rules.policies, &nodes, by_bmc).await)
 }
 
 /// The cluster's members or, if it cannot be queried, the configured endpoints.

@@ -47,7 +47,7 @@ impl ClusterIdentity {
 }
 
 /// The error message for switching to a different cluster, or `None` if no case is open.
-pub(crate) fn refusal_if_cases_open(difference: &str, open_cases: &[Case]) -> Option<String> {
+pub(crate) fn refusal_message_if_cases_open(difference: &str, open_cases: &[Case]) -> Option<String> {
     let first = open_cases.first()?;
     let more = match open_cases.len() {
         1 => String::new(),

@@ -58,7 +58,7 @@ impl StatusPageCopier {
                 tokio::time::sleep(STANDBY_CHECK_EVERY).await;
                 continue;
             };
-            if self.sync_once(&current).await {
+            if self.try_sync_static_copy(&current).await {
                 last_success.set(self.publisher.clock.now().as_second() as f64);
             }
             tokio::select! {
@@ -70,7 +70,7 @@ impl StatusPageCopier {
     }
 
     /// Syncs the status page's static copy once and records the result. Returns whether that copy is now up to date.
-    pub async fn sync_once(&mut self, settings: &CopySettings) -> bool {
+    pub async fn try_sync_static_copy(&mut self, settings: &CopySettings) -> bool {
         let page = self.publisher.page.clone();
         let before = page.copy.borrow().clone().unwrap_or_default();
         let (error, now) = (self.pull_merge_and_push(settings).await.err(), self.publisher.clock.now());
@@ -120,7 +120,10 @@ impl StatusPageCopier {
         self.pushed = None;
         let (link, written) = (site.clone(), edition.clone());
         let write = spawn_blocking(move || {
-            status_page::replace_directory(&link, &render_site_files(&written.site, written.rendered_at))
+            status_page::replace_linked_directory_atomically(
+                &link,
+                &render_site_files(&written.site, written.rendered_at),
+            )
         });
         write.await.map_err(|why| why.to_string())?.map_err(unwritable)?;
         if (self.publisher.leader)().is_none() {

@@ -10,7 +10,7 @@ use pitlane_model::status_page::StatusPageData;
 use pitlane_model::time::Time;
 use pitlane_web::status_page::render_site_files;
 
-use crate::service::{failure_error, usage_error};
+use crate::service::{command_failed_error, usage_error};
 
 pub struct LocalStatusPageCopy {
     dir: PathBuf,
@@ -25,7 +25,7 @@ impl LocalStatusPageCopy {
 }
 
 impl StatusPageCopy for LocalStatusPageCopy {
-    fn read_site(&self) -> Result<(StatusPageData, Vec<String>), CliError> {
+    fn read_page_data_and_skip_reasons(&self) -> Result<(StatusPageData, Vec<String>), CliError> {
         let StatusPageCopyContents { site, posts, skipped } = status_page::read_status_page_copy(&self.dir);
         let mut site = site.map_err(|why| {
             usage_error(format!("{why}; fetch the copy of the status page into this directory first"))
@@ -44,8 +44,8 @@ impl StatusPageCopy for LocalStatusPageCopy {
         Ok((site, skipped))
     }
 
-    fn write_site(&self, site: &StatusPageData, now: Time) -> Result<(), CliError> {
+    fn write_static_site(&self, site: &StatusPageData, now: Time) -> Result<(), CliError> {
         status_page::write_changed_files(&self.dir, &render_site_files(site, now))
-            .map_err(|why| failure_error(&format!("writing to {}", self.dir.display()), why))
+            .map_err(|why| command_failed_error(&format!("writing to {}", self.dir.display()), why))
     }
 }

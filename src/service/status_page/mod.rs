@@ -22,7 +22,7 @@ use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use tracing::Instrument as _;
 
-use super::{ClusterService, failure_error, usage_error};
+use super::{ClusterService, command_failed_error, usage_error};
 
 /// The public routes and status page settings of one configuration; empty if it has no `public` section.
 #[derive(Default)]
@@ -39,7 +39,7 @@ impl PublicSetup {
     pub(crate) fn from_config(config: &ClusterConfig, cluster_service: &ClusterService) -> Result<Self, CliError> {
         let Some(settings) = &config.public else { return Ok(Self::default()) };
         let tls = settings.tls.as_ref().map(|tls| pitlane_web::load_tls_config(&tls.cert, &tls.key, None));
-        let tls = tls.transpose().map_err(|e| failure_error("public.tls", e))?;
+        let tls = tls.transpose().map_err(|e| command_failed_error("public.tls", e))?;
         let app = cluster_service.context.build_web_app(config, &cluster_service.leadership);
         let router = public::public_router(PublicWebState {
             app,
@@ -93,14 +93,15 @@ pub(crate) async fn start_public_listeners(
             listeners.push(None);
             continue;
         };
-        let cannot = |why| failure_error(&format!("public.listen: listening on {}", settings.listen), why);
+        let cannot = |why| command_failed_error(&format!("public.listen: listening on {}", settings.listen), why);
         let setup = PublicSetup::from_config(config, cluster_service)?;
         let listening = BoundListener::bind(settings.listen, setup.tls).await.map_err(cannot)?;
         let (replace, router) = pitlane_web::replaceable_router(setup.router);
         tracing::info!("the public pages are at {}", listening.address);
         let (page, copy) = (cluster_service.context.status_page.clone(), watch::Sender::new(setup.copy));
         page.settings.send_replace(setup.settings);
-        spawn_publisher(cluster_service, config, copy.subscribe(), stop).map_err(|e| failure_error("metrics", e))?;
+        spawn_status_page_publisher(cluster_service, config, copy.subscribe(), stop)
+            .map_err(|e| command_failed_error("metrics", e))?;
         listeners.push(Some(PublicListener { replace, renewal: listening.tls_renewer(), page, copy }));
         public::spawn_public_listener(listening, router, count, stop.clone()).map_err(cannot)?;
     }
@@ -108,7 +109,7 @@ pub(crate) async fn start_public_listeners(
 }
 
 /// Spawns the task that keeps the status page and its static copy up to date until `stop` is cancelled.
-fn spawn_publisher(
+fn spawn_status_page_publisher(
     cluster_service: &ClusterService,
     config: &ClusterConfig,
     copy_settings: watch::Receiver<Option<CopySettings>>,

@@ -48,7 +48,7 @@ impl StatusPagePublisher {
     pub(crate) async fn run_publish_loop(&self) {
         let mut failed = false;
         loop {
-            let done = self.refresh_and_remind().await;
+            let done = self.refresh_page_and_queue_reminders().await;
             if let (Err(why), false) = (&done, failed) {
                 tracing::warn!("the status page cannot use the store: {why}");
             }
@@ -59,12 +59,12 @@ impl StatusPagePublisher {
 
     /// # Errors
     /// The store cannot be read or written.
-    pub async fn refresh_and_remind(&self) -> Result<(), PortError> {
+    pub async fn refresh_page_and_queue_reminders(&self) -> Result<(), PortError> {
         let copy = self.page.copy.borrow().clone();
         let (Some(edition), Some(leader)) = (self.refresh_page().await?, (self.leader)()) else { return Ok(()) };
         // Send no reminders until the clock has been compared with the members' clocks. Also wait for the first pull of
         // the status page's static copy, because an overdue post may have been added there.
-        if copy == Some(StaticCopyStatus::default()) || self.clock.needs_check() {
+        if copy == Some(StaticCopyStatus::default()) || self.clock.needs_comparison_with_member_clocks() {
             return Ok(());
         }
         let sent: Vec<SentReminder> = self.records.read_records(RecordFilter::All).await?;

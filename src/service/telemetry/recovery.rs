@@ -40,7 +40,7 @@ impl RecoveryMetrics {
             Some(at) => self.read_at.with_label_values::<&str>(&[]).set(at.as_second()),
             None => self.read_at.reset(),
         }
-        let shown = state.outages.iter().filter(|outage| outage.is_shown());
+        let shown = state.outages.iter().filter(|outage| outage.is_reported_or_in_recovery());
         replace_series(
             &self.down,
             shown.map(|outage| (outage.node.as_str(), outage.guests_still_down().count() as i64)),

@@ -125,7 +125,7 @@ impl SimApi {
             Ok(_) => return SimResponse::without_body(401, "Authentication failed!", UNAUTHORISED_DELAY),
             Err(reason) => return SimResponse::without_body(401, reason, UNAUTHORISED_DELAY),
         };
-        let Some((route, named)) = routes::find_route(request.method.as_str(), &request.path) else {
+        let Some((route, named)) = routes::find_route_with_path_params(request.method.as_str(), &request.path) else {
             let what = format!("Method '{} {}' not implemented", request.method, request.display_path());
             return SimResponse::from_error(501, what);
         };
@@ -160,7 +160,7 @@ impl SimApi {
             Ok(at) => at,
             Err(refusal) => return refusal_response(refusal),
         };
-        let errors = params::validate_params(params, route.all_params().iter());
+        let errors = params::validation_errors_by_param(params, route.all_params().iter());
         if !errors.is_empty() {
             return SimResponse::invalid_params(errors);
         }
@@ -196,7 +196,7 @@ fn executing_node(
     route: &SimRoute,
     params: &CallParams,
 ) -> Result<NodeName, SimRefusal> {
-    world.reach_member(called_member)?;
+    world.require_reachable_member(called_member)?;
     if !route.runs_on_named_node() {
         return Ok(called_member.clone());
     }

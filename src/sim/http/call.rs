@@ -46,7 +46,7 @@ impl SimApiCall<'_> {
 }
 
 /// Returns the response for the root path of the API, which lists its sections. pitlane does not use it.
-pub(super) fn api_index() -> SimResponse {
+pub(super) fn api_index_response() -> SimResponse {
     let parts = ["version", "cluster", "nodes", "storage", "access", "pools"];
     SimResponse::from_data(Value::from_iter(parts.map(|part| json!({ "subdir": part }))))
 }

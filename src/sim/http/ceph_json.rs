@@ -143,7 +143,7 @@ pub(super) fn render_mgr_dump(view: &CephView) -> Value {
 /// Returns the id of each host's CRUSH bucket. Ids count down from -2; the root is -1.
 fn host_bucket_ids(view: &CephView) -> BTreeMap<&HostName, i64> {
     let hosts: std::collections::BTreeSet<&HostName> =
-        view.osds.values().map(|osd| &osd.host).chain(view.node_buckets().map(|(_, host)| host)).collect();
+        view.osds.values().map(|osd| &osd.host).chain(view.nodes_with_crush_buckets().map(|(_, host)| host)).collect();
     hosts.into_iter().zip((2..).map(|n: i64| -n)).collect()
 }
 
@@ -289,7 +289,7 @@ pub(super) fn render_osd_dump(view: &CephView) -> Value {
 /// Renders `ceph osd metadata`. pitlane uses each OSD's host name to map CRUSH hosts to members.
 pub(super) fn render_osd_metadata(view: &CephView) -> Value {
     let machine = |host: &HostName| {
-        let found = view.node_buckets().find(|(_, bucket)| *bucket == host);
+        let found = view.nodes_with_crush_buckets().find(|(_, bucket)| *bucket == host);
         found.map_or_else(|| host.to_string(), |(node, _)| node.to_string())
     };
     view.osds

@@ -209,12 +209,15 @@ impl SimApiServer {
     ///
     /// # Errors
     /// The files could not be written.
-    pub fn write_member_root(&self, member: &NodeName, root: &Path) -> Result<(), SimApiError> {
+    pub fn write_member_state_files(&self, member: &NodeName, root_dir: &Path) -> Result<(), SimApiError> {
         let mut files = vec![("sim", format!("{} {} {member}\n", self.control_url, self.control_token))];
-        let state = self.shared.read_cluster(|world| shell::member_state_files(world, member)).unwrap_or_default();
+        let state = self
+            .shared
+            .read_cluster(|world| shell::member_state_file_paths_and_contents(world, member))
+            .unwrap_or_default();
         files.extend(state);
         for (name, text) in files {
-            let path = root.join(name);
+            let path = root_dir.join(name);
             let failed = |source| SimApiError::Write { path: path.display().to_string(), source };
             if let Some(folder) = path.parent() {
                 std::fs::create_dir_all(folder).map_err(failed)?;

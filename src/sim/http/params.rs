@@ -10,7 +10,7 @@ use serde_json::Value;
 pub(super) struct CallParams(pub BTreeMap<String, Value>);
 
 impl CallParams {
-    /// Returns a parameter as text, whatever its JSON type. Call this only after [`validate_params`].
+    /// Returns a parameter as text, whatever its JSON type. Call this only after [`validation_errors_by_param`].
     pub(crate) fn get_text(&self, name: &str) -> Option<String> {
         self.0.get(name).map(value_as_text)
     }
@@ -62,7 +62,7 @@ pub(super) const fn optional_param(name: &'static str, kind: ParamType) -> Param
 }
 
 /// Returns an error text for each invalid or missing parameter. The map is empty if all are valid.
-pub(super) fn validate_params<'a>(
+pub(super) fn validation_errors_by_param<'a>(
     params: &CallParams,
     specs: impl Iterator<Item = &'a ParamSpec> + Clone,
 ) -> BTreeMap<String, String> {
@@ -72,7 +72,7 @@ pub(super) fn validate_params<'a>(
             None => {
                 Some("property is not defined in schema and the schema does not allow additional properties".to_owned())
             }
-            Some(param) => value_error(param.kind, value),
+            Some(param) => describe_invalid_param_value(param.kind, value),
         };
         errors.extend(wrong.map(|text| (name.clone(), text)));
     }
@@ -82,7 +82,7 @@ pub(super) fn validate_params<'a>(
     errors
 }
 
-fn value_error(kind: ParamType, value: &Value) -> Option<String> {
+fn describe_invalid_param_value(kind: ParamType, value: &Value) -> Option<String> {
     let text = value_as_text(value);
     let ill_typed = |name: &str| Some(format!("type check ('{name}') failed - got '{text}'"));
     match kind {
@@ -143,10 +143,13 @@ mod tests {
             optional_param("action", ParamType::OneOf(&["stop"])),
         ];
         assert!(
-            validate_params(&params_from_json(json!({"target": "pve1", "online": true})), allowed.iter()).is_empty()
+            validation_errors_by_param(&params_from_json(json!({"target": "pve1", "online": true})), allowed.iter())
+                .is_empty()
         );
-        let errors =
-            validate_params(&params_from_json(json!({"online": "on", "bogus": 1, "action": "reboot"})), allowed.iter());
+        let errors = validation_errors_by_param(
+            &params_from_json(json!({"online": "on", "bogus": 1, "action": "reboot"})),
+            allowed.iter(),
+        );
         assert_eq!(errors["target"], "property is missing and it is not optional");
         assert_eq!(errors["online"], "type check ('boolean') failed - got 'on'");
         assert!(errors["bogus"].starts_with("property is not defined in schema"));

@@ -51,16 +51,16 @@ impl SimResponse {
     }
 
     /// Returns a 400 response with an error text for each invalid parameter.
-    pub(crate) fn invalid_params(errors: BTreeMap<String, String>) -> Self {
+    pub(crate) fn invalid_params(errors_by_param: BTreeMap<String, String>) -> Self {
         let mut answer = Self::from_error(400, "Parameter verification failed.");
         if let Some(Value::Object(body)) = &mut answer.body {
-            body.insert("errors".to_owned(), json!(errors));
+            body.insert("errors".to_owned(), json!(errors_by_param));
         }
         answer
     }
 
-    pub(crate) fn invalid_param(name: &str, text: &str) -> Self {
-        Self::invalid_params(BTreeMap::from([(name.to_owned(), text.to_owned())]))
+    pub(crate) fn invalid_param(name: &str, error_text: &str) -> Self {
+        Self::invalid_params(BTreeMap::from([(name.to_owned(), error_text.to_owned())]))
     }
 
     pub(crate) fn permission_denied(path: &str, privileges: &[&str]) -> Self {

@@ -29,7 +29,7 @@ pub(super) type RouteHandler = fn(&mut SimApiCall<'_>) -> CallResult;
 
 impl SimRoute {
     /// Returns the values of the path parameters if `path` matches this route.
-    pub(crate) fn match_path(&self, path: &[String]) -> Option<Vec<(&'static str, String)>> {
+    pub(crate) fn path_params_if_matching(&self, path: &[String]) -> Option<Vec<(&'static str, String)>> {
         let parts: Vec<&'static str> = self.path.split('/').filter(|part| !part.is_empty()).collect();
         if parts.len() != path.len() {
             return None;

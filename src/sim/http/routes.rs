@@ -8,7 +8,7 @@ use ParamType::{Bool, Int, Node, Number, OneOf, Text, Vmid};
 use RoutePrivileges::{AnyToken, On};
 use pitlane_model::observed::GuestKind;
 
-use super::call::api_index;
+use super::call::api_index_response;
 use super::params::{ParamSpec, ParamType, optional_param, required_param};
 use super::route::{RouteHandler, RoutePrivileges, SimRoute};
 
@@ -88,7 +88,7 @@ const fn route_for_post(
 }
 
 pub(super) static ROUTES: &[SimRoute] = &[
-    route_for_get("/", &[], AnyToken, |_| Ok(api_index())),
+    route_for_get("/", &[], AnyToken, |_| Ok(api_index_response())),
     route_for_get("/version", &[], AnyToken, |call| call.get_version()),
     route_for_get(
         "/access/permissions",
@@ -162,7 +162,7 @@ pub(super) static ROUTES: &[SimRoute] = &[
         "/nodes/{node}/capabilities/qemu/machines",
         &[optional_param("arch", OneOf(&["x86_64", "aarch64"]))],
         AnyToken,
-        |call| call.get_machine_versions(),
+        |call| call.get_qemu_machine_versions(),
     ),
     route_for_get(
         "/nodes/{node}/storage",
@@ -230,7 +230,7 @@ pub(super) static ROUTES: &[SimRoute] = &[
             required_param("service", OneOf(&["osd", "mon", "mds"])),
         ],
         SYS_AUDIT,
-        |call| call.get_cmd_safety(),
+        |call| call.get_ceph_command_safety(),
     ),
     route_for_get("/nodes/{node}/qemu", &[optional_param("full", Bool)], AnyToken, |call| call.get_guest_list(Qemu)),
     route_for_get("/nodes/{node}/lxc", &[], AnyToken, |call| call.get_guest_list(Lxc)),
@@ -322,6 +322,12 @@ pub(super) static ROUTES: &[SimRoute] = &[
 ];
 
 /// Returns the route that matches the method and path, with the values of its path parameters.
-pub(super) fn find_route(method: &str, path: &[String]) -> Option<(&'static SimRoute, Vec<(&'static str, String)>)> {
-    ROUTES.iter().filter(|route| route.method == method).find_map(|route| Some((route, route.match_path(path)?)))
+pub(super) fn find_route_with_path_params(
+    method: &str,
+    path: &[String],
+) -> Option<(&'static SimRoute, Vec<(&'static str, String)>)> {
+    ROUTES
+        .iter()
+        .filter(|route| route.method == method)
+        .find_map(|route| Some((route, route.path_params_if_matching(path)?)))
 }

@@ -27,12 +27,12 @@ pub(super) struct ShellOutput {
 }
 
 impl ShellOutput {
-    fn from_stdout(out: impl Into<String>) -> Self {
-        Self { stdout: out.into(), stderr: String::new(), exit_code: 0, hangs: false }
+    fn from_stdout(stdout: impl Into<String>) -> Self {
+        Self { stdout: stdout.into(), stderr: String::new(), exit_code: 0, hangs: false }
     }
 
-    fn from_failure(exit_code: i32, err: impl Into<String>) -> Self {
-        Self { stdout: String::new(), stderr: err.into(), exit_code, hangs: false }
+    fn from_failure(exit_code: i32, stderr: impl Into<String>) -> Self {
+        Self { stdout: String::new(), stderr: stderr.into(), exit_code, hangs: false }
     }
 
     fn never_exiting() -> Self {
@@ -57,15 +57,15 @@ pub(super) fn run_command(world: &mut SimCluster, member: &NodeName, tool: &str,
         "ha-manager" => run_ha_manager(world, member, args),
         "pvecm" => run_pvecm(world, member, args),
         "ceph" => run_ceph(world, member, &strip_ceph_client_options(args)),
-        "pitlane-work" => run_pitlane_work(world, member, args),
+        "pitlane-work" => simulate_pitlane_work_script(world, member, args),
         other => ShellOutput::from_failure(127, format!("{other}: command not found")),
     }
 }
 
 /// Simulates `pitlane-work`. The real script needs a real system to update and reboot, and is tested by
 /// `tests/lab/work-test`.
-fn run_pitlane_work(world: &mut SimCluster, member: &NodeName, args: &[&str]) -> ShellOutput {
-    let mut begin = |id: &str, job: HelperJob| world.begin_work_job(member, id, &job).map(|()| String::new());
+fn simulate_pitlane_work_script(world: &mut SimCluster, member: &NodeName, args: &[&str]) -> ShellOutput {
+    let mut begin = |id: &str, job: HelperJob| world.begin_update_script_job(member, id, &job).map(|()| String::new());
     let answer = match *args {
         ["work-begin", id, "upgrade", hash] => begin(id, HelperJob::Upgrade { hash: hash.into() }),
         ["work-begin", id, "script", name, hash] => {
@@ -148,9 +148,9 @@ fn run_ceph(world: &mut SimCluster, member: &NodeName, args: &[&str]) -> ShellOu
     let cut = world.nodes.get(member).is_some_and(|node| node.cut == Some(PartitionKind::Network));
     match args {
         _ if cut => monitor_timeout_output(),
-        ["osd", "set-group", "noout", host] => output_of_change(set_noout(world, host, OnOff::On)),
-        ["osd", "unset-group", "noout", host] => output_of_change(set_noout(world, host, OnOff::Off)),
-        ["mgr", "fail", name] => output_of_change(world.fail_mgr(SimActor::Pitlane, name)),
+        ["osd", "set-group", "noout", host] => ceph_command_output_from_result(set_noout(world, host, OnOff::On)),
+        ["osd", "unset-group", "noout", host] => ceph_command_output_from_result(set_noout(world, host, OnOff::Off)),
+        ["mgr", "fail", name] => ceph_command_output_from_result(world.fail_mgr(SimActor::Pitlane, name)),
         ["osd", "ok-to-stop", ids @ ..] => run_ok_to_stop(world, ids),
         ["osd", "df"] => match &world.ceph {
             Some(ceph) if ceph.has_quorum() => {
@@ -174,7 +174,7 @@ fn monitor_timeout_output() -> ShellOutput {
     ShellOutput::from_failure(1, "[errno 110] RADOS timed out (error connecting to the cluster)")
 }
 
-fn output_of_change(result: Result<(), PortError>) -> ShellOutput {
+fn ceph_command_output_from_result(result: Result<(), PortError>) -> ShellOutput {
     match result {
         Ok(()) => ShellOutput::from_stdout(""),
         Err(PortError::TooSlow(_)) => monitor_timeout_output(),
@@ -225,7 +225,10 @@ fn run_ok_to_stop(world: &SimCluster, osd_ids: &[&str]) -> ShellOutput {
 }
 
 /// Returns the files that the helper reads on `member`, with paths relative to its root directory.
-pub(super) fn member_state_files(world: &SimCluster, member: &NodeName) -> Vec<(&'static str, String)> {
+pub(super) fn member_state_file_paths_and_contents(
+    world: &SimCluster,
+    member: &NodeName,
+) -> Vec<(&'static str, String)> {
     let node = |(number, (name, node)): (usize, (&NodeName, &crate::world::SimNode))| {
         let online = u8::from(world.is_seen_online(member, name));
         (name.to_string(), json!({ "id": number + 1, "online": online, "ip": node.address }))

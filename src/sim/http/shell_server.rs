@@ -87,7 +87,8 @@ async fn read_state_file(
     State(shared): State<Arc<SharedSimCluster>>,
     Path((name, file)): Path<(String, String)>,
 ) -> Result<String, ShellError> {
-    let files = shared.read_cluster(|world| shell::member_state_files(world, &NodeName::from(name)))?;
+    let files =
+        shared.read_cluster(|world| shell::member_state_file_paths_and_contents(world, &NodeName::from(name)))?;
     let path = format!("etc/{file}");
     let found = files.into_iter().find(|(name, _)| *name == path);
     found.map(|(_, text)| text).ok_or(ShellError::NotFound(format!("file {path}")))

@@ -23,10 +23,11 @@ pub(super) const PITLANE_TOKEN_ID: &str = "pitlane@pve!ctl";
 
 impl SimApiToken {
     /// Creates a token. `rights` lists its privileges for each ACL path.
-    pub fn new(id: &str, secret: &str, rights: &[(&str, &[&str])]) -> Self {
+    pub fn new(id: &str, secret: &str, privileges_by_path: &[(&str, &[&str])]) -> Self {
         let owned = |privileges: &[&str]| privileges.iter().map(|&name| name.to_owned()).collect();
-        let rights = rights.iter().map(|(path, privileges)| ((*path).to_owned(), owned(privileges)));
-        Self { id: id.to_owned(), secret: secret.to_owned(), rights: Some(rights.collect()) }
+        let privileges_by_path =
+            privileges_by_path.iter().map(|(path, privileges)| ((*path).to_owned(), owned(privileges)));
+        Self { id: id.to_owned(), secret: secret.to_owned(), rights: Some(privileges_by_path.collect()) }
     }
 
     /// Creates pitlane's own token, `pitlane@pve!ctl`, whose privileges are kept in the simulation.
@@ -56,7 +57,10 @@ impl SimApiToken {
 
     /// Returns the data of `GET /access/permissions`: the privileges on each path with their propagate flag, which is
     /// always 1 here.
-    pub(crate) fn list_permissions(&self, path: Option<&str>) -> BTreeMap<String, BTreeMap<String, u8>> {
+    pub(crate) fn privilege_propagate_flags_by_path(
+        &self,
+        path: Option<&str>,
+    ) -> BTreeMap<String, BTreeMap<String, u8>> {
         const DEFAULT_PATHS: [&str; 8] =
             ["/", "/access", "/access/groups", "/nodes", "/pool", "/sdn", "/storage", "/vms"];
         let granted = self.rights.iter().flat_map(|rights| rights.keys().map(String::as_str));

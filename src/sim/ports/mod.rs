@@ -93,8 +93,9 @@ impl Clock for SimulatedPorts {
 
 /// Picks the member that an adapter would connect to: the first reachable one with quorum, or else the first reachable
 /// one.
-fn pick_member(world: &SimCluster, is_avoided: impl Fn(&NodeName) -> bool) -> Result<&NodeName, PortError> {
-    let answering = || world.nodes.keys().filter(|name| !is_avoided(name) && world.reach_member(name).is_ok());
+fn pick_reachable_member(world: &SimCluster, is_avoided: impl Fn(&NodeName) -> bool) -> Result<&NodeName, PortError> {
+    let answering =
+        || world.nodes.keys().filter(|name| !is_avoided(name) && world.require_reachable_member(name).is_ok());
     answering()
         .find(|name| world.has_quorum(name))
         .or_else(|| answering().next())

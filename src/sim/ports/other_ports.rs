@@ -57,7 +57,7 @@ impl HelperPort for SimulatedPorts {
     }
 
     async fn begin_job(&self, node: &NodeName, id: &str, job: &HelperJob) -> Result<(), PortError> {
-        self.run_action(PortCall::WorkBegin, |world| world.begin_work_job(node, id, job))
+        self.run_action(PortCall::WorkBegin, |world| world.begin_update_script_job(node, id, job))
     }
 
     async fn set_maintenance(&self, node: &NodeName, to: OnOff) -> Result<(), PortError> {
@@ -77,7 +77,7 @@ impl HelperPort for SimulatedPorts {
     async fn fail_mgr(&self, mgr: &str, avoid: &NodeName) -> Result<(), PortError> {
         self.run_action(PortCall::HelperFailMgr, |world| {
             let via = pick_helper_member(world, |n| n == avoid)?;
-            world.helper_fail_mgr(SimActor::Pitlane, &via, mgr)
+            world.helper_fail_over_ceph_manager(SimActor::Pitlane, &via, mgr)
         })
     }
 }
@@ -160,7 +160,7 @@ impl BmcPort for SimulatedPorts {
     }
 
     async fn read_inventory(&self, node: &NodeName) -> Seen<PartInventory> {
-        result_to_seen(self.run_action(PortCall::BmcInventory, |world| world.read_bmc_inventory(node)))
+        result_to_seen(self.run_action(PortCall::BmcInventory, |world| world.read_bmc_inventory_with_read_time(node)))
     }
 
     async fn set_locate_led(&self, node: &NodeName, target: &LocateTarget, to: OnOff) -> Result<(), PortError> {

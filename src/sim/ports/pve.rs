@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use async_trait::async_trait;
 use jiff::SignedDuration;
-use pitlane_model::customers::customer_in_notes;
+use pitlane_model::customers::parse_customer_id_from_notes;
 use pitlane_model::ids::{GuestId, NodeName, Upid};
 use pitlane_model::observed::layout::{AddressSet, ClusterLayout};
 use pitlane_model::observed::{
@@ -16,7 +16,7 @@ use pitlane_model::plan::MoveMethod;
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_ports::{MigrationRequest, PvePort};
 
-use super::{SimulatedPorts, pick_member};
+use super::{SimulatedPorts, pick_reachable_member};
 use crate::world::build::{CD_DRIVE, DEFAULT_BRIDGE};
 use crate::world::migrate::SimTargetObstacle;
 use crate::world::{PortCall, SimActor, SimCluster, SimMigrateCall, SimNodeState, SimTask, SimTaskState};
@@ -32,52 +32,61 @@ impl PvePort for SimulatedPorts {
         guests: &BTreeSet<GuestId>,
         avoid: &BTreeSet<NodeName>,
     ) -> PveView {
-        let first = self.run_query_as_seen(PortCall::PveFirst, |world| {
-            pick_member(world, |name| avoid.contains(name)).map(|via| world.cluster_snapshot(via))
+        let first = self.run_timestamped_query(PortCall::PveFirst, |world| {
+            pick_reachable_member(world, |name| avoid.contains(name)).map(|via| world.cluster_snapshot(via))
         });
         let detailed = !nodes.is_empty() || !guests.is_empty();
         let mut view = PveView { first, ..PveView::default() };
         let (member, quorate) = match &view.first {
             Seen::Known { value, .. } => (value.member.clone(), value.quorate),
-            Seen::Unknown { why } => return unknown_view(why.clone(), detailed, nodes, guests),
+            Seen::Unknown { why } => return view_with_all_readings_failed(why.clone(), detailed, nodes, guests),
             Seen::NotAsked => return view,
         };
-        view.ha = self.run_query_as_seen(PortCall::PveHa, |w| {
+        view.ha = self.run_timestamped_query(PortCall::PveHa, |w| {
             if !quorate {
                 return Err(PortError::Refused(format!("{member} has no quorum, so it shows HA's old state")));
             }
-            w.require_sys_audit("/").map(|()| read_ha_view(w))
+            w.refuse_without_sys_audit_privilege("/").map(|()| read_ha_view(w))
         });
         view.privileges =
-            self.run_query_as_seen(PortCall::PvePrivileges, |w| Ok(TokenPrivileges { granted: w.token.clone() }));
+            self.run_timestamped_query(PortCall::PvePrivileges, |w| Ok(TokenPrivileges { granted: w.token.clone() }));
         if !detailed {
             return view;
         }
-        view.second = self.run_query_as_seen(PortCall::PveSecond, |world| read_second_snapshot(world, avoid, &member));
-        view.ha_rules =
-            self.run_query_as_seen(PortCall::PveHaRules, |w| w.require_sys_audit("/").map(|()| w.ha_rules()));
-        view.votes =
-            self.run_query_as_seen(PortCall::PveVotes, |w| w.require_sys_audit("/").map(|()| w.configured_votes()));
+        view.second =
+            self.run_timestamped_query(PortCall::PveSecond, |world| read_second_snapshot(world, avoid, &member));
+        view.ha_rules = self.run_timestamped_query(PortCall::PveHaRules, |w| {
+            w.refuse_without_sys_audit_privilege("/").map(|()| w.ha_rules())
+        });
+        view.votes = self.run_timestamped_query(PortCall::PveVotes, |w| {
+            w.refuse_without_sys_audit_privilege("/").map(|()| w.configured_votes())
+        });
         view.nodes = nodes
             .iter()
             .map(|name| {
-                (name.clone(), self.run_query_as_seen(PortCall::PveNode, |w| read_node_detail(w, &member, name)))
+                (name.clone(), self.run_timestamped_query(PortCall::PveNode, |w| read_node_detail(w, &member, name)))
             })
             .collect();
         view.guests = self.read_guest_details(&view.first, &member, nodes, guests);
         view
     }
 
-    async fn read_clock_offsets(&self, avoid: &BTreeSet<NodeName>, _within: std::time::Duration) -> Vec<i64> {
+    async fn read_member_clock_offsets_secs(
+        &self,
+        avoid: &BTreeSet<NodeName>,
+        _within: std::time::Duration,
+    ) -> Vec<i64> {
         let world = self.lock_cluster();
         let answering = world.nodes.keys().filter(|name| !avoid.contains(*name));
-        answering.filter_map(|name| Some(world.reach_member(name).ok()?.clock_ahead - world.our_clock)).collect()
+        answering
+            .filter_map(|name| Some(world.require_reachable_member(name).ok()?.clock_ahead - world.our_clock))
+            .collect()
     }
 
     async fn read_inventory(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> Seen<PartInventory> {
-        self.run_query_as_seen(PortCall::PveInventory, |world| {
-            let via = pick_member(world, |name| avoid.contains(name))?;
-            world.require_sys_audit(&format!("/nodes/{node}"))?;
+        self.run_timestamped_query(PortCall::PveInventory, |world| {
+            let via = pick_reachable_member(world, |name| avoid.contains(name))?;
+            world.refuse_without_sys_audit_privilege(&format!("/nodes/{node}"))?;
             let storages_down = world.node_capabilities(node).storages_down;
             world.read_os_inventory(via, node).map(|parts| PartInventory { storages_down, ..parts })
         })
@@ -85,7 +94,7 @@ impl PvePort for SimulatedPorts {
 
     async fn survey_node(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> NodeSurvey {
         let answer = self.run_query(PortCall::PveSurvey, |world| {
-            pick_member(world, |name| avoid.contains(name))?;
+            pick_reachable_member(world, |name| avoid.contains(name))?;
             Ok(world.survey_node(node))
         });
         answer.unwrap_or_else(|why: PortError| NodeSurvey {
@@ -96,7 +105,7 @@ impl PvePort for SimulatedPorts {
         })
     }
 
-    async fn survey_node_slowly(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> NodeSurvey {
+    async fn survey_node_with_long_timeout(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> NodeSurvey {
         let survey = self.survey_node(node, avoid).await;
         let world = self.lock_cluster();
         match survey.stores.last_value().filter(|_| !world.backups.slow.is_empty()) {
@@ -112,7 +121,7 @@ impl PvePort for SimulatedPorts {
         avoid: &BTreeSet<NodeName>,
     ) -> Result<GuestSetup, PortError> {
         self.run_query(PortCall::PveGuest, |world| {
-            world.proxy_to_node(pick_member(world, |name| avoid.contains(name))?, &guest.node)?;
+            world.proxy_to_node(pick_reachable_member(world, |name| avoid.contains(name))?, &guest.node)?;
             Ok(world.guest_setup(id, world.find_guest_on(&guest.node, id, None)?))
         })
     }
@@ -123,7 +132,7 @@ impl PvePort for SimulatedPorts {
         avoid: &BTreeSet<NodeName>,
     ) -> Result<Vec<ReplicationJob>, PortError> {
         self.run_query(PortCall::PveSurvey, |world| {
-            world.proxy_to_node(pick_member(world, |name| avoid.contains(name))?, node)?;
+            world.proxy_to_node(pick_reachable_member(world, |name| avoid.contains(name))?, node)?;
             Ok(world.replication_jobs_on(node))
         })
     }
@@ -134,28 +143,28 @@ impl PvePort for SimulatedPorts {
         avoid: &BTreeSet<NodeName>,
     ) -> Result<BTreeSet<String>, PortError> {
         let world = self.lock_cluster();
-        world.proxy_to_node(pick_member(&world, |name| avoid.contains(name))?, node)?;
+        world.proxy_to_node(pick_reachable_member(&world, |name| avoid.contains(name))?, node)?;
         Ok(world.node_capabilities(node).storages_down)
     }
 
     async fn read_ha_rules(&self, avoid: &BTreeSet<NodeName>) -> Result<observed::HaRules, PortError> {
         self.run_query(PortCall::PveSurvey, |world| {
-            pick_member(world, |name| avoid.contains(name))?;
-            world.require_sys_audit("/").map(|()| world.ha_rules())
+            pick_reachable_member(world, |name| avoid.contains(name))?;
+            world.refuse_without_sys_audit_privilege("/").map(|()| world.ha_rules())
         })
     }
 
     async fn read_backup_jobs(&self, avoid: &BTreeSet<NodeName>) -> Result<Vec<BackupJob>, PortError> {
         self.run_query(PortCall::PveSurvey, |world| {
-            pick_member(world, |name| avoid.contains(name))?;
-            world.require_sys_audit("/").map(|()| world.backups.schedule.clone())
+            pick_reachable_member(world, |name| avoid.contains(name))?;
+            world.refuse_without_sys_audit_privilege("/").map(|()| world.backups.schedule.clone())
         })
     }
 
     async fn read_cluster_layout(&self, avoid: &BTreeSet<NodeName>) -> Result<ClusterLayout, PortError> {
         self.run_query(PortCall::PveLayout, |world| {
-            let via = pick_member(world, |name| avoid.contains(name))?;
-            world.require_sys_audit("/").map(|()| world.cluster_layout(via))
+            let via = pick_reachable_member(world, |name| avoid.contains(name))?;
+            world.refuse_without_sys_audit_privilege("/").map(|()| world.cluster_layout(via))
         })
     }
 
@@ -165,7 +174,7 @@ impl PvePort for SimulatedPorts {
         avoid: &BTreeSet<NodeName>,
     ) -> Result<AddressSet, PortError> {
         self.run_query(PortCall::PveLayout, |world| {
-            world.proxy_to_node(pick_member(world, |name| avoid.contains(name))?, node)?;
+            world.proxy_to_node(pick_reachable_member(world, |name| avoid.contains(name))?, node)?;
             Ok(world.served.node_addresses.get(node).cloned().into_iter().collect())
         })
     }
@@ -176,8 +185,8 @@ impl PvePort for SimulatedPorts {
         avoid: &BTreeSet<NodeName>,
     ) -> Result<BTreeSet<GuestId>, PortError> {
         self.run_query(PortCall::PveQuickLook, |world| {
-            let via = pick_member(world, |name| avoid.contains(name))?;
-            world.require_sys_audit(&format!("/nodes/{node}"))?;
+            let via = pick_reachable_member(world, |name| avoid.contains(name))?;
+            world.refuse_without_sys_audit_privilege(&format!("/nodes/{node}"))?;
             let running = world
                 .list_tasks_on(via, node)?
                 .into_iter()
@@ -189,7 +198,7 @@ impl PvePort for SimulatedPorts {
 
     async fn read_running_tasks(&self, avoid: &BTreeSet<NodeName>) -> Result<Vec<observed::PveTask>, PortError> {
         self.run_query(PortCall::PveQuickLook, |world| {
-            pick_member(world, |name| avoid.contains(name))?;
+            pick_reachable_member(world, |name| avoid.contains(name))?;
             Ok(world
                 .tasks
                 .iter()
@@ -210,21 +219,21 @@ impl PvePort for SimulatedPorts {
             restart: order.how.is_restart(),
         };
         self.run_action(PortCall::PveMigrate, |world| {
-            let via = pick_member(world, |name| *name == order.avoid)?.clone();
+            let via = pick_reachable_member(world, |name| *name == order.avoid)?.clone();
             Ok(world.request_migration(SimActor::Pitlane, &via, &call)?)
         })
     }
 
     async fn cancel_task(&self, on: &NodeName, task: &Upid, avoid: &NodeName) -> Result<(), PortError> {
         self.run_action(PortCall::PveCancel, |world| {
-            let via = pick_member(world, |name| name == avoid)?.clone();
+            let via = pick_reachable_member(world, |name| name == avoid)?.clone();
             Ok(world.cancel_task(SimActor::Pitlane, &via, on, task)?)
         })
     }
 
     async fn read_task_log(&self, task: &Upid, avoid: &BTreeSet<NodeName>) -> Result<TaskLog, PortError> {
         self.run_query(PortCall::PveTaskLog, |world| {
-            let via = pick_member(world, |name| avoid.contains(name))?;
+            let via = pick_reachable_member(world, |name| avoid.contains(name))?;
             let node = task.as_str().split(':').nth(1).unwrap_or_default().into();
             let lines = world.find_task(via, &node, task)?.log_lines();
             Ok(TaskLog { lines, cut: false })
@@ -239,7 +248,7 @@ impl PvePort for SimulatedPorts {
         avoid: &NodeName,
     ) -> Result<(), PortError> {
         self.run_action(PortCall::PveStart, |world| {
-            let via = pick_member(world, |name| name == avoid)?.clone();
+            let via = pick_reachable_member(world, |name| name == avoid)?.clone();
             world.start_guest(SimActor::Pitlane, &via, on, guest)?;
             Ok(())
         })
@@ -253,7 +262,7 @@ impl PvePort for SimulatedPorts {
         avoid: &NodeName,
     ) -> Result<(), PortError> {
         self.run_action(PortCall::PveShutdown, |world| {
-            let via = pick_member(world, |name| name == avoid)?.clone();
+            let via = pick_reachable_member(world, |name| name == avoid)?.clone();
             world.shut_down_guest(SimActor::Pitlane, &via, on, guest)?;
             Ok(())
         })
@@ -261,7 +270,11 @@ impl PvePort for SimulatedPorts {
 }
 
 impl SimulatedPorts {
-    fn run_query_as_seen<T>(&self, call: PortCall, query: impl FnOnce(&SimCluster) -> Result<T, PortError>) -> Seen<T> {
+    fn run_timestamped_query<T>(
+        &self,
+        call: PortCall,
+        query: impl FnOnce(&SimCluster) -> Result<T, PortError>,
+    ) -> Seen<T> {
         match self.run_query(call, |world| query(world).map(|value| (value, world.pitlane_now()))) {
             Ok((value, at)) => Seen::known(value, at),
             Err(why) => why.into(),
@@ -284,7 +297,9 @@ impl SimulatedPorts {
             .map(|(id, row)| {
                 (
                     *id,
-                    self.run_query_as_seen(PortCall::PveGuest, |w| read_guest_detail(w, called_member, &row.node, *id)),
+                    self.run_timestamped_query(PortCall::PveGuest, |w| {
+                        read_guest_detail(w, called_member, &row.node, *id)
+                    }),
                 )
             })
             .collect();
@@ -327,12 +342,18 @@ fn read_second_snapshot(
     if world.nodes.keys().all(|name| avoid.contains(name) || name == first_member) {
         return Err(PortError::NotConfigured(format!("beside {first_member} no other member may be asked")));
     }
-    pick_member(world, |name| avoid.contains(name) || name == first_member).map(|via| world.cluster_snapshot(via))
+    pick_reachable_member(world, |name| avoid.contains(name) || name == first_member)
+        .map(|via| world.cluster_snapshot(via))
 }
 
 /// Returns the view that a poll gives if no member could be read. Every requested value is unknown, with `error` as the
 /// reason.
-fn unknown_view(error: PortError, detailed: bool, nodes: &BTreeSet<NodeName>, guests: &BTreeSet<GuestId>) -> PveView {
+fn view_with_all_readings_failed(
+    error: PortError,
+    detailed: bool,
+    nodes: &BTreeSet<NodeName>,
+    guests: &BTreeSet<GuestId>,
+) -> PveView {
     let mut view = PveView {
         first: error.clone().into(),
         ha: error.clone().into(),
@@ -360,7 +381,7 @@ fn read_ha_view(world: &SimCluster) -> observed::HaView {
 
 fn read_node_detail(world: &SimCluster, called_member: &NodeName, name: &NodeName) -> Result<NodeDetail, PortError> {
     let node = world.proxy_to_node(called_member, name)?;
-    world.require_sys_audit(&format!("/nodes/{name}"))?;
+    world.refuse_without_sys_audit_privilege(&format!("/nodes/{name}"))?;
     let recent = |task: &&SimTask| match &task.state {
         SimTaskState::Running => true,
         SimTaskState::Ended { at, .. } => *at >= world.now - ENDED_TASK_AGE_MAX,
@@ -443,7 +464,7 @@ fn read_guest_detail(
         macs: world.guest_identity(id, guest).macs,
         requirements: world.guest_requirements(guest),
         tags: guest.tags.iter().cloned().collect(),
-        customer: guest.notes.as_deref().and_then(customer_in_notes),
+        customer: guest.notes.as_deref().and_then(parse_customer_id_from_notes),
         refused: not_allowed
             .into_iter()
             .map(|(node, why)| match why {
@@ -459,13 +480,14 @@ fn read_guest_detail(
 /// devices that can be migrated live are left out.
 fn devices_preventing_migration(world: &SimCluster, id: GuestId, guest: &crate::world::SimGuest) -> Vec<String> {
     let mapped = guest.hardware.mapped.iter().filter(|(_, name)| !world.is_mapping_live_migratable(name));
-    let others: BTreeSet<String> = mapped.map(|(key, _)| key.clone()).chain(world.local_resources(id, guest)).collect();
+    let others: BTreeSet<String> =
+        mapped.map(|(key, _)| key.clone()).chain(world.local_resource_names(id, guest)).collect();
     guest.devices.iter().cloned().chain(others).collect()
 }
 
 impl SimCluster {
     /// Fails like Proxmox's 403 unless pitlane's token has Sys.Audit on `path`.
-    fn require_sys_audit(&self, path: &str) -> Result<(), PortError> {
+    fn refuse_without_sys_audit_privilege(&self, path: &str) -> Result<(), PortError> {
         self.require_privilege(SimActor::Pitlane, path, "Sys.Audit").map_err(PortError::from)
     }
 }

@@ -67,7 +67,7 @@ impl SimCluster {
         }
     }
 
-    fn require_alertmanager(&self) -> Result<(), PortError> {
+    fn fail_if_no_alertmanager_alive(&self) -> Result<(), PortError> {
         if self.alertmanagers.iter().any(|member| !member.dead) {
             return Ok(());
         }
@@ -79,9 +79,10 @@ impl SimCluster {
     /// # Errors
     /// No Alertmanager responds.
     pub(crate) fn read_silences(&self) -> Result<SilencesView, PortError> {
-        self.require_alertmanager()?;
+        self.fail_if_no_alertmanager_alive()?;
         let ours = self.silences.iter().filter_map(|(id, set)| {
-            let (mark, edited) = SilenceMark::parse_from_comment(&set.created_by, &set.comment, &set.matchers)?;
+            let (mark, edited) =
+                SilenceMark::parse_mark_and_detect_matcher_edit(&set.created_by, &set.comment, &set.matchers)?;
             let (active, ends_at) = (set.ends_at > self.now, set.ends_at);
             Some(ListedSilence { id: id.clone(), mark, edited, active, ends_at })
         });
@@ -91,10 +92,12 @@ impl SimCluster {
     /// Creates a silence for pitlane. If an active silence already has the same cluster, case and node, it is renewed
     /// instead, as in the real adapter.
     pub(crate) fn set_pitlane_silence(&mut self, silence: &DesiredSilence, end_time: Time) -> Result<(), PortError> {
-        self.check_kill_switch("setting a silence");
+        self.assert_kill_switch_not_pulled("setting a silence");
         let seen = self.read_silences()?;
         let lease = age_at(end_time, self.now);
-        self.forbid_if(lease > LEASE_MAX.0, || format!("{} is silenced for {lease:?}: no lease", silence.mark));
+        self.panic_if_safety_violated(lease > LEASE_MAX.0, || {
+            format!("{} is silenced for {lease:?}: no lease", silence.mark)
+        });
         let (matchers, comment) = (silence.matchers(), silence.render_comment());
         let mine = seen.active_silences(&silence.mark).map(|silence| silence.id.clone()).next();
         if let Some(mine) = mine.and_then(|id| self.silences.get_mut(&id)) {
@@ -114,11 +117,13 @@ impl SimCluster {
     /// # Errors
     /// No Alertmanager responds, or there is no such silence.
     pub fn end_silence(&mut self, actor: SimActor, id: &str) -> Result<(), PortError> {
-        self.check_kill_switch_for(actor, "ending a silence");
-        self.require_alertmanager()?;
+        self.assert_actor_obeys_kill_switch(actor, "ending a silence");
+        self.fail_if_no_alertmanager_alive()?;
         let set = self.silences.get(id).ok_or_else(|| PortError::Refused("silence not found".to_owned()))?;
         let (set_by_human, node) = (set.by == SimActor::Human, set.silenced_node().to_owned());
-        self.forbid_if(actor == SimActor::Pitlane && set_by_human, || format!("the silence {id} of a human is ended"));
+        self.panic_if_safety_violated(actor == SimActor::Pitlane && set_by_human, || {
+            format!("the silence {id} of a human is ended")
+        });
         self.record_effect(actor, "silence_off", node);
         let now = self.now;
         if let Some(set) = self.silences.get_mut(id) {

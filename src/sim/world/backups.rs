@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use pitlane_model::customers::customer_in_notes;
+use pitlane_model::customers::parse_customer_id_from_notes;
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{
     BackupJob, CephStorage, GuestBackup, GuestDisk, GuestKind, GuestSetup, JobGuests, NodeCapabilities, NodeSurvey,
@@ -156,8 +156,8 @@ impl SimCluster {
         for (name, has) in self.nodes.values().flat_map(|node| &node.storages) {
             if self.may_see_storage(name) {
                 found.entry(name.clone()).or_insert_with(|| StorageDefinition {
-                    nodes: self.nodes_restricted_to(name),
-                    ..self.describe_guest_storage(name, describe_disk_storage(has.shared))
+                    nodes: self.storage_node_restriction(name),
+                    ..self.describe_guest_storage(name, disk_storage_definition(has.shared))
                 });
             }
         }
@@ -169,7 +169,7 @@ impl SimCluster {
                 true => PortError::TooSlow("its backups were not listed in time".to_owned()).into(),
                 false => Seen::known(self.visible_backups_on(name, node), self.now),
             };
-            found.insert(name.clone(), StorageDefinition { backups, ..describe_backup_storage(name, store) });
+            found.insert(name.clone(), StorageDefinition { backups, ..backup_storage_definition(name, store) });
             for (other, _) in
                 self.nodes.iter().filter(|(other, one)| !store.shared && *other != node && one.is_joined())
             {
@@ -179,7 +179,7 @@ impl SimCluster {
                     StorageDefinition {
                         backups,
                         nodes: [other.clone()].into(),
-                        ..describe_backup_storage(name, store)
+                        ..backup_storage_definition(name, store)
                     },
                 );
             }
@@ -194,7 +194,7 @@ impl SimCluster {
     }
 
     /// Returns the `nodes` option of the storage's configuration, which is empty if every member has the storage.
-    fn nodes_restricted_to(&self, storage: &str) -> BTreeSet<NodeName> {
+    fn storage_node_restriction(&self, storage: &str) -> BTreeSet<NodeName> {
         let having = self.nodes.iter().filter(|(_, node)| node.storages.contains_key(storage));
         let having: BTreeSet<NodeName> = having.map(|(name, _)| name.clone()).collect();
         if having.len() < self.nodes.len() { having } else { BTreeSet::new() }
@@ -282,7 +282,7 @@ impl SimCluster {
                 bytes,
             }
         });
-        let disks: Vec<_> = disks.map(|disk| guest.volumes.with_overrides(disk)).collect();
+        let disks: Vec<_> = disks.map(|disk| guest.volumes.apply_overrides_to_disk(disk)).collect();
         let setup = GuestSetup {
             identity: self.guest_identity(id, guest),
             drive_options: disks.iter().filter_map(super::volumes::drive_key_and_options).collect(),
@@ -300,7 +300,7 @@ impl SimCluster {
             network: [("net0".to_owned(), format!("bridge={}", guest.bridge.as_deref().unwrap_or(DEFAULT_BRIDGE)))]
                 .into(),
             tags: guest.tags.iter().cloned().collect(),
-            customer: guest.notes.as_deref().and_then(customer_in_notes),
+            customer: guest.notes.as_deref().and_then(parse_customer_id_from_notes),
         };
         self.with_ip_and_cd_image(id, setup)
     }
@@ -338,7 +338,7 @@ pub fn guest_mac(id: GuestId, kind: GuestKind) -> String {
 }
 
 /// Describes a storage for guest disks: Ceph RBD if it is shared, and LVM-thin otherwise.
-fn describe_disk_storage(shared: bool) -> StorageDefinition {
+fn disk_storage_definition(shared: bool) -> StorageDefinition {
     StorageDefinition {
         kind: if shared { "rbd" } else { "lvmthin" }.to_owned(),
         shared,
@@ -349,7 +349,7 @@ fn describe_disk_storage(shared: bool) -> StorageDefinition {
     }
 }
 
-fn describe_backup_storage(name: &str, store: &SimBackupStorage) -> StorageDefinition {
+fn backup_storage_definition(name: &str, store: &SimBackupStorage) -> StorageDefinition {
     let base = match (store.kind.as_str(), &store.server) {
         ("cephfs", _) => Some("this cluster's Ceph".to_owned()),
         (_, Some(server)) => Some(format!("the server {server}")),

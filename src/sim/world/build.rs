@@ -10,7 +10,7 @@ use pitlane_model::time::Time;
 
 use super::ceph::{SimOsd, SimPool};
 use super::ha::{CRM_LOOP, LRM_LOOP, SimHaNode, SimHaResource, SimHaService, SimHaServiceState};
-use super::hardware::cpu_flags_of_level;
+use super::hardware::cpu_flags_of_x86_64_level;
 use super::machine::SimBmc;
 use super::node::SERVICES;
 use super::{
@@ -49,10 +49,10 @@ const DEFAULT_PRIVILEGES: [&str; 11] = [
     "Datastore.AllocateSpace",
 ];
 /// Returns the processor, machine versions and bridges that every member has by default.
-fn default_machine() -> NodeCapabilities {
+fn default_node_capabilities() -> NodeCapabilities {
     NodeCapabilities {
         model: "AMD EPYC".to_owned(),
-        flags: cpu_flags_of_level(3),
+        flags: cpu_flags_of_x86_64_level(3),
         version: String::new(),
         revisions: ["pc-i440fx-10.1", "pc-q35-10.1", "pc-i440fx-11.0", "pc-q35-11.0", "pc-q35-11.0+pve1"]
             .map(str::to_owned)
@@ -99,7 +99,7 @@ impl SimCluster {
             storages_failed_at: BTreeMap::new(),
             chassis_open: false,
             answers_from: since,
-            machine: default_machine(),
+            machine: default_node_capabilities(),
             system: Default::default(),
         };
         let ha = SimHaManager {
@@ -296,17 +296,23 @@ impl SimClusterBuilder {
     }
 
     /// Adds an HA node affinity rule. `nodes` holds each node's name and priority.
-    pub fn with_node_rule(mut self, rule: &str, guest_ids: &[u32], nodes: &[(&str, i64)], strict: bool) -> Self {
+    pub fn with_node_affinity_rule(
+        mut self,
+        rule: &str,
+        guest_ids: &[u32],
+        node_priorities: &[(&str, i64)],
+        strict: bool,
+    ) -> Self {
         self.world.ha.node_rules.push(NodeAffinity {
             rule: rule.into(),
             guests: guest_ids.iter().copied().map(GuestId).collect(),
-            nodes: nodes.iter().map(|(node, class)| (NodeName::from(*node), *class)).collect(),
+            nodes: node_priorities.iter().map(|(node, class)| (NodeName::from(*node), *class)).collect(),
             strict,
         });
         self
     }
 
-    pub fn with_guest_rule(mut self, rule: &str, kind: AffinityKind, guest_ids: &[u32]) -> Self {
+    pub fn with_guest_affinity_rule(mut self, rule: &str, kind: AffinityKind, guest_ids: &[u32]) -> Self {
         self.world.ha.guest_rules.push(ResourceAffinity {
             rule: rule.into(),
             guests: guest_ids.iter().copied().map(GuestId).collect(),

@@ -19,12 +19,14 @@ impl SimCluster {
         let Some(ceph) = &self.ceph else { return };
         let Some(known) = ceph.osds.get(&osd) else { return };
         let (host, in_service) = (known.host.clone(), known.up && known.r#in);
-        let answer = self.ceph_as_known_to_pitlane(ceph).check_ok_to_stop(&[osd].into());
+        let answer = self.ceph_as_known_to_pitlane(ceph).compute_ok_to_stop_answer(&[osd].into());
         let has_noout = ceph.host_noout.contains_key(&host) || ceph.flags.contains_key("noout");
-        self.forbid_if(in_service && !answer.ok, || {
+        self.panic_if_safety_violated(in_service && !answer.ok, || {
             format!("the disk of OSD {osd} is pulled and {} PGs stop", answer.bad_pgs)
         });
-        self.forbid_if(in_service && !has_noout, || format!("the disk of OSD {osd} is pulled without noout on {host}"));
+        self.panic_if_safety_violated(in_service && !has_noout, || {
+            format!("the disk of OSD {osd} is pulled without noout on {host}")
+        });
         self.set_osd_failed(osd, true);
         if let Some(node) = self.member_of_host(&host) {
             self.retain_parts(&node, |part| !part.osds.contains(&osd));

@@ -24,7 +24,7 @@ pub struct SimEffect {
     pub by: SimActor,
     /// The kind of action, as `StepAction::name` spells it: `migrate`, `maintenance_on`, `noout_off`,
     /// `open_work_order`, …
-    #[serde(deserialize_with = "super::static_str::known")]
+    #[serde(deserialize_with = "super::static_str::deserialize_leaked_str")]
     pub kind: StaticStr,
     /// The guest, node or host that was acted on, or the step id for a work order.
     pub subject: String,

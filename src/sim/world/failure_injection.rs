@@ -145,7 +145,7 @@ impl SimCluster {
     }
 
     /// Removes or restores the guest's hook script on `node`. The guest does not start there without it.
-    pub fn set_hook_missing(&mut self, guest: GuestId, node: &NodeName, missing: bool) {
+    pub fn set_hook_script_missing(&mut self, guest: GuestId, node: &NodeName, missing: bool) {
         let place = (guest, node.clone());
         if missing {
             self.injected_failures.hooks_missing.insert(place);
@@ -154,8 +154,8 @@ impl SimCluster {
         }
     }
 
-    /// Returns the start error if [`SimCluster::set_hook_missing`] has removed the hook script from the guest's node.
-    pub(super) fn missing_hook_error(&self, guest: GuestId) -> Option<String> {
+    /// Returns the start error if [`SimCluster::set_hook_script_missing`] has removed the hook script from the guest's node.
+    pub(super) fn missing_hook_script_error_text(&self, guest: GuestId) -> Option<String> {
         let at = &self.guests.get(&guest)?.node;
         self.injected_failures.hooks_missing.contains(&(guest, at.clone())).then(|| {
             format!("hookscript error for {guest} on pre-start: script 'local:snippets/hook.pl' does not exist")
@@ -174,7 +174,9 @@ impl SimCluster {
             planned.times = planned.times.saturating_sub(1);
             return Some(planned.failure.clone());
         }
-        if self.injected_failures.random_percent == 0 || !self.rng.roll_percent(self.injected_failures.random_percent) {
+        if self.injected_failures.random_percent == 0
+            || !self.rng.random_bool_with_percent_chance(self.injected_failures.random_percent)
+        {
             return None;
         }
         Some(match self.rng.next_below(if call.is_write() { 5 } else { 3 }) {

@@ -139,7 +139,7 @@ impl SimGuest {
         self.hardware.topology.map_or(self.cpus, |(sockets, cores)| sockets * cores)
     }
 
-    pub(crate) fn has_host_cpu(&self) -> bool {
+    pub(crate) fn uses_host_cpu_type(&self) -> bool {
         matches!(self.cpu.as_deref(), Some("host" | "max"))
     }
 

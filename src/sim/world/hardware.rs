@@ -55,13 +55,13 @@ pub(crate) fn cpu_flags_of_model(model: &str) -> impl Iterator<Item = &'static s
 }
 
 /// The flags of an AMD processor of this x86-64 level, from 2 to 4.
-pub fn cpu_flags_of_level(level: usize) -> BTreeSet<String> {
+pub fn cpu_flags_of_x86_64_level(level: usize) -> BTreeSet<String> {
     let lists = [LEVEL_1_FLAGS, LEVEL_2_FLAGS, LEVEL_3_FLAGS, LEVEL_4_FLAGS].into_iter().take(level).chain(["aes svm"]);
     lists.flat_map(|list| list.split(' ')).map(str::to_owned).collect()
 }
 
 /// Returns a CPU flag that a guest with `cpu: host` would lose by moving from one processor to the other.
-pub(crate) fn find_lost_feature<'a>(
+pub(crate) fn find_cpu_flag_missing_on_target<'a>(
     source_flags: &'a BTreeSet<String>,
     target_flags: &'a BTreeSet<String>,
 ) -> Option<&'a String> {

@@ -38,7 +38,7 @@ impl SimCluster {
     ) -> Result<(), PortError> {
         self.require_helper_on(helper_member)?;
         // Check safety first: an unsafe request is a violation even if the helper would refuse it.
-        self.check_maintenance_safety(actor, node, state);
+        self.assert_maintenance_change_is_safe(actor, node, state);
         if state == OnOff::On {
             self.require_helper_quorum(helper_member)?;
             if !self.nodes.contains_key(node) {
@@ -50,7 +50,7 @@ impl SimCluster {
                 .filter(|other| *other != node && self.ha.is_maintenance_requested(other))
                 .map(ToString::to_string)
                 .collect();
-            if self.is_helper_limit_reached(others.len()) {
+            if self.is_helper_nodes_out_limit_reached(others.len()) {
                 return Err(helper_refusal(format!("in maintenance already: {}", others.join(" "))));
             }
         }
@@ -69,7 +69,7 @@ impl SimCluster {
         state: OnOff,
     ) -> Result<(), PortError> {
         self.require_helper_on(helper_member)?;
-        self.check_noout_safety(actor, host, state);
+        self.assert_noout_change_is_safe(actor, host, state);
         if state == OnOff::On {
             self.require_helper_quorum(helper_member)?;
             let seen = self.read_ceph()?;
@@ -77,7 +77,7 @@ impl SimCluster {
                 return Err(helper_refusal(format!("{host} is not a CRUSH host")));
             }
             let others: Vec<&str> = seen.host_flags.keys().filter(|h| *h != host).map(HostName::as_str).collect();
-            if self.is_helper_limit_reached(others.len()) {
+            if self.is_helper_nodes_out_limit_reached(others.len()) {
                 return Err(helper_refusal(format!("noout is held already by {}", others.join(" "))));
             }
             if seen.has_noout(host) {
@@ -91,7 +91,7 @@ impl SimCluster {
     ///
     /// # Errors
     /// There is no standby, the name is not a manager, or Ceph does not respond.
-    pub(crate) fn helper_fail_mgr(
+    pub(crate) fn helper_fail_over_ceph_manager(
         &mut self,
         actor: SimActor,
         helper_member: &NodeName,
@@ -113,8 +113,8 @@ impl SimCluster {
         }
     }
 
-    fn is_helper_limit_reached(&self, count_in_use: usize) -> bool {
-        count_in_use >= self.helper_max.max(1) as usize
+    fn is_helper_nodes_out_limit_reached(&self, nodes_out_count: usize) -> bool {
+        nodes_out_count >= self.helper_max.max(1) as usize
     }
 
     fn require_helper_quorum(&self, helper_member: &NodeName) -> Result<(), PortError> {

@@ -47,7 +47,7 @@ pub struct SlowBmcInventory {
 }
 
 impl SlowBmcInventory {
-    fn poll_inventory(&mut self, now: Time, parts: &PartInventory) -> Option<(Time, PartInventory)> {
+    fn poll_inventory_with_read_time(&mut self, now: Time, parts: &PartInventory) -> Option<(Time, PartInventory)> {
         if self.secs == 0 {
             return Some((now, parts.clone()));
         }
@@ -81,7 +81,7 @@ impl SimBmc {
         }
     }
 
-    fn locate_targets(&self) -> impl Iterator<Item = LocateTarget> {
+    fn locate_led_targets(&self) -> impl Iterator<Item = LocateTarget> {
         let disks = self.parts.parts.keys().filter(|key| key.kind == PartKind::Disk);
         std::iter::once(LocateTarget::Chassis).chain(disks.cloned().map(LocateTarget::Part))
     }
@@ -147,7 +147,7 @@ impl SimCluster {
     pub(crate) fn read_bmc(&self, node: &NodeName) -> Result<BmcView, PortError> {
         let bmc = self.require_responsive_bmc(node)?;
         let on = self.nodes.get(node).is_some_and(super::SimNode::is_powered);
-        let lit = bmc.locate_targets().map(|target| {
+        let lit = bmc.locate_led_targets().map(|target| {
             let lit = bmc.lit.contains_key(&target);
             (target, if lit { OnOff::On } else { OnOff::Off })
         });
@@ -155,10 +155,13 @@ impl SimCluster {
     }
 
     /// Returns the BMC's last completed inventory, with the time on pitlane's clock at which its read began.
-    pub(crate) fn read_bmc_inventory(&mut self, node: &NodeName) -> Result<(PartInventory, Time), PortError> {
+    pub(crate) fn read_bmc_inventory_with_read_time(
+        &mut self,
+        node: &NodeName,
+    ) -> Result<(PartInventory, Time), PortError> {
         let (now, parts) = (self.now, self.require_responsive_bmc(node)?.parts.clone());
         let bmc = self.machines.get_mut(node).and_then(|machine| machine.bmc.as_mut());
-        let last = bmc.and_then(|bmc| bmc.list.poll_inventory(now, &parts));
+        let last = bmc.and_then(|bmc| bmc.list.poll_inventory_with_read_time(now, &parts));
         let (at, parts) = last.ok_or_else(|| PortError::NotYet(format!("the BMC of {node} is being read")))?;
         Ok((parts, self.to_pitlane_clock(at)))
     }
@@ -172,13 +175,13 @@ impl SimCluster {
         target: &LocateTarget,
         state: OnOff,
     ) -> Result<(), PortError> {
-        self.check_kill_switch_for(actor, "switching a locate LED");
+        self.assert_actor_obeys_kill_switch(actor, "switching a locate LED");
         let bmc = self.require_responsive_bmc(node)?;
-        if !bmc.locate_targets().any(|has| has == *target) {
+        if !bmc.locate_led_targets().any(|has| has == *target) {
             return Err(PortError::Refused(format!("{target} of {node} has no LED")));
         }
         let lit_by_another_actor = state == OnOff::Off && bmc.lit.get(target).is_some_and(|who| *who != actor);
-        self.forbid_if(actor == SimActor::Pitlane && lit_by_another_actor, || {
+        self.panic_if_safety_violated(actor == SimActor::Pitlane && lit_by_another_actor, || {
             format!("the LED of {node} that a human lit is put out")
         });
         if let Some(bmc) = self.machines.get_mut(node).and_then(|machine| machine.bmc.as_mut()) {

@@ -50,8 +50,10 @@ impl SimCluster {
             member: observer.clone(),
             cluster: Some("lab".to_owned()),
             quorate: world.has_quorum(observer),
-            nodes: nodes.map(|(name, node)| (name.clone(), world.node_row(observer, name, node))).collect(),
-            guests: guests.map(|(id, guest)| (*id, world.guest_row(*id, guest))).collect(),
+            nodes: nodes
+                .map(|(name, node)| (name.clone(), world.node_status_seen_by_member(observer, name, node)))
+                .collect(),
+            guests: guests.map(|(id, guest)| (*id, world.to_observed_guest(*id, guest))).collect(),
         }
     }
 
@@ -62,7 +64,7 @@ impl SimCluster {
 
     /// Returns whether the member `observer` has not heard from the node for so long that the node's last report has
     /// expired.
-    pub(crate) fn is_report_expired(&self, observer: &NodeName, name: &NodeName, node: &SimNode) -> bool {
+    pub(crate) fn is_node_status_report_expired(&self, observer: &NodeName, name: &NodeName, node: &SimNode) -> bool {
         let since = if self.is_seen_online(observer, name) {
             node.silent_since
         } else if !node.is_powered() {
@@ -75,12 +77,12 @@ impl SimCluster {
         since.is_some_and(|since| age_at(self.now, since).as_secs() >= ROWS_EXPIRE_SECS)
     }
 
-    fn node_row(&self, observing_member: &NodeName, name: &NodeName, node: &SimNode) -> NodeStatus {
+    fn node_status_seen_by_member(&self, observing_member: &NodeName, name: &NodeName, node: &SimNode) -> NodeStatus {
         let online = self.is_seen_online(observing_member, name);
         // An offline node has no capacity or usage figures.
         let visible = online
             && self.has_privilege(&format!("/nodes/{name}"), "Sys.Audit")
-            && !self.is_report_expired(observing_member, name, node);
+            && !self.is_node_status_report_expired(observing_member, name, node);
         // Corosync shows an offline node's address only if that node was still up when this member started.
         let knows = self.nodes.get(observing_member).is_some_and(|observer| online || observer.since < node.since);
         NodeStatus {
@@ -89,19 +91,19 @@ impl SimCluster {
             capacity: visible.then(|| NodeCapacity {
                 cores: node.cores,
                 memory: node.memory,
-                memory_used: self.reported_memory_used(name, node),
+                memory_used: self.reported_memory_used_bytes(name, node),
                 uptime: node.uptime_secs(self.now),
             }),
             storages: node
                 .storages
                 .iter()
                 .filter(|_| visible)
-                .map(|(storage, has)| (storage.clone(), node.listed_storage(storage, *has, self.now)))
+                .map(|(storage, has)| (storage.clone(), node.storage_status_as_listed(storage, *has, self.now)))
                 .collect(),
         }
     }
 
-    fn guest_row(&self, id: GuestId, guest: &SimGuest) -> ObservedGuest {
+    fn to_observed_guest(&self, id: GuestId, guest: &SimGuest) -> ObservedGuest {
         let status = self.listed_status(id);
         let power = match status {
             // A paused guest still occupies its node, so it counts as running.
@@ -173,7 +175,7 @@ impl SimCluster {
             auto_rebalance: self.ha.auto_rebalance,
             datacenter: DatacenterOptions {
                 scheduler: if self.ha.auto_rebalance { HaScheduler::Weighing } else { HaScheduler::Basic },
-                counts_managed_only: !self.ha_counts_all_guests(),
+                counts_managed_only: !self.is_ha_scheduler_counting_unmanaged_guests(),
                 // The worker limit is not configured, and Proxmox does not report its default.
                 workers: None,
                 bwlimit: None,

@@ -42,8 +42,8 @@ impl SimCluster {
     ///
     /// # Errors
     /// `model_node` is not a member.
-    pub fn human_adds_node(&mut self, name: &NodeName, model_node: &NodeName) -> Result<(), &'static str> {
-        let model = self.nodes.get(model_node).cloned().ok_or("there is no such member")?;
+    pub fn human_adds_node(&mut self, name: &NodeName, node_to_copy: &NodeName) -> Result<(), &'static str> {
+        let model = self.nodes.get(node_to_copy).cloned().ok_or("there is no such member")?;
         let (state, since) = (SimNodeState::Up, self.now);
         let node = SimNode { state, since, cut: None, chassis_open: false, silent_since: None, ..model };
         self.nodes.insert(name.clone(), node);

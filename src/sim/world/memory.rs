@@ -29,7 +29,7 @@ impl SimCluster {
     }
 
     /// Returns the bytes in use, as Proxmox reports them.
-    pub(crate) fn reported_memory_used(&self, name: &NodeName, node: &SimNode) -> u64 {
+    pub(crate) fn reported_memory_used_bytes(&self, name: &NodeName, node: &SimNode) -> u64 {
         (self.node_memory_needed_bytes(name) + node.host_memory.cache).min(node.memory)
     }
 

@@ -73,9 +73,9 @@ impl SimCluster {
             return Err(SimRefusal::guest_locked(lock));
         }
         if !managed {
-            self.check_replication_target(call)?;
+            self.refuse_live_migration_to_non_replica(call)?;
         }
-        self.check_migration_safety(actor, call);
+        self.assert_migration_is_safe(actor, call);
         self.record_effect(actor, "migrate", call.guest);
         if managed {
             return Ok(self.queue_ha_migration(actor, call));
@@ -104,7 +104,7 @@ impl SimCluster {
             }
         };
         let fault = self.migration_faults.get_mut(&call.guest).filter(|_| !busy).and_then(|q| q.pop_front());
-        let found = if fault.is_none() { self.predict_migration_failure(actor, call) } else { None };
+        let found = if fault.is_none() { self.predict_failure_log_line_and_fault(actor, call) } else { None };
         let (line, fault) = found.map_or((None, fault), |(line, how)| (line, Some(how)));
         let work = SimTaskWork::Migration(Box::new(SimMigration {
             call: call.clone(),
@@ -159,7 +159,7 @@ impl SimCluster {
         upid: &Upid,
     ) -> Result<(), SimRefusal> {
         self.find_task(via, node, upid)?;
-        self.check_kill_switch_for(actor, "cancelling a task");
+        self.assert_actor_obeys_kill_switch(actor, "cancelling a task");
         self.record_effect(actor, "cancel_task", upid);
         let Some(at) = self.tasks.iter().position(|t| &t.upid == upid && t.is_running()) else { return Ok(()) };
         let secs = 1 + self.rng.next_below(4);
@@ -197,7 +197,7 @@ impl SimCluster {
         let mut found = SimPreconditions { running: g.is_active(), ..SimPreconditions::default() };
         for other in self.nodes.keys().filter(|n| *n != node) {
             let storage = g.storage_on.as_ref().filter(|(_, on)| !on.contains(other));
-            let unmapped = self.missing_mappings(g, other);
+            let unmapped = self.device_keys_without_mapping(g, other);
             if let (Some((storage, _)), GuestKind::Qemu) = (storage, g.kind) {
                 found.not_allowed.push((other.clone(), SimTargetObstacle::Storage(storage.clone())));
             } else if !unmapped.is_empty() {
@@ -226,7 +226,7 @@ impl SimCluster {
         self.proxy_to_node(via, node)?;
         self.require_privilege(actor, &format!("/vms/{guest}"), "VM.PowerMgmt")?;
         let g = self.find_guest_on(node, guest, None)?.clone();
-        self.check_kill_switch_for(actor, "starting a guest");
+        self.assert_actor_obeys_kill_switch(actor, "starting a guest");
         self.record_effect(actor, "start", guest);
         // HA regards a frozen guest as started, so it is resumed directly and not through HA.
         if self.ha.is_managed(guest) && !matches!(g.run, SimRunState::Postmigrate | SimRunState::Paused) {
@@ -239,7 +239,7 @@ impl SimCluster {
             (Some(lock), ..) => Some(format!("VM is locked ({lock})")),
             (_, SimRunState::Running, _) => Some(format!("VM {guest} already running")),
             (.., true) => Some("you can't start a vm if it's a template".to_owned()),
-            (_, SimRunState::Stopped, _) => self.start_refusal(guest, node),
+            (_, SimRunState::Stopped, _) => self.guest_start_refusal_message(guest, node),
             _ => None,
         };
         let short_task = match &failure {
@@ -263,7 +263,7 @@ impl SimCluster {
         self.proxy_to_node(via, node)?;
         self.require_privilege(actor, &format!("/vms/{guest}"), "VM.PowerMgmt")?;
         let g = self.find_guest_on(node, guest, None)?.clone();
-        self.check_shutdown_safety(actor, guest);
+        self.assert_guest_shutdown_is_safe(actor, guest);
         self.record_effect(actor, "shutdown", guest);
         if self.ha.is_managed(guest) {
             self.ha.request_guest_state(guest, "stopped", self.now);

@@ -7,7 +7,7 @@ use pitlane_model::time::Time;
 
 use super::migrate::SimMigrateCall;
 use super::migration_progress::MigrationFault;
-use super::source_checks::find_foreign_volume;
+use super::source_checks::find_foreign_volume_and_refusal_reason;
 use super::{SimActor, SimCluster, SimGuest, SimRefusal};
 
 /// The final error of a volume scan that found a volume which cannot be migrated. The log line before it gives the
@@ -17,16 +17,18 @@ const VOLUME_SCAN_ERROR: &str = "Problem found while scanning volumes - can't mi
 impl SimCluster {
     /// Returns why a migration of the guest to `target` would fail right now, even if it were requested with the right
     /// options.
-    pub fn migration_refusal(&self, id: GuestId, target: &NodeName) -> Option<String> {
+    pub fn migration_refusal_message(&self, id: GuestId, target: &NodeName) -> Option<String> {
         let guest = self.guests.get(&id)?;
         let (kind, node, target) = (guest.kind, guest.node.clone(), target.clone());
         let call =
             SimMigrateCall { guest: id, kind, node, target, online: true, with_local_disks: true, restart: true };
-        if let Some(refusal) = self.check_replication_target(&call).err().filter(|_| !self.ha.is_managed(id)) {
+        if let Some(refusal) =
+            self.refuse_live_migration_to_non_replica(&call).err().filter(|_| !self.ha.is_managed(id))
+        {
             return Some(refusal.text);
         }
-        self.local_resource_refusal(guest, &call, guest.is_active()).or_else(|| {
-            match self.predict_migration_failure(SimActor::Human, &call)? {
+        self.local_resource_refusal_message(guest, &call, guest.is_active()).or_else(|| {
+            match self.predict_failure_log_line_and_fault(SimActor::Human, &call)? {
                 (None, MigrationFault::Aborted(error)) => Some(error),
                 (line, _) => line,
             }
@@ -57,7 +59,8 @@ impl SimCluster {
 
     /// Returns the bytes of local disks that this migration copies, or 0 if the target has a current replica.
     pub(super) fn bytes_to_copy(&self, call: &SimMigrateCall) -> u64 {
-        let replicated = self.replication_job_to(call.guest, &call.target).is_some_and(|job| job.is_current());
+        let replicated =
+            self.replication_job_to(call.guest, &call.target).is_some_and(|job| job.is_enabled_and_synced());
         match self.guests.get(&call.guest) {
             Some(guest) if !replicated => guest.local_disks.values().sum(),
             _ => 0,
@@ -66,7 +69,7 @@ impl SimCluster {
 
     /// Refuses to live-migrate a replicated VM to a node that is not a replication target, as Proxmox does. Migrations
     /// that HA starts skip this check.
-    pub(super) fn check_replication_target(&self, call: &SimMigrateCall) -> Result<(), SimRefusal> {
+    pub(super) fn refuse_live_migration_to_non_replica(&self, call: &SimMigrateCall) -> Result<(), SimRefusal> {
         let runs = self.guests.get(&call.guest).is_some_and(|guest| guest.is_active() && guest.kind == GuestKind::Qemu);
         if !runs
             || self.replication_jobs(call.guest).is_empty()
@@ -81,13 +84,13 @@ impl SimCluster {
     }
 
     /// Returns how this migration will fail, if it will, with the log line that precedes the error.
-    pub(super) fn predict_migration_failure(
+    pub(super) fn predict_failure_log_line_and_fault(
         &self,
         actor: SimActor,
         call: &SimMigrateCall,
     ) -> Option<(Option<String>, MigrationFault)> {
         let guest = self.guests.get(&call.guest)?;
-        if let Some((line, error)) = self.volume_scan_log_and_error(guest, call) {
+        if let Some((line, error)) = self.volume_scan_log_line_and_error(guest, call) {
             return Some((line, MigrationFault::Aborted(error)));
         }
         // HA stops a container before it migrates it, and starts it again itself.
@@ -95,22 +98,29 @@ impl SimCluster {
             return None;
         }
         let (lacks, how) = match guest.kind {
-            GuestKind::Qemu => {
-                (self.live_migration_target_refusal(call.guest, &call.target)?, MigrationFault::ProblemsAtSource)
+            GuestKind::Qemu => (
+                self.live_migration_target_refusal_message(call.guest, &call.target)?,
+                MigrationFault::ProblemsAtSource,
+            ),
+            GuestKind::Lxc => {
+                (self.guest_start_refusal_message(call.guest, &call.target)?, MigrationFault::StoppedAtTarget)
             }
-            GuestKind::Lxc => (self.start_refusal(call.guest, &call.target)?, MigrationFault::StoppedAtTarget),
         };
         Some((Some(format!("[{}] {lacks}", call.target)), how))
     }
 
-    fn volume_scan_log_and_error(&self, guest: &SimGuest, call: &SimMigrateCall) -> Option<(Option<String>, String)> {
+    fn volume_scan_log_line_and_error(
+        &self,
+        guest: &SimGuest,
+        call: &SimMigrateCall,
+    ) -> Option<(Option<String>, String)> {
         let scan = |volume: &str, why: &str| {
             Some((Some(format!("can't migrate local disk '{volume}': {why}")), VOLUME_SCAN_ERROR.to_owned()))
         };
         if let Some(image) = &guest.local_cdrom {
             return scan(image, "local cdrom image");
         }
-        if let Some((volume, why)) = find_foreign_volume(call.guest, guest) {
+        if let Some((volume, why)) = find_foreign_volume_and_refusal_reason(call.guest, guest) {
             return scan(volume, &why);
         }
         let storages = &self.nodes.get(&call.target)?.storages;

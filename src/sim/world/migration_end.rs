@@ -28,7 +28,7 @@ impl SimCluster {
             return;
         }
         if !self.has_quorum(&call.node) || migration.fault == Some(MigrationFault::StuckAtSource) {
-            return self.fail_at_commit(task_index, migration);
+            return self.fail_migration_at_commit(task_index, migration);
         }
         if migration.fault == Some(MigrationFault::ProblemsAtSource) {
             self.roll_back_migration(task_index);
@@ -51,7 +51,7 @@ impl SimCluster {
             self.log_container_start(task_index);
             return self.set_migration_stage(task_index, SimMigrationStage::Start { until });
         }
-        if migration.was_running && self.rng.roll_percent(25) {
+        if migration.was_running && self.rng.random_bool_with_percent_chance(25) {
             let until = self.secs_from_now(POSTMIGRATE_SECS);
             if let Some(guest) = self.guests.get_mut(&id) {
                 guest.listed = Some((ListedStatus::Postmigrate, until));
@@ -63,7 +63,7 @@ impl SimCluster {
 
     /// Fails a migration because `/etc/pve` is read-only. The guest's configuration cannot be moved, and its lock
     /// cannot be cleared. A VM stays frozen on the source, and a container stays stopped there.
-    fn fail_at_commit(&mut self, task_index: usize, migration: &SimMigration) {
+    fn fail_migration_at_commit(&mut self, task_index: usize, migration: &SimMigration) {
         let (id, call) = (migration.call.guest, &migration.call);
         if migration.was_running && call.kind == GuestKind::Qemu {
             self.set_run_state(id, SimRunState::Postmigrate);
@@ -80,14 +80,14 @@ impl SimCluster {
     }
 
     /// Fails the migration of a container that has arrived on the target but does not start there.
-    pub(super) fn fail_at_target_start(&mut self, task_index: usize, migration: &SimMigration) {
+    pub(super) fn fail_migration_at_target_start(&mut self, task_index: usize, migration: &SimMigration) {
         self.set_lock(migration.call.guest, None);
         self.end_task(task_index, "migration problems");
     }
 
     /// Fails a migration because an earlier one left its receiving QEMU process on the target. This failure removes
     /// that process.
-    pub(super) fn fail_on_leftover(&mut self, task_index: usize, migration: &SimMigration) {
+    pub(super) fn fail_migration_on_leftover_process(&mut self, task_index: usize, migration: &SimMigration) {
         let (id, to) = (migration.call.guest, &migration.call.target);
         for text in [
             &format!("[{to}] VM {id} already running"),
@@ -132,7 +132,7 @@ impl SimCluster {
     }
 
     /// Returns the error, if any, that Proxmox finds in the first second of the migration task.
-    pub(super) fn early_migration_error(&self, migration: &SimMigration) -> Option<String> {
+    pub(super) fn early_migration_error_message(&self, migration: &SimMigration) -> Option<String> {
         let (call, id) = (&migration.call, migration.call.guest);
         let guest = self.guests.get(&id)?;
         if guest.node != call.node {
@@ -149,11 +149,11 @@ impl SimCluster {
         if migration.was_running && guest.kind == GuestKind::Lxc && !call.restart {
             return Some("lxc live migration is currently not implemented".into());
         }
-        self.local_resource_refusal(guest, call, live)
+        self.local_resource_refusal_message(guest, call, live)
     }
 
     /// Returns the error, if any, for devices, disks or storages that tie the guest to its node.
-    pub(super) fn local_resource_refusal(
+    pub(super) fn local_resource_refusal_message(
         &self,
         guest: &SimGuest,
         call: &SimMigrateCall,
@@ -162,7 +162,7 @@ impl SimCluster {
         if !guest.devices.is_empty() {
             return Some(format!("can't migrate VM which uses local devices: {}", guest.devices.join(", ")));
         }
-        if let Some(why) = self.device_refusal(call.guest, guest, &call.target) {
+        if let Some(why) = self.device_migration_refusal_message(call.guest, guest, &call.target) {
             return Some(why);
         }
         if let Some(image) = guest.local_cdrom.as_ref().filter(|_| is_live_migration) {
@@ -177,7 +177,7 @@ impl SimCluster {
 
     /// Ends the migrations that were running from `node` before it rebooted. The guests stay locked, and the receiving
     /// QEMU processes stay on the targets.
-    pub(super) fn orphan_migrations_from(&mut self, node: &NodeName) {
+    pub(super) fn orphan_migrations_of_dead_node(&mut self, node: &NodeName) {
         let dead: Vec<SimMigration> = self
             .tasks
             .iter()

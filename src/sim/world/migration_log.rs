@@ -64,8 +64,8 @@ impl SimCluster {
 
     /// Logs that the task had to wait for another task's lock.
     pub(super) fn log_lock_wait(&mut self, task_index: usize) {
-        self.log_plain(task_index, "trying to acquire lock...");
-        self.log_plain(task_index, " OK");
+        self.log_without_timestamp(task_index, "trying to acquire lock...");
+        self.log_without_timestamp(task_index, " OK");
     }
 
     pub(super) fn log_copy_start(&mut self, task_index: usize, migration: &SimMigration) {
@@ -81,7 +81,7 @@ impl SimCluster {
                 self.log_timestamped(task_index, now, "ssh tunnel ver 1");
                 if migration.disks > 0 {
                     self.log_timestamped(task_index, now, "starting storage migration");
-                    self.log_plain(task_index, "drive mirror is starting for drive-scsi0");
+                    self.log_without_timestamp(task_index, "drive mirror is starting for drive-scsi0");
                 } else {
                     self.log_memory_copy_start(task_index, migration);
                 }
@@ -126,14 +126,16 @@ impl SimCluster {
                 PveByteSize(all),
                 format_duration(secs)
             );
-            self.log_plain(task_index, &format!("drive-scsi0: {text}"));
+            self.log_without_timestamp(task_index, &format!("drive-scsi0: {text}"));
             if disks_left == 0 {
-                self.log_plain(task_index, "all 'mirror' jobs are ready");
+                self.log_without_timestamp(task_index, "all 'mirror' jobs are ready");
                 self.log_memory_copy_start(task_index, migration);
             }
         } else if migration.left > 0 {
-            let (sent, all) =
-                (PveByteSize(migration.sent), PveByteSize(self.configured_memory(migration) + EXTRA_STATE_BYTES));
+            let (sent, all) = (
+                PveByteSize(migration.sent),
+                PveByteSize(self.configured_guest_memory_bytes(migration) + EXTRA_STATE_BYTES),
+            );
             let mut text =
                 format!("migration active, transferred {sent} of {all} VM-state, {}/s", PveByteSize(transfer_rate));
             if dirty_rate > transfer_rate {
@@ -145,7 +147,7 @@ impl SimCluster {
             return;
         }
         let secs = age_at(now, migration.copy_since.unwrap_or(now)).as_secs();
-        if let Some(speed) = (self.configured_memory(migration) + EXTRA_STATE_BYTES).checked_div(secs) {
+        if let Some(speed) = (self.configured_guest_memory_bytes(migration) + EXTRA_STATE_BYTES).checked_div(secs) {
             let downtime = DOWNTIME_MS + u64::from(migration.call.guest.0) % 7;
             let text = format!("average migration speed: {}/s - downtime {downtime} ms", PveByteSize(speed));
             self.log_timestamped(task_index, now, &text);
@@ -181,13 +183,13 @@ impl SimCluster {
     }
 
     /// Appends a line without a timestamp, like the output of a program that the task runs.
-    fn log_plain(&mut self, task_index: usize, text: &str) {
+    fn log_without_timestamp(&mut self, task_index: usize, text: &str) {
         if let Some(task) = self.tasks.get_mut(task_index).filter(|task| task.log.len() < LINES_MAX) {
             task.log.push(text.to_owned());
         }
     }
 
-    fn configured_memory(&self, migration: &SimMigration) -> u64 {
+    fn configured_guest_memory_bytes(&self, migration: &SimMigration) -> u64 {
         self.guests.get(&migration.call.guest).map_or(migration.memory, |guest| guest.memory)
     }
 }

@@ -103,7 +103,7 @@ impl SimCluster {
     }
 
     pub(super) fn tick_migrations(&mut self) {
-        let rates = self.bytes_per_sec_by_task();
+        let rates = self.migration_bytes_per_sec_by_task_index();
         for task_index in 0..self.tasks.len() {
             let task = &self.tasks[task_index];
             let alive = self.nodes.get(&task.node).is_some_and(|n| n.is_powered());
@@ -115,7 +115,7 @@ impl SimCluster {
 
     /// Returns the bytes per second of each copying task, by task index. Tasks share the source's outgoing and the
     /// target's incoming bandwidth equally.
-    fn bytes_per_sec_by_task(&self) -> BTreeMap<usize, u64> {
+    fn migration_bytes_per_sec_by_task_index(&self) -> BTreeMap<usize, u64> {
         let copies: Vec<(usize, &SimMigrateCall)> = self
             .tasks
             .iter()
@@ -157,19 +157,21 @@ impl SimCluster {
                 );
             }
             SimMigrationStage::Prepare { until, connect_deadline } => {
-                self.step_prepare(task_index, &migration, until, connect_deadline)
+                self.advance_migration_prepare_stage(task_index, &migration, until, connect_deadline)
             }
             SimMigrationStage::ShutDown { until } if until <= self.now => {
                 self.set_run_state(id, SimRunState::Stopped);
                 match &migration.fault {
                     Some(MigrationFault::Aborted(why)) => self.abort_migration(task_index, why),
-                    _ => self.begin_copy(task_index, &migration),
+                    _ => self.begin_migration_copy_stage(task_index, &migration),
                 }
             }
-            SimMigrationStage::Copy => self.step_copy(task_index, &migration, bytes_per_sec),
+            SimMigrationStage::Copy => self.advance_migration_copy_stage(task_index, &migration, bytes_per_sec),
             SimMigrationStage::Commit { until } if until <= self.now => self.commit_migration(task_index, &migration),
-            SimMigrationStage::Start { until } if until <= self.now && self.start_error(id).is_some() => {
-                self.fail_at_target_start(task_index, &migration);
+            SimMigrationStage::Start { until }
+                if until <= self.now && self.start_error_message_on_current_node(id).is_some() =>
+            {
+                self.fail_migration_at_target_start(task_index, &migration);
             }
             SimMigrationStage::Start { until } if until <= self.now => {
                 self.set_run_state(id, SimRunState::Running);
@@ -213,13 +215,19 @@ impl SimCluster {
 
     /// Runs the checks and then takes the guest's lock. The migration aborts if the target does not respond within a
     /// few seconds.
-    fn step_prepare(&mut self, task_index: usize, migration: &SimMigration, stage_end: Time, connect_deadline: Time) {
+    fn advance_migration_prepare_stage(
+        &mut self,
+        task_index: usize,
+        migration: &SimMigration,
+        stage_end: Time,
+        connect_deadline: Time,
+    ) {
         let (id, call) = (migration.call.guest, &migration.call);
-        if let Some(why) = self.early_migration_error(migration) {
+        if let Some(why) = self.early_migration_error_message(migration) {
             return self.abort_migration(task_index, &why);
         }
         if let Some(MigrationFault::Aborted(why)) = &migration.fault
-            && !self.guest_stops_before_abort(migration)
+            && !self.is_guest_stopped_before_abort(migration)
         {
             return self.abort_migration(task_index, why);
         }
@@ -244,7 +252,7 @@ impl SimCluster {
         if let Some(guest) = self.guests.get_mut(&id)
             && guest.leftovers.remove(&call.target)
         {
-            return self.fail_on_leftover(task_index, migration);
+            return self.fail_migration_on_leftover_process(task_index, migration);
         }
         if call.kind == GuestKind::Lxc && migration.was_running {
             let ignores_shutdown = self.guests.get(&id).is_some_and(|g| g.ignores_shutdown);
@@ -254,10 +262,10 @@ impl SimCluster {
             let down = self.secs_from_now(3);
             return self.set_migration_stage(task_index, SimMigrationStage::ShutDown { until: down });
         }
-        self.begin_copy(task_index, migration);
+        self.begin_migration_copy_stage(task_index, migration);
     }
 
-    fn begin_copy(&mut self, task_index: usize, migration: &SimMigration) {
+    fn begin_migration_copy_stage(&mut self, task_index: usize, migration: &SimMigration) {
         let Some(guest) = self.guests.get(&migration.call.guest) else { return };
         let memory = if guest.run == SimRunState::Running { guest.memory_used.max(64 << 20) } else { 0 };
         let disks = self.bytes_to_copy(&migration.call);
@@ -271,7 +279,7 @@ impl SimCluster {
         }
     }
 
-    fn step_copy(&mut self, task_index: usize, migration: &SimMigration, bytes_per_sec: u64) {
+    fn advance_migration_copy_stage(&mut self, task_index: usize, migration: &SimMigration, bytes_per_sec: u64) {
         let call = &migration.call;
         let started = self.tasks[task_index].started;
         let target = self.nodes.get(&call.target);

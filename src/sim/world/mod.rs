@@ -175,7 +175,7 @@ impl SimCluster {
     pub fn advance_to(&mut self, target_time: Time) {
         while self.now < target_time {
             self.now = self.next_tick_time().min(target_time);
-            self.tick_all();
+            self.tick_all_subsystems();
         }
     }
 
@@ -216,7 +216,7 @@ impl SimCluster {
         self.ceph.as_ref().and_then(SimCeph::next_auto_out_time).unwrap_or(Time::MAX).max(next)
     }
 
-    fn tick_all(&mut self) {
+    fn tick_all_subsystems(&mut self) {
         self.tick_software();
         self.tick_nodes();
         self.tick_tasks();

@@ -112,14 +112,19 @@ impl SimNode {
 
     /// Returns a storage as `/cluster/resources` shows it. A failed storage keeps its last report there for five
     /// minutes.
-    pub(crate) fn listed_storage(&self, storage_name: &str, actual_status: StorageStatus, now: Time) -> StorageStatus {
+    pub(crate) fn storage_status_as_listed(
+        &self,
+        storage_name: &str,
+        actual_status: StorageStatus,
+        now: Time,
+    ) -> StorageStatus {
         let is_recent = |at: &Time| age_at(now, *at).as_secs() < ROWS_EXPIRE_SECS;
         let inactive = actual_status.inactive && !self.storages_failed_at.get(storage_name).is_some_and(is_recent);
         StorageStatus { inactive, free: actual_status.free.filter(|_| !inactive), ..actual_status }
     }
 
     /// Returns whether the node runs Proxmox VE 8, whose API and QEMU are older.
-    pub fn is_version_8(&self) -> bool {
+    pub fn runs_proxmox_version_8(&self) -> bool {
         self.version.starts_with("8.")
     }
 
@@ -177,7 +182,7 @@ impl SimCluster {
     ///
     /// # Errors
     /// 595 if it does not respond.
-    pub(crate) fn reach_member(&self, member: &NodeName) -> Result<&SimNode, SimRefusal> {
+    pub(crate) fn require_reachable_member(&self, member: &NodeName) -> Result<&SimNode, SimRefusal> {
         self.nodes
             .get(member)
             .filter(|n| n.is_service_running("pveproxy") && n.answers_from <= self.now)
@@ -189,14 +194,14 @@ impl SimCluster {
     /// # Errors
     /// Status 595 if either of the two cannot be reached, and 500 if `node` is not a member.
     pub(crate) fn proxy_to_node(&self, called_member: &NodeName, node: &NodeName) -> Result<&SimNode, SimRefusal> {
-        self.reach_member(called_member)?;
+        self.require_reachable_member(called_member)?;
         if !self.nodes.contains_key(node) {
             return Err(SimRefusal::server_error(format!("no such cluster node '{node}'")));
         }
         if !self.can_exchange_data(called_member, node) {
             return Err(SimRefusal::no_route());
         }
-        self.reach_member(node)
+        self.require_reachable_member(node)
     }
 
     /// The node loses power or its mainboard fails. Its guests die, and no daemon gets a warning.
@@ -227,7 +232,7 @@ impl SimCluster {
         name: &NodeName,
     ) -> Result<(), SimRefusal> {
         self.proxy_to_node(called_member, name)?;
-        self.check_power_off_safety(actor, name);
+        self.assert_power_off_is_safe(actor, name);
         self.record_effect(actor, "node_shutdown", name);
         // Running guests are signalled to stop, which takes them a few seconds.
         let stopping = if self.guests_running_on(name).next().is_some() { 20 } else { 5 };

@@ -16,7 +16,7 @@ impl SimCluster {
             (guest.hookscript.as_ref().map(|(script, _)| script), FileRole::HookScript),
         ];
         let mappings = guest.hardware.mapped.iter().map(|(key, name)| {
-            let without = self.nodes.keys().filter(|node| self.missing_mappings(guest, node).contains(key));
+            let without = self.nodes.keys().filter(|node| self.device_keys_without_mapping(guest, node).contains(key));
             let (name, shareable) =
                 (name.clone(), key.starts_with("virtiofs") || self.is_mapping_live_migratable(name));
             (key.clone(), ResourceMapping { name, shareable, missing_on: Some(without.cloned().collect()) })

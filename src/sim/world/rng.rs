@@ -26,7 +26,7 @@ impl SeededRng {
     }
 
     /// Returns true with a probability of `percent` out of 100.
-    pub fn roll_percent(&mut self, percent: u8) -> bool {
+    pub fn random_bool_with_percent_chance(&mut self, percent: u8) -> bool {
         self.next_below(100) < u64::from(percent)
     }
 }

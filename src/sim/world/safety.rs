@@ -97,7 +97,7 @@ pub enum SimNodeFlag {
 
 impl SimCluster {
     /// Tracks which of pitlane's flags a person has cleared. `owner` is who had set the flag before this change.
-    fn track_cleared_flag(
+    fn track_flag_cleared_by_human(
         &mut self,
         actor: SimActor,
         owner: Option<SimActor>,
@@ -116,7 +116,7 @@ impl SimCluster {
         }
     }
 
-    pub(crate) fn forbid_if(&mut self, is_violation: bool, message: impl FnOnce() -> String) {
+    pub(crate) fn panic_if_safety_violated(&mut self, is_violation: bool, message: impl FnOnce() -> String) {
         if is_violation {
             let message = format!("unsafe at {}: {}", self.now, message());
             self.safety.violations.push(message.clone());
@@ -124,55 +124,57 @@ impl SimCluster {
         }
     }
 
-    pub(super) fn check_kill_switch(&mut self, action_text: &str) {
-        self.forbid_if(self.kill_switch, || format!("{action_text} while the kill switch is pulled"));
+    pub(super) fn assert_kill_switch_not_pulled(&mut self, action_text: &str) {
+        self.panic_if_safety_violated(self.kill_switch, || format!("{action_text} while the kill switch is pulled"));
     }
 
-    pub(super) fn check_kill_switch_for(&mut self, actor: SimActor, action_text: &str) {
+    pub(super) fn assert_actor_obeys_kill_switch(&mut self, actor: SimActor, action_text: &str) {
         if actor == SimActor::Pitlane {
-            self.check_kill_switch(action_text);
+            self.assert_kill_switch_not_pulled(action_text);
         }
     }
 
-    fn is_old_enough_to_know(&self, since: Time) -> bool {
-        age_at(self.now, since).as_secs() >= READING_AGE_MAX_SECS
+    fn has_pitlane_had_time_to_notice(&self, changed_at: Time) -> bool {
+        age_at(self.now, changed_at).as_secs() >= READING_AGE_MAX_SECS
     }
 
     /// Returns whether the node has been off or disconnected long enough for every member to know. A booting node
     /// counts, because it was off before.
     fn is_known_offline(&self, node: &SimNode) -> bool {
         let booting = matches!(node.state, SimNodeState::Booting { .. });
-        !node.is_joined() && (booting || self.is_old_enough_to_know(node.since.max(node.cut_since)))
+        !node.is_joined() && (booting || self.has_pitlane_had_time_to_notice(node.since.max(node.cut_since)))
     }
 
-    pub(super) fn check_migration_safety(&mut self, actor: SimActor, call: &SimMigrateCall) {
+    pub(super) fn assert_migration_is_safe(&mut self, actor: SimActor, call: &SimMigrateCall) {
         if actor != SimActor::Pitlane {
             return;
         }
         let (id, to) = (call.guest, call.target.clone());
-        self.check_kill_switch("moving a guest");
+        self.assert_kill_switch_not_pulled("moving a guest");
         let target = self.nodes.get(&to);
         let open = target.is_some_and(|n| n.chassis_open);
         let gone = target.is_some_and(|n| self.is_known_offline(n));
-        self.forbid_if(open, || format!("guest {id} is sent to {to}, whose chassis is open"));
-        self.forbid_if(gone, || format!("guest {id} is sent to {to}, which is offline"));
+        self.panic_if_safety_violated(open, || format!("guest {id} is sent to {to}, whose chassis is open"));
+        self.panic_if_safety_violated(gone, || format!("guest {id} is sent to {to}, which is offline"));
         let maintained = self
             .ha
             .maintenance_by
             .get(&to)
-            .is_some_and(|(who, since)| *who == SimActor::Pitlane || self.is_old_enough_to_know(*since));
+            .is_some_and(|(who, since)| *who == SimActor::Pitlane || self.has_pitlane_had_time_to_notice(*since));
         let back = self.is_return_of_stopped_guest(id, &to);
-        self.forbid_if(maintained && !back, || format!("guest {id} is sent to {to}, which is under maintenance"));
-        self.forbid_cpu_feature_loss(call);
-        self.forbid_restarting_servers(&[id].into());
+        self.panic_if_safety_violated(maintained && !back, || {
+            format!("guest {id} is sent to {to}, which is under maintenance")
+        });
+        self.assert_no_cpu_feature_loss(call);
+        self.assert_no_used_storage_provider_restarts(&[id].into());
         if self.ha.is_managed(id) {
             return;
         }
-        self.forbid_too_many_migrations(call);
+        self.assert_migration_count_within_limits(call);
         let need = self.guests.get(&id).filter(|g| g.run == SimRunState::Running).map_or(0, |g| g.memory_used);
         let full = self.nodes.get(&to).map_or(0, |n| n.memory);
         let taken = self.committed_memory_bytes(&to);
-        self.forbid_if(need > 0 && taken + need > full, || {
+        self.panic_if_safety_violated(need > 0 && taken + need > full, || {
             format!("guest {id} needs {need} bytes on {to}, where {taken} of {full} are taken")
         });
     }
@@ -185,12 +187,12 @@ impl SimCluster {
     }
 
     /// Forbids a live migration that loses a CPU feature. Such a migration succeeds, but the guest crashes later.
-    fn forbid_cpu_feature_loss(&mut self, call: &SimMigrateCall) {
+    fn assert_no_cpu_feature_loss(&mut self, call: &SimMigrateCall) {
         let (id, to) = (call.guest, &call.target);
         let lacking = self.cpu_feature_lost_on(id, to).filter(|_| call.online).cloned();
         let message =
             format!("guest {id} sees its node's own processor and is sent live to {to}, which lacks {lacking:?}");
-        self.forbid_if(lacking.is_some(), || message);
+        self.panic_if_safety_violated(lacking.is_some(), || message);
     }
 
     /// Returns the memory that a node and its incoming guests use, as far as pitlane can know.
@@ -199,7 +201,7 @@ impl SimCluster {
         let coming: u64 = self
             .tasks
             .iter()
-            .filter(|t| t.is_running() && (t.by == SimActor::Pitlane || self.is_old_enough_to_know(t.started)))
+            .filter(|t| t.is_running() && (t.by == SimActor::Pitlane || self.has_pitlane_had_time_to_notice(t.started)))
             .filter_map(|t| match &t.work {
                 SimTaskWork::Migration(m) if &m.call.target == node && m.was_running => self.guests.get(&m.call.guest),
                 _ => None,
@@ -210,7 +212,7 @@ impl SimCluster {
         on_node + coming
     }
 
-    fn forbid_too_many_migrations(&mut self, call: &SimMigrateCall) {
+    fn assert_migration_count_within_limits(&mut self, call: &SimMigrateCall) {
         let pitlane_moves: Vec<(NodeName, NodeName)> = self
             .tasks
             .iter()
@@ -225,65 +227,67 @@ impl SimCluster {
         let out = pitlane_moves.iter().filter(|(from, _)| from == &call.node).count();
         let r#in = pitlane_moves.iter().filter(|(_, to)| to == &call.target).count();
         let (slots_out, slots_in) = (self.safety.slots_out, self.safety.slots_in);
-        self.forbid_if(out >= slots_out, || format!("a migration from {}, where {out} of ours run already", call.node));
-        self.forbid_if(r#in >= slots_in, || {
+        self.panic_if_safety_violated(out >= slots_out, || {
+            format!("a migration from {}, where {out} of ours run already", call.node)
+        });
+        self.panic_if_safety_violated(r#in >= slots_in, || {
             format!("a migration to {}, where {} of ours run already", call.target, r#in)
         });
     }
 
-    pub(super) fn check_shutdown_safety(&mut self, actor: SimActor, guest: GuestId) {
+    pub(super) fn assert_guest_shutdown_is_safe(&mut self, actor: SimActor, guest: GuestId) {
         if actor == SimActor::Pitlane {
-            self.check_kill_switch("shutting down a guest");
+            self.assert_kill_switch_not_pulled("shutting down a guest");
             let allowed = self.safety.may_shut_down.contains(&guest);
-            self.forbid_if(!allowed, || format!("guest {guest} is shut down, and nobody allowed it"));
-            self.forbid_stopping_server(&SimStorageProvider::Guest(guest), "is shut down");
+            self.panic_if_safety_violated(!allowed, || format!("guest {guest} is shut down, and nobody allowed it"));
+            self.assert_storage_provider_is_unused(&SimStorageProvider::Guest(guest), "is shut down");
         }
     }
 
-    pub(super) fn check_maintenance_safety(&mut self, actor: SimActor, node: &NodeName, state: OnOff) {
+    pub(super) fn assert_maintenance_change_is_safe(&mut self, actor: SimActor, node: &NodeName, state: OnOff) {
         let owner = self.ha.maintenance_by.get(node).map(|(who, _)| *who);
-        self.track_cleared_flag(actor, owner, state, SimNodeFlag::Maintenance, node);
+        self.track_flag_cleared_by_human(actor, owner, state, SimNodeFlag::Maintenance, node);
         if actor != SimActor::Pitlane {
             return;
         }
-        self.check_kill_switch("changing HA maintenance");
+        self.assert_kill_switch_not_pulled("changing HA maintenance");
         if state == OnOff::On {
-            let others = self.other_nodes_out(node);
+            let others = self.other_nodes_out_of_service(node);
             let max = self.safety.nodes_out_max;
             let already =
                 owner.is_some() || self.safety.cleared_by_human.contains(&(SimNodeFlag::Maintenance, node.clone()));
-            self.forbid_if(!already && others.len() >= max, || {
+            self.panic_if_safety_violated(!already && others.len() >= max, || {
                 format!("maintenance for {node} while {others:?} are out already")
             });
             let by_ha = self.guests_running_on(node).map(|(id, _)| *id).filter(|id| self.ha.is_managed(*id)).collect();
-            self.forbid_restarting_servers(&by_ha);
+            self.assert_no_used_storage_provider_restarts(&by_ha);
         } else {
-            self.forbid_if(owner == Some(SimActor::Human), || {
+            self.panic_if_safety_violated(owner == Some(SimActor::Human), || {
                 format!("maintenance of {node} is taken back, and a human had set it")
             });
             let open = self.nodes.get(node).is_some_and(|n| n.chassis_open);
-            self.forbid_if(open, || format!("maintenance of {node} is ended while its chassis is open"));
+            self.panic_if_safety_violated(open, || format!("maintenance of {node} is ended while its chassis is open"));
         }
     }
 
-    pub(super) fn check_noout_safety(&mut self, actor: SimActor, host: &HostName, state: OnOff) {
+    pub(super) fn assert_noout_change_is_safe(&mut self, actor: SimActor, host: &HostName, state: OnOff) {
         let Some(ceph) = &self.ceph else { return };
         let owner = ceph.host_noout.get(host).map(|(who, _)| *who);
         let node = ceph.hosts.get(host).cloned().unwrap_or_else(|| NodeName::from(host.0.as_str()));
-        self.track_cleared_flag(actor, owner, state, SimNodeFlag::Noout, &node);
+        self.track_flag_cleared_by_human(actor, owner, state, SimNodeFlag::Noout, &node);
         if actor != SimActor::Pitlane {
             return;
         }
-        self.check_kill_switch("changing noout");
+        self.assert_kill_switch_not_pulled("changing noout");
         if state == OnOff::On {
-            let others = self.other_nodes_out(&node);
+            let others = self.other_nodes_out_of_service(&node);
             let max = self.safety.nodes_out_max;
             let already = owner.is_some() || self.safety.cleared_by_human.contains(&(SimNodeFlag::Noout, node.clone()));
-            self.forbid_if(!already && others.len() >= max, || {
+            self.panic_if_safety_violated(!already && others.len() >= max, || {
                 format!("noout for {host} while {others:?} are out already")
             });
         } else {
-            self.forbid_if(owner == Some(SimActor::Human), || {
+            self.panic_if_safety_violated(owner == Some(SimActor::Human), || {
                 format!("noout of {host} is taken back, and a human had set it")
             });
         }
@@ -291,8 +295,9 @@ impl SimCluster {
 
     /// Returns the nodes other than `node` that are out of service: offline, in maintenance, with noout, or with an OSD
     /// down.
-    pub fn other_nodes_out(&self, node: &NodeName) -> BTreeSet<NodeName> {
-        let visible = |(who, since): &(SimActor, Time)| *who == SimActor::Pitlane || self.is_old_enough_to_know(*since);
+    pub fn other_nodes_out_of_service(&self, node: &NodeName) -> BTreeSet<NodeName> {
+        let visible =
+            |(who, since): &(SimActor, Time)| *who == SimActor::Pitlane || self.has_pitlane_had_time_to_notice(*since);
         let mut out: BTreeSet<NodeName> =
             self.nodes.iter().filter(|(_, n)| self.is_known_offline(n)).map(|(name, _)| name.clone()).collect();
         out.retain(|name| !self.safety.spare_nodes.contains(name));
@@ -307,25 +312,30 @@ impl SimCluster {
             let is_deliberate = |(host, set): &(&HostName, &(SimActor, Time))| visible(set) && !forgotten(host, set);
             let noout = ceph.host_noout.iter().filter(is_deliberate).map(|(host, _)| host);
             // An OSD that is down and out does not count, because Ceph does not rely on it.
-            let down =
-                ceph.osds.values().filter(|o| !o.up && o.r#in && self.is_old_enough_to_know(o.since)).map(|o| &o.host);
+            let down = ceph
+                .osds
+                .values()
+                .filter(|o| !o.up && o.r#in && self.has_pitlane_had_time_to_notice(o.since))
+                .map(|o| &o.host);
             out.extend(noout.chain(down).filter_map(|host| ceph.hosts.get(host)).cloned());
         }
         out.remove(node);
         out
     }
 
-    pub(super) fn check_power_off_safety(&mut self, actor: SimActor, node: &NodeName) {
+    pub(super) fn assert_power_off_is_safe(&mut self, actor: SimActor, node: &NodeName) {
         if actor == SimActor::Pitlane {
-            self.check_kill_switch("shutting down a node");
-            self.forbid_guests_on_node(node, "is shut down");
+            self.assert_kill_switch_not_pulled("shutting down a node");
+            self.assert_no_active_guests_on_node(node, "is shut down");
         }
     }
 
-    fn forbid_guests_on_node(&mut self, node: &NodeName, action_text: &str) {
-        self.forbid_stopping_server(&SimStorageProvider::Node(node.clone()), action_text);
+    fn assert_no_active_guests_on_node(&mut self, node: &NodeName, action_text: &str) {
+        self.assert_storage_provider_is_unused(&SimStorageProvider::Node(node.clone()), action_text);
         let on_node: Vec<GuestId> = self.guests_running_on(node).map(|(id, _)| *id).collect();
-        self.forbid_if(!on_node.is_empty(), || format!("{node} {action_text} with guests aboard: {on_node:?}"));
+        self.panic_if_safety_violated(!on_node.is_empty(), || {
+            format!("{node} {action_text} with guests aboard: {on_node:?}")
+        });
         let coming: Vec<GuestId> = self
             .tasks
             .iter()
@@ -335,43 +345,49 @@ impl SimCluster {
                 _ => None,
             })
             .collect();
-        self.forbid_if(!coming.is_empty(), || format!("{node} {action_text} with guests on their way in: {coming:?}"));
+        self.panic_if_safety_violated(!coming.is_empty(), || {
+            format!("{node} {action_text} with guests on their way in: {coming:?}")
+        });
     }
 
     /// Returns Ceph's state as pitlane can know it: an OSD that went down a moment ago still counts as up.
     pub(super) fn ceph_as_known_to_pitlane(&self, ceph: &SimCeph) -> SimCeph {
         let mut known = ceph.clone();
-        for osd in known.osds.values_mut().filter(|osd| !osd.up && !self.is_old_enough_to_know(osd.since)) {
+        for osd in known.osds.values_mut().filter(|osd| !osd.up && !self.has_pitlane_had_time_to_notice(osd.since)) {
             osd.up = true;
         }
         known
     }
 
-    pub(super) fn check_job_safety(&mut self, node: &NodeName) {
-        self.check_kill_switch("beginning a job");
-        self.check_node_may_stop(node, "begins a job");
-        let others = self.other_nodes_out(node);
-        self.forbid_if(others.len() >= self.safety.nodes_out_max, || {
+    pub(super) fn assert_helper_job_is_safe(&mut self, node: &NodeName) {
+        self.assert_kill_switch_not_pulled("beginning a job");
+        self.assert_node_may_stop(node, "begins a job");
+        let others = self.other_nodes_out_of_service(node);
+        self.panic_if_safety_violated(others.len() >= self.safety.nodes_out_max, || {
             format!("{node} begins a job while {others:?} are out")
         });
         let lacks_noout = self
             .ceph
             .as_ref()
             .is_some_and(|ceph| ceph.host_bucket_of(node).is_some_and(|host| !ceph.host_noout.contains_key(host)));
-        self.forbid_if(lacks_noout, || format!("{node} begins a job without noout"));
+        self.panic_if_safety_violated(lacks_noout, || format!("{node} begins a job without noout"));
     }
 
-    fn check_node_may_stop(&mut self, node: &NodeName, action_text: &str) {
-        self.forbid_guests_on_node(node, action_text);
+    fn assert_node_may_stop(&mut self, node: &NodeName, action_text: &str) {
+        self.assert_no_active_guests_on_node(node, action_text);
         if let Some(ceph) = &self.ceph {
             let host = ceph.host_bucket_of(node).cloned();
             let osds = ceph.osds.iter().filter(|(_, o)| Some(&o.host) == host.as_ref()).map(|(id, _)| *id);
-            let answer = self.ceph_as_known_to_pitlane(ceph).check_ok_to_stop(&osds.collect());
-            let noticed = self.is_old_enough_to_know(ceph.mons_since);
+            let answer = self.ceph_as_known_to_pitlane(ceph).compute_ok_to_stop_answer(&osds.collect());
+            let noticed = self.has_pitlane_had_time_to_notice(ceph.mons_since);
             let stay = ceph.quorum_was.iter().filter(|mon| ceph.mons.get(*mon) != Some(node)).count();
             let needed = ceph.has_quorum() && noticed && stay * 2 <= ceph.mons.len();
-            self.forbid_if(!answer.ok, || format!("{node} {action_text} and {} PGs stop", answer.bad_pgs));
-            self.forbid_if(needed, || format!("{node} {action_text} and {stay} monitors are no majority"));
+            self.panic_if_safety_violated(!answer.ok, || {
+                format!("{node} {action_text} and {} PGs stop", answer.bad_pgs)
+            });
+            self.panic_if_safety_violated(needed, || {
+                format!("{node} {action_text} and {stay} monitors are no majority")
+            });
         }
     }
 
@@ -380,7 +396,7 @@ impl SimCluster {
     /// # Panics
     /// A guest was still running on the node, or its OSDs or monitor were needed.
     pub fn technician_opens_node(&mut self, node: &NodeName) {
-        self.check_node_may_stop(node, "is opened");
+        self.assert_node_may_stop(node, "is opened");
         self.power_off_node(node, true);
         if let Some(node) = self.nodes.get_mut(node) {
             node.chassis_open = true;

@@ -81,24 +81,24 @@ impl SimCluster {
 
     /// Forbids stopping `provider` while running guests use a storage that it serves. `action_text` names the action
     /// for the panic message, such as "is shut down".
-    pub(super) fn forbid_stopping_server(&mut self, provider: &SimStorageProvider, action_text: &str) {
+    pub(super) fn assert_storage_provider_is_unused(&mut self, provider: &SimStorageProvider, action_text: &str) {
         let served = self.served.storages.iter().filter(|(_, storage)| &storage.provider == provider);
         let names: Vec<String> = served.map(|(name, _)| name.clone()).collect();
         for name in names {
             let mut users = self.storage_users(&name);
             users.retain(|id| *provider != SimStorageProvider::Guest(*id));
-            self.forbid_if(!users.is_empty(), || {
+            self.panic_if_safety_violated(!users.is_empty(), || {
                 format!("{provider:?} {action_text} and serves {name} under guests {users:?}")
             });
         }
     }
 
-    /// Applies `forbid_stopping_server` to the running containers among `migrating_guests`. A migration restarts a
+    /// Applies `assert_storage_provider_is_unused` to the running containers among `migrating_guests`. A migration restarts a
     /// container, even under HA.
-    pub(super) fn forbid_restarting_servers(&mut self, migrating_guests: &BTreeSet<GuestId>) {
+    pub(super) fn assert_no_used_storage_provider_restarts(&mut self, migrating_guests: &BTreeSet<GuestId>) {
         for id in migrating_guests {
             if self.guests.get(id).is_some_and(|guest| guest.kind == GuestKind::Lxc && guest.is_active()) {
-                self.forbid_stopping_server(&SimStorageProvider::Guest(*id), "restarts");
+                self.assert_storage_provider_is_unused(&SimStorageProvider::Guest(*id), "restarts");
             }
         }
     }

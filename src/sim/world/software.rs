@@ -103,7 +103,7 @@ impl SimOperatingSystem {
         upgrade
     }
 
-    fn job_refusal(&self, job: &HelperJob) -> Option<String> {
+    fn job_refusal_message(&self, job: &HelperJob) -> Option<String> {
         let text = match job {
             _ if self.running.is_some() => "other work runs",
             _ if !self.software.broken.is_empty() => "dpkg was interrupted",
@@ -143,13 +143,18 @@ impl SimCluster {
     ///
     /// # Errors
     /// The script refuses the job, or cannot be reached.
-    pub(crate) fn begin_work_job(&mut self, node: &NodeName, job_id: &str, job: &HelperJob) -> Result<(), PortError> {
+    pub(crate) fn begin_update_script_job(
+        &mut self,
+        node: &NodeName,
+        job_id: &str,
+        job: &HelperJob,
+    ) -> Result<(), PortError> {
         if self.read_software(node)?.jobs.contains_key(job_id) {
             return Ok(());
         }
-        self.check_job_safety(node);
+        self.assert_helper_job_is_safe(node);
         let system = &self.nodes[node].system;
-        if let Some(why) = system.job_refusal(job) {
+        if let Some(why) = system.job_refusal_message(job) {
             return Err(PortError::Refused(format!("{node}: {why}")));
         }
         let ends = self.secs_from_now(if *job == HelperJob::Reboot { 2 } else { system.job_secs });

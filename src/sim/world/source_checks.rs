@@ -13,11 +13,16 @@ const CLIPBOARD_MOVES_SINCE: [u32; 2] = [10, 1];
 impl SimCluster {
     /// Returns the error with which the migration task aborts at once because of mapped devices or the clipboard, if
     /// any.
-    pub(super) fn device_refusal(&self, id: GuestId, guest: &SimGuest, target: &NodeName) -> Option<String> {
+    pub(super) fn device_migration_refusal_message(
+        &self,
+        id: GuestId,
+        guest: &SimGuest,
+        target: &NodeName,
+    ) -> Option<String> {
         if guest.is_active() && guest.has_shared_directory() {
             return Some("can't migrate VM which uses local devices: virtiofs".to_owned());
         }
-        let missing = self.missing_mappings(guest, target);
+        let missing = self.device_keys_without_mapping(guest, target);
         if !missing.is_empty() {
             return Some(format!("can't migrate to '{target}': missing mapped devices {}", missing.join(", ")));
         }
@@ -35,15 +40,16 @@ impl SimCluster {
 
     /// Returns whether the guest is shut down before the migration aborts. Proxmox checks the owners of a container's
     /// volumes only after it has stopped the container.
-    pub(super) fn guest_stops_before_abort(&self, migration: &SimMigration) -> bool {
+    pub(super) fn is_guest_stopped_before_abort(&self, migration: &SimMigration) -> bool {
         let id = migration.call.guest;
-        let has_foreign_volume = self.guests.get(&id).is_some_and(|guest| find_foreign_volume(id, guest).is_some());
+        let has_foreign_volume =
+            self.guests.get(&id).is_some_and(|guest| find_foreign_volume_and_refusal_reason(id, guest).is_some());
         migration.was_running && migration.call.kind == GuestKind::Lxc && has_foreign_volume
     }
 
     /// Returns the `local_resources` list of Proxmox's migration preconditions. Devices that are passed through without
     /// a resource mapping are left out.
-    pub(crate) fn local_resources(&self, id: GuestId, guest: &SimGuest) -> Vec<String> {
+    pub(crate) fn local_resource_names(&self, id: GuestId, guest: &SimGuest) -> Vec<String> {
         let directory = (guest.is_active() && guest.has_shared_directory()).then(|| "virtiofs".to_owned());
         let is_listed = |(key, name): &(&String, &String)| {
             !key.starts_with("hostpci") || guest.is_active() && !self.is_mapping_live_migratable(name)
@@ -64,7 +70,7 @@ impl SimCluster {
                 let numbers = version.unwrap_or_default().split('.').map_while(|number| number.parse().ok());
                 numbers.collect::<Vec<u32>>() < CLIPBOARD_MOVES_SINCE.to_vec()
             }
-            None => self.last_start_node(id).is_some_and(|node| node.is_version_8()),
+            None => self.last_start_node(id).is_some_and(|node| node.runs_proxmox_version_8()),
         };
         guest.hardware.vnc_clipboard && guest.is_active() && is_old()
     }
@@ -72,7 +78,7 @@ impl SimCluster {
 
 /// Finds a local volume of the guest that, judging by its name, belongs to another guest. Also returns Proxmox's reason
 /// for not migrating the volume.
-pub(super) fn find_foreign_volume(id: GuestId, guest: &SimGuest) -> Option<(&str, String)> {
+pub(super) fn find_foreign_volume_and_refusal_reason(id: GuestId, guest: &SimGuest) -> Option<(&str, String)> {
     guest.local_disks.keys().find_map(|volume| {
         let name = volume.rsplit([':', '/']).next()?;
         let owner = name.split('-').nth(1)?.parse().ok().filter(|owner| GuestId(*owner) != id)?;

@@ -5,7 +5,7 @@ use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::GuestKind;
 
 use super::build::DEFAULT_CPU;
-use super::hardware::{cpu_flags_of_model, find_lost_feature};
+use super::hardware::{cpu_flags_of_model, find_cpu_flag_missing_on_target};
 use super::task::{TaskEndAction, TimedTask};
 use super::{SimActor, SimCluster, SimGuest, SimNode, SimRunState};
 
@@ -15,21 +15,22 @@ const MACHINE_OF_9: &str = "pc-i440fx-10.1+pve0";
 
 impl SimCluster {
     /// Returns why the guest would not start on the node after being stopped, if anything prevents it.
-    pub fn start_refusal(&self, id: GuestId, node_name: &NodeName) -> Option<String> {
+    pub fn guest_start_refusal_message(&self, id: GuestId, node_name: &NodeName) -> Option<String> {
         let (guest, node) = (self.guests.get(&id)?, self.nodes.get(node_name)?);
         let snippet = guest.hardware.cicustom.as_ref().filter(|(_, on)| !on.contains(node_name));
-        self.common_start_refusal(id, guest, node_name, node)
+        self.cold_or_live_start_refusal_message(id, guest, node_name, node)
             .or_else(|| snippet.map(|(volume, _)| format!("volume '{volume}' does not exist")))
     }
 
     /// Returns why the receiving QEMU process of a live migration would not start on the node. That process reuses the
     /// guest's cloud-init drive, so it needs no snippet.
-    pub(crate) fn live_migration_target_refusal(&self, id: GuestId, node_name: &NodeName) -> Option<String> {
+    pub(crate) fn live_migration_target_refusal_message(&self, id: GuestId, node_name: &NodeName) -> Option<String> {
         let (guest, node) = (self.guests.get(&id)?, self.nodes.get(node_name)?);
-        self.common_start_refusal(id, guest, node_name, node).or_else(|| {
+        self.cold_or_live_start_refusal_message(id, guest, node_name, node).or_else(|| {
             let machine = match &guest.machine {
                 Some(machine) => (!node.machine.revisions.contains(machine)).then_some(machine.as_str()),
-                None => (node.is_version_8() && !self.last_start_node(id)?.is_version_8()).then_some(MACHINE_OF_9),
+                None => (node.runs_proxmox_version_8() && !self.last_start_node(id)?.runs_proxmox_version_8())
+                    .then_some(MACHINE_OF_9),
             }?;
             Some(format!(
                 "Installed QEMU version is too old to run machine type '{machine}', please upgrade node '{node_name}'"
@@ -40,14 +41,17 @@ impl SimCluster {
     /// Returns a CPU feature that a running guest with `cpu: host` would lose on the node. Proxmox does not check this:
     /// the guest arrives, and crashes later.
     pub fn cpu_feature_lost_on(&self, id: GuestId, node_name: &NodeName) -> Option<&String> {
-        self.guests.get(&id).filter(|guest| guest.is_active() && guest.has_host_cpu())?;
-        find_lost_feature(&self.last_start_node(id)?.machine.flags, &self.nodes.get(node_name)?.machine.flags)
+        self.guests.get(&id).filter(|guest| guest.is_active() && guest.uses_host_cpu_type())?;
+        find_cpu_flag_missing_on_target(
+            &self.last_start_node(id)?.machine.flags,
+            &self.nodes.get(node_name)?.machine.flags,
+        )
     }
 
     /// Starts a guest on its current node, or leaves a failed task with the reason. Returns whether the guest runs.
     pub(super) fn try_start_guest(&mut self, actor: SimActor, id: GuestId) -> bool {
         let Some(guest) = self.guests.get(&id) else { return false };
-        let Some(why) = self.start_error(id).filter(|_| !guest.is_active()) else {
+        let Some(why) = self.start_error_message_on_current_node(id).filter(|_| !guest.is_active()) else {
             self.set_run_state(id, SimRunState::Running);
             return true;
         };
@@ -63,8 +67,9 @@ impl SimCluster {
     }
 
     /// Returns why the guest cannot start on its current node, if anything prevents it.
-    pub(super) fn start_error(&self, id: GuestId) -> Option<String> {
-        self.missing_hook_error(id).or_else(|| self.start_refusal(id, &self.guests.get(&id)?.node))
+    pub(super) fn start_error_message_on_current_node(&self, id: GuestId) -> Option<String> {
+        self.missing_hook_script_error_text(id)
+            .or_else(|| self.guest_start_refusal_message(id, &self.guests.get(&id)?.node))
     }
 
     pub(super) fn last_start_node(&self, id: GuestId) -> Option<&SimNode> {
@@ -72,7 +77,7 @@ impl SimCluster {
         self.nodes.get(self.guests.get(&id)?.hardware.started_on.as_ref().or(first)?)
     }
 
-    fn common_start_refusal(
+    fn cold_or_live_start_refusal_message(
         &self,
         id: GuestId,
         guest: &SimGuest,
@@ -84,17 +89,22 @@ impl SimCluster {
         {
             return Some(format!("hookscript error for {id} on pre-start: script '{script}' does not exist"));
         }
-        self.storage_refusal(guest, node_name, node)
-            .or_else(|| self.cd_image_refusal(id, guest, node_name))
-            .or_else(|| self.mapping_refusal(guest, node_name))
-            .or_else(|| processor_refusal(guest, node))
+        self.unavailable_storage_error_message(guest, node_name, node)
+            .or_else(|| self.missing_cd_image_error_message(id, guest, node_name))
+            .or_else(|| self.missing_mapping_error_message(guest, node_name))
+            .or_else(|| unsuitable_cpu_error_message(guest, node))
             .or_else(|| {
                 let bridge = guest.bridge.as_ref().filter(|bridge| !node.machine.bridges.contains(*bridge))?;
                 Some(format!("bridge '{bridge}' does not exist"))
             })
     }
 
-    fn storage_refusal(&self, guest: &SimGuest, node_name: &NodeName, node: &SimNode) -> Option<String> {
+    fn unavailable_storage_error_message(
+        &self,
+        guest: &SimGuest,
+        node_name: &NodeName,
+        node: &SimNode,
+    ) -> Option<String> {
         if let Some((storage, _)) = guest.storage_on.as_ref().filter(|(_, on)| !on.contains(node_name)) {
             return Some(format!("storage '{storage}' is not available on node '{node_name}'"));
         }
@@ -106,13 +116,13 @@ impl SimCluster {
 
     /// Refuses the start if the guest's CD image is on local storage and `node_name` is not the guest's initial node.
     /// Only the initial node has the image file.
-    fn cd_image_refusal(&self, id: GuestId, guest: &SimGuest, node_name: &NodeName) -> Option<String> {
+    fn missing_cd_image_error_message(&self, id: GuestId, guest: &SimGuest, node_name: &NodeName) -> Option<String> {
         let (image, (home, _)) = (guest.local_cdrom.as_ref()?, self.origin.get(&id)?);
         (home != node_name).then(|| format!("volume '{image}' does not exist"))
     }
 
-    fn mapping_refusal(&self, guest: &SimGuest, node_name: &NodeName) -> Option<String> {
-        let key = self.missing_mappings(guest, node_name).into_iter().next()?;
+    fn missing_mapping_error_message(&self, guest: &SimGuest, node_name: &NodeName) -> Option<String> {
+        let key = self.device_keys_without_mapping(guest, node_name).into_iter().next()?;
         let mapping = guest.hardware.mapped.get(&key)?;
         Some(if key.starts_with("virtiofs") {
             format!("No directory mapping for node {node_name}")
@@ -123,7 +133,7 @@ impl SimCluster {
     }
 
     /// The keys of the guest's mapped resources that the node does not have.
-    pub(crate) fn missing_mappings(&self, guest: &SimGuest, node_name: &NodeName) -> Vec<String> {
+    pub(crate) fn device_keys_without_mapping(&self, guest: &SimGuest, node_name: &NodeName) -> Vec<String> {
         let has = |mapping: &String| self.mappings.get(mapping).is_some_and(|one| one.nodes.contains(node_name));
         guest.hardware.mapped.iter().filter(|(_, mapping)| !has(mapping)).map(|(key, _)| key.clone()).collect()
     }
@@ -131,7 +141,7 @@ impl SimCluster {
 
 /// Refuses a VM that needs more vCPUs or CPU features than the node has. Containers have no such limits; they use what
 /// the node has.
-fn processor_refusal(guest: &SimGuest, node: &SimNode) -> Option<String> {
+fn unsuitable_cpu_error_message(guest: &SimGuest, node: &SimNode) -> Option<String> {
     if guest.kind == GuestKind::Lxc {
         return None;
     }

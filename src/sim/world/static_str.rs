@@ -7,6 +7,6 @@ pub type StaticStr = &'static str;
 
 /// Deserializes a string and leaks it. The leak is small: there are few such strings, and a process reads a saved
 /// cluster at most once.
-pub fn known<'de, D: Deserializer<'de>>(deserializer: D) -> Result<StaticStr, D::Error> {
+pub fn deserialize_leaked_str<'de, D: Deserializer<'de>>(deserializer: D) -> Result<StaticStr, D::Error> {
     String::deserialize(deserializer).map(|word| &*word.leak())
 }

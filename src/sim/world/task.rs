@@ -13,7 +13,7 @@ use super::{SimActor, SimCluster, SimNodeState, SimRefusal};
 pub struct SimTask {
     pub upid: Upid,
     pub node: NodeName,
-    #[serde(deserialize_with = "super::static_str::known")]
+    #[serde(deserialize_with = "super::static_str::deserialize_leaked_str")]
     pub kind: StaticStr,
     pub guest: Option<GuestId>,
     pub by: SimActor,
@@ -45,7 +45,7 @@ pub(crate) enum SimTaskWork {
 /// A task that only waits for `secs` seconds and then ends.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct TimedTask<'a> {
-    #[serde(deserialize_with = "super::static_str::known")]
+    #[serde(deserialize_with = "super::static_str::deserialize_leaked_str")]
     pub kind: StaticStr,
     pub secs: u64,
     /// The exit status that the task ends with.
@@ -211,7 +211,7 @@ impl SimCluster {
 
     /// Marks the tasks that were unfinished before the node booted as stopped.
     pub(super) fn end_tasks_after_boot(&mut self, node: &NodeName) {
-        self.orphan_migrations_from(node);
+        self.orphan_migrations_of_dead_node(node);
         let now = self.now;
         for task in self.tasks.iter_mut().filter(|t| &t.node == node && t.is_running()) {
             task.state = SimTaskState::Ended { at: now, status: UNEXPECTED_STATUS.to_owned() };
@@ -231,7 +231,7 @@ impl SimCluster {
                     if *until <= self.now {
                         let (status, then, guest) = (status.clone(), then.clone(), task.guest);
                         let hook = guest.filter(|_| matches!(then, TaskEndAction::Start));
-                        if let Some(why) = hook.and_then(|guest| self.start_error(guest)) {
+                        if let Some(why) = hook.and_then(|guest| self.start_error_message_on_current_node(guest)) {
                             self.end_task(at, &why);
                             continue;
                         }

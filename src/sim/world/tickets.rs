@@ -58,12 +58,12 @@ impl SimTicketSystem {
 
 impl SimCluster {
     pub fn open_work_order(&mut self, step_id: &StepId, case: CaseId, order: &WorkOrder) -> TicketRef {
-        self.check_kill_switch("opening a work order");
+        self.assert_kill_switch_not_pulled("opening a work order");
         if let Some(ticket) = self.board.done.get(step_id) {
             return ticket.clone();
         }
         let second = self.board.orders.values().any(|o| o.case == case && o.status != SimOrderStatus::Cancelled);
-        self.forbid_if(second, || format!("two work orders for case {case}"));
+        self.panic_if_safety_violated(second, || format!("two work orders for case {case}"));
         let ticket = TicketRef(format!("WO-{}", self.board.orders.len() + 1));
         self.board.orders.insert(
             ticket.clone(),
@@ -91,7 +91,7 @@ impl SimCluster {
         kind: OrderMessage,
         text: &str,
     ) -> Result<(), PortError> {
-        self.check_kill_switch("writing to a work order");
+        self.assert_kill_switch_not_pulled("writing to a work order");
         if self.board.done.contains_key(step_id) {
             return Ok(());
         }

@@ -33,7 +33,7 @@ pub struct SimGuestVolumes {
 
 impl SimGuestVolumes {
     /// Returns `disk` with the overrides from `keys` and `backup` applied.
-    pub(crate) fn with_overrides(&self, disk: GuestDisk) -> GuestDisk {
+    pub(crate) fn apply_overrides_to_disk(&self, disk: GuestDisk) -> GuestDisk {
         GuestDisk {
             key: self.keys.get(&disk.volume).cloned().unwrap_or(disk.key),
             backed_up: self.backup.get(&disk.volume).copied().unwrap_or(disk.backed_up),

@@ -54,11 +54,11 @@ async fn render_case_page(
     let main = html! {
         p { a href={ (base) "/cases" } { "Cases" } " " span.dim { "/ Case " (id) } }
         (render_request_result(web_state, query.request).await?)
-        div.head { h1 { (case.node) ": " (words::case_subject(case)) }
+        div.head { h1 { (case.node) ": " (words::describe_case_reason(case)) }
             span.dim { @if case.schedule.date.is_some() { "planned " } @else { "began " } (formatting::render_time_and_age(now, case.opened_at)) @if let CaseOrigin::Person { by, .. } = &case.origin { ", asked for by " (by) }
                 @if let Some(took) = case.took.filter(|took| took.until.is_some()) { ". Drain " (took) } } }
         @if let Some(banner) = &paused { (banner) } @else { (case_banner::render_case_banner(&base, caller, &case_view, plan, now)) }
-        @if let Some(outage) = last.state.outages.iter().find(|outage| outage.case == Some(id) && outage.is_shown()) {
+        @if let Some(outage) = last.state.outages.iter().find(|outage| outage.case == Some(id) && outage.is_reported_or_in_recovery()) {
             section.card { h2 { a href={ (base) "/recovery/" (case.node) } { (outage.headline()) } } }
         }
         div.cols {
@@ -71,8 +71,8 @@ async fn render_case_page(
                 (date::render_date_card(web_state, caller, case, now))
                 (customers::pages::render_customers_card(web_state, caller, id).await)
                 @if approval { (case_actions::render_decline_card(&base, caller, case)) }
-                @else if paused.is_some() && case_actions::may_call_off(caller, case) {
-                    details.fold.card { summary { "Call it off" } (case_actions::render_call_off_form(&base, case, "")) }
+                @else if paused.is_some() && case_actions::may_cancel_case(caller, case) {
+                    details.fold.card { summary { "Call it off" } (case_actions::render_cancel_case_form(&base, case, "")) }
                 }
                 @if approval { (the_run) }
                 (case_work::render_technician_card(web_state, caller, &case_view, now))
@@ -81,15 +81,15 @@ async fn render_case_page(
                 @if !case.is_open() { section.card { h2 { "Report" } p { a href={ (base) "/cases/" (id) "/report" } { "What was done, and what anybody could notice" } } } }
                 @else if !case.owed.is_settled() { section.card {
                     div data-live="held" { h2 { "Held right now" } (words::render_debts(one, now)) }
-                    (words::render_manual_undo(one))
+                    (words::render_manual_undo_commands(one))
                 } }
-                (case_actions::render_other_actions(&base, caller, case))
+                (case_actions::render_secondary_case_actions(&base, caller, case))
             }
         }
     };
     let (off, planned, dated) = (case.pending_cancellation().is_some(), plan.is_some(), case.schedule.date.is_some());
     let shape = format!("case {} {approval} {planned} {dated} {off} {}", case.phase.name(), paused.is_some());
-    let title = format!("{}: {}", case.node, words::truncate_line(&words::case_subject(case), 60));
+    let title = format!("{}: {}", case.node, words::truncate_line(&words::describe_case_reason(case), 60));
     Ok(render_page(web_state, caller, &PageMeta { title: &title, tab: NavTab::Cases, shape: Some(shape) }, main))
 }
 

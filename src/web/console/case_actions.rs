@@ -15,11 +15,11 @@ pub(crate) fn render_case_form(
     base_path: &str,
     case: CaseId,
     request_name: &str,
-    class: &str,
+    css_class: &str,
     fields: Markup,
 ) -> Markup {
     html! {
-        form class=[(!class.is_empty()).then_some(class)] method="post" action={ (base_path) "/cases/" (case) "/" (request_name) } {
+        form class=[(!css_class.is_empty()).then_some(css_class)] method="post" action={ (base_path) "/cases/" (case) "/" (request_name) } {
             input type="hidden" name="key" value=(random_hex::<16>());
             (fields)
         }
@@ -27,17 +27,17 @@ pub(crate) fn render_case_form(
 }
 
 /// A case can be called off only once, and only before it starts giving back.
-pub(crate) fn may_call_off(caller: &Caller, case: &Case) -> bool {
+pub(crate) fn may_cancel_case(caller: &Caller, case: &Case) -> bool {
     let ends_itself = matches!(case.phase, Phase::GivingBack { .. } | Phase::Closed { .. });
     !ends_itself && case.pending_cancellation().is_none() && caller.role.has_right(AccessRight::Operate)
 }
 
-pub(crate) fn render_call_off_form(base_path: &str, case: &Case, class: &str) -> Markup {
+pub(crate) fn render_cancel_case_form(base_path: &str, case: &Case, css_class: &str) -> Markup {
     render_case_form(
         base_path,
         case.id,
         "abort",
-        class,
+        css_class,
         html! {
             p { @if case.active_helper_work().is_some() { "A job that runs is waited for. Then the guests come home, and the round halts." }
             @else if matches!(case.phase, Phase::HandedOver { .. }) { "The job sheet says STOP WORKING. Everything goes back as soon as nobody works on the machine." }
@@ -60,7 +60,7 @@ pub(crate) fn render_decline_card(base_path: &str, caller: &Caller, case: &Case)
     }
 }
 
-pub(crate) fn render_other_actions(base_path: &str, caller: &Caller, case: &Case) -> Markup {
+pub(crate) fn render_secondary_case_actions(base_path: &str, caller: &Caller, case: &Case) -> Markup {
     let may = |right| case.is_open() && caller.role.has_right(right);
     let troubled = case.owed.tries.len() + case.owed.unhealthy.len();
     html! {
@@ -75,11 +75,11 @@ pub(crate) fn render_other_actions(base_path: &str, caller: &Caller, case: &Case
                 button.btn { "Add the note" }
             })) }
         }
-        @if may(AccessRight::Operate) { details.fold.card { summary { "Special cases" } (render_special_case_forms(base_path, case)) } }
+        @if may(AccessRight::Operate) { details.fold.card { summary { "Special cases" } (render_accept_heal_retire_forms(base_path, case)) } }
     }
 }
 
-fn render_special_case_forms(base_path: &str, case: &Case) -> Markup {
+fn render_accept_heal_retire_forms(base_path: &str, case: &Case) -> Markup {
     html! {
         (render_case_form(base_path, case.id, "accept", "", html! {
             p { "A part differs from before, and that is meant: the repair is proved without it." }

@@ -10,8 +10,8 @@ use pitlane_model::text::words::format_count;
 use pitlane_model::time::Time;
 use pitlane_model::wait::Wait;
 
-use super::case_actions::{may_call_off, render_call_off_form, render_case_form};
-use super::cases::{case_duration_secs, ending_label};
+use super::case_actions::{may_cancel_case, render_cancel_case_form, render_case_form};
+use super::cases::{case_duration_secs, case_ending_mark_and_label};
 use super::job_journal::unanswered_technician_question;
 use super::marks::StatusMark;
 use super::{formatting, words};
@@ -45,8 +45,8 @@ pub(crate) fn render_case_banner(
                         button.btn.main { "Nobody works on it any more" }
                     }))
                 }
-            } @else if case.approvable_plan().is_none() && may_call_off(caller, case) {
-                details.kill { summary.btn { "Call it off" } (render_call_off_form(base_path, case, "card")) }
+            } @else if case.approvable_plan().is_none() && may_cancel_case(caller, case) {
+                details.kill { summary.btn { "Call it off" } (render_cancel_case_form(base_path, case, "card")) }
             }
         }
     }
@@ -107,7 +107,7 @@ fn banner_mark_title_and_text(case_view: &CaseView, plan: Option<&Plan>, now: Ti
     let why = html! { @if let Some(wait) = &case.wait { (words::humanize_message(&wait.to_string(), None, now)) ". " (words::describe_remedy(wait, Some(case))) } };
     match &case.phase {
         Phase::Closed { ending, at, .. } => {
-            let (mark, word) = ending_label(ending);
+            let (mark, word) = case_ending_mark_and_label(ending);
             let text = html! {
                 @if let CaseEnding::Aborted { by, reason } | CaseEnding::Retired { by, reason } = ending {
                     "By " (by) @if !reason.is_empty() { ": “" (words::truncate_line(reason, 400)) "”" } ". "

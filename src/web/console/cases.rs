@@ -37,7 +37,7 @@ pub(crate) async fn show_case_list(
     let fits = |case: &Case| {
         wanted.is_empty()
             || case.node.as_str().to_lowercase().contains(&wanted)
-            || words::case_subject(case).to_lowercase().contains(&wanted)
+            || words::describe_case_reason(case).to_lowercase().contains(&wanted)
     };
     let all = web_state.archive.list_cases(CASES_MAX).await?;
     let cut = all.len() == CASES_MAX;
@@ -96,14 +96,14 @@ fn render_closed_cases(base_path: &str, cases: &[Case], now: Time) -> Markup {
 fn render_node_and_subject_cells(base_path: &str, case: &Case) -> Markup {
     html! {
         th scope="row" { a href={ (base_path) "/cases/" (case.id) } { (case.node) } " " small { "case " (case.id) } }
-        td { (words::to_sentence(&words::case_subject(case), 200)) }
+        td { (words::to_sentence(&words::describe_case_reason(case), 200)) }
     }
 }
 
 fn render_phase_tag(case: &Case) -> Markup {
     match &case.phase {
         Phase::Closed { ending, .. } => {
-            let (mark, word) = ending_label(ending);
+            let (mark, word) = case_ending_mark_and_label(ending);
             mark.render_tag(word)
         }
         _ if case.needs_approval() => StatusMark::ActionNeeded.render_tag("Waits for you"),
@@ -111,7 +111,7 @@ fn render_phase_tag(case: &Case) -> Markup {
     }
 }
 
-pub(crate) fn ending_label(ending: &CaseEnding) -> (StatusMark, &'static str) {
+pub(crate) fn case_ending_mark_and_label(ending: &CaseEnding) -> (StatusMark, &'static str) {
     match ending {
         CaseEnding::Returned => (StatusMark::Good, "Back in service"),
         CaseEnding::RepairedInPlace => (StatusMark::Good, "Disk served"),

@@ -14,7 +14,7 @@ use crate::auth::Caller;
 
 /// The date and duration fields of the `/drain` form.
 pub(crate) fn render_date_fields(required: bool, now: Time) -> Markup {
-    let zone = TimeZone::system().iana_name().map_or_else(|| formatting::format_zone(now), str::to_owned);
+    let zone = TimeZone::system().iana_name().map_or_else(|| formatting::format_local_time_zone(now), str::to_owned);
     html! {
         label { "It begins at " small.dim { (zone) } input type="datetime-local" name="at" required[required]; }
         label { "It lasts " small.dim { "such as 2h30m; may stay empty" } input name="lasts" maxlength="20"; }

@@ -43,7 +43,7 @@ pub(crate) fn render_day_timeline<'a>(
         out: cases
             .clone()
             .filter(|case| &case.node == node)
-            .filter_map(|case| out_of_service_secs_ago(case, now))
+            .filter_map(|case| secs_since_node_left_and_returned(case, now))
             .collect(),
     };
     let quiet = |row: &NodeTimeline<'_>| row.faults.is_empty() && row.out.is_empty();
@@ -89,7 +89,7 @@ fn render_timeline_row(row: &NodeTimeline<'_>) -> Markup {
 
 /// The start of the drain and the close of the case, both in seconds ago. `None` if the node was not out of service
 /// within the last day.
-fn out_of_service_secs_ago(case: &Case, now: Time) -> Option<(u64, u64)> {
+fn secs_since_node_left_and_returned(case: &Case, now: Time) -> Option<(u64, u64)> {
     let from = age_at(now, case.took?.since).as_secs();
     let until = match &case.phase {
         Phase::Closed { at, .. } => age_at(now, *at).as_secs(),

@@ -42,9 +42,12 @@ pub(crate) async fn refusals_to_html(State(gate): State<AccessGate>, request: Re
     let mut response = next.run(request).await;
     let refusal = response.extensions_mut().remove::<HttpRefusal>();
     let Some(refusal) = refusal.filter(|_| browser) else { return response };
-    let body =
-        layout::render_bare_page(&gate.base_path(), "Not possible", render_refusal_body(&gate.base_path(), &refusal))
-            .into_response();
+    let body = layout::render_page_without_navigation(
+        &gate.base_path(),
+        "Not possible",
+        render_refusal_body(&gate.base_path(), &refusal),
+    )
+    .into_response();
     let (mut head, _) = response.into_parts();
     head.headers.remove(header::CONTENT_LENGTH);
     if let Some(kind) = body.headers().get(header::CONTENT_TYPE) {

@@ -11,7 +11,7 @@ use pitlane_model::time::{Period, Time, age_at};
 static ZONE: LazyLock<TimeZone> = LazyLock::new(TimeZone::system);
 
 /// Formats the local time zone, such as `Europe/Berlin (UTC+01:00)`.
-pub(crate) fn format_zone(now: Time) -> String {
+pub(crate) fn format_local_time_zone(now: Time) -> String {
     let offset = now.to_zoned(ZONE.clone()).strftime("%:z").to_string();
     let offset = if offset == "+00:00" { "UTC".to_owned() } else { format!("UTC{offset}") };
     match ZONE.iana_name() {
@@ -81,7 +81,7 @@ pub(crate) fn humanize_times(now: Time, text: &str) -> String {
 
 fn render_time_element(now: Time, at: Time, label: &str) -> Markup {
     let whole = at.to_zoned(ZONE.clone()).strftime("%A %-d %B %Y, %H:%M:%S").to_string();
-    html! { time datetime=(at.strftime("%Y-%m-%dT%H:%M:%SZ")) title={ (whole) ", " (format_zone(now)) } { (label) } }
+    html! { time datetime=(at.strftime("%Y-%m-%dT%H:%M:%SZ")) title={ (whole) ", " (format_local_time_zone(now)) } { (label) } }
 }
 
 /// Formats a duration such as `40 s`, `1 min 43 s`, `3 h 20 min` or `9 days`. A no-break space keeps number and unit

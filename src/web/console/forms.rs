@@ -5,7 +5,7 @@ use axum::extract::State;
 use axum::response::Redirect;
 use jiff::tz::TimeZone;
 use maud::{Markup, html};
-use pitlane_model::case::schedule::parse_typed_time;
+use pitlane_model::case::schedule::parse_time_typed_by_user;
 use pitlane_model::ids::{CaseId, PlanHash};
 use pitlane_model::request::{RequestKind, RequestReply};
 use pitlane_model::time::Period;
@@ -68,8 +68,8 @@ pub(crate) async fn submit_drain_form(
     let kind = match (fields.at.as_str(), fields.lasts.trim()) {
         ("", "") => RequestKind::Drain { node, reason, yes },
         (at, lasts) => {
-            let at =
-                parse_typed_time(at, &TimeZone::system(), web_state.clock.now()).map_err(HttpRefusal::Malformed)?;
+            let at = parse_time_typed_by_user(at, &TimeZone::system(), web_state.clock.now())
+                .map_err(HttpRefusal::Malformed)?;
             let lasts = (!lasts.is_empty()).then(|| lasts.parse::<Period>()).transpose();
             RequestKind::Schedule {
                 node,
@@ -80,7 +80,7 @@ pub(crate) async fn submit_drain_form(
             }
         }
     };
-    let receipt = submit_request(&web_state, &caller, kind, idempotency_key(&fields.key)).await?;
+    let receipt = submit_request(&web_state, &caller, kind, non_empty_idempotency_key(&fields.key)).await?;
     let case = match wait_for_reply(&web_state, &receipt).await {
         Some(RequestReply::Accepted { case: Some(case) }) => format!("/{case}"),
         _ => String::new(),
@@ -121,16 +121,16 @@ pub(crate) async fn submit_and_redirect(
     form_key: &str,
     page: &str,
 ) -> Result<Redirect, HttpRefusal> {
-    let receipt = submit_request(web_state, caller, kind, idempotency_key(form_key)).await?;
+    let receipt = submit_request(web_state, caller, kind, non_empty_idempotency_key(form_key)).await?;
     wait_for_reply(web_state, &receipt).await;
     Ok(Redirect::to(&format!("{}{page}?request={}", web_state.base_path(), receipt.request)))
 }
 
-pub(crate) fn idempotency_key(text: &str) -> Option<&str> {
+pub(crate) fn non_empty_idempotency_key(text: &str) -> Option<&str> {
     (!text.is_empty()).then_some(text)
 }
 
 /// Renders a form with a fresh idempotency key, so that sending it twice stores one request.
-pub(crate) fn render_keyed_form(action: &str, fields: Markup) -> Markup {
+pub(crate) fn render_form_with_idempotency_key(action: &str, fields: Markup) -> Markup {
     html! { form method="post" action=(action) { input type="hidden" name="key" value=(random_hex::<16>()); (fields) } }
 }

@@ -15,7 +15,7 @@ use pitlane_model::journal::JournalEvent;
 use pitlane_model::time::Time;
 use serde::Deserialize;
 
-use super::job_journal::{TECHNICIAN, checklist_steps, completed_steps, is_at_right_machine};
+use super::job_journal::{TECHNICIAN, checklist_steps, completed_steps, is_technician_at_right_machine};
 use super::marks::StatusMark;
 use super::{formatting, job_board, job_paper, layout, request_result, words};
 use crate::WebState;
@@ -94,15 +94,15 @@ struct JobSheet<'a> {
     now: Time,
 }
 
-async fn render_job_sheet(web_state: &WebState, code: &str, seen: &CaseView, query: JobSheetQuery) -> Markup {
-    let case = &seen.case;
+async fn render_job_sheet(web_state: &WebState, code: &str, case_view: &CaseView, query: JobSheetQuery) -> Markup {
+    let case = &case_view.case;
     let work_in_progress = matches!(case.phase, Phase::HandedOver { claim: None, .. });
     let sheet = JobSheet {
         address: format!("{}/job/{code}", web_state.base_path()),
-        seen,
+        seen: case_view,
         machine: web_state.jobs.machines.get(&case.node).cloned().unwrap_or_default(),
-        steps_done: completed_steps(&seen.story),
-        right_machine: is_at_right_machine(&seen.story),
+        steps_done: completed_steps(&case_view.story),
+        right_machine: is_technician_at_right_machine(&case_view.story),
         work_in_progress,
         now: web_state.clock.now(),
     };
@@ -111,7 +111,7 @@ async fn render_job_sheet(web_state: &WebState, code: &str, seen: &CaseView, que
         title.map_or_else(|| format!("Job {}", case.id), |ticket| words::truncate_line(&format!("Job {ticket}"), 44));
     let cancelled = matches!(case.phase, Phase::HandedOver { cancelled: Some(_), claim: None, .. });
     if work_in_progress && !cancelled && sheet.right_machine == Some(false) {
-        return layout::render_sheet_layout(web_state, &title, "wrong", sheet.render_wrong_machine());
+        return layout::render_sheet_layout(web_state, &title, "wrong", sheet.render_wrong_machine_warning());
     }
     let cluster = web_state.last_turn.borrow().clone();
     let around = job_board::BannerContext {
@@ -119,20 +119,20 @@ async fn render_job_sheet(web_state: &WebState, code: &str, seen: &CaseView, que
         cluster: cluster.observed.pve.first.last_value(),
         led_by: cluster.led_by.as_deref(),
     };
-    let board = job_board::choose_job_banner(seen, &around);
-    let steps = checklist_steps(web_state, seen);
+    let board = job_board::choose_job_banner(case_view, &around);
+    let steps = checklist_steps(web_state, case_view);
     let photos = photos::list_case_photos(web_state, case.id).len();
     let main = html! {
         (request_result::render_request_result(web_state, query.request).await.unwrap_or_default())
         @if query.said == "sent" { p.say.ok role="status" { (StatusMark::Good.render_icon()) "Stored. The operator sees it." } }
         (board.render_banner(sheet.now))
-        @if cancelled { (sheet.render_left_machine_form()) }
+        @if cancelled { (sheet.render_technician_has_left_form()) }
         (job_paper::render_print_warning(web_state, case.id))
-        @if case.pending_cancellation().is_none() { (job_board::render_proof_checks(&seen.proof)) }
+        @if case.pending_cancellation().is_none() { (job_board::render_proof_checks(&case_view.proof)) }
         (sheet.render_machine_card())
-        (sheet.render_subject_card())
+        (sheet.render_work_reason_card())
         (crate::recovery::vendor::render_vendor_deadlines(web_state, case.id))
-        @if !work_in_progress { (sheet.render_idle_card()) } @else if !cancelled { (sheet.render_checklist_form(&steps)) }
+        @if !work_in_progress { (sheet.render_nothing_to_do_card()) } @else if !cancelled { (sheet.render_checklist_form(&steps)) }
         @if work_in_progress && web_state.jobs.photos.is_some() { (sheet.render_photo_form(photos)) }
         (sheet.render_earlier_notes())
         (sheet.render_problem_forms())
@@ -153,8 +153,8 @@ impl JobSheet<'_> {
 
     /// Renders the "wrong machine" warning. It replaces the whole job sheet, so that no green "safe" sign shows until
     /// the technician is at the right machine.
-    fn render_wrong_machine(&self) -> Markup {
-        let known = self.machine.split_serial().is_some();
+    fn render_wrong_machine_warning(&self) -> Markup {
+        let known = self.machine.split_serial_into_shown_and_hidden().is_some();
         html! {
             section.board.no role="alert" { (StatusMark::Stop.render_icon()) h1 { "WRONG MACHINE" }
                 p { "Touch nothing at this one, and look for " (self.seen.case.node) "." } }
@@ -169,7 +169,7 @@ impl JobSheet<'_> {
         html! {
             p.big { (self.seen.case.node) }
             @if !self.machine.place.is_empty() { p { b { (self.machine.place) } } }
-            @if let Some((known, _)) = self.machine.split_serial() { p { "Serial " span.code { (known) "····" } } }
+            @if let Some((known, _)) = self.machine.split_serial_into_shown_and_hidden() { p { "Serial " span.code { (known) "····" } } }
         }
     }
 
@@ -182,7 +182,7 @@ impl JobSheet<'_> {
 
     fn render_machine_card(&self) -> Markup {
         let case = &self.seen.case;
-        let known = self.machine.split_serial().is_some();
+        let known = self.machine.split_serial_into_shown_and_hidden().is_some();
         html! {
             section.card {
                 div.head { h2 { "Which machine" } @if !case.owed.locate.is_empty() { (StatusMark::Working.render_tag("its light blinks")) } }
@@ -196,9 +196,9 @@ impl JobSheet<'_> {
         }
     }
 
-    fn render_subject_card(&self) -> Markup {
+    fn render_work_reason_card(&self) -> Markup {
         let case = &self.seen.case;
-        let text = words::to_sentence(&words::case_subject(case), 400);
+        let text = words::to_sentence(&words::describe_case_reason(case), 400);
         html! {
             section.card {
                 @if matches!(case.origin, CaseOrigin::Person { .. }) { h2 { "What it is about" } p { (text) } }
@@ -221,7 +221,7 @@ impl JobSheet<'_> {
 
     /// Renders the form with which the technician confirms having left the machine. It replaces the checklist once the
     /// work is called off.
-    fn render_left_machine_form(&self) -> Markup {
+    fn render_technician_has_left_form(&self) -> Markup {
         let fields = html! {
             label { "Is it on or off, and is anything open? " textarea name="text" rows="2" maxlength="2000" {} }
             button.btn.main.wide { "I have left the machine" }
@@ -230,7 +230,7 @@ impl JobSheet<'_> {
     }
 
     /// Tells the technician what is happening while there is nothing to do at the machine.
-    fn render_idle_card(&self) -> Markup {
+    fn render_nothing_to_do_card(&self) -> Markup {
         html! {
             @match self.seen.case.phase {
                 Phase::Proving { good_since: Some(_), .. } | Phase::GivingBack { .. } => {

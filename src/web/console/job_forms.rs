@@ -47,11 +47,11 @@ pub(crate) async fn upload_job_photos(
     let said = async {
         require_same_site(&headers)?;
         let case = find_case_by_code(&web_state, &code).await?.case.id;
-        let (names, failed) = photos::store_uploaded_photos(&web_state, case, files).await;
+        let (names, failed) = photos::store_photos_returning_names_and_error(&web_state, case, files).await;
         let mut said = NextPage::Sheet(SENT_QUERY.to_owned());
         if !names.is_empty() {
             let note = JobNote::Photos { names: &names.join(", ") }.to_string();
-            said = submit_and_await(&web_state, note_request(case, note, false), "").await?;
+            said = submit_request_and_await_next_page(&web_state, build_note_request(case, note, false), "").await?;
         }
         failed.map_or(Ok(said), Err)
     };
@@ -94,7 +94,7 @@ impl JobFormFields {
     }
 }
 
-fn note_request(case: CaseId, text: String, call_operators: bool) -> RequestKind {
+fn build_note_request(case: CaseId, text: String, call_operators: bool) -> RequestKind {
     RequestKind::Note { case, text, call: call_operators }
 }
 
@@ -108,7 +108,11 @@ async fn submit_as_technician(
 }
 
 /// Submits a request, waits for its reply, and returns the page to show next.
-async fn submit_and_await(web_state: &WebState, kind: RequestKind, form_key: &str) -> Result<NextPage, HttpRefusal> {
+async fn submit_request_and_await_next_page(
+    web_state: &WebState,
+    kind: RequestKind,
+    form_key: &str,
+) -> Result<NextPage, HttpRefusal> {
     let receipt = submit_as_technician(web_state, kind, form_key).await?;
     Ok(await_next_page(web_state, &receipt).await)
 }
@@ -139,9 +143,11 @@ async fn process_job_form(
                 }
                 _ => JobNote::RightMachine.to_string(),
             };
-            return submit_and_await(web_state, note_request(case.id, said, false), key).await;
+            return submit_request_and_await_next_page(web_state, build_note_request(case.id, said, false), key).await;
         }
-        "note" => return submit_and_await(web_state, note_request(case.id, text, false), key).await,
+        "note" => {
+            return submit_request_and_await_next_page(web_state, build_note_request(case.id, text, false), key).await;
+        }
         "save" | "done" => {
             let done = completed_steps(&seen.story);
             let steps = checklist_steps(web_state, &seen);
@@ -149,7 +155,7 @@ async fn process_job_form(
             let (ticked, left): (Vec<_>, Vec<_>) = open.partition(|(n, _)| !fields.get(&format!("step{n}")).is_empty());
             let mut last = None;
             for (n, step) in ticked {
-                let ticked = note_request(case.id, JobNote::StepDone { step }.to_string(), false);
+                let ticked = build_note_request(case.id, JobNote::StepDone { step }.to_string(), false);
                 last = Some(submit_as_technician(web_state, ticked, &format!("{key}-{n}")).await?);
             }
             if action_name == "done" {
@@ -157,8 +163,12 @@ async fn process_job_form(
                 if hands_off && !text.is_empty() {
                     // The job was called off. In that state a "done" request records no text, so store the technician's
                     // text as a separate note.
-                    submit_as_technician(web_state, note_request(case.id, text.clone(), false), &format!("{key}-text"))
-                        .await?;
+                    submit_as_technician(
+                        web_state,
+                        build_note_request(case.id, text.clone(), false),
+                        &format!("{key}-text"),
+                    )
+                    .await?;
                 }
                 if !hands_off && !left.is_empty() && fields.get("sure").is_empty() {
                     return Ok(NextPage::ConfirmDone(render_done_confirmation(
@@ -168,11 +178,17 @@ async fn process_job_form(
                         &text,
                     )));
                 }
-                return submit_and_await(web_state, RequestKind::Done { case: case.id, note: text, hands_off }, key)
-                    .await;
+                return submit_request_and_await_next_page(
+                    web_state,
+                    RequestKind::Done { case: case.id, note: text, hands_off },
+                    key,
+                )
+                .await;
             }
             return match last {
-                _ if !text.is_empty() => submit_and_await(web_state, note_request(case.id, text, false), key).await,
+                _ if !text.is_empty() => {
+                    submit_request_and_await_next_page(web_state, build_note_request(case.id, text, false), key).await
+                }
                 Some(last) => Ok(await_next_page(web_state, &last).await),
                 None => Ok(NextPage::Sheet(SENT_QUERY.to_owned())),
             };
@@ -182,7 +198,7 @@ async fn process_job_form(
         "more-damage" => format!("More damage: {text}"),
         other => return Err(HttpRefusal::Missing(format!("form {other:?}"))),
     };
-    submit_and_await(web_state, note_request(case.id, call_text, true), key).await
+    submit_request_and_await_next_page(web_state, build_note_request(case.id, call_text, true), key).await
 }
 
 /// Asks whether the work is done despite unticked steps. The typed text is kept in a hidden field.

@@ -41,7 +41,7 @@ pub(crate) fn checklist_steps(web_state: &WebState, case_view: &CaseView) -> Vec
         policy.work_order.checklist.iter().map(|text| fill_work_order_text(text, case, &policy.class, &returned));
     let asked = replace.chain(asked).map(|text| words::to_sentence(&text, 600));
     let machine = web_state.jobs.machines.get(&case.node);
-    let asks_serial = machine.is_some_and(|machine| machine.split_serial().is_some());
+    let asks_serial = machine.is_some_and(|machine| machine.split_serial_into_shown_and_hidden().is_some());
     let asked = asked.filter(|step| !(asks_serial && step.starts_with(SERIAL_STEP)));
     let in_place = matches!(case.phase, Phase::HandedOver { handover: Handover::InPlace { .. }, .. });
     let around = |text: &str| (!in_place).then(|| text.to_owned());
@@ -86,7 +86,7 @@ pub(crate) fn completed_steps(journal: &[JournalLine]) -> BTreeSet<&str> {
 }
 
 /// Whether the technician is at the right machine; `None` if not reported since the handover.
-pub(crate) fn is_at_right_machine(journal: &[JournalLine]) -> Option<bool> {
+pub(crate) fn is_technician_at_right_machine(journal: &[JournalLine]) -> Option<bool> {
     journal.iter().rev().find_map(|line| match &line.note.what {
         JournalEvent::HandedOver { .. } | JournalEvent::HandedOverInPlace { .. } => Some(None),
         JournalEvent::Remark { text, .. } if JobNote::from_stored(text) == JobNote::RightMachine => Some(Some(true)),

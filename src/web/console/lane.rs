@@ -99,7 +99,7 @@ pub(crate) fn case_mark(case: &Case) -> StatusMark {
 }
 
 /// Renders the lane with every open case at its station.
-pub(crate) fn render_lane(base_path: &str, cases: &[Case], now: Time) -> Markup {
+pub(crate) fn render_cases_along_phase_track(base_path: &str, cases: &[Case], now: Time) -> Markup {
     html! {
         ol.lane {
             @for station in &STATIONS {
@@ -117,7 +117,7 @@ pub(crate) fn render_lane(base_path: &str, cases: &[Case], now: Time) -> Markup 
                         }
                         div {
                             @for case in here.iter().take(CASES_PER_STATION_MAX) {
-                                p { (words::to_sentence(&words::case_subject(case), 60)) br; small { "since " (formatting::render_time_and_age(now, case.phase.since())) } }
+                                p { (words::to_sentence(&words::describe_case_reason(case), 60)) br; small { "since " (formatting::render_time_and_age(now, case.phase.since())) } }
                             }
                         }
                     }

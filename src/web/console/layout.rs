@@ -57,7 +57,7 @@ pub(crate) fn render_page(web_state: &WebState, caller: &Caller, page: &PageMeta
         main #main { (main) }
         p.news role="status" hidden { a.btn.main href="" { "There is news. Show it" } }
         footer.foot {
-            span { "Times are " (formatting::format_zone(now)) }
+            span { "Times are " (formatting::format_local_time_zone(now)) }
             span { (caller.name) ", may " (caller.role.name()) }
             form method="post" action={ (base) "/logout" } { button.link { "Log out" } }
             span { "pitlane " (env!("CARGO_PKG_VERSION")) }
@@ -79,7 +79,7 @@ fn cluster_display_name(web_state: &WebState, snapshot: &TurnSnapshot) -> Option
 }
 
 /// Renders a page without navigation, such as the login or an error page.
-pub(crate) fn render_bare_page(base_path: &str, title: &str, main: Markup) -> Markup {
+pub(crate) fn render_page_without_navigation(base_path: &str, title: &str, main: Markup) -> Markup {
     render_html_document(base_path, title, None, html! { main #main.tiny { (main) } })
 }
 
@@ -92,7 +92,7 @@ pub(crate) fn render_sheet_layout(web_state: &WebState, title: &str, form_set_id
         main #main.narrow.sheet { (main) }
         p.news role="status" hidden { a.btn.main href="" { "There is news. Show it" } }
         footer.foot.narrow.sheet { span { "This sheet is for you alone. It ends when the job is closed." }
-            span { "Times are " (formatting::format_zone(web_state.clock.now())) }
+            span { "Times are " (formatting::format_local_time_zone(web_state.clock.now())) }
             @if let Some(phone) = phone { span { "Operator: " (phone) } } }
     };
     render_html_document(&web_state.base_path(), title, (!form_set_id.is_empty()).then_some(form_set_id), body)

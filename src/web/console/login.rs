@@ -9,7 +9,7 @@ use maud::{Markup, html};
 use pitlane_model::api::access::AccessRight;
 use serde::Deserialize;
 
-use super::layout::render_bare_page;
+use super::layout::render_page_without_navigation;
 use super::marks::{StatusMark, render_logo};
 use crate::access_table::AccessGate;
 use crate::auth::{COOKIE, Caller};
@@ -83,7 +83,7 @@ fn render_login_form(gate: &AccessGate, token_was_wrong: bool) -> Markup {
         }
         p.dim { @if let Some(cluster) = &gate.cluster { "Cluster " (cluster) " · " } "pitlane " (env!("CARGO_PKG_VERSION")) }
     };
-    render_bare_page(&base, "Log in", main)
+    render_page_without_navigation(&base, "Log in", main)
 }
 
 #[derive(Deserialize)]

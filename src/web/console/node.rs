@@ -87,7 +87,7 @@ async fn render_node_page(
             div {
                 @if let Some(node_summary) = &node_summary { (render_node_facts(node_summary, web_state.jobs.machines.get(node), now)) }
                 @if !node_cases.is_empty() { section.card { h2 { "Its cases" } ul.list { @for case in &node_cases { li {
-                    b { a href={ (base_path) "/cases/" (case.id) } { (words::to_sentence(&words::case_subject(case), 200)) } } br;
+                    b { a href={ (base_path) "/cases/" (case.id) } { (words::to_sentence(&words::describe_case_reason(case), 200)) } } br;
                     small { @match &case.phase {
                         Phase::Closed { at, ending, .. } => { (formatting::render_short_date(now, *at)) ", " (words::truncate_line(&ending.to_string(), 120)) }
                         _ => { "open since " (formatting::render_time_and_age(now, case.opened_at)) }
@@ -159,7 +159,7 @@ fn render_verdict_banner(
 ) -> Markup {
     let verdict = &verdict_with_plan.verdict;
     let may = VerdictOutcome::from_verdict(verdict);
-    let (mark, word) = tiles::may_leave_label(may);
+    let (mark, word) = tiles::verdict_mark_and_label(may);
     let first = LastVerdict::from(verdict).why;
     html! {
         section class={ "card answer " (mark.css_class()) } { div.cols {
@@ -210,7 +210,7 @@ fn render_blocking_reasons(base_path: &str, verdict: &Verdict, last_turn: &TurnS
     html! {
         @if !out.is_empty() {
             section.card { h2 { "What is in the way" }
-                ul.list.why { @for wait in &out { (render_other_node_out(base_path, wait, last_turn)) } }
+                ul.list.why { @for wait in &out { (render_wait_for_other_node(base_path, wait, last_turn)) } }
                 @if !others.is_empty() {
                     details.fold { summary { (format_count(others.len(), "other reason")) ", which may pass with it" } (rest) }
                 }
@@ -219,7 +219,7 @@ fn render_blocking_reasons(base_path: &str, verdict: &Verdict, last_turn: &TurnS
     }
 }
 
-fn render_other_node_out(base_path: &str, wait: &Wait, last_turn: &TurnSnapshot) -> Markup {
+fn render_wait_for_other_node(base_path: &str, wait: &Wait, last_turn: &TurnSnapshot) -> Markup {
     let (names, why) = match wait {
         Wait::NodesOut { out, max } => {
             (out.clone(), format!("At most {} may be out at once.", format_count(*max as usize, "node")))
@@ -290,7 +290,7 @@ fn render_backup_table(node: &str, cards: &[RecoverabilityCard], now: Time) -> M
 }
 
 fn render_node_facts(node_summary: &NodeSummary, machine: Option<&MachineDetails>, now: Time) -> Markup {
-    let (mark, word) = tiles::node_state_label(node_summary);
+    let (mark, word) = tiles::node_state_mark_and_label(node_summary);
     html! {
         section.card {
             div.head { h2 { (node_summary.name) } (mark.render_tag(word)) }

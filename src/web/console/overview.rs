@@ -11,7 +11,7 @@ use pitlane_model::time::Time;
 
 use super::configuration::render_configuration_card;
 use super::job_journal::unanswered_technician_question;
-use super::lane::{self, render_lane};
+use super::lane::{self, render_cases_along_phase_track};
 use super::layout::{NavTab, PageMeta, render_page};
 use super::login::ConsoleUser;
 use super::marks::StatusMark;
@@ -45,7 +45,7 @@ pub(crate) async fn show_overview(
     let (open, closed): (Vec<Case>, Vec<Case>) = cases.into_iter().partition(Case::is_open);
     let base = web_state.base_path();
     let status = build_status(&web_state, &caller).await;
-    let technician_question = find_technician_question(&web_state, &open).await;
+    let technician_question = find_case_and_technician_question(&web_state, &open).await;
     let call = choose_overview_banner(&web_state, &caller, &snapshot, &open, &nodes, technician_question, now);
     let round = crate::rounds::api::current_round_view(&web_state);
     let main = html! {
@@ -56,7 +56,7 @@ pub(crate) async fn show_overview(
         @if !open.is_empty() {
             section.card data-live="lane" {
                 div.head { h2 { "In the pit lane" } small { (format_count(open.len(), "open case")) } }
-                (render_lane(&base, &open, now))
+                (render_cases_along_phase_track(&base, &open, now))
             }
         }
         section { h2.hide { "Nodes" } (render_node_tiles(&base, &nodes, paused::is_paused(&snapshot), now)) }
@@ -67,7 +67,7 @@ pub(crate) async fn show_overview(
             }
             div { section.card {
                 div data-live="held" { h2 { "Held right now" } (words::render_debts(&open, now)) }
-                (words::render_manual_undo(&open))
+                (words::render_manual_undo_commands(&open))
             }
             section.card data-live="cards" { @if status.red_cards > 0 {
                 div.head { h2 { (StatusMark::Warning.render_inline(&format_count(status.red_cards, "red card"))) } a href={ (base) "/recovery" } { "What to mend" } }
@@ -93,7 +93,7 @@ struct OverviewBanner {
 }
 
 /// Finds the first case whose technician is waiting for an answer, with the question.
-async fn find_technician_question(web_state: &WebState, open_cases: &[Case]) -> Option<(CaseId, String)> {
+async fn find_case_and_technician_question(web_state: &WebState, open_cases: &[Case]) -> Option<(CaseId, String)> {
     let works = |case: &&Case| matches!(case.phase, Phase::HandedOver { claim: None, cancelled: None, .. });
     for case in open_cases.iter().filter(works).take(JOURNALS_READ) {
         let journal = load_case_journal(web_state, case.id).await.ok()?;
@@ -136,7 +136,9 @@ fn choose_overview_banner(
         };
         return banner(StatusMark::Unknown, false, "pitlane cannot see the cluster".to_owned(), text, None);
     }
-    if let Some(outage) = snapshot.state.outages.iter().find(|outage| outage.is_shown() && outage.over_at.is_none()) {
+    if let Some(outage) =
+        snapshot.state.outages.iter().find(|outage| outage.is_reported_or_in_recovery() && outage.over_at.is_none())
+    {
         let text = html! { "Since " (formatting::render_time_and_age(now, outage.since)) ". The plan says how each guest comes back." };
         return banner(
             StatusMark::ActionNeeded,
@@ -148,7 +150,7 @@ fn choose_overview_banner(
     }
     if let Some(case) = open_cases.iter().find(|case| case.needs_approval()) {
         let plan = snapshot.display.plans.get(&case.node);
-        let text = html! { (words::to_sentence(&words::case_subject(case), 200)) ". " (case_banner::approval_question(case, plan)) " Asked at " (formatting::render_time_and_age(now, case.phase.since())) "." };
+        let text = html! { (words::to_sentence(&words::describe_case_reason(case), 200)) ". " (case_banner::approval_question(case, plan)) " Asked at " (formatting::render_time_and_age(now, case.phase.since())) "." };
         let link = Some((to_case(case), "Look at the plan and approve"));
         return banner(StatusMark::ActionNeeded, false, format!("{} waits for your approval", case.node), text, link);
     }
@@ -200,7 +202,7 @@ fn choose_overview_banner(
         let title = case_banner::describe_current_work(case);
         let back_by = snapshot.display.time_boxes.get(&case.id).map(|time_box| time_box.ends);
         let text = html! {
-            (words::to_sentence(&words::case_subject(case), 200)) ". " (lane::case_phase_label(case, case.phase.name())) " since " (formatting::render_time_and_age(now, case.phase.since())) "."
+            (words::to_sentence(&words::describe_case_reason(case), 200)) ". " (lane::case_phase_label(case, case.phase.name())) " since " (formatting::render_time_and_age(now, case.phase.since())) "."
             @if let Some(at) = back_by { " Back by " (formatting::render_time(now, at)) " at the latest." }
         };
         return banner(StatusMark::Working, false, title, text, Some((to_case(case), "Watch the case")));
@@ -290,7 +292,7 @@ fn render_recently_closed(base_path: &str, closed_cases: &[Case], now: Time) -> 
             @for case in closed_cases.iter().take(CLOSED_SHOWN) {
                 @let ending = match &case.phase { Phase::Closed { ending, .. } => ending.to_string(), _ => String::new() };
                 li.head {
-                    span { b { a href={ (base_path) "/cases/" (case.id) } { (case.node) } } " " (words::case_subject(case))
+                    span { b { a href={ (base_path) "/cases/" (case.id) } { (case.node) } } " " (words::describe_case_reason(case))
                         br; small { (words::to_sentence(&ending, 200)) } }
                     small { (formatting::render_short_date(now, case.phase.since())) }
                 }

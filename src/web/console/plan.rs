@@ -19,7 +19,7 @@ use super::{formatting, words};
 /// The most guests shown in one row of the plan. Further guests are collapsed.
 const GUESTS_SHOWN: usize = 8;
 
-fn guest_fate_label(fate: GuestFate) -> (StatusMark, &'static str) {
+fn guest_fate_mark_and_label(fate: GuestFate) -> (StatusMark, &'static str) {
     match fate {
         GuestFate::KeepsRunning => (StatusMark::Good, "keeps running"),
         GuestFate::Restarts => (StatusMark::Warning, "restarts"),
@@ -108,7 +108,7 @@ fn render_target_node(
 
 fn render_guest_chips(guests: &[&AffectedGuest]) -> Markup {
     let one = |guest: &AffectedGuest| {
-        let (mark, words) = guest_fate_label(guest.fate);
+        let (mark, words) = guest_fate_mark_and_label(guest.fate);
         html! { span class={ "guest " (mark.css_class()) } { b { (guest.name) } small { (words) } } }
     };
     html! {

@@ -18,7 +18,7 @@ use super::lane::phase_label;
 use super::layout::{NavTab, PageMeta, render_page};
 use super::login::ConsoleUser;
 use super::marks::StatusMark;
-use super::tiles::start_offsets;
+use super::tiles::segment_start_offsets;
 use super::{error_page, formatting, words};
 use crate::WebState;
 use crate::auth::Caller;
@@ -86,7 +86,7 @@ pub(crate) async fn show_report_list(
         &web_state,
         &caller,
         found,
-        |reports, now| render_report_list(&web_state.base_path(), reports, period_query.since_or_default(), now),
+        |reports, now| render_report_list(&web_state.base_path(), reports, period_query.period_text_or_default(), now),
         "Reports",
     )
 }
@@ -134,7 +134,7 @@ fn render_case_report(base_path: &str, report: &CaseReport, now: Time) -> Markup
             section.card { h2 { "Where the time went" } (render_phase_durations(&report.phases))
                 p { "Took " (formatting::format_duration(summary.total_duration(now).0.as_secs())) ", held for " (formatting::format_duration(summary.held_for.0.as_secs())) "."
                     br; small { (CaseSummary::DURATIONS_LEGEND) } } }
-            @if !report.promises.is_empty() { section.card { h2 { "Promised and kept" } (render_promise_table(&report.promises, now)) } }
+            @if !report.promises.is_empty() { section.card { h2 { "Promised and kept" } (render_promised_durations_table(&report.promises, now)) } }
             @if !report.vendor.is_empty() { section.card { h2 { "The vendor's clock" } ul.list {
                 @for line in &report.vendor { li { p { (formatting::humanize_times(now, &line.text)) " " small { (formatting::render_time(now, line.at)) } } } }
             } } }
@@ -164,7 +164,7 @@ fn render_phase_durations(phases: &[PhaseSpan]) -> Markup {
         _ => "idle",
     };
     let all: u64 = phases.iter().map(secs).sum();
-    let starts = start_offsets(phases.iter().map(secs));
+    let starts = segment_start_offsets(phases.iter().map(secs));
     html! {
         svg.spent aria-hidden="true" { @for (span, start) in phases.iter().zip(starts) {
             rect class=(class(span.phase)) x=(formatting::format_percent(start, all)) width=(formatting::format_percent(secs(span), all)) height="28" {}
@@ -176,7 +176,7 @@ fn render_phase_durations(phases: &[PhaseSpan]) -> Markup {
     }
 }
 
-fn render_promise_table(promises: &[PromisedDuration], now: Time) -> Markup {
+fn render_promised_durations_table(promises: &[PromisedDuration], now: Time) -> Markup {
     html! { table.stack {
         thead { tr { th scope="col" { "What" } th scope="col" { "Promised" } th scope="col" { "Took" } th scope="col" { "Kept?" } } }
         tbody { @for promise in promises { tr {

@@ -20,12 +20,12 @@ const PIPS_MAX: usize = 24;
 const REASON_CHARS_MAX: usize = 60;
 const FAULT_CHARS_MAX: usize = 120;
 
-pub(crate) fn node_state_label(node_summary: &NodeSummary) -> (StatusMark, &'static str) {
+pub(crate) fn node_state_mark_and_label(node_summary: &NodeSummary) -> (StatusMark, &'static str) {
     match node_summary.state {
         NodeDisplayState::InService => (StatusMark::Good, "In service"),
         NodeDisplayState::NeedsPerson => (StatusMark::ActionNeeded, "Needs you"),
         NodeDisplayState::Out => {
-            (StatusMark::Working, text_for_phase(node_summary, "Leaving", "Coming back", "In the pit"))
+            (StatusMark::Working, choose_text_by_case_phase(node_summary, "Leaving", "Coming back", "In the pit"))
         }
         NodeDisplayState::DiskChange => (StatusMark::Working, "Disk change"),
         NodeDisplayState::NotSeen => (StatusMark::Unknown, "Not seen"),
@@ -35,7 +35,7 @@ pub(crate) fn node_state_label(node_summary: &NodeSummary) -> (StatusMark, &'sta
 }
 
 /// Returns one of the three texts, depending on whether the node's case is draining, giving back, or in another phase.
-fn text_for_phase(
+fn choose_text_by_case_phase(
     node_summary: &NodeSummary,
     draining_text: &'static str,
     giving_back_text: &'static str,
@@ -69,7 +69,7 @@ pub(crate) fn render_node_tiles(base_path: &str, nodes: &[NodeSummary], paused: 
 }
 
 fn render_node_tile(base_path: &str, node_summary: &NodeSummary, paused: bool, now: Time) -> Markup {
-    let (mark, word) = node_state_label(node_summary);
+    let (mark, word) = node_state_mark_and_label(node_summary);
     let was = if node_summary.state == NodeDisplayState::NotSeen { "was " } else { "" };
     html! {
         li class={ "card tile " (mark.css_class()) } {
@@ -87,14 +87,14 @@ fn render_node_tile(base_path: &str, node_summary: &NodeSummary, paused: bool, n
                     None => "None in 7 days",
                 } }
             }
-            p.may { small { "May it leave now?" } " " span { (render_may_leave(base_path, node_summary, paused, now)) } }
+            p.may { small { "May it leave now?" } " " span { (render_whether_node_may_leave(base_path, node_summary, paused, now)) } }
         }
     }
 }
 
-fn render_may_leave(base_path: &str, node_summary: &NodeSummary, paused: bool, now: Time) -> Markup {
+fn render_whether_node_may_leave(base_path: &str, node_summary: &NodeSummary, paused: bool, now: Time) -> Markup {
     if node_summary.out {
-        return StatusMark::Working.render_inline(text_for_phase(
+        return StatusMark::Working.render_inline(choose_text_by_case_phase(
             node_summary,
             "It is leaving",
             "It comes back",
@@ -113,11 +113,11 @@ fn render_may_leave(base_path: &str, node_summary: &NodeSummary, paused: bool, n
     let Some(LastVerdict { at, answer, why }) = &node_summary.verdict else {
         return html! { a href={ (base_path) "/nodes/" (node_summary.name) } { "Ask" } };
     };
-    let (mark, word) = self::may_leave_label(*answer);
+    let (mark, word) = self::verdict_mark_and_label(*answer);
     html! { (mark.render_inline(word)) " " small { @if *answer == VerdictOutcome::NotNow { (truncate_line(why, REASON_CHARS_MAX)) } @else { (formatting::format_time_ago(now, *at)) } } }
 }
 
-pub(crate) fn may_leave_label(answer: VerdictOutcome) -> (StatusMark, &'static str) {
+pub(crate) fn verdict_mark_and_label(answer: VerdictOutcome) -> (StatusMark, &'static str) {
     match answer {
         VerdictOutcome::Yes => (StatusMark::Good, "Yes"),
         VerdictOutcome::No => (StatusMark::Stop, "No"),
@@ -134,7 +134,7 @@ pub(crate) fn describe_guest_count(load: &NodeLoad) -> String {
 }
 
 /// Returns where each segment starts if segments of these lengths are laid end to end.
-pub(crate) fn start_offsets(lengths: impl Iterator<Item = u64>) -> impl Iterator<Item = u64> {
+pub(crate) fn segment_start_offsets(lengths: impl Iterator<Item = u64>) -> impl Iterator<Item = u64> {
     lengths.scan(0, |sum, length| {
         let start = *sum;
         *sum += length;
@@ -143,12 +143,12 @@ pub(crate) fn start_offsets(lengths: impl Iterator<Item = u64>) -> impl Iterator
 }
 
 /// Renders a stacked bar. Each part is a size and a CSS class.
-pub(crate) fn render_stacked_bar(parts: &[(u64, &str)], whole: u64) -> Markup {
-    let starts = start_offsets(parts.iter().map(|(part, _)| *part));
+pub(crate) fn render_stacked_bar(sizes_and_css_classes: &[(u64, &str)], total_size: u64) -> Markup {
+    let starts = segment_start_offsets(sizes_and_css_classes.iter().map(|(part, _)| *part));
     html! {
         svg.bar aria-hidden="true" {
-            @for ((part, class), start) in parts.iter().zip(starts) {
-                rect x=(formatting::format_percent(start, whole)) width=(formatting::format_percent(*part, whole)) height="8" rx="2" class=[(!class.is_empty()).then_some(class)] {}
+            @for ((part, class), start) in sizes_and_css_classes.iter().zip(starts) {
+                rect x=(formatting::format_percent(start, total_size)) width=(formatting::format_percent(*part, total_size)) height="8" rx="2" class=[(!class.is_empty()).then_some(class)] {}
             }
         }
     }

@@ -7,7 +7,7 @@ use pitlane_model::ids::GuestId;
 use pitlane_model::journal::JournalEvent;
 use pitlane_model::observed::ClusterSnapshot;
 use pitlane_model::owed::GuestLocation;
-use pitlane_model::text::sanitize::one_line;
+use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::text::words::{format_count, format_list};
 use pitlane_model::time::Time;
 use pitlane_model::wait::Wait;
@@ -20,17 +20,19 @@ const REASON_MAX: usize = 160;
 const MESSAGE_MAX: usize = 600;
 
 /// The faulty parts, such as `fan FAN3 and fan FAN4`, or the reason that an operator gave.
-pub(crate) fn case_subject(case: &Case) -> String {
+pub(crate) fn describe_case_reason(case: &Case) -> String {
     match &case.origin {
         CaseOrigin::Person { reason, .. } if !reason.trim().is_empty() => truncate_line(reason, REASON_MAX),
         _ if case.faults.is_empty() => "maintenance".to_owned(),
-        _ => format_list(case.faults.iter().map(|fault| one_line(&format!("{} {}", fault.class, fault.component)))),
+        _ => format_list(
+            case.faults.iter().map(|fault| join_into_one_line(&format!("{} {}", fault.class, fault.component))),
+        ),
     }
 }
 
 /// Reduces untrusted text to one line of at most `max_chars` characters, plus an ellipsis if it was cut.
 pub(crate) fn truncate_line(text: &str, max_chars: usize) -> String {
-    let line = one_line(text);
+    let line = join_into_one_line(text);
     match line.char_indices().nth(max_chars) {
         Some((end, _)) => format!("{}…", line[..end].trim_end()),
         None => line,
@@ -54,7 +56,7 @@ pub(crate) fn to_sentence(text: &str, max_chars: usize) -> String {
 /// A guest's name, or its ID if the name is unknown.
 pub(crate) fn guest_display_name(id: GuestId, cluster: Option<&ClusterSnapshot>) -> String {
     let known = cluster.and_then(|cluster| cluster.guests.get(&id));
-    known.map_or_else(|| format!("guest {id}"), |guest| one_line(&guest.name))
+    known.map_or_else(|| format!("guest {id}"), |guest| join_into_one_line(&guest.name))
 }
 
 /// Adds the name after each guest ID in `text`: `container 405 (cache4)`, `guests 4 (a) and 5 (b)`.
@@ -67,7 +69,7 @@ pub(crate) fn add_guest_names(text: &str, cluster: Option<&ClusterSnapshot>) -> 
         let number = digits.parse().ok().map(GuestId);
         let guest = number.filter(|_| guests).and_then(|id| cluster.guests.get(&id));
         words.push(match guest {
-            Some(guest) => format!("{digits} ({}){}", one_line(&guest.name), &word[digits.len()..]),
+            Some(guest) => format!("{digits} ({}){}", join_into_one_line(&guest.name), &word[digits.len()..]),
             None => word.to_owned(),
         });
         guests = matches!(word, "guest" | "guests" | "container" | "containers")
@@ -143,7 +145,7 @@ fn render_case_debts(case: &Case, now: Time) -> Vec<Markup> {
         lines.push(html! { b { (format_count(off, "guest")) } " of " (case.node) " shut down" });
     }
     if let Some(order) = &owed.work_order {
-        let ticket = order.ticket.as_ref().map(|ticket| one_line(&ticket.to_string())).unwrap_or_default();
+        let ticket = order.ticket.as_ref().map(|ticket| join_into_one_line(&ticket.to_string())).unwrap_or_default();
         lines.push(html! { b { "Work order" } " " (ticket) (since(order.since)) });
     }
     if !owed.locate.is_empty() {
@@ -158,7 +160,7 @@ fn render_case_debts(case: &Case, now: Time) -> Vec<Markup> {
 }
 
 /// Renders, collapsed, the shell commands that undo the debts by hand.
-pub(crate) fn render_manual_undo(cases: &[Case]) -> Markup {
+pub(crate) fn render_manual_undo_commands(cases: &[Case]) -> Markup {
     let shell: Vec<String> = cases.iter().filter_map(OwedView::from_case).flat_map(|owed| owed.shell).collect();
     html! {
         @if !shell.is_empty() {

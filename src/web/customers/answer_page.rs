@@ -30,14 +30,14 @@ impl AnswerPage<'_> {
         let main = html! {
             @if let Some(answer) = answer {
                 section.call.calm.ok { (StatusMark::Good.render_icon()) div {
-                    h1 { (language.raw_text("answer.thanks")) }
+                    h1 { (language.template_for_key("answer.thanks")) }
                     p { b { (self.choice_label(answer.choice)) } ", " (frame.render_moment(answer.at)) }
-                    p { (language.raw_text(&format!("answer.next.{}", answer.choice.name()))) }
+                    p { (language.template_for_key(&format!("answer.next.{}", answer.choice.name()))) }
                 } }
             } @else { div { h1 { (title) } } }
-            @if let Some((why, _)) = self.refused { p #refused.card role="alert" { (StatusMark::ActionNeeded.render_inline(language.raw_text(why))) } }
+            @if let Some((why, _)) = self.refused { p #refused.card role="alert" { (StatusMark::ActionNeeded.render_inline(language.template_for_key(why))) } }
             (self.render_work_details())
-            @if answer.is_some() { details.fold.card { summary { (language.raw_text("answer.change")) } (self.render_choice_form()) } }
+            @if answer.is_some() { details.fold.card { summary { (language.template_for_key("answer.change")) } (self.render_choice_form()) } }
             @else if asks { section.card { (self.render_choice_form()) p.dim { (self.wording.describe_no_answer_rule()) } } }
         };
         frame.render_page(&title, main)
@@ -52,15 +52,15 @@ impl AnswerPage<'_> {
                 p.big { time datetime=(format_timestamp(letter.update.begins)) { (self.wording.describe_period()) } }
                 p { (self.wording.introduction()) }
                 @if !effects.is_empty() { table.stack {
-                    thead { tr { th scope="col" { (language.raw_text("answer.server")) } th scope="col" { (language.raw_text("answer.effect")) } } }
+                    thead { tr { th scope="col" { (language.template_for_key("answer.server")) } th scope="col" { (language.template_for_key("answer.effect")) } } }
                     tbody { @for (guest, effect) in effects {
                         @let mark = if guest.harm == GuestHarm::Nothing { StatusMark::Good } else { StatusMark::ActionNeeded };
                         tr { th scope="row" { (guest.name) } td { (mark.render_inline(&effect)) } }
                     } }
                 } }
                 div.row {
-                    a.btn href={ "../c/" (self.token) "/maintenance.ics" } { (language.raw_text("answer.calendar")) }
-                    @if let Some(feed) = &self.feed { a.btn href={ "../c/" (feed) "/maintenance.ics" } { (language.raw_text("answer.feed")) } }
+                    a.btn href={ "../c/" (self.token) "/maintenance.ics" } { (language.template_for_key("answer.calendar")) }
+                    @if let Some(feed) = &self.feed { a.btn href={ "../c/" (feed) "/maintenance.ics" } { (language.template_for_key("answer.feed")) } }
                 }
             }
         }
@@ -72,13 +72,13 @@ impl AnswerPage<'_> {
             form method="post" {
                 input type="hidden" name="question" value=(self.wording.letter.question);
                 fieldset aria-describedby=[self.refused.map(|_| "refused")] {
-                    legend.big { (language.raw_text("answer.question")) }
+                    legend.big { (language.template_for_key("answer.question")) }
                     @for choice in AnswerChoice::ALL {
                         label.pick { input type="radio" name="answer" value=(choice.name()) required; span { (self.choice_label(choice)) } }
                     }
                 }
-                label { (language.raw_text("answer.text")) input name="text" maxlength=(CustomerAnswer::TEXT_MAX) value=[self.refused.map(|(_, typed)| typed)]; }
-                button.btn.main.wide { (language.raw_text("answer.send")) }
+                label { (language.template_for_key("answer.text")) input name="text" maxlength=(CustomerAnswer::TEXT_MAX) value=[self.refused.map(|(_, typed)| typed)]; }
+                button.btn.main.wide { (language.template_for_key("answer.send")) }
             }
         }
     }

@@ -42,11 +42,11 @@ pub(crate) fn customer_api_routes() -> Routes<WebState> {
         .post("/api/v1/cases/{case}/customers/{customer}/test", Api(Approve), send_test_letter)
         .post("/api/v1/cases/{case}/customers/{customer}/answer", Api(Operate), post_customer_answer)
         .get("/api/v1/customers/{customer}", Api(Operate), export_customer_data)
-        .post("/api/v1/customers/{customer}/forget", Api(Operate), delete_customer_data)
+        .post("/api/v1/customers/{customer}/forget", Api(Operate), delete_customer_data_and_count_letters)
 }
 
 impl WebContext {
-    pub(crate) fn require_mailing(&self) -> Result<Arc<LetterPorts>, HttpRefusal> {
+    pub(crate) fn require_letter_ports(&self) -> Result<Arc<LetterPorts>, HttpRefusal> {
         self.mailing
             .borrow()
             .clone()
@@ -74,7 +74,7 @@ pub(crate) async fn get_customer_ledger(
     State(web_state): State<WebState>,
     Path(case): Path<u64>,
 ) -> Result<Json<CustomerLedger>, HttpRefusal> {
-    let (case, list) = (CaseId(case), web_state.require_mailing()?.customers.load_customers().await);
+    let (case, list) = (CaseId(case), web_state.require_letter_ports()?.customers.load_customers().await);
     web_state.archive.find_case(case).await?.ok_or_else(|| HttpRefusal::Missing(format!("case {case}")))?;
     let letters: Vec<CustomerLetter> = web_state.records.read_records(RecordFilter::OfCase(case)).await?;
     let answers: Vec<AnswerHistory> = web_state.records.read_records(RecordFilter::OfCase(case)).await?;
@@ -106,7 +106,7 @@ pub(crate) async fn send_test_letter(
     if web_state.rules.mode == AutomationMode::Observe {
         return Err(HttpRefusal::Malformed("mode observe sends nothing; the preview shows the letter".into()));
     }
-    let mailing = web_state.require_mailing()?;
+    let mailing = web_state.require_letter_ports()?;
     let to = mailing
         .test_to
         .clone()
@@ -128,9 +128,9 @@ async fn build_preview_message(
     case: CaseId,
     id: &CustomerId,
 ) -> Result<(Vec<CustomerRoute>, LetterMessage), HttpRefusal> {
-    let mailing = web_state.require_mailing()?;
+    let mailing = web_state.require_letter_ports()?;
     let written: Option<CustomerLetter> =
-        web_state.records.read_records(RecordFilter::Prefix(CustomerLetter::key_prefix(id, case))).await?.pop();
+        web_state.records.read_records(RecordFilter::Prefix(CustomerLetter::store_key_prefix(id, case))).await?.pop();
     let draft = || {
         web_state
             .last_turn
@@ -187,7 +187,7 @@ pub(crate) async fn record_answer_by_operator(
         )));
     }
     let mut letters: Vec<CustomerLetter> =
-        web_state.records.read_records(RecordFilter::Prefix(CustomerLetter::key_prefix(id, case))).await?;
+        web_state.records.read_records(RecordFilter::Prefix(CustomerLetter::store_key_prefix(id, case))).await?;
     let newest = letters.last().ok_or_else(|| no_letter_error(case, id))?.clone();
     if let Some(choice) = recorded_answer.answer.answer_choice() {
         let answer = CustomerAnswer::for_letter(&newest, choice, &recorded_answer.text, web_state.clock.now());
@@ -202,8 +202,11 @@ pub(crate) async fn record_answer_by_operator(
             .route
             .address
             .clone();
-        let why =
-            format!("reported by {}{}", caller.name, pitlane_model::text::words::reason_suffix(&recorded_answer.text));
+        let why = format!(
+            "reported by {}{}",
+            caller.name,
+            pitlane_model::text::words::format_reason_as_suffix(&recorded_answer.text)
+        );
         letters.iter_mut().for_each(|letter| letter.delivery.record_late_bounce(&address, &why));
         web_state.records.write_records(letters.iter().map(Record::to_write).collect()).await?;
     }
@@ -215,11 +218,11 @@ pub(crate) async fn export_customer_data(
     State(web_state): State<WebState>,
     Path(id): Path<CustomerId>,
 ) -> Result<Json<CustomerData>, HttpRefusal> {
-    let customer = match web_state.require_mailing() {
+    let customer = match web_state.require_letter_ports() {
         Ok(mailing) => mailing.customers.load_customers().await?.customers.get(&id).cloned(),
         Err(_) => None,
     };
-    let own = || RecordFilter::Prefix(id.key_prefix());
+    let own = || RecordFilter::Prefix(id.store_key_prefix());
     let letters: Vec<CustomerLetter> = web_state.records.read_records(own()).await?;
     if customer.is_none() && letters.is_empty() {
         return Err(HttpRefusal::Missing(format!("customer {id}, neither in the list nor in the store")));
@@ -230,7 +233,7 @@ pub(crate) async fn export_customer_data(
 }
 
 /// Deletes everything stored about a customer, and returns the number of deleted letters.
-pub(crate) async fn delete_customer_data(
+pub(crate) async fn delete_customer_data_and_count_letters(
     State(web_state): State<WebState>,
     Path(id): Path<CustomerId>,
 ) -> Result<Json<usize>, HttpRefusal> {

@@ -63,13 +63,13 @@ struct CustomerVisit {
 
 impl CustomerVisit {
     async fn from_token(public: &PublicWebState, token: &str) -> Result<Self, HttpRefusal> {
-        let (mailing, records) = (public.app.require_mailing()?, &public.app.records);
+        let (mailing, records) = (public.app.require_letter_ports()?, &public.app.records);
         let link: AnswerLink =
             records.find_record(AnswerLink::hash_token(token)).await?.ok_or_else(unknown_link_error)?;
-        let own = RecordFilter::Prefix(
-            link.case
-                .map_or_else(|| link.customer.key_prefix(), |case| CustomerLetter::key_prefix(&link.customer, case)),
-        );
+        let own = RecordFilter::Prefix(link.case.map_or_else(
+            || link.customer.store_key_prefix(),
+            |case| CustomerLetter::store_key_prefix(&link.customer, case),
+        ));
         // If the customer list is unavailable, the page still works, in the default language.
         let customer =
             mailing.customers.load_customers().await.ok().and_then(|list| list.customers.get(&link.customer).cloned());
@@ -90,7 +90,11 @@ impl CustomerVisit {
 
     /// Renders the page on which a customer answers. If their answer was rejected, `rejection` holds the translation
     /// key of the reason and the text that they typed.
-    async fn render_answer_page(&self, token: &str, rejection: Option<(&str, &str)>) -> Result<Response, HttpRefusal> {
+    async fn render_answer_page(
+        &self,
+        token: &str,
+        rejection_key_and_typed_text: Option<(&str, &str)>,
+    ) -> Result<Response, HttpRefusal> {
         let (correspondence, letterhead) = (self.find_correspondence()?, &self.mailing.letterhead);
         let feed = letterhead.calendar_token(&self.link.customer);
         // Offer the calendar link only if its token is stored, because otherwise the link would not work. The token is
@@ -103,9 +107,10 @@ impl CustomerVisit {
             answer: correspondence.current_answer(),
             token,
             feed: known.map(|_| feed),
-            refused: rejection,
+            refused: rejection_key_and_typed_text,
         };
-        let status = if rejection.is_some() { StatusCode::UNPROCESSABLE_ENTITY } else { StatusCode::OK };
+        let status =
+            if rejection_key_and_typed_text.is_some() { StatusCode::UNPROCESSABLE_ENTITY } else { StatusCode::OK };
         Ok((status, page.render_page(&letterhead.provider)).into_response())
     }
 }

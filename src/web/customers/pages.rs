@@ -196,7 +196,7 @@ async fn submit_forget_customer(
     FormSender(caller): FormSender,
     id: Path<CustomerId>,
 ) -> Result<Markup, HttpRefusal> {
-    let Json(letters) = api::delete_customer_data(State(web_state.clone()), id).await?;
+    let Json(letters) = api::delete_customer_data_and_count_letters(State(web_state.clone()), id).await?;
     Ok(render_confirmation_page(
         &web_state,
         &caller,

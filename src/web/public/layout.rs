@@ -24,7 +24,7 @@ impl PublicLayout<'_> {
     /// Renders a public page. `path` selects the highlighted navigation link; `footer` holds additional links.
     pub(crate) fn render_page_at(&self, path: &str, title: &str, main: Markup, footer: Markup) -> Markup {
         let Self { provider, language, zone, root } = *self;
-        let tab = |to: &str, key| html! { a href={ (root) (to) } aria-current=[(path == to).then_some("page")] { (language.raw_text(key)) } };
+        let tab = |to: &str, key| html! { a href={ (root) (to) } aria-current=[(path == to).then_some("page")] { (language.template_for_key(key)) } };
         let page = html! {
             (DOCTYPE)
             html lang=(language.code) {
@@ -37,7 +37,7 @@ impl PublicLayout<'_> {
                     link rel="alternate" type="application/atom+xml" href={ (root) "feed.atom" };
                 }
                 body {
-                    a.skip href="#main" { (language.raw_text("status.skip")) }
+                    a.skip href="#main" { (language.template_for_key("status.skip")) }
                     header.top { div.narrow {
                         a.logo href={ (root) "index.html" } { (provider.name) }
                         nav { (tab("index.html", "status.status")) (tab("history/index.html", "status.history")) }

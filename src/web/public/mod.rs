@@ -49,11 +49,18 @@ async fn serve_status_page(State(public): State<Arc<PublicWebState>>, request: R
 
 impl PublicWebState {
     /// Renders an error page for `path` that shows only the translated text of `key`.
-    pub(crate) fn render_error_page(&self, path: &str, status: StatusCode, key: &str) -> Response {
+    pub(crate) fn render_error_page(&self, path: &str, status: StatusCode, translation_key: &str) -> Response {
         let (provider, language) = (&self.provider, self.texts.language_or_default(&self.provider.language));
         let root = "../".repeat(path.matches('/').count().clamp(1, 9) - 1);
         let frame = PublicLayout { provider, language, zone: provider.zone.time_zone(), root: &root };
-        (status, frame.render_page(language.raw_text(key), html! { h1 { (language.raw_text(key)) } })).into_response()
+        (
+            status,
+            frame.render_page(
+                language.template_for_key(translation_key),
+                html! { h1 { (language.template_for_key(translation_key)) } },
+            ),
+        )
+            .into_response()
     }
 }
 

@@ -13,20 +13,20 @@ use tower::ServiceExt as _;
 
 use super::{PublicWebState, public_router};
 use crate::tests::body_text;
-use crate::tests::fakes::{WebFixture, after_noon, web_fixture};
+use crate::tests::fakes::{WebFixture, time_after_noon, web_fixture};
 
 /// Sets up a site with one letter at `stage`. Also returns the tokens of its page and of the customer's calendar.
-async fn site_with_letter(stage: &str) -> (WebFixture, Router, [String; 2]) {
+async fn site_with_letter_and_calendar_tokens(stage: &str) -> (WebFixture, Router, [String; 2]) {
     let (mut parts, texts) = (web_fixture(), pitlane_config::texts::shipped_texts());
     let provider =
         json!({"name": "A", "url": "https://a.example", "mail": "a@a.example", "zone": "UTC", "language": "en"});
     let letterhead = Letterhead { provider: from_value(provider).expect("a provider"), texts, secret: "old".into() };
     let update = json!({
-        "at": after_noon(0), "change": "stage", "stage": stage, "begins": after_noon(0), "ends": after_noon(60), "eta": "on-time", "harm": "off",
+        "at": time_after_noon(0), "change": "stage", "stage": stage, "begins": time_after_noon(0), "ends": time_after_noon(60), "eta": "on-time", "harm": "off",
         "emergency": false,
     });
     let letter = json!({
-        "customer": "acme", "case": 7, "number": 0, "question": 0, "first_at": after_noon(0), "occasion": "announced", "update": update,
+        "customer": "acme", "case": 7, "number": 0, "question": 0, "first_at": time_after_noon(0), "occasion": "announced", "update": update,
         "guests": {"101": {"name": "shop", "harm": "off"}}, "silence": "wait", "delivery": LetterDelivery::default(),
     });
     let (letter, records): (CustomerLetter, _) = (from_value(letter).expect("a letter"), parts.app.records.clone());
@@ -47,7 +47,7 @@ async fn site_with_letter(stage: &str) -> (WebFixture, Router, [String; 2]) {
     (parts, router, tokens)
 }
 
-async fn send_public_request(router: &Router, method: &str, path: &str) -> (u16, String) {
+async fn fetch_public_status_and_body(router: &Router, method: &str, path: &str) -> (u16, String) {
     let request =
         Request::builder().method(method).uri(path).header(header::CONTENT_TYPE, "application/x-www-form-urlencoded");
     let answer = router
@@ -61,17 +61,17 @@ async fn send_public_request(router: &Router, method: &str, path: &str) -> (u16,
 #[tokio::test]
 async fn only_announced_work_can_be_answered_and_repeats_are_stored_once() {
     for (stage, status, stored) in [("announced", 303, 1), ("moving", 422, 0), ("cancelled", 422, 0)] {
-        let (parts, router, [page, calendar]) = site_with_letter(stage).await;
+        let (parts, router, [page, calendar]) = site_with_letter_and_calendar_tokens(stage).await;
         assert!(
-            send_public_request(&router, "GET", &format!("/c/{calendar}/maintenance.ics"))
+            fetch_public_status_and_body(&router, "GET", &format!("/c/{calendar}/maintenance.ics"))
                 .await
                 .1
                 .contains("OBJECT-ID:shop")
         );
-        assert_eq!(send_public_request(&router, "POST", &format!("/a/{calendar}")).await.0, 404);
+        assert_eq!(fetch_public_status_and_body(&router, "POST", &format!("/a/{calendar}")).await.0, 404);
         for second in [1, 2] {
-            parts.clock.set_time(after_noon(second));
-            assert_eq!(send_public_request(&router, "POST", &format!("/a/{page}")).await.0, status, "{stage}");
+            parts.clock.set_time(time_after_noon(second));
+            assert_eq!(fetch_public_status_and_body(&router, "POST", &format!("/a/{page}")).await.0, status, "{stage}");
         }
         let answers: Vec<AnswerHistory> = parts.app.records.read_records(RecordFilter::All).await.expect("read");
         assert_eq!(answers.iter().flat_map(|answers| &answers.all).count(), stored, "{stage}");
@@ -80,13 +80,13 @@ async fn only_announced_work_can_be_answered_and_repeats_are_stored_once() {
 
 #[tokio::test]
 async fn thirty_days_after_the_work_a_link_looks_like_a_wrong_one() {
-    let (parts, router, [page, _]) = site_with_letter("done").await;
+    let (parts, router, [page, _]) = site_with_letter_and_calendar_tokens("done").await;
     for (days, expired) in [(30, false), (31, true)] {
-        parts.clock.set_time(after_noon(days * 24 * 3600));
+        parts.clock.set_time(time_after_noon(days * 24 * 3600));
         for path in ["/a/TOKEN", "/c/TOKEN/maintenance.ics"] {
-            let right = send_public_request(&router, "GET", &path.replace("TOKEN", &page)).await;
+            let right = fetch_public_status_and_body(&router, "GET", &path.replace("TOKEN", &page)).await;
             assert_eq!(
-                (right.0 != 200, right == send_public_request(&router, "GET", path).await),
+                (right.0 != 200, right == fetch_public_status_and_body(&router, "GET", path).await),
                 (expired, expired),
                 "{path}"
             );

@@ -27,7 +27,7 @@ pub(crate) async fn load_recovery_view(
         return Err(HttpRefusal::Missing("recovery plan, because recovery.enabled is false".to_owned()));
     }
     query.node.iter().try_for_each(|node| crate::api::parse_node_name(node.as_str()).map(drop))?;
-    let mut view = web_state.live_queries.query_recovery(query).await?;
+    let mut view = web_state.live_queries.query_recovery_view(query).await?;
     if !caller.role.has_right(AccessRight::Approve) {
         view.hide_owners();
     }

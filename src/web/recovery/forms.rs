@@ -12,7 +12,7 @@ use serde::Deserialize;
 
 use crate::WebState;
 use crate::api::parse_node_name;
-use crate::console::forms::{render_keyed_form, submit_and_redirect};
+use crate::console::forms::{render_form_with_idempotency_key, submit_and_redirect};
 use crate::console::login::FormSender;
 use crate::error::HttpRefusal;
 use crate::extract::Path;
@@ -73,7 +73,7 @@ pub(crate) async fn submit_restore_test_form(
 }
 
 pub(crate) fn render_restore_test_form(base_path: &str, test_plan: &RestoreTestPlan) -> Markup {
-    render_keyed_form(
+    render_form_with_idempotency_key(
         &format!("{base_path}/recovery"),
         html! {
             input type="hidden" name="guest" value=(test_plan.guest);
@@ -86,11 +86,14 @@ pub(crate) fn render_restore_test_form(base_path: &str, test_plan: &RestoreTestP
 }
 
 pub(crate) fn render_begin_recovery_form(recovery_path: &str) -> Markup {
-    render_keyed_form(&format!("{recovery_path}/begin"), html! { button.btn.main { "Begin the recovery" } })
+    render_form_with_idempotency_key(
+        &format!("{recovery_path}/begin"),
+        html! { button.btn.main { "Begin the recovery" } },
+    )
 }
 
-pub(crate) fn render_confirm_off_form(recovery_path: &str) -> Markup {
-    render_keyed_form(
+pub(crate) fn render_confirm_power_off_form(recovery_path: &str) -> Markup {
+    render_form_with_idempotency_key(
         &format!("{recovery_path}/off"),
         html! {
             label { "The serial number on the machine" input name="text" maxlength="100" autocomplete="off" required; }
@@ -99,7 +102,7 @@ pub(crate) fn render_confirm_off_form(recovery_path: &str) -> Markup {
     )
 }
 
-pub(crate) fn render_mark_guest_form(recovery_path: &str, restore: &GuestRestoreView) -> Markup {
+pub(crate) fn render_guest_restore_outcome_form(recovery_path: &str, restore: &GuestRestoreView) -> Markup {
     let fields = html! {
         input type="hidden" name="guest" value=(restore.guest);
         label { "Why, if it failed or is skipped" textarea name="text" rows="1" maxlength="400" {} }
@@ -109,7 +112,7 @@ pub(crate) fn render_mark_guest_form(recovery_path: &str, restore: &GuestRestore
             button.btn formaction={ (recovery_path) "/skip" } { "Skip it" }
         }
     };
-    html! { details.fold.screen { summary { "Mark " (restore.name) } (render_keyed_form(&format!("{recovery_path}/done"), fields)) } }
+    html! { details.fold.screen { summary { "Mark " (restore.name) } (render_form_with_idempotency_key(&format!("{recovery_path}/done"), fields)) } }
 }
 
 pub(crate) fn render_other_recovery_forms(recovery_path: &str, in_outage: bool) -> Markup {
@@ -120,7 +123,7 @@ pub(crate) fn render_other_recovery_forms(recovery_path: &str, in_outage: bool) 
     };
     let close = html! { p { "The plan and its way home are no longer shown." } button.btn { "Close it now" } };
     html! { section.card.screen {
-        details.fold { summary { "A storage of this node is lost" } (render_keyed_form(&format!("{recovery_path}/begin"), lost)) }
-        @if in_outage { details.fold { summary { "Close the recovery" } (render_keyed_form(&format!("{recovery_path}/close"), close)) } }
+        details.fold { summary { "A storage of this node is lost" } (render_form_with_idempotency_key(&format!("{recovery_path}/begin"), lost)) }
+        @if in_outage { details.fold { summary { "Close the recovery" } (render_form_with_idempotency_key(&format!("{recovery_path}/close"), close)) } }
     } }
 }

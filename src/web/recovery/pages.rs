@@ -81,7 +81,7 @@ fn render_recovery_summary(view: &RecoveryView, now: Time) -> Markup {
     } } }
 }
 
-fn card_colour_mark(colour: CardColour) -> StatusMark {
+fn status_mark_for_card_colour(colour: CardColour) -> StatusMark {
     match colour {
         CardColour::Red => StatusMark::Stop,
         CardColour::Yellow => StatusMark::Warning,
@@ -92,9 +92,9 @@ fn card_colour_mark(colour: CardColour) -> StatusMark {
 pub(crate) fn render_recovery_findings(view: &RecoveryView) -> Markup {
     let names: std::collections::BTreeMap<GuestId, &str> =
         view.cards.iter().map(|card| (card.guest, card.name.as_str())).collect();
-    let all = view.grouped_findings();
+    let all = view.findings_with_affected_guests();
     html! { @if !all.is_empty() { section.card { h2 { "What to mend, the worst first" } ul.list.why {
-        @for (colour, finding, guests) in all.into_iter().take(FINDINGS_SHOWN) { li class=(card_colour_mark(colour).css_class()) { (card_colour_mark(colour).render_icon()) div {
+        @for (colour, finding, guests) in all.into_iter().take(FINDINGS_SHOWN) { li class=(status_mark_for_card_colour(colour).css_class()) { (status_mark_for_card_colour(colour).render_icon()) div {
             b { (format_list(guests.iter().filter_map(|id| names.get(id)))) ": " (finding.text) }
             p { (capitalize_first(&finding.remedy)) "." }
         } } }
@@ -106,7 +106,7 @@ pub(crate) fn render_card_table(base_path: &str, cards: &[GuestCard], now: Time)
         thead { tr { th { "Guest" } th { "Card" } th { "Way back" } th { "Back in" } th { "Lost" } th { "Backup" } th { "Plan" } } }
         tbody { @for card in cards { tr {
             th scope="row" { (card.name) " " small { (card.guest) @if let Some(owner) = &card.owner { ", " (owner) } ", " (format_size(card.disks.iter().map(|disk| disk.bytes).fold(0, u64::saturating_add))) } }
-            td { (card_colour_mark(card.colour).render_tag(card.colour.name())) }
+            td { (status_mark_for_card_colour(card.colour).render_tag(card.colour.name())) }
             td { (capitalize_first(&card.way_back.to_string())) }
             td data-of="Back in" { (card.back_in.map_or("unknown".to_owned(), |span| formatting::format_duration(span.0.as_secs()))) }
             td data-of="Lost" { (formatting::humanize_times(now, &card.lost)) }

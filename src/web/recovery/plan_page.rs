@@ -50,7 +50,7 @@ pub(crate) async fn show_restore_plan(
             @if let Some(address) = forms.as_ref().filter(|_| !plan.begun) { (forms::render_begin_recovery_form(address)) }
         } }
         @if !plan.witnesses.is_empty() { section.card { div data-live="proof" { (render_power_off_evidence(plan)) }
-            @if let Some(address) = forms.as_ref().filter(|_| plan.witnesses.iter().all(|one| !one.proves)) { (forms::render_confirm_off_form(address)) }
+            @if let Some(address) = forms.as_ref().filter(|_| plan.witnesses.iter().all(|one| !one.proves)) { (forms::render_confirm_power_off_form(address)) }
         } }
         @if !plan.lines.is_empty() { section.card { h2 { "The guests, in their order" } ol.list.why { @for one in &plan.lines { (render_guest_restore(one, forms.as_deref(), now)) } } } }
         @if !plan.home.is_empty() { section.card { h2 { "The way home" } @for step in &plan.home { (render_advice(step)) } } }
@@ -110,6 +110,6 @@ fn render_guest_restore(restore: &GuestRestoreView, form_path: Option<&str>, now
             @for note in &restore.notes { p { (capitalize_first(note)) "." } }
         }
         @if let Some(todo) = &restore.todo { (render_advice(todo)) }
-        @if let Some(address) = form_path.filter(|_| restore.state.is_open()) { (forms::render_mark_guest_form(address, restore)) }
+        @if let Some(address) = form_path.filter(|_| restore.state.is_open()) { (forms::render_guest_restore_outcome_form(address, restore)) }
     } } }
 }

@@ -7,7 +7,7 @@ use jiff::tz::TimeZone;
 use maud::{Markup, html};
 use pitlane_model::api::access::AccessRight;
 use pitlane_model::case::Case;
-use pitlane_model::case::schedule::parse_typed_time;
+use pitlane_model::case::schedule::parse_time_typed_by_user;
 use pitlane_model::ids::CaseId;
 use pitlane_model::recovery::VendorEntry;
 use pitlane_model::request::RequestKind;
@@ -17,7 +17,7 @@ use serde::Deserialize;
 use crate::WebState;
 use crate::auth::Caller;
 use crate::console::formatting;
-use crate::console::forms::{render_keyed_form, submit_and_redirect};
+use crate::console::forms::{render_form_with_idempotency_key, submit_and_redirect};
 use crate::console::login::FormSender;
 use crate::console::marks::StatusMark;
 use crate::error::HttpRefusal;
@@ -44,7 +44,7 @@ pub(crate) async fn submit_vendor_form(
 ) -> Result<Redirect, HttpRefusal> {
     let time = |text: &str| {
         (!text.trim().is_empty())
-            .then(|| parse_typed_time(text, &TimeZone::system(), web_state.clock.now()))
+            .then(|| parse_time_typed_by_user(text, &TimeZone::system(), web_state.clock.now()))
             .transpose()
             .map_err(HttpRefusal::Malformed)
     };
@@ -73,7 +73,7 @@ pub(crate) fn render_vendor_deadlines(web_state: &WebState, case: CaseId) -> Mar
     let (snapshot, now) = (web_state.last_turn.borrow().clone(), web_state.clock.now());
     html! { section.card data-live="vendor" { @if let Some(entry) = snapshot.state.vendor_entry(case) {
         div.head { h2 { "The vendor" } @if !entry.delivered && entry.promised_by.is_some_and(|by| by < now) { (StatusMark::Warning.render_tag("late")) } }
-        dl.facts { @for (what, text) in entry.labelled_facts() { dt { (capitalize_first(what)) } dd { (formatting::humanize_times(now, &text)) } } }
+        dl.facts { @for (what, text) in entry.details_as_heading_and_text() { dt { (capitalize_first(what)) } dd { (formatting::humanize_times(now, &text)) } } }
     } } }
 }
 
@@ -94,7 +94,7 @@ pub(crate) fn render_vendor_card(web_state: &WebState, caller: &Caller, case: &C
     html! {
         (render_vendor_deadlines(web_state, case.id))
         @if case.is_open() && caller.role.has_right(AccessRight::Report) {
-            details.fold.card { summary { "The vendor's clock" } (render_keyed_form(&format!("{}/cases/{}/vendor", web_state.base_path(), case.id), fields)) }
+            details.fold.card { summary { "The vendor's clock" } (render_form_with_idempotency_key(&format!("{}/cases/{}/vendor", web_state.base_path(), case.id), fields)) }
         }
     }
 }

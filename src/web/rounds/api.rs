@@ -55,7 +55,7 @@ async fn post_round_plan(
     let file: RoundFile =
         crate::status_page::api::parse_json_body(body, r#"{"round": "december", "work": "upgrade"}"#)?;
     let _turn = web_state.rate_limiter.acquire_query_permit()?;
-    let round = web_state.live_queries.plan_round(&file).await?.map_err(HttpRefusal::Malformed)?;
+    let round = web_state.live_queries.plan_round_or_explain_mistake(&file).await?.map_err(HttpRefusal::Malformed)?;
     Ok(Json(build_round_view(&web_state, &round)))
 }
 

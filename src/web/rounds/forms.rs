@@ -15,7 +15,7 @@ use serde::Deserialize;
 
 use crate::WebState;
 use crate::auth::Caller;
-use crate::console::forms::{idempotency_key, render_keyed_form, submit_and_redirect};
+use crate::console::forms::{non_empty_idempotency_key, render_form_with_idempotency_key, submit_and_redirect};
 use crate::console::login::FormSender;
 use crate::error::HttpRefusal;
 use crate::extract::Path;
@@ -52,7 +52,7 @@ pub(crate) async fn submit_new_round_form(
         &web_state,
         &caller,
         RequestKind::Round(RoundRequest::Start { file, yes: false }),
-        idempotency_key(&fields.key),
+        non_empty_idempotency_key(&fields.key),
     )
     .await?;
     Ok(Redirect::to(&match wait_for_reply(&web_state, &receipt).await {
@@ -129,7 +129,7 @@ pub(crate) fn render_new_round_form(web_state: &WebState, last_round: Option<&Ro
         (RebootMode::Never, "never", "Never"),
     ];
     html! {
-        section.card.narrow { h2 { "A new round" } (render_keyed_form(&format!("{}/rounds", web_state.base_path()), html! {
+        section.card.narrow { h2 { "A new round" } (render_form_with_idempotency_key(&format!("{}/rounds", web_state.base_path()), html! {
             label { "Name" input name="round" value=(month) required maxlength="40" pattern=r"[A-Za-z0-9][A-Za-z0-9.\-]*"; }
             label { "Work" select name="work" { @for (work, value, words) in works { option value=(value) selected[last_round.work == work] { (words) } } } }
             label { "Hours" select name="when" { option value="" { "Any hour" }
@@ -155,9 +155,9 @@ pub(crate) fn render_continue_button(base_path: &str, caller: &Caller, round: &R
     let to = |ask: &str| format!("{base_path}/rounds/{}/{ask}", round.id);
     html! {
         @if let Some(hash) = round.to_approve.as_ref().filter(|_| caller.role.has_right(AccessRight::Approve)) {
-            (render_keyed_form(&to("approve"), html! { input type="hidden" name="plan" value=(hash); button.btn.main { "Approve the round" } }))
+            (render_form_with_idempotency_key(&to("approve"), html! { input type="hidden" name="plan" value=(hash); button.btn.main { "Approve the round" } }))
         } @else if round.halted && caller.role.has_right(AccessRight::Operate) {
-            (render_keyed_form(&to("resume"), html! { button.btn.main { "Let it go on" } }))
+            (render_form_with_idempotency_key(&to("resume"), html! { button.btn.main { "Let it go on" } }))
         }
     }
 }
@@ -169,7 +169,7 @@ pub(crate) fn render_round_controls(base_path: &str, round: &RoundView) -> Marku
     let fold = |ask: &str, title: &str, about: &str, fields: Markup| {
         html! {
             details.fold { summary { (title) }
-                (render_keyed_form(&format!("{base_path}/rounds/{}/{ask}", round.id), html! { p { (about) } (fields) button.btn.wide { (title) } })) }
+                (render_form_with_idempotency_key(&format!("{base_path}/rounds/{}/{ask}", round.id), html! { p { (about) } (fields) button.btn.wide { (title) } })) }
         }
     };
     html! {

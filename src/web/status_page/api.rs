@@ -41,7 +41,7 @@ pub(crate) async fn post_status_update(
     publish_post(&web_state, &caller, &draft, parse_idempotency_key(&headers)?).await.map(Json)
 }
 
-pub(crate) async fn post_shift(
+pub(crate) async fn post_shift_change(
     State(web_state): State<WebState>,
     caller: Caller,
     headers: HeaderMap,
@@ -51,7 +51,7 @@ pub(crate) async fn post_shift(
     hand_over_shift(&web_state, &caller, &draft, parse_idempotency_key(&headers)?).await.map(Json)
 }
 
-pub(crate) async fn post_merged_posts(
+pub(crate) async fn import_posts_from_static_copy(
     State(web_state): State<WebState>,
     caller: Caller,
     body: RequestBody,
@@ -83,17 +83,17 @@ pub(crate) async fn publish_post(
     web_state: &WebState,
     caller: &Caller,
     draft: &PostDraft,
-    key: Option<&str>,
+    idempotency_key: Option<&str>,
 ) -> Result<StatusPost, HttpRefusal> {
-    let (id, now) = (idempotent_record_id(caller, draft, key), web_state.clock.now());
+    let (id, now) = (idempotent_record_id(caller, draft, idempotency_key), web_state.clock.now());
     let site = web_state.records.load_status_page(require_page_settings(web_state)?, now).await?;
     if let Some(stored) = web_state.records.find_record(id.clone()).await? {
         return Ok(stored);
     }
     let title = draft.title.as_ref().filter(|title| !site.posts.iter().any(|post| post.title.as_ref() == Some(title)));
     let written = format!("{} {}", title.map_or("", String::as_str), draft.text);
-    let names = if draft.allow_names { None } else { private_names_error(web_state, &written).await };
-    match (draft.to_post(&site, id, now), names) {
+    let names = if draft.allow_names { None } else { error_message_if_text_leaks_names(web_state, &written).await };
+    match (draft.validate_into_post(&site, id, now), names) {
         (Ok(post), None) => {
             store_status_record(web_state, caller, StatusPost { by: Some(caller.name.clone()), ..post }).await
         }
@@ -105,11 +105,11 @@ pub(crate) async fn hand_over_shift(
     web_state: &WebState,
     caller: &Caller,
     draft: &ShiftDraft,
-    key: Option<&str>,
+    idempotency_key: Option<&str>,
 ) -> Result<OperatorShift, HttpRefusal> {
     require_page_settings(web_state)?;
     let shift = draft
-        .to_shift(idempotent_record_id(caller, draft, key), caller.name.clone(), web_state.clock.now())
+        .to_shift(idempotent_record_id(caller, draft, idempotency_key), caller.name.clone(), web_state.clock.now())
         .map_err(malformed_error)?;
     match web_state.records.find_record(shift.key()).await? {
         Some(stored) => Ok(stored),
@@ -126,9 +126,9 @@ async fn store_status_record<R: Record>(web_state: &WebState, caller: &Caller, r
 }
 
 /// Returns an error message if `text` names a node, a guest or a customer.
-async fn private_names_error(web_state: &WebState, text: &str) -> Option<String> {
+async fn error_message_if_text_leaks_names(web_state: &WebState, text: &str) -> Option<String> {
     // Wait only briefly for the customer list: it may be affected by the outage that this post reports.
-    let customers = async { web_state.require_mailing().ok()?.customers.load_customers().await.ok() };
+    let customers = async { web_state.require_letter_ports().ok()?.customers.load_customers().await.ok() };
     let customers = tokio::time::timeout(std::time::Duration::from_secs(2), customers).await.ok().flatten();
     let snapshot = web_state.last_turn.borrow().clone();
     let mut names: Vec<&str> = snapshot.state.cases.iter().map(|case| case.node.as_str()).collect();
@@ -154,9 +154,9 @@ fn require_page_settings(web_state: &WebState) -> Result<StatusPageSettings, Htt
 
 /// Derives a record's ID from caller, idempotency key and draft, so that a repeated request writes once. Without a key
 /// the ID is random.
-fn idempotent_record_id(caller: &Caller, draft: &impl Serialize, key: Option<&str>) -> String {
-    let Some(key) = key else { return random_hex::<ID_BYTES>() };
-    let hash = Sha256::digest(json!([caller.name, key, draft]).to_string());
+fn idempotent_record_id(caller: &Caller, draft: &impl Serialize, idempotency_key: Option<&str>) -> String {
+    let Some(idempotency_key) = idempotency_key else { return random_hex::<ID_BYTES>() };
+    let hash = Sha256::digest(json!([caller.name, idempotency_key, draft]).to_string());
     hex::encode(&hash[..ID_BYTES])
 }
 

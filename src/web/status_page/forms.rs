@@ -82,18 +82,18 @@ fn render_extended_post_form(
         input type="hidden" name="corrects" value=[&draft.corrects];
         label { "Prepared sentence" select name="say" {
             option value="" { "None, only my own words" }
-            @for one in sentences { option value=(one.name()) selected[draft.say == Some(*one)] { (words.prepared_sentence(*one, "…")) } }
+            @for one in sentences { option value=(one.name()) selected[draft.say == Some(*one)] { (words.render_prepared_sentence(*one, "…")) } }
         } }
         label { "Your own words " small { "Everybody can read them." } textarea name="text" rows="3" maxlength=(TEXT_MAX) { (draft.text) } }
         label { "Next update " small { "30m, or 14:20 (" (site.settings.provider.zone) "). Empty: in 15 minutes." } input name="next" value=[&draft.next]; }
         label { "Expected end " small { "2h, 16:30 or unknown." @if !new { " Empty: as before." } } input name="eta" value=[&draft.eta]; }
-        @if draft.corrects.is_none() { details.fold open[new] { summary { "Title, impact and services" } (render_scope_fields(site, draft)) } }
+        @if draft.corrects.is_none() { details.fold open[new] { summary { "Title, impact and services" } (render_title_impact_and_service_fields(site, draft)) } }
         (extra_fields)
         button.btn.main { @if new { "Publish the incident" } @else { "Publish the update" } }
     } }
 }
 
-fn render_scope_fields(site: &StatusPageData, draft: &PostDraft) -> Markup {
+fn render_title_impact_and_service_fields(site: &StatusPageData, draft: &PostDraft) -> Markup {
     let impacts = [(Impact::Slow, "Slow"), (Impact::Partial, "Partly down"), (Impact::Down, "Down")];
     html! {
         label { "Title " small { "Without one, it names the services." } input name="title" maxlength=(NAME_MAX) value=[&draft.title]; }

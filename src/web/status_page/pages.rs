@@ -34,7 +34,7 @@ pub(crate) async fn show_status_page_editor(
     let (open, resolved): (Vec<_>, Vec<_>) = site.incidents().into_iter().partition(|one| one.latest.is_open());
     let title = |one: &StatusIncident| site.settings.default_wording().post_title(one.latest);
     let main = html! {
-        div data-live="promise" { (render_update_banner(site, now)) }
+        div data-live="promise" { (render_next_post_due_banner(site, now)) }
         div.cols {
             div {
                 @for one in &open { section.card { h2 { (title(one)) } (render_incident(site, one, base, now)) } }
@@ -109,7 +109,7 @@ pub(crate) fn render_update_reminder(web_state: &WebState, now: Time) -> Markup 
     html! { span class=(mark.css_class()) { (mark.render_icon()) " " b { "Status update" } " " (words) " " (formatting::render_time(now, promise.by)) } }
 }
 
-fn render_update_banner(site: &StatusPageData, now: Time) -> Markup {
+fn render_next_post_due_banner(site: &StatusPageData, now: Time) -> Markup {
     let words = site.settings.default_wording();
     let (mark, headline) = match site.next_promised_post(now) {
         Some(late) if late.late => {
@@ -120,7 +120,7 @@ fn render_update_banner(site: &StatusPageData, now: Time) -> Markup {
     };
     html! { section class={ "call " (mark.css_class()) } { (mark.render_icon()) div {
         h1 { (headline) }
-        p { a href={ (site.settings.provider.url) "/" } { "The status page" } " says: " (words.headline(site.service_level(None))) }
+        p { a href={ (site.settings.provider.url) "/" } { "The status page" } " says: " (words.headline(site.service_status_level(None))) }
     } } }
 }
 
@@ -144,7 +144,7 @@ fn render_incident(
 fn render_shift_card(view: &StatusPageView, form_base_path: Option<&str>, now: Time) -> Markup {
     html! { section.card.whole {
         h2 { "Shift" }
-        p { @match view.site.shift_lead(now) { Some(lead) => { b { (lead) } " leads it." } None => { "No lead is named." } } }
+        p { @match view.site.shift_lead_name(now) { Some(lead) => { b { (lead) } " leads it." } None => { "No lead is named." } } }
         @if !view.shifts.is_empty() { ol.list { @for shift in &view.shifts { li {
             small { (view.site.settings.default_wording().format_time(shift.at, now)) " · to " (shift.lead) ", by " (shift.by) }
             @for line in shift.note.lines() { p { (line) } }

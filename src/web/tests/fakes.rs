@@ -34,7 +34,7 @@ use crate::{AcceptedTokens, WebContext};
 pub(crate) const NOON: &str = "2026-01-01T12:00:00Z";
 
 /// Returns the time `secs` seconds after [`NOON`].
-pub(crate) fn after_noon(secs: u64) -> Time {
+pub(crate) fn time_after_noon(secs: u64) -> Time {
     time_after(NOON.parse().expect("a valid instant"), std::time::Duration::from_secs(secs))
 }
 
@@ -62,9 +62,9 @@ impl ConfigPort for RefusedConfiguration {
     }
 
     fn active_config(&self) -> ActiveConfig {
-        let refused = RefusedConfig { at: after_noon(0), mistakes: vec!["pitlane.yaml:1:1: mdoe".into()] };
+        let refused = RefusedConfig { at: time_after_noon(0), mistakes: vec!["pitlane.yaml:1:1: mdoe".into()] };
         ActiveConfig {
-            since: after_noon(0),
+            since: time_after_noon(0),
             needs_restart: Vec::new(),
             tickets_lack: Vec::new(),
             refused: Some(refused),
@@ -76,11 +76,11 @@ struct FakeLiveQueries;
 
 #[async_trait]
 impl LiveQueries for FakeLiveQueries {
-    async fn query_recovery(&self, _: &RecoveryQuery) -> Result<RecoveryView, PortError> {
+    async fn query_recovery_view(&self, _: &RecoveryQuery) -> Result<RecoveryView, PortError> {
         Ok(RecoveryView::default())
     }
 
-    async fn plan_round(&self, _: &RoundFile) -> Result<Result<Round, String>, PortError> {
+    async fn plan_round_or_explain_mistake(&self, _: &RoundFile) -> Result<Result<Round, String>, PortError> {
         Err(PortError::Unreachable("no member answers".into()))
     }
 
@@ -99,7 +99,7 @@ impl LiveQueries for FakeLiveQueries {
             age: Some(Period::secs(1)),
             reasons,
         };
-        let verdict = Verdict { node: node.clone(), at: after_noon(0), checks: vec![check], cards: Vec::new() };
+        let verdict = Verdict { node: node.clone(), at: time_after_noon(0), checks: vec![check], cards: Vec::new() };
         Ok(VerdictWithPlan::new(verdict, None))
     }
 }
@@ -187,7 +187,7 @@ impl WebFixture {
             forecast: Some(DrainForecast { secs: 840, stream: 1 << 30, basis: ForecastBasis::Default }),
         };
         let phase = Phase::Preparing {
-            since: after_noon(0),
+            since: time_after_noon(0),
             approval: None,
             shown: Some(plan.approval_hash()),
             room: Default::default(),
@@ -240,7 +240,7 @@ impl WebFixture {
         self.snapshot_sender.send_modify(|snapshot| {
             let snapshot = Arc::make_mut(snapshot);
             Arc::make_mut(&mut snapshot.state).cases = vec![case];
-            snapshot.observed.pve.first = Seen::Known { at: after_noon(0), value: cluster };
+            snapshot.observed.pve.first = Seen::Known { at: time_after_noon(0), value: cluster };
         });
         let machine = MachineDetails { place: text.to_owned(), serial: Some(text.to_owned()) };
         let mut jobs = JobSheetSettings::new("secret", Some("https://pitlane.example.org".to_owned()));
@@ -268,13 +268,13 @@ fn token_per_role() -> Vec<KnownToken> {
 
 pub(crate) fn web_fixture() -> WebFixture {
     let store = Arc::new(FakeWebStore::default());
-    let clock = Arc::new(WebTestClock(Mutex::new(after_noon(0))));
+    let clock = Arc::new(WebTestClock(Mutex::new(time_after_noon(0))));
     let mut last_turn = TurnSnapshot::before_first_turn();
     Arc::make_mut(&mut last_turn.state).cases = vec![handed_over_case()];
-    last_turn.turn_at = after_noon(0);
-    last_turn.observed.at = after_noon(0);
+    last_turn.turn_at = time_after_noon(0);
+    last_turn.observed.at = time_after_noon(0);
     last_turn.turn_interval = Period::secs(10);
-    last_turn.display.safe_to_power_off.insert(CaseId(7), Ok(after_noon(0)));
+    last_turn.display.safe_to_power_off.insert(CaseId(7), Ok(time_after_noon(0)));
     let rules = Rules { mode: AutomationMode::Approve, ..minimal_rules(vec![manual_policy()]) };
     let (sender, last_turn) = watch::channel(Arc::new(last_turn));
     let app = WebContext {

@@ -48,7 +48,7 @@ pub async fn measure_cards(nodes: u32, guests: u32) {
         let (mut cache, began) = (CardCache::default(), UsageSnapshot::now());
         let decision = decide_catalog_update(&catalog, CatalogReadings::default(), &state, &seen, &rules, &mut cache);
         all_cards.push(began.cpu_since());
-        let first_work = cache.last_work();
+        let first_work = cache.work_done_in_last_update();
 
         let (changed, readings) = double_first_guests_memory(&seen, &catalog);
         let began = UsageSnapshot::now();
@@ -57,7 +57,7 @@ pub async fn measure_cards(nodes: u32, guests: u32) {
         if repetition == 0 {
             let counts = decision.records.iter().find(|record| record.kind == CardCounts::KIND);
             println!("{}", counts.and_then(|record| record.doc.as_ref()).expect("the cards are counted"));
-            println!("all cards: {first_work:?}; one guest changed: {:?}", cache.last_work());
+            println!("all cards: {first_work:?}; one guest changed: {:?}", cache.work_done_in_last_update());
         }
     }
     for (what, times) in [("loading the catalog", loads), ("all cards", all_cards), ("one guest changed", one_guest)] {

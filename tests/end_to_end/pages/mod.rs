@@ -151,7 +151,8 @@ impl GuideCluster {
             if host == 11 {
                 members.push(FaultProxy::listen_at("192.0.2.21:443", target).await);
             }
-            api.write_member_root(node, &Path::new("/var/lib/members").join(node.as_str())).expect("our own machine");
+            api.write_member_state_files(node, &Path::new("/var/lib/members").join(node.as_str()))
+                .expect("our own machine");
         }
         let put = |path: &str, text: &str| fs::write(path, text).expect("our own machine");
         put("/usr/lib/member/sim", &format!("{} {} pve1\n", api.control_url, api.control_token));

@@ -7,7 +7,7 @@ use std::fs;
 
 #[cfg(not(test))]
 use libfuzzer_sys::fuzz_target;
-use pitlane::config::{Mistakes, cluster_hints, load_cluster_config, parse_tokens_file};
+use pitlane::config::{Mistakes, config_hints_for_cluster, load_cluster_config, parse_tokens_file};
 
 thread_local! {
     static DIR: RefCell<Option<tempfile::TempDir>> = const { RefCell::new(None) };
@@ -37,7 +37,7 @@ fuzz_target!(|text: &str| {
         let file = dir.path().join("pitlane.yaml");
         fs::write(&file, text).expect("writable");
         match load_cluster_config(&file) {
-            Ok(config) => drop(cluster_hints(&config)),
+            Ok(config) => drop(config_hints_for_cluster(&config)),
             Err(mistakes) => {
                 assert!(!mistakes.is_empty(), "refused without a reason");
                 for mistake in mistakes.as_slice() {

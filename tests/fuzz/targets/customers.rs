@@ -8,8 +8,8 @@ use libfuzzer_sys::fuzz_target;
 use pitlane::config::customers::CustomerListReader;
 use pitlane::config::{Mistakes, load_cluster_config};
 use pitlane::model::calendar::NamedTimeZone;
-use pitlane::model::case::schedule::parse_typed_time;
-use pitlane::model::customers::{Holiday, customer_in_notes};
+use pitlane::model::case::schedule::parse_time_typed_by_user;
+use pitlane::model::customers::{Holiday, parse_customer_id_from_notes};
 use pitlane::model::time::Time;
 
 const CONFIG: &str = "public: {provider: A, url: 'https://a.example', mail: a@a.example}
@@ -29,6 +29,6 @@ fuzz_target!(|text: &str| {
         let mut routes = list.customers.values().flat_map(|customer| &customer.routes);
         assert!(routes.all(|route| !route.address.contains(['\r', '\n'])));
     }
-    drop((customer_in_notes(text), text.parse::<Holiday>()));
-    drop(parse_typed_time(text, NamedTimeZone::utc().time_zone(), Time::UNIX_EPOCH));
+    drop((parse_customer_id_from_notes(text), text.parse::<Holiday>()));
+    drop(parse_time_typed_by_user(text, NamedTimeZone::utc().time_zone(), Time::UNIX_EPOCH));
 });

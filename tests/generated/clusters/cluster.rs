@@ -114,7 +114,7 @@ fn could_exist(world: &SimCluster, rules: &Rules) -> bool {
         && world.ha.guest_rules.iter().flat_map(|rule| &rule.guests).all(|id| has_ha(*id))
         && world.guests.iter().all(|(id, guest)| {
             let revisions = &world.nodes[&guest.node].machine.revisions;
-            world.start_refusal(*id, &guest.node).is_none()
+            world.guest_start_refusal_message(*id, &guest.node).is_none()
                 && guest.memory_used <= guest.memory
                 && guest.machine.as_ref().is_none_or(|machine| revisions.contains(machine))
                 && (!has_ha(*id) || world.ha.candidate_nodes(*id).contains(&guest.node))
@@ -127,7 +127,7 @@ impl ClusterRng {
     }
 
     pub fn roll_percent(&mut self, share: u8) -> bool {
-        self.rng.roll_percent(share)
+        self.rng.random_bool_with_percent_chance(share)
     }
 
     /// Picks a guest on the `subject` node that satisfies the predicate.

@@ -92,7 +92,7 @@ fn why_not_recovered(
         return Some(format!("it stays on {dead}"));
     }
     if !guest.is_active() {
-        let why = after.start_refusal(id, node).unwrap_or_else(|| "nobody starts it".to_owned());
+        let why = after.guest_start_refusal_message(id, node).unwrap_or_else(|| "nobody starts it".to_owned());
         return Some(format!("it is stopped on {node}: {why}"));
     }
     let server = after.guest_shared_storage(guest).and_then(|storage| after.served.storages.get(&storage));

@@ -60,7 +60,7 @@ pub fn keeps_quorum(world: &SimCluster, without: &NodeName) -> bool {
 fn stops_ceph(world: &SimCluster, without: &NodeName) -> bool {
     world.ceph.as_ref().is_some_and(|ceph| {
         let osds = ceph.osds.iter().filter(|(_, osd)| Some(&osd.host) == ceph.host_bucket_of(without));
-        !ceph.check_ok_to_stop(&osds.map(|(id, _)| *id).collect()).ok
+        !ceph.compute_ok_to_stop_answer(&osds.map(|(id, _)| *id).collect()).ok
     })
 }
 
@@ -95,16 +95,17 @@ impl DrainOracle<'_> {
     /// while its disks are copied.
     fn is_ruled_out(&self, id: GuestId, node: &NodeName) -> bool {
         let (world, guest) = (self.world, &self.world.guests[&id]);
-        let is_downgrade = world.nodes[node].is_version_8() && !world.nodes[&guest.node].is_version_8();
+        let is_downgrade =
+            world.nodes[node].runs_proxmox_version_8() && !world.nodes[&guest.node].runs_proxmox_version_8();
         let mut jobs = world.backups.jobs.iter().filter(|job| job.guest == id).peekable();
         let lacks_replica = jobs.peek().is_some() && jobs.all(|job| job.target.as_ref() != Some(node));
-        world.migration_refusal(id, node).is_some()
+        world.migration_refusal_message(id, node).is_some()
             || guest.kind == GuestKind::Lxc && !world.ha.is_managed(id) && lacks_replica
             || world.cpu_feature_lost_on(id, node).is_some()
             || if guest.is_active() {
                 guest.kind == GuestKind::Qemu && is_downgrade
             } else {
-                world.start_refusal(id, node).is_some()
+                world.guest_start_refusal_message(id, node).is_some()
             }
     }
 

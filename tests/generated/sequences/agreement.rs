@@ -104,7 +104,7 @@ async fn compare_with_standalone(run: &mut SequenceRun<'_>, judged: &VerdictWith
     let alone = alone.assess_node(node).await.map_err(|why| why.to_string())?;
     let of_the_cluster = |verdict: &Verdict| -> BTreeSet<String> {
         let of_history = |wait: &Wait| matches!(wait, Wait::DailyDrainLimit { .. } | Wait::TooManyAlarms { .. });
-        verdict.blocking_reasons().iter().filter(|wait| !of_history(wait)).map(Wait::subject).collect()
+        verdict.blocking_reasons().iter().filter(|wait| !of_history(wait)).map(Wait::deduplication_key).collect()
     };
     let (served, alone) = (of_the_cluster(&judged.for_manual_drain().verdict), of_the_cluster(&alone.verdict));
     run.findings.record_check(SequenceProperty::StandaloneAgreesWithCheck, served == alone, || {
@@ -136,7 +136,7 @@ async fn check_round_plan(run: &mut SequenceRun<'_>) -> Result<(), String> {
     let file = pitlane::config::rounds::parse_round_file("round", "round: trial\nwork: reboot")
         .map_err(|why| why.to_string())?;
     // Planning a round is refused while a node is offline.
-    let Ok(Ok(round)) = run.teller.reconciler.plan_round(&file).await else { return Ok(()) };
+    let Ok(Ok(round)) = run.teller.reconciler.plan_round_or_explain_mistake(&file).await else { return Ok(()) };
     let foreign = round.nodes.iter().flat_map(|entry| {
         let host = HostName::from(entry.node.as_str());
         [Wait::ForeignNoout { host }, Wait::ForeignMaintenance { node: entry.node.clone() }]
@@ -166,5 +166,5 @@ fn is_incomplete(verdict: &Verdict) -> bool {
 }
 
 fn reason_subjects(verdict: &Verdict) -> BTreeSet<String> {
-    verdict.blocking_reasons().iter().map(Wait::subject).collect()
+    verdict.blocking_reasons().iter().map(Wait::deduplication_key).collect()
 }

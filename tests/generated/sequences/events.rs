@@ -14,19 +14,19 @@ pub fn cluster_setup_lines(seed: u64, rng: &mut SeededRng) -> String {
     let always = ["channels oncall ops", "soak 1m", "rounds", "alertmanagers 1", "recovery"];
     lines.extend(always.map(str::to_owned));
     let optional = [
-        ("qdevice 1", nodes == 2 && rng.roll_percent(85)),
-        ("ceph 1", nodes > 2 && rng.roll_percent(40)),
-        ("mode approve", rng.roll_percent(60)),
-        ("budget nodes 2", nodes == 5 && rng.roll_percent(40)),
-        ("budget drains 9", rng.roll_percent(70)),
-        ("ct 250 on pve2", rng.roll_percent(40)),
-        ("customer acme owns 250", rng.roll_percent(50)),
+        ("qdevice 1", nodes == 2 && rng.random_bool_with_percent_chance(85)),
+        ("ceph 1", nodes > 2 && rng.random_bool_with_percent_chance(40)),
+        ("mode approve", rng.random_bool_with_percent_chance(60)),
+        ("budget nodes 2", nodes == 5 && rng.random_bool_with_percent_chance(40)),
+        ("budget drains 9", rng.random_bool_with_percent_chance(70)),
+        ("ct 250 on pve2", rng.random_bool_with_percent_chance(40)),
+        ("customer acme owns 250", rng.random_bool_with_percent_chance(50)),
     ];
     let has_container = optional[5].1;
     let chosen = optional.iter().filter(|(line, on)| *on && (has_container || !line.starts_with("customer")));
     lines.extend(chosen.map(|(line, _)| (*line).to_owned()));
     for node in 1..=nodes {
-        let ha = if nodes > 2 && rng.roll_percent(30) { " ha" } else { "" };
+        let ha = if nodes > 2 && rng.random_bool_with_percent_chance(30) { " ha" } else { "" };
         lines.push(format!("vm {node}01 on pve{node} gib 2{ha}"));
     }
     let updates = ["offers kernel 7.0.14-2-pve", "works for 20", "boots in 30"];
@@ -39,7 +39,7 @@ pub async fn play_random_event(run: &mut SequenceRun<'_>, advised: &[String]) ->
     loop {
         let nodes: Vec<NodeName> = run.teller.ports.lock_cluster().nodes.keys().cloned().collect();
         let node = run.pick_one(&nodes).ok_or("a cluster without nodes")?;
-        let yes = run.rng.roll_percent(60);
+        let yes = run.rng.random_bool_with_percent_chance(60);
         let lines = match run.rng.next_below(100) {
             0..18 => alarm_lines(run, &node),
             18..32 => return agreement::drain_and_compare_verdict(run, &node, yes).await,

@@ -93,7 +93,7 @@ const LED_ON: IpmiCommand = ("ipmi-chassis", &["--chassis-identify=FORCE"]);
 const LED_OFF: IpmiCommand = ("ipmi-chassis", &["--chassis-identify=TURN-OFF"]);
 
 /// Returns every command that pitlane can send to a BMC over IPMI.
-pub(super) fn list_calls() -> Vec<ExternalCall> {
+pub(super) fn list_possible_ipmi_calls() -> Vec<ExternalCall> {
     let describe = |command: IpmiCommand, effect| {
         let only = if effect == CallEffect::Read { "" } else { "; only with respond.locate" };
         let needs = format!("privilege level {}{only}", IpmiPrivilege::required_for(command).name());
@@ -126,7 +126,7 @@ impl IpmiClient {
     /// # Errors
     /// See [`BmcError`].
     pub(super) async fn read_status(&self) -> Result<BmcView, BmcError> {
-        let status = self.run_checked(STATUS, STATUS_TIMEOUT).await?;
+        let status = self.run_and_capture_stdout(STATUS, STATUS_TIMEOUT).await?;
         parse::parse_chassis_status(&status)
     }
 
@@ -138,7 +138,7 @@ impl IpmiClient {
         let both = async {
             // The first run fetches all sensor records, which takes minutes on a slow BMC.
             let sensors = stdout_if_successful(SENSORS.0, self.run_with_sdr_cache(SENSORS).await?)?;
-            let serials = self.read_serials().await?;
+            let serials = self.read_ipmi_fru_output().await?;
             let mut parts = parse::parse_sensors(&sensors)?;
             parts.extend(parse::parse_serials(&serials));
             Ok(PartInventory { parts, ..PartInventory::default() })
@@ -149,18 +149,21 @@ impl IpmiClient {
     /// Runs `ipmi-fru`, and tolerates single unreadable devices. If a power supply is pulled or worn, the program exits
     /// with an error but still lists all other devices. The unreadable one then has no serial, which the comparison of
     /// parts notices.
-    async fn read_serials(&self) -> Result<String, BmcError> {
+    async fn read_ipmi_fru_output(&self) -> Result<String, BmcError> {
         const PROGRAM: &str = SERIALS.0;
         let output = self.run_with_sdr_cache(SERIALS).await?;
         let complete = output.stdout.contains(parse::DEVICE_HEADING);
         match output.rc {
             0 => Ok(output.stdout),
             _ if complete => {
-                let why = error_message(&output.stderr, PROGRAM);
+                let why = last_error_without_program_name(&output.stderr, PROGRAM);
                 tracing::info!("{PROGRAM}: some of the machine's parts do not tell their serials: {why}");
                 Ok(output.stdout)
             }
-            _ => Err(BmcError::ProgramFailed { program: PROGRAM, words: error_message(&output.stderr, PROGRAM) }),
+            _ => Err(BmcError::ProgramFailed {
+                program: PROGRAM,
+                words: last_error_without_program_name(&output.stderr, PROGRAM),
+            }),
         }
     }
 
@@ -174,7 +177,7 @@ impl IpmiClient {
             OnOff::On => LED_ON,
             OnOff::Off => LED_OFF,
         };
-        self.run_checked(how, LOCATE_TIMEOUT).await.map(drop)
+        self.run_and_capture_stdout(how, LOCATE_TIMEOUT).await.map(drop)
     }
 
     async fn run_with_sdr_cache(&self, command: IpmiCommand) -> Result<ChildOutput, BmcError> {
@@ -182,7 +185,7 @@ impl IpmiClient {
         self.run_command(command, &["--quiet-cache", directory.as_str()], INVENTORY_TIMEOUT).await
     }
 
-    async fn run_checked(&self, command: IpmiCommand, timeout: Duration) -> Result<String, BmcError> {
+    async fn run_and_capture_stdout(&self, command: IpmiCommand, timeout: Duration) -> Result<String, BmcError> {
         stdout_if_successful(command.0, self.run_command(command, &[], timeout).await?)
     }
 
@@ -214,13 +217,13 @@ impl IpmiClient {
 fn stdout_if_successful(program: &'static str, output: ChildOutput) -> Result<String, BmcError> {
     match output.rc {
         0 => Ok(output.stdout),
-        _ => Err(BmcError::ProgramFailed { program, words: error_message(&output.stderr, program) }),
+        _ => Err(BmcError::ProgramFailed { program, words: last_error_without_program_name(&output.stderr, program) }),
     }
 }
 
 /// Returns the last error line, such as `ipmi-sensors: connection timeout`, without the program name, which our message
 /// already has.
-fn error_message(stderr: &str, program: &str) -> String {
+fn last_error_without_program_name(stderr: &str, program: &str) -> String {
     let last = last_error_line(stderr);
     last.strip_prefix(program).and_then(|rest| rest.strip_prefix(": ")).map_or(last.clone(), str::to_owned)
 }
@@ -305,7 +308,7 @@ mod tests {
 
     #[test]
     fn the_program_name_is_printed_once() {
-        assert_eq!(error_message("ipmi-fru: connection timeout\n", "ipmi-fru"), "connection timeout");
+        assert_eq!(last_error_without_program_name("ipmi-fru: connection timeout\n", "ipmi-fru"), "connection timeout");
     }
 
     /// Creates a client with fake FreeIPMI programs. `fru_script` is the shell script for `ipmi-fru`.

@@ -79,7 +79,7 @@ impl RequestBatch<'_> {
         path: &str,
     ) -> Result<Option<(Value, Option<HeaderValue>)>, BmcError> {
         self.requests.fetch_add(1, Ordering::Relaxed);
-        self.check_limits()?;
+        self.fail_if_request_limits_exceeded()?;
         let response = self.send_request(READ, path, None, None).await?;
         if matches!(response.status(), StatusCode::NOT_FOUND | StatusCode::GONE | StatusCode::METHOD_NOT_ALLOWED) {
             return Ok(None);
@@ -98,7 +98,7 @@ impl RequestBatch<'_> {
 
     /// # Errors
     /// The BMC has stopped answering, or its tree has too many resources; the whole batch then fails.
-    pub(crate) fn check_limits(&self) -> Result<(), BmcError> {
+    pub(crate) fn fail_if_request_limits_exceeded(&self) -> Result<(), BmcError> {
         if self.requests.load(Ordering::Relaxed) > MAX_RESOURCES {
             return Err(BmcError::BadResponse(format!("its tree has more than {MAX_RESOURCES} resources")));
         }
@@ -220,7 +220,7 @@ fn error_for_status(response: Response<Bytes>, path: &str) -> Result<Response<By
     if status.is_success() {
         return Ok(response);
     }
-    let why = error_reason_suffix(response.body());
+    let why = format_bmc_error_as_suffix(response.body());
     let licence = why.to_ascii_lowercase().contains("licen");
     Err(match status {
         StatusCode::UNAUTHORIZED => BmcError::Unauthorised { path, status },
@@ -232,7 +232,7 @@ fn error_for_status(response: Response<Bytes>, path: &str) -> Result<Response<By
 
 /// Formats the BMC's own error message as a suffix, such as `: Not licensed to perform this request
 /// (SMC.1.0.OemLicenseNotPassed, DCMS)`.
-fn error_reason_suffix(body: &[u8]) -> String {
+fn format_bmc_error_as_suffix(body: &[u8]) -> String {
     let answer: Value = serde_json::from_slice(body).unwrap_or_default();
     let info = &answer["error"]["@Message.ExtendedInfo"];
     // Some BMCs send a single message instead of a list.
@@ -255,8 +255,8 @@ mod tests {
         let licence = r#"{"error": {"@Message.ExtendedInfo": [{"MessageId": "SMC.1.0.OemLicenseNotPassed",
             "Message": "Not licensed to perform this request.", "MessageArgs": ["DCMS"]}]}}"#;
         let expected = ": Not licensed to perform this request (SMC.1.0.OemLicenseNotPassed, DCMS)";
-        assert_eq!(error_reason_suffix(licence.as_bytes()), expected);
-        assert_eq!(error_reason_suffix(br#"{"error": {"message": "Busy"}}"#), ": Busy");
-        assert_eq!(error_reason_suffix(b"<html>"), "");
+        assert_eq!(format_bmc_error_as_suffix(licence.as_bytes()), expected);
+        assert_eq!(format_bmc_error_as_suffix(br#"{"error": {"message": "Busy"}}"#), ": Busy");
+        assert_eq!(format_bmc_error_as_suffix(b"<html>"), "");
     }
 }

@@ -42,7 +42,7 @@ impl LocatorLed {
         Some(Self { state, property: LedProperty::Deprecated { on, off } })
     }
 
-    pub(crate) fn patch_body(&self, state: OnOff) -> Value {
+    pub(crate) fn patch_body_for_state(&self, state: OnOff) -> Value {
         match (&self.property, state) {
             (LedProperty::Current, state) => json!({ CURRENT_PROPERTY: state == OnOff::On }),
             (LedProperty::Deprecated { on, .. }, OnOff::On) => json!({ DEPRECATED_PROPERTY: on }),
@@ -59,12 +59,15 @@ mod tests {
     fn an_led_is_switched_with_the_property_and_values_that_it_supports() {
         let new = LocatorLed::from_resource(&json!({"LocationIndicatorActive": false, "IndicatorLED": "Lit"}))
             .expect("a lamp");
-        assert_eq!((new.state, new.patch_body(OnOff::On)), (OnOff::Off, json!({"LocationIndicatorActive": true})));
+        assert_eq!(
+            (new.state, new.patch_body_for_state(OnOff::On)),
+            (OnOff::Off, json!({"LocationIndicatorActive": true}))
+        );
         let old = LocatorLed::from_resource(&json!({"IndicatorLED": "Blinking"})).expect("a lamp");
-        assert_eq!((old.state, old.patch_body(OnOff::Off)), (OnOff::On, json!({"IndicatorLED": "Off"})));
+        assert_eq!((old.state, old.patch_body_for_state(OnOff::Off)), (OnOff::On, json!({"IndicatorLED": "Off"})));
         let blinks = json!({"IndicatorLED": "Off", "IndicatorLED@Redfish.AllowableValues": ["Blinking", "Off"]});
         assert_eq!(
-            LocatorLed::from_resource(&blinks).expect("a lamp").patch_body(OnOff::On),
+            LocatorLed::from_resource(&blinks).expect("a lamp").patch_body_for_state(OnOff::On),
             json!({"IndicatorLED": "Blinking"})
         );
         assert!(LocatorLed::from_resource(&json!({"IndicatorLED": "Unknown"})).is_none());
@@ -79,10 +82,10 @@ mod tests {
         ] {
             let led = LocatorLed::from_resource(&rest).expect("a lamp");
             assert_eq!(led.state, OnOff::Off, "{rest}");
-            assert_eq!(led.patch_body(OnOff::On), json!({"IndicatorLED": "Blinking"}));
-            assert_eq!(led.patch_body(OnOff::Off), json!({"IndicatorLED": "Lit"}));
+            assert_eq!(led.patch_body_for_state(OnOff::On), json!({"IndicatorLED": "Blinking"}));
+            assert_eq!(led.patch_body_for_state(OnOff::Off), json!({"IndicatorLED": "Lit"}));
         }
         let lit = LocatorLed::from_resource(&json!({"IndicatorLED": "Lit", "Manufacturer": "HPE"})).expect("a lamp");
-        assert_eq!((lit.state, lit.patch_body(OnOff::Off)), (OnOff::On, json!({"IndicatorLED": "Off"})));
+        assert_eq!((lit.state, lit.patch_body_for_state(OnOff::Off)), (OnOff::On, json!({"IndicatorLED": "Off"})));
     }
 }

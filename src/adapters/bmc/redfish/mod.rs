@@ -79,7 +79,7 @@ impl RedfishClient {
                 _ => None,
             };
             let mut lit = BTreeMap::new();
-            let own = tree.chassis_led();
+            let own = tree.chassis_path_and_led();
             let switched: Vec<_> = self.with_led_cache(|leds| {
                 let bays = leds.bays.iter();
                 lit.extend(bays.map(|(key, state)| (LocateTarget::Part(key.clone()), *state)));
@@ -120,7 +120,7 @@ impl RedfishClient {
                 parts::read_network_cards(&batch, chassis, &mut parts).await;
             }
             parts::read_system_parts(&batch, &tree.system, &mut parts).await;
-            batch.check_limits()?;
+            batch.fail_if_request_limits_exceeded()?;
             let (mut inventory, bays) = parts.into_inventory_and_bays();
             inventory.system_serials = parts::system_serials(&tree.system);
             self.with_led_cache(|leds| {
@@ -142,7 +142,7 @@ impl RedfishClient {
             let path = match (self.with_led_cache(|leds| leds.paths.get(target).cloned()), target) {
                 (Some(path), _) => path,
                 (None, LocateTarget::Chassis) => {
-                    self.read_resource_tree(&batch).await?.chassis_led().ok_or_else(no_led)?.0
+                    self.read_resource_tree(&batch).await?.chassis_path_and_led().ok_or_else(no_led)?.0
                 }
                 (None, LocateTarget::Part(_)) => return Err(no_led()),
             };
@@ -152,7 +152,7 @@ impl RedfishClient {
             if led.state == state {
                 return Ok(());
             }
-            batch.patch_resource(&path, &led.patch_body(state), tag).await
+            batch.patch_resource(&path, &led.patch_body_for_state(state), tag).await
         })
         .await
     }
@@ -188,7 +188,7 @@ impl RedfishClient {
 const ROOT: &str = "/redfish/v1/";
 
 /// Returns every request that pitlane can send to a BMC over Redfish.
-pub(super) fn list_calls() -> Vec<ExternalCall> {
+pub(super) fn list_possible_redfish_calls() -> Vec<ExternalCall> {
     let call =
         |method, path: String, effect, needs| ExternalCall::new(ExternalSystem::Bmc, method, path, effect, needs);
     let change =
@@ -217,7 +217,7 @@ struct UnreadChassis {
 
 impl ResourceTree {
     /// Returns the path and the LED of the first chassis that has one, or else of the system.
-    fn chassis_led(&self) -> Option<(String, LocatorLed)> {
+    fn chassis_path_and_led(&self) -> Option<(String, LocatorLed)> {
         let all = self.chassis.iter().chain([&self.system]);
         all.filter_map(|it| Some((it["@odata.id"].as_str()?.to_owned(), LocatorLed::from_resource(it)?))).next()
     }

@@ -40,7 +40,7 @@ impl InventoryBuilder {
     /// Adds the part that a resource describes, unless the slot is empty. `name_properties` are the properties that may
     /// hold the part's name.
     fn add_resource(&mut self, kind: PartKind, resource: &Value, name_properties: &[&str]) -> Option<PartKey> {
-        if is_absent(resource) {
+        if is_part_absent(resource) {
             return None;
         }
         let name = name_properties.iter().find_map(|name| text_property(resource, name)).unwrap_or("unnamed");
@@ -65,13 +65,23 @@ impl InventoryBuilder {
         result.inspect_err(|why| self.mark_unknown(kinds, why)).ok()
     }
 
-    async fn read_members(&mut self, batch: &RequestBatch<'_>, kinds: &[PartKind], link: &Value) -> Vec<Value> {
+    async fn read_collection_or_mark_unknown(
+        &mut self,
+        batch: &RequestBatch<'_>,
+        kinds: &[PartKind],
+        link: &Value,
+    ) -> Vec<Value> {
         let answers = batch.read_each_member(link).await;
         let answers = self.ok_or_mark_unknown(kinds, answers).unwrap_or_default();
         answers.into_iter().filter_map(|answer| self.ok_or_mark_unknown(kinds, answer)).collect()
     }
 
-    async fn read_link(&mut self, batch: &RequestBatch<'_>, kinds: &[PartKind], link: &Value) -> Option<Value> {
+    async fn follow_link_or_mark_unknown(
+        &mut self,
+        batch: &RequestBatch<'_>,
+        kinds: &[PartKind],
+        link: &Value,
+    ) -> Option<Value> {
         let answer = batch.follow_link(link).await;
         self.ok_or_mark_unknown(kinds, answer).flatten()
     }
@@ -131,7 +141,7 @@ fn text_property<'a>(resource: &'a Value, name: &str) -> Option<&'a str> {
     (!placeholders.contains(&text.to_ascii_lowercase().as_str())).then_some(text)
 }
 
-fn is_absent(resource: &Value) -> bool {
+fn is_part_absent(resource: &Value) -> bool {
     matches!(resource["Status"]["State"].as_str(), Some("Absent"))
 }
 
@@ -141,16 +151,16 @@ pub(super) async fn read_cooling(batch: &RequestBatch<'_>, chassis: &Value, part
     const SENSORS: &[PartKind] = &[PartKind::Sensor];
     const BOTH: &[PartKind] = &[PartKind::Fan, PartKind::Sensor];
     let mut fans = Vec::new();
-    if let Some(thermal) = parts.read_link(batch, BOTH, &chassis["ThermalSubsystem"]).await {
-        fans = parts.read_members(batch, FANS, &thermal["Fans"]).await;
-        if let Some(metrics) = parts.read_link(batch, SENSORS, &thermal["ThermalMetrics"]).await {
+    if let Some(thermal) = parts.follow_link_or_mark_unknown(batch, BOTH, &chassis["ThermalSubsystem"]).await {
+        fans = parts.read_collection_or_mark_unknown(batch, FANS, &thermal["Fans"]).await;
+        if let Some(metrics) = parts.follow_link_or_mark_unknown(batch, SENSORS, &thermal["ThermalMetrics"]).await {
             for reading in metrics["TemperatureReadingsCelsius"].as_array().into_iter().flatten() {
                 parts.add_resource(PartKind::Sensor, reading, &["DeviceName", "DataSourceUri"]);
             }
         }
     }
     if fans.is_empty()
-        && let Some(thermal) = parts.read_link(batch, BOTH, &chassis["Thermal"]).await
+        && let Some(thermal) = parts.follow_link_or_mark_unknown(batch, BOTH, &chassis["Thermal"]).await
     {
         fans = array_items(&thermal["Fans"]);
         for temperature in array_items(&thermal["Temperatures"]) {
@@ -165,12 +175,12 @@ pub(super) async fn read_cooling(batch: &RequestBatch<'_>, chassis: &Value, part
 /// Reads power supplies from `PowerSubsystem`, or from the older `Power` resource if `PowerSubsystem` lists none.
 pub(super) async fn read_power_supplies(batch: &RequestBatch<'_>, chassis: &Value, parts: &mut InventoryBuilder) {
     const KIND: &[PartKind] = &[PartKind::PowerSupply];
-    let mut supplies = match parts.read_link(batch, KIND, &chassis["PowerSubsystem"]).await {
-        Some(power) => parts.read_members(batch, KIND, &power["PowerSupplies"]).await,
+    let mut supplies = match parts.follow_link_or_mark_unknown(batch, KIND, &chassis["PowerSubsystem"]).await {
+        Some(power) => parts.read_collection_or_mark_unknown(batch, KIND, &power["PowerSupplies"]).await,
         None => Vec::new(),
     };
     if supplies.is_empty()
-        && let Some(power) = parts.read_link(batch, KIND, &chassis["Power"]).await
+        && let Some(power) = parts.follow_link_or_mark_unknown(batch, KIND, &chassis["Power"]).await
     {
         supplies = array_items(&power["PowerSupplies"]);
     }
@@ -180,7 +190,7 @@ pub(super) async fn read_power_supplies(batch: &RequestBatch<'_>, chassis: &Valu
 }
 
 pub(super) async fn read_network_cards(batch: &RequestBatch<'_>, chassis: &Value, parts: &mut InventoryBuilder) {
-    for card in parts.read_members(batch, &[PartKind::Nic], &chassis["NetworkAdapters"]).await {
+    for card in parts.read_collection_or_mark_unknown(batch, &[PartKind::Nic], &chassis["NetworkAdapters"]).await {
         parts.add_resource(PartKind::Nic, &card, &["Id", "Name"]);
     }
 }
@@ -188,13 +198,13 @@ pub(super) async fn read_network_cards(batch: &RequestBatch<'_>, chassis: &Value
 /// Reads the parts that belong to the system resource: memory, processors and drives.
 pub(super) async fn read_system_parts(batch: &RequestBatch<'_>, system: &Value, parts: &mut InventoryBuilder) {
     const DRIVES: &[PartKind] = &[PartKind::Disk];
-    for module in parts.read_members(batch, &[PartKind::Memory], &system["Memory"]).await {
+    for module in parts.read_collection_or_mark_unknown(batch, &[PartKind::Memory], &system["Memory"]).await {
         parts.add_resource(PartKind::Memory, &module, &["DeviceLocator", "Id", "Name"]);
     }
-    for processor in parts.read_members(batch, &[PartKind::Cpu], &system["Processors"]).await {
+    for processor in parts.read_collection_or_mark_unknown(batch, &[PartKind::Cpu], &system["Processors"]).await {
         parts.add_resource(PartKind::Cpu, &processor, &["Socket", "Id", "Name"]);
     }
-    for storage in parts.read_members(batch, DRIVES, &system["Storage"]).await {
+    for storage in parts.read_collection_or_mark_unknown(batch, DRIVES, &system["Storage"]).await {
         for (_, drive) in batch.follow_links(&array_items(&storage["Drives"])).await {
             let Some(drive) = parts.ok_or_mark_unknown(DRIVES, drive) else { continue };
             if let Some(key) = parts.add_resource(PartKind::Disk, &drive, &["Name", "Id"])

@@ -40,12 +40,15 @@ impl RawGuestConfig {
         }
     }
 
-    pub fn is_set(&self, key: &str) -> bool {
+    pub fn is_option_enabled(&self, key: &str) -> bool {
         self.get(key).is_some_and(|value| value == "1")
     }
 
     /// Returns the numbered keys with one prefix, such as `hostpci0` and `hostpci1`, with their values.
-    pub(crate) fn numbered_entries<'a>(&'a self, key_prefix: &'a str) -> impl Iterator<Item = (&'a str, &'a str)> {
+    pub(crate) fn numbered_keys_and_values<'a>(
+        &'a self,
+        key_prefix: &'a str,
+    ) -> impl Iterator<Item = (&'a str, &'a str)> {
         self.0.keys().filter_map(move |key| {
             let number = key.strip_prefix(key_prefix)?;
             let is_number = !number.is_empty() && number.bytes().all(|b| b.is_ascii_digit());
@@ -62,8 +65,8 @@ mod tests {
     fn numbered_keys_are_found_and_others_of_the_same_beginning_are_not() {
         let json = r#"{"scsi0":"a","scsihw":"b","scsi10":"c","onboot":1,"lxc":[["k","v"]]}"#;
         let config: RawGuestConfig = serde_json::from_str(json).expect("valid");
-        assert_eq!(config.numbered_entries("scsi").collect::<Vec<_>>(), [("scsi0", "a"), ("scsi10", "c")]);
-        assert!(config.is_set("onboot") && !config.is_set("template"));
+        assert_eq!(config.numbered_keys_and_values("scsi").collect::<Vec<_>>(), [("scsi0", "a"), ("scsi10", "c")]);
+        assert!(config.is_option_enabled("onboot") && !config.is_option_enabled("template"));
         assert_eq!(config.get("lxc"), None);
     }
 }

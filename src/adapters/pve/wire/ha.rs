@@ -37,7 +37,7 @@ pub struct RawManagerState {
     #[serde(default)]
     pub service_status: PerlMap<RawServiceStatus, SmolStr>,
     /// Whether HA is disarmed. Proxmox sends the disarm mode here, and only its presence matters.
-    #[serde(default, deserialize_with = "present")]
+    #[serde(default, deserialize_with = "deserialize_is_non_null")]
     pub disarm: bool,
 }
 
@@ -54,14 +54,14 @@ pub struct RawServiceStatus {
     /// The node to which the guest is being moved.
     pub target: Option<PerlShortString>,
     /// Whether a command is queued and not yet begun. Only the presence of the value matters.
-    #[serde(default, deserialize_with = "present")]
+    #[serde(default, deserialize_with = "deserialize_is_non_null")]
     pub cmd: bool,
     /// The node that the guest left because of maintenance. It may remain set after the guest has returned.
     pub maintenance_node: Option<PerlShortString>,
 }
 
 /// Deserializes any value other than null as `true`.
-fn present<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<bool, D::Error> {
+fn deserialize_is_non_null<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<bool, D::Error> {
     Option::<IgnoredAny>::deserialize(deserializer).map(|there| there.is_some())
 }
 

@@ -42,21 +42,25 @@ impl Record for ChangeLogEntry {
     const KIND: &'static str = "episode-changes";
 
     fn key(&self) -> String {
-        entry_key(self.position)
+        change_log_entry_key(self.position)
     }
 }
 
-fn entry_key(position: u64) -> String {
+fn change_log_entry_key(position: u64) -> String {
     format!("{position:020}")
 }
 
 /// Increments the wake counter and logs `keys` under its new value. Call it last in a transaction, because other
 /// writers wait from here until the commit.
-pub(super) fn append_entry(tx: &mut dyn SqlTransaction, keys: Vec<EpisodeKey>) -> Result<(), StoreError> {
+pub(super) fn append_change_log_entry(tx: &mut dyn SqlTransaction, keys: Vec<EpisodeKey>) -> Result<(), StoreError> {
     let position = wakes::increment_wake_counter(tx)?;
     let keys = (keys.len() <= CHANGED_KEYS_MAX).then_some(keys);
     records::save_records(tx, &[ChangeLogEntry { position, id: random_hex::<8>(), keys }.to_write()])?;
-    records::delete_records_up_to_key(tx, ChangeLogEntry::KIND, &entry_key(position.saturating_sub(ENTRIES_KEPT)))
+    records::delete_records_up_to_key(
+        tx,
+        ChangeLogEntry::KIND,
+        &change_log_entry_key(position.saturating_sub(ENTRIES_KEPT)),
+    )
 }
 
 /// Lists the changes since the cursor `after`. A cursor is valid only within one `term` of the lease. The reason is
@@ -97,8 +101,8 @@ fn load_entries(
     let documents = records::load_documents_in_key_range(
         tx,
         ChangeLogEntry::KIND,
-        &entry_key(first_position),
-        &entry_key(last_position),
+        &change_log_entry_key(first_position),
+        &change_log_entry_key(last_position),
     )?;
     documents.iter().map(|doc| from_json("the log of changed episodes", doc)).collect()
 }

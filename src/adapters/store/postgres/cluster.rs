@@ -83,7 +83,7 @@ impl SqlDatabase for ClusterDatabase {
                 });
                 let (lent, again, ended) = task.await.map_err(|_| StoreError::ThreadEnded)?;
                 work = again;
-                if let Some(ended) = lent.finish_attempt(ended, &mut tries, doing).await {
+                if let Some(ended) = lent.finish_attempt_or_await_retry(ended, &mut tries, doing).await {
                     break ended;
                 }
             }
@@ -136,7 +136,7 @@ impl PostgresTransaction<'_> {
     fn commit(&mut self) -> Result<(), StoreError> {
         let changed = std::mem::take(&mut self.changed_episodes);
         if self.wake_requested || !changed.is_empty() {
-            change_log::append_entry(self, changed)?;
+            change_log::append_change_log_entry(self, changed)?;
         }
         if let Some(begin) = &self.begin {
             if self.unsent.is_empty() && begin.fence.is_none() {
@@ -195,7 +195,7 @@ impl SqlTransaction for PostgresTransaction<'_> {
         Ok(())
     }
 
-    fn request_wake(&mut self) {
+    fn request_decision_loop_wake(&mut self) {
         self.wake_requested = true;
     }
 

@@ -98,7 +98,7 @@ impl PostgresConnection {
     }
 
     /// Begins a transaction and runs its first queries.
-    pub(super) async fn begin_with(
+    pub(super) async fn begin_and_run_queries(
         &self,
         begin_statement: &'static str,
         queries: Vec<SqlQuery>,
@@ -107,7 +107,10 @@ impl PostgresConnection {
     }
 
     /// Runs the transaction's last statements and commits.
-    pub(super) async fn commit_with(&self, queries: Vec<SqlQuery>) -> Result<QueryResults, TransactionError> {
+    pub(super) async fn run_queries_and_commit(
+        &self,
+        queries: Vec<SqlQuery>,
+    ) -> Result<QueryResults, TransactionError> {
         self.send_pipelined(None, queries, true).await
     }
 

@@ -76,7 +76,7 @@ impl PostgresFleet {
 
 #[async_trait]
 impl WakeSignals for PostgresFleet {
-    async fn wake_counts(&self, of: &[ClusterName]) -> Result<BTreeMap<ClusterName, u64>, PortError> {
+    async fn wake_counts_by_cluster(&self, of: &[ClusterName]) -> Result<BTreeMap<ClusterName, u64>, PortError> {
         let pool = &self.leases.pool;
         let mut counts =
             attempt!(pool, TRANSACTION_DEADLINE, "asking what came in", conn => wakes::read_wake_counters(conn))?;

@@ -86,7 +86,7 @@ impl PostgresFleet {
     ) -> Result<ImportedCluster, StoreError> {
         let (dir, destination) = (dir.to_owned(), destination.to_owned());
         let read = move || {
-            StateExport::lock_and_read(
+            StateExport::lock_store_and_run_queries(
                 &dir,
                 TABLES.map(|(from, _)| query!(from)).into_iter().chain([query!(SELECT_META)]).collect(),
             )
@@ -130,7 +130,7 @@ fn import_rows(
         let why = "what was read back is not what was written; nothing was moved";
         return Err(StoreError::invalid_document(format!("cluster {cluster}"), why));
     }
-    export.mark_as_moved(destination)?;
+    export.mark_store_as_moved(destination)?;
     Ok(holds)
 }
 

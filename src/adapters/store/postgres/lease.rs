@@ -61,17 +61,17 @@ impl LeaseDeadline {
     }
 }
 
-fn read_both_clocks() -> (Instant, SystemTime) {
+fn monotonic_and_wall_clock_now() -> (Instant, SystemTime) {
     (Instant::now(), SystemTime::now())
 }
 
 #[async_trait]
 impl LeasePort for PostgresLeases {
-    async fn try_acquire(&self, cluster: &ClusterName) -> Result<Option<Arc<dyn Lease>>, PortError> {
+    async fn try_acquire_lease(&self, cluster: &ClusterName) -> Result<Option<Arc<dyn Lease>>, PortError> {
         let (pool, doing) = (&self.pool, "asking for a lease");
-        let mut sent = read_both_clocks();
+        let mut sent = monotonic_and_wall_clock_now();
         let term = attempt!(pool, REQUEST_TIMEOUT, doing, conn => {
-            sent = read_both_clocks();
+            sent = monotonic_and_wall_clock_now();
             try_acquire_lease_term(conn, cluster, &self.holder, self.duration)
         })?;
         Ok(term.map(|term| {
@@ -101,7 +101,9 @@ impl LeaseCheck for HeldLease {
     }
 
     fn time_left(&self) -> Duration {
-        self.until.lock_ignoring_poison().map_or(Duration::ZERO, |until| until.time_left(read_both_clocks()))
+        self.until
+            .lock_ignoring_poison()
+            .map_or(Duration::ZERO, |until| until.time_left(monotonic_and_wall_clock_now()))
     }
 }
 
@@ -115,9 +117,9 @@ impl Lease for HeldLease {
             return Ok(RenewalResult::Lost);
         }
         let (pool, doing) = (&self.pool, "renewing a lease");
-        let mut sent = read_both_clocks();
+        let mut sent = monotonic_and_wall_clock_now();
         let still = attempt!(pool, REQUEST_TIMEOUT, doing, conn => {
-            sent = read_both_clocks();
+            sent = monotonic_and_wall_clock_now();
             try_renew_lease(conn, &self.cluster, &self.fence, self.duration)
         });
         match still {
@@ -173,7 +175,7 @@ async fn try_acquire_lease_term(
         SCHEMA_VERSION,
     );
     let answers = conn.run_transaction(BEGIN_WRITE, vec![query!(SELECT_SCHEMA_VERSION), taking]).await?;
-    check_schema_version(&answers[0])?;
+    fail_if_schema_unsupported(&answers[0])?;
     Ok(answers[1].first().map(|row| row.get_u64(0)).transpose()?)
 }
 
@@ -194,11 +196,11 @@ async fn try_renew_lease(
         SCHEMA_VERSION,
     );
     let answers = conn.run_transaction(BEGIN_WRITE, vec![query!(SELECT_SCHEMA_VERSION), renewing]).await?;
-    check_schema_version(&answers[0])?;
+    fail_if_schema_unsupported(&answers[0])?;
     Ok(!answers[1].is_empty())
 }
 
-fn check_schema_version(schema_rows: &[SqlRow]) -> Result<(), TransactionError> {
+fn fail_if_schema_unsupported(schema_rows: &[SqlRow]) -> Result<(), TransactionError> {
     match schema_rows.first() {
         Some(row) if row.get_i64(1)? <= SCHEMA_VERSION => Ok(()),
         Some(row) => Err(StoreError::NewerDatabase { found: row.get_i64(0)?, known: SCHEMA_VERSION }.into()),
@@ -255,7 +257,7 @@ mod tests {
 
     #[test]
     fn the_holder_stops_before_the_lease_does_by_either_clock() {
-        let sent = read_both_clocks();
+        let sent = monotonic_and_wall_clock_now();
         let lease_duration = Duration::from_secs(15);
         let until = LeaseDeadline::from_request_time(sent, lease_duration);
         let later = |ran: u64, wall: i64| {

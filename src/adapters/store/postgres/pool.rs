@@ -73,10 +73,10 @@ impl PooledConnection {
 
     /// Returns the connection to the pool, after a rollback if the attempt failed. Yields the final result, or `None`
     /// after a backoff if the caller should retry.
-    pub(super) async fn finish_attempt<T>(
+    pub(super) async fn finish_attempt_or_await_retry<T>(
         self,
         attempt_result: Result<T, TransactionError>,
-        tries: &mut u32,
+        attempt_count: &mut u32,
         operation: &'static str,
     ) -> Option<Result<T, StoreError>> {
         let failure = match attempt_result {
@@ -89,13 +89,13 @@ impl PooledConnection {
         if self.conn.try_roll_back().await {
             self.return_to_pool();
         }
-        *tries += 1;
-        let again =
-            matches!(failure, TransactionError::Raced(_) | TransactionError::ConnectionLost(_)) && *tries < TRIES_MAX;
+        *attempt_count += 1;
+        let again = matches!(failure, TransactionError::Raced(_) | TransactionError::ConnectionLost(_))
+            && *attempt_count < TRIES_MAX;
         if again {
-            let most = 5_u64 << (*tries).min(7);
+            let most = 5_u64 << (*attempt_count).min(7);
             // A random delay, so that conflicting transactions do not retry together.
-            let random = RandomState::new().hash_one(&tries);
+            let random = RandomState::new().hash_one(&attempt_count);
             tokio::time::sleep(Duration::from_millis(1 + random % most)).await;
             return None;
         }
@@ -121,7 +121,7 @@ macro_rules! attempt {
                     let $conn = lent.connection();
                     $work.await
                 };
-                if let Some(ended) = lent.finish_attempt(ended, &mut tries, $doing).await {
+                if let Some(ended) = lent.finish_attempt_or_await_retry(ended, &mut tries, $doing).await {
                     break ended;
                 }
             }

@@ -29,15 +29,17 @@ pub(super) const SCHEMA_VERSION: i64 = MIGRATIONS.len() as i64;
 /// Migrates the database to `SCHEMA_VERSION` if it is older, and otherwise checks that it is compatible.
 pub(super) async fn ensure_schema(pool: &Arc<ConnectionPool>) -> Result<(), StoreError> {
     let doing = "preparing the database";
-    let found = attempt!(pool, BULK_DEADLINE, doing, conn => read_schema_version(conn))?;
+    let found = attempt!(pool, BULK_DEADLINE, doing, conn => read_schema_and_oldest_reader_versions(conn))?;
     match found {
-        Some((found, oldest)) if found >= SCHEMA_VERSION => check_compatibility(found, oldest),
+        Some((found, oldest)) if found >= SCHEMA_VERSION => fail_if_schema_too_new(found, oldest),
         _ => attempt!(pool, BULK_DEADLINE, doing, conn => apply_migrations(conn)),
     }
 }
 
 /// Returns the database's schema version and oldest compatible version, or `None` for a new database.
-async fn read_schema_version(conn: &PostgresConnection) -> Result<Option<(i64, i64)>, TransactionError> {
+async fn read_schema_and_oldest_reader_versions(
+    conn: &PostgresConnection,
+) -> Result<Option<(i64, i64)>, TransactionError> {
     let there = query!(
         "SELECT count(*) FROM information_schema.tables WHERE table_schema = current_schema() AND table_name = 'schema'",
     );
@@ -61,12 +63,12 @@ async fn apply_migrations(conn: &PostgresConnection) -> Result<(), TransactionEr
     .await?;
     // The row stays locked until the commit, so another instance waits and then finds the migration done.
     let lock = query!("SELECT version, oldest_reader FROM schema WHERE one = 1").with_row_lock();
-    let answers = conn.begin_with(BEGIN_LONG_WRITE, vec![lock]).await?;
+    let answers = conn.begin_and_run_queries(BEGIN_LONG_WRITE, vec![lock]).await?;
     let (found, oldest) = match answers[0].first() {
         Some(row) => (row.get_i64(0)?, row.get_i64(1)?),
         None => return Err(TransactionError::Raced("the schema's row is not there yet".to_owned())),
     };
-    check_compatibility(found, oldest)?;
+    fail_if_schema_too_new(found, oldest)?;
     let from = usize::try_from(found).unwrap_or_default().min(MIGRATIONS.len());
     for change in &MIGRATIONS[from..] {
         conn.execute_batch(change.statements).await?;
@@ -80,11 +82,11 @@ async fn apply_migrations(conn: &PostgresConnection) -> Result<(), TransactionEr
         );
         queries.push(note);
     }
-    conn.commit_with(queries).await.map(drop)
+    conn.run_queries_and_commit(queries).await.map(drop)
 }
 
-fn check_compatibility(schema_version: i64, oldest_reader: i64) -> Result<(), StoreError> {
-    if oldest_reader > SCHEMA_VERSION {
+fn fail_if_schema_too_new(schema_version: i64, oldest_reader_version: i64) -> Result<(), StoreError> {
+    if oldest_reader_version > SCHEMA_VERSION {
         return Err(StoreError::NewerDatabase { found: schema_version, known: SCHEMA_VERSION });
     }
     Ok(())
@@ -103,8 +105,8 @@ mod tests {
 
     #[test]
     fn a_newer_schema_is_refused_only_if_it_excludes_this_version() {
-        assert!(check_compatibility(SCHEMA_VERSION + 1, SCHEMA_VERSION).is_ok(), "one version ahead");
-        let error = check_compatibility(SCHEMA_VERSION + 2, SCHEMA_VERSION + 1).expect_err("two ahead").to_string();
+        assert!(fail_if_schema_too_new(SCHEMA_VERSION + 1, SCHEMA_VERSION).is_ok(), "one version ahead");
+        let error = fail_if_schema_too_new(SCHEMA_VERSION + 2, SCHEMA_VERSION + 1).expect_err("two ahead").to_string();
         assert!(error.contains("upgrade this instance"), "{error}");
     }
 }

@@ -23,7 +23,7 @@ use rusqlite::config::DbConfig;
 
 use super::error::{StoreError, map_sqlite_error};
 use super::inspect::{inspect_file, inspect_open_database};
-use super::swap::{chown_to_dir_owner, path_exists, swap_database, sync_directory};
+use super::swap::{chown_to_dir_owner, path_exists, replace_database_returning_old_path, sync_directory};
 use super::transaction::SqliteTransaction;
 use super::{commit_mark, connect, open, schema};
 use crate::store::inspect::InspectionReport;
@@ -47,7 +47,7 @@ pub fn create_backup(dir: &Path, backup_file: &Path) -> Result<InspectionReport,
     if path_exists(backup_file) {
         return Err(taken());
     }
-    let source = open::open_readable(dir)?;
+    let source = open::open_database_for_reading(dir)?;
     let part = PartialCopy::create_next_to(backup_file)?;
     let found = part.copy_from(&source)?;
     // Use a hard link: unlike a rename, it fails if the name was taken in the meantime.
@@ -72,7 +72,7 @@ pub fn create_backup(dir: &Path, backup_file: &Path) -> Result<InspectionReport,
 /// The backup is corrupt, pitlane is running, or the directory is not writable. Nothing changes until the new file is
 /// complete. A later error leaves the old store, the new one, or one that is refused with [`StoreError::CommitsLost`],
 /// plus any files that were moved aside; run the restore again.
-pub fn restore_backup(
+pub fn restore_backup_moving_old_store_aside(
     dir: &Path,
     backup_file: &Path,
     now: Time,
@@ -80,12 +80,12 @@ pub fn restore_backup(
     restore_backup_with_hook(dir, backup_file, now, &mut || ())
 }
 
-/// Like [`restore_backup`], but calls `on_change` after each change to the directory.
+/// Like [`restore_backup_moving_old_store_aside`], but calls `on_change` after each change to the directory.
 pub(super) fn restore_backup_with_hook(
     dir: &Path,
     backup_file: &Path,
     now: Time,
-    on_change: &mut dyn FnMut(),
+    on_directory_change: &mut dyn FnMut(),
 ) -> Result<(InspectionReport, Option<PathBuf>), StoreError> {
     match inspect_file(backup_file) {
         // Accept a backup with an older schema: its copy is upgraded and verified later. Version 0 is an empty database
@@ -103,7 +103,7 @@ pub(super) fn restore_backup_with_hook(
     part.copy_from(&source)?;
     let found = part.pause_and_skip_case_numbers(read_next_case_number(&database), now)?;
     chown_to_dir_owner(dir, &part.0)?;
-    let old_store = swap_database(dir, &part.0, now, on_change)?;
+    let old_store = replace_database_returning_old_path(dir, &part.0, now, on_directory_change)?;
     Ok((found, old_store))
 }
 

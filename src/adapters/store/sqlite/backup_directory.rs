@@ -38,7 +38,7 @@ impl BackupDirectory {
     /// # Errors
     /// The directory cannot be read. A missing directory counts as empty.
     pub(crate) fn newest_backup_time(&self, now: Time) -> Result<Option<Time>, StoreError> {
-        Ok(self.list_backups()?.into_iter().map(|(at, _)| at).filter(|at| *at <= now).max())
+        Ok(self.list_backup_times_and_paths()?.into_iter().map(|(at, _)| at).filter(|at| *at <= now).max())
     }
 
     /// Makes a backup, then removes the oldest ones beyond `keep`. A failed removal is retried with the next backup.
@@ -57,14 +57,14 @@ impl BackupDirectory {
         }
         // Remove the leftovers of crashed runs first, since their space may be needed.
         self.remove_stale_partial_backups(now);
-        self.check_free_space(state_dir)?;
+        self.fail_unless_backup_fits(state_dir)?;
         let to = self.dir.join(format!("{}{}{}", NAME_AFFIXES.0, now.strftime(TIMESTAMP_FORMAT), NAME_AFFIXES.1));
         let found = create_backup(state_dir, &to)?;
         self.remove_old_backups(&to, now);
         Ok((to, found))
     }
 
-    fn check_free_space(&self, state_dir: &Path) -> Result<(), StoreError> {
+    fn fail_unless_backup_fits(&self, state_dir: &Path) -> Result<(), StoreError> {
         let size = |file: &Path| fs::metadata(file).map_or(0, |metadata| metadata.len());
         let database = state_dir.join(open::DATABASE_FILE);
         let mut log = database.clone().into_os_string();
@@ -86,7 +86,7 @@ impl BackupDirectory {
     /// Removes the oldest backups beyond `keep`, but never `new_backup`. Backups dated in the future were made with a
     /// wrong clock and are removed first.
     fn remove_old_backups(&self, new_backup: &Path, now: Time) {
-        let Ok(mut all) = self.list_backups() else { return };
+        let Ok(mut all) = self.list_backup_times_and_paths() else { return };
         all.retain(|(_, file)| file != new_backup);
         all.sort_by_key(|(at, _)| (*at <= now, *at));
         let excess = (all.len() + 1).saturating_sub(self.keep.max(1));
@@ -105,7 +105,7 @@ impl BackupDirectory {
         }
     }
 
-    fn list_backups(&self) -> Result<Vec<(Time, PathBuf)>, StoreError> {
+    fn list_backup_times_and_paths(&self) -> Result<Vec<(Time, PathBuf)>, StoreError> {
         let named = |name: String| Some((time_from_backup_name(&name)?, self.dir.join(name)));
         Ok(self.list_file_names()?.into_iter().filter_map(named).collect())
     }

@@ -45,7 +45,7 @@ impl EpisodeChangeLog {
 
     /// Returns the log position before which all transactions have ended. Any database snapshot that begins from now on
     /// holds their changes.
-    pub(super) fn settled_cursor(&self) -> ChangeCursor {
+    pub(super) fn cursor_after_ended_transactions(&self) -> ChangeCursor {
         ChangeCursor { position: self.lock_keys().settled, history: String::new() }
     }
 
@@ -78,18 +78,18 @@ mod tests {
     fn a_key_is_listed_until_a_read_begins_after_its_transaction() {
         let log = EpisodeChangeLog::default();
         log.append_keys(vec![episode_key("a")]);
-        let during = log.settled_cursor();
+        let during = log.cursor_after_ended_transactions();
         assert_eq!(log.read_keys_from_cursor(&during), Some(vec![episode_key("a")]), "the snapshot may hold it");
         log.mark_transactions_ended();
         assert_eq!(log.read_keys_from_cursor(&during), Some(vec![episode_key("a")]), "the snapshot may have lacked it");
-        assert_eq!(log.read_keys_from_cursor(&log.settled_cursor()), Some(Vec::new()));
+        assert_eq!(log.read_keys_from_cursor(&log.cursor_after_ended_transactions()), Some(Vec::new()));
         assert_eq!(log.read_keys_from_cursor(&during), None);
     }
 
     #[test]
     fn an_overflow_is_reported() {
         let log = EpisodeChangeLog::default();
-        let before = log.settled_cursor();
+        let before = log.cursor_after_ended_transactions();
         log.append_keys(vec![episode_key("a"); CHANGED_KEYS_MAX]);
         assert_eq!(log.read_keys_from_cursor(&before).map(|keys| keys.len()), Some(CHANGED_KEYS_MAX));
         log.append_keys(vec![episode_key("b")]);

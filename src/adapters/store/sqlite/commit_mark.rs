@@ -51,7 +51,7 @@ fn parse_commit_count(meta: &MetaTable) -> Result<u64, StoreError> {
 ///
 /// If the removal fails, the new store seems to have lost commits and is refused. An operator therefore notices the
 /// failure.
-pub(super) fn remove_mark(dir: &Path) {
+pub(super) fn remove_commit_count_file(dir: &Path) {
     let _ = std::fs::remove_file(dir.join(MARK_FILE));
 }
 
@@ -60,7 +60,7 @@ pub(super) fn remove_mark(dir: &Path) {
 ///
 /// # Errors
 /// [`StoreError::CommitsLost`] if commits are missing.
-pub(super) fn check_no_commits_lost(
+pub(super) fn fail_if_commits_lost(
     dir: &Path,
     database: &Path,
     found: impl FnOnce() -> Result<u64, StoreError>,
@@ -74,45 +74,49 @@ pub(super) fn check_no_commits_lost(
 }
 
 fn read_acknowledged_commit_count(dir: &Path) -> Option<u64> {
-    std::fs::read_to_string(dir.join(MARK_FILE)).ok().and_then(|text| parse_mark(&text))
+    std::fs::read_to_string(dir.join(MARK_FILE)).ok().and_then(|text| parse_checksummed_commit_count(&text))
 }
 
 /// Checks the database against the mark, then opens the mark for writing and updates it.
 ///
 /// # Errors
 /// [`StoreError::CommitsLost`] if commits are missing.
-pub(super) fn verify_and_open_mark(dir: &Path, database: &Path, conn: &Connection) -> Result<CommitMark, StoreError> {
+pub(super) fn verify_and_open_commit_count_file(
+    dir: &Path,
+    database: &Path,
+    conn: &Connection,
+) -> Result<CommitMark, StoreError> {
     let path = dir.join(MARK_FILE);
     let found = read_commit_count(conn)?;
-    check_no_commits_lost(dir, database, || Ok(found))?;
+    fail_if_commits_lost(dir, database, || Ok(found))?;
     let file = OpenOptions::new().write(true).create(true).truncate(false).mode(0o600).open(&path);
     if let Err(why) = &file {
         tracing::warn!("{} cannot be written ({why}): lost commits would not be noticed", path.display());
     }
     let mark = CommitMark(file.ok());
-    mark.record_commits(found);
+    mark.write_commit_count(found);
     Ok(mark)
 }
 
 impl CommitMark {
     /// Updates the mark. Call it only once the commit is on disk.
-    pub(super) fn record_commits(&self, commits: u64) {
+    pub(super) fn write_commit_count(&self, commits: u64) {
         if let Some(file) = &self.0 {
             // Overwrite the line in place; it has a fixed length of less than one disk sector. The line contains a hash
             // of its contents, so a partly written line is detected.
-            let _ = file.write_all_at(format_mark(commits).as_bytes(), 0);
+            let _ = file.write_all_at(format_commit_count_with_checksum(commits).as_bytes(), 0);
         }
     }
 }
 
-fn format_mark(commits: u64) -> String {
+fn format_commit_count_with_checksum(commits: u64) -> String {
     let digits = format!("{commits:020}");
     format!("{digits} {}\n", &to_hex(&checksum_columns(&[Some(&digits)]))[..16])
 }
 
-fn parse_mark(text: &str) -> Option<u64> {
+fn parse_checksummed_commit_count(text: &str) -> Option<u64> {
     let commits = text.get(..20)?.parse().ok()?;
-    (format_mark(commits) == text).then_some(commits)
+    (format_commit_count_with_checksum(commits) == text).then_some(commits)
 }
 
 #[cfg(test)]
@@ -121,10 +125,11 @@ mod tests {
 
     #[test]
     fn a_torn_commit_mark_is_ignored() {
-        assert_eq!(parse_mark(&format_mark(41)), Some(41));
-        let torn = format!("{}{}", &format_mark(42)[..20], &format_mark(41)[20..]);
-        for corrupt in ["", "garbage", &format_mark(41)[..30], &torn] {
-            assert_eq!(parse_mark(corrupt), None, "{corrupt:?}");
+        assert_eq!(parse_checksummed_commit_count(&format_commit_count_with_checksum(41)), Some(41));
+        let torn =
+            format!("{}{}", &format_commit_count_with_checksum(42)[..20], &format_commit_count_with_checksum(41)[20..]);
+        for corrupt in ["", "garbage", &format_commit_count_with_checksum(41)[..30], &torn] {
+            assert_eq!(parse_checksummed_commit_count(corrupt), None, "{corrupt:?}");
         }
     }
 }

@@ -34,7 +34,7 @@ pub(super) fn connect_with_flags(file: &Path, flags: OpenFlags) -> Result<Connec
 ///
 /// SQLite may fail to create the write-ahead log's index, for example on a full disk. No service can be running then,
 /// so the database is read without the index.
-pub(super) fn connect_shared(file: &Path) -> Result<Connection, StoreError> {
+pub(super) fn connect_alongside_running_service(file: &Path) -> Result<Connection, StoreError> {
     use rusqlite::ErrorCode::{CannotOpen, DiskFull, SystemIoFailure};
     let opened = connect_with_flags(file, OpenFlags::SQLITE_OPEN_READ_WRITE);
     let Err(StoreError::Open { source, .. }) = &opened else { return opened };
@@ -42,15 +42,15 @@ pub(super) fn connect_shared(file: &Path) -> Result<Connection, StoreError> {
         return opened;
     }
     let has_log = file.with_extension("db-wal").exists();
-    (if has_log { connect_without_index(file) } else { connect_unwritable(file) }).or(opened)
+    (if has_log { connect_without_wal_index(file) } else { connect_on_read_only_mount(file) }).or(opened)
 }
 
 /// Opens a database on a read-only mount. An existing write-ahead log is read; otherwise the file is opened as
 /// immutable, because SQLite would try to create a log.
-pub(super) fn connect_unwritable(file: &Path) -> Result<Connection, StoreError> {
+pub(super) fn connect_on_read_only_mount(file: &Path) -> Result<Connection, StoreError> {
     match ["db-wal", "db-shm"].map(|side| file.with_extension(side).exists()) {
         [true, true] => return connect_read_only(file),
-        [true, false] => return connect_without_index(file),
+        [true, false] => return connect_without_wal_index(file),
         [false, _] => {}
     }
     let path = file.to_string_lossy().replace('%', "%25").replace('?', "%3f").replace('#', "%23");
@@ -60,7 +60,7 @@ pub(super) fn connect_unwritable(file: &Path) -> Result<Connection, StoreError> 
 
 /// Opens a database whose log index (`-shm`) is missing and cannot be created. In exclusive mode SQLite keeps the index
 /// in memory, which is safe because no other connection can exist without the index file.
-fn connect_without_index(file: &Path) -> Result<Connection, StoreError> {
+fn connect_without_wal_index(file: &Path) -> Result<Connection, StoreError> {
     let flags = OpenFlags::SQLITE_OPEN_READ_ONLY | OpenFlags::SQLITE_OPEN_NO_MUTEX;
     // Use the VFS without locking, because an exclusive lock needs a writable file.
     let conn =

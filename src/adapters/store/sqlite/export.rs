@@ -30,12 +30,12 @@ pub(in crate::store) struct StateExport {
 impl StateExport {
     /// # Errors
     /// The store is missing, locked by another process, or corrupt.
-    pub(in crate::store) fn lock_and_read(dir: &Path, queries: Vec<SqlQuery>) -> Result<Self, StoreError> {
+    pub(in crate::store) fn lock_store_and_run_queries(dir: &Path, queries: Vec<SqlQuery>) -> Result<Self, StoreError> {
         if !dir.join(open::DATABASE_FILE).exists() {
             let why = format!("there is no {} in it, so there is nothing to move", open::DATABASE_FILE);
             return Err(StoreError::Directory { dir: dir.into(), why });
         }
-        let open = open::open_writable(dir)?;
+        let open = open::open_database_for_writing(dir)?;
         let contents = inspect_open_database(&open.conn, &dir.join(open::DATABASE_FILE))?;
         let results = SqliteTransaction::new(&open.conn, "reading what is to be moved").query_batch(queries)?;
         Ok(Self { _held: Mutex::new(open), dir: dir.into(), contents, results })
@@ -43,7 +43,7 @@ impl StateExport {
 
     /// Marks the directory as moved. Call it before the destination commits, so that the two stores are never both
     /// valid.
-    pub(in crate::store) fn mark_as_moved(&self, destination: &str) -> Result<(), StoreError> {
+    pub(in crate::store) fn mark_store_as_moved(&self, destination: &str) -> Result<(), StoreError> {
         let path = self.dir.join(MOVED_MARKER);
         let write = || {
             let mut file = OpenOptions::new().write(true).create(true).truncate(true).mode(0o600).open(&path)?;
@@ -73,7 +73,7 @@ impl StateExport {
 
 /// # Errors
 /// [`StoreError::Moved`] if the directory is marked as moved.
-pub(super) fn ensure_not_moved(dir: &Path) -> Result<(), StoreError> {
+pub(super) fn fail_if_store_moved_to_postgres(dir: &Path) -> Result<(), StoreError> {
     match fs::read_to_string(dir.join(MOVED_MARKER)) {
         Err(why) if why.kind() == ErrorKind::NotFound => Ok(()),
         Ok(to) => Err(StoreError::Moved { dir: dir.into(), to: to.trim().to_owned() }),
@@ -85,7 +85,7 @@ pub(super) fn ensure_not_moved(dir: &Path) -> Result<(), StoreError> {
 ///
 /// # Errors
 /// The directory holds a store whose state and debts would be ignored. The message says what to do.
-pub fn ensure_no_unmoved_store(dir: &Path) -> Result<(), StoreError> {
+pub fn fail_if_unmigrated_sqlite_store_exists(dir: &Path) -> Result<(), StoreError> {
     if !dir.join(open::DATABASE_FILE).exists() || dir.join(MOVED_MARKER).exists() {
         return Ok(());
     }
@@ -105,19 +105,23 @@ mod tests {
     fn a_moved_directory_is_refused_until_the_marker_is_removed() {
         let dir = tempfile::tempdir().expect("a directory");
         assert!(
-            matches!(StateExport::lock_and_read(dir.path(), vec![]), Err(StoreError::Directory { .. })),
+            matches!(StateExport::lock_store_and_run_queries(dir.path(), vec![]), Err(StoreError::Directory { .. })),
             "nothing to move"
         );
-        ensure_no_unmoved_store(dir.path()).expect("nothing was ever here");
-        drop(open::open_writable(dir.path()).expect("opens"));
-        let forgotten = ensure_no_unmoved_store(dir.path()).expect_err("it would be forgotten").to_string();
+        fail_if_unmigrated_sqlite_store_exists(dir.path()).expect("nothing was ever here");
+        drop(open::open_database_for_writing(dir.path()).expect("opens"));
+        let forgotten =
+            fail_if_unmigrated_sqlite_store_exists(dir.path()).expect_err("it would be forgotten").to_string();
         assert!(forgotten.contains("pitlane store migrate"), "{forgotten}");
-        let export = StateExport::lock_and_read(dir.path(), vec![]).expect("holds it");
-        assert!(matches!(StateExport::lock_and_read(dir.path(), vec![]), Err(StoreError::Locked { .. })));
-        export.mark_as_moved("cluster lab at db").expect("writes");
+        let export = StateExport::lock_store_and_run_queries(dir.path(), vec![]).expect("holds it");
+        assert!(matches!(StateExport::lock_store_and_run_queries(dir.path(), vec![]), Err(StoreError::Locked { .. })));
+        export.mark_store_as_moved("cluster lab at db").expect("writes");
         drop(export);
-        ensure_no_unmoved_store(dir.path()).expect("it was moved");
-        for refused in [open::open_writable(dir.path()).map(drop), open::open_readable(dir.path()).map(drop)] {
+        fail_if_unmigrated_sqlite_store_exists(dir.path()).expect("it was moved");
+        for refused in [
+            open::open_database_for_writing(dir.path()).map(drop),
+            open::open_database_for_reading(dir.path()).map(drop),
+        ] {
             let error = refused.expect_err("was moved").to_string();
             assert!(
                 error.contains("moved to PostgreSQL (cluster lab at db)") && error.contains(MOVED_MARKER),
@@ -125,7 +129,7 @@ mod tests {
             );
         }
         fs::remove_file(dir.path().join(MOVED_MARKER)).expect("ours");
-        StateExport::lock_and_read(dir.path(), vec![]).expect("again").remove_moved_marker();
-        open::open_writable(dir.path()).expect("opens");
+        StateExport::lock_store_and_run_queries(dir.path(), vec![]).expect("again").remove_moved_marker();
+        open::open_database_for_writing(dir.path()).expect("opens");
     }
 }

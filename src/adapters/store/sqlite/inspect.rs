@@ -30,7 +30,7 @@ pub fn inspect_file(file: &Path) -> Result<InspectionReport, StoreError> {
 /// # Errors
 /// The first problem found.
 pub fn inspect_state_dir(dir: &Path) -> Result<InspectionReport, StoreError> {
-    inspect_open_database(&open::open_readable(dir)?, &dir.join(open::DATABASE_FILE))
+    inspect_open_database(&open::open_database_for_reading(dir)?, &dir.join(open::DATABASE_FILE))
 }
 
 pub(super) fn inspect_open_database(conn: &Connection, file: &Path) -> Result<InspectionReport, StoreError> {
@@ -38,12 +38,12 @@ pub(super) fn inspect_open_database(conn: &Connection, file: &Path) -> Result<In
     // Read one snapshot, so that the counts are consistent while the service writes.
     let tx = conn.unchecked_transaction().map_err(|e| connect::classify_open_error(file, e))?;
     open::check_integrity(&tx, file)?;
-    check_foreign_keys(&tx, file)?;
+    fail_on_foreign_key_violation(&tx, file)?;
     let found = inspect::inspect_store(&mut SqliteTransaction::new(&tx, "inspecting the store"))?;
     Ok(InspectionReport { commits: Some(commit_mark::read_commit_count(&tx)?), ..found })
 }
 
-fn check_foreign_keys(conn: &Connection, file: &Path) -> Result<(), StoreError> {
+fn fail_on_foreign_key_violation(conn: &Connection, file: &Path) -> Result<(), StoreError> {
     let table_with_orphan: Option<String> = conn
         .prepare("PRAGMA foreign_key_check")
         .and_then(|mut ask| ask.query_map([], |row| row.get(0))?.next().transpose())

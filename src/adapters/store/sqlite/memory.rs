@@ -62,6 +62,6 @@ impl SqlDatabase for InMemoryDatabase {
     }
 
     fn is_latest_change(&self, cursor: &ChangeCursor) -> bool {
-        self.change_log.settled_cursor() == *cursor
+        self.change_log.cursor_after_ended_transactions() == *cursor
     }
 }

@@ -30,16 +30,16 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-pub use backup::{create_backup, restore_backup};
+pub use backup::{create_backup, restore_backup_moving_old_store_aside};
 pub use backup_directory::BackupDirectory;
 pub use backup_schedule::{BackupStatus, run_periodic_backups};
 pub use budget_slots::SqliteFleet;
 pub(super) use export::StateExport;
-pub use export::ensure_no_unmoved_store;
+pub use export::fail_if_unmigrated_sqlite_store_exists;
 pub use inspect::{inspect_file, inspect_state_dir};
 pub use memory::MemoryStore;
 use pitlane_ports::Clock;
-pub use state_dir::check_state_dir;
+pub use state_dir::validate_state_dir;
 
 use super::SqlStore;
 use super::episode_cache::ChangeCursor;
@@ -69,7 +69,7 @@ pub struct SqliteDatabase {
 /// The directory is unusable or locked by another pitlane, or the file is corrupt or has a newer schema. The message
 /// names the file and says what to do.
 pub fn open_store(dir: &Path, clock: Arc<dyn Clock>) -> Result<SqliteStore, StoreError> {
-    let writable = open::open_writable(dir)?;
+    let writable = open::open_database_for_writing(dir)?;
     let change_log = Arc::new(change_log::EpisodeChangeLog::default());
     let readers = reader::ReaderPool::open(dir, Some(Arc::clone(&change_log)))?;
     let writer = writer::WriterHandle::spawn_thread(writable, change_log).map_err(|e| StoreError::Directory {
@@ -118,12 +118,12 @@ impl SqlDatabase for SqliteDatabase {
 
     async fn write_count(&self) -> Result<Option<u64>, StoreError> {
         match &self.writer {
-            Some(writer) => writer.write_count().await.map(Some),
+            Some(writer) => writer.commit_count_if_writable().await.map(Some),
             None => Ok(None),
         }
     }
 
     fn is_latest_change(&self, cursor: &ChangeCursor) -> bool {
-        self.readers.change_log.as_ref().is_some_and(|log| log.settled_cursor() == *cursor)
+        self.readers.change_log.as_ref().is_some_and(|log| log.cursor_after_ended_transactions() == *cursor)
     }
 }

@@ -12,9 +12,11 @@ use std::path::Path;
 use rusqlite::{Connection, OpenFlags};
 
 use super::commit_mark::{self, CommitMark};
-use super::connect::{classify_open_error, connect_shared, connect_unwritable, connect_with_flags};
+use super::connect::{
+    classify_open_error, connect_alongside_running_service, connect_on_read_only_mount, connect_with_flags,
+};
 use super::error::StoreError;
-use super::export::ensure_not_moved;
+use super::export::fail_if_store_moved_to_postgres;
 use super::schema::{ensure_readable_schema, read_schema_version, reject_foreign_database, upgrade_to_latest_schema};
 
 pub(super) const DATABASE_FILE: &str = "pitlane.db";
@@ -35,10 +37,10 @@ pub(super) struct WriteConnection {
 }
 
 /// Opens the state directory for writing, creating what is missing.
-pub(super) fn open_writable(dir: &Path) -> Result<WriteConnection, StoreError> {
+pub(super) fn open_database_for_writing(dir: &Path) -> Result<WriteConnection, StoreError> {
     prepare_state_dir(dir)?;
     let lock = acquire_lock_file(&dir.join(LOCK_FILE))?;
-    ensure_not_moved(dir)?;
+    fail_if_store_moved_to_postgres(dir)?;
     let file = dir.join(DATABASE_FILE);
     create_private_file(dir, &file)?;
     let mut conn = connect_with_flags(&file, OpenFlags::SQLITE_OPEN_READ_WRITE)?;
@@ -47,10 +49,10 @@ pub(super) fn open_writable(dir: &Path) -> Result<WriteConnection, StoreError> {
     if (1..FIRST_SCHEMA_COUNTING_COMMITS).contains(&read_schema_version(&conn, &file)?) {
         // A commit mark file next to such an old database belongs to another database. Remove it before the upgrade, so
         // that a crash cannot leave it next to the upgraded one. A new file is written below.
-        commit_mark::remove_mark(dir);
+        commit_mark::remove_commit_count_file(dir);
     }
     upgrade_to_latest_schema(&mut conn, &file)?;
-    let mark = commit_mark::verify_and_open_mark(dir, &file, &conn)?;
+    let mark = commit_mark::verify_and_open_commit_count_file(dir, &file, &conn)?;
     if commit_mark::read_commit_count(&conn)? == 0 {
         // Write the schema from the write-ahead log into the database file before any commit is counted. Otherwise a
         // truncated log could revert the database to its old schema.
@@ -67,34 +69,34 @@ pub(super) fn create_private_file(dir: &Path, file: &Path) -> Result<(), StoreEr
 
 /// Opens an existing store for reading. Refuses a store that was moved to PostgreSQL, belongs to another program, or
 /// has lost commits.
-pub(super) fn open_readable(dir: &Path) -> Result<Connection, StoreError> {
-    ensure_not_moved(dir)?;
+pub(super) fn open_database_for_reading(dir: &Path) -> Result<Connection, StoreError> {
+    fail_if_store_moved_to_postgres(dir)?;
     let file = dir.join(DATABASE_FILE);
     if !file.exists() {
-        commit_mark::check_no_commits_lost(dir, &file, || Ok(0))?;
+        commit_mark::fail_if_commits_lost(dir, &file, || Ok(0))?;
         let why = format!("there is no {DATABASE_FILE} in it; has the service run with this directory?");
         return Err(StoreError::Directory { dir: dir.into(), why });
     }
     let conn = match rustix::fs::access(dir, rustix::fs::Access::WRITE_OK) {
-        Err(rustix::io::Errno::ROFS) => connect_unwritable(&file)?,
-        _ => connect_shared(&file)?,
+        Err(rustix::io::Errno::ROFS) => connect_on_read_only_mount(&file)?,
+        _ => connect_alongside_running_service(&file)?,
     };
     reject_foreign_database(&conn, &file)?;
     match read_schema_version(&conn, &file)? {
-        0 => commit_mark::check_no_commits_lost(dir, &file, || Ok(0))?,
+        0 => commit_mark::fail_if_commits_lost(dir, &file, || Ok(0))?,
         // This schema does not count commits, so any commit mark file belongs to another database.
         1..FIRST_SCHEMA_COUNTING_COMMITS => {}
-        _ => commit_mark::check_no_commits_lost(dir, &file, || commit_mark::read_commit_count(&conn))?,
+        _ => commit_mark::fail_if_commits_lost(dir, &file, || commit_mark::read_commit_count(&conn))?,
     }
     ensure_readable_schema(&conn, &file)?;
     conn.pragma_update(None, "query_only", true).map_err(|e| classify_open_error(&file, e))?;
     Ok(conn)
 }
 
-/// Makes the checks of [`open_readable`] and also verifies every database page. The commands that show what is owed use
+/// Makes the checks of [`open_database_for_reading`] and also verifies every database page. The commands that show what is owed use
 /// this.
 pub(super) fn check_store_readable_and_intact(dir: &Path) -> Result<(), StoreError> {
-    check_integrity(&open_readable(dir)?, &dir.join(DATABASE_FILE))
+    check_integrity(&open_database_for_reading(dir)?, &dir.join(DATABASE_FILE))
 }
 
 pub(super) fn prepare_state_dir(dir: &Path) -> Result<(), StoreError> {

@@ -31,7 +31,7 @@ pub(super) struct ReaderPool {
 
 impl ReaderPool {
     pub(super) fn open(dir: &Path, change_log: Option<Arc<EpisodeChangeLog>>) -> Result<Self, StoreError> {
-        let idle = (0..READERS).map(|_| open::open_readable(dir)).collect::<Result<Vec<_>, _>>()?;
+        let idle = (0..READERS).map(|_| open::open_database_for_reading(dir)).collect::<Result<Vec<_>, _>>()?;
         for conn in &idle {
             conn.pragma_update(None, "cache_size", -PAGE_CACHE_KIB).map_err(map_sqlite_error("opening a reader"))?;
         }

@@ -19,21 +19,21 @@ const MOUNTINFO_PATH: &str = "/proc/self/mountinfo";
 ///
 /// # Errors
 /// Why the directory is unsuitable, and what to do.
-pub fn check_state_dir(dir: &Path) -> Result<(), StoreError> {
+pub fn validate_state_dir(dir: &Path) -> Result<(), StoreError> {
     let existing = dir.ancestors().find(|path| path.exists()).unwrap_or(Path::new("/"));
-    check_private_and_local(dir, existing).map_err(|why| StoreError::Directory { dir: dir.into(), why })
+    validate_dir_is_private_and_local(dir, existing).map_err(|why| StoreError::Directory { dir: dir.into(), why })
 }
 
 /// Checks that `dir` is private and on a local disk. `nearest_existing_dir` is `dir` itself or, if that is missing, its
 /// nearest existing ancestor.
-fn check_private_and_local(dir: &Path, nearest_existing_dir: &Path) -> Result<(), String> {
+fn validate_dir_is_private_and_local(dir: &Path, nearest_existing_dir: &Path) -> Result<(), String> {
     if nearest_existing_dir == dir {
-        check_dir_is_private(dir)?;
+        validate_dir_is_private(dir)?;
     }
     let canonical = nearest_existing_dir.canonicalize().map_err(|e| e.to_string())?;
     // If the list of mounts is unreadable, skip the check instead of refusing.
     let mounts = std::fs::read_to_string(MOUNTINFO_PATH).unwrap_or_default();
-    match find_network_file_system(&mounts, &canonical) {
+    match network_file_system_type(&mounts, &canonical) {
         Some(kind) => Err(format!(
             "it lies on a network file system ({kind}), whose locks cannot be relied on; name a directory on a disk of this \
              machine"
@@ -42,7 +42,7 @@ fn check_private_and_local(dir: &Path, nearest_existing_dir: &Path) -> Result<()
     }
 }
 
-fn check_dir_is_private(dir: &Path) -> Result<(), String> {
+fn validate_dir_is_private(dir: &Path) -> Result<(), String> {
     let metadata = std::fs::metadata(dir).map_err(|e| e.to_string())?;
     if !metadata.is_dir() {
         return Err("it is a file; name a directory".into());
@@ -57,7 +57,7 @@ fn check_dir_is_private(dir: &Path) -> Result<(), String> {
 }
 
 /// The type of the network file system that `dir` is on, or `None` if it is local.
-fn find_network_file_system(mountinfo: &str, dir: &Path) -> Option<String> {
+fn network_file_system_type(mountinfo: &str, dir: &Path) -> Option<String> {
     let mut deepest: Option<(PathBuf, &str)> = None;
     for line in mountinfo.lines() {
         // Line format: 36 35 98:0 /root /mount/point options [optional…] - type source options
@@ -88,12 +88,12 @@ mod tests {
         let dir = tempfile::tempdir().expect("a directory");
         for (mode, fine) in [(0o777, false), (0o755, false), (0o701, false), (0o700, true), (0o2770, true)] {
             std::fs::set_permissions(dir.path(), PermissionsExt::from_mode(mode)).expect("chmod");
-            match check_state_dir(dir.path()) {
+            match validate_state_dir(dir.path()) {
                 Ok(()) => assert!(fine, "{mode:o}"),
                 Err(why) => assert!(!fine && why.to_string().contains("chmod 0700"), "{mode:o}: {why}"),
             }
         }
-        assert!(check_state_dir(&dir.path().join("not/there/yet")).is_ok(), "it will be made");
+        assert!(validate_state_dir(&dir.path().join("not/there/yet")).is_ok(), "it will be made");
     }
 
     #[test]
@@ -104,8 +104,8 @@ mod tests {
             ("/srv/local disk/pitlane", None),
             ("/srvother", None),
         ] {
-            assert_eq!(find_network_file_system(SAMPLE_MOUNTINFO, Path::new(dir)).as_deref(), kind, "{dir}");
+            assert_eq!(network_file_system_type(SAMPLE_MOUNTINFO, Path::new(dir)).as_deref(), kind, "{dir}");
         }
-        assert_eq!(find_network_file_system("", Path::new("/srv")), None, "nothing told, nothing refused");
+        assert_eq!(network_file_system_type("", Path::new("/srv")), None, "nothing told, nothing refused");
     }
 }

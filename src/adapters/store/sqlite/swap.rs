@@ -19,7 +19,7 @@ use super::{commit_mark, open};
 ///
 /// # Errors
 /// The directory is not writable. The old store is then intact, although some of its files may have been renamed.
-pub(super) fn swap_database(
+pub(super) fn replace_database_returning_old_path(
     dir: &Path,
     new_database: &Path,
     now: Time,

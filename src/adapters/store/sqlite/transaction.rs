@@ -43,7 +43,7 @@ impl<'c> SqliteTransaction<'c> {
         query: &SqlQuery,
         on_row: &mut dyn FnMut(&SqlRow) -> Result<(), StoreError>,
     ) -> Result<(), StoreError> {
-        let text = if self.cluster.is_some() { query.text.into() } else { cached_translation(query.text) };
+        let text = if self.cluster.is_some() { query.text.into() } else { translate_to_sqlite_cached(query.text) };
         let mut statement = self.conn.prepare_cached(&text).map_err(map_sqlite_error(self.operation))?;
         let cluster = ToSqlOutput::from(self.cluster.unwrap_or_default());
         let values = [cluster].into_iter().chain(query.values.iter().map(to_sqlite_value));
@@ -98,7 +98,7 @@ impl SqlTransaction for SqliteTransaction<'_> {
         let Some(log) = self.change_log else { return Ok(EpisodeChanges::default()) };
         // The first query of a transaction fixes its snapshot. Take the cursor before that query, and read the keys
         // after it. A concurrent commit is then listed both now and next time, so it cannot be missed.
-        let cursor = Some(log.settled_cursor());
+        let cursor = Some(log.cursor_after_ended_transactions());
         self.query_rows(query!("SELECT 1 FROM episodes LIMIT 1"))?;
         Ok(EpisodeChanges { keys: after.and_then(|after| log.read_keys_from_cursor(after)), cursor })
     }
@@ -106,7 +106,7 @@ impl SqlTransaction for SqliteTransaction<'_> {
 
 /// Returns the statement in SQLite's dialect. Translations are cached, because there are only about a hundred
 /// statements and they run often.
-fn cached_translation(sql: &'static str) -> Arc<str> {
+fn translate_to_sqlite_cached(sql: &'static str) -> Arc<str> {
     static TRANSLATIONS: Mutex<BTreeMap<&str, Arc<str>>> = Mutex::new(BTreeMap::new());
     let mut all = TRANSLATIONS.lock_ignoring_poison();
     Arc::clone(all.entry(sql).or_insert_with(|| translate_to_sqlite(sql).into()))

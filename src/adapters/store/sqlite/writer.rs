@@ -68,7 +68,7 @@ impl WriterHandle {
     ///
     /// # Errors
     /// The disk refuses writes.
-    pub(super) async fn write_count(&self) -> Result<u64, StoreError> {
+    pub(super) async fn commit_count_if_writable(&self) -> Result<u64, StoreError> {
         if self.failing.load(Ordering::SeqCst) {
             for value in [Some("0".repeat(PROBE_BYTES)), None] {
                 let attempt = move |tx: &mut dyn SqlTransaction| {
@@ -113,7 +113,7 @@ impl Drop for WriterHandle {
 
 trait WriteJob: Send {
     /// Runs the work; may be called again after a rollback. Returns `false` if it failed and must be rolled back.
-    fn try_run_work(&mut self, conn: &Connection, change_log: &EpisodeChangeLog) -> bool;
+    fn try_run_in_transaction(&mut self, conn: &Connection, change_log: &EpisodeChangeLog) -> bool;
     /// Sends the result to the caller, once the transaction has committed or failed.
     fn send_result(self: Box<Self>, commit_result: Result<(), &str>);
 }
@@ -130,7 +130,7 @@ where
     T: Send,
     F: Fn(&mut dyn SqlTransaction) -> Result<T, StoreError> + Send,
 {
-    fn try_run_work(&mut self, conn: &Connection, change_log: &EpisodeChangeLog) -> bool {
+    fn try_run_in_transaction(&mut self, conn: &Connection, change_log: &EpisodeChangeLog) -> bool {
         let result = (self.work)(&mut SqliteTransaction::new(conn, self.operation).with_change_log(Some(change_log)));
         let succeeded = result.is_ok();
         self.result = Some(result);
@@ -160,7 +160,7 @@ fn run_writer_loop(
 ) {
     let mut group = Vec::with_capacity(GROUP_MAX);
     while queue.blocking_recv_many(&mut group, GROUP_MAX) > 0 {
-        let committed = commit_group(&connection.conn, change_log, &mut group);
+        let committed = commit_jobs_returning_commit_number(&connection.conn, change_log, &mut group);
         if let Err(error) = &committed {
             if !connection.conn.is_autocommit() {
                 // Ignore the error: if the rollback fails, the next BEGIN fails too, and that is reported.
@@ -171,7 +171,7 @@ fn run_writer_loop(
         change_log.mark_transactions_ended();
         last_commit_failed.store(committed.is_err(), Ordering::SeqCst);
         commit_count.fetch_add(1, Ordering::SeqCst);
-        let committed = committed.map(|commits| connection.mark.record_commits(commits));
+        let committed = committed.map(|commits| connection.mark.write_commit_count(commits));
         for job in group.drain(..) {
             job.send_result(committed.as_ref().copied().map_err(String::as_str));
         }
@@ -180,7 +180,7 @@ fn run_writer_loop(
 
 /// Runs all jobs in one transaction, and returns the commit's number or an error message. If SQLite aborts the
 /// transaction, for example on a full disk, the whole group fails.
-fn commit_group(
+fn commit_jobs_returning_commit_number(
     conn: &Connection,
     change_log: &EpisodeChangeLog,
     group: &mut [Box<dyn WriteJob>],
@@ -188,13 +188,13 @@ fn commit_group(
     execute_statement(conn, "BEGIN IMMEDIATE")?;
     // Try without savepoints first, because they make SQLite copy every changed page. Jobs rarely fail; if one does,
     // all are rerun with savepoints.
-    if !group.iter_mut().all(|job| job.try_run_work(conn, change_log)) {
+    if !group.iter_mut().all(|job| job.try_run_in_transaction(conn, change_log)) {
         // This ROLLBACK fails if SQLite has already aborted the transaction. The whole group of writes then fails.
         execute_statement(conn, "ROLLBACK")?;
         execute_statement(conn, "BEGIN IMMEDIATE")?;
         for job in &mut *group {
             execute_statement(conn, "SAVEPOINT job")?;
-            if !job.try_run_work(conn, change_log) {
+            if !job.try_run_in_transaction(conn, change_log) {
                 execute_statement(conn, "ROLLBACK TO job")?;
             }
             execute_statement(conn, "RELEASE job")?;

@@ -120,7 +120,7 @@ impl TicketSystem for FakeTicketSystem {
         Ok(())
     }
 
-    async fn check_configuration(&self) -> Vec<String> {
+    async fn find_configuration_problems(&self) -> Vec<String> {
         Vec::new()
     }
 
@@ -131,7 +131,7 @@ impl TicketSystem for FakeTicketSystem {
         }
     }
 
-    fn number_from_name(&self, name: &str) -> Option<String> {
+    fn ticket_number_from_display_name(&self, name: &str) -> Option<String> {
         name.strip_prefix('T').map(str::to_owned)
     }
 
@@ -139,7 +139,7 @@ impl TicketSystem for FakeTicketSystem {
         Some("closed")
     }
 
-    fn search_lag(&self) -> Duration {
+    fn search_index_lag(&self) -> Duration {
         self.lock_state().lag
     }
 }
@@ -197,7 +197,7 @@ async fn of_two_tickets_the_lowest_counts_and_the_other_is_cancelled_with_a_comm
         system.lock_state().hidden.insert("1".into());
         let second = TeamTickets::new(Box::new(system.clone()), "T", "lab", new_clock());
         let ticket = sample_work_order();
-        let id = correlation_id("lab", CASE);
+        let id = ticket_correlation_id("lab", CASE);
         let title = format!("{} [{id}]", ticket.title);
         system
             .create_ticket(&NewTicket { id: &id, case: CASE, title, body: String::new(), order: &ticket })
@@ -364,6 +364,6 @@ async fn a_ticket_from_before_a_store_reset_is_reopened() {
 #[test]
 fn nine_is_lower_than_ten() {
     let mut all = ["OPS-10", "10", "OPS-9", "9"];
-    all.sort_by_key(|number| ticket_sort_key(number));
+    all.sort_by_key(|number| natural_sort_key_for_ticket(number));
     assert_eq!(all, ["9", "10", "OPS-9", "OPS-10"]);
 }

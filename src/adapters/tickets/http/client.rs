@@ -46,7 +46,7 @@ impl TemplatedClient {
     }
 
     /// The template variables without the secrets, for text that people see.
-    pub(crate) fn public_variables(&self) -> BTreeMap<&'static str, TemplateValue> {
+    pub(crate) fn template_variables_without_secrets(&self) -> BTreeMap<&'static str, TemplateValue> {
         BTreeMap::from([("values", self.values.clone())])
     }
 
@@ -57,12 +57,12 @@ impl TemplatedClient {
         request: &RequestTemplate,
         variables: BTreeMap<&'static str, TemplateValue>,
     ) -> Result<Value, TicketError> {
-        let mut all = self.public_variables();
+        let mut all = self.template_variables_without_secrets();
         all.insert("secrets", self.secrets.clone());
         all.extend(variables);
         let context = TemplateContext::from_variables(all);
         let Some(session) = &self.template.session else {
-            return self.send_with_lookup(operation, request, context).await;
+            return self.send_request_after_optional_lookup(operation, request, context).await;
         };
         let opened = self.render_and_send("logging in", &session.open, &context, &BTreeMap::new()).await?;
         let token = non_null_value_at(&opened, &session.token)
@@ -70,7 +70,7 @@ impl TemplatedClient {
             .ok_or_else(|| self.http.bad_response_error("a login without a session"))?;
         let context = context.with_variable("session", TemplateValue::from(token));
         let login = SessionGuard { client: Arc::clone(self), context: context.clone(), open: true };
-        let answer = self.send_with_lookup(operation, request, context).await;
+        let answer = self.send_request_after_optional_lookup(operation, request, context).await;
         login.close_session().await;
         answer
     }
@@ -80,7 +80,7 @@ impl TemplatedClient {
         self.render_and_send("logging out", &session.close, context, &self.template.headers).await.map(drop)
     }
 
-    async fn send_with_lookup(
+    async fn send_request_after_optional_lookup(
         &self,
         operation: &'static str,
         request: &RequestTemplate,
@@ -89,14 +89,14 @@ impl TemplatedClient {
         let context = match &request.first {
             None => context,
             Some(first) => {
-                let found = self.run_lookup(operation, first, &context).await?;
+                let found = self.fetch_lookup_value(operation, first, &context).await?;
                 context.with_variable("found", TemplateValue::from(found))
             }
         };
         self.render_and_send(operation, request, &context, &self.template.headers).await
     }
 
-    async fn run_lookup(
+    async fn fetch_lookup_value(
         &self,
         operation: &'static str,
         lookup: &LookupTemplate,

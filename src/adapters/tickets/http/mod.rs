@@ -86,8 +86,8 @@ impl HttpTickets {
             pointers.name.as_ref().and_then(|pointer| non_null_value_at(body, pointer)).and_then(scalar_to_string);
         let owner =
             pointers.owner.as_ref().and_then(|pointer| non_null_value_at(body, pointer)).and_then(scalar_to_string);
-        let context = TemplateContext::from_variables(self.client.public_variables())
-            .with_variable("ticket", ticket_number_value(&number));
+        let context = TemplateContext::from_variables(self.client.template_variables_without_secrets())
+            .with_variable("ticket", ticket_number_to_template_value(&number));
         let url = self.template.page.as_deref().map(|page| context.render_url(page)).transpose()?;
         Ok(Some(ExternalTicket {
             name: name.unwrap_or_else(|| number.clone()),
@@ -121,11 +121,11 @@ impl HttpTickets {
     }
 
     fn template_variables_for_ticket(&self, number: &str) -> BTreeMap<&'static str, TemplateValue> {
-        [("ticket", ticket_number_value(number))].into()
+        [("ticket", ticket_number_to_template_value(number))].into()
     }
 }
 
-fn ticket_number_value(number: &str) -> TemplateValue {
+fn ticket_number_to_template_value(number: &str) -> TemplateValue {
     // Pass a numeric id as a number, so that it is not quoted in a JSON body.
     number.parse::<u64>().map_or_else(|_| TemplateValue::from(number), TemplateValue::from)
 }
@@ -233,7 +233,7 @@ impl TicketSystem for HttpTickets {
             .ok_or_else(|| self.bad_response_error(format!("comments without a list at {:?}", comments.list.0)))?;
         // A comment may be a rich-text tree, so search all of its strings.
         let says = |entry: &Value| {
-            non_null_value_at(entry, &comments.text).is_some_and(|text| contains_receipt(text, receipt))
+            non_null_value_at(entry, &comments.text).is_some_and(|text| contains_comment_marker(text, receipt))
         };
         Ok(list.iter().any(says))
     }
@@ -244,7 +244,7 @@ impl TicketSystem for HttpTickets {
         Ok(())
     }
 
-    async fn check_configuration(&self) -> Vec<String> {
+    async fn find_configuration_problems(&self) -> Vec<String> {
         let mut wrong = Vec::new();
         for request in &self.template.check {
             if let Err(error) = self.client.send_in_session("a check", request, BTreeMap::new()).await {
@@ -255,7 +255,7 @@ impl TicketSystem for HttpTickets {
     }
 
     /// Tests the credentials by sending the template's `check` requests, if any. A request that is refused for another
-    /// reason is ignored here; `check_configuration` reports it.
+    /// reason is ignored here; `find_configuration_problems` reports it.
     async fn check_authentication(&self) -> Result<(), TicketError> {
         for request in &self.template.check {
             match self.client.send_in_session("a check", request, BTreeMap::new()).await {
@@ -266,7 +266,7 @@ impl TicketSystem for HttpTickets {
         Ok(())
     }
 
-    fn number_from_name(&self, name: &str) -> Option<String> {
+    fn ticket_number_from_display_name(&self, name: &str) -> Option<String> {
         let found = self.template.find.ticket.as_ref();
         let named = found.is_some_and(|ticket| ticket.name.is_some()) || self.template.read.ticket.name.is_some();
         (!named).then(|| name.to_owned())
@@ -276,21 +276,21 @@ impl TicketSystem for HttpTickets {
         self.template.statuses.done.first().map(String::as_str)
     }
 
-    fn search_lag(&self) -> Duration {
+    fn search_index_lag(&self) -> Duration {
         self.template.index_lag.map(|lag| lag.0).unwrap_or_default()
     }
 }
 
 /// Whether any string in `text` contains `receipt`, the marker of the step that posted a comment. Only a whole token
 /// matches, so `…/close-10` does not match `…/close-1`.
-fn contains_receipt(text: &Value, receipt: &str) -> bool {
+fn contains_comment_marker(text: &Value, marker: &str) -> bool {
     match text {
-        Value::String(text) => text.match_indices(receipt).any(|(i, _)| {
-            let next = text[i + receipt.len()..].chars().next();
+        Value::String(text) => text.match_indices(marker).any(|(i, _)| {
+            let next = text[i + marker.len()..].chars().next();
             next.is_none_or(|c| !(c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '/')))
         }),
-        Value::Array(all) => all.iter().any(|part| contains_receipt(part, receipt)),
-        Value::Object(parts) => parts.values().any(|part| contains_receipt(part, receipt)),
+        Value::Array(all) => all.iter().any(|part| contains_comment_marker(part, marker)),
+        Value::Object(parts) => parts.values().any(|part| contains_comment_marker(part, marker)),
         _ => false,
     }
 }
@@ -304,8 +304,11 @@ mod tests {
     #[test]
     fn a_receipt_is_found_in_rich_text_and_not_in_a_longer_one() {
         let text = json!({"type": "doc", "content": [{"text": "done (pitlane case-1/work-order/close-1)"}]});
-        assert!(contains_receipt(&text, "pitlane case-1/work-order/close-1"));
-        assert!(!contains_receipt(&json!("pitlane case-1/work-order/close-10"), "pitlane case-1/work-order/close-1"));
+        assert!(contains_comment_marker(&text, "pitlane case-1/work-order/close-1"));
+        assert!(!contains_comment_marker(
+            &json!("pitlane case-1/work-order/close-10"),
+            "pitlane case-1/work-order/close-1"
+        ));
     }
 
     #[test]

@@ -52,7 +52,7 @@ impl RtCall<'_> {
     }
 
     /// Lists the calls that pitlane can make to Request Tracker.
-    pub(crate) fn list_calls() -> Vec<ExternalCall> {
+    pub(crate) fn list_possible_api_calls() -> Vec<ExternalCall> {
         let all = [
             RtCall::Version,
             RtCall::Queue("QUEUE"),

@@ -131,7 +131,7 @@ impl RequestTracker {
         self.success_body(answer, DOING)
     }
 
-    async fn check_correlation_field(&self) -> Result<(), TicketError> {
+    async fn fail_if_queue_lacks_correlation_field(&self) -> Result<(), TicketError> {
         let (queue, field) = (&self.config.queue, &self.config.field);
         let fields = wire::custom_field_names(&self.fetch_queue().await?);
         if fields.iter().any(|name| name == field) {
@@ -224,7 +224,7 @@ impl TicketSystem for RequestTracker {
         const DOING: &str = "creating the ticket";
         // If the queue lacks the correlation field, RT still creates the ticket, which then cannot be found by that
         // field. So check the field first.
-        self.check_correlation_field().await?;
+        self.fail_if_queue_lacks_correlation_field().await?;
         let mut body = json!({
             "Queue": self.config.queue,
             "Subject": ticket.title,
@@ -296,24 +296,24 @@ impl TicketSystem for RequestTracker {
         self.update_ticket("changing the ticket's subject", number, &json!({"Subject": title})).await
     }
 
-    async fn check_configuration(&self) -> Vec<String> {
+    async fn find_configuration_problems(&self) -> Vec<String> {
         const DOING: &str = "asking for its version";
         let known = match self.call_api(DOING, RtCall::Version, &[], None, None).await {
             Ok(answer) => self.success_body(answer, DOING).map(drop),
             Err(error) => Err(error),
         };
         let ready = match known {
-            Ok(()) => self.check_correlation_field().await,
+            Ok(()) => self.fail_if_queue_lacks_correlation_field().await,
             Err(error) => Err(error),
         };
         ready.err().map(|error| error.to_string()).into_iter().collect()
     }
 
-    async fn check_configured_terms(&self, survey: &mut TicketSetupReport) -> Result<(), TicketError> {
+    async fn report_unknown_configured_terms(&self, survey: &mut TicketSetupReport) -> Result<(), TicketError> {
         self.check_statuses_against_lifecycle(survey).await
     }
 
-    fn number_from_name(&self, name: &str) -> Option<String> {
+    fn ticket_number_from_display_name(&self, name: &str) -> Option<String> {
         let number = name.strip_prefix("RT-")?;
         number.bytes().all(|byte| byte.is_ascii_digit()).then(|| number.to_owned())
     }
@@ -323,7 +323,7 @@ impl TicketSystem for RequestTracker {
     }
 
     /// RT searches its database directly, so results are always current.
-    fn search_lag(&self) -> Duration {
+    fn search_index_lag(&self) -> Duration {
         Duration::ZERO
     }
 }

@@ -11,7 +11,7 @@ use pitlane_model::plan::{Plan, PlannedMigration};
 use pitlane_model::wait::Wait;
 
 use crate::effects::moves::slots::MigrationSlots;
-use crate::planner_input::{ClosedNodes, NodeRooms, ResourceNeed, free_capacity_of_targets, moves_in_progress};
+use crate::planner_input::{ClosedNodes, NodeRooms, ResourceNeed, free_capacity_of_targets, targets_of_moving_guests};
 use crate::turn::CaseContext;
 
 /// The state of a drain's moves during one turn.
@@ -45,7 +45,7 @@ impl DrainProgress {
         let moves = if course.is_empty() { plan.moves.clone() } else { course.clone() };
         let view = context.view_with_new_moves();
         let (rooms, closed) = free_capacity_of_targets(&context.case.node, &view)?;
-        let slots = MigrationSlots::count_running(context, &moves)?;
+        let slots = MigrationSlots::from_running_migrations(context, &moves)?;
         Ok(Some(Self {
             plan,
             moves,
@@ -57,7 +57,7 @@ impl DrainProgress {
             failed_at: failed_at.clone(),
             seek_other_target: BTreeSet::new(),
             no_other_target: BTreeSet::new(),
-            moves_under_way: moves_in_progress(&view),
+            moves_under_way: targets_of_moving_guests(&view),
         }))
     }
 
@@ -82,13 +82,13 @@ impl DrainProgress {
 
     /// Whether the guest moves before HA maintenance begins. That applies to the trial guest (canary) and to guests
     /// that make room. They must go first, because in maintenance HA moves its guests without waiting for other moves.
-    pub(crate) fn moves_before_maintenance(&self, id: GuestId) -> bool {
+    pub(crate) fn must_move_before_ha_maintenance(&self, id: GuestId) -> bool {
         self.plan.canary == Some(id) || self.planned_move(id).is_some_and(|m| m.from.is_some())
     }
 
     /// Whether a move that has to end before this guest's is running or about to start. If no move is running at all,
     /// no guest waits, because the plan's forecast may be wrong.
-    pub(crate) fn has_pending_predecessor(&self, context: &CaseContext, id: GuestId) -> bool {
+    pub(crate) fn must_wait_for_earlier_move(&self, context: &CaseContext, id: GuestId) -> bool {
         let Some(planned) = self.planned_move(id) else { return false };
         if self.slots.is_idle() {
             return false;

@@ -21,7 +21,8 @@ use pitlane_model::wait::Wait;
 use super::guest_health::restart;
 use super::guest_health::resume_if_frozen;
 use super::moves::guest::{
-    MOVE_SETTLE_TIME, cancel_if_overdue, guest_locked_wait, migration_tasks, record_guest_debt, set_guest_location,
+    MOVE_SETTLE_TIME, cancel_migration_if_overdue, guest_locked_wait, migration_tasks, record_guest_debt,
+    set_guest_location,
 };
 use super::moves::move_retries::{self, MoveResult};
 use crate::emptiness;
@@ -32,7 +33,7 @@ use crate::turn::CaseContext;
 use drain_progress::{DrainProgress, MoveRefusal};
 use replan::replan_lost_targets;
 use retarget::{record_failed_target, retarget_failed_moves};
-use unmigrated_guests::{shut_down_guest, watch_ha_guest};
+use unmigrated_guests::{shut_down_guest, track_guest_move_by_ha};
 
 /// Moves every guest of the plan off the node. Returns `Ok` when no guest is left that has to go.
 pub(crate) fn evacuate_guests(context: &mut CaseContext) -> Result<(), Wait> {
@@ -71,12 +72,12 @@ pub(crate) fn migrate_canary_and_make_room(context: &mut CaseContext) -> Result<
             Err(Wait::NodeOffline { node })
         };
     }
-    settle_earlier_moves(context)?;
+    wait_for_moves_of_earlier_plans(context)?;
     let Some(mut progress) = DrainProgress::from_turn(context)? else { return Ok(()) };
     let mut first: Vec<(GuestId, Guest)> = progress
         .remaining_guests(context)?
         .into_iter()
-        .filter(|(id, _)| progress.moves_before_maintenance(*id))
+        .filter(|(id, _)| progress.must_move_before_ha_maintenance(*id))
         .collect();
     if let Some(canary) = first.iter().find(|(id, _)| progress.plan.canary == Some(*id)) {
         first = vec![canary.clone()];
@@ -123,7 +124,7 @@ pub(crate) fn check_ha_guests_still_fit(context: &mut CaseContext) -> Result<(),
 
 /// Waits for moves on other nodes that an earlier plan or an interrupted return started. Nothing new begins until they
 /// have ended, because this plan relies on those guests' locations even if it does not name them.
-fn settle_earlier_moves(context: &mut CaseContext) -> Result<(), Wait> {
+fn wait_for_moves_of_earlier_plans(context: &mut CaseContext) -> Result<(), Wait> {
     let Phase::Draining { clearance, .. } = &context.case.phase else { return Ok(()) };
     let named: BTreeSet<GuestId> = clearance.plan().moves.iter().map(|m| m.guest).collect();
     let residents: Vec<(GuestId, GuestDebt)> = context
@@ -226,7 +227,7 @@ fn evacuate_guest(
     if progress.plan.stops.contains_key(&id) {
         return shut_down_guest(context, &progress.plan, id, guest);
     }
-    if restart::restart_on_home_node(context, id, guest) {
+    if restart::try_restart_on_home_node(context, id, guest) {
         return Err(on_node);
     }
     let home = progress.home_node(id).clone();
@@ -235,13 +236,13 @@ fn evacuate_guest(
         Migratability::Stuck(refusal) => Err(refusal.into_wait(id)),
         Migratability::ShutDown(_) => Err(Wait::OutsideApproval { guest: id }),
         // The guest was added to HA after planning. HA maintenance has not begun, so waiting for HA would never end.
-        Migratability::Ha if progress.moves_before_maintenance(id) && !progress.plan.ha.contains_key(&id) => {
+        Migratability::Ha if progress.must_move_before_ha_maintenance(id) && !progress.plan.ha.contains_key(&id) => {
             Err(Wait::OutsideApproval { guest: id })
         }
         Migratability::Ha => {
             record_guest_debt(context, id, guest, &home);
             resume_if_frozen(context, id, guest)?;
-            watch_ha_guest(context, id, &home).map_or(Err(on_node), Err)
+            track_guest_move_by_ha(context, id, &home).map_or(Err(on_node), Err)
         }
         Migratability::Move(how) => {
             record_guest_debt(context, id, guest, &home);
@@ -251,12 +252,13 @@ fn evacuate_guest(
             };
             let moving = migration_tasks(id, &home, since.min(context.case.phase.since()), context.view)?;
             if let Some(task) = moving.running {
-                cancel_if_overdue(context, id, guest, task);
+                cancel_migration_if_overdue(context, id, guest, task);
                 return Err(on_node);
             }
             if matches!(context.case.owed.guests[&id].at, GuestLocation::Leaving { .. }) {
                 // The guest was leaving, but has no running task and is still on its node.
-                match move_retries::check_move(context, id, &StepKey::Evacuate(id), &moving, since) {
+                match move_retries::assess_move_and_record_failure(context, id, &StepKey::Evacuate(id), &moving, since)
+                {
                     MoveResult::InProgress => return Err(on_node),
                     MoveResult::Failed => record_failed_target(context, progress, id, since),
                     MoveResult::ClearedLeftover | MoveResult::NeverStarted => {}
@@ -288,7 +290,7 @@ fn start_migration(
     if !progress.plan.allows_move(id, &planned.to, method) {
         return Err(Wait::OutsideApproval { guest: id });
     }
-    if progress.has_pending_predecessor(context, id) {
+    if progress.must_wait_for_earlier_move(context, id) {
         return Ok(());
     }
     if progress.may_try_other_target(id) {
@@ -318,7 +320,7 @@ fn start_migration(
     let (name, kind) = (guest.name.clone(), guest.kind);
     let action =
         StepAction::Migrate { guest: id, name: name.clone(), kind, from: from.clone(), to: to.clone(), how: method };
-    if !context.plan_step(&key, action, MOVE_SETTLE_TIME) {
+    if !context.plan_step_if_due(&key, action, MOVE_SETTLE_TIME) {
         return context.step_failure(&key).map_or(Ok(()), Err);
     }
     progress.record_started_move(&from, &to, &need);

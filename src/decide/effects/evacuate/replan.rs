@@ -46,14 +46,14 @@ pub(crate) fn replan_lost_targets(
             });
         }
     }
-    let changed = adopt_moves(context, progress, inside.plan.moves);
+    let changed = adopt_moves_and_list_retargeted_guests(context, progress, inside.plan.moves);
     progress.lost_targets.clear();
     Ok((changed, waits))
 }
 
 /// Makes `moves` the drain's current moves, and journals each changed target with its reason. Returns the guests whose
 /// target changed.
-pub(crate) fn adopt_moves(
+pub(crate) fn adopt_moves_and_list_retargeted_guests(
     context: &mut CaseContext,
     progress: &mut DrainProgress,
     moves: Vec<PlannedMigration>,

@@ -13,7 +13,7 @@ use pitlane_model::time::Time;
 use pitlane_model::wait::Wait;
 
 use super::drain_progress::DrainProgress;
-use super::replan::adopt_moves;
+use super::replan::adopt_moves_and_list_retargeted_guests;
 use crate::plan::{MOVE_FAILED, PlanWithProblems, PriorPlan, TargetScope, replan_drain};
 use crate::turn::CaseContext;
 
@@ -57,7 +57,7 @@ pub(crate) fn retarget_failed_moves(context: &mut CaseContext, progress: &mut Dr
             break;
         }
         if guests_to_retarget.is_subset(&planned) {
-            let mut changed = adopt_moves(context, progress, found.plan.moves);
+            let mut changed = adopt_moves_and_list_retargeted_guests(context, progress, found.plan.moves);
             progress.lost_targets.retain(|id, _| !changed.contains(id));
             changed.extend(retried);
             return changed;

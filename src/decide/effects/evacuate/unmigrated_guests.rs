@@ -10,14 +10,14 @@ use pitlane_model::plan::Plan;
 use pitlane_model::step::StepAction;
 use pitlane_model::step_key::StepKey;
 use pitlane_model::time::age_at;
-use pitlane_model::wait::{Wait, retry_command};
+use pitlane_model::wait::{Wait, retry_command_with_case_placeholder};
 
 use crate::effects::guest_health::owner_stops;
 use crate::effects::moves::guest::{migration_tasks, record_guest_debt, set_guest_location};
 use crate::turn::CaseContext;
 
 /// Journals when HA moves the guest. Returns a wait if HA silently does nothing or keeps retrying.
-pub(super) fn watch_ha_guest(context: &mut CaseContext, id: GuestId, home: &NodeName) -> Option<Wait> {
+pub(super) fn track_guest_move_by_ha(context: &mut CaseContext, id: GuestId, home: &NodeName) -> Option<Wait> {
     let ha = context.view.ha_status().ok()?;
     let service = ha.services.get(&id)?;
     let now = context.view.now;
@@ -79,14 +79,14 @@ pub(super) fn shut_down_guest(context: &mut CaseContext, plan: &Plan, id: GuestI
         let program = guest.kind.cli_command();
         let help = format!(
             "shut it down from inside, or with {program} stop {id} as root on {node}; {} asks it again",
-            retry_command(id)
+            retry_command_with_case_placeholder(id)
         );
         let why = format!("it did not shut down when asked {tries} times: {error}");
         return Err(Wait::Unmovable { guest: id, why, help: Some(help) });
     }
     record_guest_debt(context, id, guest, &node);
     // Proxmox gives a guest 180 s to shut down, and would refuse a second request within that time.
-    let planned = context.plan_step(
+    let planned = context.plan_step_if_due(
         &key,
         StepAction::Shutdown { guest: id, kind: guest.kind, on: node },
         Duration::from_secs(200),

@@ -66,7 +66,7 @@ pub(crate) fn observe_guests(context: &mut CaseContext) {
             context.case.owed.unhealthy.remove(&id);
             continue;
         };
-        owner_stops::track_power_on_node(context, id, guest, &debt);
+        owner_stops::track_owner_power_changes(context, id, guest, &debt);
         if known.is_none() && context.view.guest_detail(id).is_err() && is_listed_as_down(context, id, guest, &debt) {
             // The guest was not read in detail. This entry makes the next turn read it.
             let unhealthy = UnhealthyGuest {
@@ -151,9 +151,9 @@ fn assess_health(context: &CaseContext, id: GuestId, guest: &Guest, debt: &Guest
     let is_online = view.seen.pve.first.last_value().is_some_and(|cluster| cluster.is_online(&guest.node));
     let (Some(live), false) = (live, has_running_task(view, id, &guest.node)) else { return GuestHealth::Unclear };
     match (live.qemu.as_deref(), live.power) {
-        _ if is_frozen(context, id, guest) => GuestHealth::Unhealthy(GuestProblem::Frozen),
+        _ if is_frozen_by_migration(context, id, guest) => GuestHealth::Unhealthy(GuestProblem::Frozen),
         // The guest is unlocked, but its node's list does not say whether it has resumed.
-        (None, PowerState::Running) if is_recorded_as_frozen(context, id) && !was_resumed(context, id) => {
+        (None, PowerState::Running) if is_recorded_as_frozen(context, id) && !was_guest_resumed(context, id) => {
             GuestHealth::Unclear
         }
         (_, PowerState::Running) => GuestHealth::Healthy,
@@ -176,7 +176,12 @@ fn assess_health(context: &CaseContext, id: GuestId, guest: &Guest, debt: &Guest
 }
 
 /// Whether the guest is healthy, or was already off before it moved.
-pub(super) fn needs_no_start(context: &CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) -> bool {
+pub(super) fn is_guest_healthy_or_originally_stopped(
+    context: &CaseContext,
+    id: GuestId,
+    guest: &Guest,
+    debt: &GuestDebt,
+) -> bool {
     match assess_health(context, id, guest, debt) {
         GuestHealth::Healthy => true,
         GuestHealth::StoppedOnPurpose => debt.was == PowerState::Stopped && !is_recorded_as_frozen(context, id),
@@ -186,7 +191,7 @@ pub(super) fn needs_no_start(context: &CaseContext, id: GuestId, guest: &Guest, 
 
 /// Whether a migration left QEMU paused: it failed at the last moment on the source, or the target took the guest over
 /// and cannot resume it. A guest that its owner paused migrates successfully and does not count.
-fn is_frozen(context: &CaseContext, id: GuestId, guest: &Guest) -> bool {
+fn is_frozen_by_migration(context: &CaseContext, id: GuestId, guest: &Guest) -> bool {
     let live = context.view.guest_detail(id).ok().and_then(|detail| detail.live.as_ref());
     match live.and_then(|live| live.qemu.as_deref()) {
         Some("postmigrate") => true,
@@ -212,7 +217,7 @@ fn is_recorded_as_frozen(context: &CaseContext, id: GuestId) -> bool {
     context.case.owed.unhealthy.get(&id).is_some_and(|unhealthy| unhealthy.how == GuestProblem::Frozen)
 }
 
-fn was_resumed(context: &CaseContext, id: GuestId) -> bool {
+fn was_guest_resumed(context: &CaseContext, id: GuestId) -> bool {
     let Some(unhealthy) = context.case.owed.unhealthy.get(&id) else { return true };
     context.completed_outcome(&StepKey::Resume(id)).is_some()
         && context.last_attempt(&StepKey::Resume(id)).is_some_and(|attempt| attempt.at >= unhealthy.since)
@@ -227,9 +232,10 @@ pub(super) fn resume_if_frozen(context: &mut CaseContext, id: GuestId, guest: &G
         return Ok(());
     }
     let live = context.view.guest_detail(id).ok().and_then(|detail| detail.live.as_ref());
-    let still = is_frozen(context, id, guest);
-    let unsure =
-        live.is_some_and(|live| live.qemu.is_none()) && is_recorded_as_frozen(context, id) && !was_resumed(context, id);
+    let still = is_frozen_by_migration(context, id, guest);
+    let unsure = live.is_some_and(|live| live.qemu.is_none())
+        && is_recorded_as_frozen(context, id)
+        && !was_guest_resumed(context, id);
     if !still && !unsure {
         return Ok(());
     }
@@ -237,7 +243,7 @@ pub(super) fn resume_if_frozen(context: &mut CaseContext, id: GuestId, guest: &G
     let on = guest.node.clone();
     if !locked {
         let wake = StepAction::Start { guest: id, kind: guest.kind, on: on.clone() };
-        if context.plan_step(&StepKey::Resume(id), wake, RESUME_SETTLE_TIME) {
+        if context.plan_step_if_due(&StepKey::Resume(id), wake, RESUME_SETTLE_TIME) {
             context.record_event(JournalEvent::GuestResumed { guest: id, name: guest.name.clone(), node: on.clone() });
         }
     }

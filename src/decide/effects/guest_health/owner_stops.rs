@@ -43,7 +43,7 @@ pub(crate) fn record_owner_stop(
 }
 
 /// If the owner starts or stops a guest that has not left yet, records that as the power state to restore.
-pub(super) fn track_power_on_node(context: &mut CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) {
+pub(super) fn track_owner_power_changes(context: &mut CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) {
     // If pitlane has requested a shutdown, the guest's last stop may not be the owner's.
     let shutdown_tried = context.last_attempt(&StepKey::Shutdown(id)).is_some();
     if debt.at != GuestLocation::OnNode || debt.ha || guest.node != debt.home || shutdown_tried {
@@ -147,8 +147,14 @@ mod tests {
 
     const GUEST: GuestId = GuestId(7);
 
-    fn task_secs_ago(kind: &str, guest: Option<GuestId>, started_secs_ago: u64, ended: Option<u64>) -> PveTask {
-        let ended = ended.map(|ended| TaskEnd { at: secs_after_noon(NOW - ended), status: "OK".to_owned() });
+    fn task_started_secs_ago(
+        kind: &str,
+        guest: Option<GuestId>,
+        started_secs_ago: u64,
+        ended_secs_ago: Option<u64>,
+    ) -> PveTask {
+        let ended_secs_ago = ended_secs_ago
+            .map(|ended_secs_ago| TaskEnd { at: secs_after_noon(NOW - ended_secs_ago), status: "OK".to_owned() });
         let upid = Upid(format!("{kind}-{started_secs_ago}"));
         PveTask {
             upid,
@@ -156,18 +162,18 @@ mod tests {
             kind: kind.to_owned(),
             guest,
             started: secs_after_noon(NOW - started_secs_ago),
-            ended,
+            ended: ended_secs_ago,
         }
     }
 
     /// Whether a guest's shutdown 400 s ago counts as done by a person, given the node's uptime and its other tasks.
-    fn is_stop_intended(uptime_secs: u64, other_tasks: Vec<PveTask>) -> Option<bool> {
+    fn does_shutdown_count_as_manual(uptime_secs: u64, other_tasks: Vec<PveTask>) -> Option<bool> {
         let mut seen = observed_cluster();
         change_snapshots(&mut seen, |snapshot| {
             let figures = NodeCapacity { cores: 8, memory: 1 << 36, memory_used: 0, uptime: uptime_secs };
             snapshot.nodes.get_mut(&NodeName::from("pve2")).expect("a member").capacity = Some(figures);
         });
-        let tasks = [vec![task_secs_ago("qmshutdown", Some(GUEST), 400, Some(395))], other_tasks].concat();
+        let tasks = [vec![task_started_secs_ago("qmshutdown", Some(GUEST), 400, Some(395))], other_tasks].concat();
         seen.pve.nodes.insert("pve2".into(), Seen::known(node_detail_with_tasks(tasks), secs_after_noon(NOW)));
         let (state, rules) = (StoredState::default(), test_rules());
         let view = DecisionView::new(&state, &seen, &rules);
@@ -177,13 +183,17 @@ mod tests {
 
     #[test]
     fn a_node_shutdown_does_not_count_as_an_owner_stop() {
-        let all = |ended| vec![task_secs_ago("stopall", None, 401, ended)];
-        assert_eq!(is_stop_intended(9_000, Vec::new()), Some(true), "one guest alone");
-        assert_eq!(is_stop_intended(9_000, all(None)), None, "others still take their time");
-        assert_eq!(is_stop_intended(9_000, all(Some(20))), None, "it is about to go off");
-        assert_eq!(is_stop_intended(9_000, all(Some(350))), Some(true), "it stays on: somebody stopped them all");
-        assert_eq!(is_stop_intended(100, all(Some(350))), Some(false), "it was started since");
-        let again = vec![task_secs_ago("qmstart", Some(GUEST), 50, Some(49))];
-        assert_eq!(is_stop_intended(100, again), Some(false), "its last word is a start");
+        let all = |ended| vec![task_started_secs_ago("stopall", None, 401, ended)];
+        assert_eq!(does_shutdown_count_as_manual(9_000, Vec::new()), Some(true), "one guest alone");
+        assert_eq!(does_shutdown_count_as_manual(9_000, all(None)), None, "others still take their time");
+        assert_eq!(does_shutdown_count_as_manual(9_000, all(Some(20))), None, "it is about to go off");
+        assert_eq!(
+            does_shutdown_count_as_manual(9_000, all(Some(350))),
+            Some(true),
+            "it stays on: somebody stopped them all"
+        );
+        assert_eq!(does_shutdown_count_as_manual(100, all(Some(350))), Some(false), "it was started since");
+        let again = vec![task_started_secs_ago("qmstart", Some(GUEST), 50, Some(49))];
+        assert_eq!(does_shutdown_count_as_manual(100, again), Some(false), "its last word is a start");
     }
 }

@@ -29,7 +29,7 @@ pub(crate) fn restart_on_target(context: &mut CaseContext, id: GuestId, guest: &
     // Only the node's tasks tell whether the owner stopped the guest. If they are unread, the next turn reads them.
     if context.view.node_detail(&guest.node).is_err()
         || !needs_restart(context, id, guest, debt)
-        || request_start(context, id, guest)
+        || try_request_guest_start(context, id, guest)
     {
         return;
     }
@@ -49,7 +49,7 @@ pub(crate) fn restart_on_target(context: &mut CaseContext, id: GuestId, guest: &
         to: to.clone(),
         how: MoveMethod::Offline,
     };
-    if context.plan_step(&key, action, MOVE_SETTLE_TIME) {
+    if context.plan_step_if_due(&key, action, MOVE_SETTLE_TIME) {
         move_retries::forbid_further_moves(context, id, format!("it does not start on {from}: {why}"));
         context.record_event(JournalEvent::BroughtBack {
             guest: id,
@@ -80,7 +80,7 @@ pub(crate) fn restart_evacuated_guests(context: &mut CaseContext) {
 
 /// Restarts a guest that is off on its home node, because the node went down or the guest was moved back. Returns
 /// `true` while it is being started; the caller must then leave it alone.
-pub(crate) fn restart_on_home_node(context: &mut CaseContext, id: GuestId, guest: &Guest) -> bool {
+pub(crate) fn try_restart_on_home_node(context: &mut CaseContext, id: GuestId, guest: &Guest) -> bool {
     let Some(debt) = context.case.owed.guests.get(&id).cloned() else { return false };
     let here = match &debt.at {
         GuestLocation::OnNode => true,
@@ -92,7 +92,7 @@ pub(crate) fn restart_on_home_node(context: &mut CaseContext, id: GuestId, guest
         }
         _ => false,
     };
-    here && needs_restart(context, id, guest, &debt) && request_start(context, id, guest)
+    here && needs_restart(context, id, guest, &debt) && try_request_guest_start(context, id, guest)
 }
 
 /// Restarts all guests that are off on their home node but should run. This comes before the node's verdict, because a
@@ -107,7 +107,7 @@ pub(crate) fn restart_guests_on_home_node(context: &mut CaseContext) -> Result<(
     let here: Vec<(GuestId, Guest)> = here.map(|(id, guest)| (*id, guest.clone())).collect();
     here.iter().for_each(|(id, guest)| reset_move_after_crash(context, *id, guest));
     let guests: Vec<GuestId> =
-        here.iter().filter(|(id, guest)| restart_on_home_node(context, *id, guest)).map(|(id, _)| *id).collect();
+        here.iter().filter(|(id, guest)| try_restart_on_home_node(context, *id, guest)).map(|(id, _)| *id).collect();
     if !guests.is_empty() {
         return Err(Wait::FirstMoves { guests });
     }
@@ -145,7 +145,7 @@ fn was_left_locked(context: &CaseContext, id: GuestId, guest: &Guest) -> bool {
 ///
 /// # Errors
 /// A guest that is down still prevents the hand-over.
-pub(crate) fn check_down_guests_reported(context: &CaseContext) -> Result<(), Wait> {
+pub(crate) fn wait_until_down_guests_reported(context: &CaseContext) -> Result<(), Wait> {
     let cluster = context.view.cluster()?;
     for (id, debt) in context.case.owed.guests_to_return() {
         let reported = context.case.owed.unhealthy.get(&id).is_some_and(|ill| ill.told);
@@ -172,7 +172,7 @@ fn needs_restart(context: &CaseContext, id: GuestId, guest: &Guest, debt: &Guest
 }
 
 /// Requests a start. Returns `true` if one was just requested or will be retried.
-fn request_start(context: &mut CaseContext, id: GuestId, guest: &Guest) -> bool {
+fn try_request_guest_start(context: &mut CaseContext, id: GuestId, guest: &Guest) -> bool {
     let on = guest.node.clone();
     let key = StepKey::Restart(id, on.clone());
     if context.attempt_count(&key) >= context.view.rules.limits.migration_tries_max {
@@ -180,7 +180,7 @@ fn request_start(context: &mut CaseContext, id: GuestId, guest: &Guest) -> bool 
             .last_attempt(&key)
             .is_some_and(|last| is_within_last(context.view.now, last.at, START_SETTLE_TIME));
     }
-    if context.plan_step(&key, StepAction::Start { guest: id, kind: guest.kind, on }, START_SETTLE_TIME) {
+    if context.plan_step_if_due(&key, StepAction::Start { guest: id, kind: guest.kind, on }, START_SETTLE_TIME) {
         context.record_event(JournalEvent::StartedAgain { guest: id, name: guest.name.clone() });
     }
     true

@@ -44,13 +44,14 @@ pub(crate) fn fail_over_mgr(context: &mut CaseContext) -> Result<(), Wait> {
         return Ok(());
     }
     let Some(mgr) = context.view.ceph_status()?.active_mgr.clone() else { return Err(Wait::NoStandbyMgr) };
-    match context.view.daemon_stops_with_node(&format!("mgr.{mgr}"), &context.case.node)? {
+    match context.view.would_daemon_stop_with_node(&format!("mgr.{mgr}"), &context.case.node)? {
         Some(false) => return Ok(()),
         // If the manager's host is unknown, fail over only once, or two managers would take turns forever.
         None if context.was_tried_in_phase(&StepKey::FailMgr) => return Ok(()),
         Some(true) | None => {}
     }
-    let planned = context.plan_step(&StepKey::FailMgr, StepAction::FailMgr { mgr: mgr.clone() }, CEPH_SETTLE_TIME);
+    let planned =
+        context.plan_step_if_due(&StepKey::FailMgr, StepAction::FailMgr { mgr: mgr.clone() }, CEPH_SETTLE_TIME);
     if planned {
         context.record_event(JournalEvent::MgrFailover { mgr: mgr.clone() });
     }
@@ -67,7 +68,7 @@ fn check_budget_for_new_flag(context: &CaseContext) -> Result<(), Wait> {
 }
 
 /// Keeps the node in HA maintenance. Does nothing if HA manages no guests, or if a person has already set it.
-pub(crate) fn hold_maintenance(context: &mut CaseContext) -> Result<(), Wait> {
+pub(crate) fn keep_node_in_ha_maintenance(context: &mut CaseContext) -> Result<(), Wait> {
     let ha = context.view.ha_status()?;
     let node = context.case.node.clone();
     let wanted = match &context.case.phase {
@@ -97,7 +98,7 @@ pub(crate) fn hold_maintenance(context: &mut CaseContext) -> Result<(), Wait> {
         .owed
         .maintenance
         .clone()
-        .is_some_and(|debt| may_be_set_by_pitlane(context, &debt, &SET_MAINTENANCE));
+        .is_some_and(|debt| may_flag_be_set_by_pitlane(context, &debt, &SET_MAINTENANCE));
     if ha.is_maintenance_requested(&node) {
         if !ours {
             context.case.owed.maintenance = None;
@@ -114,7 +115,7 @@ pub(crate) fn hold_maintenance(context: &mut CaseContext) -> Result<(), Wait> {
         debt.unsure |= ours;
     }
     if !ha.is_maintenance_requested(&node) && !ha.is_in_maintenance(&node) {
-        context.plan_step(
+        context.plan_step_if_due(
             &SET_MAINTENANCE,
             StepAction::Maintenance { node: node.clone(), to: OnOff::On },
             HA_SETTLE_TIME,
@@ -135,7 +136,7 @@ pub(crate) fn hold_noout(context: &mut CaseContext) -> Result<(), Wait> {
     let Some(host) = context.view.crush_host(&context.case.node)?.cloned() else { return Ok(()) };
     let set = context.view.ceph_status()?.has_noout(&host);
     let ours =
-        context.case.owed.noout.clone().is_some_and(|(_, debt)| may_be_set_by_pitlane(context, &debt, &SET_NOOUT));
+        context.case.owed.noout.clone().is_some_and(|(_, debt)| may_flag_be_set_by_pitlane(context, &debt, &SET_NOOUT));
     match &mut context.case.owed.noout {
         Some(_) if set && !ours => {
             context.case.owed.noout = None;
@@ -161,7 +162,7 @@ pub(crate) fn hold_noout(context: &mut CaseContext) -> Result<(), Wait> {
         context.case.owed.noout = Some((host.clone(), new_debt(context, "the node's OSDs will be down for the work")));
         context.record_event(JournalEvent::NooutAsked { host: host.clone() });
     }
-    context.plan_step(&SET_NOOUT, StepAction::Noout { host: host.clone(), to: OnOff::On }, CEPH_SETTLE_TIME);
+    context.plan_step_if_due(&SET_NOOUT, StepAction::Noout { host: host.clone(), to: OnOff::On }, CEPH_SETTLE_TIME);
     Err(context.step_failure(&SET_NOOUT).unwrap_or(Wait::NooutPending { host }))
 }
 
@@ -174,7 +175,7 @@ fn was_flag_cleared_by_pitlane(context: &CaseContext, flag_step: fn(OnOff) -> St
 
 /// After the hand-over, keeps set the flags that were set when the node left, even if a person clears them. Nothing new
 /// is set for a node that died.
-pub(crate) fn hold_flags(context: &mut CaseContext) -> Result<(), Wait> {
+pub(crate) fn keep_flags_set_after_handover(context: &mut CaseContext) -> Result<(), Wait> {
     let handover = match &context.case.phase {
         Phase::HandedOver { handover, .. } | Phase::Proving { handover, .. } => Some(handover),
         _ => None,
@@ -183,7 +184,7 @@ pub(crate) fn hold_flags(context: &mut CaseContext) -> Result<(), Wait> {
         || matches!(context.case.phase, Phase::HandedOver { handover: Handover::Died { .. }, .. });
     let in_place = matches!(handover, Some(Handover::InPlace { .. }));
     if drained || context.case.owed.maintenance.is_some() {
-        hold_maintenance(context)?;
+        keep_node_in_ha_maintenance(context)?;
     }
     if !context.case.heal && (drained || in_place || context.case.owed.noout.is_some()) {
         hold_noout(context)?;
@@ -195,7 +196,7 @@ pub(crate) fn hold_flags(context: &mut CaseContext) -> Result<(), Wait> {
 pub(crate) fn release_noout(context: &mut CaseContext) -> Result<(), Wait> {
     let Some((host, debt)) = context.case.owed.noout.clone() else { return Ok(()) };
     if !context.view.ceph_status()?.has_noout(&host) {
-        if may_still_take_effect(context, &debt, &SET_NOOUT) {
+        if may_step_still_take_effect(context, &debt, &SET_NOOUT) {
             return Err(Wait::NooutStillSet { host });
         }
         context.case.owed.noout = None;
@@ -207,8 +208,11 @@ pub(crate) fn release_noout(context: &mut CaseContext) -> Result<(), Wait> {
         context.record_event(theirs);
         return Ok(());
     }
-    let planned =
-        context.plan_step(&CLEAR_NOOUT, StepAction::Noout { host: host.clone(), to: OnOff::Off }, CEPH_SETTLE_TIME);
+    let planned = context.plan_step_if_due(
+        &CLEAR_NOOUT,
+        StepAction::Noout { host: host.clone(), to: OnOff::Off },
+        CEPH_SETTLE_TIME,
+    );
     if planned && !context.was_tried_in_phase(&CLEAR_NOOUT) {
         context.record_event(JournalEvent::NooutReturned { host: host.clone() });
     }
@@ -220,7 +224,7 @@ pub(crate) fn release_maintenance(context: &mut CaseContext) -> Result<(), Wait>
     let Some(debt) = context.case.owed.maintenance.clone() else { return Ok(()) };
     let node = context.case.node.clone();
     let ha = context.view.ha_status()?;
-    if ha.is_maintenance_requested(&node) && !may_be_set_by_pitlane(context, &debt, &SET_MAINTENANCE) {
+    if ha.is_maintenance_requested(&node) && !may_flag_be_set_by_pitlane(context, &debt, &SET_MAINTENANCE) {
         context.case.owed.maintenance = None;
         context.record_event(JournalEvent::MaintenanceSetByOthers { node });
         return Ok(());
@@ -228,7 +232,7 @@ pub(crate) fn release_maintenance(context: &mut CaseContext) -> Result<(), Wait>
     // An offline node cannot show that maintenance is over, so it is enough that the request is gone.
     let in_effect = ha.is_in_maintenance(&node) && context.view.cluster()?.is_online(&node);
     if !ha.is_maintenance_requested(&node) && !in_effect {
-        if may_still_take_effect(context, &debt, &SET_MAINTENANCE) {
+        if may_step_still_take_effect(context, &debt, &SET_MAINTENANCE) {
             return Err(Wait::MaintenanceStillOn);
         }
         context.case.owed.maintenance = None;
@@ -237,7 +241,7 @@ pub(crate) fn release_maintenance(context: &mut CaseContext) -> Result<(), Wait>
     }
     // A disarmed HA manager processes no commands, so send the step once, and again when HA is armed.
     if ha.is_maintenance_requested(&node) && (ha.armed || !context.was_tried_in_phase(&END_MAINTENANCE)) {
-        let planned = context.plan_step(
+        let planned = context.plan_step_if_due(
             &END_MAINTENANCE,
             StepAction::Maintenance { node: node.clone(), to: OnOff::Off },
             HA_SETTLE_TIME,
@@ -251,7 +255,7 @@ pub(crate) fn release_maintenance(context: &mut CaseContext) -> Result<(), Wait>
 }
 
 /// Whether pitlane may have set the flag. `false` only if every attempt certainly had no effect.
-fn may_be_set_by_pitlane(context: &CaseContext, debt: &Debt, set_step: &StepKey) -> bool {
+fn may_flag_be_set_by_pitlane(context: &CaseContext, debt: &Debt, set_step: &StepKey) -> bool {
     let without_effect = |outcome: &StepOutcome| {
         matches!(
             outcome,
@@ -268,7 +272,7 @@ fn may_be_set_by_pitlane(context: &CaseContext, debt: &Debt, set_step: &StepKey)
 /// The same reasoning does not work for HA maintenance. HA takes commands through a queue, so an old request may stay
 /// visible for a while.
 fn foreign_noout_event(context: &CaseContext, debt: &Debt, host: &HostName) -> Option<JournalEvent> {
-    if !may_be_set_by_pitlane(context, debt, &SET_NOOUT) {
+    if !may_flag_be_set_by_pitlane(context, debt, &SET_NOOUT) {
         return Some(JournalEvent::NooutSetByOthers { host: host.clone() });
     }
     let cleared = debt.seen
@@ -280,17 +284,17 @@ fn foreign_noout_event(context: &CaseContext, debt: &Debt, host: &HostName) -> O
 
 /// Whether a recent step may still take effect although no effect has been observed. For example, the command of a
 /// crashed process may still be running. The step's debt is kept as long as this is `true`.
-pub(super) fn may_still_take_effect(context: &CaseContext, debt: &Debt, key: &StepKey) -> bool {
-    may_take_effect_after(context, debt, key, context.view.now)
+pub(super) fn may_step_still_take_effect(context: &CaseContext, debt: &Debt, key: &StepKey) -> bool {
+    may_step_take_effect_after(context, debt, key, context.view.now)
 }
 
-/// Like [`may_still_take_effect`], for an observation that was made before this turn.
-pub(super) fn may_take_effect_after(context: &CaseContext, debt: &Debt, key: &StepKey, observed_at: Time) -> bool {
+/// Like [`may_step_still_take_effect`], for an observation that was made before this turn.
+pub(super) fn may_step_take_effect_after(context: &CaseContext, debt: &Debt, key: &StepKey, observed_at: Time) -> bool {
     let tried_at = context.last_attempt(key).map_or(debt.since, |attempt| attempt.at.max(debt.since));
     // The time of the attempt is unreliable if the process has crashed or the clock has changed since. Then assume the
     // latest possible time, which is when continuous observation began. The command of such an attempt may take effect
     // even after the flag was seen set and cleared.
-    let ours = context.view.is_watched_since(tried_at);
+    let ours = context.view.is_cluster_watched_continuously_since(tried_at);
     let tried_at = if ours { tried_at } else { context.view.seen.watching_since };
     !(ours && debt.seen) && age_at(observed_at, tried_at) <= context.view.rules.limits.step_for.0
 }

@@ -14,7 +14,7 @@ use pitlane_model::step_key::StepKey;
 use pitlane_model::time::Time;
 use pitlane_model::wait::{ReadingSource, Wait};
 
-use super::flags::{may_take_effect_after, new_debt};
+use super::flags::{may_step_take_effect_after, new_debt};
 use crate::turn::CaseContext;
 
 /// How old a BMC reading may be. A slow BMC takes two minutes to read while it also lists its parts.
@@ -31,7 +31,7 @@ pub(crate) fn light_locate_leds(context: &mut CaseContext) -> Result<(), Wait> {
         return Ok(());
     }
     let (view, _) = bmc_reading(context)?;
-    for target in locate_targets(context, view) {
+    for target in locate_leds_to_light(context, view) {
         let Some(lit) = view.lit.get(&target).copied() else { continue };
         let node = context.case.node.clone();
         match context.case.owed.locate.get_mut(&target) {
@@ -49,7 +49,7 @@ pub(crate) fn light_locate_leds(context: &mut CaseContext) -> Result<(), Wait> {
                     context.record_event(JournalEvent::LocateAsked { node: node.clone(), target: target.clone() });
                 }
                 let key = StepKey::Locate(target.clone(), OnOff::On);
-                context.plan_step(&key, StepAction::Locate { node, target, to: OnOff::On }, LED_SETTLE_TIME);
+                context.plan_step_if_due(&key, StepAction::Locate { node, target, to: OnOff::On }, LED_SETTLE_TIME);
                 if let Some(failing) = context.step_failure(&key) {
                     return Err(failing);
                 }
@@ -72,7 +72,7 @@ pub(crate) fn switch_off_locate_leds(context: &mut CaseContext) -> Result<(), Wa
         let Some(debt) = context.case.owed.locate.get(&target).cloned() else { continue };
         let (on, off) = (StepKey::Locate(target.clone(), OnOff::On), StepKey::Locate(target.clone(), OnOff::Off));
         if view.lit.get(&target) == Some(&OnOff::Off) {
-            if may_take_effect_after(context, &debt, &on, at) {
+            if may_step_take_effect_after(context, &debt, &on, at) {
                 left = Err(Wait::LocateStillOn { node });
                 continue;
             }
@@ -81,7 +81,7 @@ pub(crate) fn switch_off_locate_leds(context: &mut CaseContext) -> Result<(), Wa
             continue;
         }
         let action = StepAction::Locate { node: node.clone(), target: target.clone(), to: OnOff::Off };
-        let planned = context.plan_step(&off, action, LED_SETTLE_TIME);
+        let planned = context.plan_step_if_due(&off, action, LED_SETTLE_TIME);
         if planned && !context.was_tried_in_phase(&off) {
             context.record_event(JournalEvent::LocateReturned { node: node.clone(), target });
         }
@@ -92,7 +92,7 @@ pub(crate) fn switch_off_locate_leds(context: &mut CaseContext) -> Result<(), Wa
 
 /// Drops the LED debts without switching anything off, because a person asked for it or the machine is gone. Returns
 /// whether any LED was owed.
-pub(crate) fn abandon_locate_leds(context: &mut CaseContext, why: &str) -> bool {
+pub(crate) fn try_abandon_locate_leds(context: &mut CaseContext, why: &str) -> bool {
     let targets = std::mem::take(&mut context.case.owed.locate);
     for target in targets.keys() {
         let (node, target, why) = (context.case.node.clone(), target.clone(), why.to_owned());
@@ -110,7 +110,7 @@ fn bmc_reading<'a>(context: &CaseContext<'a>) -> Result<(&'a BmcView, Time), Wai
 }
 
 /// The chassis LED, and the bay LED of each disk that is to be replaced, if the bay has one.
-fn locate_targets(context: &CaseContext, view: &BmcView) -> BTreeSet<LocateTarget> {
+fn locate_leds_to_light(context: &CaseContext, view: &BmcView) -> BTreeSet<LocateTarget> {
     let mut targets: BTreeSet<_> = [LocateTarget::Chassis].into();
     let Some(seen) = context.view.seen.inventory.get(&context.case.node) else { return targets };
     let (inside, outside) = (seen.proxmox.last_value(), seen.bmc.last_value());

@@ -21,7 +21,7 @@ use pitlane_model::step_key::StepKey;
 use pitlane_model::time::{Time, age_at, time_after};
 use pitlane_model::wait::Wait;
 
-use super::flags::{may_still_take_effect, new_debt};
+use super::flags::{may_step_still_take_effect, new_debt};
 use crate::turn::CaseContext;
 use crate::view::DecisionView;
 
@@ -46,7 +46,7 @@ pub(crate) fn observe_silence(context: &mut CaseContext) {
         owed.debt.seen = true;
         owed.id = Some(ours.id.clone());
         owed.shown_until = Some(ours.ends_at);
-    } else if let Some(changed) = view.and_then(|view| detect_end_by_person(context, &owed, view)) {
+    } else if let Some(changed) = view.and_then(|view| was_manually_ended_silence_replaced(context, &owed, view)) {
         owed.left = true;
         context.record_event(JournalEvent::SilenceTakenOver { node: context.case.node.clone(), changed });
     } else if context.view.now >= owed.until {
@@ -83,7 +83,7 @@ fn last_silence_error<'a>(
 }
 
 /// `Some` if a person ended the silence early; `Some(true)` if they also replaced it with an edited one.
-fn detect_end_by_person(context: &CaseContext, owed: &SilenceDebt, view: &SilencesView) -> Option<bool> {
+fn was_manually_ended_silence_replaced(context: &CaseContext, owed: &SilenceDebt, view: &SilencesView) -> Option<bool> {
     let gone = view.find_by_id(owed.id.as_ref()?)?;
     let early = owed.shown_until.is_some_and(|shown| gone.ends_at < shown);
     let tried_at = |key: &StepKey| context.last_attempt(key).map(|attempt| attempt.at);
@@ -111,7 +111,7 @@ pub(crate) fn hold_silence(context: &mut CaseContext) {
         None => record_silence_debt(context, rules, until),
     };
     let action = StepAction::Silence { silence: owed.silence.clone(), until };
-    if context.plan_step(&SET_SILENCE, action, SILENCE_SETTLE_TIME) {
+    if context.plan_step_if_due(&SET_SILENCE, action, SILENCE_SETTLE_TIME) {
         // Record the new end before the request, which may succeed even if its answer is lost.
         context.case.owed.silence = Some(Box::new(SilenceDebt { until: until.max(owed.until), ..*owed }));
     }
@@ -158,7 +158,7 @@ pub(crate) fn release_silence(context: &mut CaseContext) -> Result<(), Wait> {
     if silences_after_last_step(context, &owed)
         .is_some_and(|view| view.active_silences(&owed.silence.mark).next().is_none())
     {
-        if may_still_take_effect(context, &owed.debt, &SET_SILENCE)
+        if may_step_still_take_effect(context, &owed.debt, &SET_SILENCE)
             && last_silence_error(context, &owed, true).is_none()
         {
             return Err(still);
@@ -170,7 +170,7 @@ pub(crate) fn release_silence(context: &mut CaseContext) -> Result<(), Wait> {
         return Ok(());
     }
     let planned =
-        context.plan_step(&END_SILENCE, StepAction::EndSilence { silence: owed.silence }, SILENCE_SETTLE_TIME);
+        context.plan_step_if_due(&END_SILENCE, StepAction::EndSilence { silence: owed.silence }, SILENCE_SETTLE_TIME);
     if planned && !context.was_tried_in_phase(&END_SILENCE) {
         context.record_event(JournalEvent::SilenceReturned { node });
     }
@@ -181,23 +181,23 @@ pub(crate) fn release_silence(context: &mut CaseContext) -> Result<(), Wait> {
 
 /// The silences in Alertmanager, if they were read after the last step on this silence.
 fn silences_after_last_step<'a>(context: &CaseContext<'a>, owed: &SilenceDebt) -> Option<&'a SilencesView> {
-    let last_step = last_step_time(&context.case, owed, context.view.state);
+    let last_step = last_silence_step_time(&context.case, owed, context.view.state);
     let newer = context.view.seen.silences.observed_at().is_some_and(|at| at > last_step);
     context.view.own_silences().ok().filter(|_| newer)
 }
 
 /// When a step on this silence was last tried. If none was tried, this is when the debt was recorded.
-fn last_step_time(case: &Case, owed: &SilenceDebt, state: &StoredState) -> Time {
+fn last_silence_step_time(case: &Case, owed: &SilenceDebt, state: &StoredState) -> Time {
     let tried = |key: &StepKey| state.ledger.get(&StepId::new(case.id, key)).map(|attempt| attempt.at);
     [tried(&SET_SILENCE), tried(&END_SILENCE)].into_iter().flatten().fold(owed.debt.since, Time::max)
 }
 
 /// The time of the newest step on any owed silence; the next turn needs a reading of the silences that is newer. `None`
 /// if no silence is owed.
-pub(crate) fn silences_needed_since(state: &StoredState) -> Option<Time> {
+pub(crate) fn newest_owed_silence_step_time(state: &StoredState) -> Option<Time> {
     let of_case = |case: &Case| {
         let owed = case.owed.silence.as_ref().filter(|owed| !owed.left)?;
-        Some(last_step_time(case, owed, state))
+        Some(last_silence_step_time(case, owed, state))
     };
     state.cases.iter().filter_map(of_case).max()
 }

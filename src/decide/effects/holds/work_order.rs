@@ -50,7 +50,7 @@ pub(crate) fn open_work_order(context: &mut CaseContext) -> Result<(), Wait> {
     }
     if context.completed_outcome(&StepKey::OPEN_WORK_ORDER).is_none() {
         let order = compose_work_order(context)?;
-        context.plan_step(&StepKey::OPEN_WORK_ORDER, StepAction::OpenWorkOrder { order }, NEVER_AGAIN);
+        context.plan_step_if_due(&StepKey::OPEN_WORK_ORDER, StepAction::OpenWorkOrder { order }, NEVER_AGAIN);
         return Err(context.step_failure(&StepKey::OPEN_WORK_ORDER).unwrap_or(Wait::WorkOrderPending));
     }
     let opened = context.completed_outcome(&StepKey::OPEN_WORK_ORDER).cloned();
@@ -60,23 +60,23 @@ pub(crate) fn open_work_order(context: &mut CaseContext) -> Result<(), Wait> {
         debt.ticket = Some(ticket.clone());
         context.record_event(JournalEvent::WorkOrderWritten { ticket });
     }
-    if !is_open_for_this_attempt(context) {
+    if !is_work_order_open_for_attempt(context) {
         context.ensure_not_observe_only()?;
-        let (key, round) = reopen_step_and_attempt(context);
+        let (key, round) = reopen_step_key_and_attempt_number(context);
         let why = context.case.owed.work_order.as_ref().map_or_else(String::new, |debt| debt.why.clone());
         if !context.was_tried_in_phase(&key) {
             context.record_event(JournalEvent::WorkOrderReopened { round, why: why.clone() });
         }
         let text = format!("Not done yet: {why}.");
-        context.plan_step(&key, StepAction::ReopenWorkOrder { round, text }, NEVER_AGAIN);
+        context.plan_step_if_due(&key, StepAction::ReopenWorkOrder { round, text }, NEVER_AGAIN);
         return Err(context.step_failure(&key).unwrap_or(Wait::WorkOrderPending));
     }
-    comment_joined_faults(context)
+    note_new_faults_on_work_order(context)
 }
 
 /// Adds a comment for each fault that joined the case after the work order was written, so that the technician fixes it
 /// in the same visit.
-fn comment_joined_faults(context: &mut CaseContext) -> Result<(), Wait> {
+fn note_new_faults_on_work_order(context: &mut CaseContext) -> Result<(), Wait> {
     let Some(debt) = &context.case.owed.work_order else { return Ok(()) };
     let Some(fault) = context.case.faults.difference(&debt.names).next().cloned() else { return Ok(()) };
     let key = StepKey::WorkOrder(WorkOrderStep::FaultJoined {
@@ -88,16 +88,16 @@ fn comment_joined_faults(context: &mut CaseContext) -> Result<(), Wait> {
             debt.names.insert(fault.clone());
         }
         context.record_event(JournalEvent::WorkOrderExtended { fault });
-        return comment_joined_faults(context);
+        return note_new_faults_on_work_order(context);
     }
     context.ensure_not_observe_only()?;
-    context.plan_step(&key, StepAction::Comment { text: format!("Also: {fault}.") }, NEVER_AGAIN);
+    context.plan_step_if_due(&key, StepAction::Comment { text: format!("Also: {fault}.") }, NEVER_AGAIN);
     Err(context.step_failure(&key).unwrap_or(Wait::WorkOrderPending))
 }
 
 /// Comments on the ticket that the work was cancelled, and how to confirm that nobody works on the machine. Some
 /// technicians read nothing but the ticket.
-pub(crate) fn comment_cancellation(context: &mut CaseContext) -> Result<(), Wait> {
+pub(crate) fn note_cancellation_on_work_order(context: &mut CaseContext) -> Result<(), Wait> {
     let key = StepKey::WorkOrder(WorkOrderStep::Cancelled);
     let Phase::HandedOver { cancelled: Some(cancelled), .. } = &context.case.phase else { return Ok(()) };
     if context.completed_outcome(&StepKey::OPEN_WORK_ORDER).is_none() || context.completed_outcome(&key).is_some() {
@@ -107,7 +107,7 @@ pub(crate) fn comment_cancellation(context: &mut CaseContext) -> Result<(), Wait
         "Called off by {}: {}. When nobody works on the machine any more: pitlane done {} --hands-off",
         cancelled.by, cancelled.reason, context.case.id
     );
-    context.plan_step(&key, StepAction::Comment { text }, NEVER_AGAIN);
+    context.plan_step_if_due(&key, StepAction::Comment { text }, NEVER_AGAIN);
     Err(context.step_failure(&key).unwrap_or(Wait::WorkOrderPending))
 }
 
@@ -117,7 +117,7 @@ pub(crate) fn comment_cancellation(context: &mut CaseContext) -> Result<(), Wait
 /// # Errors
 /// The ticket cannot be read, so a technician's "done" there would go unnoticed.
 pub(crate) fn work_order_status(context: &CaseContext) -> Result<Option<WorkOrderStatus>, Wait> {
-    let (reopen, round) = reopen_step_and_attempt(context);
+    let (reopen, round) = reopen_step_key_and_attempt_number(context);
     let key = if round <= 1 { StepKey::OPEN_WORK_ORDER } else { reopen };
     let Some(began) = context.completed_outcome(&key).and_then(|_| context.last_attempt(&key)).map(|step| step.at)
     else {
@@ -141,13 +141,13 @@ pub(crate) fn is_ticket_open_again(context: &CaseContext, since: Time) -> bool {
     )
 }
 
-fn reopen_step_and_attempt(context: &CaseContext) -> (StepKey, u32) {
+fn reopen_step_key_and_attempt_number(context: &CaseContext) -> (StepKey, u32) {
     let round = context.case.owed.work_order.as_ref().map_or(1, |debt| debt.round);
     (StepKey::WorkOrder(WorkOrderStep::Reopen { repair_attempt: round }), round)
 }
 
-fn is_open_for_this_attempt(context: &CaseContext) -> bool {
-    let (key, round) = reopen_step_and_attempt(context);
+fn is_work_order_open_for_attempt(context: &CaseContext) -> bool {
+    let (key, round) = reopen_step_key_and_attempt_number(context);
     round <= 1 || context.completed_outcome(&key).is_some()
 }
 
@@ -172,7 +172,7 @@ pub(crate) fn close_work_order(context: &mut CaseContext, text: &str) -> Result<
         context.record_event(JournalEvent::WorkOrderLeftOpen { ticket, why });
         return Ok(());
     }
-    context.plan_step(&key, StepAction::CloseWorkOrder { text: text.to_owned() }, NEVER_AGAIN);
+    context.plan_step_if_due(&key, StepAction::CloseWorkOrder { text: text.to_owned() }, NEVER_AGAIN);
     Err(context.step_failure(&key).unwrap_or(Wait::WorkOrderPending))
 }
 
@@ -209,7 +209,8 @@ fn compose_work_order(context: &CaseContext) -> Result<WorkOrder, Wait> {
                 "{} died with guests aboard; they are being recovered. Before you switch it off, ask",
                 case.node
             ),
-            Phase::HandedOver { handover: Handover::InPlace { osds, .. }, .. } => in_place_instructions(case, osds),
+            Phase::HandedOver { handover: Handover::InPlace { osds, .. }, .. } =>
+                disk_replacement_instructions(case, osds),
             _ => format!("The guests have left {}. Before you switch it off, ask", case.node),
         },
         case = case.id,
@@ -249,7 +250,7 @@ fn sanitize_title(text: &str) -> String {
 }
 
 /// Tells the technician which disk to replace, and that guests are still running on the machine.
-fn in_place_instructions(case: &Case, osds: &BTreeSet<OsdId>) -> String {
+fn disk_replacement_instructions(case: &Case, osds: &BTreeSet<OsdId>) -> String {
     let disks = case.in_place.iter().flat_map(|parts| &parts.disks);
     let osds = osds.iter().map(|osd| format!("OSD {osd}"));
     format!(

@@ -44,7 +44,7 @@ pub(crate) fn warn_on_work_order(context: &mut CaseContext, danger: Option<&Wait
              another one, switch it on again and say so. Do not switch {node} off, and take nothing out of it, before \
              you have asked: pitlane show {id}"
         );
-        context.plan_step(&key, StepAction::Comment { text }, NEVER_AGAIN);
+        context.plan_step_if_due(&key, StepAction::Comment { text }, NEVER_AGAIN);
         return;
     }
     if danger.is_some() {
@@ -53,7 +53,7 @@ pub(crate) fn warn_on_work_order(context: &mut CaseContext, danger: Option<&Wait
     let over = StepKey::WorkOrder(WorkOrderStep::WarningOver(number));
     if context.completed_outcome(&over).is_none() {
         let text = format!("Over: {what}. Before you switch {node} off, ask: pitlane show {id}");
-        context.plan_step(&over, StepAction::Comment { text }, NEVER_AGAIN);
+        context.plan_step_if_due(&over, StepAction::Comment { text }, NEVER_AGAIN);
         return;
     }
     if let Some(order) = &mut context.case.owed.work_order {

@@ -70,7 +70,7 @@ pub(crate) fn observe_arrivals(context: &mut CaseContext, is_paused: bool) {
             (GuestLocation::Leaving { to: Some(_), .. }, false) => record_arrival(context, id, guest, &debt),
             (_, false) if draining => record_arrival(context, id, guest, &debt),
             (GuestLocation::Returning { .. }, true) if giving_back && is_paused => {
-                return_home::observe_return(context, id, guest, &debt)
+                return_home::complete_return_if_guest_ready(context, id, guest, &debt)
             }
             _ => {}
         }

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::journal::JournalEvent;
-use pitlane_model::observed::{Guest, PowerState, PveTask, is_task_dated_since};
+use pitlane_model::observed::{Guest, PowerState, PveTask, is_task_time_at_or_after};
 use pitlane_model::owed::{GuestDebt, GuestLocation};
 use pitlane_model::step::StepAction;
 use pitlane_model::step_key::StepKey;
@@ -12,7 +12,7 @@ use pitlane_model::time::{Time, age_at, is_within_last};
 use pitlane_model::wait::Wait;
 
 use crate::faults::whole_seconds;
-use crate::placement::host_processor::sees_host_processor;
+use crate::placement::host_processor::is_host_cpu_passed_through;
 use crate::turn::CaseContext;
 use crate::view::DecisionView;
 
@@ -41,18 +41,23 @@ pub(crate) struct MigrationTasks<'a> {
 impl<'a> MigrationTasks<'a> {
     /// When and why the move requested at `requested_at` failed. `counted` is the time of a failure that has already
     /// been counted; that failure is ignored.
-    pub(crate) fn failure_since(&self, requested_at: Time, counted: Option<Time>) -> Option<(Time, &'a str)> {
-        let old = |at| counted.is_some_and(|counted| is_task_dated_since(counted, at));
-        self.last_failure.filter(|(at, _)| is_task_dated_since(*at, requested_at) && !old(*at))
+    pub(crate) fn failure_time_and_reason_since(
+        &self,
+        requested_at: Time,
+        counted_failure_at: Option<Time>,
+    ) -> Option<(Time, &'a str)> {
+        let old =
+            |at| counted_failure_at.is_some_and(|counted_failure_at| is_task_time_at_or_after(counted_failure_at, at));
+        self.last_failure.filter(|(at, _)| is_task_time_at_or_after(*at, requested_at) && !old(*at))
     }
 
     /// Whether the migration is running, or was requested or finished so recently that the cluster may not show it yet.
     pub(crate) fn is_in_progress(&self, requested_at: Time, previous_failure_at: Option<Time>, now: Time) -> bool {
         let arrived = self
             .arrived
-            .is_some_and(|at| is_task_dated_since(at, requested_at) && is_within_last(now, at, MOVE_SETTLE_TIME));
+            .is_some_and(|at| is_task_time_at_or_after(at, requested_at) && is_within_last(now, at, MOVE_SETTLE_TIME));
         self.running.is_some()
-            || (self.failure_since(requested_at, previous_failure_at).is_none()
+            || (self.failure_time_and_reason_since(requested_at, previous_failure_at).is_none()
                 && (arrived || is_within_last(now, requested_at, MOVE_SETTLE_TIME)))
     }
 }
@@ -69,7 +74,7 @@ pub(crate) fn migration_tasks<'a>(
     for task in tasks {
         match &task.ended {
             None => moving.running = Some(task),
-            Some(end) if !end.is_success() && is_task_dated_since(task.started, since) => {
+            Some(end) if !end.is_success() && is_task_time_at_or_after(task.started, since) => {
                 moving.failed += 1;
                 if moving.last_failure.is_none_or(|(at, _)| end.at > at) {
                     moving.last_failure = Some((end.at, &end.status));
@@ -84,13 +89,13 @@ pub(crate) fn migration_tasks<'a>(
 
 /// Cancels a migration that takes too long, at most once a minute. Later turns observe what it left behind, and then
 /// retry or report it.
-pub(crate) fn cancel_if_overdue(context: &mut CaseContext, id: GuestId, guest: &Guest, task: &PveTask) {
+pub(crate) fn cancel_migration_if_overdue(context: &mut CaseContext, id: GuestId, guest: &Guest, task: &PveTask) {
     let elapsed = age_at(context.view.now, task.started);
     if elapsed <= migration_time_limit(context, id, guest) {
         return;
     }
     let cancel = StepAction::CancelTask { upid: task.upid.clone(), on: task.node.clone(), guest: id };
-    let planned = context.plan_step(&StepKey::CancelMigration(id), cancel, CANCEL_SETTLE_TIME);
+    let planned = context.plan_step_if_due(&StepKey::CancelMigration(id), cancel, CANCEL_SETTLE_TIME);
     if planned {
         context.record_event(JournalEvent::MoveCancelled { guest: id, after: whole_seconds(elapsed) });
     }
@@ -106,7 +111,7 @@ fn migration_time_limit(context: &CaseContext, id: GuestId, guest: &Guest) -> Du
         return within.0;
     }
     let (packing, rates) = (&context.view.rules.packing, context.view.migration_rates());
-    let share = rates.network_bandwidth(&guest.node, packing.configured_bandwidth(&guest.node))
+    let share = rates.network_bytes_per_sec(&guest.node, packing.configured_network_bytes_per_sec(&guest.node))
         / u64::from(packing.slots_out.max(1));
     let rate = rates.stream.value.min(share).max(1);
     let disks: u64 = context.view.guest_detail(id).map_or(0, |detail| detail.bytes_to_copy());
@@ -140,7 +145,7 @@ pub(crate) fn record_guest_debt(context: &mut CaseContext, id: GuestId, guest: &
     let live =
         context.view.guest_detail(id).ok().and_then(|detail| detail.live.as_ref()).map_or(guest.power, |l| l.power);
     let was = if live == PowerState::Stopped { PowerState::Stopped } else { PowerState::Running };
-    let native = context.view.guest_detail(id).is_ok_and(|detail| sees_host_processor(&detail.requirements));
+    let native = context.view.guest_detail(id).is_ok_and(|detail| is_host_cpu_passed_through(&detail.requirements));
     context.case.owed.guests.entry(id).or_insert_with(|| GuestDebt {
         name: guest.name.clone(),
         kind: guest.kind,
@@ -155,7 +160,7 @@ pub(crate) fn record_guest_debt(context: &mut CaseContext, id: GuestId, guest: &
     });
 }
 
-pub(crate) fn is_recorded_on(debt: &GuestDebt, node: &NodeName) -> bool {
+pub(crate) fn is_guest_recorded_away_on(debt: &GuestDebt, node: &NodeName) -> bool {
     match &debt.at {
         GuestLocation::Away { node: at } | GuestLocation::Returning { from: at, .. } => at == node,
         _ => false,

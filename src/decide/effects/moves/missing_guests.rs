@@ -41,7 +41,7 @@ pub(crate) fn track_missing_guest(context: &mut CaseContext, id: GuestId) -> Res
     }
     let now = context.view.now;
     let Some(debt) = context.case.owed.guests.get_mut(&id) else { return Ok(()) };
-    let before = debt.missing.filter(|missing| context.view.is_watched_since(missing.since));
+    let before = debt.missing.filter(|missing| context.view.is_cluster_watched_continuously_since(missing.since));
     let missing = match before {
         // Cap the count, because every change causes a write to the store.
         Some(GuestAbsence { since, looks }) => GuestAbsence { since, looks: (looks + 1).min(MISSING_READS_MIN) },
@@ -63,7 +63,8 @@ fn check_guest_absent(context: &CaseContext, id: GuestId) -> Result<(), Wait> {
     let view = context.view;
     view.ensure_guests_visible()?;
     let (privilege, path) = ("VM.Audit", format!("/vms/{id}"));
-    if !view.require_fresh(ReadingSource::Privileges, &view.seen.pve.privileges)?.has_privilege(privilege, &path) {
+    if !view.fresh_value_or_wait(ReadingSource::Privileges, &view.seen.pve.privileges)?.has_privilege(privilege, &path)
+    {
         return Err(Wait::MissingPrivilege { privilege: privilege.to_owned(), path });
     }
     if view.second_member_snapshot(&context.case.node)?.is_some_and(|second| second.guests.contains_key(&id)) {

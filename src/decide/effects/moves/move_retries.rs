@@ -9,7 +9,7 @@ use pitlane_model::owed::FailedMigrations;
 use pitlane_model::step::StepOutcome;
 use pitlane_model::step_key::StepKey;
 use pitlane_model::time::{Time, time_after};
-use pitlane_model::wait::{Wait, retry_command};
+use pitlane_model::wait::{Wait, retry_command_with_case_placeholder};
 
 use super::guest::MigrationTasks;
 use crate::turn::CaseContext;
@@ -38,7 +38,7 @@ pub(crate) enum MoveResult {
 }
 
 /// Checks the move that the step `key` requested at `requested_at`, and counts and journals it if it failed.
-pub(crate) fn check_move(
+pub(crate) fn assess_move_and_record_failure(
     context: &mut CaseContext,
     id: GuestId,
     key: &StepKey,
@@ -50,7 +50,7 @@ pub(crate) fn check_move(
     if tasks.is_in_progress(requested_at, counted, now) {
         return MoveResult::InProgress;
     }
-    let (at, why) = match tasks.failure_since(requested_at, counted) {
+    let (at, why) = match tasks.failure_time_and_reason_since(requested_at, counted) {
         Some((at, why)) => (at, why.to_owned()),
         None if was_move_accepted(context, key, requested_at) => (now, NOT_LISTED.to_owned()),
         None => return MoveResult::NeverStarted,
@@ -95,7 +95,7 @@ pub(crate) fn may_start_move(context: &mut CaseContext, id: GuestId, stops_guest
     let last = if stops_guest { report_after } else { TRIES_MAX.max(report_after) };
     let fails = |next| Wait::MoveFails { guest: id, tries: tries.failed, error: tries.why.clone(), next };
     if tries.given_up && tries.failed == 0 {
-        let help = format!("mend the cause; {} tries at once", retry_command(id));
+        let help = format!("mend the cause; {} tries at once", retry_command_with_case_placeholder(id));
         return Err(Wait::Unmovable { guest: id, why: tries.why, help: Some(help) });
     }
     if tries.given_up || tries.failed >= last {

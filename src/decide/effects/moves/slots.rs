@@ -20,7 +20,7 @@ pub(crate) struct MigrationSlots {
 
 impl MigrationSlots {
     /// Counts the running migrations. Every migration off a source node takes a slot, including HA's.
-    pub(crate) fn count_running(context: &CaseContext, moves: &[PlannedMigration]) -> Result<Self, Wait> {
+    pub(crate) fn from_running_migrations(context: &CaseContext, moves: &[PlannedMigration]) -> Result<Self, Wait> {
         let node = &context.case.node;
         let mut slots = Self::default();
         let others = context.view.state.cases.iter().filter(|case| case.id != context.case.id);
@@ -72,7 +72,7 @@ impl MigrationSlots {
     }
 
     /// Whether a migration to or from the node is running.
-    pub(crate) fn is_busy(&self, node: &NodeName) -> bool {
+    pub(crate) fn has_migration_to_or_from(&self, node: &NodeName) -> bool {
         self.into.contains_key(node) || self.out.contains_key(node)
     }
 

@@ -15,7 +15,7 @@ use pitlane_model::wait::{ReadingSource, Wait};
 use crate::effects::moves::first_home::original_home;
 use crate::effects::moves::guest::HOME_NODE_TIMEOUT;
 use crate::ha::is_failback_disabled;
-use crate::placement::host_processor::{describe_cpu_features, missing_cpu_features, sees_host_processor};
+use crate::placement::host_processor::{describe_cpu_features, is_host_cpu_passed_through, missing_cpu_features};
 use crate::placement::proxmox_version;
 use crate::turn::CaseContext;
 
@@ -29,7 +29,7 @@ pub(crate) fn record_return_conditions(context: &mut CaseContext, id: GuestId) {
             debt.no_failback = debt.ha && is_failback_disabled(id, rules);
         }
     }
-    if context.view.guest_detail(id).is_ok_and(|detail| sees_host_processor(&detail.requirements))
+    if context.view.guest_detail(id).is_ok_and(|detail| is_host_cpu_passed_through(&detail.requirements))
         && let Some(debt) = context.case.owed.guests.get_mut(&id)
     {
         debt.native = true;
@@ -48,7 +48,7 @@ fn home_has_older_packages(context: &CaseContext, guest: &Guest, debt: &GuestDeb
 /// # Errors
 /// The nodes' processors are not known yet. After half an hour, unknown processors are returned as the reason instead
 /// of as an error.
-pub(crate) fn home_incompatibility(
+pub(crate) fn why_home_node_is_incompatible(
     context: &CaseContext,
     id: GuestId,
     guest: &Guest,
@@ -58,10 +58,10 @@ pub(crate) fn home_incompatibility(
     if live.map_or(guest.power, |live| live.power) == PowerState::Stopped {
         return Ok(None);
     }
-    live_incompatibility(context, id, guest, debt)
+    why_live_return_is_incompatible(context, id, guest, debt)
 }
 
-fn live_incompatibility(
+fn why_live_return_is_incompatible(
     context: &CaseContext,
     id: GuestId,
     guest: &Guest,
@@ -76,13 +76,14 @@ fn live_incompatibility(
     }
     // Also use the recorded `cpu: host` setting, because a changed configuration does not affect a guest that is
     // already running.
-    let native = debt.native || view.guest_detail(id).is_ok_and(|detail| sees_host_processor(&detail.requirements));
-    let processor = |node| view.node_survey(&context.case.node).ok()?.capabilities_with_cpu_flags(node);
+    let native =
+        debt.native || view.guest_detail(id).is_ok_and(|detail| is_host_cpu_passed_through(&detail.requirements));
+    let processor = |node| view.node_survey(&context.case.node).ok()?.capabilities_if_cpu_flags_known(node);
     let why = match processor(&guest.node).zip(processor(home)) {
         Some((source, target)) => {
             let missing = if native { missing_cpu_features(source, target) } else { Vec::new() };
             let lacks = || (!missing.is_empty()).then(|| format!("lacks {}", describe_cpu_features(&missing)));
-            let Some(reason) = proxmox_version::version_conflict(source, target).or_else(lacks) else {
+            let Some(reason) = proxmox_version::describe_proxmox_version_conflict(source, target).or_else(lacks) else {
                 return Ok(None);
             };
             format!("it {reason}")
@@ -116,7 +117,7 @@ fn unknown_processor_wait(context: &CaseContext, debt: &GuestDebt) -> Wait {
 ///
 /// # Errors
 /// A guest would meet an incompatible node, or that is not known.
-pub(crate) fn check_ha_failback(context: &CaseContext) -> Result<(), Wait> {
+pub(crate) fn ensure_ha_failback_is_compatible(context: &CaseContext) -> Result<(), Wait> {
     let node = &context.case.node;
     if context.case.owed.maintenance.is_none() || !context.view.ha_status()?.is_maintenance_requested(node) {
         return Ok(());
@@ -142,7 +143,7 @@ pub(crate) fn check_ha_failback(context: &CaseContext) -> Result<(), Wait> {
         if brings && home_has_older_packages(context, guest, debt) {
             return Err(Wait::HaFailbackToOlder { guest: id, node: node.clone() });
         }
-        if brings && let Some(why) = live_incompatibility(context, id, guest, debt)? {
+        if brings && let Some(why) = why_live_return_is_incompatible(context, id, guest, debt)? {
             return Err(Wait::HaFailbackCpuMismatch { guest: id, node: node.clone(), why });
         }
     }

@@ -13,7 +13,7 @@ use pitlane_model::ids::GuestId;
 pub(crate) type BlockedGuests = BTreeMap<GuestId, BTreeSet<GuestId>>;
 
 /// Finds the lowest-numbered guest whose blockers are all deadlocked too. Returns that guest and one of its blockers.
-pub(crate) fn find_deadlock(blocked: &BlockedGuests) -> Option<(GuestId, GuestId)> {
+pub(crate) fn find_deadlocked_guest_and_blocker(blocked: &BlockedGuests) -> Option<(GuestId, GuestId)> {
     let mut tied = blocked.clone();
     loop {
         let before = tied.len();
@@ -33,22 +33,30 @@ mod tests {
 
     use super::*;
 
-    fn blocked_guests(pairs: &[(u32, &[u32])]) -> BlockedGuests {
+    fn blocked_guests(blockers_by_guest: &[(u32, &[u32])]) -> BlockedGuests {
         let set = |all: &[u32]| all.iter().copied().map(GuestId).collect();
-        pairs.iter().map(|(guest, others)| (GuestId(*guest), set(others))).collect()
+        blockers_by_guest.iter().map(|(guest, others)| (GuestId(*guest), set(others))).collect()
     }
 
     #[test]
     fn a_chain_is_no_deadlock_but_a_cycle_is() {
-        assert_eq!(find_deadlock(&blocked_guests(&[])), None);
-        assert_eq!(find_deadlock(&blocked_guests(&[(101, &[102]), (102, &[103])])), None, "103 may go");
+        assert_eq!(find_deadlocked_guest_and_blocker(&blocked_guests(&[])), None);
         assert_eq!(
-            find_deadlock(&blocked_guests(&[(101, &[102]), (102, &[101, 103])])),
+            find_deadlocked_guest_and_blocker(&blocked_guests(&[(101, &[102]), (102, &[103])])),
+            None,
+            "103 may go"
+        );
+        assert_eq!(
+            find_deadlocked_guest_and_blocker(&blocked_guests(&[(101, &[102]), (102, &[101, 103])])),
             None,
             "103 makes room for 102"
         );
         let ring = blocked_guests(&[(101, &[103]), (102, &[103]), (103, &[104]), (104, &[103])]);
-        assert_eq!(find_deadlock(&ring), Some((GuestId(101), GuestId(103))), "nobody ever makes room for 101 either");
+        assert_eq!(
+            find_deadlocked_guest_and_blocker(&ring),
+            Some((GuestId(101), GuestId(103))),
+            "nobody ever makes room for 101 either"
+        );
     }
 
     proptest! {
@@ -65,7 +73,7 @@ mod tests {
                 .collect();
             let most = left.len();
             let mut removed = 0;
-            while let Some((guest, other)) = find_deadlock(&left) {
+            while let Some((guest, other)) = find_deadlocked_guest_and_blocker(&left) {
                 prop_assert!(left.contains_key(&other), "{other} may still get away");
                 left.remove(&guest);
                 // The removed guest stays permanently, so no guest waits for it. A guest without blockers leaves the

@@ -16,10 +16,12 @@ use pitlane_model::wait::Wait;
 
 use super::cpu_compatibility;
 use super::deadlocks::BlockedGuests;
-use crate::effects::moves::guest::{give_up_return, is_recorded_on, set_guest_location};
+use crate::effects::moves::guest::{give_up_return, is_guest_recorded_away_on, set_guest_location};
 use crate::effects::moves::slots::MigrationSlots;
 use crate::migratability;
-use crate::planner_input::{self, GuestDeparture, NodeRoom, PlacementRequest, ResourceNeed, free_capacity_for_return};
+use crate::planner_input::{
+    self, GuestDeparture, NodeRoom, PlacementRequest, ResourceNeed, return_capacity_or_refusal,
+};
 use crate::turn::CaseContext;
 
 pub(crate) const MANUAL_MAINTENANCE: &str = "a person keeps its node in HA maintenance";
@@ -50,7 +52,7 @@ impl FailbackProgress {
             let left = if in_maintenance {
                 Err("it is in maintenance".to_owned())
             } else {
-                free_capacity_for_return(&home, &view)?
+                return_capacity_or_refusal(&home, &view)?
             };
             rooms.insert(home, left);
         }
@@ -71,7 +73,7 @@ impl FailbackProgress {
 
     /// Whether a move that has to end before this guest's is running or about to start. If no move is running at all,
     /// no guest waits.
-    pub(crate) fn has_pending_predecessor(&self, context: &CaseContext, id: GuestId) -> bool {
+    pub(crate) fn must_wait_for_earlier_move(&self, context: &CaseContext, id: GuestId) -> bool {
         let Some(planned) = self.moves.iter().find(|m| m.guest == id).filter(|_| !self.slots.is_idle()) else {
             return false;
         };
@@ -107,14 +109,14 @@ fn plan_failback(
     for (id, debt) in context.case.owed.guests_to_return() {
         let Some(guest) = cluster.guests.get(&id) else { continue };
         let open = rooms.get(&debt.home).is_some_and(Result::is_ok);
-        let there = guest.node != debt.home && is_recorded_on(debt, &guest.node);
+        let there = guest.node != debt.home && is_guest_recorded_away_on(debt, &guest.node);
         if (debt.ha && guest.ha) || !open || !there {
             continue;
         }
         // Skip a guest that cannot be observed, so that it does not hold up the others.
         let Ok(detail) = context.view.guest_detail(id) else { continue };
         // Skip a guest whose home node is incompatible, or not known to be compatible.
-        if !matches!(cpu_compatibility::home_incompatibility(context, id, guest, debt), Ok(None)) {
+        if !matches!(cpu_compatibility::why_home_node_is_incompatible(context, id, guest, debt), Ok(None)) {
             continue;
         }
         // Skip a guest that is tied to its current node. It is reported when its own return is handled.
@@ -169,7 +171,7 @@ fn plan_failback(
 }
 
 /// Adds the step that migrates the guest to its home node. Returns `true` if the migration starts in this turn.
-pub(crate) fn start_return_migration(
+pub(crate) fn try_start_return_migration(
     context: &mut CaseContext,
     id: GuestId,
     guest: &Guest,
@@ -185,7 +187,7 @@ pub(crate) fn start_return_migration(
         to: debt.home.clone(),
         how: method,
     };
-    let planned = context.plan_step(&StepKey::Return(id), action, settle_time);
+    let planned = context.plan_step_if_due(&StepKey::Return(id), action, settle_time);
     if !planned {
         return false;
     }

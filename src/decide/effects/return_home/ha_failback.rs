@@ -15,11 +15,11 @@ use pitlane_model::time::age_at;
 use pitlane_model::wait::Wait;
 
 use super::cpu_compatibility;
-use super::failback_plan::{MANUAL_MAINTENANCE, start_return_migration};
+use super::failback_plan::{MANUAL_MAINTENANCE, try_start_return_migration};
 use super::home_storages::wait_for_storages;
 use crate::effects::guest_health::resume_if_frozen;
 use crate::effects::moves::guest::{give_up_return, is_unlocked, leave_guest_on_node, set_guest_location};
-use crate::ha::{error_state_remedy, ha_lets_guest_stay, is_failback_disabled};
+use crate::ha::{commands_to_clear_ha_error, ha_lets_guest_stay, is_failback_disabled};
 use crate::migratability;
 use crate::turn::CaseContext;
 
@@ -28,11 +28,15 @@ const TWO_HA_CYCLES: Duration = Duration::from_secs(20);
 const NO_FAILBACK: &str = "its failback is off, so HA leaves it there";
 
 /// Why HA will not move this guest: a person has stopped it, or it is in the error state.
-pub(super) fn ha_refusal(context: &CaseContext, id: GuestId, guest: &Guest) -> Result<Option<String>, Wait> {
+pub(super) fn why_ha_refuses_to_move_guest(
+    context: &CaseContext,
+    id: GuestId,
+    guest: &Guest,
+) -> Result<Option<String>, Wait> {
     let requested = context.view.ha_rules()?.resources.get(&id).map(|resource| resource.requested.clone());
     Ok(match requested {
         Some(requested) if requested != "started" => Some(format!("HA has it as {requested}")),
-        _ => error_state_remedy(id, guest.kind, context.view.ha_status()?)
+        _ => commands_to_clear_ha_error(id, guest.kind, context.view.ha_status()?)
             .map(|how| format!("HA has it in state error, which only a person ends: {how}")),
     })
 }
@@ -57,7 +61,7 @@ pub(super) fn return_ha_guest(
     resume_if_frozen(context, id, guest)?;
     let service = ha.services.get(&id);
     let moving_now = service.is_some_and(|s| s.target.is_some() || s.command || s.state != "started");
-    let refusal = ha_refusal(context, id, guest)?;
+    let refusal = why_ha_refuses_to_move_guest(context, id, guest)?;
     if refusal.is_none() && is_failback_disabled(id, context.view.ha_rules()?) {
         if !moving_now && is_unlocked(guest) {
             leave_guest_on_node(context, id, debt, &guest.node, NO_FAILBACK);
@@ -101,7 +105,7 @@ pub(super) fn return_ha_guest(
             return Ok(());
         }
     };
-    if let Some(why) = cpu_compatibility::home_incompatibility(context, id, guest, debt)? {
+    if let Some(why) = cpu_compatibility::why_home_node_is_incompatible(context, id, guest, debt)? {
         give_up_return(context, id, debt, &guest.node, &why);
         return Ok(());
     }
@@ -114,7 +118,7 @@ pub(super) fn return_ha_guest(
         }
         return Ok(());
     }
-    start_return_migration(context, id, guest, debt, how, within);
+    try_start_return_migration(context, id, guest, debt, how, within);
     Ok(())
 }
 

@@ -20,10 +20,10 @@ use pitlane_model::time::{age_at, is_within_last};
 use pitlane_model::wait::Wait;
 
 use super::guest_health::owner_stops;
-use super::guest_health::{needs_no_start, resume_if_frozen};
+use super::guest_health::{is_guest_healthy_or_originally_stopped, resume_if_frozen};
 use super::moves::guest::{
-    HOME_NODE_TIMEOUT, MOVE_SETTLE_TIME, cancel_if_overdue, give_up_return, guest_locked_wait, is_recorded_on,
-    leave_guest_on_node, migration_tasks, set_guest_location,
+    HOME_NODE_TIMEOUT, MOVE_SETTLE_TIME, cancel_migration_if_overdue, give_up_return, guest_locked_wait,
+    is_guest_recorded_away_on, leave_guest_on_node, migration_tasks, set_guest_location,
 };
 use super::moves::move_retries::{self, MoveResult};
 use super::moves::{first_home, missing_guests};
@@ -31,7 +31,7 @@ use crate::faults::whole_seconds;
 use crate::migratability;
 use crate::planner_input::resources_needed_at_home;
 use crate::turn::CaseContext;
-use failback_plan::{FailbackProgress, MANUAL_MAINTENANCE, guests_yet_to_leave, start_return_migration};
+use failback_plan::{FailbackProgress, MANUAL_MAINTENANCE, guests_yet_to_leave, try_start_return_migration};
 use home_storages::wait_for_storages;
 
 /// How long a requested shutdown may still take effect. Proxmox gives a guest three minutes to shut down.
@@ -80,7 +80,7 @@ pub(crate) fn return_guests(context: &mut CaseContext) -> Result<(), Wait> {
         } else if let Some(case) = first_home::other_case_returning_guest(context, id, &debt) {
             leave_guest_on_node(context, id, &debt, &guest.node, &format!("case {case} brings it home"));
             Ok(())
-        } else if !is_recorded_on(&debt, &guest.node) {
+        } else if !is_guest_recorded_away_on(&debt, &guest.node) {
             // Recording the new node makes the next turn read it in detail.
             set_guest_location(context, id, GuestLocation::Away { node: guest.node.clone() });
             Ok(())
@@ -96,7 +96,7 @@ pub(crate) fn return_guests(context: &mut CaseContext) -> Result<(), Wait> {
         // A guest that cannot be observed does not hold up the others.
         first_wait = first_wait.or(done.err());
     }
-    if let Some((id, other)) = deadlocks::find_deadlock(&progress.blocked)
+    if let Some((id, other)) = deadlocks::find_deadlocked_guest_and_blocker(&progress.blocked)
         && let (Some(debt), Some(guest)) = (context.case.owed.guests.get(&id).cloned(), cluster.guests.get(&id))
     {
         let why = format!(
@@ -142,8 +142,8 @@ fn track_offline_nodes(context: &mut CaseContext, owed_guests: &[(GuestId, Guest
 }
 
 /// Journals that a guest is back on its home node, if it needs neither to be resumed nor to be started.
-pub(super) fn observe_return(context: &mut CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) {
-    if context.case.owed.maintenance.is_none() && needs_no_start(context, id, guest, debt) {
+pub(super) fn complete_return_if_guest_ready(context: &mut CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) {
+    if context.case.owed.maintenance.is_none() && is_guest_healthy_or_originally_stopped(context, id, guest, debt) {
         // If something cannot be observed, the next turn checks again.
         let _ = complete_return(context, id, guest, debt);
     }
@@ -172,11 +172,11 @@ fn complete_return(context: &mut CaseContext, id: GuestId, guest: &Guest, debt: 
         }
         _ => false,
     };
-    if coming || may_still_leave(context, id, &debt.home)? {
+    if coming || may_guest_still_leave_home(context, id, &debt.home)? {
         // An outgoing migration that never ends would hold up the whole return.
         let moves_away = migration_tasks(id, &debt.home, context.case.phase.since(), context.view)?;
         if let Some(task) = moves_away.running.filter(|_| !debt.ha) {
-            cancel_if_overdue(context, id, guest, task);
+            cancel_migration_if_overdue(context, id, guest, task);
         }
         return Ok(());
     }
@@ -191,7 +191,7 @@ fn complete_return(context: &mut CaseContext, id: GuestId, guest: &Guest, debt: 
         return Ok(());
     }
     if debt.was == PowerState::Running && power != PowerState::Running {
-        match (debt.ha && guest.ha, ha_failback::ha_refusal(context, id, guest)?) {
+        match (debt.ha && guest.ha, ha_failback::why_ha_refuses_to_move_guest(context, id, guest)?) {
             // The guest is on its home node, and HA will not start it until a person intervenes.
             (true, Some(why)) => {
                 context.record_event(JournalEvent::StaysDown { guest: id, name: debt.name.clone(), why });
@@ -225,7 +225,7 @@ fn may_be_shutting_down(context: &CaseContext, id: GuestId) -> bool {
 
 /// Whether a move from before an abort may still take the guest away: its task is running, HA is moving it, or it was
 /// just requested.
-fn may_still_leave(context: &CaseContext, id: GuestId, home: &NodeName) -> Result<bool, Wait> {
+fn may_guest_still_leave_home(context: &CaseContext, id: GuestId, home: &NodeName) -> Result<bool, Wait> {
     let last = context.last_attempt(&StepKey::Evacuate(id));
     let just_tried = last.is_some_and(|attempt| is_within_last(context.view.now, attempt.at, MOVE_SETTLE_TIME));
     let runs = migration_tasks(id, home, context.case.phase.since(), context.view)?.running.is_some();
@@ -252,12 +252,12 @@ fn return_non_ha_guest(
     // Migrations are listed by their source node. That node is read because it holds an owed guest.
     let moving = migration_tasks(id, &guest.node, context.case.phase.since(), context.view)?;
     if let Some(task) = moving.running {
-        cancel_if_overdue(context, id, guest, task);
+        cancel_migration_if_overdue(context, id, guest, task);
         return Ok(());
     }
     let key = StepKey::Return(id);
     if begun.is_some() {
-        if move_retries::check_move(context, id, &key, &moving, since) == MoveResult::InProgress {
+        if move_retries::assess_move_and_record_failure(context, id, &key, &moving, since) == MoveResult::InProgress {
             return Ok(());
         }
         set_guest_location(context, id, GuestLocation::Away { node: guest.node.clone() });
@@ -282,12 +282,12 @@ fn return_non_ha_guest(
         progress.not_ready.insert(id);
         return Ok(());
     }
-    if progress.has_pending_predecessor(context, id) {
+    if progress.must_wait_for_earlier_move(context, id) {
         return Ok(());
     }
     let detail = context.view.guest_detail(id)?;
     wait_for_storages(context, id, guest, debt)?;
-    if let Some(why) = cpu_compatibility::home_incompatibility(context, id, guest, debt)? {
+    if let Some(why) = cpu_compatibility::why_home_node_is_incompatible(context, id, guest, debt)? {
         give_up_return(context, id, debt, &guest.node, &why);
         return Ok(());
     }
@@ -310,7 +310,7 @@ fn return_non_ha_guest(
     };
     if let Some(why) = refusal {
         // A running move to or from the node may be the reason for the refusal, so wait for it to end.
-        if !progress.slots.is_busy(&node) {
+        if !progress.slots.has_migration_to_or_from(&node) {
             match guests_yet_to_leave(context, &node) {
                 others if others.is_empty() => give_up_return(context, id, debt, &guest.node, &why),
                 others => drop(progress.blocked.insert(id, others)),
@@ -319,7 +319,7 @@ fn return_non_ha_guest(
         return Ok(());
     }
     if progress.slots.has_free_slot(context, &guest.node, &node)
-        && start_return_migration(context, id, guest, debt, how, MOVE_SETTLE_TIME)
+        && try_start_return_migration(context, id, guest, debt, how, MOVE_SETTLE_TIME)
     {
         progress.record_started_move(&guest.node, &node, &need);
     }
@@ -334,7 +334,7 @@ fn start_returned_guest(context: &mut CaseContext, id: GuestId, guest: &Guest, d
         return;
     }
     let action = StepAction::Start { guest: id, kind: guest.kind, on: guest.node.clone() };
-    let planned = context.plan_step(&key, action, START_SETTLE_TIME);
+    let planned = context.plan_step_if_due(&key, action, START_SETTLE_TIME);
     if planned {
         if tries == 0 {
             context.record_event(JournalEvent::StartedAgain { guest: id, name: debt.name.clone() });

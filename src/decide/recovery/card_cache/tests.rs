@@ -106,20 +106,20 @@ impl TestCluster {
     }
 
     /// Updates the cache, and asserts that its cards equal those made from scratch.
-    fn update_and_compare(&mut self, context: &str) -> Vec<CardSummary> {
+    fn update_cache_and_assert_correct(&mut self, failure_message: &str) -> Vec<CardSummary> {
         let view = DecisionView::new(&self.state, &self.seen, &self.rules);
         let facts = RecoveryFacts::new(&self.catalog, &view);
         let mut cached = self.cache.update_summaries(&facts);
         let mut fresh: Vec<_> = cards::guest_cards(None, &facts).into_iter().map(CardSummary::from).collect();
         cached.sort_by_key(|card| card.guest);
         fresh.sort_by_key(|card| card.guest);
-        assert_eq!(cached, fresh, "{context}");
+        assert_eq!(cached, fresh, "{failure_message}");
         cached
     }
 
-    fn count_made_and_replanned(&mut self) -> (usize, usize) {
-        self.update_and_compare("");
-        (self.cache.last_work().cards_made, self.cache.last_work().guests_replanned)
+    fn count_cards_made_and_guests_replanned(&mut self) -> (usize, usize) {
+        self.update_cache_and_assert_correct("");
+        (self.cache.work_done_in_last_update().cards_made, self.cache.work_done_in_last_update().guests_replanned)
     }
 }
 
@@ -127,17 +127,21 @@ impl TestCluster {
 fn a_changed_guest_costs_the_cards_of_its_node_in_a_cluster_of_any_size() {
     for node_count in [4, 20] {
         let mut cluster = TestCluster::with_spare_capacity(node_count);
-        assert_eq!(cluster.count_made_and_replanned(), (node_count as usize * 10, 0), "at first");
+        assert_eq!(cluster.count_cards_made_and_guests_replanned(), (node_count as usize * 10, 0), "at first");
         cluster.node_mut(&node_name(2)).capacity.as_mut().expect("reported").memory_used = 20 * GIB;
-        assert_eq!(cluster.count_made_and_replanned(), (0, 0), "only the usage changed");
+        assert_eq!(cluster.count_cards_made_and_guests_replanned(), (0, 0), "only the usage changed");
         cluster.add_guest(GuestRecoveryInfo { memory: 16 * GIB, ..backed_up_guest(900, &node_name(1), "tank") });
-        assert_eq!(cluster.count_made_and_replanned(), (11, 0), "created");
+        assert_eq!(cluster.count_cards_made_and_guests_replanned(), (11, 0), "created");
         cluster.add_guest(backed_up_guest(900, &node_name(2), "tank"));
-        assert_eq!(cluster.count_made_and_replanned(), (21, 0), "migrated");
+        assert_eq!(cluster.count_cards_made_and_guests_replanned(), (21, 0), "migrated");
         cluster.catalog.guests.remove(&GuestId(900));
-        assert_eq!(cluster.count_made_and_replanned(), (10, 0), "destroyed");
+        assert_eq!(cluster.count_cards_made_and_guests_replanned(), (10, 0), "destroyed");
         cluster.catalog.cluster.read_at = Some(secs_after_noon(NOW + 900));
-        assert_eq!(cluster.count_made_and_replanned(), (node_count as usize * 10, 0), "the backups were read again");
+        assert_eq!(
+            cluster.count_cards_made_and_guests_replanned(),
+            (node_count as usize * 10, 0),
+            "the backups were read again"
+        );
     }
 }
 
@@ -145,9 +149,12 @@ fn a_changed_guest_costs_the_cards_of_its_node_in_a_cluster_of_any_size() {
 fn a_guest_that_takes_the_last_room_turns_a_card_of_another_node_red_at_once() {
     let mut cluster = TestCluster::new(2, 64, 1000);
     cluster.add_guest(GuestRecoveryInfo { memory: 32 * GIB, ..backed_up_guest(1, &node_name(1), "ceph") });
-    assert_eq!(cluster.update_and_compare("with room")[0].colour, CardColour::Green);
+    assert_eq!(cluster.update_cache_and_assert_correct("with room")[0].colour, CardColour::Green);
     cluster.add_guest(GuestRecoveryInfo { memory: 48 * GIB, ..backed_up_guest(2, &node_name(2), "ceph") });
-    assert_eq!(cluster.update_and_compare("without room")[0].red_findings[0].kind, FindingKind::CannotStart);
+    assert_eq!(
+        cluster.update_cache_and_assert_correct("without room")[0].red_findings[0].kind,
+        FindingKind::CannotStart
+    );
 }
 
 fn random_guest(id: u32, node_count: u32, rng: &mut StdRng) -> GuestRecoveryInfo {
@@ -240,9 +247,9 @@ fn cached_cards_equal_fresh_ones_after_any_changes() {
             cluster.add_guest(random_guest(id, node_count, &mut rng));
         }
         for step in 0..40 {
-            let summaries = cluster.update_and_compare(&format!("seed {seed}, step {step}"));
+            let summaries = cluster.update_cache_and_assert_correct(&format!("seed {seed}, step {step}"));
             cards += summaries.len();
-            made += cluster.cache.last_work().cards_made;
+            made += cluster.cache.work_done_in_last_update().cards_made;
             colours.extend(summaries.iter().map(|card| card.colour));
             kinds.extend(summaries.iter().flat_map(|card| &card.red_findings).map(|finding| finding.kind));
             change_at_random(&mut cluster, node_count, &mut rng);

@@ -3,12 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::ids::NodeName;
-use pitlane_model::observed::{Guest, GuestKind, PowerState, storage_of};
+use pitlane_model::observed::{Guest, GuestKind, PowerState, storage_name_of_volume};
 use pitlane_model::recovery::{DataState, GuestRecoveryInfo, GuestRestore, RecoveryInstruction};
-use pitlane_model::text::sanitize::shell_word;
+use pitlane_model::text::sanitize::quote_for_shell;
 use pitlane_model::text::words::format_list;
 
-use super::old_cloudinit_drive;
+use super::cloudinit_volume_left_at_home;
 use crate::recovery::facts::RecoveryFacts;
 use crate::recovery::{adjustments, commands};
 
@@ -23,7 +23,7 @@ pub(crate) fn migration_advice(
     for (restore, listed) in recovered.clone().filter(|(_, listed)| !listed.ha) {
         let now = facts.guests.get(&restore.recovery_info.guest).filter(|now| now.node == listed.node);
         let guest = ReturningGuest { restore, listed, current: now.unwrap_or(&restore.recovery_info), home, facts };
-        match guest.migration_obstacle() {
+        match guest.why_migration_would_be_refused() {
             Some(why) => others.push(guest.offline_move_advice(&why)),
             None => migrations.entry(guest.advice_heading()).or_default().extend(guest.migration_commands()),
         }
@@ -41,18 +41,18 @@ fn cloudinit_cleanup_advice<'l>(
     facts: &RecoveryFacts,
 ) -> Option<RecoveryInstruction> {
     let free = |restore: &GuestRestore| {
-        let volume = old_cloudinit_drive(restore, |storage| facts.cluster.is_storage_shared(storage))?;
+        let volume = cloudinit_volume_left_at_home(restore, |storage| facts.cluster.is_storage_shared(storage))?;
         Some(format!(
             "test -e {} || pvesm free {}",
             commands::config_path(&restore.recovery_info, home),
-            shell_word(volume)
+            quote_for_shell(volume)
         ))
     };
     let all: Vec<_> = restores.filter_map(free).collect();
     let text = format!(
         "While the old cloud-init drive of a guest is on {home}, its migration there fails, also in a drain or by HA. Free the drives, as root on {home}:"
     );
-    (!all.is_empty()).then(|| RecoveryInstruction::new(text, commands::shell_block(home, all)))
+    (!all.is_empty()).then(|| RecoveryInstruction::new(text, commands::wrap_commands_in_shell_block(home, all)))
 }
 
 struct ReturningGuest<'a> {
@@ -80,13 +80,13 @@ impl ReturningGuest<'_> {
     fn storages_missing_at_home(&self) -> BTreeSet<String> {
         let at_home = self.facts.nodes.get(self.home).map(|row| &row.storages).filter(|all| !all.is_empty());
         let mut used = self.current.setup.disk_storages();
-        used.extend(self.current.setup.cloudinit.iter().map(|(_, volume)| storage_of(volume).to_owned()));
+        used.extend(self.current.setup.cloudinit.iter().map(|(_, volume)| storage_name_of_volume(volume).to_owned()));
         used.retain(|storage| at_home.is_some_and(|all| !all.contains_key(storage)));
         used
     }
 
     /// Why Proxmox would refuse the migration.
-    fn migration_obstacle(&self) -> Option<String> {
+    fn why_migration_would_be_refused(&self) -> Option<String> {
         let setup = &self.current.setup;
         let has_dropped_disks = !self.restore.is_from_backup() && !self.restore.restore_plan.without.is_empty();
         if !setup.devices.is_empty() {
@@ -120,11 +120,13 @@ impl ReturningGuest<'_> {
         block.extend(commands::commands_to_ensure_stopped(recovery_info, node, false));
         block.extend(self.commands_to_eject_cds());
         block.push(format!("mv {here} {}", commands::config_path(recovery_info, home)));
-        block.extend(runs.then(|| format!("pvesh create {}/status/start", commands::api_path(recovery_info, home))));
+        block.extend(
+            runs.then(|| format!("pvesh create {}/status/start", commands::quoted_guest_api_path(recovery_info, home))),
+        );
         let text = format!(
             "{refusal} Its disks are shared, so it can go home with a shutdown when {home} is proved healthy. As root on {node}:"
         );
-        RecoveryInstruction::new(text, commands::shell_block(node, block))
+        RecoveryInstruction::new(text, commands::wrap_commands_in_shell_block(node, block))
     }
 
     fn advice_heading(&self) -> String {
@@ -139,11 +141,11 @@ impl ReturningGuest<'_> {
     }
 
     fn migration_commands(&self) -> Vec<String> {
-        let (id, home) = (self.current.guest, shell_word(self.home.as_str()));
+        let (id, home) = (self.current.guest, quote_for_shell(self.home.as_str()));
         // Delete the replication jobs with `--force`. Otherwise Proxmox only marks a job for removal, which blocks the
         // migration, and the job's cleanup deletes the old disks.
         let jobs = self.current.replicas.iter().filter(|_| self.restore.is_from_backup());
-        let mut all: Vec<_> = jobs.map(|job| format!("pvesr delete {} --force", shell_word(&job.job))).collect();
+        let mut all: Vec<_> = jobs.map(|job| format!("pvesr delete {} --force", quote_for_shell(&job.job))).collect();
         all.extend(self.commands_to_eject_cds());
         let copies_disks = self.restore.restore_plan.data != DataState::Whole || self.has_local_disks();
         let (command, option) = match self.current.kind {
@@ -153,22 +155,23 @@ impl ReturningGuest<'_> {
             GuestKind::Qemu => (format!("qm migrate {id} {home} --online"), "targetstorage"),
             GuestKind::Lxc => (format!("pct migrate {id} {home} --restart"), "target-storage"),
         };
-        let mapping = self.storage_mapping().map(|mapping| format!(" --{option} {mapping}"));
+        let mapping = self.storage_mapping_argument().map(|mapping| format!(" --{option} {mapping}"));
         all.push(command + &mapping.unwrap_or_default());
         all
     }
 
     /// The `from:to` storage pairs for migrating the guest home. A restore may have put disks on a local storage that
     /// the home node does not have. Those disks are mapped to a storage that the guest used at home.
-    fn storage_mapping(&self) -> Option<String> {
+    fn storage_mapping_argument(&self) -> Option<String> {
         let before = self.restore.recovery_info.setup.disk_storages();
         let target = before.iter().find(|storage| self.is_local_storage(storage)).or(before.first())?;
         let pairs: Vec<_> = self.storages_missing_at_home().iter().map(|from| format!("{from}:{target}")).collect();
-        (!pairs.is_empty()).then(|| shell_word(&pairs.join(",")))
+        (!pairs.is_empty()).then(|| quote_for_shell(&pairs.join(",")))
     }
 
     fn commands_to_eject_cds(&self) -> impl Iterator<Item = String> {
-        let local = self.current.setup.discs.iter().filter(|(_, image)| self.is_local_storage(storage_of(image)));
+        let local =
+            self.current.setup.discs.iter().filter(|(_, image)| self.is_local_storage(storage_name_of_volume(image)));
         local.map(|(drive, _)| adjustments::command_to_eject_cd(self.current, drive))
     }
 }

@@ -7,10 +7,10 @@
 //! close the outage.
 
 use pitlane_model::ids::NodeName;
-use pitlane_model::observed::{Guest, GuestDisk, storage_of};
+use pitlane_model::observed::{Guest, GuestDisk, storage_name_of_volume};
 use pitlane_model::plan::Plan;
 use pitlane_model::recovery::{GuestRecoveryInfo, GuestRestore, Outage, RecoveryInstruction, RestoreMethod};
-use pitlane_model::text::sanitize::shell_word;
+use pitlane_model::text::sanitize::quote_for_shell;
 use pitlane_model::text::words::{format_list, format_size};
 use pitlane_model::wait::Wait;
 
@@ -49,9 +49,12 @@ pub(crate) fn old_volume_advice(
 
 /// The cloud-init drive that stayed on the guest's old node. It is never replicated, and its name is fixed, so a migration to that
 /// node fails while it is there.
-pub(crate) fn old_cloudinit_drive(restore: &GuestRestore, is_shared: impl Fn(&str) -> bool) -> Option<&String> {
+pub(crate) fn cloudinit_volume_left_at_home(
+    restore: &GuestRestore,
+    is_storage_shared: impl Fn(&str) -> bool,
+) -> Option<&String> {
     let (_, volume) = restore.recovery_info.setup.cloudinit.as_ref()?;
-    (has_left_home_node(restore) && !is_shared(storage_of(volume))).then_some(volume)
+    (has_left_home_node(restore) && !is_storage_shared(storage_name_of_volume(volume))).then_some(volume)
 }
 
 /// Warnings for a drain plan that may send a guest to a node on which a recovery left the guest's old cloud-init drive.
@@ -59,7 +62,8 @@ pub(crate) fn old_cloudinit_warnings(plan: &Plan, view: &DecisionView) -> Vec<Wa
     let warning = |outage: &Outage, restore: &GuestRestore| {
         let (guest, node) = (restore.recovery_info.guest, &outage.node);
         let storages = &view.cluster().ok()?.nodes.get(node)?.storages;
-        let volume = old_cloudinit_drive(restore, |storage| storages.get(storage).is_none_or(|row| row.shared))?;
+        let volume =
+            cloudinit_volume_left_at_home(restore, |storage| storages.get(storage).is_none_or(|row| row.shared))?;
         let goes_there = plan.moves.iter().any(|one| one.guest == guest && &one.to == node)
             || plan.ha.get(&guest).is_some_and(|nodes| nodes.contains(node));
         goes_there.then(|| Wait::OldCloudinitDrive { guest, node: node.clone(), volume: volume.clone() })
@@ -87,7 +91,7 @@ impl RecoveredGuest<'_> {
     }
 
     fn is_on_shared_storage(&self, volume: &str) -> bool {
-        self.facts.cluster.is_storage_shared(storage_of(volume))
+        self.facts.cluster.is_storage_shared(storage_name_of_volume(volume))
     }
 
     fn is_volume_name_used(&self, volume: &str) -> bool {
@@ -100,7 +104,7 @@ impl RecoveredGuest<'_> {
         self.is_on_shared_storage(volume) || self.current.node == self.old.node
     }
 
-    fn location_suffix(&self, volume: &str) -> String {
+    fn on_node_suffix_if_volume_local(&self, volume: &str) -> String {
         if self.is_on_shared_storage(volume) { String::new() } else { format!(" on {}", self.old.node) }
     }
 
@@ -114,7 +118,7 @@ impl RecoveredGuest<'_> {
         let mut text = format!(
             "KEEP {volume} ({}){}: it is the {copy} of {key} of {}.",
             format_size(disk.bytes),
-            self.location_suffix(volume),
+            self.on_node_suffix_if_volume_local(volume),
             old.id_and_name()
         );
         if is_replicated {
@@ -133,10 +137,13 @@ impl RecoveredGuest<'_> {
             "{} config {} | grep -v ^unused | grep -F {}",
             old.kind.cli_command(),
             old.guest,
-            shell_word(volume)
+            quote_for_shell(volume)
         );
         let checks = [format!("test -e {}", commands::config_path(old, node)), format!("test -z \"$({attached})\"")];
-        Some(RecoveryInstruction::new(text, commands::shell_block(node, checks.into_iter().chain(attach))))
+        Some(RecoveryInstruction::new(
+            text,
+            commands::wrap_commands_in_shell_block(node, checks.into_iter().chain(attach)),
+        ))
     }
 
     /// Lists the guest's unused volumes that the recovery left behind. A restore leaves all of them behind, moving the
@@ -149,7 +156,8 @@ impl RecoveredGuest<'_> {
             is_dropped && !(is_listed && self.is_visible_to_guest(volume))
         };
         let left = self.old.setup.unused.iter().filter(is_left);
-        let left: Vec<_> = left.map(|volume| format!("{volume}{}", self.location_suffix(volume))).collect();
+        let left: Vec<_> =
+            left.map(|volume| format!("{volume}{}", self.on_node_suffix_if_volume_local(volume))).collect();
         let rescan = format!("{} rescan --vmid {}", self.old.kind.cli_command(), self.old.guest);
         let text = format!(
             "Unused volumes of {}, which are in no backup: {}. When the guest is home, {rescan} lists them in its configuration again.",
@@ -164,7 +172,8 @@ impl RecoveredGuest<'_> {
     fn deletable_leftovers_advice(&self, disks: &[&GuestDisk]) -> Option<RecoveryInstruction> {
         let (old, now) = (self.old, self.current);
         let mut all: Vec<_> = disks.iter().filter_map(|disk| self.describe_outdated_disk(disk)).collect();
-        let drive = old_cloudinit_drive(self.restore, |storage| self.facts.cluster.is_storage_shared(storage));
+        let drive =
+            cloudinit_volume_left_at_home(self.restore, |storage| self.facts.cluster.is_storage_shared(storage));
         all.extend(drive.filter(|_| now.node != old.node).map(|volume| format!("{volume} on {}", old.node)));
         all.extend(self.restore.is_from_backup().then(|| format!("the files {}.conf.parked-*", old.guest)));
         (!all.is_empty())

@@ -67,7 +67,7 @@ impl RestorePlanner<'_> {
                 DataState::AsOf(synced),
             )
         };
-        Some(self.with_start_target(node, &needs, way))
+        Some(self.with_target_and_start_obstacles(node, &needs, way))
     }
 
     /// Chooses between the replica and a restore. The restore wins if the backup has disks that the replica lacks. It

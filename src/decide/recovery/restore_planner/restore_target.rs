@@ -1,7 +1,7 @@
 //! Chooses the node and storage for a restore, and lists what the guest loses by it.
 
 use pitlane_model::ids::NodeName;
-use pitlane_model::observed::{GuestDisk, GuestKind, storage_of};
+use pitlane_model::observed::{GuestDisk, GuestKind, storage_name_of_volume};
 use pitlane_model::recovery::{DataState, RestorePlan};
 use pitlane_model::text::words::{format_list, format_size};
 
@@ -11,7 +11,7 @@ use crate::recovery::adjustments::node_can_use_storage;
 impl RestorePlanner<'_> {
     /// The node and storage to restore to. It prefers a node on which the guest starts, then a storage that the guest
     /// used before, then the most free memory.
-    pub(super) fn find_restore_target(&self, backup_storage: &str) -> Option<(&NodeName, &String)> {
+    pub(super) fn find_target_node_and_storage(&self, backup_storage: &str) -> Option<(&NodeName, &String)> {
         let needs = self.capacity.guest_needs_after_restore(self.recovery_info);
         let nodes = self.capacity.other_nodes_by_free_memory(&self.loss.node).into_iter();
         let mut best = None;
@@ -32,9 +32,10 @@ impl RestorePlanner<'_> {
     pub(super) fn can_reach_backup(&self, node: &NodeName, store: &str) -> bool {
         // With some API tokens, a backup storage appears only in the configuration and is missing from the nodes'
         // storage lists.
-        let is_listed = self.facts.nodes.get(node).is_some_and(|row| row.storages.contains_key(storage_of(store)));
+        let is_listed =
+            self.facts.nodes.get(node).is_some_and(|row| row.storages.contains_key(storage_name_of_volume(store)));
         self.facts.cluster.stores.get(store).is_some_and(|source| source.is_available_on(node))
-            && (!is_listed || node_can_use_storage(node, storage_of(store), self.loss, self.facts))
+            && (!is_listed || node_can_use_storage(node, storage_name_of_volume(store), self.loss, self.facts))
     }
 
     /// The node's storage to restore to. It must have room for all of the guest's disks; one that the guest used before
@@ -81,8 +82,9 @@ impl RestorePlanner<'_> {
         if setup.has_snapshots {
             plan.notes.push("it comes back without its snapshots".to_owned());
         }
-        let in_the_way =
-            |volume: &str| storage_of(volume) == target_storage && self.facts.cluster.is_storage_shared(target_storage);
+        let in_the_way = |volume: &str| {
+            storage_name_of_volume(volume) == target_storage && self.facts.cluster.is_storage_shared(target_storage)
+        };
         if let Some((_, volume)) = setup.cloudinit.as_ref().filter(|(_, volume)| in_the_way(volume)) {
             plan.notes.push(format!("its block frees {volume}, which the restore generates again"));
         }

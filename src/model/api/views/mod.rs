@@ -35,7 +35,7 @@ use crate::request::RequestReply;
 use crate::rules::{AutomationMode, Rules};
 use crate::seen::PortError;
 use crate::state::{DisplayState, OperatorPause, ProofCheckStatus, StoredState};
-use crate::text::sanitize::one_line;
+use crate::text::sanitize::join_into_one_line;
 use crate::time::{Period, Time, age_at};
 use crate::verdict::Verdict;
 
@@ -90,7 +90,7 @@ impl TurnSnapshot {
     }
 
     /// A warning for each member whose pinned certificate was replaced or will be soon.
-    pub fn pin_warnings(&self) -> Vec<String> {
+    pub fn certificate_pin_warnings(&self) -> Vec<String> {
         let ending = self.pins.iter().filter(|(_, pin)| pin.needs_attention(self.turn_at));
         ending.map(|(node, pin)| pin.describe(node.as_str())).collect()
     }
@@ -129,7 +129,7 @@ impl TurnSnapshot {
     ///
     /// # Errors
     /// The last check found a reason against it, or there is no recent check.
-    pub fn check_safe_to_power_off(&self, case: CaseId, now: Time) -> Result<Time, String> {
+    pub fn power_off_clearance_time_or_refusal(&self, case: CaseId, now: Time) -> Result<Time, String> {
         match self.display.safe_to_power_off.get(&case) {
             Some(Ok(at)) if age_at(now, *at) <= SAFE_FOR && *at <= now => Ok(*at),
             Some(Ok(at)) => Err(format!("the last judgement is {} old", Period(age_at(now, *at)))),
@@ -145,7 +145,7 @@ impl TurnSnapshot {
 impl TurnSnapshot {
     /// Checks that this case's disks may be removed now. Returns when that was last determined, or the reason why they
     /// may not be removed. Returns `None` if no disk is repaired in place.
-    pub fn check_safe_to_pull_disks(&self, case: CaseId, now: Time) -> Option<Result<Time, String>> {
+    pub fn disk_pull_clearance_time_or_refusal(&self, case: CaseId, now: Time) -> Option<Result<Time, String>> {
         Some(match self.display.safe_to_pull.get(&case)? {
             Ok(at) if age_at(now, *at) <= SAFE_FOR && *at <= now => Ok(*at),
             Ok(at) => Err(format!("the last judgement is {} old", Period(age_at(now, *at)))),
@@ -307,8 +307,8 @@ pub struct CaseListEntry {
 impl CaseListEntry {
     pub fn from_case(case: &Case, now: Time) -> Self {
         let text = match (&case.phase, &case.wait) {
-            (crate::case::Phase::Closed { ending, .. }, _) => one_line(&ending.to_string()),
-            (_, Some(wait)) => one_line(&wait.to_string()),
+            (crate::case::Phase::Closed { ending, .. }, _) => join_into_one_line(&ending.to_string()),
+            (_, Some(wait)) => join_into_one_line(&wait.to_string()),
             (_, None) => String::new(),
         };
         Self {
@@ -392,7 +392,7 @@ pub struct JournalLine {
 
 impl From<(u64, JournalEntry)> for JournalLine {
     fn from((seq, entry): (u64, JournalEntry)) -> Self {
-        Self { seq, at: entry.at, text: one_line(&entry.what.to_string()), note: entry }
+        Self { seq, at: entry.at, text: join_into_one_line(&entry.what.to_string()), note: entry }
     }
 }
 
@@ -452,13 +452,22 @@ mod tests {
     fn safe_to_power_off_needs_a_fresh_assessment() {
         let mut snapshot = TurnSnapshot::before_first_turn();
         let case = CaseId(1);
-        assert!(snapshot.check_safe_to_power_off(case, test_noon()).is_err(), "never judged");
+        assert!(snapshot.power_off_clearance_time_or_refusal(case, test_noon()).is_err(), "never judged");
         snapshot.display.safe_to_power_off.insert(case, Ok(test_noon()));
-        assert_eq!(snapshot.check_safe_to_power_off(case, time_after(test_noon(), SAFE_FOR)), Ok(test_noon()));
+        assert_eq!(
+            snapshot.power_off_clearance_time_or_refusal(case, time_after(test_noon(), SAFE_FOR)),
+            Ok(test_noon())
+        );
         let late = time_after(test_noon(), SAFE_FOR + Duration::from_secs(1));
-        assert_eq!(snapshot.check_safe_to_power_off(case, late), Err("the last judgement is 16s old".into()));
+        assert_eq!(
+            snapshot.power_off_clearance_time_or_refusal(case, late),
+            Err("the last judgement is 16s old".into())
+        );
         let before = test_noon() - jiff::SignedDuration::from_secs(5);
-        assert!(snapshot.check_safe_to_power_off(case, before).is_err(), "a judgement still to come is none");
+        assert!(
+            snapshot.power_off_clearance_time_or_refusal(case, before).is_err(),
+            "a judgement still to come is none"
+        );
     }
 
     #[test]

@@ -8,7 +8,7 @@ use super::{PartHistory, TurnSnapshot};
 use crate::case::{Case, Phase, PhaseName};
 use crate::ids::{CaseId, NodeName};
 use crate::observed::{ClusterSnapshot, Observed, PowerState};
-use crate::text::sanitize::one_line;
+use crate::text::sanitize::join_into_one_line;
 use crate::text::words::format_list;
 use crate::time::Time;
 use crate::verdict::{CheckAnswer, Verdict};
@@ -134,7 +134,7 @@ impl From<&Verdict> for LastVerdict {
             Wait::DomainOut { out, .. } => Some(format!("{out} is out")),
             _ => None,
         };
-        let first = || reasons.first().map(|wait| one_line(&wait.to_string()));
+        let first = || reasons.first().map(|wait| join_into_one_line(&wait.to_string()));
         let why = reasons.iter().find_map(is_out).or_else(first).unwrap_or_default();
         Self { at: verdict.at, answer: VerdictOutcome::from_verdict(verdict), why }
     }
@@ -196,7 +196,7 @@ impl TurnSnapshot {
 
     fn count_osds(&self, node: &NodeName) -> Option<OsdCount> {
         let ceph = self.observed.ceph.last_value()?;
-        let osds: Vec<_> = ceph.buckets_of_node(node).flat_map(|host| ceph.osds_on_host(host)).collect();
+        let osds: Vec<_> = ceph.crush_buckets_of_node(node).flat_map(|host| ceph.osds_on_host(host)).collect();
         let up = osds.iter().filter(|(_, osd)| osd.up).count();
         (!osds.is_empty()).then_some(OsdCount { up, all: osds.len() })
     }
@@ -231,6 +231,6 @@ fn find_last_fault(parts: &[PartHistory], node: &NodeName) -> Option<LastFault> 
     let of_node = parts.iter().filter(|history| &history.part.node == node);
     let (at, history) =
         of_node.filter_map(|history| Some((history.failed.last()?.from, history))).max_by_key(|(at, _)| *at)?;
-    let what = one_line(&format!("{} {}", history.part.class, history.part.component));
+    let what = join_into_one_line(&format!("{} {}", history.part.class, history.part.component));
     Some(LastFault { what, at, fires: history.fires })
 }

@@ -74,17 +74,17 @@ impl GuestDetail {
 
     /// Whether another node has the guest's disks, except for changes since the last replication run.
     pub fn is_replicated(&self) -> bool {
-        self.replicas.iter().any(ReplicationJob::is_current)
+        self.replicas.iter().any(ReplicationJob::is_enabled_and_synced)
     }
 
     /// The volumes that a migration has to copy completely, with their sizes in bytes.
-    pub fn disks_to_copy(&self) -> impl Iterator<Item = (&String, u64)> {
+    pub fn volumes_to_copy_with_bytes(&self) -> impl Iterator<Item = (&String, u64)> {
         let there = self.is_replicated();
         let whole = move |volume: &String| !there || self.unreplicated.contains(volume);
         self.local_disks.iter().filter(move |(volume, _)| whole(volume)).map(|(volume, bytes)| (volume, *bytes))
     }
 
     pub fn bytes_to_copy(&self) -> u64 {
-        self.disks_to_copy().map(|(_, bytes)| bytes).sum()
+        self.volumes_to_copy_with_bytes().map(|(_, bytes)| bytes).sum()
     }
 }

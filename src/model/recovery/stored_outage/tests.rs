@@ -99,11 +99,11 @@ fn every_state_of_a_restore_is_read_and_written_unchanged() {
         ("skipped", RestoreResult::Skipped),
     ];
     for (fields, open) in open_states {
-        assert_eq!(round_trip_restore(&[&fields]), open);
+        assert_eq!(restore_progress_after_json_round_trip(&[&fields]), open);
         for (word, result) in results {
             let (started_at, running_since) = (open.started_at(), open.running_since());
             let ended = RestoreProgress::Ended { result, at: parse_time(LAST), started_at, running_since };
-            let mut progress = round_trip_restore(&[&fields, &json!({"end": [word, LAST]})]);
+            let mut progress = restore_progress_after_json_round_trip(&[&fields, &json!({"end": [word, LAST]})]);
             assert_eq!(progress, ended);
             progress.reopen_if_skipped();
             assert_eq!(progress, if result == RestoreResult::Skipped { open } else { ended });
@@ -112,7 +112,7 @@ fn every_state_of_a_restore_is_read_and_written_unchanged() {
 }
 
 /// Reads a restore with these fields, checks that it is written back unchanged, and returns its state.
-fn round_trip_restore(changes: &[&Value]) -> RestoreProgress {
+fn restore_progress_after_json_round_trip(changes: &[&Value]) -> RestoreProgress {
     let restore = json_with_fields_replaced(RELEASED_RESTORE, changes);
     let document = json_with_fields_replaced(RELEASED, &[&json!({"lines": [restore]})]);
     let outage: Outage = serde_json::from_str(&document.to_string()).expect("an outage");

@@ -32,7 +32,7 @@ fn stop_request() -> CaseCancellation {
 }
 
 /// A round as version 0.1.0 stores it. All of its state fields have their initial values.
-fn released_round_json() -> String {
+fn round_json_of_first_release() -> String {
     let file = serde_json::to_string(&RoundFile::new("december", RoundWork::Upgrade)).expect("JSON");
     let states = r#""offer":null,"first_approver":null,"approved":null,"halt":null,"stop":null,"end":null"#;
     let rest = format!(r#""wait":null,"known_faults":[],"story":[{{"at":"{AT}","text":"Started."}}]"#);
@@ -40,7 +40,7 @@ fn released_round_json() -> String {
 }
 
 fn new_round() -> Round {
-    serde_json::from_str(&released_round_json()).expect("a round")
+    serde_json::from_str(&round_json_of_first_release()).expect("a round")
 }
 
 fn plan_states_with_json() -> [(Value, RoundPlanState); 7] {
@@ -76,14 +76,14 @@ fn statuses_with_json() -> [(Value, RoundStatus); 7] {
 
 #[test]
 fn a_round_is_written_with_the_released_fields_in_their_order() {
-    assert_eq!(serde_json::to_string(&new_round()).expect("JSON"), released_round_json());
+    assert_eq!(serde_json::to_string(&new_round()).expect("JSON"), round_json_of_first_release());
 }
 
 #[test]
 fn every_state_of_a_round_is_read_and_written_unchanged() {
     for (plan_fields, plan) in &plan_states_with_json() {
         for (status_fields, status) in &statuses_with_json() {
-            let mut document: Value = serde_json::from_str(&released_round_json()).expect("JSON");
+            let mut document: Value = serde_json::from_str(&round_json_of_first_release()).expect("JSON");
             for (key, value) in [plan_fields, status_fields].into_iter().filter_map(Value::as_object).flatten() {
                 document[key] = value.clone();
             }
@@ -97,13 +97,13 @@ fn every_state_of_a_round_is_read_and_written_unchanged() {
 #[test]
 fn a_first_approval_counts_only_for_the_plan_that_was_offered() {
     let mut plan = RoundPlanState::Approved(approved_plan());
-    plan.make_offer(plan_removing("new"));
+    plan.offer_plan_for_approval(plan_removing("new"));
     plan.record_first_approver("ben".into());
-    plan.make_offer(plan_removing("new"));
+    plan.offer_plan_for_approval(plan_removing("new"));
     assert_eq!(plan.pending_offer(), Some(&offer_approved_by(Some("ben"))));
-    plan.make_offer(plan_removing("another"));
+    plan.offer_plan_for_approval(plan_removing("another"));
     assert_eq!(plan.pending_offer().map(|offer| &offer.first_approver), Some(&None));
-    plan.withdraw_change();
+    plan.withdraw_changed_plan();
     assert_eq!(plan, RoundPlanState::Approved(approved_plan()));
 }
 

@@ -25,8 +25,8 @@ impl SimApiCall<'_> {
     }
 
     /// Returns whether the executing member runs Proxmox VE 8.
-    pub(super) fn is_version_8(&self) -> bool {
-        self.world.nodes.get(self.executing_node).is_some_and(|node| node.is_version_8())
+    pub(super) fn is_executing_on_pve_8(&self) -> bool {
+        self.world.nodes.get(self.executing_node).is_some_and(|node| node.runs_proxmox_version_8())
     }
 
     /// Refuses the named options, such as `force` and `skiplock`. Only root's own login may use them, never a token.
@@ -39,7 +39,7 @@ impl SimApiCall<'_> {
 
     pub(crate) fn get_migration_preconditions(&self, kind: GuestKind) -> CallResult {
         let id = self.guest_id();
-        if kind == GuestKind::Lxc && self.is_version_8() {
+        if kind == GuestKind::Lxc && self.is_executing_on_pve_8() {
             return Ok(SimResponse::from_error(
                 501,
                 format!("Method 'GET /nodes/{}/lxc/{id}/migrate' not implemented", self.executing_node),
@@ -69,8 +69,8 @@ impl SimApiCall<'_> {
         }));
         let disks = guest.map(|guest| self.local_disk_rows(guest)).unwrap_or_default();
         let devices = guest.iter().flat_map(|guest| {
-            let passed_through = guest.devices.iter().map(|device| device_key(device).to_owned());
-            passed_through.chain(self.world.local_resources(id, guest))
+            let passed_through = guest.devices.iter().map(|device| device_config_key(device).to_owned());
+            passed_through.chain(self.world.local_resource_names(id, guest))
         });
         let mapped = guest.iter().flat_map(|guest| &guest.hardware.mapped).map(|(key, name)| {
             let live = self.world.is_mapping_live_migratable(name).then(|| json!(1));
@@ -83,7 +83,7 @@ impl SimApiCall<'_> {
             "local_disks": disks, "local_resources": devices.collect::<Vec<_>>(),
             "mapped-resources": mapped.keys().collect::<Vec<_>>(), "mapped-resource-info": mapped,
         });
-        if self.is_version_8() {
+        if self.is_executing_on_pve_8() {
             return preconditions;
         }
         preconditions["has-dbus-vmstate"] = json!(1);
@@ -114,7 +114,7 @@ impl SimApiCall<'_> {
 
     pub(crate) fn migrate_guest(&mut self, kind: GuestKind) -> CallResult {
         self.refuse_root_only_options(&["force", "migration_type", "migration_network"])?;
-        if self.is_version_8() && self.params.0.contains_key("with-conntrack-state") {
+        if self.is_executing_on_pve_8() && self.params.0.contains_key("with-conntrack-state") {
             let text = "property is not defined in schema and the schema does not allow additional properties";
             return Err(SimRefusal::invalid_param("with-conntrack-state", text));
         }
@@ -203,7 +203,7 @@ impl SimApiCall<'_> {
     pub(crate) fn cancel_task(&mut self) -> CallResult {
         let upid = self.parse_upid()?;
         let task = self.world.find_task(self.via, self.executing_node, &upid)?;
-        self.check_task_access(task, "Sys.Modify")?;
+        self.refuse_unless_task_owner_or_privileged(task, "Sys.Modify")?;
         let runs = task.is_running();
         let actor = self.calling_actor();
         self.world.cancel_task(actor, self.via, self.executing_node, &upid)?;
@@ -216,6 +216,6 @@ fn upid_response(task: Upid) -> CallResult {
 }
 
 /// Returns a device's configuration key: `hostpci0` for `hostpci0 (a description)`.
-fn device_key(device: &str) -> &str {
+fn device_config_key(device: &str) -> &str {
     device.split_whitespace().next().unwrap_or(device)
 }

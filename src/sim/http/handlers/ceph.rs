@@ -33,7 +33,7 @@ const FLAG_DESCRIPTIONS: [(&str, &str); 11] = [
 
 impl SimApiCall<'_> {
     /// Returns Ceph's state, or the error response if the executing member cannot reach Ceph.
-    fn reach_ceph(&self) -> Result<(&SimCeph, CephView), SimResponse> {
+    fn ceph_state_if_reachable(&self) -> Result<(&SimCeph, CephView), SimResponse> {
         let Some(ceph) = &self.world.ceph else {
             let text = "pveceph configuration not initialized - missing '/etc/pve/ceph.conf', missing '/etc/pve/ceph'";
             return Err(SimResponse::from_error(500, text));
@@ -51,7 +51,7 @@ impl SimApiCall<'_> {
     /// Responds with the JSON that `render` returns. If Ceph is unreachable, returns `Ok` with an error response
     /// instead of a `SimRefusal`.
     fn respond_from_ceph(&self, render: impl FnOnce(&SimCeph, &CephView) -> Value) -> CallResult {
-        Ok(match self.reach_ceph() {
+        Ok(match self.ceph_state_if_reachable() {
             Ok((ceph, view)) => SimResponse::from_data(render(ceph, &view)),
             Err(answer) => answer,
         })
@@ -81,7 +81,7 @@ impl SimApiCall<'_> {
 
     /// Sets or clears a cluster-wide flag. Unlike Ceph, the simulation records who set it.
     pub(crate) fn set_ceph_flag(&mut self) -> CallResult {
-        if let Err(answer) = self.reach_ceph() {
+        if let Err(answer) = self.ceph_state_if_reachable() {
             return Ok(answer);
         }
         let (flag, on) = (self.params.get_text("flag").unwrap_or_default(), self.params.is_true("value"));
@@ -94,17 +94,18 @@ impl SimApiCall<'_> {
             ceph.flags.remove(&flag);
         }
         let theirs = !on && by == SimActor::Pitlane && owner == Some(SimActor::Human);
-        self.world.forbid_if(theirs, || format!("the flag {flag} is taken back, and a human had set it"));
+        self.world
+            .panic_if_safety_violated(theirs, || format!("the flag {flag} is taken back, and a human had set it"));
         self.world.record_effect(by, if on { "flag_on" } else { "flag_off" }, flag);
         Ok(SimResponse::from_data(Value::Null))
     }
 
     /// Handles `cmd-safety`: whether one daemon may be stopped or destroyed. Like Proxmox, it reports a nonexistent
     /// daemon as safe.
-    pub(crate) fn get_cmd_safety(&self) -> CallResult {
+    pub(crate) fn get_ceph_command_safety(&self) -> CallResult {
         let text = |name: &str| self.params.get_text(name).unwrap_or_default();
         let (service, id, action) = (text("service"), text("id"), text("action"));
-        let (ceph, view) = match self.reach_ceph() {
+        let (ceph, view) = match self.ceph_state_if_reachable() {
             Ok(found) => found,
             Err(answer) => return Ok(answer),
         };
@@ -112,31 +113,38 @@ impl SimApiCall<'_> {
             ("osd", action) => {
                 let osd =
                     id.parse().map(OsdId).map_err(|_| SimRefusal::server_error(format!("invalid osd id '{id}'")))?;
-                if action == "destroy" { osd_destroy_safety(ceph, osd) } else { return self.osd_stop_safety(osd) }
+                if action == "destroy" {
+                    osd_safe_to_destroy_json(ceph, osd)
+                } else {
+                    return self.osd_ok_to_stop_response(osd);
+                }
             }
-            ("mon", "destroy") => safety_json(true, &format!("safe to remove mon.{id}")),
+            ("mon", "destroy") => ceph_command_safety_json(true, &format!("safe to remove mon.{id}")),
             ("mon", _) => {
                 let left: Vec<&str> = view.quorum.iter().map(String::as_str).filter(|mon| *mon != id).collect();
                 let names = left.join(",");
                 if left.len() * 2 > view.monitors.len() {
-                    safety_json(true, &format!("quorum should be preserved ({names}) after stopping [{id}]"))
+                    ceph_command_safety_json(
+                        true,
+                        &format!("quorum should be preserved ({names}) after stopping [{id}]"),
+                    )
                 } else {
                     let why = format!("not enough monitors would be available ({names}) after stopping mons [{id}]");
-                    safety_json(false, &why)
+                    ceph_command_safety_json(false, &why)
                 }
             }
-            _ => safety_json(true, &format!("should be safe to {action} [{id}]")),
+            _ => ceph_command_safety_json(true, &format!("should be safe to {action} [{id}]")),
         };
         Ok(SimResponse::from_data(answer))
     }
 
-    fn osd_stop_safety(&self, osd: OsdId) -> CallResult {
+    fn osd_ok_to_stop_response(&self, osd: OsdId) -> CallResult {
         match self.world.query_ok_to_stop(&BTreeSet::from([osd])) {
             Ok(answer) if answer.ok => Ok(SimResponse::from_data(json!({ "safe": true }))),
             Ok(answer) => {
                 let pgs = answer.bad_pgs;
                 let why = format!("unsafe to stop osd(s) at this time ({pgs} PGs are or would become offline)");
-                Ok(SimResponse::from_data(safety_json(false, &why)))
+                Ok(SimResponse::from_data(ceph_command_safety_json(false, &why)))
             }
             // Without a Ceph manager the query hangs until the member's own proxy times out.
             Err(_) => Ok(api::refusal_response(SimRefusal {
@@ -148,13 +156,13 @@ impl SimApiCall<'_> {
     }
 }
 
-fn osd_destroy_safety(ceph: &SimCeph, osd: OsdId) -> Value {
+fn osd_safe_to_destroy_json(ceph: &SimCeph, osd: OsdId) -> Value {
     match ceph.pg_count(osd) {
         0 => json!({ "safe": true }),
-        pgs => safety_json(false, &format!("OSD(s) {osd} have {pgs} pgs currently mapped to them. ")),
+        pgs => ceph_command_safety_json(false, &format!("OSD(s) {osd} have {pgs} pgs currently mapped to them. ")),
     }
 }
 
-fn safety_json(safe: bool, status: &str) -> Value {
+fn ceph_command_safety_json(safe: bool, status: &str) -> Value {
     json!({ "safe": safe, "status": status })
 }

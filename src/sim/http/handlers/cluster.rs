@@ -24,7 +24,7 @@ impl SimApiCall<'_> {
 
     pub(crate) fn get_permissions(&self) -> CallResult {
         let path = self.params.get_text("path");
-        Ok(SimResponse::from_data(json!(self.token.list_permissions(path.as_deref()))))
+        Ok(SimResponse::from_data(json!(self.token.privilege_propagate_flags_by_path(path.as_deref()))))
     }
 
     pub(crate) fn get_cluster_status(&self) -> CallResult {
@@ -87,7 +87,7 @@ impl SimApiCall<'_> {
     fn node_row(&self, name: &NodeName, node: &SimNode) -> Value {
         let world = &*self.world;
         let online = world.is_seen_online(self.executing_node, name);
-        let known = !world.is_report_expired(self.executing_node, name, node);
+        let known = !world.is_node_status_report_expired(self.executing_node, name, node);
         let status = match (online, known) {
             (true, true) => "online",
             (true, false) => "unknown",
@@ -105,7 +105,7 @@ impl SimApiCall<'_> {
             ("maxmem", sized.map(|()| json!(node.memory))),
             ("maxdisk", sized.map(|()| json!(ROOT_DISK_BYTES))),
             ("cpu", used.map(|()| json!(self.cpu_load(name, node)))),
-            ("mem", used.map(|()| json!(world.reported_memory_used(name, node)))),
+            ("mem", used.map(|()| json!(world.reported_memory_used_bytes(name, node)))),
             ("disk", used.map(|()| json!(ROOT_DISK_BYTES / 8))),
             ("uptime", used.map(|()| json!(node.uptime_secs(world.now)))),
         ])
@@ -131,7 +131,7 @@ impl SimApiCall<'_> {
             rows.extend(world.nodes.iter().map(|(name, node)| {
                 let mut row = self.node_row(name, node);
                 row["cgroup-mode"] = json!(2);
-                if let Some(state) = self.node_hastate(name) {
+                if let Some(state) = self.node_ha_state_name(name) {
                     row["hastate"] = json!(state);
                 }
                 row
@@ -169,7 +169,7 @@ impl SimApiCall<'_> {
             ("status", Some(json!(status))),
             ("lock", guest.lock.as_ref().map(|lock| json!(lock))),
             ("pool", guest.pool.as_ref().map(|pool| json!(pool))),
-            ("hastate", self.guest_hastate(id).map(|word| json!(word))),
+            ("hastate", self.guest_ha_state_name(id).map(|word| json!(word))),
             ("name", data.map(|()| json!(guest.name))),
             ("template", data.map(|()| json!(u8::from(guest.template)))),
             ("maxcpu", number(u64::from(guest.cpus))),

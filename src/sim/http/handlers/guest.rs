@@ -42,7 +42,7 @@ impl SimApiCall<'_> {
         let id = self.guest_id();
         let guest = self.guest_named_in_path(kind)?;
         let mut current = self.guest_status_fields(id, guest);
-        let state = self.guest_hastate(id);
+        let state = self.guest_ha_state_name(id);
         let ha = json_object([
             ("managed", Some(json!(u8::from(state.is_some())))),
             ("state", state.map(|word| json!(word))),
@@ -101,7 +101,7 @@ impl SimApiCall<'_> {
             GuestKind::Qemu => qemu_config(id, guest, self.volume_config_values(id, guest)),
             GuestKind::Lxc => lxc_config(id, guest, self.volume_config_values(id, guest)),
         };
-        add_hardware(&mut config, guest, self.world);
+        add_hardware_settings_to_config(&mut config, guest, self.world);
         self.add_ip_and_cd_image(id, &mut config);
         let identity = self.world.guest_identity(id, guest);
         if let Some((uuid, ctime)) = identity.uuid.zip(identity.ctime) {
@@ -219,7 +219,7 @@ fn qemu_config(id: GuestId, guest: &SimGuest, volumes: Vec<String>) -> Value {
 
 /// Adds the guest's hardware settings to `config`. A mapped device that can be migrated live is written in the form
 /// that Proxmox uses for a vGPU (a "mediated device").
-fn add_hardware(config: &mut Value, guest: &SimGuest, world: &SimCluster) {
+fn add_hardware_settings_to_config(config: &mut Value, guest: &SimGuest, world: &SimCluster) {
     let hardware = &guest.hardware;
     if let Some((sockets, cores)) = hardware.topology {
         (config["sockets"], config["cores"]) = (json!(sockets), json!(cores));

@@ -19,13 +19,13 @@ const STALE_AFTER_SECS: u64 = 30;
 
 impl SimApiCall<'_> {
     /// Returns the `hastate` of a node's row, or `None` while HA manages no guest.
-    pub(crate) fn node_hastate(&self, node: &NodeName) -> Option<&'static str> {
+    pub(crate) fn node_ha_state_name(&self, node: &NodeName) -> Option<&'static str> {
         let ha = &self.world.ha;
         if ha.services.is_empty() { None } else { ha.nodes.get(node).map(|member| node_state_name(member.state)) }
     }
 
     /// Returns the `hastate` of a guest's row, or `None` if the guest is not an HA resource.
-    pub(crate) fn guest_hastate(&self, guest: GuestId) -> Option<&'static str> {
+    pub(crate) fn guest_ha_state_name(&self, guest: GuestId) -> Option<&'static str> {
         let ha = &self.world.ha;
         if ha.resources.get(&guest).is_some_and(|resource| resource.requested == "ignored") {
             return Some("ignored");
@@ -159,11 +159,11 @@ impl SimApiCall<'_> {
     /// Returns whether HA still uses groups. It converts them to rules only after the last member is upgraded from
     /// version 8.
     fn has_ha_groups(&self) -> bool {
-        self.world.nodes.values().any(|node| node.is_version_8())
+        self.world.nodes.values().any(|node| node.runs_proxmox_version_8())
     }
 
     pub(crate) fn get_ha_rules(&self) -> CallResult {
-        if self.is_version_8() {
+        if self.is_executing_on_pve_8() {
             return Ok(SimResponse::from_error(501, "Method 'GET /cluster/ha/rules' not implemented"));
         }
         let ha = &self.world.ha;
@@ -173,7 +173,7 @@ impl SimApiCall<'_> {
         let nodes = ha.node_rules.iter().filter(|_| !self.has_ha_groups()).map(|rule| {
             json!({
                 "rule": rule.rule, "type": "node-affinity", "resources": sids(&mut rule.guests.iter()),
-                "nodes": nodes_with_priorities(rule), "strict": u8::from(rule.strict),
+                "nodes": format_nodes_with_priorities(rule), "strict": u8::from(rule.strict),
             })
         });
         let guests = ha.guest_rules.iter().map(|rule| {
@@ -207,7 +207,7 @@ impl SimApiCall<'_> {
         }
         let rows = self.world.ha.node_rules.iter().map(|rule| {
             json!({
-                "group": rule.rule, "type": "group", "nodes": nodes_with_priorities(rule),
+                "group": rule.rule, "type": "group", "nodes": format_nodes_with_priorities(rule),
                 "restricted": u8::from(rule.strict), "digest": config_digest("groups.cfg"),
             })
         });
@@ -225,7 +225,7 @@ impl SimApiCall<'_> {
 }
 
 /// Formats a rule's nodes as in `pve1:2,pve2`.
-fn nodes_with_priorities(rule: &NodeAffinity) -> String {
+fn format_nodes_with_priorities(rule: &NodeAffinity) -> String {
     let nodes = rule.nodes.iter().map(|(node, priority)| match priority {
         0 => node.to_string(),
         _ => format!("{node}:{priority}"),
@@ -274,7 +274,7 @@ fn render_service_status(world: &SimCluster, id: GuestId, service: &SimHaService
     let runs = world.guests.get(&id).is_some_and(|guest| guest.is_active());
     let command = service.command.as_ref().map(|target| json!(["migrate", target]));
     json_object([
-        ("uid", Some(json!(service_uid(world, id)))),
+        ("uid", Some(json!(ha_service_uid(world, id)))),
         ("node", Some(json!(service.node))),
         ("state", Some(json!(service.state.crm_name()))),
         ("target", service.target.as_ref().map(|target| json!(target))),
@@ -290,14 +290,14 @@ fn render_lrm_results(world: &SimCluster, node: &NodeName) -> Value {
     let here = world.ha.services.iter().filter(|(_, service)| &service.node == node);
     let result = |(id, service): (&GuestId, &SimHaService)| {
         let done = json!({ "sid": world.ha_service_id(*id), "state": service.state.crm_name(), "exit_code": 0 });
-        (service_uid(world, *id), done)
+        (ha_service_uid(world, *id), done)
     };
     here.map(result).collect::<Map<String, Value>>().into()
 }
 
 /// Returns a fixed `uid` for an HA service. Proxmox generates a new one for each command. A fixed one is enough here,
 /// because only Proxmox's own local resource manager reads it.
-fn service_uid(world: &SimCluster, id: GuestId) -> String {
+fn ha_service_uid(world: &SimCluster, id: GuestId) -> String {
     config_digest(&world.ha_service_id(id)).chars().take(22).collect()
 }
 

@@ -7,14 +7,14 @@ use crate::http::call::{CallResult, SimApiCall};
 use crate::http::response::SimResponse;
 
 impl SimApiCall<'_> {
-    fn parts_of_kind(&self, kind: PartKind) -> impl Iterator<Item = (&str, &HardwarePart)> {
+    fn hardware_parts_by_slot(&self, kind: PartKind) -> impl Iterator<Item = (&str, &HardwarePart)> {
         let machine = self.world.machines.get(self.executing_node);
         let parts = machine.into_iter().flat_map(|machine| &machine.os_inventory.parts);
         parts.filter(move |(key, _)| key.kind == kind).map(|(key, part)| (key.slot.as_str(), part))
     }
 
     pub(crate) fn get_node_disks(&self) -> CallResult {
-        let rows = self.parts_of_kind(PartKind::Disk).map(|(_, part)| {
+        let rows = self.hardware_parts_by_slot(PartKind::Disk).map(|(_, part)| {
             let osds: Vec<u32> = part.osds.iter().map(|osd| osd.0).collect();
             let first = osds.first().map_or(-1, |id| i64::from(*id));
             let path = part.path.as_deref().unwrap_or_default();
@@ -29,7 +29,7 @@ impl SimApiCall<'_> {
     }
 
     pub(crate) fn get_node_network(&self) -> CallResult {
-        let cards = self.parts_of_kind(PartKind::Nic).map(|(name, _)| {
+        let cards = self.hardware_parts_by_slot(PartKind::Nic).map(|(name, _)| {
             json!({
                 "iface": name, "type": "eth", "active": 1, "method": "manual", "method6": "manual",
                 "families": ["inet"], "priority": 3,

@@ -27,7 +27,7 @@ impl SimApiCall<'_> {
 
     pub(crate) fn get_node_status(&self) -> CallResult {
         let node = self.executing_sim_node()?;
-        let used = self.world.reported_memory_used(self.executing_node, node);
+        let used = self.world.reported_memory_used_bytes(self.executing_node, node);
         let free = node.memory - used;
         let load = self.cpu_load(self.executing_node, node);
         let average = format!("{:.2}", load * f64::from(node.cores));
@@ -68,7 +68,7 @@ impl SimApiCall<'_> {
     }
 
     /// Lists the QEMU machine versions that the node supports.
-    pub(crate) fn get_machine_versions(&self) -> CallResult {
+    pub(crate) fn get_qemu_machine_versions(&self) -> CallResult {
         let rows = self.executing_sim_node()?.machine.revisions.iter().map(|id| {
             let version = id.rsplit('-').next().unwrap_or(id);
             json!({ "id": id, "type": if id.contains("q35") { "q35" } else { "i440fx" }, "version": version })

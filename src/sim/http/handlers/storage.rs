@@ -17,11 +17,11 @@ impl SimApiCall<'_> {
     pub(crate) fn storage_resource_rows(&self) -> Vec<Value> {
         let mut rows = Vec::new();
         for (name, node) in &self.world.nodes {
-            let silent = self.world.is_report_expired(self.executing_node, name, node);
+            let silent = self.world.is_node_status_report_expired(self.executing_node, name, node);
             let seen = node_storages(self.world, name).into_iter().filter(|(storage, _)| self.may_see_storage(storage));
             for (storage, has) in seen {
                 // A storage's status is unknown if its node has stopped reporting, or if the storage is inactive.
-                let silent = silent || node.listed_storage(&storage, has, self.world.now).inactive;
+                let silent = silent || node.storage_status_as_listed(&storage, has, self.world.now).inactive;
                 let free = has.free.filter(|_| !silent);
                 rows.push(json_object([
                     ("id", Some(json!(format!("storage/{name}/{storage}")))),
@@ -30,7 +30,7 @@ impl SimApiCall<'_> {
                     ("node", Some(json!(name))),
                     ("status", Some(json!(if silent { "unknown" } else { "available" }))),
                     ("shared", Some(json!(u8::from(has.shared)))),
-                    ("plugintype", Some(json!(storage_type(has.shared)))),
+                    ("plugintype", Some(json!(proxmox_storage_type_name(has.shared)))),
                     ("content", Some(json!(STORAGE_CONTENT_TYPES))),
                     ("maxdisk", free.map(|free| json!(free * 2))),
                     ("disk", free.map(|free| json!(free))),
@@ -48,7 +48,7 @@ impl SimApiCall<'_> {
         let rows = seen.map(|(storage, has)| {
             let free = has.free.filter(|_| !has.inactive).unwrap_or(0);
             json!({
-                "storage": storage, "type": storage_type(has.shared), "content": STORAGE_CONTENT_TYPES, "shared": u8::from(has.shared),
+                "storage": storage, "type": proxmox_storage_type_name(has.shared), "content": STORAGE_CONTENT_TYPES, "shared": u8::from(has.shared),
                 "enabled": 1, "active": u8::from(!has.inactive), "total": free * 2, "used": free, "avail": free,
             })
         });
@@ -66,12 +66,13 @@ impl SimApiCall<'_> {
             on.entry(storage).or_insert((has, Vec::new())).1.push(name.as_str());
         }
         let rows = on.iter().filter(|(storage, (has, _))| {
-            self.may_see_storage(storage) && wanted.as_deref().is_none_or(|wanted| wanted == storage_type(has.shared))
+            self.may_see_storage(storage)
+                && wanted.as_deref().is_none_or(|wanted| wanted == proxmox_storage_type_name(has.shared))
         });
         let rows = rows.map(|(storage, (has, on))| {
             let row = json_object([
                 ("storage", Some(json!(storage))),
-                ("type", Some(json!(storage_type(has.shared)))),
+                ("type", Some(json!(proxmox_storage_type_name(has.shared)))),
                 ("content", Some(json!(STORAGE_CONTENT_TYPES))),
                 ("digest", Some(json!(config_digest("storage.cfg")))),
                 ("shared", has.shared.then(|| json!(1))),
@@ -99,7 +100,7 @@ impl SimApiCall<'_> {
 }
 
 /// Returns the storage type: Ceph RBD for shared storage, and LVM-thin for local storage.
-fn storage_type(shared: bool) -> &'static str {
+fn proxmox_storage_type_name(shared: bool) -> &'static str {
     if shared { "rbd" } else { "lvmthin" }
 }
 

@@ -40,8 +40,11 @@ impl SimApiCall<'_> {
             wanted && self.may_read_task(task) && self.matches_task_filters(task)
         });
         let total = found.len();
-        let rows =
-            found.into_iter().skip(self.page_start()).take(self.page_size()).map(|task| self.node_task_row(task));
+        let rows = found
+            .into_iter()
+            .skip(self.requested_first_row_index())
+            .take(self.page_size())
+            .map(|task| self.node_task_row(task));
         Ok(SimResponse::from_page(rows.collect(), total))
     }
 
@@ -68,7 +71,7 @@ impl SimApiCall<'_> {
                 .is_none_or(|list| exit_status.is_some_and(|status| list.split(',').any(|one| one == kind(status))))
     }
 
-    fn page_start(&self) -> usize {
+    fn requested_first_row_index(&self) -> usize {
         self.params.get_number("start").and_then(|n| usize::try_from(n).ok()).unwrap_or(0)
     }
 
@@ -78,7 +81,7 @@ impl SimApiCall<'_> {
 
     pub(crate) fn get_task_status(&self) -> CallResult {
         let task = self.task_named_in_path()?;
-        self.check_task_access(task, "Sys.Audit")?;
+        self.refuse_unless_task_owner_or_privileged(task, "Sys.Audit")?;
         let mut status = self.common_task_fields(task);
         let ended = match &task.state {
             SimTaskState::Running => None,
@@ -104,11 +107,14 @@ impl SimApiCall<'_> {
             }
             Err(refusal) => return Err(refusal),
         };
-        self.check_task_access(task, "Sys.Audit")?;
+        self.refuse_unless_task_owner_or_privileged(task, "Sys.Audit")?;
         let lines = task.log_lines();
         let total = lines.len();
         let numbered = lines.into_iter().enumerate().map(|(n, text)| json!({ "n": n + 1, "t": text }));
-        Ok(SimResponse::from_page(numbered.skip(self.page_start()).take(self.page_size()).collect(), total))
+        Ok(SimResponse::from_page(
+            numbered.skip(self.requested_first_row_index()).take(self.page_size()).collect(),
+            total,
+        ))
     }
 
     /// Finds the task named in the path on the node named in the path.
@@ -127,7 +133,11 @@ impl SimApiCall<'_> {
     }
 
     /// Refuses access unless the task belongs to the token, or the token has `privilege` on the node.
-    pub(super) fn check_task_access(&self, task: &SimTask, privilege: &str) -> Result<(), SimRefusal> {
+    pub(super) fn refuse_unless_task_owner_or_privileged(
+        &self,
+        task: &SimTask,
+        privilege: &str,
+    ) -> Result<(), SimRefusal> {
         let path = format!("/nodes/{}", self.executing_node);
         if task.user_id() == self.token.id || self.token.has_privilege(&path, &[privilege]) {
             Ok(())

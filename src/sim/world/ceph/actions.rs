@@ -13,12 +13,12 @@ impl SimCluster {
     /// # Errors
     /// The host bucket is unknown, or the monitors have no quorum and the command times out.
     pub fn set_noout(&mut self, actor: SimActor, host: &HostName, state: OnOff) -> Result<(), PortError> {
-        self.require_ceph_quorum()?;
+        self.fail_without_ceph_quorum()?;
         let known = self.ceph.as_ref().is_some_and(|c| c.hosts.contains_key(host));
         if !known {
             return Err(PortError::Refused(format!("Error EINVAL: no such bucket {host}")));
         }
-        self.check_noout_safety(actor, host, state);
+        self.assert_noout_change_is_safe(actor, host, state);
         let now = self.now;
         let Some(ceph) = &mut self.ceph else { return Ok(()) };
         let kind = match state {
@@ -41,8 +41,8 @@ impl SimCluster {
     /// # Errors
     /// The monitors have no quorum, so the command times out.
     pub fn fail_mgr(&mut self, actor: SimActor, mgr: &str) -> Result<(), PortError> {
-        self.require_ceph_quorum()?;
-        self.check_kill_switch_for(actor, "failing the Ceph manager");
+        self.fail_without_ceph_quorum()?;
+        self.assert_actor_obeys_kill_switch(actor, "failing the Ceph manager");
         self.record_effect(actor, "fail_mgr", mgr);
         let alive: Vec<String> = self.ceph.as_ref().map_or_else(Vec::new, |c| {
             c.mgrs.iter().filter(|(_, n)| self.is_ceph_reachable_on(n)).map(|(m, _)| m.clone()).collect()
@@ -57,8 +57,8 @@ impl SimCluster {
         Ok(())
     }
 
-    fn require_ceph_quorum(&self) -> Result<(), PortError> {
-        let ceph = self.require_ceph()?;
+    fn fail_without_ceph_quorum(&self) -> Result<(), PortError> {
+        let ceph = self.ceph_or_not_configured_error()?;
         if !ceph.has_quorum() || self.now < ceph.electing_until {
             return Err(PortError::TooSlow("the monitors did not answer in time".into()));
         }

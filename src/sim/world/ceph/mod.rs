@@ -161,7 +161,7 @@ impl SimCluster {
         if changed {
             ceph.changed = self.now;
         }
-        self.tick_reported_pgs(&mut ceph);
+        self.update_reported_pg_states(&mut ceph);
         self.ceph = Some(ceph);
         if changed {
             self.mark_changed();
@@ -269,7 +269,7 @@ impl SimCluster {
     }
 
     /// Updates the reported PG states. Without a working manager, the monitors keep showing its last report.
-    fn tick_reported_pgs(&self, ceph: &mut SimCeph) {
+    fn update_reported_pg_states(&self, ceph: &mut SimCeph) {
         let settled =
             !ceph.reported_pg_states.is_empty() && age_at(self.now, ceph.changed).as_secs() > SETTLED_AFTER_SECS;
         if !settled && ceph.has_quorum() && ceph.mgr_lost.is_none() && ceph.active_mgr.is_some() {

@@ -134,7 +134,7 @@ impl SimCeph {
 
     /// Returns the manager's `ok-to-stop` answer for a set of OSDs. It considers only availability, and approves OSDs
     /// that do not exist or are already down.
-    pub fn check_ok_to_stop(&self, osds: &BTreeSet<OsdId>) -> OkToStop {
+    pub fn compute_ok_to_stop_answer(&self, osds: &BTreeSet<OsdId>) -> OkToStop {
         let works = |id: &OsdId| self.osds.get(id).is_some_and(|o| o.up);
         let (mut ok_pgs, mut bad_pgs) = (0, 0);
         for placed in &self.pools {

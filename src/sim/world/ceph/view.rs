@@ -19,7 +19,7 @@ impl SimCluster {
     /// # Errors
     /// There is no Ceph, no monitor responds, or an election is in progress.
     pub(crate) fn read_ceph(&self) -> Result<CephView, PortError> {
-        let ceph = self.require_ceph()?;
+        let ceph = self.ceph_or_not_configured_error()?;
         if ceph.quorum_was.is_empty() {
             return Err(PortError::TooSlow("no monitor answers".into()));
         }
@@ -42,15 +42,15 @@ impl SimCluster {
     /// # Errors
     /// Without a manager the command hangs until it is killed. During a manager failover it reports "unknown state".
     pub fn query_ok_to_stop(&self, osds: &BTreeSet<pitlane_model::ids::OsdId>) -> Result<OkToStop, PortError> {
-        let ceph = self.require_ceph()?;
+        let ceph = self.ceph_or_not_configured_error()?;
         match (&ceph.active_mgr, ceph.mgr_lost) {
             (None, _) => Err(PortError::TooSlow("no manager answers".into())),
             (_, Some(_)) => Err(PortError::Refused("EAGAIN: PGs have unknown state".into())),
-            _ => Ok(ceph.check_ok_to_stop(osds)),
+            _ => Ok(ceph.compute_ok_to_stop_answer(osds)),
         }
     }
 
-    pub(super) fn require_ceph(&self) -> Result<&SimCeph, PortError> {
+    pub(super) fn ceph_or_not_configured_error(&self) -> Result<&SimCeph, PortError> {
         self.ceph.as_ref().ok_or_else(|| PortError::NotConfigured("there is no Ceph here".into()))
     }
 

@@ -91,13 +91,13 @@ impl SimCluster {
             let services = self.ha.services.keys().filter(|id| **id != guest && self.ha.is_managed(**id));
             let managed = services.filter(|id| self.ha.nodes_of_service(**id).contains(&node)).count();
             let others = self.guests_running_on(node).filter(|(id, _)| !self.ha.is_managed(**id)).count();
-            managed + if self.ha_counts_all_guests() { others } else { 0 }
+            managed + if self.is_ha_scheduler_counting_unmanaged_guests() { others } else { 0 }
         };
         nodes.into_iter().min_by_key(|node| (load(node), node.clone()))
     }
 
     /// Returns whether the scheduler also counts guests that HA does not manage, which depends on the master's release.
-    pub(crate) fn ha_counts_all_guests(&self) -> bool {
+    pub(crate) fn is_ha_scheduler_counting_unmanaged_guests(&self) -> bool {
         let master = self.ha.master.as_ref().and_then(|master| self.nodes.get(master));
         let release = master.map_or("", |node| &node.version).split('.').map_while(|n| n.parse().ok());
         release.collect::<Vec<u32>>() >= COUNTS_ALL_SINCE.to_vec()

@@ -17,7 +17,7 @@ const RECOVERY_SECS: u64 = 130;
 
 impl SimCluster {
     pub(super) fn run_crm_pass(&mut self) {
-        if !self.try_ensure_master() {
+        if !self.try_keep_or_elect_ha_master() {
             return;
         }
         self.ha.crm_at = self.now;
@@ -34,7 +34,7 @@ impl SimCluster {
         }
     }
 
-    fn try_ensure_master(&mut self) -> bool {
+    fn try_keep_or_elect_ha_master(&mut self) -> bool {
         let able = |world: &Self, name: &NodeName| {
             world.nodes.get(name).is_some_and(|n| n.is_joined()) && world.has_quorum(name)
         };
@@ -65,14 +65,14 @@ impl SimCluster {
         while let Some(command) = self.ha.commands.pop_front() {
             self.mark_changed();
             let refusal = match &command {
-                CrmCommand::Maintenance { node, to: OnOff::On } => self.begin_maintenance_or_refuse(node),
+                CrmCommand::Maintenance { node, to: OnOff::On } => self.begin_maintenance_or_explain_refusal(node),
                 CrmCommand::Maintenance { node, to: OnOff::Off } => {
                     if let Some(member) = self.ha.nodes.get_mut(node) {
                         member.requested = false;
                     }
                     None
                 }
-                CrmCommand::Move { guest, target } => self.accept_move_or_refuse(*guest, target),
+                CrmCommand::Move { guest, target } => self.accept_move_or_explain_refusal(*guest, target),
             };
             if let Some(text) = refusal {
                 self.ha.log.push(text);
@@ -80,7 +80,7 @@ impl SimCluster {
         }
     }
 
-    fn begin_maintenance_or_refuse(&mut self, node: &NodeName) -> Option<String> {
+    fn begin_maintenance_or_explain_refusal(&mut self, node: &NodeName) -> Option<String> {
         match self.ha.nodes.get_mut(node) {
             Some(member) if matches!(member.state, HaNodeState::Online | HaNodeState::Maintenance) => {
                 member.requested = true;
@@ -93,7 +93,7 @@ impl SimCluster {
         }
     }
 
-    fn accept_move_or_refuse(&mut self, guest: GuestId, target: &NodeName) -> Option<String> {
+    fn accept_move_or_explain_refusal(&mut self, guest: GuestId, target: &NodeName) -> Option<String> {
         let online = self.ha.nodes.get(target).is_some_and(|m| m.state == HaNodeState::Online);
         if !online {
             return Some(format!("crm command error - node not online: migrate {guest} {target}"));
@@ -151,19 +151,19 @@ impl SimCluster {
                 self.mark_changed();
             }
             if let Some(secs) = fenced {
-                self.fence_services(&name, secs >= recovery);
+                self.mark_services_for_fencing_or_recovery(&name, secs >= recovery);
             }
         }
     }
 
-    fn fence_services(&mut self, node: &NodeName, is_fenced: bool) {
+    fn mark_services_for_fencing_or_recovery(&mut self, node: &NodeName, is_node_already_fenced: bool) {
         let resources = &self.ha.resources;
         let managed = |id: &GuestId| resources.get(id).is_some_and(|r| r.requested != "ignored");
         for (_, service) in self.ha.services.iter_mut().filter(|(id, s)| &s.node == node && managed(id)) {
             service.state = match service.state {
                 SimHaServiceState::Stopped => SimHaServiceState::Stopped,
                 SimHaServiceState::Recovery => SimHaServiceState::Recovery,
-                _ if is_fenced => SimHaServiceState::Recovery,
+                _ if is_node_already_fenced => SimHaServiceState::Recovery,
                 _ => SimHaServiceState::Fence,
             };
             service.target = None;
@@ -201,7 +201,7 @@ impl SimCluster {
             SimHaServiceState::Fence if home_state == HaNodeState::Online => {
                 Some(SimHaService { state: SimHaServiceState::Started, ..service })
             }
-            SimHaServiceState::Recovery => self.recover_service(guest, &service),
+            SimHaServiceState::Recovery => self.recover_service_on_other_node(guest, &service),
             SimHaServiceState::Migrate | SimHaServiceState::Relocate => {
                 self.next_state_after_migration(guest, &service)
             }
@@ -262,7 +262,7 @@ impl SimCluster {
     ) -> Option<SimHaService> {
         if service.maintenance_node.as_ref() == Some(&service.node) {
             // The guest is back on its node. Its `maintenance_node` stays set for another pass or two.
-            let keep = self.rng.roll_percent(50);
+            let keep = self.rng.random_bool_with_percent_chance(50);
             let maintenance_node = service.maintenance_node.clone().filter(|_| keep);
             return Some(SimHaService { maintenance_node, ..service.clone() });
         }
@@ -303,7 +303,7 @@ impl SimCluster {
 
     /// Recovers a fenced guest on another node and clears its lock. HA does not check whether its disks are available
     /// there.
-    fn recover_service(&mut self, guest: GuestId, service: &SimHaService) -> Option<SimHaService> {
+    fn recover_service_on_other_node(&mut self, guest: GuestId, service: &SimHaService) -> Option<SimHaService> {
         let target = self.choose_ha_target(guest)?;
         let replicated = self.replication_jobs(guest).iter().any(|job| job.target.as_ref() == Some(&target));
         let has_disks = replicated || self.guests.get(&guest)?.local_disks.is_empty();

@@ -22,7 +22,7 @@ pub(crate) struct FailedStarts {
 
 impl SimCluster {
     /// Tries to start the guest as the LRM does, and counts the attempt if it fails.
-    pub(super) fn start_by_ha(&mut self, guest: GuestId) {
+    pub(super) fn attempt_ha_guest_start(&mut self, guest: GuestId) {
         if self.has_exhausted_start_attempts(guest) {
             return;
         }

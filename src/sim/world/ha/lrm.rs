@@ -119,7 +119,7 @@ impl SimCluster {
                 service.node = at;
             }
         } else if wanted && g.run == SimRunState::Stopped && g.lock.is_none() {
-            self.start_by_ha(guest);
+            self.attempt_ha_guest_start(guest);
         }
     }
 }

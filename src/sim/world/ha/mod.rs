@@ -180,17 +180,17 @@ impl SimCluster {
     pub fn set_maintenance(
         &mut self,
         actor: SimActor,
-        via: &NodeName,
+        called_member: &NodeName,
         node: &NodeName,
         state: OnOff,
     ) -> Result<(), SimRefusal> {
-        if !self.nodes.get(via).is_some_and(|n| n.is_powered()) {
+        if !self.nodes.get(called_member).is_some_and(|n| n.is_powered()) {
             return Err(SimRefusal::no_route());
         }
-        if !self.has_quorum(via) {
+        if !self.has_quorum(called_member) {
             return Err(SimRefusal::no_quorum());
         }
-        self.check_maintenance_safety(actor, node, state);
+        self.assert_maintenance_change_is_safe(actor, node, state);
         match state {
             OnOff::On => {
                 let now = self.now;
@@ -215,7 +215,7 @@ impl SimCluster {
     }
 
     /// An operator runs `arm-ha` or `disarm-ha`.
-    pub fn human_arms_ha(&mut self, state: OnOff) {
+    pub fn human_arms_or_disarms_ha(&mut self, state: OnOff) {
         self.ha.armed = state == OnOff::On;
         self.mark_changed();
     }

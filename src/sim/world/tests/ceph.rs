@@ -60,10 +60,10 @@ fn osds_of_a_dead_host_are_up_for_half_a_minute_and_degraded_shows_later() {
     assert!(matches!(world.read_ceph(), Err(PortError::TooSlow(_))), "its monitor is gone: they elect");
     world.advance_secs(19);
     assert!(ceph_view(&world).osds[&OsdId(4)].up);
-    let down = 20 + wait_until(&mut world, 30, |w| !ceph_view(w).osds[&OsdId(4)].up);
+    let down = 20 + advance_and_count_secs_until(&mut world, 30, |w| !ceph_view(w).osds[&OsdId(4)].up);
     assert!((25..=35).contains(&down), "down after {down} s");
     assert!(ceph_view(&world).unclean_pg_counts_by_state().is_empty());
-    wait_until(&mut world, 10, |w| !ceph_view(w).unclean_pg_counts_by_state().is_empty());
+    advance_and_count_secs_until(&mut world, 10, |w| !ceph_view(w).unclean_pg_counts_by_state().is_empty());
     let codes: Vec<String> = ceph_view(&world).checks.keys().cloned().collect();
     for code in ["MON_DOWN", "OSD_DOWN", "OSD_HOST_DOWN", "PG_DEGRADED"] {
         assert!(codes.iter().any(|c| c == code), "{code} in {codes:?}");
@@ -124,9 +124,9 @@ fn clearing_noout_restarts_the_out_timer_and_returning_osds_are_marked_in() {
     world.advance_secs(20);
     assert!(!osd_by_id(&world, 6).r#in);
     world.node_boots(&node_name("pve4"));
-    let back = wait_until(&mut world, 120, |w| osd_by_id(w, 6).up && osd_by_id(w, 6).r#in);
+    let back = advance_and_count_secs_until(&mut world, 120, |w| osd_by_id(w, 6).up && osd_by_id(w, 6).r#in);
     assert!((70..=90).contains(&back), "a minute of boot, 18 s of OSD: {back} s");
-    wait_until(&mut world, 60, |w| ceph_view(w).unclean_pg_counts_by_state().is_empty());
+    advance_and_count_secs_until(&mut world, 60, |w| ceph_view(w).unclean_pg_counts_by_state().is_empty());
 }
 
 #[test]
@@ -136,7 +136,7 @@ fn all_clean_is_shown_for_a_moment_before_the_returned_osds_peer() {
     world.shut_down_node(SimActor::Human, &node_name("pve2"), &node_name("pve3")).expect("accepted");
     world.advance_secs(60);
     world.node_boots(&node_name("pve3"));
-    wait_until(&mut world, 120, |w| osd_by_id(w, 4).up);
+    advance_and_count_secs_until(&mut world, 120, |w| osd_by_id(w, 4).up);
     assert!(ceph_view(&world).unclean_pg_counts_by_state().is_empty());
     world.advance_secs(2);
     assert!(ceph_view(&world).unclean_pg_counts_by_state().contains_key("peering"));

@@ -24,19 +24,24 @@ fn ha_service(world: &SimCluster, id: u32) -> &SimHaService {
 fn maintenance_drains_ha_guests_with_the_measured_delays_and_brings_them_home() {
     let mut world = ha_cluster();
     switch_maintenance(&mut world, "pve1", OnOff::On);
-    let mode = wait_until(&mut world, 30, |w| w.ha.nodes[&node_name("pve1")].mode == LrmMode::Maintenance);
+    let mode =
+        advance_and_count_secs_until(&mut world, 30, |w| w.ha.nodes[&node_name("pve1")].mode == LrmMode::Maintenance);
     assert!((1..=15).contains(&mode), "mode after {mode} s");
-    let state = mode + wait_until(&mut world, 30, |w| w.ha.nodes[&node_name("pve1")].state == HaNodeState::Maintenance);
+    let state = mode
+        + advance_and_count_secs_until(&mut world, 30, |w| {
+            w.ha.nodes[&node_name("pve1")].state == HaNodeState::Maintenance
+        });
     assert!((10..=25).contains(&state), "state after {state} s");
     assert_eq!(node_of_guest(&world, 101), "pve1", "nothing moved before");
-    let left = state + wait_until(&mut world, 60, |w| node_of_guest(w, 101) != "pve1");
+    let left = state + advance_and_count_secs_until(&mut world, 60, |w| node_of_guest(w, 101) != "pve1");
     assert!((20..=60).contains(&left), "left after {left} s");
     world.advance_secs(60);
     assert_eq!(node_of_guest(&world, 102), "pve1", "guests without HA stay");
     assert_eq!(ha_service(&world, 101).maintenance_node, Some(node_name("pve1")));
     switch_maintenance(&mut world, "pve1", OnOff::Off);
-    let home =
-        wait_until(&mut world, 90, |w| node_of_guest(w, 101) == "pve1" && ha_service(w, 101).node == node_name("pve1"));
+    let home = advance_and_count_secs_until(&mut world, 90, |w| {
+        node_of_guest(w, 101) == "pve1" && ha_service(w, 101).node == node_name("pve1")
+    });
     assert!((15..=60).contains(&home), "home after {home} s");
     assert_eq!(world.ha.nodes[&node_name("pve1")].state, HaNodeState::Online);
 }
@@ -46,10 +51,12 @@ fn ending_maintenance_lets_a_running_migration_finish_and_then_fails_back() {
     let mut world =
         SimCluster::builder(3).with_guest(101, "pve1", |g| g.memory_used = 20 * GIB).with_ha_guests(&[101]).build();
     switch_maintenance(&mut world, "pve1", OnOff::On);
-    wait_until(&mut world, 60, |w| w.running_migration(GuestId(101)).is_some());
+    advance_and_count_secs_until(&mut world, 60, |w| w.running_migration(GuestId(101)).is_some());
     switch_maintenance(&mut world, "pve1", OnOff::Off);
-    wait_until(&mut world, 120, |w| node_of_guest(w, 101) != "pve1");
-    wait_until(&mut world, 180, |w| node_of_guest(w, 101) == "pve1" && w.running_migration(GuestId(101)).is_none());
+    advance_and_count_secs_until(&mut world, 120, |w| node_of_guest(w, 101) != "pve1");
+    advance_and_count_secs_until(&mut world, 180, |w| {
+        node_of_guest(w, 101) == "pve1" && w.running_migration(GuestId(101)).is_none()
+    });
 }
 
 #[test]
@@ -67,7 +74,7 @@ fn a_stuck_guest_is_tried_again_and_again_with_new_tasks() {
 
 #[test]
 fn a_guest_without_a_candidate_node_stays_and_nothing_is_logged() {
-    let strict = SimCluster::builder(3).with_vm(101, "pve1").with_ha_guests(&[101]).with_node_rule(
+    let strict = SimCluster::builder(3).with_vm(101, "pve1").with_ha_guests(&[101]).with_node_affinity_rule(
         "r",
         &[101],
         &[("pve1", 1)],
@@ -78,8 +85,8 @@ fn a_guest_without_a_candidate_node_stays_and_nothing_is_logged() {
         .with_vm(101, "pve2")
         .with_vm(102, "pve3")
         .with_ha_guests(&[101, 102])
-        .with_node_rule("r", &[101], &[("pve2", 1), ("pve3", 1)], false)
-        .with_guest_rule("apart", AffinityKind::Apart, &[101, 102]);
+        .with_node_affinity_rule("r", &[101], &[("pve2", 1), ("pve3", 1)], false)
+        .with_guest_affinity_rule("apart", AffinityKind::Apart, &[101, 102]);
     for (mut world, from) in [(strict.build(), "pve1"), (soft.build(), "pve2")] {
         switch_maintenance(&mut world, from, OnOff::On);
         world.advance_secs(300);
@@ -108,9 +115,9 @@ fn a_commanded_migration_runs_as_a_second_task_and_sets_no_maintenance_node() {
     switch_maintenance(&mut world, "pve3", OnOff::On);
     world.advance_secs(60);
     let upid = migrate_as_pitlane(&mut world, 101, "pve2").expect("accepted");
-    wait_until(&mut world, 10, |w| task_status(w, &upid) == "OK");
+    advance_and_count_secs_until(&mut world, 10, |w| task_status(w, &upid) == "OK");
     assert_eq!(node_of_guest(&world, 101), "pve1", "the task's end means nothing");
-    wait_until(&mut world, 60, |w| node_of_guest(w, 101) == "pve2");
+    advance_and_count_secs_until(&mut world, 60, |w| node_of_guest(w, 101) == "pve2");
     assert_eq!(ha_service(&world, 101).maintenance_node, None);
 }
 
@@ -119,11 +126,11 @@ fn a_preference_pulls_a_moved_guest_straight_back() {
     let mut world = SimCluster::builder(3)
         .with_vm(101, "pve1")
         .with_ha_guests(&[101])
-        .with_node_rule("r", &[101], &[("pve1", 2), ("pve2", 1)], false)
+        .with_node_affinity_rule("r", &[101], &[("pve1", 2), ("pve2", 1)], false)
         .build();
     migrate_as_pitlane(&mut world, 101, "pve2").expect("accepted");
-    wait_until(&mut world, 60, |w| node_of_guest(w, 101) == "pve2");
-    wait_until(&mut world, 60, |w| node_of_guest(w, 101) == "pve1");
+    advance_and_count_secs_until(&mut world, 60, |w| node_of_guest(w, 101) == "pve2");
+    advance_and_count_secs_until(&mut world, 60, |w| node_of_guest(w, 101) == "pve1");
 }
 
 #[test]
@@ -132,10 +139,12 @@ fn guests_with_positive_affinity_do_not_fail_back() {
         .with_vm(101, "pve1")
         .with_vm(102, "pve1")
         .with_ha_guests(&[101, 102])
-        .with_guest_rule("pair", AffinityKind::Together, &[101, 102])
+        .with_guest_affinity_rule("pair", AffinityKind::Together, &[101, 102])
         .build();
     switch_maintenance(&mut world, "pve1", OnOff::On);
-    wait_until(&mut world, 120, |w| node_of_guest(w, 101) != "pve1" && node_of_guest(w, 102) != "pve1");
+    advance_and_count_secs_until(&mut world, 120, |w| {
+        node_of_guest(w, 101) != "pve1" && node_of_guest(w, 102) != "pve1"
+    });
     assert_eq!(node_of_guest(&world, 101), node_of_guest(&world, 102));
     world.advance_secs(30);
     switch_maintenance(&mut world, "pve1", OnOff::Off);
@@ -147,10 +156,13 @@ fn guests_with_positive_affinity_do_not_fail_back() {
 fn a_dead_node_is_fenced_and_its_ha_guests_start_elsewhere() {
     let mut world = SimCluster::builder(3).with_vm(101, "pve2").with_vm(102, "pve2").with_ha_guests(&[101]).build();
     world.node_dies(&node_name("pve2"));
-    let fence = wait_until(&mut world, 100, |w| w.ha.nodes[&node_name("pve2")].state == HaNodeState::Fence);
+    let fence =
+        advance_and_count_secs_until(&mut world, 100, |w| w.ha.nodes[&node_name("pve2")].state == HaNodeState::Fence);
     assert!((60..=75).contains(&fence), "fence after {fence} s");
-    let there =
-        fence + wait_until(&mut world, 120, |w| node_of_guest(w, 101) != "pve2" && w.guests[&GuestId(101)].is_active());
+    let there = fence
+        + advance_and_count_secs_until(&mut world, 120, |w| {
+            node_of_guest(w, 101) != "pve2" && w.guests[&GuestId(101)].is_active()
+        });
     assert!((125..=155).contains(&there), "recovered after {there} s");
     assert_eq!(node_of_guest(&world, 102), "pve2", "nobody recovers guests without HA");
 }
@@ -176,10 +188,12 @@ fn a_node_that_dies_in_maintenance_with_ha_guests_is_fenced() {
     let mut world =
         SimCluster::builder(3).with_guest(101, "pve1", |g| g.memory_used = 60 * GIB).with_ha_guests(&[101]).build();
     switch_maintenance(&mut world, "pve1", OnOff::On);
-    wait_until(&mut world, 60, |w| w.ha.nodes[&node_name("pve1")].state == HaNodeState::Maintenance);
+    advance_and_count_secs_until(&mut world, 60, |w| w.ha.nodes[&node_name("pve1")].state == HaNodeState::Maintenance);
     assert_eq!(node_of_guest(&world, 101), "pve1", "still aboard");
     world.node_dies(&node_name("pve1"));
-    let there = wait_until(&mut world, 200, |w| node_of_guest(w, 101) != "pve1" && w.guests[&GuestId(101)].is_active());
+    let there = advance_and_count_secs_until(&mut world, 200, |w| {
+        node_of_guest(w, 101) != "pve1" && w.guests[&GuestId(101)].is_active()
+    });
     assert!((125..=155).contains(&there), "recovered after {there} s");
 }
 
@@ -228,7 +242,7 @@ fn ignored_guests_and_a_disarmed_manager_are_left_alone() {
     assert!(world.guests[&GuestId(101)].is_active() && node_of_guest(&world, 101) == "pve1");
     let upid = migrate_as_pitlane(&mut world, 101, "pve2").expect("accepted");
     assert!(upid.0.contains(":qmigrate:"), "a plain migration");
-    world.human_arms_ha(OnOff::Off);
+    world.human_arms_or_disarms_ha(OnOff::Off);
     world.node_dies(&node_name("pve2"));
     world.advance_secs(600);
     assert!(node_of_guest(&world, 103) == "pve2" && !world.ha_view().armed, "nobody recovers anything");
@@ -238,11 +252,12 @@ fn ignored_guests_and_a_disarmed_manager_are_left_alone() {
 fn stopping_an_ha_guest_is_delayed_and_changes_its_requested_state() {
     let mut world = ha_cluster();
     world.shut_down_guest(SimActor::Human, &node_name("pve3"), &node_name("pve1"), GuestId(101)).expect("accepted");
-    let stopped_after = wait_until(&mut world, 30, |w| w.ha.resources[&GuestId(101)].requested == "stopped");
+    let stopped_after =
+        advance_and_count_secs_until(&mut world, 30, |w| w.ha.resources[&GuestId(101)].requested == "stopped");
     assert!((5..=20).contains(&stopped_after), "{stopped_after}");
-    let down = stopped_after + wait_until(&mut world, 30, |w| !w.guests[&GuestId(101)].is_active());
+    let down = stopped_after + advance_and_count_secs_until(&mut world, 30, |w| !w.guests[&GuestId(101)].is_active());
     assert!((6..=30).contains(&down), "{down}");
     world.start_guest(SimActor::Human, &node_name("pve3"), &node_name("pve1"), GuestId(101)).expect("accepted");
-    let up = wait_until(&mut world, 60, |w| w.guests[&GuestId(101)].is_active());
+    let up = advance_and_count_secs_until(&mut world, 60, |w| w.guests[&GuestId(101)].is_active());
     assert!((7..=35).contains(&up), "{up}");
 }

@@ -10,7 +10,7 @@ fn a_live_move_takes_time_holds_a_lock_and_ends_ok() {
     let upid = migrate_as_pitlane(&mut world, 101, "pve2").expect("accepted");
     world.advance_secs(3);
     assert_eq!(world.guests[&GuestId(101)].lock.as_deref(), Some("migrate"));
-    let took = wait_until(&mut world, 60, |w| task_status(w, &upid) == "OK");
+    let took = advance_and_count_secs_until(&mut world, 60, |w| task_status(w, &upid) == "OK");
     assert!((2..=20).contains(&took), "2 GiB over ten gigabits took {took} s");
     assert_eq!((node_of_guest(&world, 101), world.guests[&GuestId(101)].lock.clone()), ("pve2", None));
     assert!(world.guests[&GuestId(101)].is_active());
@@ -27,7 +27,7 @@ fn copies_share_the_network_fairly() {
         let mut world = world.with_node_memory_gib(1000).build();
         let upids: Vec<_> =
             (101..=101 + others).map(|id| migrate_as_pitlane(&mut world, id, "pve2").expect("accepted")).collect();
-        wait_until(&mut world, 2000, |w| upids.iter().all(|u| task_status(w, u) == "OK"))
+        advance_and_count_secs_until(&mut world, 2000, |w| upids.iter().all(|u| task_status(w, u) == "OK"))
     };
     let (alone, three) = (one(0), one(2));
     assert!(three > alone * 3 / 2, "{alone} s alone, {three} s together");
@@ -41,7 +41,7 @@ fn a_guest_that_writes_faster_than_the_network_takes_five_times_as_long_and_can_
     world.advance_secs(3600);
     assert_eq!(task_status(&world, &upid), "running");
     world.cancel_task(SimActor::Pitlane, &node_name("pve3"), &node_name("pve1"), &upid).expect("accepted");
-    let took = wait_until(&mut world, 10, |w| task_status(w, &upid) == "migration problems");
+    let took = advance_and_count_secs_until(&mut world, 10, |w| task_status(w, &upid) == "migration problems");
     assert!(took <= 4, "{took}");
     assert!(world.is_in_initial_state(GuestId(101)));
     world.cancel_task(SimActor::Pitlane, &node_name("pve3"), &node_name("pve1"), &upid).expect("an ended task: null");
@@ -52,7 +52,7 @@ fn a_migration_to_a_dead_node_is_accepted_and_fails_later() {
     let mut world = three_guest_cluster();
     world.node_dies(&node_name("pve2"));
     let upid = migrate_as_pitlane(&mut world, 101, "pve2").expect("accepted");
-    let took = wait_until(&mut world, 60, |w| task_status(w, &upid) == "migration aborted");
+    let took = advance_and_count_secs_until(&mut world, 60, |w| task_status(w, &upid) == "migration aborted");
     assert!(took >= 5, "{took}");
     assert!(world.is_in_initial_state(GuestId(101)));
 }
@@ -98,20 +98,20 @@ fn an_immovable_guest_is_refused_at_once_or_in_the_task() {
     assert_eq!(migrate_as_pitlane(&mut world, 104, "pve2"), Err(SimRefusal::guest_locked("backup")));
     let with_disks = SimMigrateCall { with_local_disks: true, ..migrate_call(&world, 103, "pve2") };
     let upid = world.request_migration(SimActor::Pitlane, &node_name("pve3"), &with_disks).expect("accepted");
-    wait_until(&mut world, 60, |w| task_status(w, &upid) == "OK");
+    advance_and_count_secs_until(&mut world, 60, |w| task_status(w, &upid) == "OK");
 }
 
 #[test]
 fn a_container_restarts_to_move() {
     let mut world = three_guest_cluster();
     let upid = migrate_as_pitlane(&mut world, 201, "pve2").expect("accepted");
-    let down = wait_until(&mut world, 20, |w| !w.guests[&GuestId(201)].is_active());
+    let down = advance_and_count_secs_until(&mut world, 20, |w| !w.guests[&GuestId(201)].is_active());
     assert!(down > 0);
-    wait_until(&mut world, 20, |w| task_status(w, &upid) == "OK");
+    advance_and_count_secs_until(&mut world, 20, |w| task_status(w, &upid) == "OK");
     assert!(world.guests[&GuestId(201)].is_active() && node_of_guest(&world, 201) == "pve2");
     world.inject_migration_fault(GuestId(201), MigrationFault::StoppedAtTarget);
     let upid = migrate_as_pitlane(&mut world, 201, "pve3").expect("accepted");
-    wait_until(&mut world, 30, |w| task_status(w, &upid) == "migration problems");
+    advance_and_count_secs_until(&mut world, 30, |w| task_status(w, &upid) == "migration problems");
     assert!(!world.guests[&GuestId(201)].is_active() && node_of_guest(&world, 201) == "pve3");
 }
 
@@ -120,13 +120,13 @@ fn a_killed_worker_leaves_its_lock_and_the_incoming_side() {
     let mut world = three_guest_cluster();
     world.inject_migration_fault(GuestId(101), MigrationFault::Killed);
     let upid = migrate_as_pitlane(&mut world, 101, "pve2").expect("accepted");
-    wait_until(&mut world, 30, |w| task_status(w, &upid) == "unexpected status");
+    advance_and_count_secs_until(&mut world, 30, |w| task_status(w, &upid) == "unexpected status");
     assert_eq!(migrate_as_pitlane(&mut world, 101, "pve2"), Err(SimRefusal::guest_locked("migrate")));
     world.set_lock(GuestId(101), None);
     let again = migrate_as_pitlane(&mut world, 101, "pve2").expect("accepted");
-    wait_until(&mut world, 30, |w| task_status(w, &again) == "migration problems");
+    advance_and_count_secs_until(&mut world, 30, |w| task_status(w, &again) == "migration problems");
     let third = migrate_as_pitlane(&mut world, 101, "pve2").expect("the half is gone");
-    wait_until(&mut world, 30, |w| task_status(w, &third) == "OK");
+    advance_and_count_secs_until(&mut world, 30, |w| task_status(w, &third) == "OK");
 }
 
 #[test]
@@ -135,7 +135,7 @@ fn quorum_lost_at_the_commit_leaves_the_guest_stuck_and_locked() {
     let upid = migrate_as_pitlane(&mut world, 101, "pve2").expect("accepted");
     world.advance_secs(4);
     world.partition_node(&node_name("pve1"), PartitionKind::Corosync);
-    wait_until(&mut world, 60, |w| task_status(w, &upid) == "migration problems");
+    advance_and_count_secs_until(&mut world, 60, |w| task_status(w, &upid) == "migration problems");
     let guest = &world.guests[&GuestId(101)];
     assert_eq!(
         (guest.run, guest.lock.as_deref(), node_of_guest(&world, 101)),
@@ -153,7 +153,7 @@ fn a_cut_of_all_networks_only_stalls_the_copy() {
     world.advance_secs(40);
     assert_eq!(task_status(&world, &upid), "running");
     world.heal_partition(&node_name("pve2"));
-    wait_until(&mut world, 40, |w| task_status(w, &upid) == "OK");
+    advance_and_count_secs_until(&mut world, 40, |w| task_status(w, &upid) == "OK");
 }
 
 #[test]
@@ -198,7 +198,7 @@ fn a_short_replication_delays_a_migration_and_a_long_one_makes_it_fail() {
         let mut world = three_guest_cluster();
         world.human_starts_replication(GuestId(101), secs);
         let upid = migrate_as_pitlane(&mut world, 101, "pve2").expect("accepted");
-        wait_until(&mut world, 60, |w| task_status(w, &upid).ends_with(end));
+        advance_and_count_secs_until(&mut world, 60, |w| task_status(w, &upid).ends_with(end));
     }
 }
 
@@ -210,7 +210,7 @@ fn a_restarted_pvedaemon_aborts_moves_without_a_trace() {
     world.restart_pvedaemon(&node_name("pve1"));
     assert_eq!(task_status(&world, &upid), "interrupted by signal");
     assert!(world.is_in_initial_state(GuestId(101)));
-    assert!(world.reach_member(&node_name("pve1")).is_err());
+    assert!(world.require_reachable_member(&node_name("pve1")).is_err());
     world.advance_secs(5);
-    assert!(world.reach_member(&node_name("pve1")).is_ok());
+    assert!(world.require_reachable_member(&node_name("pve1")).is_ok());
 }

@@ -53,7 +53,11 @@ fn task_status(world: &SimCluster, upid: &pitlane_model::ids::Upid) -> String {
 }
 
 /// Advances time until `condition` is true and returns the seconds that took. Panics after `limit_secs`.
-fn wait_until(world: &mut SimCluster, limit_secs: u64, condition: impl Fn(&SimCluster) -> bool) -> u64 {
+fn advance_and_count_secs_until(
+    world: &mut SimCluster,
+    limit_secs: u64,
+    condition: impl Fn(&SimCluster) -> bool,
+) -> u64 {
     for second in 0..=limit_secs {
         if condition(world) {
             return second;

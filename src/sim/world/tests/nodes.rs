@@ -7,7 +7,9 @@ fn a_dead_node_is_noticed_in_seconds_but_its_guests_are_listed_running_for_minut
     let mut world = SimCluster::builder(3).with_vm(101, "pve1").build();
     world.node_dies(&node_name("pve1"));
     assert!(world.cluster_snapshot(&node_name("pve2")).is_online(&node_name("pve1")));
-    let took = wait_until(&mut world, 20, |w| !w.cluster_snapshot(&node_name("pve2")).is_online(&node_name("pve1")));
+    let took = advance_and_count_secs_until(&mut world, 20, |w| {
+        !w.cluster_snapshot(&node_name("pve2")).is_online(&node_name("pve1"))
+    });
     assert!((5..=8).contains(&took), "{took}");
     let row = |w: &SimCluster| w.cluster_snapshot(&node_name("pve2")).guests[&GuestId(101)].clone();
     world.advance_secs(280);
@@ -21,7 +23,9 @@ fn a_dead_node_is_noticed_in_seconds_but_its_guests_are_listed_running_for_minut
 fn a_clean_shutdown_is_seen_at_once_and_booting_starts_onboot_guests() {
     let mut world = SimCluster::builder(3).with_vm(101, "pve1").with_guest(102, "pve1", |g| g.onboot = false).build();
     world.shut_down_node(SimActor::Human, &node_name("pve2"), &node_name("pve1")).expect("accepted");
-    let took = wait_until(&mut world, 60, |w| !w.cluster_snapshot(&node_name("pve2")).is_online(&node_name("pve1")));
+    let took = advance_and_count_secs_until(&mut world, 60, |w| {
+        !w.cluster_snapshot(&node_name("pve2")).is_online(&node_name("pve1"))
+    });
     assert!((15..=25).contains(&took), "{took}");
     world.node_boots(&node_name("pve1"));
     world.advance_secs(90);
@@ -35,7 +39,7 @@ fn the_list_lags_a_start_by_four_seconds() {
     let listed = |w: &SimCluster| w.cluster_snapshot(&node_name("pve2")).guests[&GuestId(101)].power;
     assert_eq!(listed(&world), PowerState::Stopped);
     assert_eq!(world.guests[&GuestId(101)].run, SimRunState::Running);
-    assert_eq!(wait_until(&mut world, 10, |w| listed(w) == PowerState::Running), 4);
+    assert_eq!(advance_and_count_secs_until(&mut world, 10, |w| listed(w) == PowerState::Running), 4);
 }
 
 #[test]

@@ -14,7 +14,7 @@ pub(crate) fn render_maintenance_page(renderer: &SiteRenderer, maintenance: &Pub
         section.card {
             (renderer.render_progress_steps(maintenance))
             p.big { (words.describe_stage(latest.stage)) }
-            @if !latest.stage.is_over() { (renderer.render_freshness(PromisedUpdate::for_maintenance(maintenance, renderer.now))) }
+            @if !latest.stage.is_over() { (renderer.render_last_and_next_update_times(PromisedUpdate::for_maintenance(maintenance, renderer.now))) }
         }
         section.card {
             dl.facts {
@@ -40,10 +40,10 @@ pub(crate) fn render_incident_page(renderer: &SiteRenderer, incident: &StatusInc
     let title = renderer.words.post_title(incident.latest);
     let main = html! {
         div.head { h1 { (title) } (renderer.render_incident_tag(incident)) }
-        @if incident.latest.is_open() { section.card { (renderer.render_incident_outlook(incident)) (renderer.render_freshness(incident.promised_update(renderer.now))) } }
+        @if incident.latest.is_open() { section.card { (renderer.render_expected_end_and_shift_lead(incident)) (renderer.render_last_and_next_update_times(incident.promised_update(renderer.now))) } }
         section.card { dl.facts {
             (render_time_range(renderer, incident.began, incident.resolved_at()))
-            dt { (renderer.translate_key("status.services")) } dd { (renderer.words.service_list(incident.latest)) }
+            dt { (renderer.translate_key("status.services")) } dd { (renderer.words.format_affected_services(incident.latest)) }
         } }
         section.card { h2 { (renderer.translate_key("status.timeline")) } (renderer.render_posts(&incident.posts, usize::MAX)) }
     };

@@ -93,7 +93,7 @@ pub(crate) fn render_maintenance_calendar(renderer: &SiteRenderer, maintenances:
 }
 
 pub(crate) fn render_status_badge(renderer: &SiteRenderer) -> String {
-    let level = renderer.site.service_level(None);
+    let level = renderer.site.service_status_level(None);
     let colour = match level {
         Level::Works => "#0d6b45",
         Level::Watching | Level::Maintenance => "#1f55c0",

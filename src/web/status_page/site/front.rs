@@ -6,7 +6,7 @@ use maud::{Markup, html};
 use pitlane_model::status_page::StatusIncident;
 use pitlane_model::status_page::maintenance::MaintenanceStage;
 
-use super::parts::level_mark;
+use super::parts::status_mark_for_service_level;
 use super::{SiteFile, SiteRenderer, history, incident_path, maintenance_path};
 
 const HISTORY_DAYS: usize = 60;
@@ -16,24 +16,24 @@ const PAST_SHOWN: usize = 5;
 
 pub(crate) fn render_front_page(renderer: &SiteRenderer) -> SiteFile {
     let SiteRenderer { site, words, now, .. } = *renderer;
-    let (level, past) = (site.service_level(None), history::collect_past_events(renderer));
+    let (level, past) = (site.service_status_level(None), history::collect_past_events(renderer));
     let main = html! {
-        section class={ "call " (level_mark(level).css_class()) } { (level_mark(level).render_icon()) div {
+        section class={ "call " (status_mark_for_service_level(level).css_class()) } { (status_mark_for_service_level(level).render_icon()) div {
             h1 { (words.headline(level)) }
             @if let (None, Some(work)) = (site.open_incidents().next(), site.running_maintenances().next()) {
                 p { (words.describe_stage(work.latest.stage)) }
             }
-            (renderer.render_freshness(site.next_promised_update(now)))
+            (renderer.render_last_and_next_update_times(site.next_promised_update(now)))
         } }
         @for incident in site.open_incidents() { section.card {
             div.head { h2 { a href=(incident_path(&incident)) { (words.post_title(incident.latest)) } } (renderer.render_incident_tag(&incident)) }
-            (renderer.render_incident_outlook(&incident))
+            (renderer.render_expected_end_and_shift_lead(&incident))
             (renderer.render_posts(&incident.posts, POSTS_SHOWN))
         } }
         @for work in site.running_maintenances() { section.card {
             div.head { h2 { a href=(maintenance_path(work)) { (words.maintenance_title(work)) } } (renderer.render_maintenance_tag(work)) }
             (renderer.render_progress_steps(work))
-            p { (words.describe_end(renderer.expected_end(work), now)) " " (words.describe_harm(&work.latest)) }
+            p { (words.describe_expected_end(renderer.expected_end(work), now)) " " (words.describe_harm(&work.latest)) }
         } }
         (render_service_list(renderer))
         (render_planned_work(renderer))
@@ -52,8 +52,8 @@ fn render_service_list(renderer: &SiteRenderer) -> Markup {
             small { (renderer.words.language.render_text("status.last_days", &[("n", &HISTORY_DAYS.to_string())])) }
         }
         ul.list { @for service in &renderer.site.settings.services { li {
-            @let level = renderer.site.service_level(Some(service));
-            div.head { b { (renderer.words.service_name(service)) } (level_mark(level).render_inline(&renderer.words.level_label(level))) }
+            @let level = renderer.site.service_status_level(Some(service));
+            div.head { b { (renderer.words.service_name(service)) } (status_mark_for_service_level(level).render_inline(&renderer.words.level_label(level))) }
             (render_day_bars(renderer, service))
         } } }
     } }

@@ -82,7 +82,7 @@ impl<'a> SiteRenderer<'a> {
     }
 
     fn translate_key(&self, key: &'a str) -> &'a str {
-        self.words.language.raw_text(key)
+        self.words.language.template_for_key(key)
     }
 
     fn page_layout(&self) -> PublicLayout<'a> {
@@ -102,7 +102,7 @@ impl<'a> SiteRenderer<'a> {
             a href={ (root) "maintenance.ics" } { (self.translate_key("status.calendar")) }
             a href={ (top) "api/v2/summary.json" } { "JSON" }
             @for other in self.all_languages().filter(|other| other.code != self.words.language.code) {
-                a href={ (top) (self.language_prefix(other)) (path) } lang=(other.code) { (other.raw_text("status.language")) }
+                a href={ (top) (self.language_prefix(other)) (path) } lang=(other.code) { (other.template_for_key("status.language")) }
             }
             @if self.site.settings.copy_url.is_some() { a href=(self.absolute_url("index.html")) { (self.translate_key("status.copy")) } }
         };

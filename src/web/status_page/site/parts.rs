@@ -16,7 +16,7 @@ const STEPS: [MaintenanceStage; 5] = [
     MaintenanceStage::Done,
 ];
 
-pub(crate) fn level_mark(level: Level) -> StatusMark {
+pub(crate) fn status_mark_for_service_level(level: Level) -> StatusMark {
     match level {
         Level::Works => StatusMark::Good,
         Level::Watching | Level::Maintenance => StatusMark::Working,
@@ -27,7 +27,7 @@ pub(crate) fn level_mark(level: Level) -> StatusMark {
 
 impl SiteRenderer<'_> {
     /// Shows when the page was rendered and when the next update is due, so that a reader can recognize a stale copy.
-    pub(crate) fn render_freshness(&self, promise: Option<PromisedUpdate>) -> Markup {
+    pub(crate) fn render_last_and_next_update_times(&self, promise: Option<PromisedUpdate>) -> Markup {
         let language = self.words.language;
         let updated = language
             .render_text("status.updated", &[("time", &language.format_date_time(self.now, self.words.time_zone()))]);
@@ -72,7 +72,7 @@ impl SiteRenderer<'_> {
     pub(crate) fn render_incident_tag(&self, incident: &StatusIncident) -> Markup {
         match incident.latest.service_level() {
             level @ (Level::Works | Level::Watching) => {
-                level_mark(level).render_tag(&self.words.progress_label(incident.latest.progress))
+                status_mark_for_service_level(level).render_tag(&self.words.progress_label(incident.latest.progress))
             }
             _ => self.render_eta_tag(incident.eta_status(self.now)),
         }
@@ -87,10 +87,10 @@ impl SiteRenderer<'_> {
     }
 
     /// Shows the expected end of an open incident, and the name of the operator in charge.
-    pub(crate) fn render_incident_outlook(&self, incident: &StatusIncident) -> Markup {
+    pub(crate) fn render_expected_end_and_shift_lead(&self, incident: &StatusIncident) -> Markup {
         html! { p.whole {
-            @if incident.latest.service_level() > Level::Watching { b { (self.words.describe_end(incident.expected_end(self.now), self.now)) } " " }
-            @if let Some(lead) = self.site.shift_lead(self.now) { (self.words.describe_shift_lead(lead)) }
+            @if incident.latest.service_level() > Level::Watching { b { (self.words.describe_expected_end(incident.expected_end(self.now), self.now)) } " " }
+            @if let Some(lead) = self.site.shift_lead_name(self.now) { (self.words.describe_shift_lead(lead)) }
         } }
     }
 

@@ -24,15 +24,16 @@ pub(crate) fn render_statuspage_files(renderer: &SiteRenderer) -> Vec<SiteFile> 
     let active: Vec<_> = site.running_maintenances().map(of_work).collect();
     let upcoming: Vec<_> = site.planned_maintenances().map(of_work).collect();
     let current: Vec<_> = active.iter().chain(&upcoming).collect();
-    let indicator = match site.service_level(None) {
+    let indicator = match site.service_status_level(None) {
         Level::Works => "none",
         Level::Watching | Level::Maintenance | Level::Slow => "minor",
         Level::Partial => "major",
         Level::Down => "critical",
     };
-    let status = json!({"indicator": indicator, "description": renderer.words.headline(site.service_level(None))});
+    let status =
+        json!({"indicator": indicator, "description": renderer.words.headline(site.service_status_level(None))});
     let page = json!({
-        "id": page_id(renderer), "name": provider.name, "url": provider.url, "time_zone": provider.zone, "updated_at": renderer.now,
+        "id": statuspage_page_id(renderer), "name": provider.name, "url": provider.url, "time_zone": provider.zone, "updated_at": renderer.now,
     });
     let summary = json!({
         "page": page, "status": status, "components": components, "incidents": unresolved, "scheduled_maintenances": current,
@@ -65,13 +66,13 @@ fn statuspage_object_id(renderer: &SiteRenderer, object_name: &str) -> String {
     hex::encode(&hash[..6])
 }
 
-fn page_id(renderer: &SiteRenderer) -> String {
+fn statuspage_page_id(renderer: &SiteRenderer) -> String {
     statuspage_object_id(renderer, "page")
 }
 
 fn components_json(renderer: &SiteRenderer) -> Vec<Value> {
     let component = |(position, name): (usize, &String)| {
-        let status = match renderer.site.service_level(Some(name)) {
+        let status = match renderer.site.service_status_level(Some(name)) {
             Level::Works | Level::Watching => "operational",
             Level::Maintenance => "under_maintenance",
             Level::Slow => "degraded_performance",
@@ -80,7 +81,7 @@ fn components_json(renderer: &SiteRenderer) -> Vec<Value> {
         };
         // Clients expect `created_at`, but services have no creation date, so the epoch is used.
         json!({
-            "id": statuspage_object_id(renderer, &format!("service {name}")), "page_id": page_id(renderer), "name": name, "status": status,
+            "id": statuspage_object_id(renderer, &format!("service {name}")), "page_id": statuspage_page_id(renderer), "name": name, "status": status,
             "position": position, "created_at": Time::UNIX_EPOCH, "updated_at": renderer.now, "description": null,
             "showcase": true, "start_date": null, "group": false, "group_id": null, "only_show_if_degraded": false,
         })
@@ -112,7 +113,7 @@ fn incident_json(renderer: &SiteRenderer, incident: &StatusIncident, components:
         components.iter().filter(|one| one["name"].as_str().is_some_and(|name| latest.affects_service(name))).collect();
     let monitoring = incident.posts.iter().find(|post| post.progress == Progress::Monitoring);
     json!({
-        "id": incident.id(), "page_id": page_id(renderer), "name": words.post_title(latest), "status": latest.progress,
+        "id": incident.id(), "page_id": statuspage_page_id(renderer), "name": words.post_title(latest), "status": latest.progress,
         "impact": impact, "shortlink": renderer.absolute_url(&incident_path(incident)), "created_at": incident.began,
         "started_at": incident.began, "updated_at": latest.at, "monitoring_at": monitoring.map(|post| post.at),
         "resolved_at": incident.resolved_at(), "incident_updates": updates, "components": affected,
@@ -144,7 +145,7 @@ fn maintenance_json(renderer: &SiteRenderer, maintenance: &PublicMaintenance, co
         .collect();
     updates.reverse();
     json!({
-        "id": own, "page_id": page_id(renderer), "name": words.maintenance_title(maintenance), "status": statuspage_maintenance_status(latest.stage),
+        "id": own, "page_id": statuspage_page_id(renderer), "name": words.maintenance_title(maintenance), "status": statuspage_maintenance_status(latest.stage),
         "impact": impact, "shortlink": renderer.absolute_url(&maintenance_path(maintenance)), "created_at": maintenance.earlier.first().unwrap_or(latest).at,
         "started_at": latest.begins, "updated_at": latest.at, "monitoring_at": null,
         "resolved_at": latest.stage.is_over().then_some(latest.at), "scheduled_for": latest.begins,

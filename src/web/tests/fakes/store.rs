@@ -21,7 +21,7 @@ use pitlane_model::time::Time;
 use pitlane_model::wait::Wait;
 use pitlane_ports::{ArchivePort, CommitError, IngestCounts, StorePort};
 
-use super::after_noon;
+use super::time_after_noon;
 
 #[derive(Default)]
 pub(crate) struct FakeWebStore {
@@ -68,12 +68,17 @@ impl FakeWebStore {
 }
 
 pub(super) fn handed_over_case() -> Case {
-    let debt =
-        Debt { since: after_noon(0), reason: "case 7".into(), alarm_at: after_noon(3600), seen: true, unsure: false };
+    let debt = Debt {
+        since: time_after_noon(0),
+        reason: "case 7".into(),
+        alarm_at: time_after_noon(3600),
+        seen: true,
+        unsure: false,
+    };
     let order = WorkOrderDebt {
         warning: None,
         warned: 0,
-        since: after_noon(0),
+        since: time_after_noon(0),
         round: 1,
         ticket: None,
         names: Default::default(),
@@ -84,11 +89,11 @@ pub(super) fn handed_over_case() -> Case {
         node: "pve2".into(),
         policy: "manual".into(),
         origin: CaseOrigin::Person { by: "alice".into(), reason: "fan".into(), yes: false },
-        opened_at: after_noon(0),
+        opened_at: time_after_noon(0),
         faults: [FaultKey { node: "pve2".into(), class: "fan".into(), component: "FAN3".into() }].into(),
         phase: Phase::HandedOver {
-            since: after_noon(0),
-            handover: Handover::Died { at: after_noon(0) },
+            since: time_after_noon(0),
+            handover: Handover::Died { at: time_after_noon(0) },
             claim: None,
             cancelled: None,
         },
@@ -101,8 +106,8 @@ pub(super) fn handed_over_case() -> Case {
         heal: false,
         in_place: None,
         took: Some(DrainTimes {
-            since: after_noon(0),
-            until: Some(after_noon(905)),
+            since: time_after_noon(0),
+            until: Some(time_after_noon(905)),
             total_secs: None,
             planned: Some(DrainForecast { secs: 840, stream: 1 << 30, basis: ForecastBasis::Default }),
         }),
@@ -117,7 +122,7 @@ impl StorePort for FakeWebStore {
         Ok(StoredState::default())
     }
 
-    async fn load_episodes(&self, _: Time) -> Result<AlertEpisodes, PortError> {
+    async fn load_alert_episodes(&self, _: Time) -> Result<AlertEpisodes, PortError> {
         Ok(AlertEpisodes::default())
     }
 
@@ -142,7 +147,7 @@ impl StorePort for FakeWebStore {
         panic!("a front end synchronized alerts")
     }
 
-    async fn save_unreadable(&self, _: &[u8], _: &str, _: Time) -> Result<(), PortError> {
+    async fn save_unreadable_alert_delivery(&self, _: &[u8], _: &str, _: Time) -> Result<(), PortError> {
         Ok(())
     }
 
@@ -198,7 +203,7 @@ impl ArchivePort for FakeWebStore {
             ]);
         }
         let wanted = after < 1 && case != Some(CaseId(8));
-        let entry = |what| JournalEntry { at: after_noon(0), case: Some(CaseId(7)), what };
+        let entry = |what| JournalEntry { at: time_after_noon(0), case: Some(CaseId(7)), what };
         Ok((1..).zip(all.into_iter().map(entry)).filter(|_| wanted).collect())
     }
 
@@ -211,7 +216,8 @@ impl ArchivePort for FakeWebStore {
     }
 
     async fn list_unreadable_deliveries(&self, newest: usize) -> Result<UnreadableDeliveries, PortError> {
-        let one = UnreadableDelivery { at: after_noon(0), why: "no JSON".into(), size: 5, beginning: "hello".into() };
+        let one =
+            UnreadableDelivery { at: time_after_noon(0), why: "no JSON".into(), size: 5, beginning: "hello".into() };
         Ok(UnreadableDeliveries { count: 1, newest: vec![one; newest.min(1)] })
     }
 }

@@ -66,8 +66,9 @@ async fn a_restored_store_is_paused_uses_new_numbers_and_keeps_what_was_there() 
     let backup_dir = tempfile::tempdir().expect("a directory");
     let file = backup_dir.path().join("monday.db");
     create_backup(fixture.dir.path(), &file).expect("copies");
-    let error =
-        restore_backup(fixture.dir.path(), &file, test_time_after_secs(50)).expect_err("a pitlane runs").full_message();
+    let error = restore_backup_moving_old_store_aside(fixture.dir.path(), &file, test_time_after_secs(50))
+        .expect_err("a pitlane runs")
+        .full_message();
     assert!(error.contains("holds"), "{error}");
 
     // Another case is opened after the backup, and then the file is destroyed.
@@ -77,7 +78,8 @@ async fn a_restored_store_is_paused_uses_new_numbers_and_keeps_what_was_there() 
         .expect("commits");
     fixture.store = None;
     fs::write(fixture.dir.path().join(open::DATABASE_FILE), [7; 9000]).expect("writes");
-    let (found, old_store) = restore_backup(fixture.dir.path(), &file, test_time_after_secs(50)).expect("restores");
+    let (found, old_store) =
+        restore_backup_moving_old_store_aside(fixture.dir.path(), &file, test_time_after_secs(50)).expect("restores");
     assert_eq!((found.cases, found.journal.seq), (1, 2));
     assert_eq!(fs::read(old_store.expect("kept")).expect("reads"), [7; 9000]);
 
@@ -131,7 +133,8 @@ async fn a_corrupt_backup_is_not_restored_and_nothing_is_changed() {
     ] {
         let why = inspect_file(&corrupt_file).expect_err("not whole").full_message();
         assert!(why.contains(expected), "{}: {why}", corrupt_file.display());
-        restore_backup(fixture.dir.path(), &corrupt_file, test_time_after_secs(50)).expect_err("is not taken");
+        restore_backup_moving_old_store_aside(fixture.dir.path(), &corrupt_file, test_time_after_secs(50))
+            .expect_err("is not taken");
         assert_eq!(fs::read(fixture.dir.path().join(open::DATABASE_FILE)).expect("reads"), now, "{expected}");
     }
     fixture.reopen_store();
@@ -168,7 +171,8 @@ async fn a_restore_that_ends_anywhere_leaves_the_old_store_the_new_one_or_one_th
                 let why = why.full_message();
                 assert!(why.contains("`pitlane store restore` was broken off: then run it again"), "{why}");
                 // Restoring again must fix the store, as the error message advises.
-                restore_backup(moment.path(), &file, test_time_after_secs(60)).expect("restores");
+                restore_backup_moving_old_store_aside(moment.path(), &file, test_time_after_secs(60))
+                    .expect("restores");
                 super::open_store(moment.path(), fixture.clock.clone())
                     .expect("opens")
                     .load_state()
@@ -218,7 +222,8 @@ async fn a_backup_that_is_restored_twice_begins_with_other_numbers() {
     fixture.store = None;
     let mut begun = BTreeSet::new();
     for turn in 0..3 {
-        restore_backup(fixture.dir.path(), &file, test_time_after_secs(50 + turn)).expect("restores");
+        restore_backup_moving_old_store_aside(fixture.dir.path(), &file, test_time_after_secs(50 + turn))
+            .expect("restores");
         fixture.reopen_store();
         begun.insert(fixture.store().load_state().await.expect("loads").next_case);
         fixture.store = None;
@@ -237,13 +242,14 @@ fn a_backup_of_an_older_version_is_upgraded_when_it_is_restored() {
     let why = inspect_file(&file).expect_err("is older").full_message();
     assert!(why.contains("upgraded when it is restored"), "{why}");
     let state = tempfile::tempdir().expect("a directory");
-    let (found, old_store) = restore_backup(state.path(), &file, test_time_after_secs(50)).expect("restores");
+    let (found, old_store) =
+        restore_backup_moving_old_store_aside(state.path(), &file, test_time_after_secs(50)).expect("restores");
     assert_eq!((found.cases, found.commits, old_store), (0, Some(1), None));
     assert_eq!(fs::read(&file).expect("reads"), before, "the backup is only read");
     super::open_store(state.path(), Arc::new(ManualClock(Mutex::new(test_time_after_secs(60))))).expect("opens");
 
     Connection::open(&nothing).and_then(|conn| conn.execute_batch("VACUUM")).expect("a database of nothing");
-    restore_backup(state.path(), &nothing, test_time_after_secs(51)).expect_err("is no store");
+    restore_backup_moving_old_store_aside(state.path(), &nothing, test_time_after_secs(51)).expect_err("is no store");
 }
 
 #[tokio::test]
@@ -254,7 +260,7 @@ async fn what_root_restores_belongs_to_the_owner_of_the_directory() {
     let state = tempfile::tempdir().expect("a directory");
     // Only root can chown; for other users the test runs on a directory of their own.
     let _ = chown(state.path(), Some(12345), Some(12346));
-    restore_backup(state.path(), &file, test_time_after_secs(50)).expect("restores");
+    restore_backup_moving_old_store_aside(state.path(), &file, test_time_after_secs(50)).expect("restores");
     let owner = |path: &Path| fs::metadata(path).map(|about| about.uid()).expect("there");
     for name in [open::DATABASE_FILE, open::LOCK_FILE] {
         assert_eq!(owner(&state.path().join(name)), owner(state.path()), "{name}");

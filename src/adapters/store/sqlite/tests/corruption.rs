@@ -56,7 +56,7 @@ fn closed_phase(closed_at: Time) -> Phase {
 /// Loads everything that decisions read. Migration rates are left out: they serve only forecasts and have no checksum.
 async fn load_decision_inputs(store: &SqliteStore) -> Result<(StoredState, AlertEpisodes), PortError> {
     let state = store.load_state().await?;
-    Ok((StoredState { rates: MigrationRates::default(), ..state }, store.load_episodes(Time::UNIX_EPOCH).await?))
+    Ok((StoredState { rates: MigrationRates::default(), ..state }, store.load_alert_episodes(Time::UNIX_EPOCH).await?))
 }
 
 /// The names and current contents of a state directory's files.
@@ -66,7 +66,7 @@ fn read_store_files(state_dir: &Path) -> Vec<(PathBuf, Vec<u8>)> {
 }
 
 /// Loads a store made of these files, or returns `None` if it is refused.
-async fn load_from_files(files: &[(PathBuf, Vec<u8>)]) -> Option<(StoredState, AlertEpisodes)> {
+async fn load_state_from_store_files(files: &[(PathBuf, Vec<u8>)]) -> Option<(StoredState, AlertEpisodes)> {
     let dir = tempfile::tempdir().expect("a directory");
     for (name, bytes) in files {
         fs::write(dir.path().join(name), bytes).expect("writes");
@@ -83,7 +83,7 @@ async fn count_refused_and_harmless_corruptions(
     trials: usize,
     seed: u64,
 ) -> (usize, usize) {
-    let expected = load_from_files(files).await.expect("unspoilt, it opens");
+    let expected = load_state_from_store_files(files).await.expect("unspoilt, it opens");
     let number = files.iter().position(|(name, _)| name.as_os_str() == file_name).expect("the file is there");
     let mut rng = StdRng::seed_from_u64(seed);
     let (mut refused, mut harmless) = (0, 0);
@@ -110,7 +110,7 @@ async fn count_refused_and_harmless_corruptions(
                 "a sector"
             }
         };
-        match load_from_files(&corrupt).await {
+        match load_state_from_store_files(&corrupt).await {
             None => refused += 1,
             Some(found) if found == expected => harmless += 1,
             Some(found) => {

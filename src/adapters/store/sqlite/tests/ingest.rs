@@ -56,12 +56,12 @@ async fn only_old_episodes_and_answered_requests_are_pruned() {
     let replies = BTreeMap::from([(answered.clone(), RequestReply::Accepted { case: None })]);
     fixture.commit(TurnDecision { replies, ..TurnDecision::default() }).await.expect("commits");
     fixture.store().load_state().await.expect("loads");
-    assert_eq!(fixture.store().load_episodes(Time::UNIX_EPOCH).await.expect("reads").len(), 5, "too early");
+    assert_eq!(fixture.store().load_alert_episodes(Time::UNIX_EPOCH).await.expect("reads").len(), 5, "too early");
     fixture.set_clock(test_time_after_secs(31 * DAY));
     let state = fixture.store().load_state().await.expect("loads");
     assert_eq!(state.requests.len(), 1);
     assert_eq!(fixture.store().find_reply(&answered).await, Ok(None));
-    let left = fixture.store().load_episodes(Time::UNIX_EPOCH).await.expect("reads");
+    let left = fixture.store().load_alert_episodes(Time::UNIX_EPOCH).await.expect("reads");
     let left: Vec<(&str, Time)> = left.iter().map(|e| (e.fingerprint.as_str(), e.starts_at)).collect();
     assert_eq!(left, [("2", test_time_after_secs(0)), ("3", test_time_after_secs(0)), ("4", test_time_after_secs(60))]);
 }
@@ -75,16 +75,20 @@ async fn pruning_runs_at_most_once_an_hour() {
     fixture.store().load_state().await.expect("loads, and prunes");
     fixture.set_clock(test_time_after_secs(horizon));
     fixture.store().load_state().await.expect("loads");
-    assert_eq!(fixture.store().load_episodes(Time::UNIX_EPOCH).await.expect("reads").len(), 1);
+    assert_eq!(fixture.store().load_alert_episodes(Time::UNIX_EPOCH).await.expect("reads").len(), 1);
     fixture.set_clock(test_time_after_secs(horizon + 1));
     fixture.store().load_state().await.expect("loads");
-    assert_eq!(fixture.store().load_episodes(Time::UNIX_EPOCH).await.expect("reads").len(), 0);
+    assert_eq!(fixture.store().load_alert_episodes(Time::UNIX_EPOCH).await.expect("reads").len(), 0);
 }
 
 #[tokio::test]
 async fn of_unreadable_deliveries_the_beginning_is_kept() {
     let fixture = StoreFixture::new();
-    fixture.store().save_unreadable(&[b'x'; 100_000], "not JSON", test_time_after_secs(1)).await.expect("stored");
+    fixture
+        .store()
+        .save_unreadable_alert_delivery(&[b'x'; 100_000], "not JSON", test_time_after_secs(1))
+        .await
+        .expect("stored");
     let unreadable = fixture.store().list_unreadable_deliveries(5).await.expect("reads").newest;
     assert_eq!(
         (unreadable[0].size, unreadable[0].beginning.len(), unreadable[0].why.as_str()),

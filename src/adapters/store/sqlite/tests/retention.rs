@@ -129,7 +129,7 @@ async fn pruning_continues_in_the_next_turn_if_rows_remain() {
     fixture.set_clock(test_time_after_secs(31 * DAY));
     for left in [2_000, 0] {
         fixture.store().load_state().await.expect("loads, and prunes");
-        assert_eq!(fixture.store().load_episodes(Time::UNIX_EPOCH).await.expect("reads").len(), left);
+        assert_eq!(fixture.store().load_alert_episodes(Time::UNIX_EPOCH).await.expect("reads").len(), left);
     }
 }
 
@@ -151,10 +151,10 @@ async fn records_are_pruned_400_days_after_their_case_and_tampering_is_detected(
             .expect("written");
         fixture.set_clock(test_time_after_secs(days * DAY));
         fixture.store().load_state().await.expect("loads, and prunes");
-        assert_eq!(fixture.store().read_documents("test", RecordFilter::All).await.expect("read"), expected);
+        assert_eq!(fixture.store().read_records_as_json("test", RecordFilter::All).await.expect("read"), expected);
         fixture.execute_raw_sql("UPDATE records SET doc = 'other' WHERE key = 'open'");
         assert!(
-            fixture.store().read_documents("test", RecordFilter::All).await.is_err()
+            fixture.store().read_records_as_json("test", RecordFilter::All).await.is_err()
                 && fixture.store().inspect_contents().await.is_err()
         );
     }

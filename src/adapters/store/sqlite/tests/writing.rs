@@ -23,7 +23,7 @@ async fn one_write_that_fails_does_not_harm_those_committed_with_it() {
     for (n, ok) in answers.iter().enumerate() {
         assert_eq!(*ok, n % 3 != 0, "write {n}");
     }
-    let stored = fixture.store().load_episodes(test_time_after_secs(0)).await.expect("reads").len();
+    let stored = fixture.store().load_alert_episodes(test_time_after_secs(0)).await.expect("reads").len();
     assert_eq!(stored, answers.iter().filter(|ok| **ok).count());
 }
 
@@ -46,7 +46,7 @@ async fn the_write_count_changes_on_writes_but_not_on_reads() {
     store.load_state().await.expect("a state, and what is pruned at first");
     let before = count().await;
     store.load_state().await.expect("a state");
-    store.load_episodes(test_time_after_secs(0)).await.expect("reads");
+    store.load_alert_episodes(test_time_after_secs(0)).await.expect("reads");
     assert_eq!(count().await, before);
     store.ingest_alerts(vec![alert_episode(1, 0, None)]).await.expect("stored");
     let written = count().await;
