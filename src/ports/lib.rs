@@ -18,6 +18,7 @@ mod random;
 mod records;
 mod service;
 mod shared_budgets;
+mod sign_in;
 mod status_page;
 mod store;
 mod tickets;
@@ -38,5 +39,9 @@ pub use random::random_hex;
 pub use records::RecordPort;
 pub use service::{ConfigPort, LiveQueries};
 pub use shared_budgets::{SharedBudgetPort, SlotClaimResult};
+pub use sign_in::{
+    OIDC_CALLBACK_PATH, PasswordLogin, PasswordSignIn, RedirectSignIn, SignInProviders, SignInRealm, SignInRedirect,
+    SignInRefusal, SignInSecret, SignedInUser,
+};
 pub use store::{ArchivePort, CommitError, StorePort};
 pub use tickets::TicketPort;

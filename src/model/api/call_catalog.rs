@@ -45,6 +45,8 @@ pub enum ExternalSystem {
     /// The static copy of the status page.
     StatusCopy,
     CustomerList,
+    /// The OpenID Connect provider with which people sign in.
+    IdentityProvider,
 }
 
 /// The effect of a call on the other system.
@@ -74,6 +76,7 @@ impl fmt::Display for ExternalSystem {
             Self::Notify => "notify",
             Self::StatusCopy => "status-copy",
             Self::CustomerList => "customer-list",
+            Self::IdentityProvider => "identity-provider",
         })
     }
 }
