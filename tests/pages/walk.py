@@ -33,8 +33,8 @@ SCREENS = [("desktop", 1440, "light"), ("phone", 390, "dark")]
 NARROWEST = 320
 PATIENCE = 300_000
 # Compressed by nothing, with the style sheet.
-SHEET_MAX = 35_000
-OVERVIEW_MAX = 60_000
+SHEET_MAX = 42_000
+OVERVIEW_MAX = 67_000
 # On each node.
 GUESTS = 8
 REPAIR = "connector reseated"

@@ -32,6 +32,7 @@ pub(crate) mod paused;
 mod plan;
 mod report;
 pub(crate) mod request_result;
+pub(crate) mod roles;
 mod tiles;
 pub(crate) mod words;
 
