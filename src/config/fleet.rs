@@ -190,6 +190,7 @@ fn load_fleet_cluster(
 /// Adds the fleet's shared settings to the configuration of one cluster.
 fn apply_fleet_settings(config: ClusterConfig, name: &ClusterName, fleet_config: &ClusterConfig) -> ClusterConfig {
     let mut rules = config.rules;
+    rules.people = fleet_config.rules.people.clone();
     // The fleet has already routed each alert by its cluster label, so the cluster must not filter again.
     rules.mapping.site = AlertSite { clusters: BTreeSet::new(), ..rules.mapping.site };
     if let Some(silences) = &mut rules.silences {

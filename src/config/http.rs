@@ -5,6 +5,7 @@ use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
 use pitlane_model::api::access::{KnownClient, Role};
+use pitlane_model::people::ListedPerson;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -27,6 +28,9 @@ pub struct HttpSettings {
     /// Who may ask what. Without it nobody may.
     #[schemars(extend("format" = "private-file"))]
     pub tokens_file: Option<PathBuf>,
+    /// Which logins belong to one person, for the journal and the two-person rule.
+    #[serde(default)]
+    pub people: Vec<ListedPerson>,
 }
 
 pub(crate) fn default_listen_address() -> SocketAddr {
@@ -35,7 +39,7 @@ pub(crate) fn default_listen_address() -> SocketAddr {
 
 impl Default for HttpSettings {
     fn default() -> Self {
-        Self { listen: default_listen_address(), public_url: None, tls: None, tokens_file: None }
+        Self { listen: default_listen_address(), public_url: None, tls: None, tokens_file: None, people: Vec::new() }
     }
 }
 
@@ -84,6 +88,7 @@ impl TlsSettings {
 
 /// Checks the rules that span several keys of `http`.
 pub(crate) fn report_http_section_mistakes(http: &mut SectionChecker) {
+    super::people::report_people_mistakes(http);
     let beyond = http.get::<SocketAddr>("listen").is_some_and(|listen| !listen.ip().is_loopback());
     if beyond && !http.is_key_in_file("tls") {
         http.report_mistake(

@@ -49,6 +49,7 @@ mod mapping;
 mod notice_template;
 mod notify;
 mod own_location;
+mod people;
 mod status_page;
 mod store;
 mod tickets;

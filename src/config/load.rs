@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use pitlane_model::api::access::KnownToken;
 use pitlane_model::calendar::Calendar;
+use pitlane_model::people::People;
 use pitlane_model::recovery::RecoveryRules;
 use pitlane_model::rounds::RoundRules;
 use pitlane_model::rules::{AlarmsSetup, BackupRequired, HelperSetup, Policy, RecoveryLimits, Rules};
@@ -174,6 +175,7 @@ fn build_rules(file: &ConfigFile, policies: Vec<Policy>, calendars: Vec<Calendar
         silences: silences.and_then(|silences| Some(silences.to_rules(file.cluster.clone()?, &mapping))),
         mapping,
         shared: None,
+        people: People(file.http.people.clone()),
         public: file.public.is_some(),
         customers: file.customers.as_ref().map(|customers| customers.rules.clone()),
         recovery: RecoveryRules {

@@ -134,6 +134,7 @@ pub fn minimal_rules(policies: Vec<Policy>) -> Rules {
         customers: None,
         rounds: Default::default(),
         recovery: Default::default(),
+        people: Default::default(),
     }
 }
 

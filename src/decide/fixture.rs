@@ -82,6 +82,7 @@ pub(crate) fn test_rules() -> Rules {
         public: false,
         rounds: Default::default(),
         recovery: Default::default(),
+        people: Default::default(),
         customers: None,
     }
 }

@@ -357,6 +357,7 @@ mod tests {
             public: false,
             rounds: Default::default(),
             recovery: Default::default(),
+            people: Default::default(),
             customers: None,
             packing: Default::default(),
         }

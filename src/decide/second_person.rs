@@ -1,12 +1,12 @@
 //! Decides who may approve a plan. If the policy requires two people, the second can be neither the person who
-//! requested the drain nor the first approver. Names are compared ignoring case, and all tokens of one person are
-//! expected to carry the same name.
+//! requested the drain nor the first approver. A login that might belong to one of them counts as theirs.
 
 use std::collections::BTreeSet;
 
 use pitlane_model::case::{Case, CaseOrigin, Phase, PlanApproval};
 use pitlane_model::ids::Person;
 use pitlane_model::journal::JournalEvent;
+use pitlane_model::people::{People, PersonMatch};
 use pitlane_model::plan::Plan;
 use pitlane_model::rules::Policy;
 use pitlane_model::wait::Wait;
@@ -39,12 +39,13 @@ pub(super) fn approve_plan(context: &mut CaseContext, new_approval: PlanApproval
         }
         Some(first) => {
             let besides = excluded_approvers(&context.case, &first);
-            if besides.iter().any(|person| is_same_person(person, &new_approval.by)) {
-                return Err(format!(
-                    "case {id}: a second person has to approve, and {} asked for it or approved first",
-                    new_approval.by
-                ));
-            }
+            ensure_other_person(
+                &context.view.rules.people,
+                &new_approval.by,
+                &besides,
+                "asked for it or approved first",
+            )
+            .map_err(|why| format!("case {id}: {why}"))?;
             let entry = JournalEvent::SecondApproval { by: new_approval.by.clone(), first: first.by.clone(), hash };
             (PlanApproval { second: Some(new_approval.by), ..first }, entry)
         }
@@ -96,7 +97,28 @@ fn excluded_approvers(case: &Case, first_approval: &PlanApproval) -> BTreeSet<Pe
     all
 }
 
-pub(super) fn is_same_person(a: &Person, b: &Person) -> bool {
-    let plain = |person: &Person| person.0.trim().to_lowercase();
-    plain(a) == plain(b)
+/// Checks that `approver` is known to be none of the `excluded` people. `involvement` says what those did.
+///
+/// # Errors
+/// The approver is one of them, or might be.
+pub(super) fn ensure_other_person<'a>(
+    people: &People,
+    approver: &Person,
+    excluded: impl IntoIterator<Item = &'a Person>,
+    involvement: &str,
+) -> Result<(), String> {
+    let mut outcome = Ok(());
+    for person in excluded {
+        match people.compare(person, approver) {
+            PersonMatch::Different => {}
+            PersonMatch::Same => return Err(format!("a second person has to approve, and {approver} {involvement}")),
+            PersonMatch::Unknown => {
+                outcome = Err(format!(
+                    "a second person has to approve, and {approver} may be the same person as {person}, who {involvement}; \
+                     list the accounts of both under http.people, reload, and approve again"
+                ));
+            }
+        }
+    }
+    outcome
 }

@@ -17,6 +17,7 @@ pub mod locks;
 pub mod notice;
 pub mod observed;
 pub mod owed;
+pub mod people;
 mod person_needed;
 pub mod plan;
 pub mod proof;

@@ -12,6 +12,10 @@ pub trait RecordPort: Send + Sync {
 
     /// Applies all writes atomically and durably.
     async fn write_records(&self, writes: Vec<RecordWrite>) -> Result<(), PortError>;
+
+    /// Applies `write` only if its key still holds the document `expected`, or no document if that is `None`. Returns
+    /// whether it did. Of several instances that try this at once with different documents, exactly one succeeds.
+    async fn compare_and_write_record(&self, expected: Option<String>, write: RecordWrite) -> Result<bool, PortError>;
 }
 
 impl dyn RecordPort + '_ {

@@ -441,4 +441,8 @@ impl RecordPort for CrashingPorts {
     async fn write_records(&self, writes: Vec<RecordWrite>) -> Result<(), PortError> {
         self.with_crash_points(self.store.write_records(writes)).await
     }
+
+    async fn compare_and_write_record(&self, expected: Option<String>, write: RecordWrite) -> Result<bool, PortError> {
+        self.store.compare_and_write_record(expected, write).await
+    }
 }

@@ -36,6 +36,35 @@ pub(crate) fn save_records(tx: &mut dyn SqlTransaction, writes: &[RecordWrite]) 
     })
 }
 
+/// Saves `write` if its key holds the document `expected`, and returns whether it did.
+pub(crate) fn compare_and_save_record(
+    tx: &mut dyn SqlTransaction,
+    expected: Option<&str>,
+    write: &RecordWrite,
+) -> Result<bool, StoreError> {
+    let RecordWrite { kind, key, case, pending, doc } = write;
+    let mut expected = expected;
+    if let (None, Some(doc)) = (expected, doc) {
+        // A missing row cannot be locked. So insert it, and then read whose insertion won.
+        tx.execute(query!(
+            "INSERT INTO records (cluster, kind, key, case_id, pending, doc, seal) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)
+             ON CONFLICT (cluster, kind, key) DO NOTHING",
+            kind,
+            key,
+            case.map(|case| case.0),
+            i64::from(*pending),
+            doc,
+            record_checksum(kind, key, doc),
+        ))?;
+        expected = Some(doc.as_str());
+    }
+    let rows = tx.query_rows(select!("AND kind = ?2 AND key = ?3", kind, key).with_row_lock())?;
+    if rows.first().map(document_if_checksum_matches).transpose()? != expected {
+        return Ok(false);
+    }
+    save_records(tx, std::slice::from_ref(write)).map(|()| true)
+}
+
 pub(crate) fn load_documents(
     tx: &mut dyn SqlTransaction,
     kind: &str,

@@ -304,6 +304,12 @@ impl<D: SqlDatabase> RecordPort for SqlStore<D> {
         let write = move |tx: &mut dyn SqlTransaction| records::save_records(tx, &writes);
         Ok(self.run_transaction(TransactionMode::Ingest, "writing records", write).await?)
     }
+
+    async fn compare_and_write_record(&self, expected: Option<String>, write: RecordWrite) -> Result<bool, PortError> {
+        let write =
+            move |tx: &mut dyn SqlTransaction| records::compare_and_save_record(tx, expected.as_deref(), &write);
+        Ok(self.run_transaction(TransactionMode::Ingest, "replacing a record", write).await?)
+    }
 }
 
 #[async_trait]

@@ -11,7 +11,7 @@ use pitlane_model::wait::Wait;
 use super::planning::draft_round;
 use super::round_turn::RoundContext;
 use crate::requests::{MANUAL_POLICY, abort_case};
-use crate::second_person::is_same_person;
+use crate::second_person::ensure_other_person;
 use crate::turn::CaseContext;
 use crate::view::DecisionView;
 
@@ -103,14 +103,9 @@ fn approve_round(turn: &mut RoundContext, operator: &Person, hash: &PlanHash) ->
         .pending_offer()
         .ok_or_else(|| format!("round {name} has no plan to approve; see pitlane round show"))?;
     offer.plan.approval_hash(&round.file).verify_starts_with(&hash.0).map_err(|why| format!("round {name}: {why}"))?;
-    if offer
-        .first_approver
-        .as_ref()
-        .is_some_and(|first| is_same_person(first, operator) || is_same_person(&round.by, operator))
-    {
-        return Err(format!(
-            "round {name}: a second person has to approve, and {operator} started it or approved first"
-        ));
+    if let Some(first) = &offer.first_approver {
+        ensure_other_person(&turn.view.rules.people, operator, [first, &round.by], "started it or approved first")
+            .map_err(|why| format!("round {name}: {why}"))?;
     }
     turn.record_approval(operator.clone());
     Ok(())

@@ -6,4 +6,5 @@ pub mod certificate_pin;
 pub mod coverage;
 pub mod job_sheet;
 pub mod rights;
+pub mod sessions;
 pub mod views;

@@ -20,6 +20,7 @@ use super::customers::CustomerRules;
 use super::ids::{GuestId, NodeName, PolicyName};
 use super::notice::NotifyRules;
 use super::observed::GuestKind;
+use super::people::People;
 use super::recovery::RecoveryRules;
 use super::rounds::RoundRules;
 use super::time::Period;
@@ -61,6 +62,9 @@ pub struct Rules {
     pub rounds: RoundRules,
     #[serde(default)]
     pub recovery: RecoveryRules,
+    /// Which logins belong to one person.
+    #[serde(default, skip_serializing_if = "People::is_empty")]
+    pub people: People,
 }
 
 impl Rules {
