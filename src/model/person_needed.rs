@@ -4,7 +4,8 @@ use super::case::{Case, Phase};
 use super::wait::Wait;
 
 impl Case {
-    /// Whether an operator must act on the case. A technician's ongoing work does not count, because the maintenance's
+    /// Whether the case goes on only when an operator acts. Front ends show the wider
+    /// [`crate::node_state::NodeSituation`] instead. A technician's ongoing work does not count, because the maintenance's
     /// time limit monitors it.
     pub fn needs_a_person(&self) -> bool {
         match &self.phase {

@@ -77,6 +77,7 @@ pub(crate) async fn build_status(web_state: &WebState, caller: &Caller) -> Servi
         failing: snapshot.failing.clone(),
         led_by: snapshot.led_by.clone(),
         members: snapshot.member_names(),
+        nodes: snapshot.node_situations(),
         not_asked: snapshot.skipped_members.clone(),
         pin_warnings: snapshot.certificate_pin_warnings(),
         token: snapshot.token_rights(web_state.needed_rights),
@@ -257,6 +258,9 @@ async fn build_case_view(
     let (snapshot, latest) = (web_state.last_turn.borrow().clone(), web_state.clock.latest_possible_now());
     Ok(CaseView {
         now,
+        situation: snapshot.case_situation(&case),
+        objections: Vec::new(),
+        letters_on_approval: snapshot.count_letters_on_approval(&case),
         progress: MoveProgress::from_case(&case),
         time_box: snapshot.display.time_boxes.get(&id).copied().filter(|_| case.is_open()),
         proof: snapshot.display.proofs.get(&id).cloned().filter(|_| case.is_open()).unwrap_or_default(),

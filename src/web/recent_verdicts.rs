@@ -6,9 +6,10 @@ use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use pitlane_model::api::views::{LastVerdict, NodeDisplayState, NodeSummary};
+use pitlane_model::api::views::{LastVerdict, NodeSummary};
 use pitlane_model::ids::NodeName;
 use pitlane_model::locks::MutexExt;
+use pitlane_model::node_state::NodeCondition;
 use pitlane_model::time::age_at;
 use pitlane_model::verdict::Verdict;
 
@@ -39,7 +40,9 @@ impl RecentVerdicts {
 pub(crate) fn refresh_old_verdicts(web_state: &WebState, nodes: &[NodeSummary]) {
     let now = web_state.clock.now();
     let old = |line: &&NodeSummary| line.verdict.as_ref().is_none_or(|verdict| age_at(now, verdict.at) > REFRESH_AFTER);
-    let there = |line: &&NodeSummary| !line.out && line.state != NodeDisplayState::NotSeen;
+    let there = |line: &&NodeSummary| {
+        !line.out && !matches!(line.situation.condition, NodeCondition::NotSeen | NodeCondition::Failed)
+    };
     let mut due: Vec<&NodeSummary> = nodes.iter().filter(old).filter(there).collect();
     due.sort_by_key(|line| line.verdict.as_ref().map(|verdict| verdict.at));
     let due: Vec<NodeName> = due.into_iter().take(REFRESH_BATCH_MAX).map(|line| line.name.clone()).collect();

@@ -67,6 +67,7 @@ pub(crate) fn guest_cards_for_verdict(node: &NodeName, view: &DecisionView) -> R
             name: guest.name.clone(),
             restore: guest_restore_time(&backup, detail, view),
             backup,
+            read_at: survey.stores.observed_at(),
             replicas: jobs.map(|job| replica_status(job, view.now, limits)).collect(),
             replicas_unseen: value_or_why_unknown(&survey.replicas).err(),
         });

@@ -14,6 +14,9 @@ pub struct RecoverabilityCard {
     pub guest: GuestId,
     pub name: String,
     pub backup: LastBackup,
+    /// When the storages and their backups were read; `None` if they could not be.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub read_at: Option<Time>,
     /// The guest's replication jobs.
     pub replicas: Vec<ReplicaSummary>,
     /// Why the replication jobs could not be read.

@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::TurnSnapshot;
 use crate::ids::{ClusterName, NodeName};
+use crate::node_state::NodeSituation;
 use crate::rules::AutomationMode;
 use crate::time::{Period, Time, age_at};
 
@@ -14,7 +15,7 @@ pub struct ClusterSummary {
     pub mode: AutomationMode,
     /// The number of open cases.
     pub cases: usize,
-    /// The nodes whose cases cannot continue until a person acts.
+    /// The nodes for which an operator has to act.
     #[serde(default)]
     pub person_needed: Vec<NodeName>,
     /// The loop is running, the store works and the cluster can be observed.
@@ -52,8 +53,8 @@ impl ClusterSummary {
                 None => "looked after".to_owned(),
             },
         };
-        let waiting = snapshot.state.cases.iter().filter(|case| case.needs_a_person());
-        let person_needed = waiting.map(|case| case.node.clone()).collect();
+        let waiting = snapshot.node_situations().into_iter().filter(NodeSituation::needs_operator);
+        let person_needed = waiting.map(|situation| situation.node).collect();
         Self {
             name,
             mode,

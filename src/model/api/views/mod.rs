@@ -26,6 +26,7 @@ use crate::case::{Case, PhaseName};
 use crate::fault::{Fault, UnmappedAlert};
 use crate::ids::{CaseId, NodeName, RequestId};
 use crate::journal::JournalEntry;
+use crate::node_state::{CustomerObjection, NodeSituation};
 use crate::observed::Observed;
 use crate::owed::Owed;
 use crate::owed::undo_commands;
@@ -207,6 +208,9 @@ pub struct ServiceStatus {
     /// The members that the last turn saw; empty if it could not observe the cluster.
     #[serde(default)]
     pub members: Vec<NodeName>,
+    /// The state of each node, and who has to act.
+    #[serde(default)]
+    pub nodes: Vec<NodeSituation>,
     /// Known members that are not queried, with the reason.
     pub not_asked: BTreeMap<NodeName, String>,
     /// Pinned certificates of members that were replaced or will be soon, each with what to do.
@@ -338,6 +342,15 @@ pub struct CaseView {
     /// and `safe_to_pull`.
     pub now: Time,
     pub case: Case,
+    /// The state of the case's node, and who has to act; `None` once the case is closed.
+    #[serde(default)]
+    pub situation: Option<NodeSituation>,
+    /// What customers object to, in their words. Empty for callers who may not see customer data.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub objections: Vec<CustomerObjection>,
+    /// How many customers get a letter when the plan is approved; `None` if there is no such plan or no customer list.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub letters_on_approval: Option<usize>,
     pub story: Vec<JournalLine>,
     /// When pitlane determined that the machine may be switched off, which is at most 15 s ago. Otherwise, the reason
     /// why it may not be switched off.

@@ -5,8 +5,9 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::{PartHistory, TurnSnapshot};
-use crate::case::{Case, Phase, PhaseName};
+use crate::case::{Case, PhaseName};
 use crate::ids::{CaseId, NodeName};
+use crate::node_state::{NodeCondition, NodeSituation};
 use crate::observed::{ClusterSnapshot, Observed, PowerState};
 use crate::text::sanitize::join_into_one_line;
 use crate::text::words::format_list;
@@ -24,7 +25,9 @@ pub struct LastKnownCluster {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct NodeSummary {
     pub name: NodeName,
+    /// `situation` reduced to one word.
     pub state: NodeDisplayState,
+    pub situation: NodeSituation,
     /// Whether the node's case has taken it out of service. This can be true even while `state` is `NeedsPerson`.
     #[serde(default)]
     pub out: bool,
@@ -155,6 +158,15 @@ impl TurnSnapshot {
 
     /// A summary of each member, sorted by name.
     pub fn node_summaries(&self, last_verdict_of: impl Fn(&NodeName) -> Option<LastVerdict>) -> Vec<NodeSummary> {
+        self.node_summaries_with_cases(&self.state.cases, last_verdict_of)
+    }
+
+    /// Like [`Self::node_summaries`], for a caller that has read the open cases from the store since this turn.
+    pub fn node_summaries_with_cases(
+        &self,
+        open_cases: &[Case],
+        last_verdict_of: impl Fn(&NodeName) -> Option<LastVerdict>,
+    ) -> Vec<NodeSummary> {
         let now_seen = self.observed.pve.first.last_value();
         let Some(cluster) = now_seen.or(self.last_seen.as_ref().map(|last| &last.cluster)) else {
             return Vec::new();
@@ -162,11 +174,12 @@ impl TurnSnapshot {
         let parts = self.part_histories();
         let changed = self.last_availability_change();
         let line = |name: &NodeName| {
-            let case = self.state.cases.iter().find(|case| &case.node == name);
-            let seen = now_seen.is_some() && cluster.is_online(name);
+            let case = open_cases.iter().find(|case| &case.node == name);
+            let situation = self.node_situation(name, case);
             NodeSummary {
                 name: name.clone(),
-                state: node_display_state(case, seen),
+                state: NodeDisplayState::from_situation(&situation),
+                situation,
                 out: case.is_some_and(|case| case.is_holding_node() && case.in_place.is_none()),
                 case: case.map(|case| case.id),
                 phase: case.map(|case| case.phase.name()),
@@ -187,11 +200,12 @@ impl TurnSnapshot {
         cluster.nodes.keys().map(line).collect()
     }
 
-    /// The last time at which any node left service, returned to it, or changed phase while out of service. Verdicts on
+    /// The last time at which any node failed, left service, returned to it, or changed phase while out of service. Verdicts on
     /// other nodes from before that time are outdated.
     fn last_availability_change(&self) -> Option<Time> {
         let out = self.state.cases.iter().filter(|case| case.is_holding_node()).map(|case| case.phase.since());
-        out.chain(self.state.past.iter().map(|closed| closed.closed_at)).max()
+        let failed = self.state.outages.iter().map(|outage| outage.since);
+        out.chain(failed).chain(self.state.past.iter().map(|closed| closed.closed_at)).max()
     }
 
     fn count_osds(&self, node: &NodeName) -> Option<OsdCount> {
@@ -202,15 +216,18 @@ impl TurnSnapshot {
     }
 }
 
-fn node_display_state(case: Option<&Case>, is_online: bool) -> NodeDisplayState {
-    match case {
-        Some(case) if case.needs_a_person() => NodeDisplayState::NeedsPerson,
-        Some(case) if case.is_holding_node() && case.in_place.is_some() => NodeDisplayState::DiskChange,
-        Some(case) if case.is_holding_node() => NodeDisplayState::Out,
-        _ if !is_online => NodeDisplayState::NotSeen,
-        Some(Case { phase: Phase::Preparing { .. }, .. }) => NodeDisplayState::Waits,
-        Some(Case { phase: Phase::Confirming { .. }, .. }) => NodeDisplayState::Watched,
-        _ => NodeDisplayState::InService,
+impl NodeDisplayState {
+    fn from_situation(situation: &NodeSituation) -> Self {
+        match situation.condition {
+            _ if situation.needs_operator() => Self::NeedsPerson,
+            NodeCondition::Failed if situation.case.is_some() => Self::Out,
+            NodeCondition::Failed | NodeCondition::NotSeen => Self::NotSeen,
+            NodeCondition::Out => Self::Out,
+            NodeCondition::DiskChange => Self::DiskChange,
+            NodeCondition::Waits => Self::Waits,
+            NodeCondition::Watched => Self::Watched,
+            NodeCondition::InService => Self::InService,
+        }
     }
 }
 

@@ -1,0 +1,136 @@
+//! A failed node: what failed, how many guests are down, and the next step of the recovery.
+
+use serde::{Deserialize, Serialize};
+
+use crate::case::{Case, Handover, Phase};
+use crate::ids::NodeName;
+use crate::recovery::{NodeAvailability, Outage};
+use crate::state::StoredState;
+use crate::text::words::format_count;
+use crate::time::Time;
+use crate::wait::Wait;
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NodeFailure {
+    pub cause: FailureCause,
+    pub since: Time,
+    /// The guests that ran before the failure and are not recovered yet.
+    pub guests_down: usize,
+    /// There is a recovery plan that is not closed. There is none if recovery is disabled.
+    pub has_plan: bool,
+    /// A person has seen the machine off, or its BMC or HA's watchdog proves that its guests do not run.
+    pub proved_off: bool,
+    /// An operator has begun the recovery. Customers and the status page are told only from then on.
+    pub begun: bool,
+    pub next_step: RecoveryStep,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum FailureCause {
+    Offline,
+    /// The node runs, but cannot use a storage of its guests.
+    StorageLost,
+    /// The node and its storage work again, but guests are still down.
+    Gone,
+}
+
+/// The steps after a failure, in the order in which they are asked for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum RecoveryStep {
+    ProveOff,
+    Begin,
+    RestoreGuests,
+    Repair,
+}
+
+impl NodeFailure {
+    /// Finds the node's failure in its outage, or else in its case. `is_online` is `None` if the cluster cannot be read.
+    pub(super) fn find(
+        state: &StoredState,
+        node: &NodeName,
+        case: Option<&Case>,
+        is_online: Option<bool>,
+    ) -> Option<Self> {
+        let is_stranded = matches!(case, Some(Case { phase: Phase::Stranded { .. }, .. }));
+        let is_current = |outage: &&Outage| {
+            // An unreported outage may be a dropout of a few seconds, unless it has already stranded a case.
+            (outage.response.is_reported() || is_stranded)
+                && (outage.is_cause_present() || outage.guests_still_down().next().is_some())
+        };
+        let outage = state.outages.iter().rev().filter(|outage| &outage.node == node).find(is_current);
+        outage.map(Self::from_outage).or_else(|| Self::from_case(case?, is_online))
+    }
+
+    fn from_outage(outage: &Outage) -> Self {
+        let (cause, proved_off) = match &outage.availability {
+            NodeAvailability::Offline { seen_off_by, proof_journaled, .. } => {
+                (FailureCause::Offline, *proof_journaled || seen_off_by.is_some())
+            }
+            NodeAvailability::Online if outage.storages.is_empty() => (FailureCause::Gone, false),
+            NodeAvailability::Online => (FailureCause::StorageLost, false),
+        };
+        let (guests_down, begun) = (outage.guests_still_down().count(), outage.response.was_begun());
+        let next_step = match cause {
+            _ if guests_down == 0 => RecoveryStep::Repair,
+            FailureCause::Offline if !proved_off => RecoveryStep::ProveOff,
+            FailureCause::Offline | FailureCause::StorageLost if !begun => RecoveryStep::Begin,
+            _ => RecoveryStep::RestoreGuests,
+        };
+        let has_plan = !outage.response.is_closed();
+        Self { cause, since: outage.since, guests_down, has_plan, proved_off, begun, next_step }
+    }
+
+    /// The failure as far as a case knows it. This is all that is known if recovery is disabled.
+    fn from_case(case: &Case, is_online: Option<bool>) -> Option<Self> {
+        let (since, next_step) = match &case.phase {
+            Phase::Stranded { since, .. } => (*since, RecoveryStep::RestoreGuests),
+            Phase::HandedOver { handover: Handover::Died { at }, .. } if is_online == Some(false) => {
+                (*at, RecoveryStep::Repair)
+            }
+            _ => return None,
+        };
+        let (cause, guests_down) = match &case.wait {
+            Some(Wait::StrandedGuests { guests }) => (FailureCause::Offline, guests.len()),
+            Some(Wait::StorageLost { .. }) => (FailureCause::StorageLost, 0),
+            _ => (FailureCause::Offline, 0),
+        };
+        Some(Self { cause, since, guests_down, has_plan: false, proved_off: false, begun: false, next_step })
+    }
+
+    /// Whether guests stay down until somebody has switched the machine off and read its serial number.
+    pub fn awaits_power_off(&self) -> bool {
+        self.next_step == RecoveryStep::ProveOff
+    }
+
+    /// Whether the guests are dealt with, so that only the machine or its storage is left to repair.
+    pub fn only_repair_remains(&self) -> bool {
+        self.next_step == RecoveryStep::Repair
+    }
+
+    /// A headline such as `pve3 has failed: 10 guests are down`.
+    pub fn headline(&self, node: &NodeName) -> String {
+        let cause = match self.cause {
+            FailureCause::Offline => "has failed",
+            FailureCause::StorageLost => "has lost a storage",
+            FailureCause::Gone => "is back",
+        };
+        match self.guests_down {
+            0 => format!("{node} {cause}"),
+            1 => format!("{node} {cause}: 1 guest is down"),
+            down => format!("{node} {cause}: {} are down", format_count(down, "guest")),
+        }
+    }
+
+    /// The next step as a sentence without its full stop.
+    pub fn describe_next_step(&self) -> &'static str {
+        match self.next_step {
+            RecoveryStep::ProveOff => "First make sure that it is off: switch it off, and read its serial number",
+            RecoveryStep::Begin => "Begin the recovery: that opens its case and tells the customers",
+            RecoveryStep::RestoreGuests if self.has_plan => "Bring its guests back as the recovery plan says",
+            RecoveryStep::RestoreGuests => "Make sure that its guests do not run there, then start them on other nodes",
+            RecoveryStep::Repair => "No guest waits for its recovery any more; the repair is left",
+        }
+    }
+}

@@ -1,0 +1,164 @@
+//! What a node's state is, and who must act. The pages, the API, the command line and the metrics all show a
+//! [`NodeSituation`] and derive nothing of their own, so that they cannot contradict each other.
+
+mod failure;
+mod needs;
+
+use std::collections::BTreeSet;
+use std::fmt;
+
+pub use failure::{FailureCause, NodeFailure, RecoveryStep};
+pub use needs::{CustomerObjection, OperatorNeed};
+use serde::{Deserialize, Serialize};
+
+use crate::api::views::TurnSnapshot;
+use crate::case::{Case, Phase};
+use crate::ids::{CaseId, NodeName};
+
+/// The state of one node, and who has to act on it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NodeSituation {
+    pub node: NodeName,
+    pub condition: NodeCondition,
+    /// The node's open case.
+    pub case: Option<CaseId>,
+    /// Set exactly if the condition is [`NodeCondition::Failed`].
+    pub failure: Option<NodeFailure>,
+    /// What operators have to do, most urgent first.
+    pub needs: Vec<OperatorNeed>,
+    pub actor: NextActor,
+}
+
+/// What is true of the node itself, whoever has to act.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum NodeCondition {
+    /// The node or its storage failed under running guests, and it or they are not back yet.
+    Failed,
+    /// The node is, or may soon be, out of service because of its case.
+    Out,
+    /// The node stays in service while a disk is replaced.
+    DiskChange,
+    /// The node is offline without a reported outage, or the cluster cannot be read.
+    NotSeen,
+    /// The node's case waits until the node may be drained.
+    Waits,
+    /// The node has a fault that is not confirmed yet.
+    Watched,
+    InService,
+}
+
+/// Who has to act next. If an operator and the technician both do, it is the operator.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum NextActor {
+    Operator,
+    Technician,
+    /// The case goes on by itself.
+    Pitlane,
+    Nobody,
+}
+
+impl NodeSituation {
+    pub fn needs_operator(&self) -> bool {
+        self.actor == NextActor::Operator
+    }
+
+    pub fn most_urgent_need(&self) -> Option<OperatorNeed> {
+        self.needs.first().copied()
+    }
+
+    /// The need to call customers, if any object or wish for a call.
+    pub fn customer_need(&self) -> Option<OperatorNeed> {
+        self.needs.iter().copied().find(|need| matches!(need, OperatorNeed::Customers { .. }))
+    }
+
+    /// Whether pages must hide the end of the machine's serial number. Typing it proves that somebody has seen an
+    /// unreachable machine switched off, so it must not be possible to copy it from a screen.
+    pub fn hides_serial_end(&self) -> bool {
+        self.condition == NodeCondition::NotSeen || self.failure.as_ref().is_some_and(NodeFailure::awaits_power_off)
+    }
+}
+
+impl TurnSnapshot {
+    /// The situation of every member, and of every other node that has a case or an outage, sorted by name.
+    pub fn node_situations(&self) -> Vec<NodeSituation> {
+        self.node_situations_with_cases(&self.state.cases)
+    }
+
+    /// Like [`Self::node_situations`], for a caller that has read the open cases from the store since this turn.
+    pub fn node_situations_with_cases(&self, open_cases: &[Case]) -> Vec<NodeSituation> {
+        let last_seen = self.last_seen.as_ref().map(|last| &last.cluster);
+        let members = self.observed.pve.first.last_value().or(last_seen).into_iter().flat_map(|seen| seen.nodes.keys());
+        let failed =
+            self.state.outages.iter().filter(|outage| outage.is_reported_or_in_recovery()).map(|outage| &outage.node);
+        let nodes: BTreeSet<&NodeName> =
+            members.chain(open_cases.iter().map(|case| &case.node)).chain(failed).collect();
+        let case_of = |node: &NodeName| open_cases.iter().find(|case| &case.node == node);
+        nodes.into_iter().map(|node| self.node_situation(node, case_of(node))).collect()
+    }
+
+    /// The situation of the node of an open case; `None` for a closed case.
+    pub fn case_situation(&self, case: &Case) -> Option<NodeSituation> {
+        case.is_open().then(|| self.node_situation(&case.node, Some(case)))
+    }
+
+    /// How many customers get a letter when the case's plan is approved; `None` if there is no plan to approve, or no
+    /// customer list.
+    pub fn count_letters_on_approval(&self, case: &Case) -> Option<usize> {
+        case.approvable_plan().and(self.display.outlooks.get(&case.id)).map(|outlook| outlook.drafts.len())
+    }
+
+    /// The situation of `node`, whose open case is `case`.
+    pub fn node_situation(&self, node: &NodeName, case: Option<&Case>) -> NodeSituation {
+        let is_online = self.observed.pve.first.last_value().map(|cluster| cluster.is_online(node));
+        let failure = NodeFailure::find(&self.state, node, case, is_online);
+        let condition = match case {
+            _ if failure.is_some() => NodeCondition::Failed,
+            Some(case) if case.is_holding_node() && case.in_place.is_some() => NodeCondition::DiskChange,
+            Some(case) if case.is_holding_node() => NodeCondition::Out,
+            _ if is_online != Some(true) => NodeCondition::NotSeen,
+            Some(Case { phase: Phase::Preparing { .. }, .. }) => NodeCondition::Waits,
+            Some(Case { phase: Phase::Confirming { .. }, .. }) => NodeCondition::Watched,
+            _ => NodeCondition::InService,
+        };
+        let needs = needs::collect_needs(&self.state, case, failure.as_ref());
+        let actor = match case {
+            _ if !needs.is_empty() => NextActor::Operator,
+            Some(case) if is_with_technician(case) => NextActor::Technician,
+            Some(_) => NextActor::Pitlane,
+            None => NextActor::Nobody,
+        };
+        NodeSituation { node: node.clone(), condition, case: case.map(|case| case.id), failure, needs, actor }
+    }
+}
+
+fn is_with_technician(case: &Case) -> bool {
+    matches!(case.phase, Phase::HandedOver { claim: None, .. }) && case.active_helper_work().is_none()
+}
+
+impl NodeCondition {
+    /// The word in JSON and in metric labels.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Failed => "failed",
+            Self::Out => "out",
+            Self::DiskChange => "disk-change",
+            Self::NotSeen => "not-seen",
+            Self::Waits => "waits",
+            Self::Watched => "watched",
+            Self::InService => "in-service",
+        }
+    }
+}
+
+impl fmt::Display for NextActor {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.pad(match self {
+            Self::Operator => "an operator",
+            Self::Technician => "the technician",
+            Self::Pitlane => "pitlane",
+            Self::Nobody => "nobody",
+        })
+    }
+}

@@ -1,0 +1,118 @@
+//! What operators have to do about a node. A case has only one wait, but can need an operator for several things at
+//! once: a customer's objection stands while the case waits for its date or for another node.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use super::NodeFailure;
+use crate::case::{Case, Phase};
+use crate::customers::{ContactStatus, Correspondence, CustomerId};
+use crate::ids::CaseId;
+use crate::state::StoredState;
+use crate::text::words::{format_count, format_list};
+use crate::time::Time;
+use crate::wait::Wait;
+
+/// One thing that an operator has to do. The variants are ordered from the most to the least urgent.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case", tag = "need")]
+pub enum OperatorNeed {
+    /// The node has failed; [`NodeFailure::next_step`] says what to do.
+    Recovery,
+    Approval,
+    /// The case's wait ends only when an operator acts.
+    Blocked,
+    /// Customers were promised a call.
+    Customers {
+        objections: usize,
+        calls: usize,
+    },
+}
+
+/// A customer's objection or wish for a call, in their own words.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CustomerObjection {
+    pub customer: CustomerId,
+    /// The name in the customer list, or the ID if the list lacks it.
+    pub name: String,
+    /// The customer asks for a call, not for another date.
+    pub wants_call: bool,
+    pub text: String,
+    pub at: Time,
+}
+
+pub(super) fn collect_needs(
+    state: &StoredState,
+    case: Option<&Case>,
+    failure: Option<&NodeFailure>,
+) -> Vec<OperatorNeed> {
+    let mut needs = Vec::new();
+    // The repair is an operator's task only until a case has the node, or an operator closes the recovery.
+    let is_repair_arranged = |failure: &NodeFailure| !failure.has_plan || case.is_some_and(Case::is_holding_node);
+    if failure.is_some_and(|failure| !(failure.only_repair_remains() && is_repair_arranged(failure))) {
+        needs.push(OperatorNeed::Recovery);
+    }
+    let Some(case) = case else { return needs };
+    let open = state.open_objections(case.id);
+    let calls = open.iter().filter(|objection| objection.wants_call).count();
+    // These waits only repeat a need that is listed by itself.
+    let is_wait_listed = match &case.wait {
+        Some(Wait::CustomersObject { .. }) => !open.is_empty(),
+        _ => matches!(case.phase, Phase::Stranded { .. }) && !needs.is_empty(),
+    };
+    if case.needs_approval() {
+        needs.push(OperatorNeed::Approval);
+    } else if case.needs_a_person() && !is_wait_listed {
+        needs.push(OperatorNeed::Blocked);
+    }
+    if !open.is_empty() {
+        needs.push(OperatorNeed::Customers { objections: open.len() - calls, calls });
+    }
+    needs
+}
+
+impl StoredState {
+    /// The objections and wishes for a call that no operator has settled. Customers are named by their IDs.
+    pub fn open_objections(&self, case: CaseId) -> Vec<CustomerObjection> {
+        if self.answers.iter().all(|answers| answers.case != case) {
+            return Vec::new();
+        }
+        let correspondences = Correspondence::group_by_customer(case, &self.letters, &self.answers);
+        let open = correspondences.into_iter().filter_map(|(customer, correspondence)| {
+            let wants_call = match correspondence.contact_status() {
+                ContactStatus::Objected => false,
+                ContactStatus::WantsACall => true,
+                _ => return None,
+            };
+            let answer = correspondence.current_answer().filter(|_| correspondence.needs_a_call())?;
+            let (name, text) = (customer.to_string(), answer.text.clone());
+            Some(CustomerObjection { customer: customer.clone(), name, wants_call, text, at: answer.at })
+        });
+        open.collect()
+    }
+}
+
+impl CustomerObjection {
+    /// A headline such as `Brook Clinic objects`.
+    pub fn headline(&self) -> String {
+        format!("{} {}", self.name, if self.wants_call { "wants a call" } else { "objects" })
+    }
+}
+
+impl fmt::Display for OperatorNeed {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match *self {
+            Self::Recovery => f.write_str("the node has to be recovered"),
+            Self::Approval => f.write_str("the plan has to be approved"),
+            Self::Blocked => f.write_str("the case cannot go on by itself"),
+            Self::Customers { objections, calls } => {
+                let kinds = [(objections, "objects", "object"), (calls, "wants a call", "want a call")];
+                let parts = kinds.into_iter().filter(|(count, ..)| *count > 0).map(|(count, one, several)| {
+                    format!("{} {}", format_count(count, "customer"), if count == 1 { one } else { several })
+                });
+                f.write_str(&format_list(parts))
+            }
+        }
+    }
+}
