@@ -807,6 +807,7 @@ components:
         witnesses: {type: array, items: {$ref: "#/components/schemas/Witness"}}
         lines: {type: array, items: {$ref: "#/components/schemas/RecoveryLine"}}
         home: {type: array, items: {$ref: "#/components/schemas/Advice"}}
+        unowned: {type: array, items: {type: integer}, description: "Guests that are down and whose owner is unknown, so that nobody is told. Left out if there are none"}
     Witness:
       type: object
       properties:

@@ -179,7 +179,7 @@ fn build_rules(file: &ConfigFile, policies: Vec<Policy>, calendars: Vec<Calendar
         public: file.public.is_some(),
         customers: file.customers.as_ref().map(|customers| customers.rules.clone()),
         recovery: RecoveryRules {
-            machines: file.jobs.machines.clone(),
+            machines: file.jobs.machines.clone().into(),
             service: file.public.as_ref().and_then(|public| public.services.first().cloned()),
             ..file.recovery.clone()
         },

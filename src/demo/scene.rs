@@ -33,7 +33,7 @@ fn machine_locations() -> BTreeMap<NodeName, MachineDetails> {
 
 pub(crate) fn job_sheet_settings(secret: &str, pages_url: String, photo_dir: PathBuf) -> JobSheetSettings {
     let mut jobs = JobSheetSettings::new(secret, Some(pages_url));
-    jobs.machines = machine_locations();
+    jobs.machines = machine_locations().into();
     jobs.phone = Some("+44 1632 960123".to_owned());
     jobs.photos = Some(photo_dir);
     jobs

@@ -14,6 +14,7 @@ pub mod job_note;
 pub mod journal;
 pub mod json;
 pub mod locks;
+pub mod machines;
 pub mod node_state;
 pub mod notice;
 pub mod observed;

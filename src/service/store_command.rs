@@ -107,10 +107,13 @@ fn to_cli_error(error: &StoreError) -> CliError {
 
 fn describe_intact_store(report: &InspectionReport) -> String {
     let InspectionReport { cases, open_cases, owing, steps, requests, episodes, notices, work_orders, .. } = report;
+    let InspectionReport { letters, answers, wills, rounds, posts, records, .. } = report;
+    let other_records = records.values().sum::<usize>() - (letters + answers + wills + rounds + posts);
     format!(
         "The store is whole: {cases} cases ({open_cases} open, {owing} with debts), {steps} steps, {requests} requests, {episodes} \
-         alerts, {notices} notices, {work_orders} work orders, {} unreadable deliveries, {} journal entries whose last hash is \
-         {}.\n",
+         alerts, {notices} notices, {work_orders} work orders, {letters} letters, {answers} answers, {wills} wills, \
+         {rounds} rounds, {posts} posts, {other_records} other records, {} unreadable deliveries, {} journal entries \
+         whose last hash is {}.\n",
         report.unreadable,
         report.journal.entry_count(),
         report.journal.hash

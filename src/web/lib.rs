@@ -5,6 +5,7 @@
 
 mod access_table;
 mod api;
+mod api_errors;
 mod auth;
 mod client_certificates;
 mod console;

@@ -11,6 +11,7 @@ use axum::routing::{get, post};
 use tower_http::timeout::TimeoutLayer;
 
 use super::access_table::{AccessEntry, AccessGate, RouteAccess, RouteGuard, enforce_access};
+use super::api_errors::ensure_json_errors;
 
 /// Routes with the access that each requires. `S` is the state of their handlers.
 pub(crate) struct Routes<S> {
@@ -61,7 +62,8 @@ impl<S: Clone + Send + Sync + 'static> Routes<S> {
     /// Limits the request size and the response time of the routes that were added so far.
     pub(crate) fn with_limits(self, max_body_bytes: usize, timeout: Duration) -> Self {
         let timeout = TimeoutLayer::with_status_code(StatusCode::GATEWAY_TIMEOUT, timeout);
-        self.map_router(|router| router.layer(DefaultBodyLimit::max(max_body_bytes)).layer(timeout))
+        let errors = from_fn_with_state(max_body_bytes, ensure_json_errors);
+        self.map_router(|router| router.layer(DefaultBodyLimit::max(max_body_bytes)).layer(timeout).layer(errors))
     }
 
     /// Changes the router, for example to add a fallback. A route that is added this way is not in the access table, so

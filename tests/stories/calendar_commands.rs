@@ -48,6 +48,7 @@ fn set_calendar(name: &str, zone: &str, days: &str, hours: &str, rules: &mut Rul
     let days = WEEKDAYS[at(first)?..=at(last)?].iter().map(|(_, day)| *day).collect();
     let calendar = Calendar {
         name: name.into(),
+        closed_events: Vec::new(),
         zone: zone.parse()?,
         open: vec![WeeklyWindow { days, hours: parse_hours(hours)? }],
         closed: Vec::new(),

@@ -4,6 +4,7 @@
 //!   Europe/Berlin`.
 //! - `guest 101 tag customer-acme`; also `notes TEXT` and `pool NAME`.
 //! - `at 1h customers acme answers read`; also `channel mail down`, `list down`, `ledger`, `public` and `acme reads`.
+//! - `at 1h customers list loses acme`, and `list gains acme owns 101`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -61,6 +62,7 @@ pub fn apply_customer_setup(
     match words {
         ["customer", ..] => (rules.public, rules.customers) = (true, Some(rules.customers.take().unwrap_or_default())),
         ["quiet-turns", every] => rules.limits.turn_quiet = parse_word(every)?,
+        ["unowned", rule] => rules.customers.get_or_insert_default().unowned = parse_word(rule)?,
         ["letters-per-minute", n] => {
             rules.customers.get_or_insert_default().letters_per_minute = parse_number(n)? as u32
         }
@@ -224,6 +226,18 @@ impl StoryRunner {
         match words {
             [.., name, "down"] => drop(self.customers.lock_mailboxes().down.insert((*name).to_owned())),
             [.., name, "up"] => drop(self.customers.lock_mailboxes().down.remove(*name)),
+            ["list", "loses", id] => {
+                let (id, mut mailboxes): (CustomerId, _) = (id.parse()?, self.customers.lock_mailboxes());
+                let list = Arc::make_mut(&mut mailboxes.list);
+                list.customers.remove(&id).ok_or("no such customer")?;
+                list.guests.retain(|_, owners| !owners.contains(&id));
+                lines.push(format!("the list loses {id}"));
+            }
+            ["list", "gains", id, details @ ..] => {
+                let details: Vec<String> = details.iter().map(|word| (*word).to_owned()).collect();
+                add_customer(id, &details, Arc::make_mut(&mut self.customers.lock_mailboxes().list))?;
+                lines.push(format!("the list gains {id}"));
+            }
             [id, "answers", choice] => {
                 let customer: CustomerId = id.parse()?;
                 let correspondence = correspondences.get(&customer).ok_or("they have no letter")?;

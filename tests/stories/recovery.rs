@@ -49,7 +49,7 @@ pub fn apply_recovery_rule(words: &[&str], rules: &mut RecoveryRules) -> Result<
         ["rate", from, mib] => {
             rules.rates.push(DeclaredRate { from: (*from).into(), to: None, rate: parse_number(mib)? << 20 })
         }
-        ["serial", node, serial] => rules.machines.entry((*node).into()).or_default().serial = Some((*serial).into()),
+        ["serial", node, serial] => rules.machines.0.entry((*node).into()).or_default().serial = Some((*serial).into()),
         ["trial-every", every] => rules.trial_every = parse_period(every)?,
         _ => return Err("no such rule of recovery".to_owned()),
     }

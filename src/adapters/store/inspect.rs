@@ -4,10 +4,17 @@
 //! It never repairs anything: the store records what is owed to the cluster, and guessing that would do harm. Checking
 //! pages and indexes is left to the database.
 
+use std::collections::BTreeMap;
+
+use pitlane_model::customers::{AnswerHistory, CustomerLetter};
 use pitlane_model::journal::JournalEntry;
 use pitlane_model::json::FromJson;
 use pitlane_model::notice::Notice;
+use pitlane_model::record::Record as _;
+use pitlane_model::recovery::GuestRecoveryInfo;
 use pitlane_model::request::{OperatorRequest, RequestReply};
+use pitlane_model::rounds::Round;
+use pitlane_model::status_page::StatusPost;
 use pitlane_model::step::StepOutcome;
 use pitlane_model::time::Time;
 use serde::Serialize;
@@ -34,6 +41,15 @@ pub struct InspectionReport {
     pub notices: usize,
     pub work_orders: usize,
     pub unreadable: usize,
+    pub letters: usize,
+    /// All answers of one customer about one case count as one.
+    pub answers: usize,
+    /// The guests whose recovery info is saved.
+    pub wills: usize,
+    pub rounds: usize,
+    pub posts: usize,
+    /// The number of records of every kind, including the five above.
+    pub records: BTreeMap<String, usize>,
     pub journal: JournalHead,
 }
 
@@ -60,7 +76,8 @@ pub(crate) fn inspect_store(tx: &mut dyn SqlTransaction) -> Result<InspectionRep
     let deliveries = "SELECT notice, outcome FROM deliveries WHERE cluster = ?1";
     verify_and_count_documents::<StepOutcome>(tx, "the delivery of", query!(deliveries))?;
     notices::load_undelivered_notices(tx)?;
-    records::verify_checksums(tx)?;
+    let records = records::verify_and_count_records(tx)?;
+    let count = |kind: &str| records.get(kind).copied().unwrap_or(0);
     Ok(InspectionReport {
         commits: None,
         cases: cases.len(),
@@ -72,6 +89,12 @@ pub(crate) fn inspect_store(tx: &mut dyn SqlTransaction) -> Result<InspectionRep
         notices: verify_and_count_notices(tx)?,
         work_orders: work_orders::load_work_order_sheets(tx, work_orders::newest_work_orders_query(usize::MAX))?.len(),
         unreadable: usize::try_from(unreadable::load_unreadable_deliveries(tx, 0)?.count).unwrap_or(usize::MAX),
+        letters: count(CustomerLetter::KIND),
+        answers: count(AnswerHistory::KIND),
+        wills: count(GuestRecoveryInfo::KIND),
+        rounds: count(Round::KIND),
+        posts: count(StatusPost::KIND),
+        records,
         journal,
     })
 }

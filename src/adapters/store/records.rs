@@ -1,11 +1,16 @@
 //! [Records](pitlane_model::record) of all kinds, in one table.
 
+use std::collections::BTreeMap;
+
 use pitlane_model::record::{Record, RecordFilter, RecordWrite};
 
 use super::checksum::{RowChecksum, checksum_columns};
 use super::documents::from_json;
 use super::error::StoreError;
 use super::sql::{SqlQuery, SqlRow, SqlTransaction, query};
+
+/// The kind of the records by which PostgreSQL's instances learn of changed alerts. They are no data of the cluster.
+pub(crate) const CHANGE_LOG_KIND: &str = "episode-changes";
 
 /// Builds a query whose rows [`document_if_checksum_matches`] can read.
 macro_rules! select {
@@ -125,8 +130,15 @@ pub(crate) fn parse_records<R: Record>(rows: &[SqlRow]) -> Result<Vec<R>, StoreE
     Ok(all)
 }
 
-pub(crate) fn verify_checksums(tx: &mut dyn SqlTransaction) -> Result<(), StoreError> {
-    tx.for_each_row(select!(""), &mut |row| document_if_checksum_matches(row).map(drop))
+/// Verifies the checksum of every record, and returns the number of records of each kind.
+pub(crate) fn verify_and_count_records(tx: &mut dyn SqlTransaction) -> Result<BTreeMap<String, usize>, StoreError> {
+    let mut counts = BTreeMap::<String, usize>::new();
+    tx.for_each_row(select!(""), &mut |row| {
+        *counts.entry(row.get_text(0)?.to_owned()).or_default() += 1;
+        document_if_checksum_matches(row).map(drop)
+    })?;
+    counts.remove(CHANGE_LOG_KIND);
+    Ok(counts)
 }
 
 /// The statement that deletes the records of cases closed before `cutoff`.

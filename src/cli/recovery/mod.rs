@@ -6,7 +6,7 @@ pub(crate) mod vendor;
 use clap::{Args, Subcommand};
 use clap_complete::ArgValueCandidates;
 use pitlane_model::ids::GuestId;
-use pitlane_model::recovery::{CardColour, RecoveryQuery, RecoveryRequest, RecoveryView};
+use pitlane_model::recovery::{CardColour, RecoveryInstruction, RecoveryQuery, RecoveryRequest, RecoveryView};
 use pitlane_model::request::RequestKind;
 use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::text::words::{capitalize_first, format_guest_ids};
@@ -127,6 +127,14 @@ pub(crate) async fn run_recovery_command(
     }
     request_and_await_reply(&ServiceClient::new(global)?, &RequestKind::Recovery(request.clone()), None, printer)
         .await?;
+    if let RecoveryRequest::Begin { node, .. } = &request {
+        // The request was accepted, so a plan that cannot be read now is no failure of this command.
+        let view = source.read_view(&RecoveryQuery { node: Some(node.clone()), trial: None }, printer).await;
+        let unowned = view.ok().and_then(|view| view.plan).map(|plan| plan.unowned).unwrap_or_default();
+        if let Some(advice) = RecoveryInstruction::for_unowned_guests(&unowned) {
+            printer.print_hint(&advice.text);
+        }
+    }
     if let RecoveryRequest::Begin { node, .. } | RecoveryRequest::Off { node, .. } = request {
         printer.print_hint(&format!("Go on with: pitlane recovery {node}"));
     }

@@ -43,7 +43,9 @@ impl<'a> AffectedCustomers<'a> {
                 Err(_) if harm == GuestHarm::Nothing => continue,
                 detail => detail?,
             };
-            let Some(customer) = list.find_owner(id, guest, &detail.tags, detail.customer.as_deref(), rules) else {
+            let Some(customer) =
+                list.find_owner(id, guest.pool.as_deref(), &detail.tags, detail.customer.as_deref(), rules)
+            else {
                 all.unowned.extend((harm > GuestHarm::Nothing).then_some(id));
                 continue;
             };

@@ -10,7 +10,7 @@ use pitlane_model::status_page::maintenance::GuestHarm;
 use pitlane_model::time::{Period, time_after};
 use pitlane_model::wait::Wait;
 
-use super::audience::{AffectedCustomers, GuestOwner};
+use super::audience::{AffectedCustomers, GuestOwner, customer_list};
 use super::is_emergency;
 use crate::schedule::{harm_by_guest, time_until_scheduled_date};
 use crate::turn::CaseContext;
@@ -71,7 +71,7 @@ pub(crate) fn check_customer_consent(context: &CaseContext, plan: &Plan) -> Resu
 }
 
 /// The customers who hold the work up. An objection counts even if its customer is missing from the current list or
-/// plan.
+/// plan, and so does a request for a call if the list has lost the customer or their guest.
 pub(crate) fn customers_holding_up_work<'a>(
     audience: &AffectedCustomers<'a>,
     case: &Case,
@@ -84,10 +84,24 @@ pub(crate) fn customers_holding_up_work<'a>(
         let id = &owner.customer.id;
         all.extend(why_customer_holds_work(owner, correspondences.get(id), case).map(|hold| (id, hold)));
     }
+    for (id, correspondence) in &correspondences {
+        let has_left = customer_list(view).is_ok_and(|list| !list.customers.contains_key(*id));
+        let lost_guest = audience.unowned.iter().any(|guest| correspondence.newest.guests.contains_key(guest));
+        if (has_left || lost_guest) && is_call_outstanding(correspondence, case) {
+            all.insert(*id, CustomerHold::Call);
+        }
+    }
     let objected =
         correspondences.iter().filter(|(_, correspondence)| correspondence.contact_status() == ContactStatus::Objected);
     all.extend(objected.map(|(id, _)| (*id, CustomerHold::Objection)));
     all
+}
+
+/// Whether the customer asked for a call, and no operator has waived it since.
+fn is_call_outstanding(correspondence: &Correspondence, case: &Case) -> bool {
+    let waived_at = case.schedule.waived_at.filter(|_| correspondence.newest.silence != NoAnswerRule::Wait);
+    correspondence.contact_status() == ContactStatus::WantsACall
+        && waived_at.zip(correspondence.current_answer()).is_none_or(|(at, answer)| answer.at > at)
 }
 
 fn why_customer_holds_work(

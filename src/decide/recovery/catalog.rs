@@ -182,7 +182,13 @@ fn updated_guest_info(
         (None, _) => recovery_info.owner = None,
         (Some(rules), Some(list)) => {
             recovery_info.owner = list
-                .find_owner(id, listed, &recovery_info.setup.tags, recovery_info.setup.customer.as_deref(), rules)
+                .find_owner(
+                    id,
+                    listed.pool.as_deref(),
+                    &recovery_info.setup.tags,
+                    recovery_info.setup.customer.as_deref(),
+                    rules,
+                )
                 .map(|owner| owner.id.clone());
         }
         (Some(_), None) => {}

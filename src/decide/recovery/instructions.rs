@@ -14,7 +14,7 @@ use super::facts::RecoveryFacts;
 use super::forecast::{self, HA_RESTART_TIMEOUT, RecoveryForecast};
 use super::progress::guest_ha_state;
 use super::{
-    announcements, backup_reading, commands, failback, lost_quorum, node_loss_texts, plan, power_off_evidence,
+    announcements, backup_reading, commands, failback, lost_quorum, node_loss_texts, owners, plan, power_off_evidence,
 };
 
 const REMOVE_FROM_HA_TEXT: &str =
@@ -47,6 +47,7 @@ pub(crate) fn build_recovery_plan(node: &NodeName, facts: &RecoveryFacts) -> Opt
         offline: outage.is_node_offline(),
         case: outage.case,
         begun: outage.response.was_begun(),
+        unowned: owners::unowned_guests(outage, view),
         first: if open {
             builder.initial_instructions()
         } else {
@@ -85,6 +86,7 @@ fn plan_for_hypothetical_outage(node: &NodeName, is_offline: bool, facts: &Recov
         offline: is_offline,
         case: None,
         begun: false,
+        unowned: Vec::new(),
         first: no_quorum_advice(facts)
             .into_iter()
             .chain(lost_quorum::quorum_advice_if_node_died(node, facts))
@@ -133,6 +135,7 @@ impl InstructionBuilder<'_> {
                 [format!("pitlane recovery begin {node}")],
             ));
         }
+        all.extend(RecoveryInstruction::for_unowned_guests(&owners::unowned_guests(outage, self.facts.view)));
         if outage.is_node_offline() && !self.may_run_commands {
             let text = format!(
                 "Without proof the commands are comments. Switch {node} off, read the serial number on it, and say so:"

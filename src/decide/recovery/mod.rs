@@ -26,6 +26,7 @@ mod node_loss;
 mod node_loss_texts;
 pub(super) mod notices;
 mod outages;
+mod owners;
 mod ownership;
 mod plan;
 mod power_off_evidence;

@@ -19,7 +19,7 @@ use super::capacity::RecoveryCapacity;
 use super::catalog::inactive_storages;
 use super::facts::RecoveryFacts;
 use super::notices;
-use super::{announcements, backup_reading, failback, plan, power_off_evidence, progress};
+use super::{announcements, backup_reading, failback, owners, plan, power_off_evidence, progress};
 use crate::turn::CaseContext;
 use crate::view::DecisionView;
 
@@ -122,6 +122,9 @@ impl<'a> OutageTracker<'a> {
             capacity.reserve_capacity_for_open_restore(restore);
         }
         for outage in &mut self.outages {
+            if outage.over_at.is_none() {
+                owners::fill_missing_owners(outage, facts);
+            }
             if outage.is_cause_present() {
                 update_outage_plan(outage, &mut capacity, facts);
             }
@@ -144,6 +147,12 @@ impl<'a> OutageTracker<'a> {
             for n in 0..self.outages.len() {
                 let (earlier, rest) = self.outages.split_at_mut(n);
                 announcements::announce_outage(&mut rest[0], earlier, facts, decision);
+            }
+        }
+        for outage in self.outages.iter().filter(|outage| outage.response.was_begun()) {
+            let unowned = owners::unowned_guests(outage, self.view);
+            if let Some(case) = outage.case.filter(|_| !unowned.is_empty()) {
+                decision.display.outlooks.entry(case).or_default().unowned = unowned;
             }
         }
         let counts = &self.view.state.card_counts;

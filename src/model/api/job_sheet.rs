@@ -1,13 +1,13 @@
 //! The technician's job sheet: the link that opens it, and the machine details that it shows.
 
-use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
-use crate::ids::{CaseId, NodeName};
+use crate::ids::CaseId;
+use crate::machines::MachineDirectory;
 use crate::text::hex;
 
 /// The length of a link's secret part in hexadecimal digits (128 bits).
@@ -38,7 +38,7 @@ pub struct JobSheetSettings {
     pub base_url: Option<String>,
     /// The phone number that a technician calls for help.
     pub phone: Option<String>,
-    pub machines: BTreeMap<NodeName, MachineDetails>,
+    pub machines: MachineDirectory,
     /// The directory for photos; `None` disables photos.
     pub photos: Option<PathBuf>,
 }

@@ -3,6 +3,7 @@
 //! Windows follow the wall clock of the calendar's time zone: an hour skipped by daylight saving time does not occur,
 //! and a repeated hour occurs twice. The machine's own time zone is irrelevant, and this module reads no clock.
 
+mod events;
 #[cfg(test)]
 mod tests;
 mod text;
@@ -11,6 +12,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::time::Duration;
 
+pub use events::{AllDayEvent, DayOfMonth, YearlyRule};
 use jiff::civil;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -42,8 +44,12 @@ pub struct Calendar {
     pub open: Vec<WeeklyWindow>,
     /// Whole days on which no window of `open` begins; one that reaches into them ends at midnight.
     #[serde(default)]
-    #[schemars(length(max = 200))]
+    #[schemars(with = "Vec<ClosedEntry>", length(max = 200))]
     pub closed: Vec<ClosedDays>,
+    /// Further closed days, from the iCalendar files that `closed` names.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(skip)]
+    pub closed_events: Vec<AllDayEvent>,
     /// Windows of single days, open whatever else is said.
     #[serde(default)]
     #[schemars(length(max = 200))]
@@ -71,16 +77,24 @@ pub struct OpeningHours {
 }
 
 /// Whole days, both ends included.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[schemars(deny_unknown_fields)]
-#[schemars(rename = "Closed")]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ClosedDays {
     pub day: CalendarDate,
-    /// The last of several days; `day` alone if not given.
-    #[schemars(with = "Option<CalendarDate>")]
     pub until: CalendarDate,
-    /// Stands beside the reason: Christmas, change freeze.
     #[serde(default)]
+    pub why: Option<String>,
+}
+
+/// An entry of `closed` as it is written: whole days, or a file that has them.
+#[derive(JsonSchema)]
+#[schemars(rename = "Closed", deny_unknown_fields)]
+pub struct ClosedEntry {
+    pub day: Option<CalendarDate>,
+    /// The last of several days; `day` alone if not given.
+    pub until: Option<CalendarDate>,
+    /// In place of `day`: an iCalendar file (`.ics`) whose all-day events are closed days.
+    pub file: Option<String>,
+    /// Stands beside the reason: Christmas, change freeze. For a file, each event's title if not given.
     pub why: Option<String>,
 }
 
@@ -216,22 +230,28 @@ impl Calendar {
         {
             return true;
         }
-        self.closed_days_covering_date(wall.date()).is_none()
+        !self.is_closed_day(wall.date())
             && days().any(|(day, minute)| {
                 let weekday = Day::from_date(day);
                 self.open.iter().any(|w| w.days.contains(&weekday) && w.hours.contains_minute(minute))
-                    && self.closed_days_covering_date(day).is_none()
+                    && !self.is_closed_day(day)
             })
     }
 
-    /// The entry in the calendar's closed days that covers this local date, if any.
-    fn closed_days_covering_date(&self, day: civil::Date) -> Option<&ClosedDays> {
-        self.closed.iter().find(|closed| (closed.day.0..=closed.until.0).contains(&day))
+    fn is_closed_day(&self, day: civil::Date) -> bool {
+        self.closure_reasons(day).next().is_some()
+    }
+
+    /// Yields one item for each entry or event that closes this local date: its reason, if it has one.
+    fn closure_reasons(&self, day: civil::Date) -> impl Iterator<Item = Option<&str>> {
+        let entries = self.closed.iter().filter(move |closed| (closed.day.0..=closed.until.0).contains(&day));
+        let events = self.closed_events.iter().filter(move |event| event.covers_day(day));
+        entries.map(|closed| closed.why.as_deref()).chain(events.map(|event| event.title.as_deref()))
     }
 
     /// Why the day of `at` is closed, if the calendar gives a reason.
     pub fn closure_reason(&self, at: Time) -> Option<&str> {
-        self.closed_days_covering_date(self.zone.local_time(at).date())?.why.as_deref()
+        self.closure_reasons(self.zone.local_time(at).date()).next()?
     }
 
     /// The first instant at or after `at` at which the calendar is open.

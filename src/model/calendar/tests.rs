@@ -18,6 +18,7 @@ const WEEK: [Day; 7] = [Day::Mon, Day::Tue, Day::Wed, Day::Thu, Day::Fri, Day::S
 fn weekly_calendar(zone: &str, days: &[Day], from: &str, to: &str) -> Calendar {
     Calendar {
         name: "x".into(),
+        closed_events: Vec::new(),
         zone: zone.parse().expect("a zone"),
         open: vec![WeeklyWindow { days: days.iter().copied().collect(), hours: opening_hours(from, to) }],
         closed: Vec::new(),
@@ -249,6 +250,7 @@ proptest::prop_compose! {
         let day = |n: i64| CalendarDate(first + jiff::Span::new().days(n));
         let calendar = Calendar {
             name: "x".into(),
+closed_events: Vec::new(),
             zone: name.parse().expect("a zone"),
             open: open
                 .into_iter()

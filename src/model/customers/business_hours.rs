@@ -9,6 +9,7 @@ use jiff::tz::TimeZone;
 
 use super::directory::Customer;
 use super::rules::CustomerRules;
+use crate::calendar::AllDayEvent;
 use crate::time::Time;
 
 const BUSINESS_HOURS: Range<i8> = 8..18;
@@ -29,6 +30,7 @@ const HOLIDAYS: [(&str, &str); 9] = [
 pub struct BusinessHours<'a> {
     zone: &'a TimeZone,
     holidays: Vec<Holiday>,
+    events: &'a [AllDayEvent],
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -45,9 +47,10 @@ pub enum Holiday {
 }
 
 impl<'a> BusinessHours<'a> {
-    pub fn for_customer(customer: &'a Customer, rules: &CustomerRules) -> Self {
-        let holidays = holidays_of_country(customer.country.as_deref().unwrap_or_default(), rules);
-        Self { zone: customer.zone.time_zone(), holidays }
+    pub fn for_customer(customer: &'a Customer, rules: &'a CustomerRules) -> Self {
+        let country = customer.country.as_deref().unwrap_or_default();
+        let events = rules.holiday_events.get(country).map(Vec::as_slice).unwrap_or_default();
+        Self { zone: customer.zone.time_zone(), holidays: holidays_of_country(country, rules), events }
     }
 
     pub fn contains(&self, at: Time) -> bool {
@@ -68,19 +71,22 @@ impl<'a> BusinessHours<'a> {
 
     fn is_working_day(&self, day: Date) -> bool {
         let weekend = matches!(day.weekday(), Weekday::Saturday | Weekday::Sunday);
-        !weekend && !self.holidays.iter().any(|holiday| holiday.date_in_year(day.year()) == Some(day))
+        !weekend
+            && !self.holidays.iter().any(|holiday| holiday.date_in_year(day.year()) == Some(day))
+            && !self.events.iter().any(|event| event.covers_day(day))
     }
 }
 
 pub fn has_holidays(country: &str, rules: &CustomerRules) -> bool {
-    !holidays_of_country(country, rules).is_empty()
+    rules.holiday_events.contains_key(country) || !holidays_of_country(country, rules).is_empty()
 }
 
 fn holidays_of_country(country: &str, rules: &CustomerRules) -> Vec<Holiday> {
     let shipped = HOLIDAYS.iter().filter(|(code, _)| *code == country).flat_map(|(_, days)| days.split(' '));
     let own = rules.holidays.iter().filter(|(code, _)| code.eq_ignore_ascii_case(country));
     let own = own.flat_map(|(_, days)| days).map(String::as_str);
-    // Dropping errors is safe: the configuration check rejects days that cannot be parsed.
+    // Dropping errors is safe: the configuration check rejects days that cannot be parsed, and the events of
+    // files are in `holiday_events`.
     shipped.chain(own).filter_map(|day| day.parse().ok()).collect()
 }
 
@@ -150,8 +156,11 @@ mod tests {
             ("US", "2027-11-25T12:00:00Z", "2027-11-24T17:00:00Z"),
         ] {
             let zone = TimeZone::UTC;
-            let daytime =
-                BusinessHours { zone: &zone, holidays: holidays_of_country(country, &CustomerRules::default()) };
+            let daytime = BusinessHours {
+                zone: &zone,
+                events: &[],
+                holidays: holidays_of_country(country, &CustomerRules::default()),
+            };
             let moved = daytime.latest_reminder_time(at.parse().expect(at)).expect(at);
             assert_eq!(moved.to_string(), expected, "{country} {at}");
             assert!(daytime.contains(moved));

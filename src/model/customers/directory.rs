@@ -10,7 +10,6 @@ use super::rules::{CustomerRules, OwnerSource};
 use crate::calendar::NamedTimeZone;
 use crate::ids::GuestId;
 use crate::notice::ChannelName;
-use crate::observed::Guest;
 use crate::time::Period;
 
 const ID_MAX: usize = 64;
@@ -58,7 +57,7 @@ impl CustomerList {
     pub fn find_owner(
         &self,
         id: GuestId,
-        guest: &Guest,
+        pool: Option<&str>,
         tags: &BTreeSet<String>,
         owner_in_notes: Option<&str>,
         rules: &CustomerRules,
@@ -69,9 +68,7 @@ impl CustomerList {
                 OwnerSource::List => self.guests.get(&id).into_iter().flatten().map(CustomerId::as_str).collect(),
                 OwnerSource::Tag => tags.iter().filter_map(|tag| tag.strip_prefix(&prefix)).collect(),
                 OwnerSource::Notes => owner_in_notes.into_iter().collect(),
-                OwnerSource::Pool => {
-                    guest.pool.as_deref().and_then(|pool| pool.rsplit('/').next()).into_iter().collect()
-                }
+                OwnerSource::Pool => pool.and_then(|pool| pool.rsplit('/').next()).into_iter().collect(),
             }
         };
         match rules.owners.iter().map(names).find(|names| !names.is_empty())?[..] {

@@ -138,7 +138,10 @@ impl CustomerLedger {
             all.push(format!("No letter is needed for {}.", format_count(self.undisturbed, "customer")));
         }
         if !self.unowned.is_empty() {
-            all.push(format!("No owner is known of {}, which the work interrupts.", format_guest_ids(&self.unowned)));
+            all.push(format!(
+                "No owner is known of {}, so nobody is told of the interruption.",
+                format_guest_ids(&self.unowned)
+            ));
         }
         all.extend(self.unseen.iter().map(|why| format!("The list of customers cannot be read: {why}.")));
         all

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::calendar::AllDayEvent;
 use crate::status_page::maintenance::GuestHarm;
 use crate::time::Period;
 
@@ -28,8 +29,13 @@ pub struct CustomerRules {
     /// No more letters than these leave in a minute.
     #[schemars(range(min = 1))]
     pub letters_per_minute: u32,
-    /// Country → further days without reminders: `12-24`, `2027-05-07`, `easter+60`, or `mon>=08-25`.
+    /// Country → further days without reminders: `12-24`, `2027-05-07`, `easter+60`, `mon>=08-25`, or an
+    /// iCalendar file: `holidays.ics`.
     pub holidays: BTreeMap<String, Vec<String>>,
+    /// The events of the iCalendar files that `holidays` names, by country code in upper case.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[schemars(skip)]
+    pub holiday_events: BTreeMap<String, Vec<AllDayEvent>>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -89,6 +95,7 @@ impl Default for CustomerRules {
             give_way_after: Period::mins(5),
             letters_per_minute: 60,
             holidays: BTreeMap::new(),
+            holiday_events: BTreeMap::new(),
         }
     }
 }

@@ -6,8 +6,8 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::GuestRecoveryInfo;
-use crate::api::job_sheet::MachineDetails;
 use crate::ids::{GuestId, NodeName};
+use crate::machines::MachineDirectory;
 use crate::rules::SizeText;
 use crate::time::Period;
 
@@ -42,7 +42,7 @@ pub struct RecoveryRules {
     pub trial_every: Period,
     /// From `jobs.machines`.
     #[schemars(skip)]
-    pub machines: BTreeMap<NodeName, MachineDetails>,
+    pub machines: MachineDirectory,
     /// The first of `public.services`.
     #[schemars(skip)]
     pub service: Option<String>,
@@ -83,7 +83,7 @@ impl Default for RecoveryRules {
             promised: BTreeMap::new(),
             accept: BTreeSet::new(),
             trial_every: Period::hours(7 * 24),
-            machines: BTreeMap::new(),
+            machines: MachineDirectory::default(),
             service: None,
         }
     }

@@ -8,6 +8,7 @@ use super::{CardColour, LastBackup, RecoveryFinding, RestorePlan, RestoreTest};
 use crate::customers::CustomerId;
 use crate::ids::{CaseId, GuestId, NodeName};
 use crate::observed::GuestDisk;
+use crate::text::words::format_guest_ids;
 use crate::time::{Period, Time};
 
 #[derive(Clone, Debug, Default, Deserialize)]
@@ -67,6 +68,9 @@ pub struct RecoveryPlan {
     pub witnesses: Vec<NodeOffEvidence>,
     pub lines: Vec<GuestRestoreView>,
     pub home: Vec<RecoveryInstruction>,
+    /// The guests that are down and whose owner is unknown, so that nobody is told.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unowned: Vec<GuestId>,
 }
 
 /// One source of evidence, and whether it proves that the guests are not running on their node.
@@ -157,6 +161,16 @@ pub fn group_guests_by_finding<'a>(
 }
 
 impl RecoveryInstruction {
+    /// Names the guests whose owners get no letter about an outage; `None` if there are none.
+    pub fn for_unowned_guests(guests: &[GuestId]) -> Option<Self> {
+        let text = format!(
+            "No owner is known of {}, so nobody is told. Name the owner in the list of customers; that counts within a \
+             minute.",
+            format_guest_ids(guests)
+        );
+        (!guests.is_empty()).then(|| Self::new(text, []))
+    }
+
     pub fn new(text: impl Into<String>, commands: impl IntoIterator<Item = String>) -> Self {
         Self { text: text.into(), commands: commands.into_iter().collect() }
     }

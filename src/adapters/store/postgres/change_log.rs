@@ -39,7 +39,7 @@ pitlane_model::impl_from_json!(ChangeLogEntry);
 pitlane_model::impl_to_json!(ChangeLogEntry);
 
 impl Record for ChangeLogEntry {
-    const KIND: &'static str = "episode-changes";
+    const KIND: &'static str = records::CHANGE_LOG_KIND;
 
     fn key(&self) -> String {
         change_log_entry_key(self.position)
