@@ -752,6 +752,7 @@ components:
         colour: {enum: [red, yellow, green]}
         way_back: {$ref: "#/components/schemas/WayBack"}
         back_in: {anyOf: [{$ref: "#/components/schemas/Span"}, {type: "null"}]}
+        promised: {$ref: "#/components/schemas/Span"}
         lost: {type: string}
         backup: {type: object, required: [backup]}
         findings: {type: array, items: {$ref: "#/components/schemas/Finding"}}

@@ -7,29 +7,15 @@ mod privileges;
 use std::path::Path;
 
 use pitlane_config::{ClusterConfig, shipped};
+use pitlane_model::api::doctor::{DoctorFindings, describe_service_problems};
 use pitlane_model::api::views::ServiceStatus;
-use pitlane_model::impl_to_json;
 use pitlane_model::text::words::format_list;
 use pitlane_model::time::Time;
-use serde::Serialize;
 
 use super::client::ServiceClient;
 use super::exit::{CliError, CliExit, CliResult};
 use super::{Diagnosis, GlobalArgs, LocalBackend, Printer, SystemChecks, local, systemd_unit};
 use crate::ConfigCommand;
-
-/// The doctor's findings by category. Each is one sentence, with its remedy if it needs one.
-#[derive(Debug, Default, Serialize)]
-struct DoctorFindings {
-    works: Vec<String>,
-    missing: Vec<String>,
-    /// Findings about pinned certificates that will expire, but not soon.
-    expiring: Vec<String>,
-    too_much: Vec<String>,
-    could_be_added: Vec<String>,
-}
-
-impl_to_json!(DoctorFindings);
 
 pub(crate) async fn run_doctor(global: &GlobalArgs, backend: &dyn LocalBackend, printer: Printer) -> CliResult {
     let Ok(service) = pitlane_config::load_service_config(&global.config) else {
@@ -39,18 +25,21 @@ pub(crate) async fn run_doctor(global: &GlobalArgs, backend: &dyn LocalBackend, 
         return local::run_config_command(&ConfigCommand::Check { send: false }, global, printer);
     };
     let config = service.find_cluster(global.cluster.as_deref()).map_err(|text| CliError::new(CliExit::Usage, text))?;
-    let mut findings = DoctorFindings::default();
-    let (running, ()) = tokio::join!(
-        find_running_service_problems(global),
-        add_external_system_findings(config, backend, &mut findings)
-    );
+    let (running, mut findings) = tokio::join!(find_running_service_problems(global), examine_setup(config, backend));
     findings.missing.splice(0..0, running);
+    printer.print_result(&findings, || format_findings(&findings));
+    Ok(if findings.missing.is_empty() { CliExit::Done } else { CliExit::Failed })
+}
+
+/// Checks the configuration and the systems that it names, but not the running service.
+pub async fn examine_setup(config: &ClusterConfig, backend: &dyn LocalBackend) -> DoctorFindings {
+    let mut findings = DoctorFindings::default();
+    add_external_system_findings(config, backend, &mut findings).await;
     findings.could_be_added.extend(pitlane_config::config_hints_for_cluster(config));
     if let Some(dir) = &config.file.policies {
         findings.could_be_added.extend(describe_differences_from_shipped_policies(dir));
     }
-    printer.print_result(&findings, || findings.render_text());
-    Ok(if findings.missing.is_empty() { CliExit::Done } else { CliExit::Failed })
+    findings
 }
 
 /// Returns the problems of the running service: it is unreachable or failing, or does not match the installed version
@@ -78,22 +67,7 @@ async fn find_running_service_problems(global: &GlobalArgs) -> Vec<String> {
             status.version
         ));
     }
-    missing.extend(status.blind.map(|why| format!("the service cannot see the cluster: {why}")));
-    missing.extend(status.failing.map(|why| format!("the service cannot decide: {why}")));
-    if let Some(config) = status.config {
-        missing.extend(config.refused.map(|refused| {
-            format!(
-                "the service refused the configuration that it read last, and uses the one before: {}",
-                refused.mistakes.join("; ")
-            )
-        }));
-        if !config.needs_restart.is_empty() {
-            missing.push(format!(
-                "{} will count after a restart: systemctl restart pitlane",
-                format_list(&config.needs_restart)
-            ));
-        }
-    }
+    missing.extend(describe_service_problems(&status));
     missing
 }
 
@@ -203,23 +177,21 @@ fn describe_differences_from_shipped_policies(dir: &Path) -> Vec<String> {
     lines
 }
 
-impl DoctorFindings {
-    fn render_text(&self) -> String {
-        let parts = [
-            ("Works", &self.works),
-            ("Missing", &self.missing),
-            ("Will end", &self.expiring),
-            ("May be taken away", &self.too_much),
-            ("Could be added", &self.could_be_added),
-        ];
-        let mut out = String::new();
-        for (title, lines) in parts.iter().filter(|(_, lines)| !lines.is_empty()) {
-            out.push_str(&format!("{title}:\n"));
-            lines.iter().for_each(|line| out.push_str(&format!("  - {line}\n")));
-        }
-        if self.missing.is_empty() {
-            out.push_str("Nothing is missing.\n");
-        }
-        out
+fn format_findings(findings: &DoctorFindings) -> String {
+    let parts = [
+        ("Works", &findings.works),
+        ("Missing", &findings.missing),
+        ("Will end", &findings.expiring),
+        ("May be taken away", &findings.too_much),
+        ("Could be added", &findings.could_be_added),
+    ];
+    let mut out = String::new();
+    for (title, lines) in parts.iter().filter(|(_, lines)| !lines.is_empty()) {
+        out.push_str(&format!("{title}:\n"));
+        lines.iter().for_each(|line| out.push_str(&format!("  - {line}\n")));
     }
+    if findings.missing.is_empty() {
+        out.push_str("Nothing is missing.\n");
+    }
+    out
 }

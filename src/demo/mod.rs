@@ -169,6 +169,7 @@ impl DemoEnvironment {
             last_turn: reconciler.subscribe_snapshots(),
             mailing: tokio::sync::watch::channel(None).1,
             live_queries: reconciler.clone(),
+            doctor: None,
             clock: clock.clone(),
             rules: Arc::new(rules.clone()),
             wake: wake.clone(),

@@ -37,7 +37,7 @@ pub use notices::{NoticeOutbox, Notifier};
 pub use pve::{MigrationRequest, PvePort};
 pub use random::random_hex;
 pub use records::RecordPort;
-pub use service::{ConfigPort, LiveQueries};
+pub use service::{ConfigPort, DoctorPort, LiveQueries};
 pub use shared_budgets::{SharedBudgetPort, SlotClaimResult};
 pub use sign_in::{
     OIDC_CALLBACK_PATH, PasswordLogin, PasswordSignIn, RedirectSignIn, SignInProviders, SignInRealm, SignInRedirect,

@@ -1,6 +1,8 @@
-//! What the front ends may ask of the running service: a reload of its configuration, and live queries.
+//! What the front ends may ask of the running service: a reload of its configuration, a check of its setup, and
+//! live queries.
 
 use async_trait::async_trait;
+use pitlane_model::api::doctor::DoctorFindings;
 use pitlane_model::api::views::{ActiveConfig, VerdictWithPlan};
 use pitlane_model::ids::NodeName;
 use pitlane_model::recovery::{RecoveryQuery, RecoveryView};
@@ -13,6 +15,13 @@ pub trait ConfigPort: Send + Sync {
     /// Reads all files again. An invalid configuration changes nothing; a valid one applies from the next turn.
     async fn reload_config(&self) -> ActiveConfig;
     fn active_config(&self) -> ActiveConfig;
+}
+
+/// The checks of `pitlane doctor`, for one cluster of a running service.
+#[async_trait]
+pub trait DoctorPort: Send + Sync {
+    /// Asks every configured system whether it lets pitlane do its work. It changes nothing and sends no notice.
+    async fn examine_setup(&self) -> DoctorFindings;
 }
 
 /// Queries that observe the cluster on request and never change it.

@@ -107,6 +107,18 @@ pub trait ArchivePort: Send + Sync {
     ) -> Result<Vec<(u64, JournalEntry)>, PortError>;
     /// The sequence number of the journal's last entry, or 0 if it is empty.
     async fn last_journal_sequence(&self) -> Result<u64, PortError>;
+    /// Verifies the journal's hash chain, and returns a summary for the operator.
+    ///
+    /// # Errors
+    /// [`PortError::BadResponse`] if an entry was changed, removed or damaged. Other errors mean that it is not known.
+    async fn verify_and_summarize_journal(&self) -> Result<String, PortError>;
+    /// Exports the entries after `after_sequence`, each as its number and a JSON line with its hashes.
+    async fn export_numbered_journal_lines(
+        &self,
+        case: Option<CaseId>,
+        after_sequence: u64,
+        limit: usize,
+    ) -> Result<Vec<(u64, String)>, PortError>;
     async fn read_attempt_log(&self, case: CaseId) -> Result<BTreeMap<StepId, StepAttempt>, PortError>;
     /// Returns how many alert deliveries could not be parsed, and the newest of them.
     async fn list_unreadable_deliveries(&self, limit: usize) -> Result<UnreadableDeliveries, PortError>;

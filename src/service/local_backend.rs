@@ -35,19 +35,14 @@ impl LocalBackend for InProcessBackend {
     }
 
     async fn verify_and_summarize_journal(&self, state: &StoreLocation) -> Result<String, PortError> {
-        let head = match state {
+        match state {
             StoreLocation::Dir(dir) => {
-                store::open_store_read_only(dir, Arc::new(SystemClock), false)?.verify_journal().await?
+                store::open_store_read_only(dir, Arc::new(SystemClock), false)?.verify_and_summarize_journal().await
             }
             StoreLocation::Database { database, cluster, .. } => {
-                store_handles::open_postgres_reader(database, cluster).await?.verify_journal().await?
+                store_handles::open_postgres_reader(database, cluster).await?.verify_and_summarize_journal().await
             }
-        };
-        let gone = match head.begins_after {
-            0 => String::new(),
-            last => format!(" Those up to number {last} were let go (store.keep)."),
-        };
-        Ok(format!("The journal is whole: {} entries, the last one's hash is {}.{gone}", head.entry_count(), head.hash))
+        }
     }
 
     async fn export_numbered_journal_lines(

@@ -7,6 +7,7 @@ mod cluster_service;
 mod connection;
 mod customers;
 mod discover;
+mod doctor;
 mod fleet;
 mod leadership;
 mod lease_loop;
@@ -229,6 +230,7 @@ impl ClusterContext {
             last_turn: leadership.subscribe_snapshot(),
             mailing: leadership.mailing.subscribe(),
             live_queries: leadership.clone(),
+            doctor: Some(Arc::new(doctor::ConfiguredDoctor(config.clone()))),
             clock: self.clock.clone(),
             rules: Arc::new(config.rules.clone()),
             wake: self.wake.clone(),

@@ -28,6 +28,7 @@ mod rounds;
 mod routes;
 mod serve;
 pub mod status_page;
+mod system;
 mod write_timeout;
 
 use std::sync::Arc;
@@ -48,7 +49,7 @@ use pitlane_model::api::job_sheet::JobSheetSettings;
 use pitlane_model::api::views::TurnSnapshot;
 use pitlane_model::ids::ClusterName;
 use pitlane_model::rules::Rules;
-use pitlane_ports::{ArchivePort, Clock, ConfigPort, LetterPorts, LiveQueries, RecordPort, StorePort};
+use pitlane_ports::{ArchivePort, Clock, ConfigPort, DoctorPort, LetterPorts, LiveQueries, RecordPort, StorePort};
 pub use rate_limit::RateLimiter;
 pub use replaceable_router::{RouterReplacer, replaceable_router};
 use routes::Routes;
@@ -74,6 +75,8 @@ pub struct WebContext {
     pub mailing: watch::Receiver<Option<Arc<LetterPorts>>>,
     pub last_turn: watch::Receiver<Arc<TurnSnapshot>>,
     pub live_queries: Arc<dyn LiveQueries>,
+    /// The checks of `pitlane doctor`, or `None` if there is no configuration file.
+    pub doctor: Option<Arc<dyn DoctorPort>>,
     pub clock: Arc<dyn Clock>,
     pub rules: Arc<Rules>,
     /// Notified when a request was stored. It only wakes the loop, which then reads everything itself.
@@ -172,6 +175,8 @@ fn cluster_routes() -> Routes<WebState> {
         // The following routes have their own size and time limits.
         .merge(console::upload_routes())
         .merge(rounds::api::round_api_routes())
+        .merge(status_page::transfer::transfer_routes())
+        .merge(system::system_page_routes())
         .with_webhook_access_rule("/alerts/alertmanager", Api(DeliverAlerts))
         // The ticket system's webhook checks a secret of its own.
         .with_webhook_access_rule("/tickets/hook/{secret}", Open)

@@ -86,6 +86,7 @@ fn build_app(store: &SqliteStore, reconciler: Arc<Reconciler>, clock: Arc<dyn Cl
         last_turn: reconciler.subscribe_snapshots(),
         mailing: tokio::sync::watch::channel(None).1,
         live_queries: reconciler,
+        doctor: None,
         clock,
         rules: Arc::new(rules::bench_rules()),
         wake: Arc::new(Notify::new()),

@@ -234,6 +234,7 @@ where
         last_turn: watch::channel(Arc::new(TurnSnapshot { state, ..TurnSnapshot::before_first_turn() })).1,
         mailing: watch::channel(mailing).1,
         live_queries: Arc::new(Reconciler::new(world, config.rules.clone(), Arc::default())),
+        doctor: None,
         clock: cluster,
         rules: Arc::new(config.rules.clone()),
         wake: Arc::default(),

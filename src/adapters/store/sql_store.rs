@@ -336,6 +336,24 @@ impl<D: SqlDatabase> ArchivePort for SqlStore<D> {
         Ok(self.run_transaction(TransactionMode::Read, "reading the journal's end", journal::read_last_seq).await?)
     }
 
+    async fn verify_and_summarize_journal(&self) -> Result<String, PortError> {
+        let head = self.verify_journal().await?;
+        let gone = match head.begins_after {
+            0 => String::new(),
+            last => format!(" Those up to number {last} were let go (store.keep)."),
+        };
+        Ok(format!("The journal is whole: {} entries, the last one's hash is {}.{gone}", head.entry_count(), head.hash))
+    }
+
+    async fn export_numbered_journal_lines(
+        &self,
+        case: Option<CaseId>,
+        after_sequence: u64,
+        limit: usize,
+    ) -> Result<Vec<(u64, String)>, PortError> {
+        Ok(self.export_journal_lines(case, after_sequence, limit).await?)
+    }
+
     async fn read_attempt_log(&self, case: CaseId) -> Result<BTreeMap<StepId, StepAttempt>, PortError> {
         let read =
             move |tx: &mut dyn SqlTransaction| steps::parse_attempts(&tx.query_rows(steps::case_steps_query(case))?);

@@ -67,6 +67,7 @@ fn build_card(
         Some(_) => CardColour::Yellow,
     };
     GuestCard {
+        promised: facts.rules.promised_recovery_time(&recovery_info),
         guest: recovery_info.guest,
         name: recovery_info.name,
         node: recovery_info.node,

@@ -4,6 +4,7 @@ pub mod access;
 pub mod call_catalog;
 pub mod certificate_pin;
 pub mod coverage;
+pub mod doctor;
 pub mod job_sheet;
 pub mod rights;
 pub mod sessions;

@@ -44,6 +44,9 @@ pub struct GuestCard {
     pub way_back: RestorePlan,
     /// The time to recover, from the first command, including the wait for the guests ahead of this one.
     pub back_in: Option<Period>,
+    /// The recovery time that the guest's owner was promised.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub promised: Option<Period>,
     pub lost: String,
     /// The backup that would remain if the guest's storage were lost too.
     pub backup: LastBackup,

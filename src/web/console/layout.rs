@@ -22,6 +22,7 @@ pub(crate) enum NavTab {
     Rounds,
     Recovery,
     StatusPage,
+    System,
     None,
 }
 
@@ -40,17 +41,35 @@ pub(crate) fn render_page(web_state: &WebState, caller: &Caller, page: &PageMeta
     let tab = |tab: NavTab, to: &str, name: &str| {
         html! { a href={ (base) (to) } aria-current=[(page.tab == tab).then_some("page")] { (name) } }
     };
+    let navigation = html! { nav aria-label="Main" {
+        (tab(NavTab::Overview, "/", "Overview")) (tab(NavTab::Cases, "/cases", "Cases")) (tab(NavTab::Reports, "/reports", "Reports"))
+        @if web_state.rules.recovery.enabled { (tab(NavTab::Recovery, "/recovery", "Recovery")) }
+        @if web_state.rules.rounds.allowed { (tab(NavTab::Rounds, "/rounds", "Rolling updates")) }
+        @if web_state.status_page.settings.borrow().is_some() { (tab(NavTab::StatusPage, "/news", "Status page")) }
+        (tab(NavTab::System, "/alerts", "System"))
+    } };
+    let mut states = vec![describe_service_state(&snapshot, now)];
+    if page.tab != NavTab::StatusPage {
+        states.extend(crate::status_page::pages::describe_update_reminder(web_state, now));
+    }
+    let mode = render_mode(web_state.rules.mode);
+    // Phones hide what has the class `m`, so that the head stays on one line. The menu repeats it.
     let body = html! {
         a.skip href="#main" { "Skip to the content" }
         header.top { div {
-            a.logo href={ (base) "/" } { (render_logo()) "pitlane" }
-            nav aria-label="Main" {
-                (tab(NavTab::Overview, "/", "Overview")) (tab(NavTab::Cases, "/cases", "Cases")) (tab(NavTab::Reports, "/reports", "Reports"))
-                @if web_state.rules.recovery.enabled { (tab(NavTab::Recovery, "/recovery", "Recovery")) }
-                @if web_state.rules.rounds.allowed { (tab(NavTab::Rounds, "/rounds", "Rounds")) }
-                @if web_state.status_page.settings.borrow().is_some() { (tab(NavTab::StatusPage, "/news", "Status page")) }
+            a.logo href={ (base) "/" } { (render_logo()) span { "pitlane" } }
+            (navigation)
+            div.gauge data-live="gauge" {
+                @if let Some(name) = cluster_display_name(web_state, &snapshot) { span { span.m { "Cluster " } b { (name) } } }
+                span.m { (mode) }
+                @for (mark, words) in &states {
+                    span class={ (mark.css_class()) @if *mark == StatusMark::Good { " m" } } { (mark.render_icon()) span.m { " " (words) } }
+                }
             }
-            div.gauge data-live="gauge" { (render_service_status(web_state, &snapshot, now)) @if page.tab != NavTab::StatusPage { (crate::status_page::pages::render_update_reminder(web_state, now)) } }
+            details.menu { summary.btn { "Menu" } div.card {
+                (navigation)
+                p data-live="gauge-menu" { small { (mode) @for (_, words) in &states { br; (words) } } }
+            } }
             @if caller.role.has_right(AccessRight::Operate) && snapshot.state.paused.is_none() { (render_pause_button(&base)) }
         } }
         p.stale role="status" { "pitlane does not answer. What you see may be old." }
@@ -67,7 +86,8 @@ pub(crate) fn render_page(web_state: &WebState, caller: &Caller, page: &PageMeta
         Some(name) => format!("{} · {name}", page.title),
         None => page.title.to_owned(),
     };
-    render_html_document(&base, &title, page.shape.as_deref(), body)
+    // An empty shape loads the script for its copy buttons, without live updates.
+    render_html_document(&base, &title, Some(page.shape.as_deref().unwrap_or_default()), body)
 }
 
 /// The cluster's name from the configuration, or else as Proxmox reports it.
@@ -137,30 +157,36 @@ fn render_html_document(base_path: &str, title: &str, form_set_id: Option<&str>,
     PreEscaped(page.into_string().replace(deceives, " "))
 }
 
-fn render_service_status(web_state: &WebState, snapshot: &TurnSnapshot, now: Time) -> Markup {
-    let mode = match web_state.rules.mode {
+fn render_mode(mode: AutomationMode) -> Markup {
+    let meaning = match mode {
         AutomationMode::Observe => "touches nothing",
         AutomationMode::Approve => "asks first",
         AutomationMode::Act => "acts by itself",
     };
-    let sight =
-        |mark: StatusMark, words: Markup| html! { span class=(mark.css_class()) { (mark.render_icon()) " " (words) } };
-    html! {
-        @if let Some(name) = cluster_display_name(web_state, snapshot) { span { "Cluster " b { (name) } } }
-        span { "Mode " b { (web_state.rules.mode) } ": " (mode) }
-        @if let Some(pause) = &snapshot.state.paused { (sight(StatusMark::Paused, html! { b { "Paused" } ", " (formatting::render_time_and_age(now, pause.at)) })) }
-        @else if snapshot.led_by.is_some() { (sight(StatusMark::Idle, html! { b { "Another instance" } " looks after it" })) }
-        @else if snapshot.turn_at == Time::MIN { (sight(StatusMark::Idle, html! { b { "Looks for the first time" } })) }
-        @else if snapshot.cluster_read_error().is_some() { (sight(StatusMark::Unknown, html! { b { "Cannot see the cluster" } })) }
-        @else if !snapshot.is_loop_alive(now) { (sight(StatusMark::Unknown, html! { b { "Looked last" } " " (formatting::format_time_ago(now, snapshot.turn_at)) })) }
-        @else { (sight(StatusMark::Good, html! { b { "Sees the cluster" } ", looked " (formatting::format_time_ago(now, snapshot.turn_at)) })) }
+    html! { "Mode " b { (mode) } ": " (meaning) }
+}
+
+fn describe_service_state(snapshot: &TurnSnapshot, now: Time) -> (StatusMark, Markup) {
+    let looked = || formatting::format_time_ago(now, snapshot.turn_at);
+    if let Some(pause) = &snapshot.state.paused {
+        (StatusMark::Paused, html! { b { "Paused" } ", " (formatting::render_time_and_age(now, pause.at)) })
+    } else if snapshot.led_by.is_some() {
+        (StatusMark::Idle, html! { b { "Another instance" } " looks after it" })
+    } else if snapshot.turn_at == Time::MIN {
+        (StatusMark::Idle, html! { b { "Looks for the first time" } })
+    } else if snapshot.cluster_read_error().is_some() {
+        (StatusMark::Unknown, html! { b { "Cannot see the cluster" } })
+    } else if !snapshot.is_loop_alive(now) {
+        (StatusMark::Unknown, html! { b { "Looked last" } " " (looked()) })
+    } else {
+        (StatusMark::Good, html! { b { "Sees the cluster" } ", looked " (looked()) })
     }
 }
 
 fn render_pause_button(base_path: &str) -> Markup {
     html! {
         details.kill {
-            summary.btn { "Pause pitlane" }
+            summary.btn { span { "Pause" span.m { " pitlane" } } }
             form.card method="post" action={ (base_path) "/pause" } {
                 input type="hidden" name="key" value=(random_hex::<16>());
                 p { "It finishes the step it is at, and begins nothing new. What it holds stays held." }

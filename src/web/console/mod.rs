@@ -12,6 +12,7 @@ mod cases;
 mod configuration;
 mod date;
 mod day_timeline;
+pub(crate) mod download;
 mod error_page;
 mod fault_evidence;
 pub(crate) mod formatting;

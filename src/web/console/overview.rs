@@ -51,7 +51,7 @@ pub(crate) async fn show_overview(
     let main = html! {
         (render_request_result(&web_state, query.request).await?)
         (call.markup)
-        (render_service_warnings(&status))
+        (render_service_warnings(&base, &status))
         @if let Some(round) = &round { (rounds::pages::render_round_card(&base, round, now)) }
         @if !open.is_empty() {
             section.card data-live="lane" {
@@ -240,44 +240,38 @@ fn describe_waiting_cases(count: usize) -> String {
 }
 
 /// Lists problems that block nothing yet but will matter later.
-fn render_service_warnings(status: &ServiceStatus) -> Markup {
+fn render_service_warnings(base_path: &str, status: &ServiceStatus) -> Markup {
     let config = status.config.as_ref();
     let unplaced = status.unplaced.len() + status.unplaced_more;
     let mut lines: Vec<(String, &str)> = Vec::new();
     if config.is_some_and(|config| config.refused.is_some()) {
-        lines.push((
-            "The configuration on disk is wrong; the one from before counts.".to_owned(),
-            "pitlane config check",
-        ));
+        lines.push(("The configuration on disk is wrong; the one from before counts.".to_owned(), "/doctor"));
     }
     if config.is_some_and(|config| !config.tickets_lack.is_empty()) {
-        lines.push(("The ticket system lacks something; work orders stand on the board.".to_owned(), "pitlane status"));
+        lines.push(("The ticket system lacks something; work orders stand on the board.".to_owned(), "/doctor"));
     }
     if status.token.as_ref().is_some_and(|found| !found.lacks.is_empty()) {
-        lines.push(("The token lacks rights at Proxmox.".to_owned(), "pitlane status"));
+        lines.push(("The token lacks rights at Proxmox.".to_owned(), "/doctor"));
     }
     if !status.pin_warnings.is_empty() {
-        lines.push(("A member's pinned certificate expires soon, or was replaced.".to_owned(), "pitlane status"));
+        lines.push(("A member's pinned certificate expires soon, or was replaced.".to_owned(), "/doctor"));
     }
     if unplaced > 0 {
-        lines.push((format!("{} lead nowhere.", format_count(unplaced, "alert")), "pitlane alerts"));
+        let verb = if unplaced == 1 { "leads" } else { "lead" };
+        lines.push((format!("{} {verb} nowhere.", format_count(unplaced, "alert")), "/alerts"));
     }
     if let Some(unreadable @ 1..) = status.unreadable {
-        lines.push((
-            format!("Deliveries of alerts that could not be read: {unreadable}."),
-            "pitlane alerts --unreadable",
-        ));
+        lines.push((format!("Deliveries of alerts that could not be read: {unreadable}."), "/alerts#unreadable"));
     }
     if !status.not_asked.is_empty() {
-        lines
-            .push((format!("Members that are not asked: {}.", format_list(status.not_asked.keys())), "pitlane status"));
+        lines.push((format!("Members that are not asked: {}.", format_list(status.not_asked.keys())), "/doctor"));
     }
     html! {
         div data-live="oddities" {
             @if !lines.is_empty() {
                 section.card { h2 { "Know this" } ul.list.why {
-                    @for (text, command) in &lines {
-                        li.you { (StatusMark::Warning.render_icon()) div { b { (text) } p { "More: " code { (command) } } } }
+                    @for (text, page) in &lines {
+                        li.you { (StatusMark::Warning.render_icon()) div { b { (text) } p { a href={ (base_path) (page) } { "Show the details" } } } }
                     }
                 } }
             }

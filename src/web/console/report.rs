@@ -2,7 +2,6 @@
 //! were kept.
 
 use axum::extract::State;
-use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use maud::{Markup, html};
 use pitlane_model::case::PhaseName;
@@ -14,6 +13,7 @@ use pitlane_model::text::words::format_count;
 use pitlane_model::time::Time;
 use serde::Deserialize;
 
+use super::download::markdown_download;
 use super::lane::phase_label;
 use super::layout::{NavTab, PageMeta, render_page};
 use super::login::ConsoleUser;
@@ -89,12 +89,6 @@ pub(crate) async fn show_report_list(
         |reports, now| render_report_list(&web_state.base_path(), reports, period_query.period_text_or_default(), now),
         "Reports",
     )
-}
-
-fn markdown_download(file_name: String, text: String) -> Response {
-    let kind = (header::CONTENT_TYPE, "text/markdown; charset=utf-8".to_owned());
-    let file_name = (header::CONTENT_DISPOSITION, format!("attachment; filename=\"{file_name}\""));
-    ([kind, file_name], text).into_response()
 }
 
 fn render_report_or_refusal<T>(

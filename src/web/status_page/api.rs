@@ -65,10 +65,19 @@ pub(crate) async fn import_posts_from_static_copy(
     if !mistakes.is_empty() {
         return Err(malformed_error(mistakes));
     }
+    Ok(Json(json!({"added": merge_posts(&web_state, &caller, posts).await?})))
+}
+
+/// Stores those of the validated `posts` that are new, and returns their number.
+pub(super) async fn merge_posts(
+    web_state: &WebState,
+    caller: &Caller,
+    posts: Vec<StatusPost>,
+) -> Result<usize, HttpRefusal> {
     let added = web_state.records.import_new_status_posts(posts).await?;
     web_state.status_page.changed.notify_one();
     tracing::info!(person = %caller.name, "{} merges {added} posts into the status page", caller.name);
-    Ok(Json(json!({"added": added})))
+    Ok(added)
 }
 
 pub(crate) async fn load_status_page_view(web_state: &WebState) -> Result<StatusPageView, HttpRefusal> {

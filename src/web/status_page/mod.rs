@@ -5,6 +5,7 @@ mod forms;
 pub(crate) mod pages;
 pub(crate) mod rendered;
 pub(crate) mod site;
+pub(crate) mod transfer;
 
 pub use rendered::{StatusPageSnapshot, StatusPageState};
 pub use site::render_site_files;

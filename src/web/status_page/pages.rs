@@ -45,7 +45,8 @@ pub(crate) async fn show_status_page_editor(
                     summary.whole { "Resolved: " (title(one)) } (render_incident(site, one, base, now))
                 } }
             }
-            div { (render_shift_card(&view, base, now)) (render_static_copy_card(&view, now)) }
+            div { (render_shift_card(&view, base, now)) (render_static_copy_card(&view, now))
+                (super::transfer::render_transfer_card(&web_state.base_path(), base.is_some())) }
         }
     };
     let shape = format!("news-{}-{}", site.posts.len(), view.shifts.first().map_or("", |shift| &shift.id));
@@ -100,13 +101,13 @@ async fn show_rejected_post(
 }
 
 /// The reminder of the next status update, shown in the header of every page while an incident is open.
-pub(crate) fn render_update_reminder(web_state: &WebState, now: Time) -> Markup {
+pub(crate) fn describe_update_reminder(web_state: &WebState, now: Time) -> Option<(StatusMark, Markup)> {
     let promise =
         web_state.status_page.rendered.borrow().as_ref().and_then(|edition| edition.site.next_promised_post(now));
-    let Some(promise) = promise else { return html! {} };
+    let promise = promise?;
     let (mark, words) =
         if promise.late { (StatusMark::Stop, "late since") } else { (StatusMark::ActionNeeded, "due by") };
-    html! { span class=(mark.css_class()) { (mark.render_icon()) " " b { "Status update" } " " (words) " " (formatting::render_time(now, promise.by)) } }
+    Some((mark, html! { b { "Status update" } " " (words) " " (formatting::render_time(now, promise.by)) }))
 }
 
 fn render_next_post_due_banner(site: &StatusPageData, now: Time) -> Markup {

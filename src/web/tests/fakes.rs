@@ -285,6 +285,7 @@ pub(crate) fn web_fixture() -> WebFixture {
         last_turn,
         mailing: tokio::sync::watch::channel(None).1,
         live_queries: Arc::new(FakeLiveQueries),
+        doctor: None,
         clock: clock.clone(),
         rules: Arc::new(rules),
         wake: Arc::new(Notify::new()),

@@ -211,6 +211,23 @@ impl ArchivePort for FakeWebStore {
         Ok(1)
     }
 
+    async fn verify_and_summarize_journal(&self) -> Result<String, PortError> {
+        match self.untrusted_text() {
+            text if text.is_empty() => Ok("The journal is whole: 2500 entries.".into()),
+            text => Err(PortError::BadResponse(format!("entry 3 does not match its hash: {text}"))),
+        }
+    }
+
+    async fn export_numbered_journal_lines(
+        &self,
+        case: Option<CaseId>,
+        after_sequence: u64,
+        limit: usize,
+    ) -> Result<Vec<(u64, String)>, PortError> {
+        let length = case.map_or(2_500, |case| u64::from(case == CaseId(7)));
+        Ok((after_sequence + 1..=length).take(limit).map(|seq| (seq, format!("{{\"seq\":{seq}}}"))).collect())
+    }
+
     async fn read_attempt_log(&self, _: CaseId) -> Result<BTreeMap<StepId, StepAttempt>, PortError> {
         Ok(BTreeMap::new())
     }

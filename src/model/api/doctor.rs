@@ -1,0 +1,41 @@
+//! The result of checking pitlane's setup, as `pitlane doctor` and its page show it.
+
+use serde::Serialize;
+
+use super::views::ServiceStatus;
+use crate::text::words::format_list;
+
+/// The findings by category. Each is one sentence, with its remedy if it needs one.
+#[derive(Clone, Debug, Default, Serialize)]
+pub struct DoctorFindings {
+    pub works: Vec<String>,
+    pub missing: Vec<String>,
+    /// Findings about pinned certificates that will expire, but not soon.
+    pub expiring: Vec<String>,
+    pub too_much: Vec<String>,
+    pub could_be_added: Vec<String>,
+}
+
+crate::impl_to_json!(DoctorFindings);
+
+/// Describes why a running service cannot work, or does not use the configuration that is on disk.
+pub fn describe_service_problems(status: &ServiceStatus) -> Vec<String> {
+    let mut problems = Vec::new();
+    problems.extend(status.blind.iter().map(|why| format!("the service cannot see the cluster: {why}")));
+    problems.extend(status.failing.iter().map(|why| format!("the service cannot decide: {why}")));
+    if let Some(config) = &status.config {
+        problems.extend(config.refused.iter().map(|refused| {
+            format!(
+                "the service refused the configuration that it read last, and uses the one before: {}",
+                refused.mistakes.join("; ")
+            )
+        }));
+        if !config.needs_restart.is_empty() {
+            problems.push(format!(
+                "{} will count after a restart: systemctl restart pitlane",
+                format_list(&config.needs_restart)
+            ));
+        }
+    }
+    problems
+}

@@ -1,0 +1,87 @@
+//! The page of `pitlane doctor`: what is missing in the setup, what may be taken away, and what could be added.
+
+use axum::extract::State;
+use maud::{Markup, html};
+use pitlane_model::api::access::AccessRight;
+use pitlane_model::api::doctor::{DoctorFindings, describe_service_problems};
+use pitlane_model::api::views::ServiceStatus;
+
+use super::{DOCTOR_PAGE, render_system_page};
+use crate::WebState;
+use crate::api::build_status;
+use crate::auth::Caller;
+use crate::console::login::{ConsoleUser, FormSender};
+use crate::console::marks::StatusMark;
+use crate::console::roles::render_who_must_act;
+use crate::console::{formatting, words};
+use crate::error::HttpRefusal;
+
+/// Shows what the service already knows. Outside systems are asked only when the button is pressed.
+pub(super) async fn show_doctor_page(State(web_state): State<WebState>, ConsoleUser(caller): ConsoleUser) -> Markup {
+    let status = build_status(&web_state, &caller).await;
+    let text =
+        html! { "The check asks Proxmox and every other configured system. It only reads, and sends no notice." };
+    let main = html! {
+        (render_doctor_banner(&web_state, &caller, StatusMark::Idle, "Is everything there that pitlane needs?", text))
+        (render_finding_list(StatusMark::Warning, "Known without a check", &list_known_problems(&status)))
+    };
+    render_system_page(&web_state, &caller, &DOCTOR_PAGE, None, main)
+}
+
+pub(super) async fn submit_doctor_form(
+    State(web_state): State<WebState>,
+    FormSender(caller): FormSender,
+) -> Result<Markup, HttpRefusal> {
+    let missing = || HttpRefusal::Missing("configuration file whose systems could be checked".to_owned());
+    let doctor = web_state.doctor.as_ref().ok_or_else(missing)?;
+    let _permit = web_state.rate_limiter.acquire_query_permit()?;
+    let mut findings = doctor.examine_setup().await;
+    findings.missing.splice(0..0, describe_service_problems(&build_status(&web_state, &caller).await));
+    let DoctorFindings { works, missing, expiring, too_much, could_be_added } = findings;
+    let (mark, title) = match missing.len() {
+        0 => (StatusMark::Good, "Nothing is missing".to_owned()),
+        1 => (StatusMark::ActionNeeded, "1 thing is missing".to_owned()),
+        count => (StatusMark::ActionNeeded, format!("{count} things are missing")),
+    };
+    let now = web_state.clock.now();
+    let text = html! { "Checked at " (formatting::render_time(now, now)) ", with the configuration that is in force." };
+    let main = html! {
+        (render_doctor_banner(&web_state, &caller, mark, &title, text))
+        (render_finding_list(StatusMark::Stop, "Missing", &missing))
+        (render_finding_list(StatusMark::Warning, "Will end", &expiring))
+        (render_finding_list(StatusMark::Warning, "May be taken away", &too_much))
+        (render_finding_list(StatusMark::Idle, "Could be added", &could_be_added))
+        (render_finding_list(StatusMark::Good, "Works", &works))
+    };
+    Ok(render_system_page(&web_state, &caller, &DOCTOR_PAGE, None, main))
+}
+
+/// The problems of the setup that `pitlane status` prints.
+fn list_known_problems(status: &ServiceStatus) -> Vec<String> {
+    let mut problems = describe_service_problems(status);
+    problems.extend(status.token.iter().flat_map(|rights| rights.describe_problems()));
+    problems.extend(status.pin_warnings.iter().cloned());
+    problems.extend(status.not_asked.iter().map(|(node, why)| format!("{node} is not asked: {why}")));
+    problems.extend(status.config.iter().flat_map(|config| config.tickets_lack.iter().cloned()));
+    problems
+}
+
+fn render_doctor_banner(web_state: &WebState, caller: &Caller, mark: StatusMark, title: &str, text: Markup) -> Markup {
+    let configured = web_state.doctor.is_some();
+    html! { section class={ "call " (mark.css_class()) @if mark != StatusMark::ActionNeeded { " calm" } } {
+        (mark.render_icon())
+        div { h1 { (title) }
+            @if configured { p { (text) } (render_who_must_act(caller, AccessRight::Operate)) }
+            @else { p { "This pitlane runs without a configuration file, so it has no systems to check." } }
+        }
+        @if configured && caller.role.has_right(AccessRight::Operate) {
+            form method="post" action={ (web_state.base_path()) "/doctor" } { button.btn.main { "Check the setup now" } }
+        }
+    } }
+}
+
+fn render_finding_list(mark: StatusMark, title: &str, findings: &[String]) -> Markup {
+    html! { @if !findings.is_empty() { section.card { h2 { (title) } ul.list.why { @for finding in findings {
+        li class=(mark.css_class()) { (mark.render_icon()) span.whole { (words::truncate_line(finding, 2_000)) } }
+    } } } } }
+}
