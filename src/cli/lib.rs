@@ -26,6 +26,7 @@ mod init;
 mod input;
 mod journal_lines;
 mod local;
+mod node_state;
 mod owed;
 mod planner;
 mod policy_test;

@@ -60,6 +60,9 @@ pub(crate) async fn schedule_drain(
         start_time.to_zoned(TimeZone::system()).strftime("%a %Y-%m-%d %H:%M %Z")
     ));
     let view: CaseView = client.get_json(&format!("/api/v1/cases/{case}?limit=1")).await?;
+    if let Some(count) = view.letters_on_approval {
+        printer.print_hint(&super::node_state::describe_letters_on_approval(count));
+    }
     if let Some(wait) = view.case.wait.filter(|wait| wait.is_open_ended()) {
         printer.print_hint(&format!("It waits: {wait}; {}", wait.remedy_for_case(case)));
     }

@@ -10,6 +10,7 @@ use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::time::{Period, Time, age_at, format_timestamp};
 use pitlane_model::verdict::{CheckAnswer, CheckName, Verdict};
 
+use super::node_state;
 use super::screen::{render_table, table_with_header};
 
 /// The most characters shown of each line of an unreadable delivery.
@@ -159,7 +160,7 @@ pub(crate) fn format_status(status: &ServiceStatus) -> String {
     status.alerts_unseen.iter().filter(told).for_each(|why| out.push_str(&format_incomplete_alert_list_warning(why)));
     out.push_str(&format_alert_lines(status));
     out.extend(status.round.iter().map(|line| format!("Round {line}.\n")));
-    out.extend(status.outages.iter().map(|(node, line)| format!("{line}. The plan: pitlane recovery {node}\n")));
+    out.push_str(&node_state::format_node_lines(status));
     out.extend((status.red_cards > 0).then(|| format!("Red cards: {}. See pitlane recovery\n", status.red_cards)));
     out.push_str(&format_case_list(&status.cases));
     out
@@ -299,6 +300,7 @@ pub(crate) fn format_case(view: &CaseView) -> String {
             wait.remedy_for_case(case.id)
         ));
     }
+    out.push_str(&node_state::format_case_situation(view));
     if let Some(took) = &case.took {
         out.push_str(&format!("Drain: {took}.\n"));
     }
@@ -319,6 +321,7 @@ pub(crate) fn format_case(view: &CaseView) -> String {
     }
     match &view.safe_to_power_off {
         Ok(at) => out.push_str(&format!("Safe to power off, judged {}.\n", format_age(now, *at))),
+        Err(_) if node_state::is_offline_with_guests_down(view) => {}
         Err(why) if case.is_holding_node() => out.push_str(&format!("Do not power it off: {why}.\n")),
         Err(_) => {}
     }

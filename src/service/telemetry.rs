@@ -56,6 +56,7 @@ pub struct ServiceMetrics {
     cases: IntGaugeVec,
     waits: IntGaugeVec,
     person_needed: IntGaugeVec,
+    conditions: IntGaugeVec,
     owed: IntGaugeVec,
     overdue: IntGauge,
     unplaced: IntGaugeVec,
@@ -151,10 +152,11 @@ impl ServiceMetrics {
             steps: counters("pitlane_steps_total", "Steps taken by outcome.", &["action", "outcome"])?,
             cases: gauges("pitlane_cases", "Open cases in each phase.", &["phase"])?,
             waits: gauges("pitlane_waits", "Open cases that wait for this.", &["wait"])?,
-            person_needed: gauges(
-                "pitlane_person_needed",
-                "1 while this node's case goes on only when a person does something.",
-                &["node"],
+            person_needed: gauges("pitlane_person_needed", "1 while an operator has to act for this node.", &["node"])?,
+            conditions: gauges(
+                "pitlane_node_condition",
+                "1 for the condition that this node is in.",
+                &["node", "condition"],
             )?,
             owed: gauges("pitlane_owed", "What is taken from the cluster and not given back.", &["what"])?,
             overdue: gauge("pitlane_owed_overdue", "Flags held for longer than was promised.")?,
@@ -221,7 +223,7 @@ impl ServiceMetrics {
         let mut waits: BTreeMap<&str, i64> = BTreeMap::new();
         let mut owed = [("maintenance", 0), ("noout", 0), ("guest", 0), ("work_order", 0), ("silence", 0)];
         let mut overdue = 0;
-        let (mut out, mut person_needed) = (BTreeSet::new(), BTreeSet::new());
+        let mut out = BTreeSet::new();
         for case in &snapshot.state.cases {
             *phases.entry(case.phase.name()).or_default() += 1;
             if let Some(wait) = &case.wait {
@@ -236,9 +238,6 @@ impl ServiceMetrics {
             overdue += debts.filter(|debt| debt.alarm_at <= snapshot.turn_at).count() as i64;
             if case.is_holding_node() {
                 out.insert(case.node.as_str());
-            }
-            if case.needs_a_person() {
-                person_needed.insert(case.node.as_str());
             }
         }
         for phase in PhaseName::ALL.iter().filter(|phase| **phase != PhaseName::Closed) {
@@ -259,7 +258,13 @@ impl ServiceMetrics {
         }
         replace_series(&self.unplaced, unplaced);
         replace_series(&self.maintenance, out.into_iter().map(|node| (node, 1)));
-        replace_series(&self.person_needed, person_needed.into_iter().map(|node| (node, 1)));
+        let situations = snapshot.node_situations();
+        let person_needed = situations.iter().filter(|situation| situation.needs_operator());
+        replace_series(&self.person_needed, person_needed.map(|situation| (situation.node.as_str(), 1)));
+        self.conditions.reset();
+        for situation in &situations {
+            self.conditions.with_label_values(&[situation.node.as_str(), situation.condition.name()]).set(1);
+        }
         self.blind.set(i64::from(snapshot.cluster_read_error().is_some()));
         let seen = &snapshot.observed;
         for (source, at) in [

@@ -210,11 +210,14 @@ pub(crate) async fn get_cases(
 
 pub(crate) async fn get_case(
     State(web_state): State<WebState>,
+    caller: Caller,
     Path(id): Path<u64>,
     Query(page): Query<PageQuery>,
 ) -> JsonResult<CaseView> {
     let journal = web_state.archive.read_journal(Some(CaseId(id)), page.after, page.capped_limit()).await?;
-    build_case_view(&web_state, CaseId(id), journal).await.map(Json)
+    let mut case_view = build_case_view(&web_state, CaseId(id), journal).await?;
+    case_view.objections = crate::customers::objections::load_objections(&web_state, &caller, CaseId(id)).await;
+    Ok(Json(case_view))
 }
 
 /// Loads one case with its whole journal.

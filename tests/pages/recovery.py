@@ -25,7 +25,7 @@ def before(walk: Walk, page: Page) -> None:
 
 def on_the_day(walk: Walk, page: Page) -> None:
     api = Description(page.request, page.url.rstrip("/"), "alice")
-    page.get_by_role("link", name="Follow the plan").click()
+    page.get_by_role("link", name="Open the recovery plan").click()
     expect(page.locator("li pre").first).to_contain_text("#   mv ")
     page.get_by_label("The serial number on the machine").fill("5n81-4d2w")
     send(page, "I have seen that it is off")

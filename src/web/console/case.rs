@@ -43,7 +43,8 @@ async fn render_case_page(
     id: CaseId,
     query: RequestQuery,
 ) -> Result<Markup, HttpRefusal> {
-    let case_view = load_case_view(web_state, id).await?;
+    let mut case_view = load_case_view(web_state, id).await?;
+    case_view.objections = customers::objections::load_objections(web_state, caller, id).await;
     let (case, now, base) = (&case_view.case, web_state.clock.now(), web_state.base_path());
     let last = web_state.last_turn.borrow().clone();
     let approval = case.approvable_plan().is_some() && case_banner::approval_can_start_work(case);
@@ -54,11 +55,11 @@ async fn render_case_page(
     let main = html! {
         p { a href={ (base) "/cases" } { "Cases" } " " span.dim { "/ Case " (id) } }
         (render_request_result(web_state, query.request).await?)
-        div.head { h1 { (case.node) ": " (words::describe_case_reason(case)) }
-            span.dim { @if case.schedule.date.is_some() { "planned " } @else { "began " } (formatting::render_time_and_age(now, case.opened_at)) @if let CaseOrigin::Person { by, .. } = &case.origin { ", asked for by " (by) }
+        div.head { h1 { (words::case_heading(case)) }
+            span.dim { @if case.schedule.date.is_some() { "opened " } @else { "began " } (formatting::render_time_and_age(now, case.opened_at)) @if let CaseOrigin::Person { by, .. } = &case.origin { ", asked for by " (by) }
                 @if let Some(took) = case.took.filter(|took| took.until.is_some()) { ". Drain " (took) } } }
         @if let Some(banner) = &paused { (banner) } @else { (case_banner::render_case_banner(&base, caller, &case_view, plan, now)) }
-        @if let Some(outage) = last.state.outages.iter().find(|outage| outage.case == Some(id) && outage.is_reported_or_in_recovery()) {
+        @if let Some(outage) = last.state.outages.iter().find(|outage| outage.case == Some(id) && outage.is_reported_or_in_recovery() && outage.only_failback_remains()) {
             section.card { h2 { a href={ (base) "/recovery/" (case.node) } { (outage.headline()) } } }
         }
         div.cols {
@@ -89,7 +90,7 @@ async fn render_case_page(
     };
     let (off, planned, dated) = (case.pending_cancellation().is_some(), plan.is_some(), case.schedule.date.is_some());
     let shape = format!("case {} {approval} {planned} {dated} {off} {}", case.phase.name(), paused.is_some());
-    let title = format!("{}: {}", case.node, words::truncate_line(&words::describe_case_reason(case), 60));
+    let title = words::truncate_line(&words::case_heading(case), 70);
     Ok(render_page(web_state, caller, &PageMeta { title: &title, tab: NavTab::Cases, shape: Some(shape) }, main))
 }
 

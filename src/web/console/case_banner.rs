@@ -5,6 +5,7 @@ use maud::{Markup, html};
 use pitlane_model::api::access::AccessRight;
 use pitlane_model::api::views::CaseView;
 use pitlane_model::case::{Case, CaseEnding, Phase, Worker};
+use pitlane_model::node_state::{NodeSituation, OperatorNeed};
 use pitlane_model::plan::Plan;
 use pitlane_model::text::words::format_count;
 use pitlane_model::time::Time;
@@ -14,7 +15,7 @@ use super::case_actions::{may_cancel_case, render_cancel_case_form, render_case_
 use super::cases::{case_duration_secs, case_ending_mark_and_label};
 use super::job_journal::unanswered_technician_question;
 use super::marks::StatusMark;
-use super::{formatting, words};
+use super::{failed_node, formatting, planned_work, words};
 use crate::auth::Caller;
 
 pub(crate) fn render_case_banner(
@@ -25,14 +26,23 @@ pub(crate) fn render_case_banner(
     now: Time,
 ) -> Markup {
     let case = &case_view.case;
-    let (mark, title, text) = banner_mark_title_and_text(case_view, plan, now);
+    let (mark, title, text) = banner_mark_title_and_text(caller, case_view, plan, now);
+    let situation = case_view.situation.as_ref();
     // Offer approval only if the plan is shown on this page.
     let possible = case.approvable_plan().filter(|_| plan.is_some() && approval_can_start_work(case));
     let approves = possible.filter(|_| caller.role.has_right(AccessRight::Approve));
     html! {
         section class={ "call " (mark.css_class()) @if !case.is_open() { " calm" } } {
             span data-live="icon" { (mark.render_icon()) }
-            div data-live="call" { h2 { (title) } p { (text) } }
+            div data-live="call" { h2 { (title) } p { (text) }
+                @if let Some(need) = situation.and_then(NodeSituation::customer_need) {
+                    (planned_work::render_objections(need, &case_view.objections, now))
+                    @if caller.role.has_right(AccessRight::Approve) { p { a href={ (base_path) "/cases/" (case.id) "/customers" } { "Call them, and write down their answer" } } }
+                }
+                @if situation.and_then(|situation| situation.failure.as_ref()).is_some_and(|failure| failure.has_plan) {
+                    p { a.btn.main href={ (base_path) "/recovery/" (case.node) } { "Open the recovery plan" } }
+                }
+            }
             @if let Some(hash) = approves {
                 (render_case_form(base_path, case.id, "approve", "row", html! {
                     input type="hidden" name="plan" value=(hash);
@@ -95,7 +105,17 @@ pub(crate) fn describe_current_work(case: &Case) -> String {
     format!("{what}. Nothing for you to do.")
 }
 
-fn banner_mark_title_and_text(case_view: &CaseView, plan: Option<&Plan>, now: Time) -> (StatusMark, String, Markup) {
+/// Addresses the user only if their role allows them to act.
+pub(crate) fn needs_whom(caller: &Caller) -> &'static str {
+    if caller.role.has_right(AccessRight::Operate) { "needs you" } else { "needs an operator" }
+}
+
+pub(crate) fn banner_mark_title_and_text(
+    caller: &Caller,
+    case_view: &CaseView,
+    plan: Option<&Plan>,
+    now: Time,
+) -> (StatusMark, String, Markup) {
     let case = &case_view.case;
     let node = &case.node;
     // Skip routine waits, which are shown elsewhere or pass within a minute.
@@ -104,7 +124,10 @@ fn banner_mark_title_and_text(case_view: &CaseView, plan: Option<&Plan>, now: Ti
         (words::humanize_message(&wait.to_string(), None, now)) ". " (words::describe_remedy(wait, Some(case)))
     } };
     // Before the drain begins, every wait is worth showing.
-    let why = html! { @if let Some(wait) = &case.wait { (words::humanize_message(&wait.to_string(), None, now)) ". " (words::describe_remedy(wait, Some(case))) } };
+    let why = html! { (planned_work::render_date_and_letters(case, case_view.letters_on_approval)) @if let Some(wait) = &case.wait { (words::humanize_message(&wait.to_string(), None, now)) ". " (words::describe_remedy(wait, Some(case))) } };
+    let situation = case_view.situation.as_ref();
+    let need = situation.and_then(NodeSituation::most_urgent_need);
+    let failure = situation.and_then(|situation| situation.failure.as_ref());
     match &case.phase {
         Phase::Closed { ending, at, .. } => {
             let (mark, word) = case_ending_mark_and_label(ending);
@@ -116,21 +139,21 @@ fn banner_mark_title_and_text(case_view: &CaseView, plan: Option<&Plan>, now: Ti
             };
             (mark, word.to_owned(), text)
         }
-        Phase::Stranded { .. } => (StatusMark::Stop, format!("{node} died with guests aboard"), wait),
-        _ if case.needs_approval() => {
+        _ if let Some(failure) = failure.filter(|_| matches!(need, None | Some(OperatorNeed::Recovery))) => {
+            let text = html! { (failed_node::render_failure_text(failure, now)) @if !failure.has_plan || need.is_none() { " " (wait) } };
+            (StatusMark::Stop, failure.headline(node), text)
+        }
+        _ if need == Some(OperatorNeed::Approval) => {
             let second = matches!(case.wait, Some(Wait::SecondPerson { .. }));
             let forecast = plan.and_then(|plan| plan.forecast.as_ref());
             let text = html! {
+                (planned_work::render_date_and_letters(case, case_view.letters_on_approval))
                 @if let Some(forecast) = forecast { "It takes about " (formatting::format_rough_duration(forecast.secs)) "; then the work on it can begin. " }
                 "Asked at " (formatting::render_time_and_age(now, case.phase.since())) ". " @if second { (wait) }
             };
             (StatusMark::ActionNeeded, approval_question(case, plan), text)
         }
-        _ if case.active_helper_work().is_some() => match case.needs_a_person() {
-            true => (StatusMark::ActionNeeded, format!("{node} needs you"), wait),
-            false => (StatusMark::Working, describe_current_work(case), wait),
-        },
-        Phase::HandedOver { cancelled: Some(off), claim: None, .. } => {
+        Phase::HandedOver { cancelled: Some(off), claim: None, .. } if case.active_helper_work().is_none() => {
             let text = html! {
                 (off.by) " called it off" @if !off.reason.is_empty() { ": “" (words::truncate_line(&off.reason, 400)) "”" }
                 ". Everything goes back as soon as nobody has a hand in the machine."
@@ -142,7 +165,11 @@ fn banner_mark_title_and_text(case_view: &CaseView, plan: Option<&Plan>, now: Ti
                 html! { "“" (words::truncate_line(call, 600)) "” A note here tells everybody that it is answered." };
             (StatusMark::ActionNeeded, "The technician needs an answer".to_owned(), text)
         }
-        _ if case.needs_a_person() => (StatusMark::ActionNeeded, format!("{node} needs you"), wait),
+        _ if need.is_some() => {
+            let text = html! { (planned_work::render_date_and_letters(case, case_view.letters_on_approval)) (wait) };
+            (StatusMark::ActionNeeded, format!("{node} {}", needs_whom(caller)), text)
+        }
+        _ if case.active_helper_work().is_some() => (StatusMark::Working, describe_current_work(case), wait),
         Phase::Confirming { .. } => {
             (StatusMark::Idle, "pitlane makes sure that it is true. Nothing for you to do.".to_owned(), why)
         }

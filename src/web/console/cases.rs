@@ -4,15 +4,16 @@ use axum::extract::State;
 use maud::{Markup, html};
 use pitlane_model::api::views::TurnSnapshot;
 use pitlane_model::case::{Case, CaseEnding, Phase};
+use pitlane_model::node_state::{NodeSituation, OperatorNeed};
 use pitlane_model::time::{Time, age_at};
 use serde::Deserialize;
 
-use super::lane::{case_mark, case_phase_label};
+use super::lane::{case_phase_label, is_at_a_station, situation_mark};
 use super::layout::{NavTab, PageMeta, render_page};
 use super::login::ConsoleUser;
 use super::marks::StatusMark;
 use super::request_result::render_request_result;
-use super::{formatting, words};
+use super::{failed_node, formatting, words};
 use crate::WebState;
 use crate::error::HttpRefusal;
 use crate::extract::Query;
@@ -67,7 +68,7 @@ fn render_open_cases(base_path: &str, cases: &[Case], snapshot: &TurnSnapshot, n
             thead { tr { th scope="col" { "Node" } th scope="col" { "Why" } th scope="col" { "Where it is" } th scope="col" { "Since" } th scope="col" { "Drain" } } }
             tbody { @for case in cases { tr {
                 (render_node_and_subject_cells(base_path, case))
-                td { (render_phase_tag(case)) @if let Some(wait) = &case.wait { br; small { (words::truncate_line(&words::humanize_message(&wait.to_string(), None, now), 160)) } } }
+                td { (render_open_case_tag(case, &snapshot.node_situation(&case.node, Some(case)))) @if let Some(wait) = &case.wait { br; small { (words::truncate_line(&words::humanize_message(&wait.to_string(), None, now), 160)) } } }
                 td { small { (formatting::render_time_and_age(now, case.phase.since())) } }
                 td { small {
                     @if let Some(took) = &case.took { (formatting::humanize_times(now, &took.to_string())) }
@@ -85,7 +86,7 @@ fn render_closed_cases(base_path: &str, cases: &[Case], now: Time) -> Markup {
             thead { tr { th scope="col" { "Node" } th scope="col" { "Why" } th scope="col" { "How it ended" } th scope="col" { "Ended" } th scope="col" { "Took" } } }
             tbody { @for case in cases { tr {
                 (render_node_and_subject_cells(base_path, case))
-                td { (render_phase_tag(case)) }
+                td { @if let Phase::Closed { ending, .. } = &case.phase { @let (mark, word) = case_ending_mark_and_label(ending); (mark.render_tag(word)) } }
                 td { small { (formatting::render_time(now, case.phase.since())) } }
                 td { small { (formatting::format_duration(case_duration_secs(case, now))) } }
             } } }
@@ -100,14 +101,15 @@ fn render_node_and_subject_cells(base_path: &str, case: &Case) -> Markup {
     }
 }
 
-fn render_phase_tag(case: &Case) -> Markup {
-    match &case.phase {
-        Phase::Closed { ending, .. } => {
-            let (mark, word) = case_ending_mark_and_label(ending);
-            mark.render_tag(word)
-        }
-        _ if case.needs_approval() => StatusMark::ActionNeeded.render_tag("Waits for you"),
-        phase => case_mark(case).render_tag(case_phase_label(case, phase.name())),
+fn render_open_case_tag(case: &Case, situation: &NodeSituation) -> Markup {
+    let label = match (&situation.failure, situation.most_urgent_need()) {
+        (Some(failure), _) if !is_at_a_station(case, situation) => failed_node::failure_label(failure),
+        (_, Some(OperatorNeed::Approval)) => "Waits for approval",
+        _ => case_phase_label(case, case.phase.name()),
+    };
+    html! {
+        (situation_mark(situation, case.phase.name()).render_tag(label))
+        @if let Some(need) = situation.customer_need() { " " (StatusMark::ActionNeeded.render_inline(&need.to_string())) }
     }
 }
 

@@ -1,8 +1,8 @@
 //! The chart of the last 24 hours: when each node had a fault, and when it was out of service.
 
 use maud::{Markup, html};
-use pitlane_model::api::views::{NodeSummary, PartHistory};
-use pitlane_model::case::{Case, Phase};
+use pitlane_model::api::views::{NodeSummary, TurnSnapshot};
+use pitlane_model::case::{Case, CaseEnding, Phase};
 use pitlane_model::ids::NodeName;
 use pitlane_model::text::words::format_count;
 use pitlane_model::time::{Time, age_at};
@@ -15,6 +15,8 @@ const DAY_SECS: u64 = 24 * 3600;
 const SHOW_ALL_NODES_MAX: usize = 12;
 /// The most fault marks for one node; more would merge into one bar.
 const MARKS_MAX: usize = 100;
+/// A failure is drawn at least this long, so that one which has just begun can be seen.
+const FAILURE_DRAWN_SECS_MIN: u64 = 20 * 60;
 
 struct NodeTimeline<'a> {
     node: &'a NodeName,
@@ -22,19 +24,23 @@ struct NodeTimeline<'a> {
     faults: Vec<u64>,
     /// The start and end of each time out of service, in seconds ago.
     out: Vec<(u64, u64)>,
+    /// The start and end of each failure of the node, in seconds ago.
+    down: Vec<(u64, u64)>,
 }
 
 pub(crate) fn render_day_timeline<'a>(
     nodes: &'a [NodeSummary],
-    part_histories: &[PartHistory],
+    snapshot: &TurnSnapshot,
     cases: impl Iterator<Item = &'a Case> + Clone,
     now: Time,
 ) -> Markup {
-    let row = |node: &'a NodeName| NodeTimeline {
-        node,
+    let part_histories = snapshot.part_histories();
+    let row = |summary: &'a NodeSummary| NodeTimeline {
+        node: &summary.name,
+        down: failure_periods_in_secs_ago(summary, snapshot, now),
         faults: part_histories
             .iter()
-            .filter(|history| &history.part.node == node)
+            .filter(|history| history.part.node == summary.name)
             .flat_map(|history| &history.failed)
             .map(|failure| age_at(now, failure.from).as_secs())
             .filter(|ago| *ago < DAY_SECS)
@@ -42,15 +48,15 @@ pub(crate) fn render_day_timeline<'a>(
             .collect(),
         out: cases
             .clone()
-            .filter(|case| &case.node == node)
+            .filter(|case| case.node == summary.name)
             .filter_map(|case| secs_since_node_left_and_returned(case, now))
             .collect(),
     };
-    let quiet = |row: &NodeTimeline<'_>| row.faults.is_empty() && row.out.is_empty();
-    let rows: Vec<NodeTimeline<'_>> = nodes.iter().map(|line| row(&line.name)).collect();
+    let quiet = |row: &NodeTimeline<'_>| row.faults.is_empty() && row.out.is_empty() && row.down.is_empty();
+    let rows: Vec<NodeTimeline<'_>> = nodes.iter().map(row).collect();
     let left_out = if rows.len() > SHOW_ALL_NODES_MAX { rows.iter().filter(|row| quiet(row)).count() } else { 0 };
     html! {
-        div.head { h2 { "The last 24 hours" } small { "tall mark: a fault · block: in the pit" } }
+        div.head { h2 { "The last 24 hours" } small { "tall mark: a fault · blue block: in the pit · red block: down" } }
         @if left_out == rows.len() { p.dim { "Nothing happened." } }
         @else { ul.gantt.day {
             @for row in rows.iter().filter(|row| left_out == 0 || !quiet(row)) { (render_timeline_row(row)) }
@@ -70,6 +76,8 @@ pub(crate) fn render_day_timeline<'a>(
 
 fn render_timeline_row(row: &NodeTimeline<'_>) -> Markup {
     let label = match (row.faults.len(), row.out.is_empty()) {
+        _ if row.down.iter().any(|(_, until)| *until == 0) => format!("{}: has failed", row.node),
+        _ if !row.down.is_empty() => format!("{}: had failed", row.node),
         (0, true) => format!("{}: in service all day", row.node),
         (0, false) => format!("{}: was out", row.node),
         (n, true) => format!("{}: {}", row.node, format_count(n, "fault")),
@@ -82,15 +90,32 @@ fn render_timeline_row(row: &NodeTimeline<'_>) -> Markup {
             @for (from, until) in &row.out {
                 rect.pit x=(x(*from)) width=(formatting::format_percent(from.min(&DAY_SECS) - until, DAY_SECS)) y="4" height="16" rx="2" {}
             }
+            @for (from, until) in &row.down {
+                @let from = (*from).max(until + FAILURE_DRAWN_SECS_MIN).min(DAY_SECS);
+                rect.no x=(x(from)) width=(formatting::format_percent(from - until, DAY_SECS)) y="2" height="20" rx="2" {}
+            }
             @for ago in &row.faults { rect.you x=(x(*ago)) y="2" width="3" height="20" rx="1" {} }
         } }
     }
 }
 
+/// The node's present failure, and its earlier ones of the last day whose outage is still stored.
+fn failure_periods_in_secs_ago(node: &NodeSummary, snapshot: &TurnSnapshot, now: Time) -> Vec<(u64, u64)> {
+    let ago = |at: Time| age_at(now, at).as_secs();
+    let outages = snapshot.state.outages.iter().filter(|outage| outage.node == node.name);
+    let earlier = outages.filter_map(|outage| Some((ago(outage.since), ago(outage.returned_at?).max(1))));
+    let present = node.situation.failure.iter().map(|failure| (ago(failure.since), 0));
+    earlier.filter(|(_, until)| *until < DAY_SECS).chain(present).collect()
+}
+
 /// The start of the drain and the close of the case, both in seconds ago. `None` if the node was not out of service
 /// within the last day.
 fn secs_since_node_left_and_returned(case: &Case, now: Time) -> Option<(u64, u64)> {
-    let from = age_at(now, case.took?.since).as_secs();
+    // A case that was opened for a failed node has no drain. Its node was out from the start.
+    let was_out = matches!(case.phase, Phase::Closed { ending: CaseEnding::Returned | CaseEnding::Retired { .. }, .. })
+        || case.is_holding_node() && case.in_place.is_none();
+    let left_at = case.took.map(|took| took.since).or(was_out.then(|| case.active_since()))?;
+    let from = age_at(now, left_at).as_secs();
     let until = match &case.phase {
         Phase::Closed { at, .. } => age_at(now, *at).as_secs(),
         _ => 0,

@@ -109,6 +109,11 @@ async fn render_job_sheet(web_state: &WebState, code: &str, case_view: &CaseView
     let title = case.owed.work_order.as_ref().and_then(|order| order.ticket.as_ref());
     let title =
         title.map_or_else(|| format!("Job {}", case.id), |ticket| words::truncate_line(&format!("Job {ticket}"), 44));
+    if let Some(failed) = super::job_failed_node::FailedNodeSheet::for_case(web_state, code, case_view) {
+        let result = request_result::render_request_result(web_state, query.request).await.unwrap_or_default();
+        let main = html! { (result) (failed.render_board()) (failed.render_machine_and_steps(true)) (sheet.render_earlier_notes()) (sheet.render_problem_forms()) };
+        return layout::render_sheet_layout(web_state, &title, &format!("failed {:?}", failed.task), main);
+    }
     let cancelled = matches!(case.phase, Phase::HandedOver { cancelled: Some(_), claim: None, .. });
     if work_in_progress && !cancelled && sheet.right_machine == Some(false) {
         return layout::render_sheet_layout(web_state, &title, "wrong", sheet.render_wrong_machine_warning());

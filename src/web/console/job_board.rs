@@ -110,7 +110,7 @@ pub(crate) fn choose_job_banner(case_view: &CaseView, context: &BannerContext<'_
             "DO NOT TOUCH",
             html! { "The operator has ended the job. There is nothing more to do here." },
         ),
-        Phase::Stranded { .. } => no("it died with guests aboard"),
+        Phase::Stranded { .. } => no("it has failed, and its guests are not back yet"),
         _ => no("it is not empty yet"),
     }
 }

@@ -3,10 +3,12 @@
 
 use maud::{Markup, PreEscaped, html};
 use pitlane_model::case::{Case, PhaseName, Worker};
+use pitlane_model::node_state::NodeSituation;
+use pitlane_model::text::words::format_count;
 use pitlane_model::time::Time;
 
 use super::marks::StatusMark;
-use super::{formatting, words};
+use super::{failed_node, formatting, planned_work, words};
 
 /// The most cases listed at one station; the rest are counted.
 const CASES_PER_STATION_MAX: usize = 3;
@@ -43,7 +45,7 @@ const STATIONS: [LaneStation; 6] = [
     },
     LaneStation {
         name: "Draining",
-        phases: &[PhaseName::Draining, PhaseName::Stranded],
+        phases: &[PhaseName::Draining],
         about: "Guests move away",
         height: "mid",
         line: DOWN,
@@ -74,7 +76,7 @@ const STATIONS: [LaneStation; 6] = [
 /// The name of a phase in the console.
 pub(crate) fn phase_label(phase: PhaseName) -> &'static str {
     match phase {
-        PhaseName::Stranded => "Stranded",
+        PhaseName::Stranded => "Failed",
         PhaseName::Closed => "Closed",
         _ => STATIONS.iter().find(|station| station.phases.contains(&phase)).map_or("", |station| station.name),
     }
@@ -88,40 +90,65 @@ pub(crate) fn case_phase_label(case: &Case, phase: PhaseName) -> &'static str {
     }
 }
 
-/// The status mark of a case in the lane and in lists.
-pub(crate) fn case_mark(case: &Case) -> StatusMark {
-    match case.phase.name() {
-        PhaseName::Stranded => StatusMark::Stop,
-        _ if case.needs_a_person() => StatusMark::ActionNeeded,
+/// The status mark of an open case in the lane and in lists.
+pub(crate) fn situation_mark(situation: &NodeSituation, phase: PhaseName) -> StatusMark {
+    match phase {
+        _ if situation.failure.is_some() => StatusMark::Stop,
+        _ if situation.needs_operator() => StatusMark::ActionNeeded,
         PhaseName::Confirming | PhaseName::Preparing => StatusMark::Idle,
         _ => StatusMark::Working,
     }
 }
 
-/// Renders the lane with every open case at its station.
-pub(crate) fn render_cases_along_phase_track(base_path: &str, cases: &[Case], now: Time) -> Markup {
+/// Whether the case stands at a station. A failed node is not being drained: it has a strip of its own, and joins the
+/// lane when it is handed over.
+pub(crate) fn is_at_a_station(case: &Case, situation: &NodeSituation) -> bool {
+    situation.failure.is_none()
+        || matches!(case.phase.name(), PhaseName::HandedOver | PhaseName::Proving | PhaseName::GivingBack)
+}
+
+/// Renders a strip for each failed node, and the lane with every other open case at its station.
+pub(crate) fn render_pit_lane(base_path: &str, open_cases: &[Case], situations: &[NodeSituation], now: Time) -> Markup {
+    let situation_of = |case: &Case| situations.iter().find(|situation| situation.case == Some(case.id));
+    let in_lane: Vec<(&Case, &NodeSituation)> = open_cases
+        .iter()
+        .filter_map(|case| Some((case, situation_of(case)?)))
+        .filter(|(case, one)| is_at_a_station(case, one))
+        .collect();
+    let has_strip = |situation: &&NodeSituation| {
+        let has_joined = in_lane.iter().any(|(case, _)| case.node == situation.node);
+        situation.failure.as_ref().is_some_and(|failure| !(has_joined && failure.only_repair_remains()))
+    };
     html! {
-        ol.lane {
-            @for station in &STATIONS {
-                @let here: Vec<&Case> = cases.iter().filter(|case| station.phases.contains(&case.phase.name())).collect();
-                li class={ (station.height) @if here.is_empty() { " none" } @else { " on" } } {
-                    svg.seg viewBox="0 0 100 100" preserveAspectRatio="none" aria-hidden="true" { (PreEscaped(station.line)) }
-                    h3 { (here.first().map_or(station.name, |case| case_phase_label(case, station.phases[0]))) }
-                    @if here.is_empty() { div { p.dim { (station.about) } } }
-                    @else {
-                        span.cars {
-                            @for case in here.iter().take(CASES_PER_STATION_MAX) {
-                                a class={ "car " (case_mark(case).css_class()) } href={ (base_path) "/cases/" (case.id) } { (case.node) }
-                            }
-                            @if here.len() > CASES_PER_STATION_MAX { a.car.idle href={ (base_path) "/cases" } { "+" (here.len() - CASES_PER_STATION_MAX) } }
-                        }
-                        div {
-                            @for case in here.iter().take(CASES_PER_STATION_MAX) {
-                                p { (words::to_sentence(&words::describe_case_reason(case), 60)) br; small { "since " (formatting::render_time_and_age(now, case.phase.since())) } }
-                            }
-                        }
+        div.head { h2 { "In the pit lane" } @if !open_cases.is_empty() { small { (format_count(open_cases.len(), "open case")) } } }
+        @for situation in situations.iter().filter(has_strip) { (failed_node::render_failure_strip(base_path, situation, now)) }
+        ol.lane { @for station in &STATIONS { (render_station(base_path, station, &in_lane, now)) } }
+    }
+}
+
+fn render_station(base_path: &str, station: &LaneStation, in_lane: &[(&Case, &NodeSituation)], now: Time) -> Markup {
+    let here: Vec<(&Case, &NodeSituation)> =
+        in_lane.iter().copied().filter(|(case, _)| station.phases.contains(&case.phase.name())).collect();
+    html! {
+        li class={ (station.height) @if here.is_empty() { " none" } @else { " on" } } {
+            svg.seg viewBox="0 0 100 100" preserveAspectRatio="none" aria-hidden="true" { (PreEscaped(station.line)) }
+            h3 { (here.first().map_or(station.name, |(case, _)| case_phase_label(case, station.phases[0]))) }
+            @if here.is_empty() { div { p.dim { (station.about) } } }
+            @else {
+                span.cars {
+                    @for (case, situation) in here.iter().take(CASES_PER_STATION_MAX) {
+                        a class={ "car " (situation_mark(situation, case.phase.name()).css_class()) } href={ (base_path) "/cases/" (case.id) } { (case.node) }
                     }
+                    @if here.len() > CASES_PER_STATION_MAX { a.car.idle href={ (base_path) "/cases" } { "+" (here.len() - CASES_PER_STATION_MAX) } }
                 }
+                div { @for (case, situation) in here.iter().take(CASES_PER_STATION_MAX) { p {
+                    (words::to_sentence(&words::describe_case_reason(case), 60)) br;
+                    @match case.schedule.pending_date() {
+                        Some(date) => { b { "For " (planned_work::format_day(date.begins)) } }
+                        None => { small { "since " (formatting::render_time_and_age(now, case.phase.since())) } }
+                    }
+                    @if let Some(need) = situation.customer_need() { br; (need) }
+                } } }
             }
         }
     }

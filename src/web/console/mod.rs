@@ -14,11 +14,13 @@ mod date;
 mod day_timeline;
 pub(crate) mod download;
 mod error_page;
+pub(crate) mod failed_node;
 mod fault_evidence;
 pub(crate) mod formatting;
 pub(crate) mod forms;
 mod job;
 mod job_board;
+mod job_failed_node;
 mod job_forms;
 mod job_journal;
 mod job_paper;
@@ -29,8 +31,10 @@ pub(crate) mod marks;
 mod moves;
 mod node;
 mod overview;
+mod overview_banner;
 pub(crate) mod paused;
 mod plan;
+mod planned_work;
 mod report;
 pub(crate) mod request_result;
 pub(crate) mod roles;
@@ -87,6 +91,8 @@ pub(crate) fn console_routes() -> Routes<WebState> {
         .post("/news/shift", Page(Operate), crate::status_page::pages::submit_shift_form)
         // Job sheets are protected by the code in their path, which the handlers check.
         .get("/job/{code}", Open, job::show_job_sheet)
+        .get("/job/{code}/off", Open, job_failed_node::show_power_off_page)
+        .post("/job/{code}/off", Open, job_failed_node::submit_power_off_form)
         .post("/job/{code}/{what}", Open, job_forms::submit_job_form)
 }
 

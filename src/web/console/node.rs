@@ -18,7 +18,7 @@ use serde::Deserialize;
 use super::layout::{NavTab, PageMeta, render_page};
 use super::login::ConsoleUser;
 use super::marks::StatusMark;
-use super::{error_page, formatting, paused, plan, tiles, words};
+use super::{error_page, failed_node, formatting, paused, plan, tiles, words};
 use crate::WebState;
 use crate::api::fresh_verdict;
 use crate::auth::Caller;
@@ -72,16 +72,18 @@ async fn render_node_page(
     let node_cases: Vec<&Case> = node_cases.iter().filter(|case| &case.node == node).take(CASES_SHOWN).collect();
     // If the node is already out of service, the page says so instead of listing reasons against a drain.
     let out = last_turn.state.cases.iter().find(|case| &case.node == node && case.is_holding_node());
+    let situation = last_turn.node_situation(node, last_turn.state.cases.iter().find(|case| &case.node == node));
     let main = html! {
         p { a href={ (base_path) "/" } { "Overview" } " " span.dim { "/ " (node) } }
         @match (out, paused::render_paused_banner(&base_path, caller, &last_turn, now)) {
+            _ if situation.failure.is_some() => (failed_node::render_failure_banner(&base_path, &situation, now, true)),
             (Some(case), _) => (render_node_out_banner(&base_path, case, now)),
             (None, Some(banner)) => (banner),
             (None, None) => (render_verdict_banner(&base_path, caller, verdict_with_plan, node_summary.as_ref(), now)),
         }
         div.cols {
             div {
-                @if out.is_none() { (render_verdict_details(&base_path, verdict_with_plan, &last_turn, now)) }
+                @if out.is_none() && situation.failure.is_none() { (render_verdict_details(&base_path, verdict_with_plan, &last_turn, now)) }
                 section.card { (render_checks_table(checks)) @if !cards.is_empty() { (render_backup_table(node.as_str(), cards, now)) } }
             }
             div {
@@ -96,7 +98,11 @@ async fn render_node_page(
             }
         }
     };
-    let title = if out.is_some() { format!("{node} may not leave") } else { format!("May {node} leave?") };
+    let title = match &situation.failure {
+        Some(failure) => failure.headline(node),
+        None if out.is_some() => format!("{node} may not leave"),
+        None => format!("May {node} leave?"),
+    };
     Ok(render_page(web_state, caller, &PageMeta { title: &title, tab: NavTab::None, shape: None }, main))
 }
 
@@ -111,7 +117,7 @@ fn render_node_out_banner(base_path: &str, case: &Case, now: Time) -> Markup {
         Phase::HandedOver { .. } => "The technician has it",
         Phase::Proving { .. } => "Its repair is watched",
         Phase::GivingBack { .. } => "Everything goes back",
-        _ => "It died with guests aboard",
+        _ => "Its case holds it",
     };
     html! {
         section.call.pit {
@@ -284,7 +290,7 @@ fn render_backup_table(node: &str, cards: &[RecoverabilityCard], now: Time) -> M
                         td { (card.describe_replication()) } td { (card.restore) } }
                 } }
             }
-            p { small { "Seen at " (formatting::render_time(now, now)) "." } }
+            @if let Some(at) = cards.iter().filter_map(|card| card.read_at).min() { p { small { "Seen at " (formatting::render_time_and_age(now, at)) "." } } }
         }
     }
 }
@@ -295,7 +301,8 @@ fn render_node_facts(node_summary: &NodeSummary, machine: Option<&MachineDetails
         section.card {
             div.head { h2 { (node_summary.name) } (mark.render_tag(word)) }
             dl.facts {
-                @if let Some(load) = &node_summary.load {
+                @if let Some(failure) = &node_summary.situation.failure { dt { "Guests" } dd { (failure.guests_down) " down" } }
+                @else if let Some(load) = &node_summary.load {
                     dt { "Memory" } dd { (formatting::format_memory_usage(load.memory_used, load.memory)) }
                     dt { "Guests" } dd { (tiles::describe_guest_count(load)) }
                     dt { "Running for" } dd { (formatting::format_duration(load.uptime)) }
@@ -303,7 +310,11 @@ fn render_node_facts(node_summary: &NodeSummary, machine: Option<&MachineDetails
                 @if let Some(osds) = node_summary.osds { dt { "Ceph" } dd { (osds.up) " of " (osds.all) " disks up" } }
                 @if let Some(machine) = machine {
                     @if !machine.place.is_empty() { dt { "Place" } dd { (machine.place) } }
-                    @if let Some(serial) = &machine.serial { dt { "Serial" } dd { (serial) } }
+                    @match (&machine.serial, machine.split_serial_into_shown_and_hidden()) {
+                        (_, Some((shown, _))) if node_summary.situation.hides_serial_end() => { dt { "Serial" } dd { (shown) "····" } }
+                        (Some(serial), _) => { dt { "Serial" } dd { (serial) } }
+                        (None, _) => {}
+                    }
                 }
                 @if let Some(fault) = &node_summary.last_fault { dt { "Last fault" } dd { (words::to_sentence(&fault.what, 200)) ", " (formatting::format_time_ago(now, fault.at)) } }
             }

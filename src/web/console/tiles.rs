@@ -3,12 +3,13 @@
 use maud::{Markup, html};
 use pitlane_model::api::views::{LastVerdict, NodeDisplayState, NodeLoad, NodeSummary, VerdictOutcome};
 use pitlane_model::case::PhaseName;
+use pitlane_model::node_state::{FailureCause, NodeCondition, NodeFailure};
 use pitlane_model::text::words::format_count;
 use pitlane_model::time::Time;
 
-use super::formatting;
 use super::marks::StatusMark;
 use super::words::{to_sentence, truncate_line};
+use super::{failed_node, formatting};
 
 /// With at least this many nodes, those in service are collapsed into one line.
 const FOLD_FROM: usize = 25;
@@ -21,16 +22,20 @@ const REASON_CHARS_MAX: usize = 60;
 const FAULT_CHARS_MAX: usize = 120;
 
 pub(crate) fn node_state_mark_and_label(node_summary: &NodeSummary) -> (StatusMark, &'static str) {
-    match node_summary.state {
-        NodeDisplayState::InService => (StatusMark::Good, "In service"),
-        NodeDisplayState::NeedsPerson => (StatusMark::ActionNeeded, "Needs you"),
-        NodeDisplayState::Out => {
+    let situation = &node_summary.situation;
+    match situation.condition {
+        NodeCondition::Failed => {
+            (StatusMark::Stop, situation.failure.as_ref().map_or("Failed", failed_node::failure_label))
+        }
+        _ if situation.needs_operator() => (StatusMark::ActionNeeded, "Needs you"),
+        NodeCondition::InService => (StatusMark::Good, "In service"),
+        NodeCondition::Out => {
             (StatusMark::Working, choose_text_by_case_phase(node_summary, "Leaving", "Coming back", "In the pit"))
         }
-        NodeDisplayState::DiskChange => (StatusMark::Working, "Disk change"),
-        NodeDisplayState::NotSeen => (StatusMark::Unknown, "Not seen"),
-        NodeDisplayState::Waits => (StatusMark::Idle, "Waits"),
-        NodeDisplayState::Watched => (StatusMark::Idle, "Watched"),
+        NodeCondition::DiskChange => (StatusMark::Working, "Disk change"),
+        NodeCondition::NotSeen => (StatusMark::Unknown, "Not seen"),
+        NodeCondition::Waits => (StatusMark::Idle, "Waits"),
+        NodeCondition::Watched => (StatusMark::Idle, "Watched"),
     }
 }
 
@@ -70,24 +75,42 @@ pub(crate) fn render_node_tiles(base_path: &str, nodes: &[NodeSummary], paused: 
 
 fn render_node_tile(base_path: &str, node_summary: &NodeSummary, paused: bool, now: Time) -> Markup {
     let (mark, word) = node_state_mark_and_label(node_summary);
-    let was = if node_summary.state == NodeDisplayState::NotSeen { "was " } else { "" };
+    let (situation, failure) = (&node_summary.situation, node_summary.situation.failure.as_ref());
+    let was = if situation.condition == NodeCondition::NotSeen { "was " } else { "" };
     html! {
         li class={ "card tile " (mark.css_class()) } {
-            div.head { h3 { a href={ (base_path) "/nodes/" (node_summary.name) } { (node_summary.name) } } (mark.render_tag(word)) }
-            @if let Some(load) = &node_summary.load {
+            div.head { h3 { a href={ (base_path) "/nodes/" (node_summary.name) } { (node_summary.name) } }
+                @if failure.is_some() { span.tag.no.down { (mark.render_icon()) (word) } } @else { (mark.render_tag(word)) } }
+            @if let Some(failure) = failure { (render_failure_readings(failure, now)) }
+            @else if let Some(load) = &node_summary.load {
                 div { (render_stacked_bar(&[(load.memory_used, "")], load.memory)) small { (was) (formatting::format_memory_usage(load.memory_used, load.memory)) " memory" } }
-                div { (render_guest_squares(load)) small { (was) (describe_guest_count(load)) } }
+                div { (render_guest_squares(load.guests, load.stopped)) small { (was) (describe_guest_count(load)) } }
             }
             dl.facts {
                 @if let Some(osds) = node_summary.osds { dt { "Ceph" } dd { (osds.up) " of " (osds.all) " disks up" } }
                 dt { "Last fault" }
-                dd { @match &node_summary.last_fault {
-                    Some(fault) if fault.fires => { (to_sentence(&fault.what, FAULT_CHARS_MAX)) ", now" }
-                    Some(fault) => { (to_sentence(&fault.what, FAULT_CHARS_MAX)) ", " (formatting::format_time_ago(now, fault.at)) }
-                    None => "None in 7 days",
+                dd { @match (&node_summary.last_fault, failure) {
+                    (Some(fault), _) if fault.fires => { (to_sentence(&fault.what, FAULT_CHARS_MAX)) ", now" }
+                    (_, Some(failure)) => { (word) ", " (formatting::format_time_ago(now, failure.since)) }
+                    (Some(fault), None) => { (to_sentence(&fault.what, FAULT_CHARS_MAX)) ", " (formatting::format_time_ago(now, fault.at)) }
+                    (None, None) => "None in 7 days",
                 } }
             }
-            p.may { small { "May it leave now?" } " " span { (render_whether_node_may_leave(base_path, node_summary, paused, now)) } }
+            p.may { @match failure {
+                Some(failure) => { small { "Next step" } " " span { (failed_node::render_next_step_link(base_path, situation, failure)) } }
+                None => { small { "May it leave now?" } " " span { (render_whether_node_may_leave(base_path, node_summary, paused, now)) } }
+            } }
+        }
+    }
+}
+
+/// Takes the place of the memory and the guests, because Proxmox goes on listing the values from before the failure.
+fn render_failure_readings(failure: &NodeFailure, now: Time) -> Markup {
+    let what = if failure.cause == FailureCause::Offline { "no answer since " } else { "since " };
+    html! {
+        div { (render_stacked_bar(&[], 0)) small { (what) (formatting::render_time(now, failure.since)) } }
+        @if failure.guests_down > 0 {
+            div { (render_guest_squares(failure.guests_down, failure.guests_down)) small.say { (format_count(failure.guests_down, "guest")) " down" } }
         }
     }
 }
@@ -101,10 +124,10 @@ fn render_whether_node_may_leave(base_path: &str, node_summary: &NodeSummary, pa
             "It has left",
         ));
     }
-    if node_summary.state == NodeDisplayState::DiskChange {
+    if node_summary.situation.condition == NodeCondition::DiskChange {
         return StatusMark::Working.render_inline("It works on");
     }
-    if node_summary.state == NodeDisplayState::NotSeen {
+    if node_summary.situation.condition == NodeCondition::NotSeen {
         return StatusMark::Unknown.render_inline("Cannot see");
     }
     if paused {
@@ -154,11 +177,11 @@ pub(crate) fn render_stacked_bar(sizes_and_css_classes: &[(u64, &str)], total_si
     }
 }
 
-fn render_guest_squares(load: &NodeLoad) -> Markup {
-    let running = load.guests - load.stopped;
+fn render_guest_squares(guests: usize, stopped: usize) -> Markup {
+    let running = guests - stopped;
     html! {
         svg.pips aria-hidden="true" {
-            @for n in 0..load.guests.min(PIPS_MAX) {
+            @for n in 0..guests.min(PIPS_MAX) {
                 rect x=(1 + 15 * n) y="1" width="10" height="10" rx="3" class=[(n >= running).then_some("off")] {}
             }
         }

@@ -30,6 +30,12 @@ pub(crate) fn describe_case_reason(case: &Case) -> String {
     }
 }
 
+/// The case's node and reason, such as `pve2: fan FAN3`. A reason that begins with the node's name stands alone.
+pub(crate) fn case_heading(case: &Case) -> String {
+    let reason = describe_case_reason(case);
+    if reason.starts_with(&format!("{} ", case.node)) { reason } else { format!("{}: {reason}", case.node) }
+}
+
 /// Reduces untrusted text to one line of at most `max_chars` characters, plus an ellipsis if it was cut.
 pub(crate) fn truncate_line(text: &str, max_chars: usize) -> String {
     let line = join_into_one_line(text);

@@ -3,4 +3,5 @@
 mod answer_page;
 pub(crate) mod api;
 pub(crate) mod links;
+pub(crate) mod objections;
 pub(crate) mod pages;

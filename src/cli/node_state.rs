@@ -1,0 +1,85 @@
+//! Formats the state of nodes, and who must act, for `pitlane status` and `pitlane show`.
+
+use pitlane_model::api::views::{CaseView, ServiceStatus};
+use pitlane_model::ids::{CaseId, NodeName};
+use pitlane_model::node_state::{FailureCause, NodeCondition, NodeFailure, NodeSituation, OperatorNeed, RecoveryStep};
+use pitlane_model::text::sanitize::join_into_one_line;
+use pitlane_model::text::words::format_count;
+
+use super::text::format_time_for_people;
+
+/// Lists the nodes that have failed, cannot be seen, or need an operator.
+pub(crate) fn format_node_lines(status: &ServiceStatus) -> String {
+    let mut out = String::new();
+    for situation in &status.nodes {
+        let node = &situation.node;
+        out.extend(situation.failure.iter().map(|failure| format_failure(node, failure)));
+        // A service that reads no cluster sees no node, and the status says so once.
+        if situation.condition == NodeCondition::NotSeen && !status.members.is_empty() {
+            out.push_str(&format!("{node} cannot be seen: Proxmox says that it is offline.\n"));
+        }
+        out.push_str(&format_needs(situation));
+    }
+    // An outage outlasts the failure while guests still have to return to the node.
+    let has_failed = |node: &NodeName| status.nodes.iter().any(|one| &one.node == node && one.failure.is_some());
+    let others = status.outages.iter().filter(|(node, _)| !has_failed(node));
+    out.extend(others.map(|(node, line)| format!("{line}. The plan: pitlane recovery {node}\n")));
+    out
+}
+
+/// The lines of `pitlane show` about the node's failure, who must act, the date, and the customers.
+pub(crate) fn format_case_situation(view: &CaseView) -> String {
+    let Some(situation) = &view.situation else { return String::new() };
+    let mut out = String::new();
+    out.extend(situation.failure.iter().map(|failure| format_failure(&situation.node, failure)));
+    out.push_str(&format_needs(situation));
+    for objection in &view.objections {
+        let words = if objection.text.is_empty() { String::new() } else { format!(": \"{}\"", objection.text) };
+        out.push_str(&format!("  {}\n", join_into_one_line(&format!("{}{words}", objection.headline()))));
+    }
+    if !situation.needs_operator() {
+        out.push_str(&format!("Next to act: {}.\n", situation.actor));
+    }
+    if let Some(date) = view.case.schedule.pending_date() {
+        let (begins, ends) = (format_time_for_people(date.begins), format_time_for_people(date.ends));
+        out.push_str(&format!("Date: {begins} to {ends}.\n"));
+    }
+    out.extend(view.letters_on_approval.map(|count| format!("{}\n", describe_letters_on_approval(count))));
+    out
+}
+
+pub(crate) fn describe_letters_on_approval(count: usize) -> String {
+    match count {
+        0 => "The approval sends no letter.".to_owned(),
+        _ => format!("The approval sends a letter to {}.", format_count(count, "customer")),
+    }
+}
+
+/// Whether the case's node is offline with guests that are down. Its recovery then says what to do with the machine.
+pub(crate) fn is_offline_with_guests_down(view: &CaseView) -> bool {
+    let failure = view.situation.as_ref().and_then(|situation| situation.failure.as_ref());
+    failure.is_some_and(|failure| failure.cause == FailureCause::Offline && !failure.only_repair_remains())
+}
+
+fn format_failure(node: &NodeName, failure: &NodeFailure) -> String {
+    let plan = if failure.has_plan { format!(" The plan: pitlane recovery {node}") } else { String::new() };
+    let command = match failure.next_step {
+        RecoveryStep::ProveOff => format!(": pitlane recovery off {node} --serial SERIAL"),
+        RecoveryStep::Begin => format!(": pitlane recovery begin {node}"),
+        RecoveryStep::RestoreGuests | RecoveryStep::Repair => ".".to_owned(),
+    };
+    let (headline, since) = (failure.headline(node), format_time_for_people(failure.since));
+    format!("{headline}, since {since}.{plan}\n  {}{command}\n", failure.describe_next_step())
+}
+
+fn format_needs(situation: &NodeSituation) -> String {
+    let command = |need: OperatorNeed, case: CaseId| match need {
+        OperatorNeed::Customers { .. } => format!("; see pitlane customers calls {case}"),
+        _ => format!("; see pitlane show {case}"),
+    };
+    let line = |need: &OperatorNeed| {
+        let command = situation.case.map(|case| command(*need, case)).unwrap_or_default();
+        format!("{} needs an operator: {need}{command}\n", situation.node)
+    };
+    situation.needs.iter().map(line).collect()
+}

@@ -1,0 +1,145 @@
+//! Work with a date: the overview's list of it, the date and letters that stand beside an approval, and what customers
+//! have answered.
+
+use std::collections::BTreeMap;
+
+use jiff::tz::TimeZone;
+use maud::{Markup, html};
+use pitlane_model::api::views::TurnSnapshot;
+use pitlane_model::case::Case;
+use pitlane_model::case::schedule::WorkDate;
+use pitlane_model::customers::{ContactStatus, Correspondence};
+use pitlane_model::ids::CaseId;
+use pitlane_model::node_state::{CustomerObjection, OperatorNeed};
+use pitlane_model::text::words::format_count;
+use pitlane_model::time::Time;
+use pitlane_model::wait::Wait;
+
+use super::marks::StatusMark;
+use super::{formatting, words};
+
+/// The most objections quoted for one case; the page of its customers lists all.
+const OBJECTIONS_SHOWN: usize = 3;
+
+/// The open objections of each case, as far as the user may see them.
+pub(crate) type ObjectionsByCase = BTreeMap<CaseId, Vec<CustomerObjection>>;
+
+/// Formats a day such as `Tue 19 January`.
+pub(crate) fn format_day(at: Time) -> String {
+    at.to_zoned(TimeZone::system()).strftime("%a %-d\u{a0}%B").to_string()
+}
+
+/// Formats the hours of the work, such as `22:00 to 04:00`. The end has its day if the work lasts a day or more.
+fn format_hours(date: WorkDate) -> String {
+    let (from, to) = (formatting::format_time_of_day(date.begins), formatting::format_time_of_day(date.ends));
+    if date.ends.duration_since(date.begins).as_hours() < 24 {
+        format!("{from} to {to}")
+    } else {
+        format!("{from} to {} {to}", format_day(date.ends))
+    }
+}
+
+/// Renders what a person must know before approving: when the work happens, and how many customers are written to.
+pub(crate) fn render_date_and_letters(case: &Case, letters_on_approval: Option<usize>) -> Markup {
+    html! {
+        @if let Some(date) = case.schedule.pending_date() { b { "On " (format_day(date.begins)) ", " (format_hours(date)) "." } " " }
+        @match letters_on_approval {
+            Some(0) => "No customer gets a letter. ",
+            Some(1) => { b { "1 customer gets a letter." } " " }
+            Some(count) => { b { (count) " customers get a letter." } " " }
+            None => {}
+        }
+    }
+}
+
+/// Quotes the customers' objections. For users who may not see them, `objections` is empty and only `need` is shown.
+pub(crate) fn render_objections(need: OperatorNeed, objections: &[CustomerObjection], now: Time) -> Markup {
+    html! {
+        @if objections.is_empty() { p { (StatusMark::ActionNeeded.render_inline(&need.to_string())) } }
+        @for objection in objections.iter().take(OBJECTIONS_SHOWN) {
+            p {
+                (StatusMark::ActionNeeded.render_inline(&words::truncate_line(&objection.headline(), 120))) " "
+                @if !objection.text.is_empty() { "“" (words::truncate_line(&objection.text, 400)) "” " }
+                small { (formatting::render_time_and_age(now, objection.at)) }
+            }
+        }
+        @if objections.len() > OBJECTIONS_SHOWN { p { small { "and " (objections.len() - OBJECTIONS_SHOWN) " more" } } }
+    }
+}
+
+/// Renders the list of planned work, earliest first. The region is always there, so that live updates can fill it.
+pub(crate) fn render_planned_work(
+    base_path: &str,
+    snapshot: &TurnSnapshot,
+    open_cases: &[Case],
+    objections: &ObjectionsByCase,
+    now: Time,
+) -> Markup {
+    let case_row = |case: &Case| {
+        let date = case.schedule.pending_date()?;
+        let objections = objections.get(&case.id).map(Vec::as_slice).unwrap_or_default();
+        Some((date.begins, render_case_row(base_path, snapshot, case, date, objections, now)))
+    };
+    let mut rows: Vec<(Time, Markup)> = open_cases.iter().filter_map(case_row).collect();
+    rows.extend(render_round_row(base_path, snapshot));
+    rows.sort_by_key(|(begins, _)| *begins);
+    html! {
+        section.card #planned data-live="planned" { @if !rows.is_empty() {
+            h2 { "Planned work" }
+            table.stack.tight.fixed {
+                thead { tr { th scope="col" { "When" } th scope="col" { "What" } th scope="col" { "Customers" } } }
+                tbody { @for (_, row) in &rows { (row) } }
+            }
+        } }
+    }
+}
+
+fn render_case_row(
+    base_path: &str,
+    snapshot: &TurnSnapshot,
+    case: &Case,
+    date: WorkDate,
+    objections: &[CustomerObjection],
+    now: Time,
+) -> Markup {
+    let (situation, address) =
+        (snapshot.node_situation(&case.node, Some(case)), format!("{base_path}/cases/{}", case.id));
+    html! { tr {
+        th scope="row" { (format_day(date.begins)) " " small { (format_hours(date)) } }
+        td {
+            a href=(address) { (words::case_heading(case)) }
+            @if case.approvable_plan().is_some() { " " small { "not approved yet" } }
+        }
+        td { @match situation.customer_need() {
+            Some(need) => {
+                (render_objections(need, objections, now))
+                p.chips { a.btn href=(address) { @if objections.is_empty() { "Look at the case" } @else { "Answer or change the date" } } }
+            }
+            None => { span.dim { (describe_contacts(snapshot, case)) } }
+        } }
+    } }
+}
+
+/// Says how many customers have a letter about the case, and how many of them agree.
+fn describe_contacts(snapshot: &TurnSnapshot, case: &Case) -> String {
+    let written_to = Correspondence::group_by_customer(case.id, &snapshot.state.letters, &snapshot.state.answers);
+    let agree = written_to.values().filter(|one| one.contact_status() == ContactStatus::Answered).count();
+    match (written_to.len(), snapshot.count_letters_on_approval(case)) {
+        (_, Some(1..)) => "not told yet".to_owned(),
+        (0, _) => "no letters".to_owned(),
+        (all, _) => format!("letters to {}; {agree} confirmed", format_count(all, "customer")),
+    }
+}
+
+/// The row of a round that waits for its calendar's next window, with the time at which that opens.
+fn render_round_row(base_path: &str, snapshot: &TurnSnapshot) -> Option<(Time, Markup)> {
+    let round = snapshot.state.round.as_ref()?;
+    let Some(Wait::OutsideWindow { shut }) = &round.wait else { return None };
+    let opens = shut.opens.as_ref()?.at;
+    let row = html! { tr {
+        th scope="row" { (format_day(opens)) " " small { "from " (formatting::format_time_of_day(opens)) } }
+        td { a href={ (base_path) "/rounds/" (round.name()) } { "Round " (round.name()) } " " small { (format_count(round.remaining_nodes().count(), "node")) " to do" } }
+        td.m {}
+    } };
+    Some((opens, row))
+}
