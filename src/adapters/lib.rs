@@ -7,6 +7,7 @@ mod child;
 pub mod customers;
 pub mod helper;
 pub mod notify;
+pub mod oidc;
 pub mod pve;
 pub mod sensors;
 pub mod smtp;
@@ -31,6 +32,7 @@ pub fn list_possible_external_calls() -> Vec<ExternalCall> {
         notify::list_possible_notice_calls(),
         status_page::list_possible_status_page_calls(),
         customers::list_possible_customer_list_calls(),
+        oidc::list_possible_identity_provider_calls(),
     ]
     .concat();
     all.sort();

@@ -22,6 +22,7 @@ use super::notify::NotifySettings;
 use super::own_location::OwnLocationSettings;
 use super::reader::CheckedDocument;
 use super::section::SectionChecker;
+use super::sign_in::{self, SignInSettings};
 use super::status_page::{self, PublicSettings};
 use super::store::{StoreSettings, default_state_dir};
 use super::tickets::TicketSettings;
@@ -69,6 +70,8 @@ pub struct ConfigFile {
     pub bmc: BmcSettings,
     #[serde(default)]
     pub http: HttpSettings,
+    #[serde(default)]
+    pub sign_in: SignInSettings,
     pub public: Option<PublicSettings>,
     #[serde(default)]
     pub jobs: JobSettings,
@@ -89,7 +92,7 @@ pub struct ConfigFile {
     #[serde(default)]
     pub store: StoreSettings,
     /// Many clusters: a directory with a file for each, `NAME.yaml`, of this same format. Then this file says only what they
-    /// share: `state`, `log`, `http`, `store`, `kill_file`, `cluster_labels`, `shared_budgets`.
+    /// share: `state`, `log`, `http`, `sign_in`, `store`, `kill_file`, `cluster_labels`, `shared_budgets`.
     #[schemars(extend("format" = "path"))]
     pub clusters: Option<PathBuf>,
     /// Labels of an alert that name its cluster; the first that it carries counts. Where an alert names none, the cluster is
@@ -145,6 +148,7 @@ pub(crate) fn report_general_config_mistakes(document: &CheckedDocument, mistake
     notify::report_notify_section_mistakes(file);
     customers::report_customers_section_mistakes(file);
     store::report_store_section_mistakes(file);
+    sign_in::report_sign_in_section_mistakes(file);
     for (key, check) in [
         ("self", own_location::report_own_location_mistakes as fn(&mut SectionChecker)),
         ("tickets", tickets::report_tickets_section_mistakes),

@@ -17,10 +17,12 @@ use super::load::{ClusterConfig, build_cluster_config, read_config_document, rep
 use super::mistakes::{Mistakes, SourcePosition};
 use super::reader::CheckedDocument;
 use super::section::SectionChecker;
+use super::sign_in::report_unknown_sign_in_clusters;
 use super::store::StoreBackupSettings;
 
 /// Keys that apply to the whole process and are allowed only in the fleet's file.
-const FLEET_ONLY_KEYS: [&str; 7] = ["state", "log", "http", "store", "clusters", "cluster_labels", "shared_budgets"];
+const FLEET_ONLY_KEYS: [&str; 8] =
+    ["state", "log", "http", "sign_in", "store", "clusters", "cluster_labels", "shared_budgets"];
 /// The only key that is allowed both in the fleet's file and in a cluster's file. The fleet's kill file stops all
 /// clusters.
 const KEY_IN_BOTH_FILES: &str = "kill_file";
@@ -126,6 +128,7 @@ fn load_fleet(document: CheckedDocument, mistakes: &mut Mistakes) -> Option<Serv
     }
     let names: BTreeSet<&ClusterName> = files.iter().map(|(name, _)| name).collect();
     report_shared_budget_mistakes(file, &names);
+    report_unknown_sign_in_clusters(file, &names);
     // Read the budgets separately, so that they are available even if the rest of the file is invalid.
     let budgets: Vec<SharedBudgetSettings> = file.get("shared_budgets").unwrap_or_default();
     let (path, place) = (PathBuf::from(mistakes.current_file()), document.root.nearest_node("clusters").place);
@@ -201,6 +204,7 @@ fn apply_fleet_settings(config: ClusterConfig, name: &ClusterName, fleet_config:
     let file = ConfigFile {
         state: cluster_state_dir(&fleet_config.state, name.as_str()),
         http: fleet_config.http.clone(),
+        sign_in: fleet_config.sign_in.clone(),
         log: fleet_config.log,
         store,
         ..config.file

@@ -9,6 +9,7 @@ mod customers;
 mod discover;
 mod doctor;
 mod fleet;
+mod identity_providers;
 mod leadership;
 mod lease_loop;
 mod lease_watch;

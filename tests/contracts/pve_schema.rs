@@ -33,8 +33,11 @@ fn schema_violations(methods: &[Value], call: &UntypedCall) -> Vec<String> {
     let at = format!("{} {}", call.method, call.path);
     let Some((method, bound)) = find_method(methods, call) else { return vec![format!("{at}: no such call")] };
     let mut mistakes = Vec::new();
-    if method["allowtoken"] == false {
+    if call.sends_token && method["allowtoken"] == false {
         mistakes.push(format!("{at}: not for tokens"));
+    }
+    if !call.sends_token && method["permissions"]["user"] != "world" {
+        mistakes.push(format!("{at}: needs a token"));
     }
     let known = method["params"].as_array().expect("params");
     for (name, value) in &call.parameters {
@@ -120,7 +123,14 @@ fn wrong_calls_are_found() {
         let parameters = parameters.iter().map(|(name, value)| (*name, (*value).to_owned())).collect();
         schema_violations(
             &methods,
-            &UntypedCall { name: "", method: method.to_owned(), path: path.to_owned(), parameters, privilege: "" },
+            &UntypedCall {
+                name: "",
+                method: method.to_owned(),
+                path: path.to_owned(),
+                parameters,
+                privilege: "",
+                sends_token: true,
+            },
         )
         .len()
     };

@@ -11,7 +11,9 @@ use crate::contracts::sim_world::{ApiLab, SECRET, data_folder, recorded_cluster}
 /// Every call that the simulated API serves. pitlane's client uses all of them; a call that is not here answers 501.
 const SERVED_CALLS: &[(&str, &str)] = &[
     ("DELETE", "/nodes/{node}/tasks/{upid}"),
+    ("GET", "/access/domains"),
     ("GET", "/access/permissions"),
+    ("GET", "/access/users/{userid}"),
     ("GET", "/cluster/backup"),
     ("GET", "/cluster/ceph/flags"),
     ("GET", "/cluster/ceph/flags/{flag}"),
@@ -55,6 +57,7 @@ const SERVED_CALLS: &[(&str, &str)] = &[
     ("GET", "/nodes/{node}/version"),
     ("GET", "/storage"),
     ("GET", "/version"),
+    ("POST", "/access/ticket"),
     ("POST", "/nodes/{node}/lxc/{vmid}/migrate"),
     ("POST", "/nodes/{node}/lxc/{vmid}/status/resume"),
     ("POST", "/nodes/{node}/lxc/{vmid}/status/shutdown"),
@@ -69,6 +72,8 @@ const SERVED_CALLS: &[(&str, &str)] = &[
 
 /// Where the real cluster itself was recorded to differ from its schema, and the simulated API follows the recording.
 const REAL_CLUSTER_DIFFERS: &[&str] = &[
+    // An account without API tokens has `null` instead of an object.
+    "/access/users/{userid} tokens: null",
     "/cluster/options ha",
     "/cluster/options crs",
     // The real cluster returns this value as a string.
@@ -94,6 +99,7 @@ fn example_path(method: &Value) -> String {
     path.replace("{node}", node)
         .replace("{vmid}", vmid)
         .replace("{sid}", "vm:101")
+        .replace("{userid}", "root@pam")
         .replace("{flag}", "noout")
         .replace("{storage}", "pbs")
         .replace("{upid}", "UPID:pve2:00000999:00000001:6B022200:qmstart:999:root@pam:")

@@ -26,11 +26,19 @@ pub struct UntypedCall {
     pub parameters: Vec<CallParameter>,
     /// The privilege that the call needs according to Proxmox's schema, as `pitlane calls` prints it.
     pub privilege: &'static str,
+    pub sends_token: bool,
 }
 
 impl UntypedCall {
     fn from_call<T>(name: &'static str, call: PveCall<T>, privilege: &'static str) -> Self {
-        Self { name, method: call.method.to_string(), path: call.path, parameters: call.parameters, privilege }
+        Self {
+            name,
+            method: call.method.to_string(),
+            path: call.path,
+            parameters: call.parameters,
+            privilege,
+            sends_token: call.sends_token,
+        }
     }
 }
 
@@ -82,6 +90,13 @@ pub fn example_calls(newest_version: PveMajorVersion) -> Vec<UntypedCall> {
         example!(backup_jobs(), AUDIT_CLUSTER),
         example!(storage_configs(), LIST_STORAGES),
         example!(token_permissions(), ANY_USER),
+        example!(realms(), "anybody; only with sign_in.proxmox"),
+        example!(
+            create_ticket("USER", "PASSWORD", Some("CHALLENGE")),
+            "a person's password; only with sign_in.proxmox"
+        ),
+        example!(user_account("USER"), "Sys.Audit on /access/groups; only with sign_in.proxmox"),
+        example!(user_permissions("USER"), "Sys.Audit on /access; only with sign_in.proxmox"),
         example!(ha_manager_status(), AUDIT_CLUSTER),
         example!(ha_resources(), AUDIT_CLUSTER),
         example!(ha_groups(), AUDIT_CLUSTER),
@@ -128,7 +143,8 @@ pub fn list_possible_proxmox_calls() -> Vec<call_catalog::ExternalCall> {
     let upid = UPID.replace(':', "%3A").replace('@', "%40").replace('!', "%21");
     let describe = |call: UntypedCall| {
         let path = call.path.replace(&upid, "UPID").replace(&vmid, "VMID");
-        let effect = if call.method == "GET" { CallEffect::Read } else { CallEffect::Change };
+        // A call without the token has no privilege to change anything: it checks a password.
+        let effect = if call.method == "GET" || !call.sends_token { CallEffect::Read } else { CallEffect::Change };
         let parameters = call.parameters.into_iter().map(|(name, _)| name.to_owned()).collect();
         let path = format!("/api2/json{path}");
         call_catalog::ExternalCall {

@@ -68,6 +68,27 @@ pub fn token_permissions() -> PveCall<PermissionsResponse> {
     PveCall::get(&["access", "permissions"])
 }
 
+// --- Signing in ---
+
+pub(crate) fn realms() -> PveCall<Vec<RealmRow>> {
+    PveCall::get(&["access", "domains"]).without_token()
+}
+/// Checks a password. With the `challenge` from a first call, `secret` is the second factor instead.
+pub(crate) fn create_ticket(user_id: &str, secret: &str, challenge: Option<&str>) -> PveCall<TicketResponse> {
+    PveCall::new(Method::POST, &["access", "ticket"])
+        .without_token()
+        .with_param("username", user_id)
+        .with_param("password", secret)
+        .with_optional_param("tfa-challenge", challenge)
+}
+pub(crate) fn user_account(user_id: &str) -> PveCall<AccountResponse> {
+    PveCall::get(&["access", "users", user_id])
+}
+/// Lists an account's privileges on `/`.
+pub(crate) fn user_permissions(user_id: &str) -> PveCall<PermissionsResponse> {
+    token_permissions().with_param("userid", user_id).with_param("path", "/")
+}
+
 // --- HA ---
 
 pub fn ha_manager_status() -> PveCall<ManagerStatusResponse> {

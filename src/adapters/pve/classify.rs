@@ -68,6 +68,8 @@ fn classify_refusal(text: &str) -> PveRefusal {
         PveRefusal::Locked
     } else if contains("ha groups have been migrated to rules") {
         PveRefusal::GroupsAreRules
+    } else if text.starts_with("no such user (") {
+        PveRefusal::NoSuchUser
     } else if contains("pveceph configuration not initialized") || contains("binary not installed: /usr/bin/ceph") {
         PveRefusal::CephNotConfigured
     } else {

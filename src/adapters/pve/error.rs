@@ -109,6 +109,8 @@ pub enum PveRefusal {
     /// On 9.x: the HA groups have been migrated to rules and are gone.
     GroupsAreRules,
     CephNotConfigured,
+    /// The user account does not exist.
+    NoSuchUser,
     /// Any other reason; operators see Proxmox's own text.
     Other,
 }

@@ -26,6 +26,8 @@ pub struct PveCall<T> {
     pub executes_on: Option<String>,
     /// Overrides the client's default deadline.
     pub deadline: Option<Duration>,
+    /// False for the calls that Proxmox answers before anybody has signed in.
+    pub sends_token: bool,
     response_type: PhantomData<fn() -> T>,
 }
 
@@ -33,7 +35,15 @@ impl<T> PveCall<T> {
     /// A call that the contacted member answers itself.
     pub fn new(method: Method, segments: &[&str]) -> PveCall<T> {
         let path = segments.iter().fold(String::new(), |path, segment| path + "/" + &percent_encode(segment));
-        PveCall { method, path, parameters: Vec::new(), executes_on: None, deadline: None, response_type: PhantomData }
+        PveCall {
+            method,
+            path,
+            parameters: Vec::new(),
+            executes_on: None,
+            deadline: None,
+            sends_token: true,
+            response_type: PhantomData,
+        }
     }
 
     pub fn get(segments: &[&str]) -> PveCall<T> {
@@ -44,6 +54,10 @@ impl<T> PveCall<T> {
     pub fn on_node(method: Method, node: &str, segments: &[&str]) -> PveCall<T> {
         let path = [&["nodes", node], segments].concat();
         PveCall { executes_on: Some(node.to_owned()), ..PveCall::new(method, &path) }
+    }
+
+    pub(crate) fn without_token(self) -> PveCall<T> {
+        PveCall { sends_token: false, ..self }
     }
 
     pub(crate) fn with_param(mut self, name: &'static str, value: impl fmt::Display) -> PveCall<T> {
@@ -77,8 +91,10 @@ impl<T> PveCall<T> {
         let mut request = http::Request::builder()
             .method(self.method.clone())
             .uri(format!("/api2/json{}{question_mark}{query}", self.path))
-            .header(header::AUTHORIZATION, token.authorization_header()?)
             .header(header::ACCEPT, "application/json");
+        if self.sends_token {
+            request = request.header(header::AUTHORIZATION, token.authorization_header()?);
+        }
         if !in_query {
             request = request.header(header::CONTENT_TYPE, "application/x-www-form-urlencoded");
         }

@@ -3,6 +3,7 @@
 mod hand_edited;
 mod notices;
 mod sections;
+mod sign_in;
 mod tickets;
 
 use std::sync::LazyLock;

@@ -1,5 +1,5 @@
-//! For `doctor`: checks that the systems needed only for alerts and repairs are reachable: every BMC, Alertmanager and
-//! the customer list.
+//! For `doctor`: checks that the systems needed only for alerts and repairs are reachable: every BMC, Alertmanager, the
+//! customer list and the identity providers.
 
 use std::collections::BTreeMap;
 use std::os::unix::fs::DirBuilderExt as _;
@@ -13,6 +13,7 @@ use pitlane_model::seen::{PortError, Seen};
 use pitlane_ports::{Clock, CustomerSource as _, random_hex};
 
 use crate::service::customers::CustomerListSource;
+use crate::service::identity_providers::probe_identity_providers;
 use crate::service::{command_failed_error, wiring};
 
 /// The result of each check, keyed by its section of the configuration.
@@ -23,11 +24,13 @@ pub(crate) async fn probe_reachability_of_systems(
     clock: Arc<dyn Clock>,
 ) -> ReachabilityResults {
     let unfit = |error: CliError| Err(PortError::NotConfigured(error.text));
-    let (alertmanager, bmcs) = tokio::join!(
+    let (providers, alertmanager, bmcs) = tokio::join!(
+        probe_identity_providers(config),
         probe_alertmanagers_if_configured(config, clock.clone()),
         probe_bmc_reachability(config, clock.clone())
     );
     let mut answers: ReachabilityResults = bmcs.unwrap_or_else(|error| [("bmc".to_owned(), unfit(error))].into());
+    answers.extend(providers);
     answers.extend(alertmanager.map(|answer| ("alertmanager".to_owned(), answer)));
     if let Some(source) = CustomerListSource::from_config(config).transpose() {
         let answer = match source {

@@ -16,6 +16,7 @@ use serde_json::Value;
 use tokio::sync::watch;
 
 use super::call::SimApiCall;
+use super::handlers::SimAccount;
 use super::params::{self, CallParams};
 use super::request::SimApiRequest;
 use super::response::{ErrorTextPlacement, SimResponse};
@@ -26,7 +27,7 @@ use crate::SimCluster;
 use crate::world::SimRefusal;
 
 /// Every 401 is delayed by this long, which slows down password guessing.
-const UNAUTHORISED_DELAY: Duration = Duration::from_secs(3);
+pub(super) const UNAUTHORISED_DELAY: Duration = Duration::from_secs(3);
 /// How long the error "No route to host" is delayed. On a real cluster, it took 2 to 22 s.
 const NO_ROUTE_DELAY: Duration = Duration::from_secs(3);
 /// The reason phrase for a refused connection. A response with status 595 is delayed unless it has this phrase.
@@ -41,11 +42,14 @@ pub(super) struct SharedSimCluster {
     panic_message: Mutex<Option<String>>,
     /// The ids of the API tokens that a running test has deleted.
     pub revoked_tokens: Mutex<BTreeSet<String>>,
+    /// The user accounts, by `USER@REALM`.
+    pub accounts: Mutex<BTreeMap<String, SimAccount>>,
 }
 
 impl SharedSimCluster {
     pub(super) fn new(world: Arc<Mutex<SimCluster>>, speed: f64) -> Self {
-        Self { world, speed, panic_message: Mutex::new(None), revoked_tokens: Mutex::default() }
+        let accounts = Mutex::new(BTreeMap::from([("root@pam".to_owned(), SimAccount::default())]));
+        Self { world, speed, panic_message: Mutex::new(None), revoked_tokens: Mutex::default(), accounts }
     }
 
     fn is_token_revoked(&self, token_id: &str) -> bool {
@@ -119,13 +123,17 @@ impl SimApi {
 
     /// Returns the response of `member` to the request.
     pub(super) fn handle_request(&self, member: &NodeName, request: &SimApiRequest) -> SimResponse {
+        let found = routes::find_route_with_path_params(request.method.as_str(), &request.path);
+        let is_open = found.as_ref().is_some_and(|(route, _)| matches!(route.privileges, RoutePrivileges::World));
+        let anonymous = SimApiToken::new("", "", &[]);
         let token = match tokens::authenticate_token(&self.tokens, request.authorization.as_deref()) {
+            _ if is_open => &anonymous,
             Ok(token) if !self.shared.is_token_revoked(&token.id) => token,
             // A revoked token gets the same response as an unknown one.
             Ok(_) => return SimResponse::without_body(401, "Authentication failed!", UNAUTHORISED_DELAY),
             Err(reason) => return SimResponse::without_body(401, reason, UNAUTHORISED_DELAY),
         };
-        let Some((route, named)) = routes::find_route_with_path_params(request.method.as_str(), &request.path) else {
+        let Some((route, named)) = found else {
             let what = format!("Method '{} {}' not implemented", request.method, request.display_path());
             return SimResponse::from_error(501, what);
         };
@@ -169,7 +177,16 @@ impl SimApi {
         // actual state.
         let mut stale = if route.method == "GET" { world.stale_view_of(&at) } else { None };
         let world = stale.as_mut().unwrap_or(world);
-        let mut call = SimApiCall { world, token: &token, via: member, executing_node: &at, params, fingerprints };
+        let accounts = self.shared.accounts.lock_ignoring_poison();
+        let mut call = SimApiCall {
+            world,
+            accounts: &accounts,
+            token: &token,
+            via: member,
+            executing_node: &at,
+            params,
+            fingerprints,
+        };
         (route.handler)(&mut call).unwrap_or_else(refusal_response)
     }
 }

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use pitlane_model::ids::{GuestId, NodeName};
 use serde_json::{Value, json};
 
+use super::handlers::SimAccount;
 use super::params::CallParams;
 use super::response::SimResponse;
 use super::tokens::SimApiToken;
@@ -20,6 +21,7 @@ pub(super) struct SimApiCall<'a> {
     pub via: &'a NodeName,
     /// The member that executes the call.
     pub executing_node: &'a NodeName,
+    pub accounts: &'a BTreeMap<String, SimAccount>,
     pub params: &'a CallParams,
     pub fingerprints: &'a BTreeMap<NodeName, String>,
 }

@@ -6,7 +6,7 @@
 //! are for tests.
 //!
 //! It differs from a real cluster in these known ways. A dead member's port drops connections instead of leaving them
-//! unanswered. Idle timeouts are real seconds at any speed. Nothing is compressed, and there is no password login. A
+//! unanswered. Idle timeouts are real seconds at any speed. Nothing is compressed, and tickets give no access. A
 //! reboot is refused, because a simulated machine stays off until a person switches it on.
 
 mod api;
@@ -30,6 +30,7 @@ use std::path::Path;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
+pub use handlers::{SimAccount, SimSecondFactor};
 use pitlane_model::ids::NodeName;
 use pitlane_model::locks::MutexExt;
 use pitlane_model::time::time_after;
@@ -194,6 +195,15 @@ impl SimApiServer {
         } else {
             all.remove(token_id);
         }
+    }
+
+    /// Adds or replaces the account `USER@REALM`, or deletes it.
+    pub fn set_account(&self, user_id: &str, account: Option<SimAccount>) {
+        let mut all = self.shared.accounts.lock_ignoring_poison();
+        match account {
+            Some(account) => all.insert(user_id.to_owned(), account),
+            None => all.remove(user_id),
+        };
     }
 
     /// Advances simulated time by `secs` seconds at once.

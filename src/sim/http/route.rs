@@ -18,6 +18,8 @@ pub(super) struct SimRoute {
 /// The privileges that a route requires.
 #[derive(Clone, Copy)]
 pub(super) enum RoutePrivileges {
+    /// The route needs no token.
+    World,
     /// Any valid token may call the route. The response contains only what that token may see.
     AnyToken,
     /// The token needs one of these privileges on the ACL path, after its `{name}` placeholders are filled in.

@@ -5,7 +5,7 @@
 
 use GuestKind::{Lxc, Qemu};
 use ParamType::{Bool, Int, Node, Number, OneOf, Text, Vmid};
-use RoutePrivileges::{AnyToken, On};
+use RoutePrivileges::{AnyToken, On, World};
 use pitlane_model::observed::GuestKind;
 
 use super::call::api_index_response;
@@ -95,6 +95,25 @@ pub(super) static ROUTES: &[SimRoute] = &[
         &[optional_param("path", Text), optional_param("userid", Text)],
         AnyToken,
         |call| call.get_permissions(),
+    ),
+    route_for_get("/access/domains", &[], World, |call| call.get_realms()),
+    route_for_get("/access/users/{userid}", &[], On("/access/groups", &["User.Modify", "Sys.Audit"]), |call| {
+        call.get_account()
+    }),
+    route_for_post(
+        "/access/ticket",
+        &[
+            required_param("username", Text),
+            required_param("password", Text),
+            optional_param("realm", Text),
+            optional_param("otp", Text),
+            optional_param("path", Text),
+            optional_param("privs", Text),
+            optional_param("new-format", Bool),
+            optional_param("tfa-challenge", Text),
+        ],
+        World,
+        |call| call.create_ticket(),
     ),
     route_for_get("/cluster/status", &[], SYS_AUDIT, |call| call.get_cluster_status()),
     route_for_get(

@@ -1,4 +1,4 @@
-//! API tokens and their privileges. The simulated API has no passwords, login tickets or users.
+//! API tokens and their privileges.
 
 use std::collections::{BTreeMap, BTreeSet};
 

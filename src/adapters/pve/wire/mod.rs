@@ -6,6 +6,7 @@
 //! model; they keep Proxmox's field names.
 
 mod access;
+mod accounts;
 mod backup_job;
 mod ceph;
 mod cluster;
@@ -18,6 +19,7 @@ mod node;
 mod task;
 
 pub use access::{PermissionsResponse, VersionResponse};
+pub(crate) use accounts::{AccountResponse, RealmRow, TicketResponse};
 pub use backup_job::BackupJobRow;
 pub use ceph::PveCephStatusResponse;
 pub(crate) use cluster::QdeviceResponse;

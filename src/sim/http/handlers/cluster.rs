@@ -23,6 +23,9 @@ impl SimApiCall<'_> {
     }
 
     pub(crate) fn get_permissions(&self) -> CallResult {
+        if let Some(user_id) = self.params.get_text("userid").filter(|id| *id != self.token.id) {
+            return Ok(self.get_account_permissions(&user_id));
+        }
         let path = self.params.get_text("path");
         Ok(SimResponse::from_data(json!(self.token.privilege_propagate_flags_by_path(path.as_deref()))))
     }

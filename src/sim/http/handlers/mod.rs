@@ -3,6 +3,7 @@
 //!
 //! Most handlers only read. The others pass their change to the simulation, which may refuse it.
 
+mod accounts;
 mod actions;
 mod backup;
 mod ceph;
@@ -15,6 +16,7 @@ mod served_storage;
 mod storage;
 mod task;
 
+pub use accounts::{SimAccount, SimSecondFactor};
 pub(super) use ha::render_manager_status;
 use pitlane_model::text::hex;
 use serde_json::Value;

@@ -1,0 +1,101 @@
+//! What a provider says about a person, from a verified ID token or from the userinfo endpoint.
+
+use base64::Engine as _;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use openidconnect::Nonce;
+use openidconnect::core::CoreIdToken;
+use pitlane_model::text::sanitize::{join_into_one_line, sanitize_name};
+use pitlane_net::format_error_chain;
+use pitlane_ports::SignInRefusal;
+use serde_json::{Map, Value};
+
+use super::ProviderClient;
+
+/// The claims as plain JSON, because the configuration names the ones that count.
+pub(super) struct PersonClaims(Map<String, Value>);
+
+impl PersonClaims {
+    /// Verifies the token's signature, issuer, audience and expiry, and its nonce if one is given. The token from a
+    /// refresh need not have a nonce.
+    pub(super) fn from_id_token(
+        token: &CoreIdToken,
+        client: &ProviderClient,
+        nonce: Option<&str>,
+    ) -> Result<Self, SignInRefusal> {
+        let check_nonce = |found: Option<&Nonce>| match nonce {
+            Some(sent) if found.is_none_or(|found| found.secret() != sent) => Err("it is not the one sent".to_owned()),
+            _ => Ok(()),
+        };
+        // The library still requires our client among the audiences. Further ones are judged below.
+        let verifier = client.id_token_verifier().set_other_audience_verifier_fn(|_| true);
+        let verified =
+            token.claims(&verifier, check_nonce).map_err(|error| not_verified(&format_error_chain(&error)))?;
+        let is_issued_to_us = match verified.authorized_party() {
+            Some(party) => party.as_str() == client.client_id().as_str(),
+            None => verified.audiences().len() == 1,
+        };
+        if !is_issued_to_us {
+            return Err(not_verified("the ID token was issued to another client"));
+        }
+        let payload = token.to_string().split('.').nth(1).and_then(|part| URL_SAFE_NO_PAD.decode(part).ok());
+        Self::from_json(&payload.unwrap_or_default())
+    }
+
+    pub(super) fn from_json(json: &[u8]) -> Result<Self, SignInRefusal> {
+        serde_json::from_slice(json).map(Self).map_err(|_| not_verified("the claims are no JSON object"))
+    }
+
+    pub(super) fn require_subject(self, subject: &str) -> Result<Self, SignInRefusal> {
+        if self.subject() == subject { Ok(self) } else { Err(not_verified("the claims are about another person")) }
+    }
+
+    pub(super) fn add_missing_claims(&mut self, other: Option<Self>) {
+        for (name, value) in other.into_iter().flat_map(|other| other.0) {
+            self.0.entry(name).or_insert(value);
+        }
+    }
+
+    pub(super) fn subject(&self) -> &str {
+        self.0.get("sub").and_then(Value::as_str).unwrap_or_default()
+    }
+
+    pub(super) fn has_claim(&self, name: &str) -> bool {
+        self.find_claim(name).is_some()
+    }
+
+    /// The person's name, or their subject if the provider does not send that claim.
+    pub(super) fn login(&self, name_claim: &str) -> Result<String, SignInRefusal> {
+        let is_unverified = self.0.get("email_verified").is_some_and(|value| *value == false || *value == "false");
+        if name_claim == "email" && is_unverified {
+            return Err(not_verified("the provider has not verified the person's mail address"));
+        }
+        let name = self.find_claim(name_claim).and_then(Value::as_str).unwrap_or(self.subject());
+        // A name is not cleaned up, because it could then equal somebody else's.
+        if name.is_empty() || sanitize_name(name) != name {
+            return Err(not_verified(&format!("the claim {name_claim} is empty, too long or not plain text")));
+        }
+        Ok(name.to_owned())
+    }
+
+    /// The claim may be a list of names or a single name.
+    pub(super) fn groups(&self, groups_claim: &str) -> Vec<String> {
+        match self.find_claim(groups_claim) {
+            Some(Value::Array(all)) => all.iter().filter_map(Value::as_str).map(str::to_owned).collect(),
+            Some(Value::String(one)) => vec![one.clone()],
+            _ => Vec::new(),
+        }
+    }
+
+    /// Finds a claim by its name, which may be a URL, or else by a path such as `realm_access.roles`.
+    fn find_claim(&self, name: &str) -> Option<&Value> {
+        let nested = || {
+            let (first, rest) = name.split_once('.')?;
+            rest.split('.').try_fold(self.0.get(first)?, |value, key| value.get(key))
+        };
+        self.0.get(name).or_else(nested).filter(|value| !value.is_null())
+    }
+}
+
+pub(super) fn not_verified(detail: &str) -> SignInRefusal {
+    SignInRefusal::NotVerified { detail: join_into_one_line(detail) }
+}
