@@ -43,6 +43,11 @@ status.servers: Virtuelle Server
 status.last_days: "die letzten {n} Tage"
 status.days_good: Keine Störung gemeldet
 status.days_bad: "Störungen: {days}"
+status.days_off: "Einige Server waren aus: {days}"
+status.days_unknown: "Tage ohne Daten: {n}"
+status.legend.incident: Störung
+status.legend.off: Einige Server waren aus
+status.legend.unknown: Keine Daten
 status.service.works: Funktioniert
 status.service.maintenance: Wartung
 status.service.watching: Funktioniert wieder
@@ -53,6 +58,7 @@ status.planned: Geplante Arbeiten
 status.none_planned: Es sind keine Arbeiten geplant.
 status.before: Zuvor
 status.none_before: Es gibt nichts zu berichten.
+status.observed_since: "Unsere Aufzeichnungen beginnen am {date}."
 
 # The names in `public.services`. Add a line for each of yours.
 status.name.Storage: Speicher
@@ -69,6 +75,7 @@ status.eta.late: Verspätet
 status.eta.unknown: Ende unbekannt
 status.ends: "Voraussichtliches Ende: {time}."
 status.ends_unknown: Wir wissen noch nicht, wie lange es dauert.
+status.back_by: "Wir erwarten, dass es bis {time} wieder funktioniert."
 
 # Maintenances
 status.work.title: Wartung einer Maschine
@@ -105,6 +112,7 @@ status.incident.monitoring: Wird beobachtet
 status.incident.resolved: Behoben
 status.incident.postmortem: Abschlussbericht
 status.incident.corrected: korrigiert
+status.incident.delayed: Es dauert länger als erwartet.
 
 # Prepared sentences, for `pitlane post --say NAME`
 status.say.known: "Wir wissen von einer Störung. Betroffen: {services}. Wir suchen die Ursache."

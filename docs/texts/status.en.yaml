@@ -43,6 +43,11 @@ status.servers: Virtual servers
 status.last_days: "the last {n} days"
 status.days_good: No incident reported
 status.days_bad: "Incidents: {days}"
+status.days_off: "Some servers were off: {days}"
+status.days_unknown: "Days without data: {n}"
+status.legend.incident: Incident
+status.legend.off: Some servers were off
+status.legend.unknown: No data
 status.service.works: Works
 status.service.maintenance: Maintenance
 status.service.watching: Works again
@@ -53,6 +58,7 @@ status.planned: Planned work
 status.none_planned: No work is planned.
 status.before: Before
 status.none_before: There is nothing to report.
+status.observed_since: "Our records begin on {date}."
 
 # The names in `public.services`. Add a line for each of yours.
 status.name.Storage: Storage
@@ -69,6 +75,7 @@ status.eta.late: Late
 status.eta.unknown: End unknown
 status.ends: "Expected end: {time}."
 status.ends_unknown: We do not know yet when it ends.
+status.back_by: "We expect it to work again by {time}."
 
 # Maintenances
 status.work.title: Maintenance of one machine
@@ -105,6 +112,7 @@ status.incident.monitoring: Watching
 status.incident.resolved: Resolved
 status.incident.postmortem: Post-mortem
 status.incident.corrected: corrected
+status.incident.delayed: It takes longer than we expected.
 
 # Prepared sentences, for `pitlane post --say NAME`
 status.say.known: "We know of a problem that affects: {services}. We are looking for the cause."

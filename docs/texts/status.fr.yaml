@@ -43,6 +43,11 @@ status.servers: Serveurs virtuels
 status.last_days: "les {n} derniers jours"
 status.days_good: Aucun incident signalé
 status.days_bad: "Incidents : {days}"
+status.days_off: "Certains serveurs étaient arrêtés : {days}"
+status.days_unknown: "Jours sans données : {n}"
+status.legend.incident: Incident
+status.legend.off: Certains serveurs étaient arrêtés
+status.legend.unknown: Aucune donnée
 status.service.works: Fonctionne
 status.service.maintenance: Maintenance
 status.service.watching: Rétabli
@@ -53,6 +58,7 @@ status.planned: Travaux prévus
 status.none_planned: Aucune intervention n’est prévue.
 status.before: Précédemment
 status.none_before: Il n’y a rien à signaler.
+status.observed_since: "Notre historique commence le {date}."
 
 # The names in `public.services`. Add a line for each of yours.
 status.name.Storage: Stockage
@@ -69,6 +75,7 @@ status.eta.late: En retard
 status.eta.unknown: Fin inconnue
 status.ends: "Fin prévue : {time}."
 status.ends_unknown: Nous ne connaissons pas encore l’heure de fin.
+status.back_by: "Rétablissement prévu : {time}."
 
 # Maintenances
 status.work.title: Maintenance d’une machine
@@ -105,6 +112,7 @@ status.incident.monitoring: Sous surveillance
 status.incident.resolved: Résolu
 status.incident.postmortem: Bilan
 status.incident.corrected: corrigé
+status.incident.delayed: Cela prend plus de temps que prévu.
 
 # Prepared sentences, for `pitlane post --say NAME`
 status.say.known: "Nous avons connaissance d’un problème qui touche : {services}. Nous en cherchons la cause."

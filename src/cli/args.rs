@@ -9,6 +9,7 @@ use clap::{Args, Parser, Subcommand};
 use clap_complete::{ArgValueCandidates, Shell};
 use pitlane_config::LogFormat;
 use pitlane_model::time::Period;
+use pitlane_model::typed_time::read_duration;
 pub(crate) use setup::InitArgs;
 pub use setup::{AuditCommand, ConfigCommand, DiscoverArgs, PolicyCommand, StoreCommand};
 
@@ -129,7 +130,7 @@ pub enum CliCommand {
         )]
         case: Option<CaseRef>,
         /// Instead of one case: all of so long until now, a line each with the promises that were kept.
-        #[arg(long, value_name = "SPAN", conflicts_with = "case")]
+        #[arg(long, value_name = "SPAN", value_parser = read_duration, conflicts_with = "case")]
         since: Option<Period>,
         /// With the questions to ask after something went wrong.
         #[arg(long, requires = "case")]
@@ -325,7 +326,7 @@ pub struct WaitArgs {
     #[arg(long)]
     pub wait: bool,
     /// Wait no longer than this.
-    #[arg(long, value_name = "TIME", default_value = "4h")]
+    #[arg(long, value_name = "TIME", value_parser = read_duration, default_value = "4h")]
     pub timeout: Period,
 }
 

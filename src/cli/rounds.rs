@@ -11,6 +11,7 @@ use pitlane_model::request::RequestKind;
 use pitlane_model::rounds::{RoundEnding, RoundFile, RoundReport, RoundRequest, RoundView, validate_round_name};
 use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::time::{Period, Time};
+use pitlane_model::typed_time::read_duration;
 use serde_json::json;
 
 use super::client::ServiceClient;
@@ -41,7 +42,7 @@ pub enum RoundCommand {
         #[arg(long)]
         wait: bool,
         /// Wait no longer than this.
-        #[arg(long, value_name = "TIME", default_value = "30d")]
+        #[arg(long, value_name = "TIME", value_parser = read_duration, default_value = "30d")]
         timeout: Period,
     },
     /// Agree to the round's plan, for all its nodes.

@@ -3,9 +3,10 @@
 use clap::Args;
 use jiff::tz::TimeZone;
 use pitlane_model::api::views::CaseView;
-use pitlane_model::case::schedule::parse_time_typed_by_user;
 use pitlane_model::request::RequestKind;
+use pitlane_model::status_page::StatusPageView;
 use pitlane_model::time::{Period, Time};
+use pitlane_model::typed_time::{TimeDirection, TypedTimeError, read_duration, read_time};
 
 use super::case_ref::CaseRef;
 use super::client::ServiceClient;
@@ -16,10 +17,10 @@ use super::{DrainArgs, Printer, request};
 #[derive(Clone, Debug, Default, Args)]
 pub struct DateArgs {
     /// Plan it for this time, or move it there: "2027-01-12 22:00" in this machine's zone, 2027-01-12T21:00Z, or +7d.
-    #[arg(long, value_name = "TIME", value_parser = parse_time_arg, conflicts_with = "standalone")]
+    #[arg(long, value_name = "TIME", value_parser = parse_start_time, conflicts_with = "standalone")]
     pub at: Option<Time>,
     /// How long it lasts until the guests are home. The policy's time box if not given.
-    #[arg(long = "for", value_name = "DURATION", requires = "at")]
+    #[arg(long = "for", value_name = "DURATION", value_parser = read_duration, requires = "at")]
     pub lasts: Option<Period>,
 }
 
@@ -35,8 +36,31 @@ pub struct ProceedArgs {
     pub emergency: bool,
 }
 
-pub(crate) fn parse_time_arg(text: &str) -> Result<Time, String> {
-    parse_time_typed_by_user(text, &TimeZone::system(), Time::now())
+/// Reads a time in this machine's zone.
+pub(crate) fn parse_time_arg(text: &str, direction: TimeDirection) -> Result<Time, TypedTimeError> {
+    read_time(text, &TimeZone::system(), Time::now(), direction)
+}
+
+fn parse_start_time(text: &str) -> Result<Time, String> {
+    parse_time_arg(text, TimeDirection::Future).map_err(|why| match &why {
+        TypedTimeError::Window { start, length, .. } => {
+            format!("{why}. For a window write --at {start:?} --for {length}")
+        }
+        TypedTimeError::Invalid(_) => why.to_string(),
+    })
+}
+
+/// The planned time in this machine's zone, and in the status page's if customers read another time there.
+async fn describe_planned_time(client: &ServiceClient, start_time: Time) -> String {
+    let format_in = |zone: TimeZone| start_time.to_zoned(zone).strftime("%a %Y-%m-%d %H:%M %Z").to_string();
+    let here = format_in(TimeZone::system());
+    // The request fails if there is no status page.
+    let page = client.get_json::<StatusPageView>("/api/v1/news").await.ok();
+    let there = page.map(|page| format_in(page.site.settings.provider.zone.time_zone().clone()));
+    match there.filter(|there| *there != here) {
+        Some(there) => format!("Planned for {here}; on the status page that is {there}."),
+        None => format!("Planned for {here}."),
+    }
 }
 
 /// Schedules a drain. The current verdict is not checked: the node is evaluated when the date comes.
@@ -51,14 +75,11 @@ pub(crate) async fn schedule_drain(
     let Some(case) = request::request_and_await_reply(client, &request, None, printer).await? else {
         return Ok(CliExit::Done);
     };
+    printer.print_hint(&describe_planned_time(client, start_time).await);
     if args.wait.wait {
         return follow_case(client, case, WaitGoal::Drained, &WaitDeadline::from_timeout(args.wait.timeout), printer)
             .await;
     }
-    printer.print_hint(&format!(
-        "Planned for {}.",
-        start_time.to_zoned(TimeZone::system()).strftime("%a %Y-%m-%d %H:%M %Z")
-    ));
     let view: CaseView = client.get_json(&format!("/api/v1/cases/{case}?limit=1")).await?;
     if let Some(count) = view.letters_on_approval {
         printer.print_hint(&super::node_state::describe_letters_on_approval(count));

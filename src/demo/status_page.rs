@@ -1,6 +1,7 @@
 //! The status page of the demo's fictional company, on its own loopback port.
 
 use std::net::SocketAddr;
+use std::sync::Arc;
 
 use pitlane_config::texts;
 use pitlane_model::calendar::NamedTimeZone;
@@ -10,7 +11,7 @@ use pitlane_web::public::{self, PublicWebState};
 use pitlane_web::{BoundListener, WebContext};
 use tokio_util::sync::CancellationToken;
 
-use crate::service::status_page::StatusPagePublisher;
+use crate::service::status_page::{ObservedDayRecorder, StatusPagePublisher};
 
 /// Serves the status page until `stop` is cancelled, and returns its address.
 pub(crate) async fn serve_status_page(app: WebContext, stop: &CancellationToken) -> std::io::Result<SocketAddr> {
@@ -28,6 +29,9 @@ pub(crate) async fn serve_status_page(app: WebContext, stop: &CancellationToken)
     let settings = StatusPageSettings::new(provider.clone(), &texts, &["fr", "de"].map(str::to_owned), &services);
     app.status_page.settings.send_replace(Some(settings));
     let publisher = StatusPagePublisher::new(app.status_page.clone(), app.records.clone(), app.clock.clone(), || None);
+    let publisher = Arc::new(publisher);
+    let recording = ObservedDayRecorder::new(publisher.clone()).run_record_loop(app.last_turn.clone());
+    tokio::spawn(stop.clone().run_until_cancelled_owned(recording));
     tokio::spawn(stop.clone().run_until_cancelled_owned(async move { publisher.run_publish_loop().await }));
     public::spawn_public_listener(
         listening,

@@ -38,5 +38,6 @@ pub mod step;
 pub mod step_key;
 pub mod text;
 pub mod time;
+pub mod typed_time;
 pub mod verdict;
 pub mod wait;

@@ -40,7 +40,8 @@ pub fn is_within_last(now: Time, then: Time, window: Duration) -> bool {
 
 /// A duration in Prometheus' notation: `10m`, `1h30m`, `500ms`.
 ///
-/// The units are `y` (365 days), `w`, `d`, `h`, `m`, `s` and `ms`, largest first, with whole numbers only.
+/// The units are `y` (365 days), `w`, `d`, `h`, `m`, `s` and `ms`, largest first, with whole numbers only. This is the
+/// notation of files and JSON; [`crate::typed_time`] reads what people type.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Period(pub Duration);
 
@@ -67,25 +68,6 @@ impl Period {
     /// Rounds up to whole minutes, and to at least one.
     pub fn rounded_up_to_minutes(span: Duration) -> Self {
         Self::secs(span.as_secs().div_ceil(60).max(1).saturating_mul(60))
-    }
-
-    /// Parses a measured duration, whose last number may have a fraction as in bash's `0m2.202s`, and rounds it up to
-    /// seconds.
-    ///
-    /// # Errors
-    /// Fails if the text is not a duration, with or without the fraction.
-    pub fn parse_rounding_up_to_seconds(text: &str) -> Result<Self, ParsePeriodError> {
-        let Some((whole, rest)) = text.split_once(['.', ',']) else { return text.parse() };
-        let unit = rest.trim_start_matches(|c: char| c.is_ascii_digit());
-        let read = || {
-            let (_, unit_ms) = UNITS.iter().find(|(name, _)| *name == unit)?;
-            let fraction: f64 = format!(".{}", rest.strip_suffix(unit)?).parse().ok()?;
-            let Self(whole) = format!("{whole}{unit}").parse().ok()?;
-            let span = whole + Duration::from_millis(*unit_ms).mul_f64(fraction);
-            Some(Self::secs(span.as_secs() + u64::from(span.subsec_nanos() > 0)))
-        };
-        let ends_in_digit = whole.ends_with(|c: char| c.is_ascii_digit());
-        read().filter(|_| ends_in_digit).ok_or_else(|| ParsePeriodError { text: text.to_owned() })
     }
 
     pub const fn hours(hours: u64) -> Self {

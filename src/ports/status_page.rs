@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use pitlane_model::record::{Record as _, RecordFilter};
 use pitlane_model::seen::PortError;
-use pitlane_model::status_page::{OperatorShift, StatusPageData, StatusPageSettings, StatusPost};
+use pitlane_model::status_page::{ObservedDays, OperatorShift, StatusPageData, StatusPageSettings, StatusPost};
 use pitlane_model::time::Time;
 
 use super::RecordPort;
@@ -16,13 +16,15 @@ impl dyn RecordPort + '_ {
     /// Fails if the store cannot be read.
     pub async fn load_status_page(&self, settings: StatusPageSettings, now: Time) -> Result<StatusPageData, PortError> {
         let shifts: Vec<OperatorShift> = self.read_records(RecordFilter::All).await?;
-        Ok(StatusPageData::new(
+        let observed: ObservedDays = self.read_records(RecordFilter::All).await?.pop().unwrap_or_default();
+        let site = StatusPageData::new(
             settings,
             self.read_records(RecordFilter::All).await?,
             self.read_records(RecordFilter::All).await?,
             &shifts,
             now,
-        ))
+        );
+        Ok(StatusPageData { observed, ..site })
     }
 
     /// Imports posts that were read from a static copy of the status page, and returns how many were new. A post that

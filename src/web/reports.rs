@@ -6,7 +6,8 @@ use pitlane_model::case::{Case, Phase};
 use pitlane_model::ids::CaseId;
 use pitlane_model::journal::JournalEntry;
 use pitlane_model::report::{CaseReport, CaseReportList, CaseSummary};
-use pitlane_model::time::{Period, age_at};
+use pitlane_model::time::age_at;
+use pitlane_model::typed_time::read_duration;
 use serde::Deserialize;
 
 use super::WebState;
@@ -55,10 +56,8 @@ pub(crate) async fn load_period_reports(
     web_state: &WebState,
     span: &ReportPeriodQuery,
 ) -> Result<CaseReportList, HttpRefusal> {
-    let since: Period = span
-        .period_text_or_default()
-        .parse()
-        .map_err(|why| HttpRefusal::Malformed(format!("since: {why}; write a span of time such as 30d")))?;
+    let since =
+        read_duration(span.period_text_or_default()).map_err(|why| HttpRefusal::Malformed(format!("since: {why}")))?;
     let now = web_state.clock.now();
     let within = |case: &Case| match &case.phase {
         Phase::Closed { at, .. } => age_at(now, *at) <= since.0,

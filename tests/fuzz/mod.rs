@@ -24,6 +24,8 @@ mod migration_log;
 mod planner;
 #[path = "targets/policies.rs"]
 mod policies;
+#[path = "targets/typed_time.rs"]
+mod typed_time;
 #[path = "targets/upid.rs"]
 mod upid;
 #[path = "targets/webhook.rs"]

@@ -10,7 +10,6 @@ use std::path::Path;
 use std::process::Command;
 
 use pitlane::model::ids::GuestId;
-use pitlane::model::time::Period;
 use serde_json::Value;
 
 use crate::stories::crash_injection::CrashInjector;
@@ -188,7 +187,7 @@ async fn an_old_cloudinit_drive_is_freed_only_while_no_guest_has_the_id() {
 
 #[test]
 fn a_restore_tests_duration_is_parsed_as_the_shell_prints_it() {
-    let read = |text| Period::parse_rounding_up_to_seconds(text).ok().map(|took| took.0.as_secs());
+    let read = |text| pitlane::model::typed_time::read_duration(text).ok().map(|took| took.0.as_secs());
     let printed = ["0m2.202s", "0m2,202s", "75m0.000s", "0m0.4s", "1.5h", "12m30s"];
     assert_eq!(printed.map(read), [3, 3, 4500, 1, 5400, 750].map(Some));
     for wrong in ["2.5", ".5s", "1m.5s", "2.s", "1.5m3s", "1.2.3s", "1.5e9s", "TIME"] {

@@ -11,6 +11,7 @@ use pitlane_model::request::RequestKind;
 use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::text::words::{capitalize_first, format_guest_ids};
 use pitlane_model::time::{Period, format_timestamp};
+use pitlane_model::typed_time::read_duration;
 
 use super::client::ServiceClient;
 use super::exit::{CliError, CliExit, CliResult};
@@ -88,7 +89,7 @@ enum RecoveryCommand {
         #[arg(long, value_name = "NAME")]
         to: String,
         /// How long the restore took: 12m30s, or as the shell prints it: 12m29.512s.
-        #[arg(long, value_name = "TIME", value_parser = Period::parse_rounding_up_to_seconds, required_unless_present = "failed")]
+        #[arg(long, value_name = "TIME", value_parser = read_duration, required_unless_present = "failed")]
         took: Option<Period>,
         /// It did not end, or the copy did not boot.
         #[arg(long, conflicts_with = "took")]

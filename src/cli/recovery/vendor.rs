@@ -4,6 +4,7 @@ use clap::{ArgGroup, Args};
 use pitlane_model::recovery::VendorEntry;
 use pitlane_model::request::RequestKind;
 use pitlane_model::time::Time;
+use pitlane_model::typed_time::TimeDirection;
 
 use crate::case_ref::CaseRef;
 use crate::client::ServiceClient;
@@ -19,20 +20,20 @@ pub struct VendorArgs {
     /// The vendor's own case number.
     #[arg(long, value_name = "TEXT", group = "news")]
     number: Option<String>,
-    /// When it was opened: "2027-01-12 22:00". The time of the first note if not given.
-    #[arg(long, value_name = "TIME", value_parser = parse_time_arg, group = "news")]
+    /// When it was opened: "2027-01-12 22:00", 9:30 or "2h ago". The time of the first note if not given.
+    #[arg(long, value_name = "TIME", value_parser = |text: &str| parse_time_arg(text, TimeDirection::Past), group = "news")]
     opened: Option<Time>,
     /// What the vendor has promised.
     #[arg(long, value_name = "TEXT", group = "news")]
     promised: Option<String>,
-    /// By when: a time, or +4h.
-    #[arg(long, value_name = "TIME", value_parser = parse_time_arg, group = "news")]
+    /// By when: "2027-01-12 22:00", 16:00 or 4h.
+    #[arg(long, value_name = "TIME", value_parser = |text: &str| parse_time_arg(text, TimeDirection::Future), group = "news")]
     by: Option<Time>,
     /// Who is asked next.
     #[arg(long, value_name = "WHO", group = "news")]
     ask: Option<String>,
     /// When; you get a notice then.
-    #[arg(long, value_name = "TIME", value_parser = parse_time_arg, group = "news")]
+    #[arg(long, value_name = "TIME", value_parser = |text: &str| parse_time_arg(text, TimeDirection::Future), group = "news")]
     at: Option<Time>,
     /// Stop the clock.
     #[arg(long, group = "news")]

@@ -147,11 +147,14 @@ fn post_status_update(
     let Some((eta, ends)) = announcement.filter(|_| last.is_none_or(|last| last.is_open() || last.by.is_none())) else {
         return;
     };
-    let say = match (last, eta) {
-        _ if over => Sentence::Resolved,
-        (Some(_), EtaStatus::Unknown) => Sentence::NoNews,
-        _ => Sentence::Found,
+    let (say, revised_end) = match (outage.posted.last(), eta) {
+        _ if over => (Some(Sentence::Resolved), None),
+        (None, _) => (Some(Sentence::Found), None),
+        (Some((EtaStatus::Unknown, _)), EtaStatus::Unknown) => (Some(Sentence::NoNews), None),
+        (Some(_), eta) => (None, Some(eta)),
     };
+    let promised_by_person =
+        last.filter(|last| !last.next_by_pitlane).and_then(|last| last.next).filter(|by| *by > now);
     let post = StatusPost {
         id: id(outage.posted.len()),
         at: now,
@@ -161,10 +164,13 @@ fn post_status_update(
         impact: last.map_or(Impact::Partial, |last| last.impact),
         services: last
             .map_or_else(|| Vec::from_iter(view.rules.recovery.service.clone()), |last| last.services.clone()),
-        say: Some(say),
+        say,
+        revised_end,
         text: String::new(),
         ends: (eta != EtaStatus::Unknown).then_some(ends),
-        next: last.and_then(|last| last.next).filter(|_| !over),
+        // When `ends` has come, `new_end_time_to_announce` asks for another post.
+        next: (!over).then_some(promised_by_person.unwrap_or(ends)),
+        next_by_pitlane: !over && promised_by_person.is_none(),
         lead: None,
         corrects: None,
         by: None,

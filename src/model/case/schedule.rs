@@ -3,15 +3,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use jiff::civil::DateTime;
-use jiff::tz::TimeZone;
 use serde::{Deserialize, Serialize};
 
 use super::PlanApproval;
 use crate::fault::FaultKey;
 use crate::ids::GuestId;
 use crate::status_page::maintenance::GuestHarm;
-use crate::time::{Period, Time, age_at, time_after};
+use crate::time::{Time, age_at, time_after};
 
 /// The scheduling state of a case. It is empty if the case begins as soon as possible and the cluster has no customers.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -71,59 +69,5 @@ impl WorkDate {
     /// announced end.
     pub fn is_missed(&self, now: Time) -> bool {
         now > time_after(self.begins, age_at(self.ends, self.begins) / 2)
-    }
-}
-
-/// Parses a time that a person typed: `2027-01-12 22:00` in `zone`, the same with an offset or `[Europe/Berlin]`, or
-/// `+7d`.
-///
-/// # Errors
-/// Fails for any other format, and for a local time that the zone skips or repeats.
-pub fn parse_time_typed_by_user(text: &str, zone: &TimeZone, now: Time) -> Result<Time, String> {
-    let text = text.trim();
-    if let Some(Ok(Period(span))) = text.strip_prefix('+').map(str::parse) {
-        return Ok(Time::from_second(time_after(now, span).as_second()).unwrap_or(Time::MAX));
-    }
-    if let Ok(at) = text.parse::<Time>() {
-        return Ok(at);
-    }
-    let wrong =
-        || format!("{text:?} is no time; write 2027-01-12 22:00, 2027-01-12T21:00Z, or +7d for a week from now");
-    // Reject a date without a time, which would silently mean midnight.
-    let local: DateTime = text.parse().ok().filter(|_| text.contains(':')).ok_or_else(wrong)?;
-    let zone = match text.strip_suffix(']').and_then(|text| text.split_once('[')) {
-        Some((_, name)) => {
-            TimeZone::get(name).map_err(|_| format!("{name:?} is no time zone; write one like Europe/Berlin"))?
-        }
-        None => zone.clone(),
-    };
-    let changes = |_| format!("the clocks change at {text}; write it with its offset, such as +01:00");
-    zone.to_ambiguous_timestamp(local).unambiguous().map_err(changes)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_typed_time_means_one_instant_or_is_refused() {
-        let (zone, now) =
-            (TimeZone::get("Europe/Berlin").expect("a zone"), "2027-01-05T21:00:00.5Z".parse().expect("a time"));
-        let read = |text| parse_time_typed_by_user(text, &zone, now).map(|at| at.to_string());
-        for text in
-            ["2027-01-12 22:00", " 2027-01-12T22:00", "2027-01-12T21:00Z", "2027-01-12 16:00[America/New_York]", "+7d"]
-        {
-            assert_eq!(read(text).as_deref(), Ok("2027-01-12T21:00:00Z"), "{text}");
-        }
-        for (text, why) in [
-            ("2027-01-12", "is no time"),
-            ("22:00", "is no time"),
-            ("12.01.2027 22:00", "is no time"),
-            ("2027-01-12 22:00[Europe/Bonn]", "is no time zone"),
-            ("2027-03-28 02:30", "the clocks change"),
-            ("2027-10-31 02:30", "the clocks change"),
-        ] {
-            assert!(read(text).expect_err(text).contains(why), "{text}");
-        }
     }
 }

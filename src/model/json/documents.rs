@@ -26,7 +26,7 @@ use crate::rules::Policy;
 use crate::state::{OperatorPause, TurnDecision};
 use crate::status_page::maintenance::PublicMaintenance;
 use crate::status_page::{
-    OperatorShift, PostDraft, SentReminder, ShiftDraft, StatusPageData, StatusPageView, StatusPost,
+    ObservedDays, OperatorShift, PostDraft, SentReminder, ShiftDraft, StatusPageData, StatusPageView, StatusPost,
 };
 use crate::step::{StepOutcome, WorkOrder};
 use crate::verdict::Verdict;
@@ -64,6 +64,7 @@ impl_from_and_to_json!(
     CustomerLetter,
     GuestRecoveryInfo,
     LinkOpened,
+    ObservedDays,
     OperatorShift,
     Outage,
     PublicMaintenance,

@@ -39,6 +39,9 @@ pub struct Owed {
     /// Guests that were running before the case and are not running now.
     #[serde(rename = "ill", default, skip_serializing_if = "BTreeMap::is_empty")]
     pub unhealthy: BTreeMap<GuestId, UnhealthyGuest>,
+    /// Guests that pitlane shut down and that were then seen running, such as those that their node starts at boot.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub running_again: BTreeSet<GuestId>,
     /// For each step that an operator asked to retry, the number of earlier attempts that are disregarded.
     #[serde(rename = "forgiven", default, skip_serializing_if = "BTreeMap::is_empty")]
     pub disregarded_attempts: BTreeMap<StepId, u32>,

@@ -37,34 +37,20 @@ enum Interruption {
 
 /// Every guest that was interrupted, longest interruption first. Ongoing interruptions are measured until `end`.
 pub(super) fn collect_guest_impacts(entries: &[JournalEntry], end: Time) -> Vec<GuestImpact> {
-    let mut all: BTreeMap<GuestId, (GuestImpact, Option<(Interruption, Time)>)> = BTreeMap::new();
+    let mut all: BTreeMap<GuestId, GuestHistory> = BTreeMap::new();
     for JournalEntry { at, what, .. } in entries {
-        let Some((guest, name, next)) = guest_name_and_impact_change(what) else { continue };
-        let new = || {
-            let zero = Period::secs(0);
-            (GuestImpact { guest, name: String::new(), locked: zero, restarting: zero, off: zero }, None)
-        };
-        let (impact, interruption) = all.entry(guest).or_insert_with(new);
+        let Some((guest, name, change)) = guest_name_and_impact_change(what) else { continue };
+        let history = all.entry(guest).or_insert_with(|| GuestHistory::new(guest));
         if let Some(name) = name {
-            impact.name = sanitize_name(name);
+            history.impact.name = sanitize_name(name);
         }
-        match (&interruption, next) {
-            // A guest that is moved while it is shut down still counts as off.
-            (
-                Some((Interruption::Off, _)),
-                ImpactChange::Begins(Interruption::Locked | Interruption::Restarting) | ImpactChange::Moved,
-            ) => continue,
-            (Some((now, _)), ImpactChange::Begins(next)) if *now == next => continue,
-            _ => {}
-        }
-        impact.add_interruption(interruption.take(), *at);
-        if let ImpactChange::Begins(next) = next {
-            *interruption = Some((next, *at));
-        }
+        history.apply_change(change, *at);
     }
-    let over = all.into_values().map(|(mut impact, interruption)| {
-        impact.add_interruption(interruption, end);
-        impact
+    let is_closed = entries.iter().any(|entry| matches!(entry.what, JournalEvent::Closed { .. }));
+    let over = all.into_values().map(|mut history| {
+        // A case closes only when its guests run or were given up, so the last start has worked.
+        history.end_interruption(history.start_requested.filter(|_| is_closed).unwrap_or(end));
+        history.impact
     });
     let mut all: Vec<GuestImpact> = over.filter(|one| one.total_downtime() + one.locked.0 > Duration::ZERO).collect();
     all.sort_by_key(|one| (std::cmp::Reverse((one.total_downtime(), one.locked)), one.guest));
@@ -72,13 +58,87 @@ pub(super) fn collect_guest_impacts(entries: &[JournalEntry], end: Time) -> Vec<
     all
 }
 
+/// One guest while the journal is read. It counts as off from when it is seen down until it is seen running; requests
+/// to stop or start it count only where the journal has no such observation.
+struct GuestHistory {
+    impact: GuestImpact,
+    current: Option<(Interruption, Time)>,
+    /// Whether pitlane has ever asked it to shut down. Otherwise its owner stopped it, which is no downtime.
+    was_asked_to_stop: bool,
+    /// A shutdown whose effect was not seen yet.
+    shutdown_requested: Option<Time>,
+    /// The last start of a guest that is off, unless it is known to have failed.
+    start_requested: Option<Time>,
+}
+
+impl GuestHistory {
+    fn new(guest: GuestId) -> Self {
+        let zero = Period::secs(0);
+        let impact = GuestImpact { guest, name: String::new(), locked: zero, restarting: zero, off: zero };
+        Self { impact, current: None, was_asked_to_stop: false, shutdown_requested: None, start_requested: None }
+    }
+
+    fn apply_change(&mut self, change: ImpactChange, at: Time) {
+        let current = self.current.map(|(interruption, _)| interruption);
+        let is_off = current == Some(Interruption::Off);
+        match change {
+            ImpactChange::ShutdownRequested => (self.was_asked_to_stop, self.shutdown_requested) = (true, Some(at)),
+            ImpactChange::SeenShutDown if self.was_asked_to_stop => self.begin_interruption(Interruption::Off, at),
+            ImpactChange::SeenShutDown => {}
+            ImpactChange::StartRequested => {
+                // After an abort, a guest may go down without an entry of its own.
+                match self.shutdown_requested.take().filter(|_| !is_off) {
+                    Some(since) => self.begin_interruption(Interruption::Off, since),
+                    None if !is_off => return self.end_interruption(at),
+                    None => {}
+                }
+                self.start_requested = Some(at);
+            }
+            ImpactChange::StillDown => self.start_requested = None,
+            ImpactChange::Begins(Interruption::Off) if is_off => self.start_requested = None,
+            // A guest that is moved while it is off stays off. But only a running guest migrates live or restarts.
+            ImpactChange::Begins(next) if is_off => {
+                if let Some(started) = self.start_requested {
+                    self.end_interruption(started);
+                    self.begin_interruption(next, at);
+                }
+            }
+            ImpactChange::Begins(next) if current != Some(next) => self.begin_interruption(next, at),
+            ImpactChange::Begins(_) => {}
+            ImpactChange::Moved if is_off => {}
+            ImpactChange::Moved | ImpactChange::Over => self.end_interruption(at),
+        }
+    }
+
+    fn begin_interruption(&mut self, interruption: Interruption, since: Time) {
+        self.end_interruption(since);
+        self.current = Some((interruption, since));
+    }
+
+    fn end_interruption(&mut self, until: Time) {
+        (self.shutdown_requested, self.start_requested) = (None, None);
+        let Some((interruption, since)) = self.current.take() else { return };
+        let sum = match interruption {
+            Interruption::Locked => &mut self.impact.locked,
+            Interruption::Restarting => &mut self.impact.restarting,
+            Interruption::Off => &mut self.impact.off,
+        };
+        *sum = Period(sum.0 + period_between(since, until).0);
+    }
+}
+
 /// How an event changes a guest's interruption.
 #[derive(Clone, Copy)]
 enum ImpactChange {
     Begins(Interruption),
+    ShutdownRequested,
+    SeenShutDown,
+    StartRequested,
+    /// pitlane has given the guest up, so a requested start proves nothing.
+    StillDown,
     /// A migration ended, successfully or not.
     Moved,
-    /// The guest runs again, or pitlane has stopped tracking it.
+    /// The guest was seen running, or is meant to be off.
     Over,
 }
 
@@ -95,18 +155,24 @@ fn guest_name_and_impact_change(event: &JournalEvent) -> Option<(GuestId, Option
         JournalEvent::HaMoves { guest, name, .. } | JournalEvent::HaBringsHome { guest, name } => {
             (*guest, Some(name), ImpactChange::Begins(Interruption::Locked))
         }
-        JournalEvent::ShutsDown { guest, name, .. } => (*guest, Some(name), ImpactChange::Begins(Interruption::Off)),
+        JournalEvent::ShutsDown { guest, name, .. } => (*guest, Some(name), ImpactChange::ShutdownRequested),
+        JournalEvent::GuestShutDown { guest, name } => (*guest, Some(name), ImpactChange::SeenShutDown),
+        JournalEvent::StartedAgain { guest, name } | JournalEvent::GuestResumed { guest, name, .. } => {
+            (*guest, Some(name), ImpactChange::StartRequested)
+        }
+        JournalEvent::StaysAway { guest, .. } | JournalEvent::StaysDown { guest, .. } => {
+            (*guest, None, ImpactChange::StillDown)
+        }
         JournalEvent::GuestUnhealthy { wait: Wait::GuestFrozen { guest, .. } | Wait::GuestDown { guest, .. } } => {
             (*guest, None, ImpactChange::Begins(Interruption::Off))
         }
-        JournalEvent::GuestArrived { guest, name, .. }
-        | JournalEvent::GuestBackOnNode { guest, name }
-        | JournalEvent::GuestHome { guest, name, .. } => (*guest, Some(name), ImpactChange::Moved),
+        JournalEvent::GuestArrived { guest, name, .. } | JournalEvent::GuestBackOnNode { guest, name } => {
+            (*guest, Some(name), ImpactChange::Moved)
+        }
         JournalEvent::MoveFailed { guest, .. } | JournalEvent::MoveCancelled { guest, .. } => {
             (*guest, None, ImpactChange::Moved)
         }
-        JournalEvent::StartedAgain { guest, name }
-        | JournalEvent::GuestResumed { guest, name, .. }
+        JournalEvent::GuestHome { guest, name, .. }
         | JournalEvent::RunsAgain { guest, name }
         | JournalEvent::GuestGone { guest, name }
         | JournalEvent::StoppedByOwner { guest, name, .. } => (*guest, Some(name), ImpactChange::Over),
@@ -117,16 +183,6 @@ fn guest_name_and_impact_change(event: &JournalEvent) -> Option<(GuestId, Option
 impl GuestImpact {
     fn total_downtime(&self) -> Duration {
         self.restarting.0 + self.off.0
-    }
-
-    fn add_interruption(&mut self, interruption: Option<(Interruption, Time)>, until: Time) {
-        let Some((interruption, since)) = interruption else { return };
-        let sum = match interruption {
-            Interruption::Locked => &mut self.locked,
-            Interruption::Restarting => &mut self.restarting,
-            Interruption::Off => &mut self.off,
-        };
-        *sum = Period(sum.0 + period_between(since, until).0);
     }
 }
 

@@ -15,6 +15,7 @@ use std::time::Duration;
 
 pub use guest_impact::GuestImpact;
 pub use list::{CaseReportList, CaseSummary};
+pub use people::WrittenNote;
 pub use post_mortem::PostMortem;
 use serde::{Deserialize, Serialize};
 
@@ -60,7 +61,7 @@ pub struct CaseReport {
     pub late: Vec<TimelineEntry>,
     /// The notes that people wrote about the work.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub written: Vec<TimelineEntry>,
+    pub written: Vec<WrittenNote>,
     /// The duration of each phase, in order.
     pub phases: Vec<PhaseSpan>,
     /// The case's journal.

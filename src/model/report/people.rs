@@ -2,11 +2,24 @@
 
 use std::collections::BTreeSet;
 
-use super::{LINES_MAX, TimelineEntry};
+use serde::{Deserialize, Serialize};
+
+use super::LINES_MAX;
 use crate::job_note::JobNote;
 use crate::journal::{JournalEntry, JournalEvent};
 use crate::text::sanitize::join_into_one_line;
 use crate::text::words;
+use crate::time::Time;
+
+/// What a person wrote about the work.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct WrittenNote {
+    pub at: Time,
+    pub text: String,
+    /// The author; empty in a report from a service that names none.
+    #[serde(default)]
+    pub by: String,
+}
 
 /// The failed parts (`fan FAN3 and fan FAN4`), or the reason that the operator gave.
 pub(super) fn describe_case_reason(entries: &[JournalEntry]) -> String {
@@ -27,20 +40,20 @@ pub(super) fn describe_case_reason(entries: &[JournalEntry]) -> String {
 }
 
 /// The notes that people wrote, without the automatic ones for job sheet steps and photos.
-pub(super) fn written_notes(entries: &[JournalEntry]) -> Vec<TimelineEntry> {
-    let text = |entry: &JournalEntry| match &entry.what {
-        JournalEvent::ClaimedDone { note: entry, .. } if !entry.trim().is_empty() => Some(entry.clone()),
-        JournalEvent::Remark { text, .. } | JournalEvent::HelpRequested { text, .. } => {
+pub(super) fn written_notes(entries: &[JournalEntry]) -> Vec<WrittenNote> {
+    let author_and_text = |entry: &JournalEntry| match &entry.what {
+        JournalEvent::ClaimedDone { by, note } if !note.trim().is_empty() => Some((by.to_string(), note.clone())),
+        JournalEvent::Remark { by, text, .. } | JournalEvent::HelpRequested { by, text, .. } => {
             match JobNote::from_stored(text) {
                 JobNote::StepDone { .. } | JobNote::RightMachine | JobNote::Photos { .. } => None,
-                JobNote::WrongMachine { .. } | JobNote::FreeText(_) => Some(text.clone()),
+                JobNote::WrongMachine { .. } | JobNote::FreeText(_) => Some((by.to_string(), text.clone())),
             }
         }
         _ => None,
     };
     entries
         .iter()
-        .filter_map(|entry| Some(TimelineEntry { at: entry.at, text: text(entry)? }))
+        .filter_map(|entry| author_and_text(entry).map(|(by, text)| WrittenNote { at: entry.at, text, by }))
         .take(LINES_MAX)
         .collect()
 }

@@ -24,6 +24,7 @@ impl fmt::Display for CaseReport {
         }
         self.write_waits(f)?;
         self.write_held_items(f)?;
+        self.write_notes(f)?;
         writeln!(f, "## How long each phase took\n")?;
         for span in &self.phases {
             writeln!(f, "- {}: {}, from {}", span.phase, span.took, format_timestamp(span.since))?;
@@ -122,6 +123,18 @@ impl CaseReport {
             if let Some(would_have) = &waited.would_have {
                 writeln!(f, "  - without this check: {}", escape_markdown(would_have))?;
             }
+        }
+        writeln!(f)
+    }
+
+    fn write_notes(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.written.is_empty() {
+            return Ok(());
+        }
+        writeln!(f, "## What people wrote\n")?;
+        for note in &self.written {
+            let (by, text) = (escape_markdown(&note.by), escape_markdown(&note.text));
+            writeln!(f, "- {} {by}: {text}", format_timestamp(note.at))?;
         }
         writeln!(f)
     }

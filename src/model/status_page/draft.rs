@@ -10,12 +10,10 @@ use super::{Impact, NAME_MAX, OperatorShift, Progress, Sentence, StatusPageData,
 use crate::ids::Person;
 use crate::text::sanitize::join_into_one_line;
 use crate::text::words::format_list;
-use crate::time::{Period, Time, time_after};
+use crate::time::{Time, time_after};
+use crate::typed_time::{TimeDirection, read_time};
 
 const NEXT_WITHIN: Duration = Duration::from_secs(15 * 60);
-/// A time of day such as `14:20` is rejected if its next occurrence is further ahead than this. The author more likely
-/// meant a time that has just passed than that time tomorrow.
-const CLOCK_AHEAD_MAX: Duration = Duration::from_secs(20 * 3600);
 
 /// A status page message as a person submits it. Omitted fields keep their values from the incident's last message.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -54,7 +52,7 @@ impl PostDraft {
         let corrected = before.filter(|_| self.corrects.is_some());
         let zone = status_page.settings.provider.zone.time_zone();
         let mut time = |field: &str, text: &str| {
-            parse_future_time(text, now, zone).map_err(|why| mistakes.push(format!("{field}: {why}"))).ok()
+            read_future_time(text, now, zone).map_err(|why| mistakes.push(format!("{field}: {why}"))).ok()
         };
         let next = match &self.next {
             Some(text) => time("next", text),
@@ -88,6 +86,8 @@ impl PostDraft {
             text: clean_paragraphs(&self.text),
             ends,
             next,
+            next_by_pitlane: self.next.is_none() && corrected.is_some_and(|post| post.next_by_pitlane),
+            revised_end: corrected.and_then(|post| post.revised_end),
             lead: as_single_line_unless_empty(self.lead.as_deref()).or_else(|| as_single_line_unless_empty(lead)),
             corrects: corrected.map(|post| post.id.clone()),
             by: None,
@@ -95,7 +95,7 @@ impl PostDraft {
         if !post.is_open() {
             (post.ends, post.next) = (None, None);
         }
-        if post.say.is_none() && post.text.is_empty() {
+        if post.say.is_none() && post.revised_end.is_none() && post.text.is_empty() {
             mistakes.push("text: it is empty; write a text, or choose a prepared sentence".to_owned());
         }
         mistakes.extend(post.validation_errors());
@@ -160,19 +160,12 @@ impl ShiftDraft {
     }
 }
 
-/// Parses a duration from now (`15m`) or the next occurrence of a time of day (`14:20`) in `zone`.
-fn parse_future_time(text: &str, now: Time, zone: &TimeZone) -> Result<Time, String> {
-    if let Some(span) = text.trim().parse::<Period>().ok().filter(|span| !span.0.is_zero()) {
-        return Ok(time_after(now, span.0));
+fn read_future_time(text: &str, now: Time, zone: &TimeZone) -> Result<Time, String> {
+    match read_time(text, zone, now, TimeDirection::Future) {
+        Ok(at) if at > now => Ok(at),
+        Ok(_) => Err(format!("{text:?} has passed; write a later time, such as 15m")),
+        Err(why) => Err(why.to_string()),
     }
-    let clock = jiff::civil::Time::strptime("%H:%M", text.trim())
-        .map_err(|_| format!("{text:?} is no time; write a duration such as 15m, or a time of day such as 14:20"))?;
-    let today = zone.to_datetime(now).date();
-    let days = [today].into_iter().chain(today.tomorrow());
-    let next = days.filter_map(|day| zone.to_timestamp(day.to_datetime(clock)).ok()).find(|at| *at > now);
-    next.filter(|at| *at < time_after(now, CLOCK_AHEAD_MAX)).ok_or_else(|| {
-        format!("{text} has passed in the time zone of the page; for tomorrow write a duration such as 23h")
-    })
 }
 
 fn as_single_line_unless_empty(text: Option<&str>) -> Option<String> {

@@ -1,8 +1,8 @@
 //! Incidents of the status page. They are not stored but derived from their posts.
 
 use super::maintenance::EtaStatus;
-use super::{Impact, PromisedUpdate, StatusPost};
-use crate::time::Time;
+use super::{Impact, PromisedUpdate, StatusPost, TURN_MAX};
+use crate::time::{Time, time_after};
 
 #[derive(Clone, Debug)]
 pub struct StatusIncident<'a> {
@@ -32,7 +32,8 @@ impl<'a> StatusIncident<'a> {
     }
 
     pub fn promised_update(&self, now: Time) -> Option<PromisedUpdate> {
-        self.latest.next.map(|by| PromisedUpdate { by, late: now > by })
+        let deadline = |by| if self.latest.next_by_pitlane { time_after(by, TURN_MAX) } else { by };
+        self.latest.next.map(|by| PromisedUpdate { by, late: now > deadline(by) })
     }
 
     /// The expected end, unless that estimate has already passed.

@@ -4,6 +4,7 @@ mod draft;
 mod incident;
 pub mod maintenance;
 mod names;
+mod observed_days;
 mod post;
 mod reminder;
 mod wording;
@@ -14,6 +15,7 @@ use std::time::Duration;
 pub use draft::{PostDraft, ShiftDraft};
 pub use incident::StatusIncident;
 pub use names::find_names_in_text;
+pub use observed_days::{DayObservation, HISTORY_DAYS, ObservedDays};
 pub use post::{ID_BYTES, Impact, Level, NAME_MAX, OperatorShift, Progress, Sentence, StatusPost, TEXT_MAX};
 pub use reminder::{SentReminder, StaticCopyStatus, decide_reminders};
 use serde::{Deserialize, Serialize};
@@ -28,8 +30,8 @@ use maintenance::{GuestHarm, PublicMaintenance};
 const SHOWN_FOR: Duration = Duration::from_secs(400 * 24 * 3600);
 /// The page stops naming the operator in charge (the shift lead) after this long without a new status message.
 const SHIFT_MAX: Duration = Duration::from_secs(24 * 3600);
-/// The grace period before a maintenance counts as late. pitlane updates the page only in the first turn after the
-/// promised end.
+/// The grace period before an update that pitlane writes counts as late. It is written only in the first turn after
+/// the promised time.
 const TURN_MAX: Duration = Duration::from_secs(120);
 
 /// The files of the status page, as a map from path to contents.
@@ -49,6 +51,8 @@ pub struct StatusPageData {
     pub posts: Vec<StatusPost>,
     /// The start of the latest operator shift, and the name of the operator in charge.
     pub shift: Option<(Time, String)>,
+    #[serde(default)]
+    pub observed: ObservedDays,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -107,7 +111,7 @@ impl StatusPageData {
         now: Time,
     ) -> Self {
         let shift = shifts.iter().map(|shift| (shift.at, shift.lead.clone())).max();
-        let mut site = Self { settings, maintenances, posts: Vec::new(), shift };
+        let mut site = Self { settings, maintenances, posts: Vec::new(), shift, observed: ObservedDays::default() };
         site.maintenances.sort_by_key(|work| (work.latest.begins, work.case));
         site.merge_posts(posts);
         let recent =
@@ -182,15 +186,22 @@ impl StatusPageData {
         (age_at(now, at) < SHIFT_MAX).then_some(lead)
     }
 
-    /// The earliest promised update that a person has to write.
+    /// The earliest promised update that a person has to write. That includes one which pitlane failed to write.
     pub fn next_promised_post(&self, now: Time) -> Option<PromisedUpdate> {
-        self.open_incidents().filter_map(|incident| incident.promised_update(now)).min_by_key(|promise| promise.by)
+        let of_person = |incident: StatusIncident| {
+            incident.promised_update(now).filter(|promise| promise.late || !incident.latest.next_by_pitlane)
+        };
+        self.open_incidents().filter_map(of_person).min_by_key(|promise| promise.by)
     }
 
-    /// The next update that the front page promises. Incidents take precedence: while pitlane is down, people can still
-    /// publish messages, but maintenances are not updated.
+    /// The next update that the front page promises. While an incident is open, the headline is about that incident, so
+    /// a maintenance's promise does not count.
     pub fn next_promised_update(&self, now: Time) -> Option<PromisedUpdate> {
-        self.next_promised_post(now).or_else(|| self.promised_updates(now).into_iter().min_by_key(|promise| promise.by))
+        let promises: Vec<PromisedUpdate> = match self.open_incidents().next() {
+            Some(_) => self.open_incidents().filter_map(|incident| incident.promised_update(now)).collect(),
+            None => self.promised_updates(now),
+        };
+        promises.into_iter().min_by_key(|promise| promise.by)
     }
 
     /// All promised updates of incidents and maintenances.

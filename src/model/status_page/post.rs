@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::maintenance::EtaStatus;
 use crate::ids::Person;
 use crate::record::Record;
 use crate::time::Time;
@@ -36,6 +37,13 @@ pub struct StatusPost {
     pub ends: Option<Time>,
     /// The promised time of the next post.
     pub next: Option<Time>,
+    /// pitlane itself writes the post that `next` promises, in its first turn after that time.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub next_by_pitlane: bool,
+    /// Set if the news of this post is that the expected end has changed. It is no [`Sentence`], so that an older
+    /// pitlane on a laptop can still read a copy of the page.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub revised_end: Option<EtaStatus>,
     pub lead: Option<String>,
     /// The post that this one replaces.
     pub corrects: Option<String>,

@@ -109,7 +109,9 @@ fn reminder_causes_for_promised_updates(status_page: &StatusPageData, now: Time)
     let mut causes = Vec::new();
     for incident in status_page.open_incidents() {
         let (post, Some(promise)) = (incident.latest, incident.promised_update(now)) else { continue };
-        let near = !promise.late && age_at(promise.by, now) <= REMIND_AHEAD.min(age_at(promise.by, post.at) / 3);
+        let near = !promise.late
+            && !post.next_by_pitlane
+            && age_at(promise.by, now) <= REMIND_AHEAD.min(age_at(promise.by, post.at) / 3);
         let (title, by) = (wording.post_title(post), wording.format_time(promise.by, now));
         causes.extend([("near", near, "is due by"), ("late", promise.late, "is late since")].map(
             |(key, due, words)| ReminderCause {

@@ -66,13 +66,35 @@ impl<'a> StatusWording<'a> {
     pub fn post_paragraphs(&self, post: &StatusPost) -> Vec<String> {
         let prepared =
             post.say.map(|sentence| self.render_prepared_sentence(sentence, &self.format_affected_services(post)));
-        prepared.into_iter().chain(post.text.lines().map(str::to_owned)).collect()
+        prepared
+            .into_iter()
+            .chain(self.describe_revised_end(post))
+            .chain(post.text.lines().map(str::to_owned))
+            .collect()
+    }
+
+    fn describe_revised_end(&self, post: &StatusPost) -> Option<String> {
+        let eta = post.revised_end.filter(|_| post.is_open())?;
+        let end = match post.ends {
+            Some(ends) => self.language.render_text("status.back_by", &[("time", &self.format_time(ends, post.at))]),
+            None => self.describe_expected_end(None, post.at),
+        };
+        Some(match eta {
+            EtaStatus::OnTime => end,
+            EtaStatus::Late | EtaStatus::Unknown => {
+                format!("{} {end}", self.language.render_text("status.incident.delayed", &[]))
+            }
+        })
     }
 
     /// The complete text of a post for feeds, where each entry must stand alone.
     pub fn full_post_text(&self, post: &StatusPost) -> String {
         let mut all = self.post_paragraphs(post);
-        all.extend(post.ends.map(|ends| self.describe_expected_end(Some(ends), post.at)));
+        all.extend(
+            post.ends
+                .filter(|_| post.revised_end.is_none())
+                .map(|ends| self.describe_expected_end(Some(ends), post.at)),
+        );
         all.extend(post.next.map(|by| self.describe_promise(PromisedUpdate { by, late: false }, post.at)));
         all.extend(post.lead.as_deref().map(|name| self.describe_shift_lead(name)));
         all.join("\n")

@@ -1,6 +1,7 @@
 //! The public listener and status page of each cluster whose configuration has a `public` section.
 
 mod copier;
+mod day_recorder;
 mod local_copy;
 mod publisher;
 
@@ -8,6 +9,7 @@ use std::sync::Arc;
 
 use axum::Router;
 pub use copier::StatusPageCopier;
+pub use day_recorder::ObservedDayRecorder;
 pub use local_copy::LocalStatusPageCopy;
 use pitlane_cli::CliError;
 use pitlane_config::{ClusterConfig, CopySettings, ServiceConfig};
@@ -123,11 +125,14 @@ fn spawn_status_page_publisher(
     context.metrics.registry().register(Box::new(last_success.clone()))?;
     let (page, records) = (context.status_page.clone(), context.stored.records.clone());
     page.copy.send_replace(copy_settings.borrow().as_ref().map(|_| StaticCopyStatus::default()));
+    let turns = leadership.subscribe_snapshot();
     let publisher =
         Arc::new(StatusPagePublisher::new(page, records, context.clock.clone(), move || leadership.leader_handles()));
     let copier = StatusPageCopier::new(publisher.clone(), &config.state);
-    let both =
-        async move { tokio::join!(publisher.run_publish_loop(), copier.run_sync_loop(copy_settings, last_success)) };
-    tokio::spawn(stop.clone().run_until_cancelled_owned(both).instrument(context.tracing_span()));
+    let recording = ObservedDayRecorder::new(publisher.clone()).run_record_loop(turns);
+    let tasks = async move {
+        tokio::join!(publisher.run_publish_loop(), copier.run_sync_loop(copy_settings, last_success), recording)
+    };
+    tokio::spawn(stop.clone().run_until_cancelled_owned(tasks).instrument(context.tracing_span()));
     Ok(())
 }

@@ -5,10 +5,9 @@ use axum::extract::State;
 use axum::response::Redirect;
 use jiff::tz::TimeZone;
 use maud::{Markup, html};
-use pitlane_model::case::schedule::parse_time_typed_by_user;
 use pitlane_model::ids::{CaseId, PlanHash};
 use pitlane_model::request::{RequestKind, RequestReply};
-use pitlane_model::time::Period;
+use pitlane_model::typed_time::{TimeDirection, read_duration, read_time};
 use pitlane_ports::random_hex;
 use serde::Deserialize;
 
@@ -68,15 +67,13 @@ pub(crate) async fn submit_drain_form(
     let kind = match (fields.at.as_str(), fields.lasts.trim()) {
         ("", "") => RequestKind::Drain { node, reason, yes },
         (at, lasts) => {
-            let at = parse_time_typed_by_user(at, &TimeZone::system(), web_state.clock.now())
-                .map_err(HttpRefusal::Malformed)?;
-            let lasts = (!lasts.is_empty()).then(|| lasts.parse::<Period>()).transpose();
-            RequestKind::Schedule {
-                node,
-                reason,
-                yes,
-                at,
-                lasts: lasts.map_err(|why| HttpRefusal::Malformed(why.to_string()))?,
+            let at = read_time(at, &TimeZone::system(), web_state.clock.now(), TimeDirection::Future);
+            match (at, (!lasts.is_empty()).then(|| read_duration(lasts)).transpose()) {
+                (Ok(at), Ok(lasts)) => RequestKind::Schedule { node, reason, yes, at, lasts },
+                (at, lasts) => {
+                    let mistakes: Vec<_> = at.err().map(|why| why.to_string()).into_iter().chain(lasts.err()).collect();
+                    return Err(HttpRefusal::Malformed(mistakes.join("\n")));
+                }
             }
         }
     };

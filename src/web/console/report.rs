@@ -138,7 +138,7 @@ fn render_case_report(base_path: &str, report: &CaseReport, now: Time) -> Markup
                     small { "pitlane waited " (formatting::format_duration(wait.took.0.as_secs())) ": " (formatting::humanize_times(now, &wait.what)) } } }
             } } }
             @if !report.written.is_empty() { section.card { h2 { "What people wrote" } ul.list {
-                @for line in &report.written { li { "“" (words::truncate_line(&line.text, 2000)) "” " small { (formatting::render_time(now, line.at)) } } }
+                @for line in &report.written { li { "“" (words::truncate_line(&line.text, 2000)) "” " small { (line.by) ", " (formatting::render_time(now, line.at)) } } }
             } } }
             @let file = format!("{base_path}/cases/{}/report?as=", report.case);
             p.row.screen { a href={ (base_path) "/cases/" (report.case) } { "The whole case" }
@@ -188,7 +188,7 @@ fn render_guest_downtime(report: &CaseReport, now: Time) -> Markup {
     let off = |one: &GuestImpact| one.off.0.as_secs() + one.restarting.0.as_secs();
     let all: Vec<&GuestImpact> = report.touched.iter().filter(|one| off(one) > 0).collect();
     html! {
-        @if died > 0 { p { (StatusMark::Warning.render_inline(&format_count(died, "server"))) " stopped when the machine died, until they were started elsewhere." } }
+        @if died > 0 { p { (StatusMark::Warning.render_inline(&format_count(died, "server"))) " stopped when the machine or its storage failed." } }
         @if !report.recovered.is_empty() { ul.list { @for one in &report.recovered { li { p { (formatting::humanize_times(now, &one.to_string())) } } } } }
         @if all.is_empty() && died == 0 && report.recovered.is_empty() { p { (StatusMark::Good.render_inline("Nothing.")) " No server was off." } }
         @else if !all.is_empty() { ul.list { @for one in all { li.head { b { (one.name) } span { "off for " (formatting::format_duration(off(one))) } } } } }

@@ -141,9 +141,10 @@ fn render_case_debts(case: &Case, now: Time) -> Vec<Markup> {
     if let Some(debt) = &owed.maintenance {
         lines.push(html! { b { "HA maintenance" } " of " (case.node) (since(debt.since)) });
     }
-    let off = owed.guests_to_return().filter(|(_, debt)| matches!(debt.at, GuestLocation::ShutDown)).count();
+    let shut_down = owed.guests_to_return().filter(|(_, debt)| matches!(debt.at, GuestLocation::ShutDown)).count();
     let on_node = |at: &GuestLocation| matches!(at, GuestLocation::OnNode | GuestLocation::Leaving { .. });
-    let away = owed.guests_to_return().filter(|(_, debt)| !on_node(&debt.at)).count() - off;
+    let away = owed.guests_to_return().filter(|(_, debt)| !on_node(&debt.at)).count() - shut_down;
+    let off = shut_down.saturating_sub(owed.running_again.len());
     if away > 0 {
         lines.push(html! { b { (format_count(away, "guest")) } " of " (case.node) " away from home" });
     }

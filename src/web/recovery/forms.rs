@@ -7,7 +7,7 @@ use maud::{Markup, html};
 use pitlane_model::ids::GuestId;
 use pitlane_model::recovery::{GuestRestoreView, RecoveryRequest, RestoreTestPlan};
 use pitlane_model::request::RequestKind;
-use pitlane_model::time::Period;
+use pitlane_model::typed_time::read_duration;
 use serde::Deserialize;
 
 use crate::WebState;
@@ -57,11 +57,7 @@ pub(crate) async fn submit_restore_test_form(
     Form(fields): Form<RecoveryForm>,
 ) -> Result<Redirect, HttpRefusal> {
     let RecoveryForm { key, text, guest, from, to, failed } = fields;
-    let took = failed
-        .is_none()
-        .then(|| text.trim().parse::<Period>())
-        .transpose()
-        .map_err(|why| HttpRefusal::Malformed(why.to_string()))?;
+    let took = failed.is_none().then(|| read_duration(&text)).transpose().map_err(HttpRefusal::Malformed)?;
     submit_and_redirect(
         &web_state,
         &caller,

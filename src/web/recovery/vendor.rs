@@ -7,11 +7,11 @@ use jiff::tz::TimeZone;
 use maud::{Markup, html};
 use pitlane_model::api::access::AccessRight;
 use pitlane_model::case::Case;
-use pitlane_model::case::schedule::parse_time_typed_by_user;
 use pitlane_model::ids::CaseId;
 use pitlane_model::recovery::VendorEntry;
 use pitlane_model::request::RequestKind;
 use pitlane_model::text::words::capitalize_first;
+use pitlane_model::typed_time::{TimeDirection, read_time};
 use serde::Deserialize;
 
 use crate::WebState;
@@ -42,21 +42,24 @@ pub(crate) async fn submit_vendor_form(
     Path(case): Path<u64>,
     Form(fields): Form<VendorForm>,
 ) -> Result<Redirect, HttpRefusal> {
-    let time = |text: &str| {
-        (!text.trim().is_empty())
-            .then(|| parse_time_typed_by_user(text, &TimeZone::system(), web_state.clock.now()))
-            .transpose()
-            .map_err(HttpRefusal::Malformed)
+    let mut mistakes = Vec::new();
+    let mut time = |label: &str, text: &str, direction| {
+        let typed = Some(text).filter(|text| !text.trim().is_empty())?;
+        let read = read_time(typed, &TimeZone::system(), web_state.clock.now(), direction);
+        read.map_err(|why| mistakes.push(format!("{label}: {why}"))).ok()
     };
     let entry = Box::new(VendorEntry {
         number: fields.number,
-        opened_at: time(&fields.opened_at)?,
+        opened_at: time("Opened at", &fields.opened_at, TimeDirection::Past),
         promised: fields.promised,
-        promised_by: time(&fields.promised_by)?,
+        promised_by: time("Promised by", &fields.promised_by, TimeDirection::Future),
         next: fields.next,
-        next_at: time(&fields.next_at)?,
+        next_at: time("Ask at", &fields.next_at, TimeDirection::Future),
         delivered: fields.delivered.is_some(),
     });
+    if !mistakes.is_empty() {
+        return Err(HttpRefusal::Malformed(mistakes.join("\n")));
+    }
     submit_and_redirect(
         &web_state,
         &caller,

@@ -10,7 +10,7 @@ use pitlane_model::request::{RequestKind, RequestReply};
 use pitlane_model::rounds::{
     FirstNodes, NodeProgressState, RebootMode, RoundFile, RoundRequest, RoundView, RoundWork, StopOn,
 };
-use pitlane_model::time::Period;
+use pitlane_model::typed_time::read_duration;
 use serde::Deserialize;
 
 use crate::WebState;
@@ -71,9 +71,9 @@ fn parse_round_form(fields: &RoundForm) -> Result<RoundFile, String> {
         (&mut file.soak, &fields.soak),
         (&mut file.back_within, &fields.back_within),
     ] {
-        match given(text).map(|text| text.parse::<Period>()) {
+        match given(text).map(|text| read_duration(&text)) {
             Some(Ok(typed)) => *span = typed,
-            Some(Err(why)) => wrong.push(why.to_string()),
+            Some(Err(why)) => wrong.push(why),
             None => {}
         }
     }

@@ -1,6 +1,7 @@
 //! The status page: its public files, and the API and console pages through which operators post to it.
 
 pub(crate) mod api;
+mod banner;
 mod forms;
 pub(crate) mod pages;
 pub(crate) mod rendered;

@@ -11,6 +11,7 @@ use pitlane_model::status_page::{PostDraft, ShiftDraft, StatusIncident, StatusPa
 use pitlane_model::time::Time;
 
 use super::api;
+use super::banner::render_status_banner;
 use super::forms::{self, PostFormFields};
 use crate::WebState;
 use crate::auth::Caller;
@@ -33,8 +34,9 @@ pub(crate) async fn show_status_page_editor(
     let (site, base) = (&view.site, base.as_deref());
     let (open, resolved): (Vec<_>, Vec<_>) = site.incidents().into_iter().partition(|one| one.latest.is_open());
     let title = |one: &StatusIncident| site.settings.default_wording().post_title(one.latest);
+    let situations = web_state.last_turn.borrow().node_situations();
     let main = html! {
-        div data-live="promise" { (render_next_post_due_banner(site, now)) }
+        div data-live="promise" { (render_status_banner(&web_state.base_path(), site, &situations, now)) }
         div.cols {
             div {
                 @for one in &open { section.card { h2 { (title(one)) } (render_incident(site, one, base, now)) } }
@@ -108,21 +110,6 @@ pub(crate) fn describe_update_reminder(web_state: &WebState, now: Time) -> Optio
     let (mark, words) =
         if promise.late { (StatusMark::Stop, "late since") } else { (StatusMark::ActionNeeded, "due by") };
     Some((mark, html! { b { "Status update" } " " (words) " " (formatting::render_time(now, promise.by)) }))
-}
-
-fn render_next_post_due_banner(site: &StatusPageData, now: Time) -> Markup {
-    let words = site.settings.default_wording();
-    let (mark, headline) = match site.next_promised_post(now) {
-        Some(late) if late.late => {
-            (StatusMark::Stop, format!("Your update is late since {}", words.format_time(late.by, now)))
-        }
-        Some(next) => (StatusMark::ActionNeeded, format!("Post an update by {}", words.format_time(next.by, now))),
-        None => (StatusMark::Good, "No incident is open".to_owned()),
-    };
-    html! { section class={ "call " (mark.css_class()) } { (mark.render_icon()) div {
-        h1 { (headline) }
-        p { a href={ (site.settings.provider.url) "/" } { "The status page" } " says: " (words.headline(site.service_status_level(None))) }
-    } } }
 }
 
 fn render_incident(

@@ -1,4 +1,4 @@
-//! Fuzzes the customer list parser, and feeds the same text to the parsers for guest notes, holidays and typed times.
+//! Fuzzes the customer list parser, and feeds the same text to the parsers for guest notes and holidays.
 #![cfg_attr(not(test), no_main)]
 
 use std::sync::LazyLock;
@@ -7,10 +7,7 @@ use std::sync::LazyLock;
 use libfuzzer_sys::fuzz_target;
 use pitlane::config::customers::CustomerListReader;
 use pitlane::config::{Mistakes, load_cluster_config};
-use pitlane::model::calendar::NamedTimeZone;
-use pitlane::model::case::schedule::parse_time_typed_by_user;
 use pitlane::model::customers::{Holiday, parse_customer_id_from_notes};
-use pitlane::model::time::Time;
 
 const CONFIG: &str = "public: {provider: A, url: 'https://a.example', mail: a@a.example}
 notify: {channels: {relay: {smtp: {host: a.example, from: a@a.example, to: [a@a.example]}}, sms: {webhook: 'https://a.example'}}}
@@ -30,5 +27,4 @@ fuzz_target!(|text: &str| {
         assert!(routes.all(|route| !route.address.contains(['\r', '\n'])));
     }
     drop((parse_customer_id_from_notes(text), text.parse::<Holiday>()));
-    drop(parse_time_typed_by_user(text, NamedTimeZone::utc().time_zone(), Time::UNIX_EPOCH));
 });

@@ -3,6 +3,7 @@
 
 pub(super) mod owner_stops;
 pub(super) mod restart;
+mod shut_down_guests;
 mod stop_cause;
 
 use std::time::Duration;
@@ -56,6 +57,7 @@ pub(crate) fn plan_guest_reads(state: &StoredState, read_plan: &mut ReadPlan) {
 /// Checks the health of every guest that is owed a return. Runs while pitlane is paused too, because reporting changes
 /// nothing in the cluster.
 pub(crate) fn observe_guests(context: &mut CaseContext) {
+    shut_down_guests::track_shut_down_guests(context);
     // If no member answers, keep what is recorded.
     let Some(cluster) = context.view.seen.pve.first.last_value() else { return };
     let debts: Vec<(GuestId, GuestDebt)> =
@@ -85,7 +87,8 @@ pub(crate) fn observe_guests(context: &mut CaseContext) {
             }
             (GuestHealth::Healthy, Some(unhealthy)) => {
                 context.case.owed.unhealthy.remove(&id);
-                if unhealthy.told {
+                // A guest that was moved back was reported on the node that it came from.
+                if unhealthy.told || context.last_attempt(&StepKey::MoveBack(id)).is_some() {
                     context.record_event(JournalEvent::RunsAgain { guest: id, name: debt.name });
                 }
             }

@@ -1,15 +1,13 @@
 //! The front page: a headline, current incidents and maintenance, the services, planned work and recent events.
 
-use jiff::ToSpan as _;
-use jiff::civil::Date;
 use maud::{Markup, html};
-use pitlane_model::status_page::StatusIncident;
+use pitlane_model::status_page::HISTORY_DAYS;
 use pitlane_model::status_page::maintenance::MaintenanceStage;
 
+use super::day_bars::{render_day_bars, render_day_legend};
 use super::parts::status_mark_for_service_level;
 use super::{SiteFile, SiteRenderer, history, incident_path, maintenance_path};
 
-const HISTORY_DAYS: usize = 60;
 /// The most posts shown for each open incident; its detail page has all.
 const POSTS_SHOWN: usize = 3;
 const PAST_SHOWN: usize = 5;
@@ -17,17 +15,19 @@ const PAST_SHOWN: usize = 5;
 pub(crate) fn render_front_page(renderer: &SiteRenderer) -> SiteFile {
     let SiteRenderer { site, words, now, .. } = *renderer;
     let (level, past) = (site.service_status_level(None), history::collect_past_events(renderer));
+    let next_update = site.next_promised_update(now);
     let main = html! {
         section class={ "call " (status_mark_for_service_level(level).css_class()) } { (status_mark_for_service_level(level).render_icon()) div {
             h1 { (words.headline(level)) }
             @if let (None, Some(work)) = (site.open_incidents().next(), site.running_maintenances().next()) {
                 p { (words.describe_stage(work.latest.stage)) }
             }
-            (renderer.render_last_and_next_update_times(site.next_promised_update(now)))
+            (renderer.render_last_and_next_update_times(next_update))
         } }
         @for incident in site.open_incidents() { section.card {
             div.head { h2 { a href=(incident_path(&incident)) { (words.post_title(incident.latest)) } } (renderer.render_incident_tag(&incident)) }
             (renderer.render_expected_end_and_shift_lead(&incident))
+            @if let Some(own) = incident.promised_update(now).filter(|own| Some(*own) != next_update) { p { (words.describe_promise(own, now)) } }
             (renderer.render_posts(&incident.posts, POSTS_SHOWN))
         } }
         @for work in site.running_maintenances() { section.card {
@@ -56,26 +56,7 @@ fn render_service_list(renderer: &SiteRenderer) -> Markup {
             div.head { b { (renderer.words.service_name(service)) } (status_mark_for_service_level(level).render_inline(&renderer.words.level_label(level))) }
             (render_day_bars(renderer, service))
         } } }
-    } }
-}
-
-/// Renders one bar per day, taller for days with an incident.
-fn render_day_bars(renderer: &SiteRenderer, service: &str) -> Markup {
-    let (language, date) = (renderer.words.language, |at| renderer.words.time_zone().to_datetime(at).date());
-    let span = |incident: &StatusIncident| date(incident.began)..=date(incident.resolved_at().unwrap_or(renderer.now));
-    let incidents =
-        renderer.incidents.iter().filter(|incident| incident.posts.iter().any(|post| post.affects_service(service)));
-    let spans: Vec<_> = incidents.map(span).collect();
-    let bad = |day: &Date| spans.iter().any(|span| span.contains(day));
-    let days: Vec<Date> = date(renderer.now).series((-1).day()).take(HISTORY_DAYS).collect();
-    let named: Vec<_> = days.iter().copied().filter(bad).map(|day| language.format_date(day)).collect();
-    let key = if named.is_empty() { "status.days_good" } else { "status.days_bad" };
-    html! { svg.days role="img" aria-label=(language.render_text(key, &[("days", &named.join("; "))])) {
-        @for (n, day) in days.iter().rev().enumerate() {
-            @let x = format!("{:.2}%", n as f64 * 100.0 / HISTORY_DAYS as f64);
-            @if bad(day) { rect.you x=(x) width="1.2%" height="20" rx="2" { title { (language.format_date(*day)) } } }
-            @else { rect.good x=(x) width="1.2%" y="4" height="12" rx="2" {} }
-        }
+        (render_day_legend(renderer))
     } }
 }
 

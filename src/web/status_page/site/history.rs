@@ -63,9 +63,12 @@ pub(crate) fn render_history_pages(renderer: &SiteRenderer) -> Vec<SiteFile> {
     let name = |events: &[PastEvent]| renderer.words.language.format_month(events[0].month);
     let file = |events: &[PastEvent]| events[0].month.strftime("%Y-%m.html").to_string();
     let month = |events: &[PastEvent]| html! { h1 { (title) } section.card { h2 { (name(events)) } (render_event_list(events, "../")) } };
+    let since = renderer.words.time_zone().to_datetime(renderer.site.observed.since.unwrap_or(renderer.now)).date();
+    let language = renderer.words.language;
+    let observed_since = language.render_text("status.observed_since", &[("date", &language.format_date(since))]);
     let first = html! { @match months.split_first() {
         Some((newest, older)) => { (month(newest)) p.row { @for events in older { a.btn href=(file(events)) { (name(events)) } } } }
-        None => { h1 { (title) } section.card { p { (renderer.translate_key("status.none_before")) } } }
+        None => { h1 { (title) } section.card { p { (renderer.translate_key("status.none_before")) " " (observed_since) } } }
     } };
     let pages = months
         .iter()

@@ -1,6 +1,7 @@
 //! Renders every file of the status page from a [`StatusPageData`] and the current time. pitlane's public listener and
 //! the static copy at another site serve identical bytes.
 
+mod day_bars;
 mod details;
 mod feeds;
 mod front;

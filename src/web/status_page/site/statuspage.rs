@@ -71,6 +71,9 @@ fn statuspage_page_id(renderer: &SiteRenderer) -> String {
 }
 
 fn components_json(renderer: &SiteRenderer) -> Vec<Value> {
+    // Clients take the time since these two as a component's history.
+    let observed_since = renderer.site.observed.since.unwrap_or(renderer.now);
+    let start_date = renderer.words.time_zone().to_datetime(observed_since).date();
     let component = |(position, name): (usize, &String)| {
         let status = match renderer.site.service_status_level(Some(name)) {
             Level::Works | Level::Watching => "operational",
@@ -79,11 +82,10 @@ fn components_json(renderer: &SiteRenderer) -> Vec<Value> {
             Level::Partial => "partial_outage",
             Level::Down => "major_outage",
         };
-        // Clients expect `created_at`, but services have no creation date, so the epoch is used.
         json!({
             "id": statuspage_object_id(renderer, &format!("service {name}")), "page_id": statuspage_page_id(renderer), "name": name, "status": status,
-            "position": position, "created_at": Time::UNIX_EPOCH, "updated_at": renderer.now, "description": null,
-            "showcase": true, "start_date": null, "group": false, "group_id": null, "only_show_if_degraded": false,
+            "position": position, "created_at": observed_since, "updated_at": renderer.now, "description": null,
+            "showcase": true, "start_date": start_date, "group": false, "group_id": null, "only_show_if_degraded": false,
         })
     };
     (1..).zip(&renderer.site.settings.services).map(component).collect()

@@ -1,0 +1,49 @@
+//! The banner of the console's status page tab. It is green only if no incident is open and no guest is down.
+
+use maud::{Markup, html};
+use pitlane_model::node_state::NodeSituation;
+use pitlane_model::status_page::StatusPageData;
+use pitlane_model::time::Time;
+
+use crate::console::marks::StatusMark;
+
+pub(super) fn render_status_banner(
+    base_path: &str,
+    site: &StatusPageData,
+    situations: &[NodeSituation],
+    now: Time,
+) -> Markup {
+    let words = site.settings.default_wording();
+    let failures: Vec<_> = situations
+        .iter()
+        .filter_map(|one| Some((&one.node, one.failure.as_ref().filter(|failure| failure.guests_down > 0)?)))
+        .collect();
+    let open = match site.open_incidents().count() {
+        0 => None,
+        1 => Some("An incident is open".to_owned()),
+        count => Some(format!("{count} incidents are open")),
+    };
+    let (mark, headline) = match (site.next_promised_post(now), open) {
+        (Some(late), _) if late.late => {
+            (StatusMark::Stop, format!("Your update is late since {}", words.format_time(late.by, now)))
+        }
+        (Some(next), _) => (StatusMark::ActionNeeded, format!("Post an update by {}", words.format_time(next.by, now))),
+        (None, Some(open)) => match site.next_promised_update(now) {
+            Some(next) => {
+                let by = words.format_time(next.by, now);
+                (StatusMark::Warning, format!("{open}; pitlane posts the next update by {by}"))
+            }
+            None => (StatusMark::ActionNeeded, format!("{open}, and no update is promised")),
+        },
+        (None, None) if failures.is_empty() => (StatusMark::Good, "No incident is open".to_owned()),
+        (None, None) => (StatusMark::Stop, "Guests are down, and the status page does not say so".to_owned()),
+    };
+    html! { section class={ "call " (mark.css_class()) } { (mark.render_icon()) div {
+        h1 { (headline) }
+        p { a href={ (site.settings.provider.url) "/" } { "The status page" } " says: " (words.headline(site.service_status_level(None))) }
+        @for (node, failure) in failures { p {
+            a href={ (base_path) (if failure.has_plan { "/recovery/" } else { "/nodes/" }) (node) } { (failure.headline(node)) } "."
+            @if failure.has_plan && !failure.begun { " pitlane opens an incident when the recovery begins." }
+        } }
+    } } }
+}
