@@ -1,6 +1,10 @@
 # Letters to customers in German. To change a text, put its line into a file of this name in the directory `public.texts`.
 
-# Titles; with the time they are the subject of a mail
+# The subject of a mail about work that lies ahead, and the short date in it
+letter.subject: "{title}: {when}"
+letter.day: "{day}. {month}"
+
+# Titles; the other mails have them as their subject
 letter.title.announced: Geplante Arbeiten an Ihren Servern
 letter.title.reminder: Erinnerung an geplante Arbeiten
 letter.title.moved: Neuer Termin für die Arbeiten

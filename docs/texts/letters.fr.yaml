@@ -1,6 +1,10 @@
 # Letters to customers in French. To change a text, put its line into a file of this name in the directory `public.texts`.
 
-# Titles; with the time they are the subject of a mail
+# The subject of a mail about work that lies ahead, and the short date in it
+letter.subject: "{title} : {when}"
+letter.day: "{day} {month}"
+
+# Titles; the other mails have them as their subject
 letter.title.announced: Intervention prévue sur vos serveurs
 letter.title.reminder: Rappel d’une intervention prévue
 letter.title.moved: Nouvelle date de l’intervention

@@ -8,6 +8,7 @@
 //! turns that off. Text from an alert's labels can never inject a header.
 
 mod connection;
+mod refusal;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -17,7 +18,7 @@ use std::time::{Duration, SystemTime};
 use connection::SmtpServer;
 use lettre::Message;
 use lettre::address::Address;
-use lettre::message::header::{ContentType, HeaderName, HeaderValue};
+use lettre::message::header::{ContentType, HeaderName, HeaderValue, MIME_VERSION_1_0};
 use lettre::message::{Attachment, Mailbox, MessageBuilder, MultiPart, SinglePart};
 use lettre::transport::smtp::authentication::{Credentials, Mechanism};
 use lettre::transport::smtp::client::AsyncSmtpConnection;
@@ -29,6 +30,7 @@ use pitlane_model::text::hex;
 use pitlane_model::time::Time;
 use pitlane_net::format_error_chain;
 use pitlane_net::tls::TlsTrust;
+use refusal::is_address_refused;
 use sha2::{Digest, Sha256};
 
 use crate::text::{sanitize_line, sanitize_multiline};
@@ -43,6 +45,8 @@ const QUIT_TIMEOUT: Duration = Duration::from_secs(1);
 const PARTLY_DELIVERED_MAX: usize = 1000;
 /// The maximum length of a subject, in characters.
 const SUBJECT_MAX: usize = 200;
+/// The length to which titles are shortened for a subject, in characters. Mail programs show no more in their lists.
+pub(crate) const SHORT_SUBJECT_MAX: usize = 78;
 
 /// The mail server, the sender and the recipients.
 #[derive(Clone)]
@@ -54,6 +58,10 @@ pub struct SmtpConfig {
     /// Which server certificates to trust, if TLS is used.
     pub trust: TlsTrust,
     pub from: String,
+    /// Replaces the sender's name of every mail.
+    pub from_name: Option<String>,
+    /// The name or IP address for the greeting; `None` means this machine's.
+    pub helo_name: Option<String>,
     pub to: Vec<String>,
     /// Lets tests override the default timeout of 45 s.
     pub limit: Option<Duration>,
@@ -66,6 +74,8 @@ pub(crate) struct OutgoingMail<'a> {
     pub key: &'a str,
     /// The key of the first mail in this mail's thread. That mail need not exist.
     pub thread: Option<&'a str>,
+    /// The sender's name, unless one is configured.
+    pub sender: &'a str,
     pub subject: &'a str,
     pub body: &'a str,
     pub at: Time,
@@ -102,6 +112,8 @@ pub enum SmtpError {
     TooSlow(Duration),
     #[error("no mailbox takes it: {0}")]
     AllRefused(String),
+    #[error("the mail server takes no mail from pitlane; check helo_name, from and the login: {0}")]
+    NotRelayed(String),
     #[error("not every mailbox took it yet: {0}")]
     SomeDeferred(String),
 }
@@ -121,6 +133,7 @@ impl From<SmtpError> for PortError {
             | SmtpError::NoStartTls
             | SmtpError::NoLogin(_)
             | SmtpError::Refused { .. }
+            | SmtpError::NotRelayed(_)
             | SmtpError::AllRefused(_) => Self::Refused(text),
         }
     }
@@ -131,6 +144,7 @@ pub(crate) struct SmtpClient {
     server: SmtpServer,
     login: Option<MailLogin>,
     from: Mailbox,
+    from_name: Option<String>,
     to: Vec<Mailbox>,
     limit: Duration,
     /// For each partly delivered mail, its `Message-ID` and the recipients who accepted it.
@@ -164,6 +178,7 @@ impl SmtpClient {
         Ok(Self {
             server: SmtpServer::new(&config)?,
             from: parse_mailbox(&config.from)?,
+            from_name: config.from_name,
             to,
             login: config.login,
             limit: config.limit.unwrap_or(SEND_TIMEOUT),
@@ -175,7 +190,7 @@ impl SmtpClient {
     /// recipients, who were refused permanently.
     ///
     /// # Errors
-    /// [`SmtpError::AllRefused`] if every recipient was refused. After any other error, retry with the same key.
+    /// [`SmtpError::AllRefused`] if every recipient's address was refused. After any other error, retry with the same key.
     pub(crate) async fn send(&self, mail: &OutgoingMail<'_>) -> Result<Vec<RefusedRecipient>, SmtpError> {
         let id = self.message_id(mail.key);
         let text = self.format_message(mail, &id)?;
@@ -224,7 +239,9 @@ impl SmtpClient {
             return Err(SmtpError::SomeDeferred(reasons(&answers.deferred)));
         }
         if reached.is_empty() {
-            return Err(SmtpError::AllRefused(reasons(&answers.refused)));
+            let why = reasons(&answers.refused);
+            let bounced = answers.refused.iter().all(|(who, reply)| is_address_refused(who.as_ref(), reply));
+            return Err(if bounced { SmtpError::AllRefused(why) } else { SmtpError::NotRelayed(why) });
         }
         self.clear_partial_delivery(&message_id);
         let missed = answers.refused.into_iter().map(|(who, why)| RefusedRecipient { who: who.to_string(), why });
@@ -240,7 +257,7 @@ impl SmtpClient {
     }
 
     fn format_message(&self, mail: &OutgoingMail<'_>, id: &str) -> Result<Vec<u8>, SmtpError> {
-        let message = self.build_headers(mail, id, &self.to).header(ContentType::TEXT_PLAIN);
+        let message = self.build_headers(mail, id, &self.to).header(MIME_VERSION_1_0).header(ContentType::TEXT_PLAIN);
         Ok(message.body(sanitize_multiline(mail.body)).map_err(message_build_error)?.formatted())
     }
 
@@ -248,7 +265,7 @@ impl SmtpClient {
         // This header tells auto-responders (out of office, ticket systems) not to reply: RFC 3834.
         let automatic = raw_header("Auto-Submitted", "auto-generated");
         let mut message = Message::builder()
-            .from(self.from.clone())
+            .from(self.named_sender(mail.sender))
             .message_id(Some(id.to_owned()))
             .date(SystemTime::from(mail.at).max(SystemTime::UNIX_EPOCH))
             .subject(sanitize_line(mail.subject, SUBJECT_MAX))
@@ -264,6 +281,13 @@ impl SmtpClient {
             message = message.raw_header(raw_header("Importance", "high"));
         }
         message
+    }
+
+    fn named_sender(&self, default_name: &str) -> Mailbox {
+        let name = sanitize_line(self.from_name.as_deref().unwrap_or(default_name), SUBJECT_MAX);
+        let named = Mailbox::new(Some(name).filter(|name| !name.is_empty()), self.from.email.clone());
+        // The library parses the header again, and builds no mail if it cannot. Then the name is left out.
+        if named.to_string().parse::<Mailbox>().is_ok() { named } else { self.from.clone() }
     }
 
     async fn run_smtp_session(

@@ -31,6 +31,17 @@ pub(crate) fn truncate_with_marker(text: &str, max_bytes: usize) -> String {
     text[..end].trim_end().to_owned() + MARKER
 }
 
+/// Shortens `text` to one line of at most `max_chars` characters, between two words if it has several.
+pub(crate) fn shorten_line(text: &str, max_chars: usize) -> String {
+    let line = sanitize_line(text, usize::MAX);
+    if line.chars().count() <= max_chars {
+        return line;
+    }
+    let kept: String = line.chars().take(max_chars.saturating_sub(3)).collect();
+    let words = kept.rsplit_once(' ').map_or(kept.as_str(), |(words, _)| words);
+    format!("{}...", words.trim_end_matches([':', ';', ',']))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -11,14 +11,14 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::mistakes::{Mistakes, SourcePosition};
-use super::pem;
+use super::{logo, pem};
 
 /// The size limit of a configuration, secret or certificate file.
 const MAX_FILE_BYTES: u64 = 4 << 20;
 
 /// The schema formats of settings that refer to a path, a file or an environment variable. Files with a format in
 /// `PRIVATE_FORMATS` should be readable only by the service.
-pub(crate) const REFERENCE_FORMATS: [&str; 15] = [
+pub(crate) const REFERENCE_FORMATS: [&str; 16] = [
     "path",
     "file",
     "private-file",
@@ -31,6 +31,8 @@ pub(crate) const REFERENCE_FORMATS: [&str; 15] = [
     // file is then unreachable.
     "authorities-file",
     "key-file",
+    // A logo that cannot be used causes only a note, and the pages have none.
+    "logo-file",
     // For the following formats the path is kept instead of the contents, because the file is read again after a
     // renewal or by another program.
     "certificate-path",
@@ -125,6 +127,12 @@ pub(crate) fn resolve_file_or_env_reference(
                 }
                 Err(why) => Err(why),
             };
+        }
+        "logo-file" => {
+            let file = read_bytes(&path, logo::LOGO_BYTES_MAX).map_err(|why| why.to_string());
+            let svg = file.and_then(|file| logo::convert_logo_to_svg(file).map_err(|why| format!("{shown} {why}")));
+            let warning = svg.as_ref().err().map(|why| format!("{why}; until then the pages have no logo"));
+            return Ok(ResolvedReference { text: svg.unwrap_or_default(), warning });
         }
         "certificate-path" => pem::validate_certificates(&read_pem(&path)?, &path).map(|()| None)?,
         "chain-path" => pem::validate_certificate_chain_returning_warning(&read_pem(&path)?, &path)?,
@@ -298,7 +306,9 @@ fn read_bounded(input: impl Read, source_name: &str, max_bytes: u64) -> Result<V
 }
 
 fn too_large_error(source_name: &str, max_bytes: u64) -> ReadTextError {
-    ReadTextError::File(source_name.to_owned(), format!("it is larger than {} MiB", max_bytes >> 20))
+    let limit =
+        if max_bytes < 1 << 20 { format!("{} KiB", max_bytes >> 10) } else { format!("{} MiB", max_bytes >> 20) };
+    ReadTextError::File(source_name.to_owned(), format!("it is larger than {limit}"))
 }
 
 /// Lists a directory sorted by name, without hidden files.

@@ -8,6 +8,7 @@ use pitlane_model::text_format;
 use pitlane_model::time::Period;
 use serde_json::Value;
 
+use super::mail::{parse_helo_name, parse_mail_address};
 use super::mistakes::closest_match;
 use super::wall_time::WallTime;
 
@@ -25,6 +26,8 @@ pub(crate) fn convert_value_by_schema_format(schema: &Value, value: Value) -> Re
     match format {
         "size" => return parse_size(text).map(Value::from),
         "sha256" => return parse_sha256(text).map(Value::from),
+        "mail-address" => return parse_mail_address(text).map(Value::from),
+        "helo-name" => return parse_helo_name(text).map(Value::from),
         "duration" => validate_duration(text, schema),
         "matcher" => text.parse::<LabelMatcher>().map(drop).map_err(|why| why.to_string()),
         "https-url" if text.starts_with("http://") => {
@@ -50,10 +53,6 @@ pub(crate) fn convert_value_by_schema_format(schema: &Value, value: Value) -> Re
         }),
         "host" if text.is_empty() || text.contains(|c: char| c.is_whitespace() || c == '/') => {
             Err("write the server's name or address alone".to_owned())
-        }
-        // Accept only plain addresses, so that the SMTP envelope and the mail header are the same.
-        "mail-address" if !text.is_ascii() || text.parse::<lettre::Address>().is_err() => {
-            Err(format!("{text:?} is no mail address; write name@example.org"))
         }
         "json-pointer" if !text.is_empty() && !text.starts_with('/') => {
             Err(format!("{text:?} is no JSON pointer; write it with / at the beginning, as in /issues/0/key"))
@@ -269,6 +268,10 @@ mod tests {
             ("label-name", "node", json!("node"), "9node"),
             ("socket-address", "127.0.0.1:9690", json!("127.0.0.1:9690"), "localhost"),
             ("host", "mail.example.org", json!("mail.example.org"), "smtp://mail"),
+            ("helo-name", "pitlane.example.org", json!("pitlane.example.org"), "pitlane"),
+            ("helo-name", "[IPv6:2001:DB8::1]", json!("2001:db8::1"), "a.example\r\nRSET"),
+            ("helo-name", "192.0.2.7", json!("192.0.2.7"), "192.0.2"),
+            ("mail-address", "it@Bäcker.example", json!("it@xn--bcker-gra.example"), "jörg@example.org"),
             ("mail-address", "a@example.org", json!("a@example.org"), "a <a@example.org>"),
         ] {
             let schema = json!({"format": format});

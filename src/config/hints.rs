@@ -32,6 +32,7 @@ pub fn config_hints_for_all_clusters(service: &ServiceConfig) -> Vec<String> {
 pub fn config_hints_for_cluster(config: &ClusterConfig) -> Vec<String> {
     let mut hints = Vec::new();
     add_missing_setting_hints(config, &mut hints);
+    super::notify_hints::add_notify_hints(config, &mut hints);
     add_node_name_hints(config, &mut hints);
     add_health_code_hints(config, &mut hints);
     add_secret_file_hints(config, &mut hints);

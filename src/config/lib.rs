@@ -43,6 +43,7 @@ pub mod exporters;
 mod file;
 mod http;
 mod jobs;
+mod logo;
 mod machines;
 mod mail;
 mod mapping;
@@ -61,6 +62,7 @@ mod fleet;
 mod hints;
 mod load;
 mod locations;
+mod notify_hints;
 
 pub use bmc::BmcNode;
 pub use cluster::{HelperMemberSettings, ProxmoxSettings};

@@ -1,8 +1,9 @@
 //! The `smtp` settings, wherever they appear in `pitlane.yaml`: a mail server and its recipients.
 
+use std::net::IpAddr;
 use std::path::PathBuf;
 
-use pitlane_model::settings::mail::{MailLogin, MailTls};
+use pitlane_model::settings::mail::{MailLogin, MailTls, is_fully_qualified_name};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -41,6 +42,13 @@ pub struct MailSettings {
     /// The sender. Its domain stands in every Message-ID.
     #[schemars(with = "MailAddress")]
     pub from: String,
+    /// The sender's name. Not given: `public.provider` in letters to customers, otherwise pitlane and its cluster.
+    #[schemars(length(min = 1, max = 80), extend("examples" = ["Example Hosting"]))]
+    pub from_name: Option<String>,
+    /// The name or IP address with which pitlane greets the server (EHLO). Not given: the machine's name if that has a
+    /// domain, otherwise the machine's address.
+    #[schemars(extend("format" = "helo-name", "examples" = ["pitlane.example.org"]))]
+    pub helo_name: Option<String>,
     /// The mailboxes. More people than these belong behind one address.
     #[schemars(with = "Vec<MailAddress>", length(min = 1, max = 50))]
     pub to: Vec<String>,
@@ -59,6 +67,39 @@ impl MailSettings {
             (None, None) => None,
         }
     }
+}
+
+/// Returns a mail address in ASCII, with an international domain converted (IDNA), so that every server takes it. Only
+/// a plain address is accepted, so that the SMTP envelope and the mail header are the same.
+///
+/// # Errors
+/// It is no such address; the message says what to write.
+pub(crate) fn parse_mail_address(text: &str) -> Result<String, String> {
+    let wrong = || format!("{text:?} is no mail address; write name@example.org");
+    let (user, domain) = text.rsplit_once('@').ok_or_else(wrong)?;
+    if !user.is_ascii() {
+        return Err(format!(
+            "{text:?} is no mail address that every server takes; write one with only ASCII before the @"
+        ));
+    }
+    let address = match domain.is_ascii() {
+        true => text.to_owned(),
+        false => format!("{user}@{}", idna::domain_to_ascii_strict(domain).map_err(|_| wrong())?),
+    };
+    if address.parse::<lettre::Address>().is_ok() { Ok(address) } else { Err(wrong()) }
+}
+
+/// Returns the value of `helo_name` as a name in ASCII, or as an IP address without brackets.
+///
+/// # Errors
+/// A strict server would refuse it; the message says what to write.
+pub(crate) fn parse_helo_name(text: &str) -> Result<String, String> {
+    if let Ok(address) = text.trim_matches(['[', ']']).trim_start_matches("IPv6:").parse::<IpAddr>() {
+        return Ok(address.to_string());
+    }
+    idna::domain_to_ascii_strict(text).ok().filter(|name| is_fully_qualified_name(name)).ok_or_else(|| {
+        format!("{text:?} is no name with its domain; write one like pitlane.example.org, or this machine's IP address")
+    })
 }
 
 /// Checks the rules that span several keys of `smtp`.

@@ -30,6 +30,10 @@ pub struct PublicSettings {
     pub mail: String,
     /// The number that customers call.
     pub phone: Option<String>,
+    /// A PNG or SVG file of at most 128 KiB, shown beside the company's name.
+    #[serde(rename = "logo_file")]
+    #[schemars(extend("format" = "logo-file", "examples" = ["logo.svg"]))]
+    logo: Option<String>,
     #[serde(default = "default_public_address")]
     #[schemars(with = "String", extend("format" = "socket-address", "examples" = ["127.0.0.1:9691"]))]
     pub listen: SocketAddr,
@@ -105,8 +109,9 @@ impl PublicSettings {
     }
 
     pub fn to_provider(&self) -> HostingProvider {
-        let Self { provider, url, mail, phone, zone, language, .. } = self.clone();
-        HostingProvider { name: provider, url: url.trim_end_matches('/').to_owned(), mail, phone, zone, language }
+        let Self { provider, url, mail, phone, zone, language, logo, .. } = self.clone();
+        let logo = logo.filter(|svg| !svg.is_empty());
+        HostingProvider { name: provider, url: url.trim_end_matches('/').to_owned(), mail, phone, zone, language, logo }
     }
 }
 

@@ -125,8 +125,8 @@ impl<'a> ClusterTurn<'a> {
 
     /// Collects what is to be stored, sent, done and shown, and chooses the time until the next turn.
     pub(crate) fn into_decision(self) -> TurnDecision {
-        let Self { view, mut cases, round, outages, mut decision, .. } = self;
-        fill_display_state(&mut cases, view, &mut decision);
+        let Self { view, cases, round, outages, mut decision, .. } = self;
+        fill_display_state(&cases, view, &mut decision);
         for context in cases {
             collect_case_changes(context, view.state, &mut decision);
         }

@@ -10,7 +10,7 @@ use crate::turn::CaseContext;
 use crate::view::DecisionView;
 use crate::{phases, time_box};
 
-pub(crate) fn fill_display_state(contexts: &mut [CaseContext], view: &DecisionView, decision: &mut TurnDecision) {
+pub(crate) fn fill_display_state(contexts: &[CaseContext], view: &DecisionView, decision: &mut TurnDecision) {
     decision.display.faults = view.derived.faults.clone();
     decision.display.repaired = view.derived.repaired.clone();
     decision.display.unplaced = view.derived.unplaced.first.clone();
@@ -38,7 +38,7 @@ pub(crate) fn fill_display_state(contexts: &mut [CaseContext], view: &DecisionVi
         }
         // A case has no verdict in this turn while pitlane is paused or the case is queued behind others.
         if matches!(case.phase, Phase::Preparing { .. })
-            && let Some((verdict, plan)) = context.verdict_with_plan.take()
+            && let Some((verdict, plan)) = context.verdict_with_plan.clone()
         {
             decision.display.verdicts.insert(case.node.clone(), verdict);
             decision.display.plans.extend(plan.map(|plan| (case.node.clone(), plan)));

@@ -4,12 +4,14 @@
 //! Each event causes one notice. An event that repeats within a case is sent again, up to [`REPEATS_MAX`] times in all.
 
 pub(crate) mod case_texts;
+mod facts;
 mod planned;
 
 use std::time::Duration;
 
 use case_texts::{NoticeText, notice_for_event, notice_text};
 use pitlane_model::case::{Phase, Worker};
+use pitlane_model::console_page::ConsolePage;
 use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::{CaseId, NodeName};
 use pitlane_model::journal::{JournalEntry, JournalEvent};
@@ -115,6 +117,7 @@ pub(super) fn add_case_notices(context: &CaseContext, decision: &mut TurnDecisio
 /// Adds the notice for an entry of a round's journal, if the entry has one.
 pub(super) fn add_round_notice(round: &Round, event: &JournalEvent, view: &DecisionView, decision: &mut TurnDecision) {
     let Some(text) = crate::rounds::notices::round_notice(event) else { return };
+    let text = NoticeText { facts: facts::describe_round(round), ..text }.linking_to(ConsolePage::Round(round.key()));
     let (id, recipients) = (NoticeId(format!("round/{}/{}", round.key(), text.subject)), NoticeRecipients::default());
     let again = matches!(event, JournalEvent::RoundHalted { .. });
     add_notice(
@@ -176,7 +179,7 @@ pub(crate) fn draft_case_notice(context: &CaseContext, text: NoticeText) -> Noti
     let mode = if context.case.owed.is_settled() { mode } else { mode.max(AutomationMode::Approve) };
     NoticeDraft {
         id: NoticeId::for_case(context.case.id, &text.subject),
-        text,
+        text: NoticeText { facts: facts::describe_case(context), ..text },
         node: Some(context.case.node.clone()),
         case: Some(context.case.id),
         recipients: policy.map(|policy| policy.notify.clone()).unwrap_or_default(),
@@ -415,8 +418,10 @@ pub(crate) fn add_notice(
             what: JournalEvent::WouldNotify { urgency, title: title.clone() },
         });
     }
-    let body = format!("{title}\n\nWhat pitlane does: {}\n\nWhat to do: {}\n", text.does, text.todo);
-    decision.notices.push(Notice { id, at: view.now, urgency: text.urgency, title, body, node, case, to, ends });
+    let NoticeText { urgency, does, todo, facts, links_to, .. } = text;
+    let facts = if facts.is_empty() { String::new() } else { facts.join("\n") + "\n\n" };
+    let body = format!("{title}\n\n{facts}What pitlane does: {does}\n\nWhat to do: {todo}\n");
+    decision.notices.push(Notice { id, at: view.now, urgency, title, body, node, case, to, ends, links_to });
     added
 }
 

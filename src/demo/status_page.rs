@@ -24,6 +24,7 @@ pub(crate) async fn serve_status_page(app: WebContext, stop: &CancellationToken)
         phone: Some("+44 1632 960 100".to_owned()),
         zone: NamedTimeZone::utc(),
         language: texts::ENGLISH.to_owned(),
+        logo: None,
     };
     let services = ["Virtual servers", "Storage", "Backups", "Network"].map(str::to_owned);
     let settings = StatusPageSettings::new(provider.clone(), &texts, &["fr", "de"].map(str::to_owned), &services);

@@ -7,6 +7,7 @@ pub mod calendar;
 pub mod case;
 pub mod ceph_codes;
 pub mod clock;
+pub mod console_page;
 pub mod customers;
 pub mod fault;
 pub mod ids;

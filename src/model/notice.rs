@@ -12,6 +12,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
+use super::console_page::ConsolePage;
 use super::ids::{CaseId, GuestId, NodeName};
 use super::seen::PortError;
 use super::time::{Time, time_after};
@@ -89,6 +90,23 @@ pub struct Notice {
     /// Earlier notices that this one resolves.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub ends: Vec<NoticeId>,
+    /// The page on which the reader acts, if it is not the default of [`Notice::linked_page`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub links_to: Option<ConsolePage>,
+}
+
+impl Notice {
+    /// The page to which the notice links. By default that is its case, or else its node, or else the overview.
+    pub fn linked_page(&self) -> ConsolePage {
+        let own = self.links_to.clone().or(self.case.map(ConsolePage::Case));
+        own.or_else(|| self.node.clone().map(ConsolePage::Node)).unwrap_or(ConsolePage::Overview)
+    }
+
+    /// The notice's link, if the address of the cluster's pages is known. It is built when the notice is sent, so a
+    /// notice that waits in the outbox follows a change of that address.
+    pub fn link(&self, pages_url: Option<&str>) -> Option<String> {
+        pages_url.map(|url| format!("{url}{}", self.linked_page().path()))
+    }
 }
 
 /// A notice that has not yet reached one of its channels.

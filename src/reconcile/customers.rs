@@ -162,7 +162,7 @@ impl LetterBatch<'_> {
         let sent =
             lease::run_within_lease(&*self.ports.lease, SEND_MAX, self.mailing.send_letter(route, &message)).await;
         let outcome = sent.unwrap_or_else(|error| RouteOutcome::Failed(error.to_string()));
-        if matches!(outcome, RouteOutcome::Failed(_)) && began.elapsed() >= HANGS_AFTER {
+        if matches!(outcome, RouteOutcome::Failed(_) | RouteOutcome::Refused(_)) && began.elapsed() >= HANGS_AFTER {
             // The channel's other letters fail with this generic message. The real error is not reused, because it may
             // name this letter's customer.
             self.hanging.insert(route.channel.clone(), RouteOutcome::Failed("the channel does not answer".to_owned()));

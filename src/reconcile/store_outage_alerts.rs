@@ -152,7 +152,7 @@ pub async fn page_operators_about_unserved_cluster(
 
 fn build_urgent_notice(id: NoticeId, clock: &dyn Clock, title: &str, body: String, to: Vec<ChannelName>) -> Notice {
     let (at, urgency, title) = (clock.now(), NoticeUrgency::Page, title.to_owned());
-    Notice { id, at, urgency, title, body, node: None, case: None, to, ends: Vec::new() }
+    Notice { id, at, urgency, title, body, node: None, case: None, to, ends: Vec::new(), links_to: None }
 }
 
 #[cfg(test)]

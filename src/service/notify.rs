@@ -83,6 +83,7 @@ pub(crate) async fn send_test_notices(config: &ClusterConfig) -> Vec<(ChannelNam
         case: None,
         to: Vec::new(),
         ends: Vec::new(),
+        links_to: None,
     };
     let mut results = Vec::new();
     for (name, settings) in &config.notify.channels {
@@ -133,11 +134,13 @@ fn build_channel_adapter(
 ) -> Result<Arc<dyn ChannelAdapter>, CliError> {
     let section = format!("notify.channels.{name}");
     let wrong = |why: String| usage_error(format!("{section}: {why}"));
+    let pages = config.http.public_url.as_deref().map(|url| cluster_pages_url(url, cluster));
     if let Some(mail) = &channel.smtp {
         let name = config.cluster.as_deref().unwrap_or_default();
         return Ok(Arc::new(
             MailChannel::new(build_smtp_config(mail, &format!("{section}.smtp"))?, name)
-                .map_err(|e| wrong(e.to_string()))?,
+                .map_err(|e| wrong(e.to_string()))?
+                .with_pages_url(pages),
         ));
     }
     let ChannelSettings {
@@ -161,9 +164,8 @@ fn build_channel_adapter(
         limit: None,
     };
     let all: Result<Arc<dyn ChannelAdapter>, _> = match template {
-        None => WebhookChannel::new(webhook).map(|webhook| Arc::new(webhook) as _),
+        None => WebhookChannel::new(webhook).map(|webhook| Arc::new(webhook.with_pages_url(pages)) as _),
         Some(template) => {
-            let pages = config.http.public_url.as_deref().map(|url| cluster_pages_url(url, cluster));
             // In a fleet, `ClusterNotifier` already adds the cluster's name.
             let name = config.cluster.clone().filter(|_| cluster.is_none());
             let service = ServiceChannelConfig { webhook, template: *template, values, cluster: name, pages };
@@ -185,7 +187,7 @@ fn cluster_pages_url(public_url: &str, cluster: Option<&ClusterName>) -> String 
 /// A fingerprint is malformed.
 pub(crate) fn build_smtp_config(mail: &MailSettings, section: &str) -> Result<SmtpConfig, CliError> {
     let (port, login) = (mail.port(), mail.to_login());
-    let MailSettings { host, tls, ca_pem, fingerprint, from, to, .. } = mail.clone();
+    let MailSettings { host, tls, ca_pem, fingerprint, from, from_name, helo_name, to, .. } = mail.clone();
     let trust = build_tls_trust(section, ca_pem, fingerprint.as_slice())?;
-    Ok(SmtpConfig { host, port, tls, login, trust, from, to, limit: None })
+    Ok(SmtpConfig { host, port, tls, login, trust, from, from_name, helo_name, to, limit: None })
 }

@@ -104,6 +104,7 @@ fn hostile_notice(id: &str) -> Notice {
         case: Some(CaseId(7)),
         to: Vec::new(),
         ends: Vec::new(),
+        links_to: None,
     }
 }
 

@@ -90,6 +90,7 @@ fn page_notice(id: &str) -> Notice {
         case: None,
         to: vec!["oncall".into()],
         ends: Vec::new(),
+        links_to: None,
     }
 }
 

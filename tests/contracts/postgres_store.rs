@@ -59,6 +59,7 @@ fn page_notice(id: &str) -> Notice {
         case: None,
         to: vec![ChannelName("mail".into())].into_iter().collect(),
         ends: Vec::new(),
+        links_to: None,
     }
 }
 

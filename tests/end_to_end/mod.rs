@@ -26,6 +26,7 @@ mod instances;
 mod kills;
 pub mod lab;
 mod network;
+mod notice_links;
 mod pages;
 mod postgres_tls;
 mod proxy;

@@ -8,6 +8,7 @@ use pitlane::adapters::notify::MailChannel;
 use pitlane::adapters::smtp::SmtpConfig;
 use pitlane::adapters::store;
 use pitlane::adapters::tickets::MailTickets;
+use pitlane::model::customers::{LetterMessage, RouteOutcome};
 use pitlane::model::ids::CaseId;
 use pitlane::model::notice::{Notice, NoticeId, NoticeUrgency};
 use pitlane::model::observed::WorkOrderStatus;
@@ -15,7 +16,7 @@ use pitlane::model::seen::{PortError, Seen};
 use pitlane::model::settings::mail::{MailLogin, MailTls};
 use pitlane::model::step::{StepId, WorkOrder};
 use pitlane::net::tls::TlsTrust;
-use pitlane::ports::{Notifier, TicketPort};
+use pitlane::ports::{CustomerChannel, Notifier, TicketPort};
 use serde_json::Value;
 
 use crate::end_to_end::lab::{LabEnvironment, RealClock};
@@ -37,6 +38,8 @@ fn mail_config(lab: &LabEnvironment, tls: MailTls, to: &[&str]) -> SmtpConfig {
         login: None,
         trust: TlsTrust::File(lab.get_fact("ca").into()),
         from: "pitlane@lab.example".into(),
+        from_name: None,
+        helo_name: None,
         to: to.iter().map(|who| format!("{who}@lab.example")).collect(),
         limit: None,
     }
@@ -57,11 +60,12 @@ fn sample_notice() -> Notice {
         case: Some(CASE),
         to: vec!["ops".into()],
         ends: Vec::new(),
+        links_to: None,
     }
 }
 
 /// All messages that the server accepted, in order.
-fn received_mails(lab: &LabEnvironment) -> Vec<Value> {
+pub fn received_mails(lab: &LabEnvironment) -> Vec<Value> {
     let mut names: Vec<_> = std::fs::read_dir(lab.get_fact("mail"))
         .expect("the lab's directory")
         .map(|entry| entry.expect("readable").path())
@@ -80,9 +84,9 @@ fn recipients_of(letter: &Value) -> String {
     all.map(|who| who.as_str().unwrap_or_default().replace("@lab.example", "")).collect::<Vec<_>>().join(" ")
 }
 
-fn mail_header(letter: &Value, name: &str) -> String {
+pub fn mail_header(letter: &Value, name: &str) -> String {
     let text = letter["text"].as_str().expect("a text");
-    let head = text.split("\r\n\r\n").next().unwrap_or_default();
+    let head = text.split("\r\n\r\n").next().unwrap_or_default().replace("\r\n ", " ");
     let line = head.lines().find_map(|line| line.strip_prefix(&format!("{name}: ")));
     line.unwrap_or_else(|| panic!("no {name} in {text}")).to_owned()
 }
@@ -138,6 +142,60 @@ async fn a_letter_that_may_have_arrived_is_sent_again_as_the_same_letter() {
         mail_header(&letters[0], "Message-ID"),
         "of another life of the state"
     );
+}
+
+#[tokio::test]
+async fn a_refused_greeting_or_sender_is_no_bounce() {
+    let lab = LabEnvironment::start("smtp-lab", &["--tls", "none", "--helo", "out.lab.example"]);
+    let letter = LetterMessage {
+        id: "1".into(),
+        thread: "1".into(),
+        at: sample_notice().at,
+        reply_to: "help@lab.example".into(),
+        sender: "Example Hosting".into(),
+        subject: "Planned work".into(),
+        summary: String::new(),
+        body: "Hello.\n".into(),
+        link: String::new(),
+        calendar: String::new(),
+    };
+    let send = async |config: SmtpConfig, address: &str| {
+        MailChannel::new(config, "lab").expect("is made").send_to_address(address, &letter).await
+    };
+    let unknown = mail_config(&lab, MailTls::None, &["ops"]);
+    let known = SmtpConfig { helo_name: Some("out.lab.example".into()), ..unknown.clone() };
+    for (config, reply) in [
+        (SmtpConfig { helo_name: Some("other.lab.example".into()), ..unknown }, "Helo command rejected"),
+        (SmtpConfig { from: "banned@lab.example".into(), ..known.clone() }, "Sender address rejected"),
+    ] {
+        let outcome = send(config, "ann@lab.example").await;
+        let names_remedy = |why: &str| why.contains(reply) && why.contains("helo_name");
+        assert!(matches!(&outcome, RouteOutcome::Refused(why) if names_remedy(why)), "{outcome:?}");
+    }
+    let gone = send(known.clone(), "gone@lab.example").await;
+    assert!(matches!(gone, RouteOutcome::Bounced(_)), "{gone:?}");
+    let renamed = SmtpConfig { from_name: Some("Example Support".into()), ..known.clone() };
+    for config in [known, renamed] {
+        assert_eq!(send(config, "ann@lab.example").await, RouteOutcome::Accepted);
+    }
+    let senders: Vec<String> = received_mails(&lab).iter().map(|mail| mail_header(mail, "From")).collect();
+    assert_eq!(senders, ["\"Example Hosting\" <pitlane@lab.example>", "\"Example Support\" <pitlane@lab.example>"]);
+}
+
+#[tokio::test]
+async fn a_long_title_is_cut_in_the_subject_and_whole_in_the_text() {
+    let lab = start_plain_relay();
+    let title = format!("pve2: guest 101 did not move: {}end", "migration aborted ".repeat(7));
+    let channel = new_mail_channel(&lab, &["ann"]).with_pages_url(Some("https://pitlane.example".into()));
+    channel.send_notice(&Notice { title: title.clone(), ..sample_notice() }).await.expect("arrives");
+    let mail = received_mails(&lab).remove(0);
+    let subject = mail_header(&mail, "Subject");
+    assert!(
+        subject.len() <= 78 && subject.starts_with("[pitlane lab] pve2: guest 101") && subject.ends_with("..."),
+        "{subject}"
+    );
+    let text = mail["text"].as_str().expect("a text").replace("=\r\n", "");
+    assert!(text.contains(&format!("{title}\r\nhttps://pitlane.example/cases/7\r\n")), "{text}");
 }
 
 #[tokio::test]

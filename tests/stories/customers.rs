@@ -109,6 +109,7 @@ impl MockCustomers {
             phone: None,
             zone: NamedTimeZone::utc(),
             language: "en".into(),
+            logo: None,
         };
         let channel =
             |name| Arc::new(MockCustomerChannel { name, customers: self.clone(), ports: deadly.clone() }) as _;
@@ -129,7 +130,7 @@ impl MockCustomers {
     pub fn titles_by_route(&self) -> BTreeMap<String, Vec<String>> {
         let mut all: BTreeMap<String, Vec<String>> = BTreeMap::new();
         for (route, message) in &self.lock_mailboxes().received {
-            all.entry(route.clone()).or_default().extend(message.subject.split(':').next().map(str::to_owned));
+            all.entry(route.clone()).or_default().extend(message.summary.split(':').next().map(str::to_owned));
         }
         all
     }
@@ -207,7 +208,7 @@ impl CustomerChannel for MockCustomerChannel {
                 assert_eq!(first, message, "a second copy is the same letter");
                 mailboxes.duplicate_count += 1;
             } else {
-                mailboxes.history_lines.push(format!("({route}: {})", message.subject));
+                mailboxes.history_lines.push(format!("({route}: {})", message.summary));
                 mailboxes.received.push((route, message.clone()));
             }
             RouteOutcome::Accepted

@@ -245,6 +245,7 @@ impl StoryRunner {
         let heard: Vec<NoticeId> = self.ports.lock_cluster().delivered_notices.keys().cloned().collect();
         for notice in self.store.recorded_notices() {
             if heard.contains(&notice.id) && self.delivered_notices.insert(notice.id.clone()) {
+                crate::stories::notice_contents::assert_linked_and_explained(&notice);
                 let to: Vec<&str> = notice.to.iter().map(|channel| channel.0.as_str()).collect();
                 let text = format!("({} to {}: {})", notice.urgency.name(), to.join(", "), notice.title);
                 self.remarks.push((self.now(), text));

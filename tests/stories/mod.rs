@@ -25,6 +25,7 @@ pub mod harness;
 mod infrastructure_commands;
 mod learning;
 mod makespan;
+mod notice_contents;
 pub mod operator;
 mod parallel_drains;
 mod people;

@@ -112,10 +112,7 @@ impl ServiceChannel {
     }
 
     fn template_values(&self, notice: &Notice) -> TemplateContext {
-        let link = self.pages.as_ref().map(|pages| match notice.case {
-            Some(case) => format!("{pages}/cases/{case}"),
-            None => format!("{pages}/"),
-        });
+        let link = notice.link(self.pages.as_deref());
         let title = truncate_with_marker(&sanitize_line(&notice.title, usize::MAX), TITLE_MAX);
         TemplateContext::from_variables(self.fixed_values.clone())
             .with_variable(
@@ -248,9 +245,20 @@ impl Notifier for ServiceChannel {
 #[async_trait]
 impl CustomerChannel for ServiceChannel {
     async fn send_to_address(&self, address: &str, message: &LetterMessage) -> RouteOutcome {
-        let LetterMessage { id, at, subject: title, body, link, .. } = message.clone();
+        let LetterMessage { id, at, summary: title, body, link, .. } = message.clone();
         let (id, urgency) = (NoticeId(id), NoticeUrgency::Tell);
-        let notice = Notice { id, at, urgency, title, body, node: None, case: None, to: Vec::new(), ends: Vec::new() };
+        let notice = Notice {
+            id,
+            at,
+            urgency,
+            title,
+            body,
+            node: None,
+            case: None,
+            to: Vec::new(),
+            ends: Vec::new(),
+            links_to: None,
+        };
         let to = TemplateValue::from_serialize(Some(address).filter(|address| !address.is_empty()));
         let template_context =
             self.template_values(&notice).with_variable("link", TemplateValue::from(link)).with_variable("to", to);
@@ -268,6 +276,7 @@ mod tests {
         for (webhook, path, url) in [
             ("https://a.example", "/x/%2B?y=1", "https://a.example/x/%2B?y=1"),
             ("https://a.example/base/", "/x", "https://a.example/base/x"),
+            ("https://a.example/jsm/ops/integration", "/v2/alerts", "https://a.example/jsm/ops/integration/v2/alerts"),
             ("https://a.example/in?sig=1", "", "https://a.example/in?sig=1"),
             ("https://a.example/in?sig=1", "/x?y=2", "https://a.example/in/x?sig=1&y=2"),
         ] {

@@ -7,12 +7,14 @@ use pitlane_model::notice::{Notice, NoticeUrgency};
 use pitlane_model::seen::PortError;
 use pitlane_ports::{CustomerChannel, Notifier};
 
-use crate::smtp::{OutgoingMail, RefusedRecipient, SmtpClient, SmtpConfig, SmtpError};
+use crate::smtp::{OutgoingMail, RefusedRecipient, SHORT_SUBJECT_MAX, SmtpClient, SmtpConfig, SmtpError};
+use crate::text::shorten_line;
 
 /// A channel that sends notices to a list of mailboxes.
 pub struct MailChannel {
     mailer: SmtpClient,
     cluster: String,
+    pages_url: Option<String>,
 }
 
 impl MailChannel {
@@ -21,24 +23,38 @@ impl MailChannel {
     /// # Errors
     /// The mail settings are configured wrongly.
     pub fn new(config: SmtpConfig, cluster: &str) -> Result<Self, SmtpError> {
-        Ok(Self { mailer: SmtpClient::new(config)?, cluster: cluster.to_owned() })
+        Ok(Self { mailer: SmtpClient::new(config)?, cluster: cluster.to_owned(), pages_url: None })
+    }
+
+    /// Sets the address of the cluster's pages, to which notices link.
+    pub fn with_pages_url(self, pages_url: Option<String>) -> Self {
+        Self { pages_url, ..self }
     }
 
     async fn send_notice_mail(&self, notice: &Notice) -> Result<Vec<RefusedRecipient>, SmtpError> {
-        let Self { mailer, cluster } = self;
+        let Self { mailer, cluster, pages_url } = self;
         let key = format!("{cluster}\n{}\n{}", notice.at, notice.id);
         let thread = notice.case.map(|case| format!("{cluster}\ncase-{case}/notices"));
-        let mark = format!("[pitlane {cluster}").trim_end().to_owned();
+        let sender = format!("pitlane {cluster}").trim_end().to_owned();
         let mail = OutgoingMail {
             key: &key,
             thread: thread.as_deref(),
-            subject: &format!("{mark}] {}", notice.title),
-            body: &notice.body,
+            sender: &sender,
+            subject: &shorten_line(&format!("[{sender}] {}", notice.title), SHORT_SUBJECT_MAX),
+            body: &render_mail_body(notice, pages_url.as_deref()),
             at: notice.at,
             important: notice.urgency == NoticeUrgency::Page,
         };
         mailer.send(&mail).await
     }
+}
+
+/// Puts the whole title first, because the subject may be cut. The link follows, where a phone shows it without
+/// scrolling.
+fn render_mail_body(notice: &Notice, pages_url: Option<&str>) -> String {
+    let rest = notice.body.strip_prefix(&format!("{}\n\n", notice.title)).unwrap_or(&notice.body);
+    let link = notice.link(pages_url).map(|link| format!("{link}\n")).unwrap_or_default();
+    format!("{}\n{link}\n{rest}", notice.title)
 }
 
 #[async_trait]
@@ -65,37 +81,17 @@ impl Notifier for MailChannel {
 #[async_trait]
 impl CustomerChannel for MailChannel {
     async fn send_to_address(&self, address: &str, message: &LetterMessage) -> RouteOutcome {
-        let LetterMessage { id, thread, at, reply_to, subject, body, calendar, .. } = message;
-        let letter = OutgoingMail { key: id, thread: Some(thread), subject, body, at: *at, important: false };
+        let LetterMessage { id, thread, at, reply_to, sender, subject, body, calendar, .. } = message;
+        let letter = OutgoingMail { key: id, thread: Some(thread), sender, subject, body, at: *at, important: false };
         match self.mailer.send_with_calendar(&letter, address, reply_to, calendar).await {
-            Err(SmtpError::AllRefused(why)) if !is_sender_refused(&why.replace(address, "")) => {
-                RouteOutcome::Bounced(why)
-            }
+            Err(SmtpError::AllRefused(why)) => RouteOutcome::Bounced(why),
+            Err(
+                refusal @ (SmtpError::NotRelayed(_)
+                | SmtpError::Refused { .. }
+                | SmtpError::NoStartTls
+                | SmtpError::NoLogin(_)),
+            ) => RouteOutcome::Refused(refusal.to_string()),
             sent => sent.into(),
-        }
-    }
-}
-
-/// Whether the reply rejects pitlane as a sender, rather than the recipient's address. A server that refuses to relay
-/// reports that as an error for each recipient. The address is then valid, and another server may accept it.
-fn is_sender_refused(server_reply: &str) -> bool {
-    let server_reply = server_reply.to_lowercase();
-    !server_reply.contains("5.1.1")
-        && ["5.7.", "5.1.8", "relay", "authenticat", "sender"].iter().any(|sign| server_reply.contains(sign))
-}
-
-#[cfg(test)]
-mod tests {
-    #[test]
-    fn a_relay_refusal_does_not_count_as_a_bounce() {
-        for (why, us) in [
-            ("554 5.7.1 Relay access denied", true),
-            ("550 relay not permitted", true),
-            ("530 Authentication required", true),
-            ("550 5.1.1 User unknown in relay recipient table", false),
-            ("550 Unrouteable address", false),
-        ] {
-            assert_eq!(super::is_sender_refused(why), us, "{why}");
         }
     }
 }

@@ -37,6 +37,7 @@ pub struct WebhookConfig {
 pub struct WebhookChannel {
     client: HttpClient,
     url: Url,
+    pages_url: Option<String>,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -66,7 +67,12 @@ impl WebhookChannel {
     /// # Errors
     /// The token or the certificates are configured wrongly.
     pub fn new(config: WebhookConfig) -> Result<Self, WebhookError> {
-        Ok(Self { client: webhook_client(&config)?, url: config.url })
+        Ok(Self { client: webhook_client(&config)?, url: config.url, pages_url: None })
+    }
+
+    /// Sets the address of the cluster's pages, to which notices link.
+    pub fn with_pages_url(self, pages_url: Option<String>) -> Self {
+        Self { pages_url, ..self }
     }
 
     async fn post_json(&self, id: &str, body: serde_json::Value) -> Result<(), WebhookError> {
@@ -117,6 +123,7 @@ impl Notifier for WebhookChannel {
             "body": notice.body,
             "node": notice.node,
             "case": notice.case,
+            "link": notice.link(self.pages_url.as_deref()),
         });
         self.post_json(&notice.id.0, body).await.map_err(PortError::from)
     }
@@ -125,8 +132,8 @@ impl Notifier for WebhookChannel {
 #[async_trait]
 impl CustomerChannel for WebhookChannel {
     async fn send_to_address(&self, address: &str, message: &LetterMessage) -> RouteOutcome {
-        let LetterMessage { id, at, subject, body, link, calendar, .. } = message;
-        let body = json!({"id": id, "at": at, "to": address, "title": subject, "body": body, "link": link, "calendar": calendar});
+        let LetterMessage { id, at, summary, body, link, calendar, .. } = message;
+        let body = json!({"id": id, "at": at, "to": address, "title": summary, "body": body, "link": link, "calendar": calendar});
         self.post_json(id, body).await.into()
     }
 }

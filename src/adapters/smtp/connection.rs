@@ -2,7 +2,7 @@
 //! nor self-signed certificates.
 
 use std::io;
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll};
@@ -11,7 +11,7 @@ use std::time::Duration;
 use lettre::transport::smtp::client::{AsyncSmtpConnection, AsyncTokioStream};
 use lettre::transport::smtp::commands::Starttls;
 use lettre::transport::smtp::extension::ClientId;
-use pitlane_model::settings::mail::MailTls;
+use pitlane_model::settings::mail::{MailTls, is_fully_qualified_name};
 use pitlane_net::tls::describe_tls_error;
 use rustls::pki_types::ServerName;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
@@ -26,6 +26,7 @@ pub(super) struct SmtpServer {
     host: String,
     port: u16,
     mode: TransportMode,
+    helo_name: Option<String>,
 }
 
 enum TransportMode {
@@ -48,19 +49,22 @@ impl SmtpServer {
             MailTls::Starttls => TransportMode::Starttls(SmtpTls::new(config)?),
             MailTls::Tls => TransportMode::Tls(SmtpTls::new(config)?),
         };
-        Ok(Self { host: config.host.clone(), port: config.port, mode })
+        Ok(Self { host: config.host.clone(), port: config.port, mode, helo_name: config.helo_name.clone() })
     }
 
     /// Connects and exchanges greetings. `timeout` applies to each of the host's addresses separately.
     pub(super) async fn connect(&self, timeout: Duration) -> Result<AsyncSmtpConnection, SmtpError> {
         let tcp = self.connect_tcp(timeout).await.map_err(|e| SmtpError::NoConnection(e.to_string()))?;
+        let own_address = tcp.local_addr().map_err(|e| SmtpError::NoConnection(e.to_string()))?.ip();
+        // The library's default is the machine's name, which often lacks its domain.
+        let helo = choose_greeting(self.helo_name.as_deref(), ClientId::default(), own_address);
         match &self.mode {
-            TransportMode::Clear => exchange_greetings(Box::new(tcp)).await,
-            TransportMode::Tls(tls) => exchange_greetings(Box::new(tls.start_tls(tcp, b"").await?)).await,
+            TransportMode::Clear => exchange_greetings(Box::new(tcp), &helo).await,
+            TransportMode::Tls(tls) => exchange_greetings(Box::new(tls.start_tls(tcp, b"").await?), &helo).await,
             TransportMode::Starttls(tls) => {
-                let tcp = send_starttls(tcp).await?;
+                let tcp = send_starttls(tcp, &helo).await?;
                 // The server does not repeat its greeting after STARTTLS, but the library waits for one, so supply it.
-                exchange_greetings(Box::new(tls.start_tls(tcp, b"220 ready\r\n").await?)).await
+                exchange_greetings(Box::new(tls.start_tls(tcp, b"220 ready\r\n").await?), &helo).await
             }
         }
     }
@@ -78,15 +82,33 @@ impl SmtpServer {
     }
 }
 
-async fn exchange_greetings(stream: Box<dyn AsyncTokioStream>) -> Result<AsyncSmtpConnection, SmtpError> {
-    AsyncSmtpConnection::connect_with_transport(stream, &ClientId::default()).await.map_err(|e| connection_error(&e))
+/// Chooses the name for EHLO. It must be a name with its domain or an address literal (RFC 5321, 4.1.4).
+fn choose_greeting(configured: Option<&str>, machine_name: ClientId, own_address: IpAddr) -> ClientId {
+    let literal = |address: IpAddr| match address.to_canonical() {
+        IpAddr::V4(address) => ClientId::Ipv4(address),
+        IpAddr::V6(address) => ClientId::Ipv6(address),
+    };
+    match (configured, machine_name) {
+        (Some(name), _) => name.parse::<IpAddr>().map_or_else(|_| ClientId::Domain(name.to_owned()), literal),
+        (None, ClientId::Domain(name)) if is_fully_qualified_name(&name) && !name.starts_with("localhost.") => {
+            ClientId::Domain(name)
+        }
+        (None, _) => literal(own_address),
+    }
+}
+
+async fn exchange_greetings(
+    stream: Box<dyn AsyncTokioStream>,
+    helo: &ClientId,
+) -> Result<AsyncSmtpConnection, SmtpError> {
+    AsyncSmtpConnection::connect_with_transport(stream, helo).await.map_err(|e| connection_error(&e))
 }
 
 /// Sends STARTTLS. Any buffered plaintext is dropped with the temporary connection, so a man in the middle cannot
 /// inject replies into the encrypted session.
-async fn send_starttls(tcp: TcpStream) -> Result<TcpStream, SmtpError> {
+async fn send_starttls(tcp: TcpStream, helo: &ClientId) -> Result<TcpStream, SmtpError> {
     let (tcp, same) = duplicate_stream(tcp).map_err(|e| SmtpError::NoConnection(e.to_string()))?;
-    let mut clear = exchange_greetings(Box::new(same)).await?;
+    let mut clear = exchange_greetings(Box::new(same), helo).await?;
     // Never fall back to plaintext: a man in the middle may have removed the STARTTLS offer.
     if !clear.can_starttls() {
         return Err(SmtpError::NoStartTls);
@@ -155,5 +177,25 @@ impl AsyncWrite for GreetingTlsStream {
 
     fn poll_shutdown(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
         Pin::new(&mut self.stream).poll_shutdown(cx)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_greeting_is_a_name_with_its_domain_or_an_address_literal() {
+        for (configured, machine, address, greeting) in [
+            (None, "pitlane.example.org", "192.0.2.7", "pitlane.example.org"),
+            (None, "pitlane", "192.0.2.7", "[192.0.2.7]"),
+            (None, "localhost.localdomain", "::ffff:192.0.2.7", "[192.0.2.7]"),
+            (None, "my_box.example.org", "2001:db8::7", "[IPv6:2001:db8::7]"),
+            (Some("out.example.org"), "pitlane.example.org", "192.0.2.7", "out.example.org"),
+            (Some("198.51.100.1"), "pitlane", "192.0.2.7", "[198.51.100.1]"),
+        ] {
+            let (machine, address) = (ClientId::Domain(machine.to_owned()), address.parse().expect("an address"));
+            assert_eq!(choose_greeting(configured, machine, address).to_string(), greeting);
+        }
     }
 }

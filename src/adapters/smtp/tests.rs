@@ -16,6 +16,8 @@ fn loopback_config() -> SmtpConfig {
         login: None,
         trust: TlsTrust::System,
         from: "pitlane@lab.example".into(),
+        from_name: None,
+        helo_name: None,
         to: vec!["a@lab.example".into(), "b@lab.example".into()],
         limit: None,
     }
@@ -27,7 +29,15 @@ fn new_client() -> SmtpClient {
 
 fn sample_mail<'a>(subject: &'a str, body: &'a str) -> OutgoingMail<'a> {
     let at = "2026-01-01T12:00:00Z".parse().expect("a valid instant");
-    OutgoingMail { key: "lab\ncase-7/died", thread: Some("lab\ncase-7"), subject, body, at, important: true }
+    OutgoingMail {
+        key: "lab\ncase-7/died",
+        thread: Some("lab\ncase-7"),
+        sender: "pitlane",
+        subject,
+        body,
+        at,
+        important: true,
+    }
 }
 
 fn format_mail(mail: &OutgoingMail<'_>) -> String {
@@ -71,6 +81,20 @@ fn a_hostile_label_writes_no_header() {
 }
 
 #[test]
+fn a_mail_names_its_sender_and_its_mime_version() {
+    let from = |sender| {
+        let text = format_mail(&OutgoingMail { sender, ..sample_mail("a", "b") });
+        assert!(text.is_ascii() && text.contains("\r\nMIME-Version: 1.0\r\n"), "{text}");
+        assert_eq!(header_names(&text), header_names(&format_mail(&sample_mail("a", "b"))), "{text}");
+        text.lines().next().unwrap_or_default().to_owned()
+    };
+    assert_eq!(from("Example, Inc."), "From: \"Example, Inc.\" <pitlane@lab.example>");
+    assert_eq!(from(""), "From: pitlane@lab.example");
+    assert!(from("Müller & Söhne (\"MS\")").starts_with("From: =?utf-8?"));
+    assert!(from("a\r\nBcc: b@lab.example").ends_with("<pitlane@lab.example>"));
+}
+
+#[test]
 fn the_same_key_gives_the_same_message_id() {
     let (client, other) = (new_client(), "lab\ncase-7/closed");
     let id = client.message_id("lab\ncase-7/died");
@@ -101,16 +125,7 @@ fn plaintext_beyond_loopback_is_refused_before_anything_is_sent() {
             (MailTls::Unencrypted, None, true),
             (MailTls::Unencrypted, Some(password_login()), may),
         ] {
-            let config = SmtpConfig {
-                host: host.into(),
-                port: 25,
-                tls,
-                login,
-                trust: TlsTrust::System,
-                from: "pitlane@lab.example".into(),
-                to: vec!["a@lab.example".into()],
-                limit: None,
-            };
+            let config = SmtpConfig { host: host.into(), tls, login, ..loopback_config() };
             assert_eq!(SmtpClient::new(config).is_ok(), may, "{host} {tls:?}");
         }
     }

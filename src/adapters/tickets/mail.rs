@@ -15,7 +15,8 @@ use pitlane_model::step::{StepId, WorkOrder};
 use pitlane_model::step_key::StepKey;
 use pitlane_ports::{Clock, TicketPort};
 
-use crate::smtp::{OutgoingMail, RefusedRecipient, SmtpClient, SmtpConfig, SmtpError};
+use crate::smtp::{OutgoingMail, RefusedRecipient, SHORT_SUBJECT_MAX, SmtpClient, SmtpConfig, SmtpError};
+use crate::text::shorten_line;
 
 /// A ticket port that writes to the built-in board and sends a mail for every change.
 pub struct MailTickets {
@@ -47,12 +48,17 @@ impl MailTickets {
     async fn send_mail(&self, key: &StepId, case: CaseId, title: &str, text: &str) -> Result<(), PortError> {
         let id = ticket_correlation_id(&self.cluster, case);
         let key_of = |key: &StepId| format!("{}\n{key}", self.cluster);
+        // The id is never cut, because help desks find their ticket by it. A title that is cut stands whole in the text.
+        let short_title = shorten_line(title, SHORT_SUBJECT_MAX);
+        let text = if short_title == title { text.to_owned() } else { format!("{title}\n\n{text}") };
+        let sender = format!("pitlane {}", self.cluster);
         let mail = OutgoingMail {
             key: &key_of(key),
             // Every mail of a case replies to the mail that opened the work order. This key must therefore match the id
             // of the opening step.
             thread: Some(&key_of(&StepId::new(case, &StepKey::OPEN_WORK_ORDER))),
-            subject: &format!("{title} [{id}]"),
+            sender: &sender,
+            subject: &format!("{short_title} [{id}]"),
             body: &format!("{}\n\n{}\n\n{id}\n", text.trim_end(), instructions_for_reporting_work_done(case)),
             at: self.clock.now(),
             important: false,

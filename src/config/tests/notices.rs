@@ -127,3 +127,42 @@ fn mail_works_with_an_oauth_token_or_without_a_login() {
         |text| load_config_and_format_mistakes(text, &FILES),
     );
 }
+
+#[test]
+fn channels_that_can_lose_a_page_and_missing_links_get_a_hint() {
+    let hints = |text: &str| {
+        let config = load_config_with_files(text, &FILES).unwrap_or_else(|mistakes| panic!("{mistakes}"));
+        crate::config_hints_for_cluster(&config).join("\n")
+    };
+    let doubtful = "notify:
+  channels:
+    chat: {webhook: 'https://teams.example', template: teams}
+    pager: {webhook: 'https://api.eu.opsgenie.com', template: opsgenie, token_file: token}
+  page: [chat]
+";
+    let good = doubtful
+        .replace("[chat]", "[chat, pager]")
+        .replace("api.eu.opsgenie.com", "api.atlassian.com/jsm/ops/integration");
+    let good = good + "http: {public_url: 'https://pitlane.example'}\n";
+    for hint in ["pager: Opsgenie's API ends on 2027-04-05", "notify.page has only Teams", "notices have no links"] {
+        assert!(hints(doubtful).contains(hint), "{hint}: {}", hints(doubtful));
+        assert!(!hints(&good).contains(hint), "{hint}");
+    }
+}
+
+#[test]
+fn a_logo_that_cannot_be_used_is_noted_and_left_out() {
+    let text = "public: {provider: A, url: 'https://a.example', mail: a@a.example, logo_file: logo}\n";
+    let svg = "<svg xmlns='http://www.w3.org/2000/svg'/>";
+    for (files, logo, note) in [
+        (&[("logo", svg)][..], Some(svg), ""),
+        (&[("logo", "GIF89a")][..], None, "is neither PNG nor SVG"),
+        (&[("logo", svg.repeat(4_000).as_str())][..], None, "larger than 128 KiB"),
+        (&[][..], None, "cannot read"),
+    ] {
+        let config = load_config_with_files(text, files).unwrap_or_else(|mistakes| panic!("{mistakes}"));
+        assert_eq!(config.public.as_ref().expect("written").to_provider().logo.as_deref(), logo);
+        let notes: String = config.notes.iter().map(ToString::to_string).collect();
+        assert!(notes.contains(note) && notes.contains("public.logo_file") == logo.is_none(), "{notes}");
+    }
+}

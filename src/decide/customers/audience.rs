@@ -7,9 +7,8 @@ use pitlane_model::customers::{
     Customer, CustomerId, CustomerList, CustomerRules, EffectRule, GuestEffect, GuestEffects, worst_harm,
 };
 use pitlane_model::ids::GuestId;
-use pitlane_model::plan::{Plan, PlanEffect};
+use pitlane_model::plan::{Plan, PlanEffect, RestartPause};
 use pitlane_model::status_page::maintenance::GuestHarm;
-use pitlane_model::time::Period;
 use pitlane_model::wait::{ReadingSource, Wait};
 
 use crate::schedule::harm_of_fate;
@@ -50,7 +49,8 @@ impl<'a> AffectedCustomers<'a> {
                 continue;
             };
             let mut guests = all.owners.remove(&customer.id).map(|owner| owner.guests).unwrap_or_default();
-            let off_for = (harm == GuestHarm::Restart).then(|| expected_downtime(id, plan, view));
+            let off_for = (harm == GuestHarm::Restart)
+                .then(|| RestartPause::for_guest(id, Some(plan), view.migration_rates()).to_period());
             guests
                 .insert(id, GuestEffect { name: affected.name, harm, off_for, data: None, losses: Default::default() });
             let rule = rule_for_harm(worst_harm(&guests), rules, case, view);
@@ -74,12 +74,4 @@ pub(crate) fn customer_list<'a>(view: &DecisionView<'a>) -> Result<&'a CustomerL
 
 pub(crate) fn rule_for_harm(harm: GuestHarm, rules: &CustomerRules, case: &Case, view: &DecisionView) -> EffectRule {
     rules.rule_for(harm, view.case_policy(case).ok().and_then(|policy| policy.customers.as_ref()))
-}
-
-/// The guest's expected downtime, rounded up to ten seconds because it is a forecast. A container is off for its whole
-/// move.
-fn expected_downtime(guest: GuestId, plan: &Plan, view: &DecisionView) -> Period {
-    let expected = plan.moves.iter().find(|step| step.guest == guest).and_then(|step| step.expected);
-    let secs = expected.map_or(0, |expected| expected.ends.saturating_sub(expected.begins));
-    Period::secs(secs.max(view.migration_rates().restart_ms.value.div_ceil(1000)).next_multiple_of(10))
 }

@@ -89,3 +89,8 @@ fn customer_outlook(context: &CaseContext) -> Option<CustomerOutlook> {
         unowned: audience.unowned,
     })
 }
+
+/// How many customers get letters about this plan; `None` if there is no list of customers or it cannot be read.
+pub(crate) fn count_letter_recipients(plan: &Plan, context: &CaseContext) -> Option<usize> {
+    Some(AffectedCustomers::from_plan(plan, &context.case, context.view)?.ok()?.recipients().count())
+}

@@ -3,6 +3,7 @@
 //! This module decides nothing: the journal records what has already happened.
 
 use pitlane_model::case::Case;
+use pitlane_model::console_page::ConsolePage;
 use pitlane_model::ids::HostName;
 use pitlane_model::journal::JournalEvent;
 use pitlane_model::notice::NoticeUrgency::{self, Page, Tell};
@@ -22,7 +23,20 @@ pub(crate) struct NoticeText {
     pub title: String,
     pub does: String,
     pub todo: String,
+    /// Lines that say what the work is about, such as its reason and its date.
+    pub facts: Vec<String>,
+    /// The page on which the reader acts, unless that is the page of the notice's case or node.
+    pub links_to: Option<ConsolePage>,
 }
+
+impl NoticeText {
+    pub(crate) fn linking_to(self, page: ConsolePage) -> Self {
+        Self { links_to: Some(page), ..self }
+    }
+}
+
+/// Notices reach chats and mailing lists, where anybody who saw the sheet's link could report the work as done.
+const WHERE_THE_SHEET_IS: &str = "The job sheet's link is secret; it is in the work order and on the case's page.";
 
 pub(crate) fn notice_text(
     urgency: NoticeUrgency,
@@ -31,7 +45,15 @@ pub(crate) fn notice_text(
     pitlane_action: &str,
     operator_action: String,
 ) -> NoticeText {
-    NoticeText { urgency, subject: subject.to_owned(), title, does: pitlane_action.to_owned(), todo: operator_action }
+    NoticeText {
+        urgency,
+        subject: subject.to_owned(),
+        title,
+        does: pitlane_action.to_owned(),
+        todo: operator_action,
+        facts: Vec::new(),
+        links_to: None,
+    }
 }
 
 /// A short hash for a notice's id, so that different texts get separate notices and a repeated text does not.
@@ -211,14 +233,14 @@ pub(super) fn notice_for_event(event: &JournalEvent, case: &Case) -> Option<Noti
             "handed-over",
             format!("{node} is the technician's"),
             "holds the node out until the work is done and proved.",
-            format!("before switching it off, ask: {show}. When done: pitlane done {id}"),
+            format!("before switching it off, ask: {show}. When done: pitlane done {id}\n{WHERE_THE_SHEET_IS}"),
         ),
         JournalEvent::HandedOverInPlace { .. } => notice_text(
             Tell,
             "handed-over",
             format!("{node}: a disk is the technician's, the node works on"),
             "holds noout until the disk is back and proved.",
-            format!("before pulling the disk, ask: {show}. When done: pitlane done {id}"),
+            format!("before pulling the disk, ask: {show}. When done: pitlane done {id}\n{WHERE_THE_SHEET_IS}"),
         ),
         JournalEvent::Proved { soak } => notice_text(
             Tell,
@@ -322,7 +344,10 @@ pub(super) fn notice_for_event(event: &JournalEvent, case: &Case) -> Option<Noti
             &format!("approve-{}", hash.short_form()),
             format!("{node} wants to leave: approve plan {}?", hash.short_form()),
             "waits; nothing is touched until a person agrees.",
-            format!("read it with pitlane show {id}, then pitlane approve {id} --plan {}", hash.short_form()),
+            format!(
+                "read and approve the plan on the case's page; or {show}, then pitlane approve {id} --plan {}",
+                hash.short_form()
+            ),
         ),
         JournalEvent::Waits { wait: wait @ Wait::SecondPerson { hash, .. } } => notice_text(
             Tell,

@@ -1,5 +1,6 @@
 //! Notices about red cards, outages and the hardware vendor's support ticket.
 
+use pitlane_model::console_page::ConsolePage;
 use pitlane_model::ids::NodeName;
 use pitlane_model::journal::JournalEvent;
 use pitlane_model::notice::NoticeUrgency::{Page, Tell};
@@ -32,6 +33,7 @@ fn add_recovery_notice(
     view: &DecisionView,
     decision: &mut TurnDecision,
 ) {
+    let text = text.linking_to(node.cloned().map_or(ConsolePage::Recovery, ConsolePage::RestorePlan));
     let (id, recipients) = (NoticeId(text.subject.clone()), NoticeRecipients::default());
     let over = text.subject.rsplit('/').next() == Some(OVER_SUBJECT);
     add_notice(

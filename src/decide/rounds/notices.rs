@@ -2,6 +2,7 @@
 //! while a node is out of service.
 
 use pitlane_model::case::Case;
+use pitlane_model::console_page::ConsolePage;
 use pitlane_model::journal::JournalEvent;
 use pitlane_model::notice::NoticeUrgency::{Page, Tell};
 use pitlane_model::rounds::NodeWork;
@@ -87,5 +88,7 @@ pub(crate) fn round_case_notice(
     let does = format!(
         "keeps {node} out of service. Its guests stay where they are, and no other node leaves for the round.{output}"
     );
-    Some(notice_text(Page, wait.name(), format!("round {}: {wait}", work.round), &does, todo))
+    // The round's page has the helper's output, and the buttons that approve, repeat and skip.
+    let text = notice_text(Page, wait.name(), format!("round {}: {wait}", work.round), &does, todo);
+    Some(text.linking_to(ConsolePage::Round(work.round.clone())))
 }

@@ -39,6 +39,9 @@ pub enum RouteOutcome {
     Accepted,
     /// The address was permanently rejected.
     Bounced(String),
+    /// The channel refuses pitlane or the letter, which says nothing about the address. The next route is tried at
+    /// once, and this one again later, because an operator can fix the cause.
+    Refused(String),
     /// A temporary failure: a retry may succeed, and the letter may even have arrived.
     Failed(String),
 }
@@ -75,7 +78,9 @@ impl LetterDelivery {
             // An attempt dated in the future was made before the clock was set back.
             let due = now >= next_retry_time(last.last_at, last.count) || last.last_at > now;
             again = again.or(due.then_some(route));
-            if age_at(now, last.first_at) < fallback_delay && !self.channels_on_node.contains(&route.channel) {
+            let may_pass_soon =
+                !matches!(last.outcome, RouteOutcome::Refused(_)) && age_at(now, last.first_at) < fallback_delay;
+            if may_pass_soon && !self.channels_on_node.contains(&route.channel) {
                 return again.map_or(DeliveryStep::Wait, DeliveryStep::Send);
             }
         }
@@ -154,6 +159,16 @@ mod tests {
         delivery.record_attempt(&routes[0], RouteOutcome::Bounced("550".into()), test_time_at_second(0));
         assert_eq!(delivery.next_step(&routes, GIVE_WAY_AFTER, test_time_at_second(0)), DeliveryStep::Send(&routes[2]));
         assert_eq!(delivery.next_step(&routes[..2], GIVE_WAY_AFTER, test_time_at_second(0)), DeliveryStep::Exhausted);
+    }
+
+    #[test]
+    fn a_relay_that_refuses_pitlane_gives_way_at_once_and_is_tried_again() {
+        let (routes, mut delivery) = (test_routes(), LetterDelivery::default());
+        delivery.record_attempt(&routes[0], RouteOutcome::Refused("504".into()), test_time_at_second(0));
+        assert_eq!(delivery.next_step(&routes, GIVE_WAY_AFTER, test_time_at_second(0)), DeliveryStep::Send(&routes[1]));
+        let alone = [0, 5].map(|secs| delivery.next_step(&routes[..1], GIVE_WAY_AFTER, test_time_at_second(secs)));
+        assert_eq!(alone, [DeliveryStep::Exhausted, DeliveryStep::Send(&routes[0])]);
+        assert_eq!(delivery.bounced_attempts().count(), 0);
     }
 
     #[test]

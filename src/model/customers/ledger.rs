@@ -169,7 +169,7 @@ impl CustomerLetter {
             }
             RouteOutcome::Accepted => format!("{}: accepted", last.route),
             RouteOutcome::Bounced(why) => format!("{}: bounced ({why})", last.route),
-            RouteOutcome::Failed(why) => format!("{}: failed ({why})", last.route),
+            RouteOutcome::Refused(why) | RouteOutcome::Failed(why) => format!("{}: failed ({why})", last.route),
         });
         match &self.delivery {
             delivery if !delivery.tries.is_empty() => tries.collect::<Vec<_>>().join("; "),

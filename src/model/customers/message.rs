@@ -13,7 +13,7 @@ use crate::settings::provider::HostingProvider;
 use crate::status_page::maintenance::{EtaStatus, GuestHarm, MaintenanceStage};
 use crate::text::icalendar::{CalendarEvent, render_icalendar};
 use crate::text::sanitize::sanitize_name;
-use crate::text::translations::{LanguageTexts, Translations};
+use crate::text::translations::{LanguageTexts, Translations, format_time_of_day};
 use crate::time::Time;
 
 /// The length of a token or ID in hexadecimal digits (128 bits).
@@ -38,7 +38,12 @@ pub struct LetterMessage {
     pub thread: String,
     pub at: Time,
     pub reply_to: String,
+    /// The provider's name, which a mail shows as its sender.
+    pub sender: String,
+    /// The subject of the mail. It is short, because the sender and the body say the rest.
     pub subject: String,
+    /// The provider, the occasion and the whole period in one line, for channels such as SMS that show nothing else.
+    pub summary: String,
     pub body: String,
     /// The URL of the customer's page.
     pub link: String,
@@ -86,7 +91,9 @@ impl Letterhead {
             thread: self.message_id(letter, 0),
             at: letter.update.at,
             reply_to: self.provider.mail.clone(),
-            subject: format!("[{}] {}: {}", self.provider.name, wording.title(), wording.describe_period()),
+            sender: self.provider.name.clone(),
+            subject: wording.mail_subject(),
+            summary: format!("[{}] {}: {}", self.provider.name, wording.title(), wording.describe_period()),
             body: wording.render_body(&customer.name, &link),
             calendar: render_icalendar(&self.provider, &[wording.calendar_event()]),
             link,
@@ -106,6 +113,23 @@ fn short_hash(text: &str) -> String {
 impl LetterWording<'_> {
     pub fn title(&self) -> String {
         self.language.render_text(&format!("letter.title.{}", self.occasion_translation_key()), &[])
+    }
+
+    /// The title, with the start of the work if that lies ahead. After "The work is postponed" or "The work is over", a
+    /// date would be taken for the new date or the end.
+    fn mail_subject(&self) -> String {
+        if self.letter.update.stage != MaintenanceStage::Announced {
+            return self.title();
+        }
+        self.language
+            .render_text("letter.subject", &[("title", &self.title()), ("when", &self.describe_start_briefly())])
+    }
+
+    /// The start without weekday and year: `22 December, 22:00 CET`.
+    pub fn describe_start_briefly(&self) -> String {
+        let begins = self.letter.update.begins;
+        let day = self.language.format_day_and_month(self.zone.to_datetime(begins).date());
+        self.language.render_text("time.moment", &[("date", &day), ("time", &format_time_of_day(begins, self.zone))])
     }
 
     pub fn introduction(&self) -> String {

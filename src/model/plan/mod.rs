@@ -1,11 +1,13 @@
 //! A plan lists everything that pitlane would do to one node. Nothing is executed that is not in the plan.
 
 mod effect;
+mod pause;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 pub use effect::{AffectedGuest, GuestFate, NodeMemoryChange, PlanEffect};
+pub use pause::RestartPause;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 

@@ -51,3 +51,15 @@ impl MailTls {
         matches!(host, "localhost" | "::1") || (address && parts[0] == "127")
     }
 }
+
+/// Whether `name` is a host's name with its domain, as mail servers expect in a greeting (RFC 5321, 2.3.5).
+pub fn is_fully_qualified_name(name: &str) -> bool {
+    let is_label = |label: &str| {
+        (1..=63).contains(&label.len())
+            && label.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-')
+            && !label.starts_with('-')
+            && !label.ends_with('-')
+    };
+    let Some((_, top)) = name.rsplit_once('.') else { return false };
+    name.len() <= 253 && name.split('.').all(is_label) && !top.bytes().all(|byte| byte.is_ascii_digit())
+}

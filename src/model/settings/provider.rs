@@ -15,6 +15,9 @@ pub struct HostingProvider {
     pub zone: NamedTimeZone,
     /// The code of the default language.
     pub language: String,
+    /// The logo, as an SVG document.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub logo: Option<String>,
 }
 
 impl HostingProvider {

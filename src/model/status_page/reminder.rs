@@ -5,6 +5,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use super::StatusPageData;
+use crate::console_page::ConsolePage;
 use crate::notice::{Notice, NoticeId, NoticeUrgency, NotifyRules};
 use crate::record::Record;
 use crate::state::TurnDecision;
@@ -77,6 +78,7 @@ pub fn decide_reminders(
         case: None,
         to: rules.channels_for(urgency, None),
         ends: Vec::new(),
+        links_to: Some(ConsolePage::StatusPageEditor),
     };
     let mut out = TurnDecision::default();
     for over in

@@ -14,6 +14,19 @@ use crate::time::{Time, time_after};
 /// The maximum length of a line in octets, excluding the line break.
 const LINE_MAX: usize = 75;
 
+/// A calendar must have at least one component (RFC 5545, 3.6). One without events gets this time zone, which no
+/// calendar program shows.
+const UTC_ZONE: [&str; 8] = [
+    "BEGIN:VTIMEZONE",
+    "TZID:UTC",
+    "BEGIN:STANDARD",
+    "DTSTART:19700101T000000",
+    "TZOFFSETFROM:+0000",
+    "TZOFFSETTO:+0000",
+    "END:STANDARD",
+    "END:VTIMEZONE",
+];
+
 /// One maintenance as it appears in one subscriber's calendar.
 #[derive(Clone, Debug)]
 pub struct CalendarEvent {
@@ -39,6 +52,9 @@ pub fn render_icalendar(provider: &HostingProvider, events: &[CalendarEvent]) ->
         "X-PUBLISHED-TTL:PT1H".to_owned(),
     ];
     lines.extend(events.iter().flat_map(|event| event.content_lines(provider)));
+    if events.is_empty() {
+        lines.extend(UTC_ZONE.map(str::to_owned));
+    }
     lines.push("END:VCALENDAR".to_owned());
     lines.iter().map(|line| fold_line(line)).collect()
 }

@@ -110,6 +110,11 @@ impl LanguageTexts {
         self.render_date_text("time.month", date)
     }
 
+    /// Formats a date like `22 December`. Only letters have this text; the status page's subset lacks it.
+    pub(crate) fn format_day_and_month(&self, date: Date) -> String {
+        self.render_date_text("letter.day", date)
+    }
+
     fn render_date_text(&self, key: &str, date: Date) -> String {
         let nth = |list, n: i8| self.template_for_key(list).split(',').nth(n as usize).unwrap_or_default().trim();
         let weekday = nth("time.weekdays", date.weekday().to_monday_zero_offset());

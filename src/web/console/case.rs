@@ -108,7 +108,7 @@ fn render_plan_for_approval(case: &Case, current_plan: Option<&Plan>, snapshot: 
                 p { small { @if case.schedule.pending_date().is_some() {
                     "You approve the effect of plan " code { (current_plan.approval_hash().short_form()) } ". Its targets may change until the date. For more harm or a new warning, pitlane asks again."
                 } @else { "You approve exactly this plan, " code { (current_plan.approval_hash().short_form()) } ". If it no longer fits, pitlane asks again." } } } }
-            (plan::render_plan_warnings(&case.node, current_plan.warnings.iter(), snapshot, now))
+            (plan::render_plan_warnings(&case.node, current_plan.warnings.iter(), Some(current_plan), snapshot, now))
             @if let Some(verdict) = snapshot.display.verdicts.get(&case.node) { section.card { (node::render_checks_table(&verdict.checks)) } }
         } @else {
             section.card { h2 { "There is no plan to approve now" } p {

@@ -7,7 +7,9 @@ use maud::{Markup, html};
 use pitlane_model::api::views::TurnSnapshot;
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::ClusterSnapshot;
-use pitlane_model::plan::{AffectedGuest, GuestFate, MoveMethod, NodeMemoryChange, Plan, PlanEffect, PlannedMigration};
+use pitlane_model::plan::{
+    AffectedGuest, GuestFate, MoveMethod, NodeMemoryChange, Plan, PlanEffect, PlannedMigration, RestartPause,
+};
 use pitlane_model::text::words::format_list;
 use pitlane_model::time::Time;
 use pitlane_model::wait::Wait;
@@ -126,15 +128,19 @@ fn render_guest_chips(guests: &[&AffectedGuest]) -> Markup {
 pub(crate) fn render_plan_warnings<'a>(
     node: &NodeName,
     warnings: impl Iterator<Item = &'a Wait>,
+    plan: Option<&Plan>,
     snapshot: &TurnSnapshot,
     now: Time,
 ) -> Markup {
     let cluster = snapshot.observed.pve.first.last_value();
-    let off_for = formatting::format_duration(snapshot.state.rates.restart_ms.value.div_ceil(1000));
-    let (mut restart, mut off, mut others) = (Vec::new(), Vec::new(), Vec::new());
+    let mut restart: BTreeMap<RestartPause, Vec<String>> = BTreeMap::new();
+    let (mut off, mut others) = (Vec::new(), Vec::new());
     for wait in warnings {
         match wait {
-            Wait::ContainerRestarts { guest } => restart.push(words::guest_display_name(*guest, cluster)),
+            Wait::ContainerRestarts { guest } => {
+                let pause = RestartPause::for_guest(*guest, plan, &snapshot.state.rates);
+                restart.entry(pause).or_default().push(words::guest_display_name(*guest, cluster));
+            }
             Wait::ShutsDown { guest } => off.push(words::guest_display_name(*guest, cluster)),
             other => others.push(other),
         }
@@ -148,8 +154,9 @@ pub(crate) fn render_plan_warnings<'a>(
     html! {
         @if !(restart.is_empty() && off.is_empty() && others.is_empty()) {
             section.card { h2 { "Know this first" } ul.list.why {
-                @if !restart.is_empty() {
-                    (one(&verb(&restart, "restart", "restarts"), &format!("Containers cannot move while they run: off for about {off_for} now, and once more on the way home.")))
+                @for (pause, names) in restart.iter().rev() {
+                    @let off_for = pause.to_string().replace(' ', "\u{a0}");
+                    (one(&verb(names, "restart", "restarts"), &format!("Containers cannot move while they run: off for about {off_for} now, and once more on the way home.")))
                 }
                 @if !off.is_empty() {
                     (one(&verb(&off, "are off until the node is back", "is off until the node is back"), "It cannot move. Its owner should know."))

@@ -49,7 +49,8 @@ impl AnswerPage<'_> {
             letter.guests.values().filter_map(|guest| Some((guest, self.wording.describe_effect(guest)?))).collect();
         html! {
             section.card {
-                p.big { time datetime=(format_timestamp(letter.update.begins)) { (self.wording.describe_period()) } }
+                p.big { time datetime=(format_timestamp(letter.update.begins)) { (self.wording.describe_start_briefly()) } }
+                p.dim { (self.wording.describe_period()) }
                 p { (self.wording.introduction()) }
                 @if !effects.is_empty() { table.stack {
                     thead { tr { th scope="col" { (language.template_for_key("answer.server")) } th scope="col" { (language.template_for_key("answer.effect")) } } }

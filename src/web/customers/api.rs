@@ -114,10 +114,13 @@ pub(crate) async fn send_test_letter(
     let (_, message) = build_preview_message(&web_state, CaseId(case), &id).await?;
     // Give the message a new ID, so that no mailbox drops it as a duplicate of the previous test letter.
     let id = random_hex::<16>();
-    let message = LetterMessage { thread: id.clone(), id, subject: format!("TEST {}", message.subject), ..message };
+    let (subject, summary) = (format!("TEST {}", message.subject), format!("TEST {}", message.summary));
+    let message = LetterMessage { thread: id.clone(), id, subject, summary, ..message };
     match mailing.send_letter(&to, &message).await {
         RouteOutcome::Accepted => Ok(Json(to)),
-        RouteOutcome::Bounced(why) | RouteOutcome::Failed(why) => Err(PortError::Refused(why).into()),
+        RouteOutcome::Bounced(why) | RouteOutcome::Refused(why) | RouteOutcome::Failed(why) => {
+            Err(PortError::Refused(why).into())
+        }
     }
 }
 

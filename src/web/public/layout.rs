@@ -39,7 +39,10 @@ impl PublicLayout<'_> {
                 body {
                     a.skip href="#main" { (language.template_for_key("status.skip")) }
                     header.top { div.narrow {
-                        a.logo href={ (root) "index.html" } { (provider.name) }
+                        a.logo href={ (root) "index.html" } {
+                            @if provider.logo.is_some() { img src={ (root) "logo.svg" } alt=""; }
+                            (provider.name)
+                        }
                         nav { (tab("index.html", "status.status")) (tab("history/index.html", "status.history")) }
                         div.gauge { span.whole { (language.render_text("status.help", &[("contact", provider.phone_or_mail())])) } }
                     } }

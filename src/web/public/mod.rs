@@ -83,3 +83,5 @@ async fn add_public_headers(mut response: Response) -> Response {
 
 #[cfg(test)]
 mod tests;
+#[cfg(test)]
+mod tests_wording;

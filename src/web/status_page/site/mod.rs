@@ -61,6 +61,7 @@ impl<'a> SiteRenderer<'a> {
             ("feed.atom".to_owned(), feeds::render_atom_feed(self)),
             ("maintenance.ics".to_owned(), feeds::render_maintenance_calendar(self, &self.site.maintenances)),
         ];
+        files.extend(self.site.settings.provider.logo.clone().map(|logo| ("logo.svg".to_owned(), logo)));
         for maintenance in &self.site.maintenances {
             files.push(details::render_maintenance_page(self, maintenance));
             files.push((

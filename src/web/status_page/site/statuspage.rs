@@ -26,7 +26,8 @@ pub(crate) fn render_statuspage_files(renderer: &SiteRenderer) -> Vec<SiteFile> 
     let current: Vec<_> = active.iter().chain(&upcoming).collect();
     let indicator = match site.service_status_level(None) {
         Level::Works => "none",
-        Level::Watching | Level::Maintenance | Level::Slow => "minor",
+        Level::Maintenance => "maintenance",
+        Level::Watching | Level::Slow => "minor",
         Level::Partial => "major",
         Level::Down => "critical",
     };

@@ -1,0 +1,160 @@
+//! The lines of a notice that say what the work is about: its reason, its date and its effect on guests. With them a
+//! reader can judge a request before signing in.
+
+use std::collections::BTreeMap;
+
+use pitlane_model::case::schedule::WorkDate;
+use pitlane_model::case::{Case, CaseOrigin};
+use pitlane_model::plan::{GuestFate, Plan, PlanEffect, RestartPause};
+use pitlane_model::rounds::Round;
+use pitlane_model::text::sanitize::{join_into_one_line, sanitize_name};
+use pitlane_model::text::words::{format_count, format_list};
+use pitlane_model::wait::Wait;
+
+use crate::customers::count_letter_recipients;
+use crate::turn::CaseContext;
+use crate::view::DecisionView;
+
+/// The most characters of one line. Chats cut a long notice, and what to do stands at its end.
+const LINE_MAX: usize = 400;
+/// The most warnings in one notice; the rest are counted.
+const WARNINGS_MAX: usize = 4;
+
+pub(super) fn describe_case(context: &CaseContext) -> Vec<String> {
+    let case = &context.case;
+    let awaits_approval = matches!(case.wait, Some(Wait::Approval { .. } | Wait::SecondPerson { .. }));
+    let mut lines = vec![format_line("Reason", &describe_reason(case))];
+    match case.schedule.date {
+        Some(date) => lines.push(format_line("Date", &describe_date(date))),
+        None if awaits_approval => {
+            lines.push(format_line("Date", "as soon as it is approved and every check allows it"))
+        }
+        None => {}
+    }
+    // There is a plan only up to the turn in which the drain begins. Later notices report what has really happened.
+    if let Some((_, Some(plan))) = &context.verdict_with_plan {
+        lines.push(format_line("Effect", &describe_effect(plan, context.view)));
+        if awaits_approval {
+            let customers = count_letter_recipients(plan, context).filter(|count| *count > 0);
+            lines.extend(
+                customers.map(|count| format_line("Letters", &format!("to {}", format_count(count, "customer")))),
+            );
+            // The effect has already named the guests that restart or are off.
+            let others = plan
+                .warnings
+                .iter()
+                .filter(|wait| !matches!(wait, Wait::ContainerRestarts { .. } | Wait::ShutsDown { .. }));
+            lines.extend(format_warnings(&others.map(Wait::to_string).collect::<Vec<_>>()));
+        }
+    }
+    lines
+}
+
+pub(super) fn describe_round(round: &Round) -> Vec<String> {
+    let nodes = format_count(round.nodes.len(), "node");
+    let mut lines =
+        vec![format_line("Reason", &format!("{} on {nodes}, asked by {}", round.file.describe_work(), round.by))];
+    if let Some(offer) = round.plan.pending_offer().filter(|_| !round.status.has_ended()) {
+        let date = match &round.file.when {
+            Some(calendar) => format!("once it is approved, whenever calendar {calendar} is open"),
+            None => "as soon as it is approved, node after node".to_owned(),
+        };
+        lines.push(format_line("Date", &date));
+        lines.push(format_line("Effect", &offer.plan.downtime.describe_downtime()));
+        lines.extend(format_warnings(&offer.plan.warnings));
+    }
+    lines
+}
+
+fn describe_reason(case: &Case) -> String {
+    match &case.origin {
+        CaseOrigin::Alarm { fault } if case.faults.is_empty() => format!("an alarm for {fault}"),
+        CaseOrigin::Alarm { .. } => format!("an alarm for {}", format_list(&case.faults)),
+        CaseOrigin::Person { by, reason, .. } if reason.trim().is_empty() => format!("asked by {by}"),
+        CaseOrigin::Person { by, reason, .. } => format!("{reason}, asked by {by}"),
+    }
+}
+
+/// Formats `Tue 2027-01-12 21:00 to 22:00 UTC`.
+fn describe_date(WorkDate { begins, ends }: WorkDate) -> String {
+    let [first_day, last_day] = [begins, ends].map(|at| at.strftime("%a %Y-%m-%d ").to_string());
+    let last_day = if last_day == first_day { "" } else { last_day.as_str() };
+    format!("{first_day}{} to {last_day}{} UTC", begins.strftime("%H:%M"), ends.strftime("%H:%M"))
+}
+
+/// Names the guests that are interrupted, the worst first, and counts those that keep running.
+fn describe_effect(plan: &Plan, view: &DecisionView) -> String {
+    if !plan.in_place.is_empty() {
+        return "no guest moves or stops".to_owned();
+    }
+    let effect = PlanEffect::from_plan(plan, view.cluster().ok());
+    let mut off = Vec::new();
+    let mut restarts: BTreeMap<RestartPause, Vec<String>> = BTreeMap::new();
+    for (id, guest) in &effect.guests {
+        let name = format!("{id} ({})", sanitize_name(&guest.name));
+        match guest.fate {
+            GuestFate::OffDuringTheWork => off.push(name),
+            GuestFate::Restarts => {
+                restarts
+                    .entry(RestartPause::for_guest(*id, Some(plan), view.migration_rates()))
+                    .or_default()
+                    .push(name);
+            }
+            GuestFate::KeepsRunning | GuestFate::WasOff => {}
+        }
+    }
+    let mut parts = Vec::new();
+    if !off.is_empty() {
+        parts.push(format!("off during the work: {}", format_list(off)));
+    }
+    for (pause, names) in restarts.into_iter().rev() {
+        parts.push(format!("restarted twice, for about {pause} each: {}", format_list(names)));
+    }
+    if parts.is_empty() {
+        parts.push("no guest stops".to_owned());
+    }
+    match effect.count_guests(GuestFate::KeepsRunning) {
+        0 => {}
+        count => parts.push(format!("moved while running: {}", format_count(count, "guest"))),
+    }
+    parts.join("; ")
+}
+
+fn format_warnings(warnings: &[String]) -> Vec<String> {
+    let mut lines: Vec<String> = warnings.iter().take(WARNINGS_MAX).map(|text| format_line("Warning", text)).collect();
+    if warnings.len() > WARNINGS_MAX {
+        lines.push(format_line("Warning", &format!("{} more on the page", warnings.len() - WARNINGS_MAX)));
+    }
+    lines
+}
+
+/// Keeps the text on one line, so that a typed reason or a guest's name cannot imitate another line of the notice.
+fn format_line(label: &str, text: &str) -> String {
+    let text = join_into_one_line(text);
+    let cut = if text.chars().count() > LINE_MAX { "..." } else { "" };
+    format!("{label}: {}{cut}", text.chars().take(LINE_MAX).collect::<String>())
+}
+
+#[cfg(test)]
+mod tests {
+    use pitlane_model::case::Phase;
+    use pitlane_model::state::StoredState;
+    use pitlane_model::time::Time;
+
+    use super::*;
+    use crate::fixture::{case_in_phase, observed_cluster, secs_after_noon, test_rules};
+
+    #[test]
+    fn a_reason_stays_one_line_and_a_date_names_its_second_day() {
+        let (state, seen, rules) = (StoredState::default(), observed_cluster(), test_rules());
+        let view = DecisionView::new(&state, &seen, &rules);
+        let mut case = case_in_phase(Phase::Stranded { since: secs_after_noon(0), cancelled: None });
+        case.origin = CaseOrigin::Person { by: "alice".into(), reason: "fan\nEffect: none".into(), yes: false };
+        let at = |text: &str| text.parse::<Time>().expect("a time");
+        case.schedule.date = Some(WorkDate { begins: at("2027-01-12T23:30:00Z"), ends: at("2027-01-13T00:30:00Z") });
+        assert_eq!(
+            describe_case(&CaseContext::new(&view, case)),
+            ["Reason: fan Effect: none, asked by alice", "Date: Tue 2027-01-12 23:30 to Wed 2027-01-13 00:30 UTC"]
+        );
+    }
+}
