@@ -132,7 +132,9 @@ impl std::ops::Deref for WebState {
 /// own bodies with their own limits. One access table governs all routes, including these.
 pub fn cluster_router(app: WebContext, extra_routes: Router) -> Router {
     let web_state = WebState { app, recent_verdicts: Arc::default() };
+    let explain_refusals = from_fn_with_state(web_state.clone(), console::kept_form::explain_refusals);
     cluster_routes()
+        .map_router(|router| router.layer(explain_refusals))
         .into_guarded_router(web_state.clone(), web_state.access_gate(), extra_routes)
         .layer(from_fn_with_state(web_state.access_gate(), console::refusals_to_html))
         .layer(CatchPanicLayer::custom(error::panic_response))
@@ -175,6 +177,7 @@ fn cluster_routes() -> Routes<WebState> {
         // The following routes have their own size and time limits.
         .merge(console::upload_routes())
         .merge(rounds::api::round_api_routes())
+        .merge(rounds::pages::round_plan_page_routes())
         .merge(status_page::transfer::transfer_routes())
         .merge(system::system_page_routes())
         .with_webhook_access_rule("/alerts/alertmanager", Api(DeliverAlerts))

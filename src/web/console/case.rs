@@ -5,7 +5,7 @@ use axum::extract::State;
 use axum::response::{IntoResponse, Response};
 use maud::{Markup, html};
 use pitlane_model::api::views::TurnSnapshot;
-use pitlane_model::case::{Case, CaseOrigin};
+use pitlane_model::case::{Case, CaseOrigin, Phase};
 use pitlane_model::ids::CaseId;
 use pitlane_model::plan::Plan;
 use pitlane_model::time::Time;
@@ -13,6 +13,7 @@ use pitlane_model::time::Time;
 use super::case_timeline::render_case_timeline;
 use super::layout::{NavTab, PageMeta, render_page};
 use super::login::ConsoleUser;
+use super::marks::StatusMark;
 use super::request_result::{RequestQuery, render_request_result};
 use super::{
     case_actions, case_banner, case_work, date, error_page, fault_evidence, formatting, node, paused, plan, words,
@@ -51,7 +52,9 @@ async fn render_case_page(
     let plan = plan_awaiting_approval(case, &last);
     let one = std::slice::from_ref(case);
     let paused = paused::render_paused_banner(&base, caller, &last, now).filter(|_| case.is_open());
-    let the_run = html! { section.card data-live="run" { (render_case_timeline(&case_view, now)) } };
+    let evidence = html! { @if case.is_open() { (fault_evidence::render_fault_evidence(case, &case_view.story, &last.part_histories(), now)) } };
+    // The evidence matters while somebody decides about the case. Later it stands below the progress.
+    let undecided = matches!(case.phase, Phase::Confirming { .. } | Phase::Preparing { .. });
     let main = html! {
         p { a href={ (base) "/cases" } { "Cases" } " " span.dim { "/ Case " (id) } }
         (render_request_result(web_state, query.request).await?)
@@ -64,34 +67,47 @@ async fn render_case_page(
         }
         div.cols {
             div {
-                @if approval { (render_plan_for_approval(case, plan, &last, now)) } @else { (the_run) }
+                @if approval { div.cards data-live="plan" { (render_plan_for_approval(case, plan, &last, now)) } }
+                section.card data-live="run" { (render_case_timeline(&case_view, now)) }
                 @if let Some(time_box) = &case_view.time_box { section.card data-live="box" { (case_work::render_time_left(case, time_box, now)) } }
+                @if !undecided { (evidence) }
             }
             div {
-                @if case.is_open() { (fault_evidence::render_fault_evidence(case, &case_view.story, &last.part_histories(), now)) }
+                @if undecided { (evidence) }
                 (date::render_date_card(web_state, caller, case, now))
                 (customers::pages::render_customers_card(web_state, caller, id).await)
                 @if approval { (case_actions::render_decline_card(&base, caller, case)) }
-                @else if paused.is_some() && case_actions::may_cancel_case(caller, case) {
-                    details.fold.card { summary { "Call it off" } (case_actions::render_cancel_case_form(&base, case, "")) }
-                }
-                @if approval { (the_run) }
                 (case_work::render_technician_card(web_state, caller, &case_view, now))
-                (crate::recovery::vendor::render_vendor_card(web_state, caller, case))
+                (crate::recovery::vendor::render_vendor_deadlines(web_state, id))
                 (render_photo_card(&base, id, &photos::list_case_photos(web_state, id)))
                 @if !case.is_open() { section.card { h2 { "Report" } p { a href={ (base) "/cases/" (id) "/report" } { "What was done, and what anybody could notice" } } } }
-                @else if !case.owed.is_settled() { section.card {
-                    div data-live="held" { h2 { "Held right now" } (words::render_debts(one, now)) }
-                    (words::render_manual_undo_commands(one))
-                } }
-                (case_actions::render_secondary_case_actions(&base, caller, case))
+                @else if !case.owed.is_settled() { section.card data-live="held" { h2 { "Held right now" } (words::render_debts(one, now)) } }
+                (case_actions::render_retry_card(&base, caller, case, last.observed.pve.first.last_value()))
+                (case_actions::render_secondary_case_actions(&base, caller, case, last.observed.pve.first.last_value(), !approval))
             }
         }
     };
     let (off, planned, dated) = (case.pending_cancellation().is_some(), plan.is_some(), case.schedule.date.is_some());
     let shape = format!("case {} {approval} {planned} {dated} {off} {}", case.phase.name(), paused.is_some());
-    let title = words::truncate_line(&words::case_heading(case), 70);
+    let shape = format!("{shape} {}", describe_plan_and_cards(case));
+    // A tab in the background shows only its title, so the title says when somebody is needed.
+    let heading = words::truncate_line(&words::case_heading(case), 70);
+    let title = match case_banner::banner_mark_title_and_text(caller, &case_view, plan, now) {
+        (StatusMark::ActionNeeded | StatusMark::Stop, call, _) if case.is_open() && call != heading => {
+            format!("{} · {heading}", words::truncate_line(&call, 70))
+        }
+        _ => heading,
+    };
     Ok(render_page(web_state, caller, &PageMeta { title: &title, tab: NavTab::Cases, shape: Some(shape) }, main))
+}
+
+/// The part of the page's shape that changes with the plan to approve, and with the cards and forms that come and go
+/// within one phase.
+fn describe_plan_and_cards(case: &Case) -> String {
+    let plan = case.approvable_plan().map(|hash| hash.short_form().to_owned()).unwrap_or_default();
+    let claimed = matches!(case.phase, Phase::HandedOver { claim: Some(_), .. });
+    let troubled: Vec<String> = case_actions::describe_troubled_guests(case).keys().map(ToString::to_string).collect();
+    format!("{plan} {claimed} {} {} {}", case.owed.is_settled(), case.owed.work_order.is_some(), troubled.join(","))
 }
 
 /// Returns the node's current plan if it is the one that awaits approval. The hashes are compared, so that no other

@@ -1,13 +1,23 @@
 //! The forms for the secondary actions on a case, such as calling it off, retrying moves or adding a note.
 
+use std::collections::BTreeMap;
+
 use maud::{Markup, html};
 use pitlane_model::api::access::AccessRight;
 use pitlane_model::case::{Case, Phase};
-use pitlane_model::ids::CaseId;
+use pitlane_model::ids::{CaseId, GuestId};
+use pitlane_model::observed::ClusterSnapshot;
+use pitlane_model::owed::GuestLocation;
 use pitlane_model::text::words::format_count;
 use pitlane_ports::random_hex;
 
+use super::roles::render_who_must_act;
+use super::words;
 use crate::auth::Caller;
+use crate::recovery::vendor::render_vendor_form;
+
+/// Further guests can be chosen under "More actions".
+const TROUBLED_GUESTS_SHOWN: usize = 8;
 
 /// Renders a form that sends a request about the case. The form contains a hidden idempotency key, followed by
 /// `fields`.
@@ -39,7 +49,7 @@ pub(crate) fn render_cancel_case_form(base_path: &str, case: &Case, css_class: &
         "abort",
         css_class,
         html! {
-            p { @if case.active_helper_work().is_some() { "A job that runs is waited for. Then the guests come home, and the round halts." }
+            p { @if case.active_helper_work().is_some() { "A job that runs is waited for. Then the guests come home, and the rolling update halts." }
             @else if matches!(case.phase, Phase::HandedOver { .. }) { "The job sheet says STOP WORKING. Everything goes back as soon as nobody works on the machine." }
             @else if case.in_place.is_some() { "Everything that is held goes back." } @else { "The guests come home, and everything that is held goes back." } }
             label { "Reason" input name="text" required maxlength="400"; }
@@ -60,38 +70,88 @@ pub(crate) fn render_decline_card(base_path: &str, caller: &Caller, case: &Case)
     }
 }
 
-pub(crate) fn render_secondary_case_actions(base_path: &str, caller: &Caller, case: &Case) -> Markup {
+/// The guests whose move or start has failed, each with what is wrong.
+pub(crate) fn describe_troubled_guests(case: &Case) -> BTreeMap<GuestId, &str> {
+    let unhealthy = case.owed.unhealthy.keys().map(|guest| (*guest, "it does not run"));
+    let stranded = case.owed.guests.iter().filter_map(|(guest, debt)| match &debt.at {
+        GuestLocation::Stays { node: Some(_), why } => Some((*guest, why.as_str())),
+        _ => None,
+    });
+    let failed = case.owed.tries.iter().filter(|(_, tries)| tries.phase == case.phase.since());
+    unhealthy.chain(stranded).chain(failed.map(|(guest, tries)| (*guest, tries.why.as_str()))).collect()
+}
+
+/// Lists the guests in trouble, with a button for each and one for all.
+pub(crate) fn render_retry_card(
+    base_path: &str,
+    caller: &Caller,
+    case: &Case,
+    cluster: Option<&ClusterSnapshot>,
+) -> Markup {
+    let (troubled, operates) = (describe_troubled_guests(case), caller.role.has_right(AccessRight::Operate));
+    let fields = html! {
+        ul.list { @for (guest, why) in troubled.iter().take(TROUBLED_GUESTS_SHOWN) { li {
+            @let name = words::guest_display_name(*guest, cluster);
+            p { b { (name) } br; small { (words::to_sentence(why, 200)) } }
+            @if operates { button.btn.whole name="guest" value=(guest) { "Try " (name) " again" } }
+        } } }
+        @if operates && troubled.len() > 1 { button.btn.wide { "Try all " (troubled.len()) " again now" } }
+    };
+    html! { @if case.is_open() && !troubled.is_empty() { section.card {
+        h2 { (format_count(troubled.len(), "guest")) " in trouble" }
+        (render_case_form(base_path, case.id, "retry", "", fields))
+        (render_who_must_act(caller, AccessRight::Operate))
+    } } }
+}
+
+/// Renders one card with the note and, under "More actions", everything that is rarely needed.
+pub(crate) fn render_secondary_case_actions(
+    base_path: &str,
+    caller: &Caller,
+    case: &Case,
+    cluster: Option<&ClusterSnapshot>,
+    offers_cancel: bool,
+) -> Markup {
     let may = |right| case.is_open() && caller.role.has_right(right);
-    let troubled = case.owed.tries.len() + case.owed.unhealthy.len();
-    html! {
-        @if may(AccessRight::Operate) && troubled > 0 {
-            section.card { h2 { (format_count(troubled, "guest")) " in trouble" }
-                (render_case_form(base_path, case.id, "retry", "", html! { button.btn { "Try failed moves again now" } })) }
-        }
+    html! { section.card {
         @if may(AccessRight::Report) {
-            section.card { h2 { "Add a note" } (render_case_form(base_path, case.id, "note", "", html! {
+            details.fold { summary { "Add a note" } (render_case_form(base_path, case.id, "note", "", html! {
                 label { "For everybody who reads this case" textarea name="text" rows="3" required maxlength="4000" {} }
                 label.pick { input type="checkbox" name="call" value="yes"; span { "Call the operators now" } }
                 button.btn { "Add the note" }
             })) }
         }
-        @if may(AccessRight::Operate) { details.fold.card { summary { "Special cases" } (render_accept_heal_retire_forms(base_path, case)) } }
-    }
+        details.fold.actions { summary { "More actions" }
+            @if may(AccessRight::Report) { details.fold { summary { "Note a ticket of the vendor" } (render_vendor_form(base_path, case.id)) } }
+            @if may(AccessRight::Operate) { (render_rare_operator_forms(base_path, case, cluster)) }
+            @if case.is_open() { (words::render_manual_undo_commands(std::slice::from_ref(case))) }
+            @if offers_cancel && may_cancel_case(caller, case) { details.fold { summary { "Call it off" } (render_cancel_case_form(base_path, case, "")) } }
+            p { a href={ (base_path) "/audit/export?case=" (case.id) } { "Download its journal" } }
+        }
+    } }
 }
 
-fn render_accept_heal_retire_forms(base_path: &str, case: &Case) -> Markup {
+fn render_rare_operator_forms(base_path: &str, case: &Case, cluster: Option<&ClusterSnapshot>) -> Markup {
+    let fold = |title: &str, request_name: &str, fields: Markup| {
+        html! { details.fold { summary { (title) } (render_case_form(base_path, case.id, request_name, "", fields)) } }
+    };
     html! {
-        (render_case_form(base_path, case.id, "accept", "", html! {
+        @if !case.owed.guests.is_empty() { (fold("Try a failed move or start again", "retry", html! {
+            label { "Guest" select name="guest" { option value="" { "All that have failed" }
+                @for guest in case.owed.guests.keys() { option value=(guest) { (words::guest_display_name(*guest, cluster)) } } } }
+            button.btn { "Try it again now" }
+        })) }
+        (fold("Accept a part that differs", "accept", html! {
             p { "A part differs from before, and that is meant: the repair is proved without it." }
             label { "Part " small.dim { "as the check names it" } input name="part" required maxlength="400"; }
             label { "Reason" input name="text" required maxlength="400"; }
             button.btn { "It is meant" }
         }))
-        (render_case_form(base_path, case.id, "heal", "", html! {
+        (fold("Let Ceph make new copies", "heal", html! {
             p { "Let Ceph copy the data of disks that stay down, and give noout back." }
             button.btn { "Let Ceph heal" }
         }))
-        (render_case_form(base_path, case.id, "retire", "", html! {
+        (fold("The node does not come back", "retire", html! {
             p { (case.node) " does not come back: everything that is held goes back, and the case closes." }
             label { "Reason" input name="text" required maxlength="400"; }
             button.btn.danger { "Close without " (case.node) }

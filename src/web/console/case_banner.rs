@@ -35,6 +35,9 @@ pub(crate) fn render_case_banner(
         section class={ "call " (mark.css_class()) @if !case.is_open() { " calm" } } {
             span data-live="icon" { (mark.render_icon()) }
             div data-live="call" { h2 { (title) } p { (text) }
+                @if mark == StatusMark::ActionNeeded && case.is_open() {
+                    (super::roles::render_who_must_act(caller, if case.needs_approval() { AccessRight::Approve } else { AccessRight::Operate }))
+                }
                 @if let Some(need) = situation.and_then(NodeSituation::customer_need) {
                     (planned_work::render_objections(need, &case_view.objections, now))
                     @if caller.role.has_right(AccessRight::Approve) { p { a href={ (base_path) "/cases/" (case.id) "/customers" } { "Call them, and write down their answer" } } }

@@ -22,8 +22,6 @@ const NORMAL_PHASES: [PhaseName; 6] = [
 ];
 /// The most journal entries shown for one phase.
 const LINES_MAX: usize = 200;
-/// How many of a phase's newest entries are shown expanded.
-const LINES_OPEN: usize = 8;
 
 struct TimelinePhase<'a> {
     phase: PhaseName,
@@ -102,15 +100,16 @@ fn render_timeline_phase(timeline_phase: &TimelinePhase<'_>, case: &Case, now: T
     let moved = drain.and_then(|took| Some(age_at(took.until?, took.since).as_secs()));
     let planned = drain.and_then(|took| took.planned);
     let cut = timeline_phase.entries.len().saturating_sub(LINES_MAX);
-    let earlier = (timeline_phase.entries.len() - cut).saturating_sub(LINES_OPEN);
+    let journal = html! {
+        @if cut > 0 { p.dim { "The " (cut) " entries before these are in the download under “More actions”." } }
+        (render_journal_entries(&timeline_phase.entries[cut..], now))
+    };
+    // The journal is always folded. Only the chart of moves that are under way is open.
     html! {
-        li class=(mark.css_class()) { (mark.render_icon()) details open[runs] {
+        li class=(mark.css_class()) { (mark.render_icon()) details open[runs && !moves.is_empty()] {
             summary { span { b { (case_phase_label(case, timeline_phase.phase)) } } span { (formatting::format_duration(took)) @if let Some(planned) = planned { " " small { @if let Some(moved) = moved { "guests moved in " (formatting::format_rough_duration(moved)) ", " } "planned " (formatting::format_rough_duration(planned.secs)) } } } }
             (moves::render_moves_chart(&moves, timeline_phase.since, timeline_phase.until, now))
-            @if earlier > 0 { details { summary { (format_count(earlier, "earlier line")) }
-                @if cut > 0 { p.dim { "And " (cut) " before these: " code { "pitlane show" } } }
-                (render_journal_entries(&timeline_phase.entries[cut..cut + earlier], now)) } }
-            (render_journal_entries(&timeline_phase.entries[cut + earlier..], now))
+            @if moves.is_empty() { (journal) } @else { details.fold { summary { "Journal " small { (format_count(timeline_phase.entries.len(), "line")) } } (journal) } }
         } }
     }
 }

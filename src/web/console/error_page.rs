@@ -1,7 +1,7 @@
 //! Renders a refusal as a page, with the reason and a link back.
 
 use axum::extract::{Request, State};
-use axum::http::header;
+use axum::http::{HeaderMap, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use maud::{Markup, html};
@@ -13,6 +13,8 @@ use crate::WebState;
 use crate::access_table::AccessGate;
 use crate::auth::Caller;
 use crate::error::HttpRefusal;
+
+const MESSAGE_LINES_MAX: usize = 30;
 
 /// Renders a refusal inside the normal layout, for a logged-in user.
 pub(crate) fn render_refusal_page(web_state: &WebState, caller: &Caller, refusal: &HttpRefusal) -> Response {
@@ -26,19 +28,32 @@ pub(crate) fn render_refusal_page(web_state: &WebState, caller: &Caller, refusal
 
 fn render_refusal_body(base_path: &str, refusal: &HttpRefusal) -> Markup {
     let missing = matches!(refusal, HttpRefusal::Missing(_));
+    let (title, cause) = match refusal {
+        HttpRefusal::Missing(_) => ("Nothing is there", refusal.to_string()),
+        HttpRefusal::NotAllowed { role, needs } => (
+            "Your role does not allow that",
+            format!("Your role is {role}. Ask somebody with the role {needs} to do it"),
+        ),
+        _ => ("That was not possible", refusal.to_string()),
+    };
     html! {
-        section.call.calm.idle { (StatusMark::Unknown.render_icon()) div {
-            h1 { @if missing { "Nothing is there" } @else { "That was not possible" } }
-            p { (words::to_sentence(&refusal.to_string(), 600)) "." }
-        } }
+        section.call.calm.idle { (StatusMark::Unknown.render_icon()) div { h1 { (title) } (render_sentences(&cause)) } }
         section.card { p.row { a href={ (base_path) "/" } { "Back to the overview" } @if missing { a href={ (base_path) "/cases" } { "All cases" } } } }
     }
 }
 
+/// Renders each line of a message as a sentence of its own.
+pub(super) fn render_sentences(message: &str) -> Markup {
+    html! { @for line in message.lines().take(MESSAGE_LINES_MAX) { p.whole { (words::to_sentence(line.trim_end_matches('.'), 600)) "." } } }
+}
+
+pub(super) fn accepts_html(headers: &HeaderMap) -> bool {
+    headers.get(header::ACCEPT).and_then(|value| value.to_str().ok()).is_some_and(|types| types.contains("text/html"))
+}
+
 /// Middleware that replaces a JSON refusal with an HTML page if the client accepts HTML.
 pub(crate) async fn refusals_to_html(State(gate): State<AccessGate>, request: Request, next: Next) -> Response {
-    let accepts = request.headers().get(header::ACCEPT).and_then(|value| value.to_str().ok());
-    let browser = accepts.is_some_and(|types| types.contains("text/html"));
+    let browser = accepts_html(request.headers());
     let mut response = next.run(request).await;
     let refusal = response.extensions_mut().remove::<HttpRefusal>();
     let Some(refusal) = refusal.filter(|_| browser) else { return response };

@@ -5,7 +5,7 @@ use axum::extract::State;
 use axum::response::Redirect;
 use jiff::tz::TimeZone;
 use maud::{Markup, html};
-use pitlane_model::ids::{CaseId, PlanHash};
+use pitlane_model::ids::{CaseId, GuestId, PlanHash};
 use pitlane_model::request::{RequestKind, RequestReply};
 use pitlane_model::typed_time::{TimeDirection, read_duration, read_time};
 use pitlane_ports::random_hex;
@@ -28,6 +28,8 @@ pub(crate) struct RequestForm {
     text: String,
     node: String,
     part: String,
+    /// The number of the guest to retry; empty for all.
+    guest: String,
     hands_off: Option<String>,
     call: Option<String>,
     emergency: Option<String>,
@@ -52,10 +54,15 @@ pub(crate) async fn submit_case_form(
         "retire" => RequestKind::Retire { case, reason: text },
         "proceed" => RequestKind::Proceed { case, reason: text, emergency: fields.emergency.is_some() },
         "heal" => RequestKind::Heal { case },
-        "retry" => RequestKind::Retry { case, guest: None },
+        "retry" => RequestKind::Retry { case, guest: parse_optional_guest(&fields.guest)? },
         other => return Err(HttpRefusal::Missing(format!("form {other:?}"))),
     };
     submit_and_redirect(&web_state, &caller, kind, &fields.key, &format!("/cases/{case}")).await
+}
+
+fn parse_optional_guest(text: &str) -> Result<Option<GuestId>, HttpRefusal> {
+    let guest = (!text.is_empty()).then(|| text.parse().map(GuestId)).transpose();
+    guest.map_err(|_| HttpRefusal::Malformed(format!("{text:?} is no guest; write its number, such as 101")))
 }
 
 pub(crate) async fn submit_drain_form(
@@ -71,7 +78,9 @@ pub(crate) async fn submit_drain_form(
             match (at, (!lasts.is_empty()).then(|| read_duration(lasts)).transpose()) {
                 (Ok(at), Ok(lasts)) => RequestKind::Schedule { node, reason, yes, at, lasts },
                 (at, lasts) => {
-                    let mistakes: Vec<_> = at.err().map(|why| why.to_string()).into_iter().chain(lasts.err()).collect();
+                    let at = at.err().map(|why| format!("It begins at: {why}"));
+                    let mistakes: Vec<_> =
+                        at.into_iter().chain(lasts.err().map(|why| format!("It lasts: {why}"))).collect();
                     return Err(HttpRefusal::Malformed(mistakes.join("\n")));
                 }
             }

@@ -77,7 +77,7 @@ pub(crate) fn render_page(web_state: &WebState, caller: &Caller, page: &PageMeta
         p.news role="status" hidden { a.btn.main href="" { "There is news. Show it" } }
         footer.foot {
             span { "Times are " (formatting::format_local_time_zone(now)) }
-            span { (caller.name) ", may " (caller.role.name()) }
+            span { (caller.name) ", role " (caller.role.name()) }
             form method="post" action={ (base) "/logout" } { button.link { "Log out" } }
             span { "pitlane " (env!("CARGO_PKG_VERSION")) }
         }
@@ -129,7 +129,7 @@ pub(crate) fn render_fleet_layout(title: &str, caller: &Caller, form_set_id: &st
         p.stale role="status" { "pitlane does not answer. What you see may be old." }
         main #main { (main) }
         footer.foot {
-            span { (caller.name) ", may " (caller.role.name()) }
+            span { (caller.name) ", role " (caller.role.name()) }
             form method="post" action="/logout" { button.link { "Log out" } }
             span { "pitlane " (env!("CARGO_PKG_VERSION")) }
         }

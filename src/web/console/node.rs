@@ -111,7 +111,7 @@ fn render_node_out_banner(base_path: &str, case: &Case, now: Time) -> Markup {
     let text = match case.phase {
         _ if disk => "A disk is being changed",
         Phase::HandedOver { .. } | Phase::Proving { .. } if let Worker::Helper(_) = case.worker() => {
-            "A round works on it"
+            "A rolling update works on it"
         }
         Phase::Draining { .. } => "Its guests are leaving",
         Phase::HandedOver { .. } => "The technician has it",

@@ -76,7 +76,7 @@ pub(crate) async fn show_overview(
                 (words::render_manual_undo_commands(&open))
             }
             section.card data-live="cards" { @if status.red_cards > 0 {
-                div.head { h2 { (StatusMark::Warning.render_inline(&format_count(status.red_cards, "red card"))) } a href={ (base) "/recovery" } { "What to mend" } }
+                div.head { h2 { (StatusMark::Warning.render_inline(&format_count(status.red_cards, "red card"))) } a href={ (base) "/recovery" } { "What to fix" } }
                 p { "Not every guest would come back well if its node died." }
             } }
             (render_configuration_card(&base, &caller, status.config.as_ref(), now)) }

@@ -153,8 +153,9 @@ impl OverviewFacts<'_> {
             return None;
         };
         let text = html! { p { (words::humanize_message(&wait, None, self.now)) "." } };
-        let link = Some((format!("{}/rounds/{}", self.web_state.base_path(), round.name()), "Look at the round"));
-        let title = format!("Round {} {}", round.name(), case_banner::needs_whom(self.caller));
+        let link =
+            Some((format!("{}/rounds/{}", self.web_state.base_path(), round.name()), "Look at the rolling update"));
+        let title = format!("Rolling update {} {}", round.name(), case_banner::needs_whom(self.caller));
         Some(new_banner(StatusMark::ActionNeeded, title, text, link))
     }
 

@@ -30,8 +30,11 @@ fn guest_fate_mark_and_label(fate: GuestFate) -> (StatusMark, &'static str) {
     }
 }
 
-fn fate_label_plural(fate: GuestFate) -> &'static str {
+/// The words that follow a number of guests.
+fn fate_label_for_count(fate: GuestFate, count: usize) -> &'static str {
     match fate {
+        GuestFate::KeepsRunning if count == 1 => "keeps running",
+        GuestFate::Restarts if count == 1 => "restarts",
         GuestFate::KeepsRunning => "keep running",
         GuestFate::Restarts => "restart",
         GuestFate::OffDuringTheWork => "off during the work",
@@ -57,7 +60,7 @@ pub(crate) fn render_plan(plan: &Plan, cluster: Option<&ClusterSnapshot>) -> Mar
             p { "The node works on, and no guest moves. Taken out while it runs: OSD " (format_list(&plan.in_place)) "." }
         }
         @if !effect.guests.is_empty() {
-            dl.nums { @for fate in GuestFate::ALL { @let n = effect.count_guests(fate); @if n > 0 { div { dt { (fate_label_plural(fate)) } dd.big { (n) } } } } }
+            dl.nums { @for fate in GuestFate::ALL { @let n = effect.count_guests(fate); @if n > 0 { div { dt { (fate_label_for_count(fate, n)) } dd.big { (n) } } } } }
         }
         ul.flow {
             @if !by_ha.is_empty() {

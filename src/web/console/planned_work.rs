@@ -138,7 +138,7 @@ fn render_round_row(base_path: &str, snapshot: &TurnSnapshot) -> Option<(Time, M
     let opens = shut.opens.as_ref()?.at;
     let row = html! { tr {
         th scope="row" { (format_day(opens)) " " small { "from " (formatting::format_time_of_day(opens)) } }
-        td { a href={ (base_path) "/rounds/" (round.name()) } { "Round " (round.name()) } " " small { (format_count(round.remaining_nodes().count(), "node")) " to do" } }
+        td { a href={ (base_path) "/rounds/" (round.name()) } { "Rolling update " (round.name()) } " " small { (format_count(round.remaining_nodes().count(), "node")) " to do" } }
         td.m {}
     } };
     Some((opens, row))

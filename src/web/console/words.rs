@@ -1,8 +1,11 @@
 //! Text helpers for the console: what a case is about, what it waits for, and what it still has to undo.
 
+use std::collections::BTreeMap;
+
 use maud::{Markup, html};
 use pitlane_model::api::views::{JournalLine, OwedView};
-use pitlane_model::case::{Case, CaseOrigin};
+use pitlane_model::case::{Case, CaseOrigin, Worker};
+use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::GuestId;
 use pitlane_model::journal::JournalEvent;
 use pitlane_model::observed::ClusterSnapshot;
@@ -12,22 +15,39 @@ use pitlane_model::text::words::{format_count, format_list};
 use pitlane_model::time::Time;
 use pitlane_model::wait::Wait;
 
+use super::commands::render_command_block;
 use super::formatting;
 
 /// The most characters of an operator's reason in a list.
 const REASON_MAX: usize = 160;
 /// The most characters of a message from pitlane.
 const MESSAGE_MAX: usize = 600;
+/// The classes of the shipped policies that are nouns with a plural in `s`.
+const COUNTABLE_CLASSES: [&str; 5] = ["disk", "fan", "nic", "psu", "storage-controller"];
 
-/// The faulty parts, such as `fan FAN3 and fan FAN4`, or the reason that an operator gave.
+/// The faulty parts, such as `fans FAN3 and FAN4`, or the reason that an operator gave.
 pub(crate) fn describe_case_reason(case: &Case) -> String {
     match &case.origin {
+        _ if let Worker::Helper(work) = case.worker() => format!("rolling update {}", work.round),
         CaseOrigin::Person { reason, .. } if !reason.trim().is_empty() => truncate_line(reason, REASON_MAX),
         _ if case.faults.is_empty() => "maintenance".to_owned(),
-        _ => format_list(
-            case.faults.iter().map(|fault| join_into_one_line(&format!("{} {}", fault.class, fault.component))),
-        ),
+        _ => describe_faulty_parts(case.faults.iter()),
     }
+}
+
+/// Names each class of fault once, with all its parts.
+fn describe_faulty_parts<'a>(faults: impl Iterator<Item = &'a FaultKey>) -> String {
+    let mut parts_by_class: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
+    for fault in faults {
+        let part = Some(fault.component.as_str()).filter(|part| !part.is_empty());
+        parts_by_class.entry(fault.class.as_str()).or_default().extend(part);
+    }
+    let describe = |(class, parts): (&str, Vec<&str>)| match parts.len() {
+        0 => class.to_owned(),
+        2.. if COUNTABLE_CLASSES.contains(&class) => format!("{class}s {}", format_list(parts)),
+        _ => format!("{class} {}", format_list(parts)),
+    };
+    join_into_one_line(&parts_by_class.into_iter().map(describe).collect::<Vec<_>>().join("; "))
 }
 
 /// The case's node and reason, such as `pve2: fan FAN3`. A reason that begins with the node's name stands alone.
@@ -171,7 +191,7 @@ pub(crate) fn render_manual_undo_commands(cases: &[Case]) -> Markup {
     let shell: Vec<String> = cases.iter().filter_map(OwedView::from_case).flat_map(|owed| owed.shell).collect();
     html! {
         @if !shell.is_empty() {
-            details.fold { summary { "Give it back without pitlane" } pre tabindex="0" { (shell.join("\n")) } }
+            details.fold { summary { "Give it back without pitlane" } (render_command_block("As root on a member:", &shell)) }
         }
     }
 }
@@ -179,6 +199,14 @@ pub(crate) fn render_manual_undo_commands(cases: &[Case]) -> Markup {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_class_of_fault_is_named_once_with_all_its_parts() {
+        let fault =
+            |class: &str, part: &str| FaultKey { node: "pve2".into(), class: class.into(), component: part.into() };
+        let faults = [fault("fan", "FAN3"), fault("fan", "FAN4"), fault("psu", "PS1"), fault("temperature", "")];
+        assert_eq!(describe_faulty_parts(faults.iter()), "fans FAN3 and FAN4; psu PS1; temperature");
+    }
 
     #[test]
     fn a_long_text_is_cut_between_letters() {

@@ -59,12 +59,18 @@ async fn show_customer_list(
     let title = format!("Customers of case {case}");
     let main = html! {
         p { a href=(home) { "Case " (case) } " " span.dim { "/ Customers" } }
-        div { h1 { (title) } p { (ledger.summary_sentences().join(" ")) } }
-        @if !to_call.is_empty() { section.card { h2 { (format_count(to_call.len(), "customer")) " to call" } (render_customer_table(&home, &to_call, now)) } }
-        @if !others.is_empty() { section.card.screen { h2 { @if to_call.is_empty() { "All recipients" } @else { "The others" } } (render_customer_table(&home, &others, now)) } }
+        div data-live="summary" { h1 { (title) } p { (ledger.summary_sentences().join(" ")) } }
+        section.card data-live="to-call" { @if !to_call.is_empty() { h2 { (format_count(to_call.len(), "customer")) " to call" } (render_customer_table(&home, &to_call, now)) } }
+        section.card.screen data-live="others" { @if !others.is_empty() { h2 { @if to_call.is_empty() { "All recipients" } @else { "The others" } } (render_customer_table(&home, &others, now)) } }
         p.dim { "“Accepted by the relay” is not delivery. A link may have been opened by a mail scanner." }
     };
-    Ok(render_in_cases_tab(&web_state, &caller, &title, main))
+    let title = if to_call.is_empty() {
+        title
+    } else {
+        format!("{} to call · {title}", format_count(to_call.len(), "customer"))
+    };
+    let about = PageMeta { title: &title, tab: NavTab::Cases, shape: Some("customers".to_owned()) };
+    Ok(render_page(&web_state, &caller, &about, main))
 }
 
 fn render_customer_table(case_path: &str, rows: &[&CustomerLedgerRow], now: Time) -> Markup {

@@ -88,6 +88,13 @@ pub(crate) fn render_begin_recovery_form(recovery_path: &str) -> Markup {
     )
 }
 
+pub(crate) fn render_close_recovery_form(recovery_path: &str) -> Markup {
+    render_form_with_idempotency_key(
+        &format!("{recovery_path}/close"),
+        html! { button.btn { "Close the recovery now" } },
+    )
+}
+
 pub(crate) fn render_confirm_power_off_form(recovery_path: &str) -> Markup {
     render_form_with_idempotency_key(
         &format!("{recovery_path}/off"),
@@ -118,7 +125,7 @@ pub(crate) fn render_other_recovery_forms(recovery_path: &str, in_outage: bool) 
         button.btn.danger { "Begin the recovery of its guests" }
     };
     let close = html! { p { "The plan and its way home are no longer shown." } button.btn { "Close it now" } };
-    html! { section.card.screen {
+    html! { details.fold.card.actions.screen { summary { "More actions" }
         details.fold { summary { "A storage of this node is lost" } (render_form_with_idempotency_key(&format!("{recovery_path}/begin"), lost)) }
         @if in_outage { details.fold { summary { "Close the recovery" } (render_form_with_idempotency_key(&format!("{recovery_path}/close"), close)) } }
     } }

@@ -1,32 +1,48 @@
-//! The recovery page: the cards of all guests, worst first, and the next restore test.
+//! The recovery page: sums, causes and guests, with the way to restore tests and to each node's plan.
+
+use std::collections::BTreeSet;
 
 use axum::extract::State;
+use axum::response::{IntoResponse, Redirect, Response};
 use maud::{Markup, html};
-use pitlane_model::api::access::AccessRight;
 use pitlane_model::api::access::AccessRight::{Operate, View};
-use pitlane_model::ids::GuestId;
-use pitlane_model::recovery::{CardColour, GuestCard, RecoveryQuery, RecoveryView};
-use pitlane_model::text::words::{capitalize_first, format_count, format_list, format_size};
-use pitlane_model::time::Time;
+use pitlane_model::ids::NodeName;
+use pitlane_model::recovery::{RecoveryQuery, RecoveryView};
+use pitlane_model::seen::PortError;
+use pitlane_model::time::{Period, format_timestamp};
+use serde::Deserialize;
 
-use super::api;
-use super::forms;
-use super::plan_page::{self, render_advice};
+use super::guest_table::{GuestFilter, render_filtered_guests};
+use super::{api, causes, forms, guest_page, plan_page, sums};
 use crate::WebState;
 use crate::access_table::RouteAccess::Page;
-use crate::console::formatting;
+use crate::api::parse_node_name;
+use crate::console::download::file_download;
 use crate::console::layout::{NavTab, PageMeta, render_page};
 use crate::console::login::ConsoleUser;
 use crate::console::marks::StatusMark;
-use crate::console::request_result::{RequestQuery, render_request_result};
+use crate::console::request_result::render_request_result;
 use crate::error::HttpRefusal;
 use crate::extract::Query;
 use crate::routes::Routes;
 
-/// The most cards on this page; the rest are on the pages of their nodes.
-const CARDS_SHOWN: usize = 200;
-const FINDINGS_SHOWN: usize = 50;
-const TRIALS_SHOWN: usize = 5;
+/// With more nodes, a plan is chosen from a list.
+const NODE_BUTTONS_MAX: usize = 12;
+
+#[derive(Deserialize)]
+struct RecoveryPageQuery {
+    request: Option<String>,
+    /// The node whose plan was chosen from the list.
+    plan: Option<String>,
+    #[serde(rename = "as")]
+    format: Option<GuestListFormat>,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum GuestListFormat {
+    Csv,
+}
 
 pub(crate) fn recovery_page_routes() -> Routes<WebState> {
     Routes::new()
@@ -34,84 +50,84 @@ pub(crate) fn recovery_page_routes() -> Routes<WebState> {
         .post("/recovery", Page(Operate), forms::submit_restore_test_form)
         .get("/recovery/{node}", Page(View), plan_page::show_restore_plan)
         .post("/recovery/{node}/{ask}", Page(Operate), forms::submit_outage_form)
+        .get("/guests/{guest}", Page(View), guest_page::show_guest_page)
 }
 
 async fn show_recovery_overview(
     State(web_state): State<WebState>,
     ConsoleUser(caller): ConsoleUser,
-    Query(query): Query<RequestQuery>,
-) -> Result<Markup, HttpRefusal> {
-    let (view, base, now) = (
-        api::load_recovery_view(&web_state, &caller, &RecoveryQuery::default()).await?,
-        web_state.base_path(),
-        web_state.clock.now(),
-    );
+    Query(query): Query<RecoveryPageQuery>,
+    Query(filter): Query<GuestFilter>,
+) -> Result<Response, HttpRefusal> {
+    let (base, now) = (web_state.base_path(), web_state.clock.now());
+    if let Some(node) = &query.plan {
+        return Ok(Redirect::to(&format!("{base}/recovery/{}", parse_node_name(node)?)).into_response());
+    }
+    let view = api::load_recovery_view(&web_state, &caller, &RecoveryQuery::default()).await?;
+    if let Some(GuestListFormat::Csv) = query.format {
+        let table = write_guests_as_csv(&view).map_err(|why| PortError::BadResponse(why.to_string()))?;
+        return Ok(file_download("recovery.csv", "text/csv; charset=utf-8", table));
+    }
+    let mut nodes: BTreeSet<NodeName> = view.cards.iter().map(|card| card.node.clone()).collect();
+    nodes.extend(web_state.last_turn.borrow().member_names());
     let main = html! {
         (render_request_result(&web_state, query.request).await?)
         @for (node, headline) in &view.outages { section.call.you { (StatusMark::ActionNeeded.render_icon()) div { p.big { (headline) } }
             div.row { a.btn.main href={ (base) "/recovery/" (node) } { "The plan for " (node) } } } }
-        (render_recovery_summary(&view, now))
-        (render_recovery_findings(&view))
-        (render_card_table(&base, &view.cards[..view.cards.len().min(CARDS_SHOWN)], now))
-        @if view.cards.len() > CARDS_SHOWN { p { "And " (view.cards.len() - CARDS_SHOWN) " more, on the pages of their nodes." } }
-        section.card { h2 { "Trial restores" }
-            @if view.trials.is_empty() { p { "None was noted yet. Only a trial shows that a backup boots, and how long it takes." } }
-            @else { ul.list { @for trial in view.trials.iter().take(TRIALS_SHOWN) { li { p { (trial) " " small { (formatting::render_short_date(now, trial.at)) } } } } } }
-            @if let Some(trial) = &view.trial { details.fold { summary { "Try " (trial.name) " next" }
-                @for step in &trial.steps { (render_advice(step)) }
-                @if caller.role.has_right(AccessRight::Operate) { (forms::render_restore_test_form(&base, trial)) }
-            } }
+        (sums::render_recovery_banner(&view, now))
+        (sums::render_sums(&view, now))
+        (causes::render_causes(&base, &view))
+        @if !view.cards.is_empty() { (render_filtered_guests(&base, &view, &filter, now)) }
+        div.side {
+            section.card { h2 { "The next restore test" }
+                p { "Only a test shows that a backup boots, and how long it takes. Each guest's page has the commands." }
+                @if let Some(test) = &view.trial { p { a.btn.whole href={ (base) "/guests/" (test.guest) } { "Test " (test.name) " next" } } }
+            }
+            @if !nodes.is_empty() { (render_plan_chooser(&base, &nodes)) }
         }
     };
-    Ok(render_page(&web_state, &caller, &PageMeta { title: "Recovery", tab: NavTab::Recovery, shape: None }, main))
+    let about = PageMeta { title: "Recovery", tab: NavTab::Recovery, shape: None };
+    Ok(render_page(&web_state, &caller, &about, main).into_response())
 }
 
-fn render_recovery_summary(view: &RecoveryView, now: Time) -> Markup {
-    let [red, yellow, green] = CardColour::ALL.map(|colour| view.count_cards(colour));
-    let (mark, title) = match view.read_at {
-        None => (StatusMark::Unknown, "The guests are not read yet".to_owned()),
-        Some(_) if red > 0 => {
-            (StatusMark::Stop, format!("{} would come back late, or not at all", format_count(red, "guest")))
-        }
-        Some(_) if yellow > 0 => (StatusMark::Warning, "No card is red".to_owned()),
-        Some(_) => (StatusMark::Good, "Every guest has a way back".to_owned()),
-    };
-    html! { section class={ "call " (mark.css_class()) @if red == 0 { " calm" } } { (mark.render_icon()) div { h1 { (title) }
-        @if let Some(at) = view.read_at { p { (red) " red, " (yellow) " yellow, " (green) " green. Backups and replication were read " (formatting::format_time_ago(now, at)) "." } }
-    } } }
+fn render_plan_chooser(base_path: &str, nodes: &BTreeSet<NodeName>) -> Markup {
+    html! { section.card { h2 { "Recovery plan for each node" }
+        p { "Print them. On the day, pitlane may be down, too." }
+        @if nodes.len() > NODE_BUTTONS_MAX {
+            form method="get" action={ (base_path) "/recovery" } {
+                label { "Node" select name="plan" { @for node in nodes { option { (node) } } } }
+                button.btn { "Show its plan" }
+            }
+        } @else { div.row { @for node in nodes { a.btn.whole href={ (base_path) "/recovery/" (node) } { (node) } } } }
+    } }
 }
 
-fn status_mark_for_card_colour(colour: CardColour) -> StatusMark {
-    match colour {
-        CardColour::Red => StatusMark::Stop,
-        CardColour::Yellow => StatusMark::Warning,
-        CardColour::Green => StatusMark::Good,
+fn write_guests_as_csv(view: &RecoveryView) -> std::io::Result<Vec<u8>> {
+    let tests = sums::newest_test_by_guest(view);
+    let seconds = |span: Option<Period>| span.map(|span| span.0.as_secs().to_string()).unwrap_or_default();
+    let mut table = csv::Writer::from_writer(Vec::new());
+    let head = "guest,name,node,customer,colour,way_back,recovery_seconds,promised_seconds,data_loss,tested_at,test_result,causes";
+    table.write_record(head.split(','))?;
+    for card in &view.cards {
+        let test = tests.get(&card.guest);
+        let row = [
+            card.guest.to_string(),
+            card.name.clone(),
+            card.node.to_string(),
+            card.owner.as_ref().map(ToString::to_string).unwrap_or_default(),
+            card.colour.name().to_owned(),
+            card.way_back.to_string(),
+            seconds(card.back_in),
+            seconds(card.promised),
+            card.lost.clone(),
+            test.map(|test| format_timestamp(test.at)).unwrap_or_default(),
+            test.map_or("never tested", |test| if test.took.is_some() { "restored" } else { "failed" }).to_owned(),
+            card.findings.iter().map(|finding| finding.text.as_str()).collect::<Vec<_>>().join("; "),
+        ];
+        // A spreadsheet would run a cell that begins with one of these characters as a formula.
+        table.write_record(
+            row.map(|cell| if cell.starts_with(['=', '+', '-', '@', '\t', '\r']) { format!("'{cell}") } else { cell }),
+        )?;
     }
-}
-
-pub(crate) fn render_recovery_findings(view: &RecoveryView) -> Markup {
-    let names: std::collections::BTreeMap<GuestId, &str> =
-        view.cards.iter().map(|card| (card.guest, card.name.as_str())).collect();
-    let all = view.findings_with_affected_guests();
-    html! { @if !all.is_empty() { section.card { h2 { "What to mend, the worst first" } ul.list.why {
-        @for (colour, finding, guests) in all.into_iter().take(FINDINGS_SHOWN) { li class=(status_mark_for_card_colour(colour).css_class()) { (status_mark_for_card_colour(colour).render_icon()) div {
-            b { (format_list(guests.iter().filter_map(|id| names.get(id)))) ": " (finding.text) }
-            p { (capitalize_first(&finding.remedy)) "." }
-        } } }
-    } } } }
-}
-
-pub(crate) fn render_card_table(base_path: &str, cards: &[GuestCard], now: Time) -> Markup {
-    html! { @if !cards.is_empty() { section.card { h2 { "If its node died now" } table.stack {
-        thead { tr { th { "Guest" } th { "Card" } th { "Way back" } th { "Back in" } th { "Lost" } th { "Backup" } th { "Plan" } } }
-        tbody { @for card in cards { tr {
-            th scope="row" { (card.name) " " small { (card.guest) @if let Some(owner) = &card.owner { ", " (owner) } ", " (format_size(card.disks.iter().map(|disk| disk.bytes).fold(0, u64::saturating_add))) } }
-            td { (status_mark_for_card_colour(card.colour).render_tag(card.colour.name())) }
-            td { (capitalize_first(&card.way_back.to_string())) }
-            td data-of="Back in" { (card.back_in.map_or("unknown".to_owned(), |span| formatting::format_duration(span.0.as_secs()))) }
-            td data-of="Lost" { (formatting::humanize_times(now, &card.lost)) }
-            td data-of="Backup" { small { (formatting::humanize_times(now, &card.backup.to_string())) } }
-            td data-of="Plan" { a href={ (base_path) "/recovery/" (card.node) } { (card.node) } }
-        } } }
-    } } } }
+    table.into_inner().map_err(|why| why.into_error())
 }

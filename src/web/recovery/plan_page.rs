@@ -10,13 +10,15 @@ use pitlane_model::recovery::{GuestRestoreState, GuestRestoreView, RecoveryInstr
 use pitlane_model::text::words::capitalize_first;
 use pitlane_model::time::Time;
 
-use super::{forms, pages};
+use super::{causes, forms, guest_table};
 use crate::WebState;
+use crate::console::commands::render_command_block;
 use crate::console::formatting;
 use crate::console::layout::{NavTab, PageMeta, render_page};
 use crate::console::login::ConsoleUser;
 use crate::console::marks::StatusMark;
 use crate::console::request_result::{RequestQuery, render_request_result};
+use crate::console::roles::render_who_must_act;
 use crate::error::HttpRefusal;
 use crate::extract::{Path, Query};
 
@@ -34,6 +36,21 @@ pub(crate) async fn show_restore_plan(
     let forms = (in_outage && caller.role.has_right(AccessRight::Operate)).then(|| format!("{base}/recovery/{node}"));
     let urgent = (in_outage || plan.offline) && plan.lines.iter().any(|line| line.state.is_open());
     let state = if urgent { StatusMark::ActionNeeded } else { StatusMark::Idle };
+    // Where the page has a form for one of pitlane's own commands, the form stands in the command's place.
+    let form_for = |step: &RecoveryInstruction| {
+        let address = forms.as_deref()?;
+        match own_command_of(step, &node)? {
+            "begin" => Some(forms::render_begin_recovery_form(address)),
+            "off" => Some(forms::render_confirm_power_off_form(address)),
+            "close" => Some(forms::render_close_recovery_form(address)),
+            _ => None,
+        }
+    };
+    let render_step = |step: &RecoveryInstruction| match form_for(step) {
+        Some(form) => html! { div.advice { p.whole { (step.text) } (form) } },
+        None => render_command_block(&step.text, &step.commands),
+    };
+    let has_step = |command: &str| plan.first.iter().any(|step| own_command_of(step, &node) == Some(command));
     let main = html! {
         p { a href={ (base) "/recovery" } { "Recovery" } " " span.dim { "/ " (node) } }
         (render_request_result(&web_state, query.request).await?)
@@ -42,19 +59,19 @@ pub(crate) async fn show_restore_plan(
                 @if let Some(since) = plan.since { "Since " (formatting::render_time_and_age(now, since)) ". " }
                 @else { "As of " (formatting::format_long_date(plan.at)) ", " (formatting::render_time(now, plan.at)) ". Print it: on the day, pitlane may be down, too. " }
                 @if let Some(case) = plan.case { a href={ (base) "/cases/" (case) } { "Case " (case) } }
-            } }
+            } @if urgent { (render_who_must_act(&caller, AccessRight::Operate)) } }
         }
-        @if !in_outage { (pages::render_recovery_findings(&view)) }
+        @if !in_outage { (causes::render_causes(&base, &view)) }
         @if !plan.first.is_empty() { section.card { h2 { "First" }
-            @for step in &plan.first { (render_advice(step)) }
-            @if let Some(address) = forms.as_ref().filter(|_| !plan.begun) { (forms::render_begin_recovery_form(address)) }
+            @for step in &plan.first { (render_step(step)) }
+            @if let Some(address) = forms.as_ref().filter(|_| !plan.begun && !has_step("begin")) { (forms::render_begin_recovery_form(address)) }
         } }
         @if !plan.witnesses.is_empty() { section.card { div data-live="proof" { (render_power_off_evidence(plan)) }
-            @if let Some(address) = forms.as_ref().filter(|_| plan.witnesses.iter().all(|one| !one.proves)) { (forms::render_confirm_power_off_form(address)) }
+            @if let Some(address) = forms.as_ref().filter(|_| plan.witnesses.iter().all(|one| !one.proves) && !has_step("off")) { (forms::render_confirm_power_off_form(address)) }
         } }
         @if !plan.lines.is_empty() { section.card { h2 { "The guests, in their order" } ol.list.why { @for one in &plan.lines { (render_guest_restore(one, forms.as_deref(), now)) } } } }
-        @if !plan.home.is_empty() { section.card { h2 { "The way home" } @for step in &plan.home { (render_advice(step)) } } }
-        @if !in_outage { (pages::render_card_table(&base, &view.cards, now)) }
+        @if !plan.home.is_empty() { section.card { h2 { "The way home" } @for step in &plan.home { (render_step(step)) } } }
+        @if !in_outage { (guest_table::render_guests_of_node(&base, &view, now)) }
         @if caller.role.has_right(AccessRight::Operate) { (forms::render_other_recovery_forms(&format!("{base}/recovery/{node}"), in_outage)) }
     };
     Ok(render_page(
@@ -69,18 +86,30 @@ pub(crate) async fn show_restore_plan(
     ))
 }
 
-/// Hashes the plan's commands, so that the page reloads when one changes. Live updates skip commands, because replacing
+/// Hashes the plan's commands and states, so that the page reloads when one changes. Live updates skip commands, because replacing
 /// them would clear a text selection.
 fn hash_restore_plan_commands(plan: &RecoveryPlan) -> String {
     let mut hasher = DefaultHasher::new();
     for step in plan.lines.iter().flat_map(|line| &line.todo).chain(&plan.first).chain(&plan.home) {
         (&step.text, &step.commands).hash(&mut hasher);
     }
+    // A guest's mark and form stand outside its live region.
+    plan.lines.iter().for_each(|line| line.state.name().hash(&mut hasher));
     format!("recovery {:x}", hasher.finish())
 }
 
-pub(crate) fn render_advice(advice: &RecoveryInstruction) -> Markup {
-    html! { div.advice { p.whole { (advice.text) } @if !advice.commands.is_empty() { pre { (advice.commands.join("\n")) "\n" } } } }
+/// If the step is the single command `pitlane recovery SUBCOMMAND NODE`, returns the subcommand. A command with
+/// `--storage` does something else than the page's button, so it does not count.
+fn own_command_of<'a>(step: &'a RecoveryInstruction, node: &NodeName) -> Option<&'a str> {
+    let [command] = step.commands.as_slice() else { return None };
+    match command.split(' ').collect::<Vec<_>>()[..] {
+        ["pitlane", "recovery", subcommand, named] | ["pitlane", "recovery", subcommand, named, "--serial", _]
+            if named == node.as_str() =>
+        {
+            Some(subcommand)
+        }
+        _ => None,
+    }
 }
 
 fn render_power_off_evidence(plan: &RecoveryPlan) -> Markup {
@@ -109,7 +138,10 @@ fn render_guest_restore(restore: &GuestRestoreView, form_path: Option<&str>, now
             p { (formatting::humanize_times(now, &restore.describe_times())) }
             @for note in &restore.notes { p { (capitalize_first(note)) "." } }
         }
-        @if let Some(todo) = &restore.todo { (render_advice(todo)) }
+        @if let Some(todo) = &restore.todo {
+            @let has_button = form_path.is_some() && todo.commands.iter().all(|command| command.starts_with("pitlane recovery skip "));
+            (render_command_block(&todo.text, if has_button { &todo.commands[..0] } else { &todo.commands[..] }))
+        }
         @if let Some(address) = form_path.filter(|_| restore.state.is_open()) { (forms::render_guest_restore_outcome_form(address, restore)) }
     } } }
 }

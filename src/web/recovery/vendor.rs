@@ -5,8 +5,6 @@ use axum::extract::State;
 use axum::response::Redirect;
 use jiff::tz::TimeZone;
 use maud::{Markup, html};
-use pitlane_model::api::access::AccessRight;
-use pitlane_model::case::Case;
 use pitlane_model::ids::CaseId;
 use pitlane_model::recovery::VendorEntry;
 use pitlane_model::request::RequestKind;
@@ -15,7 +13,6 @@ use pitlane_model::typed_time::{TimeDirection, read_time};
 use serde::Deserialize;
 
 use crate::WebState;
-use crate::auth::Caller;
 use crate::console::formatting;
 use crate::console::forms::{render_form_with_idempotency_key, submit_and_redirect};
 use crate::console::login::FormSender;
@@ -80,7 +77,7 @@ pub(crate) fn render_vendor_deadlines(web_state: &WebState, case: CaseId) -> Mar
     } } }
 }
 
-pub(crate) fn render_vendor_card(web_state: &WebState, caller: &Caller, case: &Case) -> Markup {
+pub(crate) fn render_vendor_form(base_path: &str, case: CaseId) -> Markup {
     let fields = html! {
         p { small { "What you leave empty stays as it is." } }
         @for (name, label, time, when) in [
@@ -94,10 +91,5 @@ pub(crate) fn render_vendor_card(web_state: &WebState, caller: &Caller, case: &C
         label.pick { input type="checkbox" name="delivered"; span { "The vendor has delivered" } }
         button.btn.wide { "Set the vendor's clock" }
     };
-    html! {
-        (render_vendor_deadlines(web_state, case.id))
-        @if case.is_open() && caller.role.has_right(AccessRight::Report) {
-            details.fold.card { summary { "The vendor's clock" } (render_form_with_idempotency_key(&format!("{}/cases/{}/vendor", web_state.base_path(), case.id), fields)) }
-        }
-    }
+    render_form_with_idempotency_key(&format!("{base_path}/cases/{case}/vendor"), fields)
 }

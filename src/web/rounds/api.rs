@@ -19,7 +19,7 @@ use crate::routes::Routes;
 use crate::{BODY_MAX, WebState};
 
 /// Planning a round can be slow, because it examines every guest of every node.
-const PLANNING_TIMEOUT: Duration = Duration::from_secs(300);
+pub(super) const PLANNING_TIMEOUT: Duration = Duration::from_secs(300);
 const LISTED_MAX: usize = 50;
 
 pub(crate) fn round_api_routes() -> Routes<WebState> {
@@ -54,9 +54,14 @@ async fn post_round_plan(
 ) -> Result<Json<RoundView>, HttpRefusal> {
     let file: RoundFile =
         crate::status_page::api::parse_json_body(body, r#"{"round": "december", "work": "upgrade"}"#)?;
-    let _turn = web_state.rate_limiter.acquire_query_permit()?;
-    let round = web_state.live_queries.plan_round_or_explain_mistake(&file).await?.map_err(HttpRefusal::Malformed)?;
-    Ok(Json(build_round_view(&web_state, &round)))
+    plan_round(&web_state, &file).await.map(Json)
+}
+
+/// Plans the round that `file` describes, and stores nothing.
+pub(super) async fn plan_round(web_state: &WebState, file: &RoundFile) -> Result<RoundView, HttpRefusal> {
+    let _permit = web_state.rate_limiter.acquire_query_permit()?;
+    let round = web_state.live_queries.plan_round_or_explain_mistake(file).await?.map_err(HttpRefusal::Malformed)?;
+    Ok(build_round_view(web_state, &round))
 }
 
 async fn get_round(

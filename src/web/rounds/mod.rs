@@ -2,4 +2,5 @@
 
 pub(crate) mod api;
 mod forms;
+pub(crate) mod new_round;
 pub(crate) mod pages;

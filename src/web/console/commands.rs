@@ -1,0 +1,12 @@
+//! Renders shell commands that are meant to be pasted.
+
+use maud::{Markup, html};
+
+/// Renders `text` above a block of commands with a copy button. Without scripts the button is hidden, and a click
+/// selects the block.
+pub(crate) fn render_command_block(text: &str, commands: &[String]) -> Markup {
+    html! { div.advice {
+        div.row { p.whole.grows { (text) } @if !commands.is_empty() { button.btn type="button" data-copy { "Copy" } } }
+        @if !commands.is_empty() { pre { (commands.join("\n")) "\n" } }
+    } }
+}

@@ -1,0 +1,64 @@
+//! The causes of red and yellow cards, each with its remedy.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use maud::{Markup, html};
+use pitlane_model::ids::GuestId;
+use pitlane_model::recovery::{FindingKind, RecoveryFinding, RecoveryView};
+use pitlane_model::text::words::{format_count, format_list};
+
+use super::guest_table::{GuestFilter, status_mark_for_card_colour};
+use crate::console::words;
+
+const CAUSES_SHOWN: usize = 10;
+const NAMES_SHOWN: usize = 3;
+
+pub(super) fn render_causes(base_path: &str, view: &RecoveryView) -> Markup {
+    let names: BTreeMap<GuestId, &str> = view.cards.iter().map(|card| (card.guest, card.name.as_str())).collect();
+    let name = |guest: &GuestId| words::truncate_line(names.get(guest).copied().unwrap_or_default(), 40);
+    let all = view.findings_with_affected_guests();
+    // One kind of cause can have another text for each guest. The first of every kind is chosen before the second of
+    // any, so that such a kind does not hide the others.
+    let mut kinds = BTreeSet::new();
+    let (firsts, repeats): (Vec<usize>, Vec<usize>) =
+        (0..all.len()).partition(|index| kinds.insert(all[*index].1.kind));
+    let shown: BTreeSet<usize> = firsts.into_iter().chain(repeats).take(CAUSES_SHOWN).collect();
+    html! { @if !all.is_empty() { section.card {
+        div.head { h2 { "What to fix" } small { "the worst first, one line for each cause" } }
+        ul.list.why.does { @for (colour, finding, guests) in shown.iter().map(|index| &all[*index]) {
+            @let mark = status_mark_for_card_colour(*colour);
+            li class=(mark.css_class()) { (mark.render_icon())
+                div {
+                    b { (list_first_names(guests.iter().take(NAMES_SHOWN).map(name).collect(), guests.len())) ": " (finding.text) }
+                    p { (describe_finding_remedy(finding)) "." }
+                }
+                @if guests.len() > 1 && !is_fixed_by_restore_test(finding) {
+                    a.btn href=(GuestFilter::for_cause(finding.kind).address(base_path)) { "Show the guests" }
+                } @else if let Some(guest) = guests.first() {
+                    a.btn.whole href={ (base_path) "/guests/" (guest) } { @if is_fixed_by_restore_test(finding) { "Test " } @else { "Show " } (name(guest)) }
+                }
+            }
+        } }
+        @if all.len() > shown.len() { p.dim.rule { "And " (format_count(all.len() - shown.len(), "more cause")) ". Each guest's page lists its own." } }
+    } } }
+}
+
+fn list_first_names(first_names: Vec<String>, count: usize) -> String {
+    match count - first_names.len() {
+        0 => format_list(first_names),
+        more => format!("{} and {more} more", first_names.join(", ")),
+    }
+}
+
+fn is_fixed_by_restore_test(finding: &RecoveryFinding) -> bool {
+    matches!(finding.kind, FindingKind::TrialFailed | FindingKind::RateUnknown)
+}
+
+/// The finding's remedy, without the command for which the page has a button.
+pub(super) fn describe_finding_remedy(finding: &RecoveryFinding) -> String {
+    match finding.kind {
+        FindingKind::TrialFailed => "Fix the cause, then test again".to_owned(),
+        FindingKind::RateUnknown => "Measure it with a restore test".to_owned(),
+        _ => words::to_sentence(&finding.remedy, 1_000),
+    }
+}
