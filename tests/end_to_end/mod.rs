@@ -36,6 +36,7 @@ mod rights;
 mod rounds;
 mod rt_real;
 mod shell;
+mod sign_in;
 pub mod site;
 mod smtp_real;
 mod stopping;
