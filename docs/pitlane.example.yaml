@@ -88,6 +88,7 @@ mapping:                            # from an alert's labels to a node
 #   url: https://status.example.org # where customers reach the listener
 #   mail: help@example.org
 #   phone: +44 1632 960 100
+#   logo_file: logo.svg             # or a PNG file
 #   listen: 127.0.0.1:9691
 #   tls: {cert: status.pem, key: status.key}   # not needed behind a proxy
 #   zone: Europe/Berlin             # default: UTC

@@ -1,5 +1,7 @@
 # Opsgenie, by an integration "API" of a team:
 #   webhook: https://api.opsgenie.com     or https://api.eu.opsgenie.com
+#                                         Both end on 2027-04-05. The successor, Jira Service Management, is reported to take
+#                                         the same calls at https://api.atlassian.com/jsm/ops/integration
 #   token_file                            the integration's API key, with the right to create and update
 service: Opsgenie
 path: /v2/alerts

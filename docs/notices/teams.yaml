@@ -1,6 +1,7 @@
 # Microsoft Teams, by the workflow "Send webhook alerts to a channel" (Workflows, trigger "When a Teams webhook request is
 # received", for anyone):
 #   webhook: the workflow's address, whole
+# Teams answers 202 before the workflow runs, so a workflow that fails is not noticed. Do not page through Teams alone.
 service: Microsoft Teams
 ok: [202]
 why: [/error/message]
