@@ -702,7 +702,7 @@ components:
       type: object
       required: [ask]
       properties:
-        ask: {enum: [drain, schedule, proceed, approve, abort, done, note, retire, accept, heal, retry, pause, resume, round, recovery, vendor]}
+        ask: {enum: [drain, schedule, proceed, approve, abort, done, note, conversation, retire, accept, heal, retry, pause, resume, round, recovery, vendor]}
         recovery: {enum: [begin, "off", done, failed, skip, close, tried]}
         storages: {type: array, items: {type: string}}
         serial: {type: string}

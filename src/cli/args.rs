@@ -173,7 +173,7 @@ pub enum CliCommand {
         #[command(flatten)]
         wait: WaitArgs,
     },
-    /// Add a remark to the story.
+    /// Add a remark to the story. The technician's sheet does not show it; `answer` writes there.
     Note {
         #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_completion_candidates))]
         case: CaseRef,
@@ -182,6 +182,8 @@ pub enum CliCommand {
         #[arg(long)]
         call: bool,
     },
+    #[command(flatten)]
+    Conversation(super::conversation::ConversationCommand),
     /// Close a case whose node does not come back.
     Retire {
         #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_completion_candidates))]

@@ -118,21 +118,40 @@ impl ServiceClient {
         let body = body
             .to_json()
             .map_err(|why| CliError::new(CliExit::Failed, format!("the request cannot be written: {why}")))?;
-        let response = self.send_request(Method::POST, path, Some(body), Some(idempotency_key)).await?;
+        let response = self
+            .send_request(Method::POST, path, Some(("application/json", body.into_bytes())), Some(idempotency_key))
+            .await?;
         Ok(self.parse_response(&response)?)
     }
 
-    /// Returns the body of a successful response.
+    /// Downloads a file, such as a photo.
+    ///
+    /// # Errors
+    /// As for [`Self::get_json`].
+    pub(crate) async fn get_file(&self, path: &str) -> Result<Bytes, CliError> {
+        self.send_request(Method::GET, path, None, None).await.map_err(|failed| failed.stop)
+    }
+
+    /// Uploads a file as the request's body.
+    ///
+    /// # Errors
+    /// As for [`Self::get_json`].
+    pub(crate) async fn post_file<T: FromJson>(&self, path: &str, content: Vec<u8>) -> Result<T, CliError> {
+        let body = Some(("application/octet-stream", content));
+        self.parse_response(&self.send_request(Method::POST, path, body, None).await.map_err(|failed| failed.stop)?)
+    }
+
+    /// Returns the body of a successful response. `body` is the request's content type and content.
     async fn send_request(
         &self,
         method: Method,
         path: &str,
-        body: Option<String>,
+        body: Option<(&'static str, Vec<u8>)>,
         idempotency_key: Option<&str>,
     ) -> Result<Bytes, ServiceCallError> {
         let mut request = self.http.build_request(method, format!("{}{path}", self.base));
-        if let Some(body) = body {
-            request = request.header(CONTENT_TYPE, "application/json").body(body);
+        if let Some((content_type, content)) = body {
+            request = request.header(CONTENT_TYPE, content_type).body(content);
         }
         if let Some(idempotency_key) = idempotency_key {
             request = request.header("idempotency-key", idempotency_key);

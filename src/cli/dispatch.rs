@@ -53,6 +53,9 @@ pub(crate) async fn dispatch_command(
         },
         CliCommand::Proceed(args) => schedule::request_proceed(&client()?, args, printer).await,
         CliCommand::Recovery(args) => recovery::run_recovery_command(global, args, backend, printer).await,
+        CliCommand::Conversation(command) => {
+            super::conversation::run_conversation_command(client()?, command, printer).await
+        }
         CliCommand::Vendor(args) => vendor::run_vendor_command(&client()?, args, printer).await,
         CliCommand::Round(command) => rounds::run_round_command(client, command, printer).await,
         CliCommand::Customers(command) => customers::run_customers_command(&client()?, command, printer).await,

@@ -14,6 +14,7 @@ mod check;
 mod client;
 mod complete;
 mod connection_check;
+mod conversation;
 mod customers;
 mod discover;
 mod dispatch;

@@ -35,6 +35,18 @@ pub(crate) async fn request_and_await_reply(
     wait_deadline: Option<&WaitDeadline>,
     printer: Printer,
 ) -> Result<Option<CaseId>, CliError> {
+    let case = submit_and_await_acceptance(client, kind, wait_deadline).await?;
+    let text = case.map_or_else(|| "Accepted.".to_owned(), |case| format!("Accepted: case {case}."));
+    printer.print_event(&text, || json!({"event": "accepted", "case": case}));
+    Ok(case)
+}
+
+/// Submits a request and waits until it is accepted. Returns the case that it concerns, if any.
+pub(crate) async fn submit_and_await_acceptance(
+    client: &ServiceClient,
+    kind: &RequestKind,
+    wait_deadline: Option<&WaitDeadline>,
+) -> Result<Option<CaseId>, CliError> {
     let receipt = submit_request(client, kind).await?;
     let reply = WaitDeadline::from_timeout(Period(
         wait_deadline.map_or(REPLY_TIMEOUT, |wait_deadline| wait_deadline.time_left().min(REPLY_TIMEOUT)),
@@ -49,11 +61,7 @@ pub(crate) async fn request_and_await_reply(
                 CliError::new(CliExit::Waiting, text)
             })?;
         match answered.reply {
-            Some(RequestReply::Accepted { case }) => {
-                let text = case.map_or_else(|| "Accepted.".to_owned(), |case| format!("Accepted: case {case}."));
-                printer.print_event(&text, || json!({"event": "accepted", "case": case}));
-                return Ok(case);
-            }
+            Some(RequestReply::Accepted { case }) => return Ok(case),
             Some(RequestReply::Refused { why }) => {
                 return Err(CliError::new(CliExit::Refused, format!("refused: {why}")));
             }

@@ -325,6 +325,12 @@ pub(crate) fn format_case(view: &CaseView) -> String {
         Err(why) if case.is_holding_node() => out.push_str(&format!("Do not power it off: {why}.\n")),
         Err(_) => {}
     }
+    if let Some(hold) = case.conversation.hold().filter(|hold| case.is_open() && case.wait.as_ref() != Some(hold)) {
+        out.push_str(&format!("Also waits: {hold}.\n       {}\n", hold.remedy_for_case(case.id)));
+    }
+    if let Some(link) = &view.sheet_link {
+        out.push_str(&format!("Job sheet: {link}\n"));
+    }
     out.push('\n');
     for line in &view.story {
         out.push_str(&format!("{}  {}\n", format_time_for_people(line.at), line.text));

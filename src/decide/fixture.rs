@@ -187,6 +187,7 @@ pub(crate) fn case_in_phase(phase: Phase) -> Case {
         owed: Default::default(),
         wait: None,
         overran: false,
+        conversation: Default::default(),
         schedule: Default::default(),
         work: None,
         late: false,

@@ -4,6 +4,7 @@
 //! Each event causes one notice. An event that repeats within a case is sent again, up to [`REPEATS_MAX`] times in all.
 
 pub(crate) mod case_texts;
+mod conversation;
 mod facts;
 mod planned;
 

@@ -1,5 +1,6 @@
 //! Applies operators' requests. Every request gets a reply: accepted, or refused with what to do instead.
 
+mod conversation;
 mod dates;
 mod expiry;
 mod retry;
@@ -20,6 +21,7 @@ use super::effects::try_abandon_locate_leds;
 use super::faults::fault_confirmation;
 use super::in_place;
 use super::on_request::policy_of_manual_drain;
+use super::phases;
 use super::recovery::{self, OutageTracker};
 use super::rounds::{self, RoundContext};
 use super::second_person;
@@ -80,6 +82,7 @@ pub(super) fn apply_request<'a>(
         | RequestKind::Abort { case, .. }
         | RequestKind::Done { case, .. }
         | RequestKind::Note { case, .. }
+        | RequestKind::Conversation { case, .. }
         | RequestKind::Retire { case, .. }
         | RequestKind::Accept { case, .. }
         | RequestKind::Retry { case, .. }
@@ -99,6 +102,7 @@ pub(super) fn apply_request<'a>(
                 | RequestKind::Abort { case, .. }
                 | RequestKind::Done { case, .. }
                 | RequestKind::Note { case, .. }
+                | RequestKind::Conversation { case, .. }
                 | RequestKind::Retire { case, .. }
                 | RequestKind::Accept { case, .. }
                 | RequestKind::Retry { case, .. }
@@ -180,6 +184,15 @@ fn request_drain<'a>(
                 in_place::escalate_to_drain(context, &format!("{} wants the whole node", request.by));
                 Ok(Some(id))
             }
+            // A report has stopped the return halfway, and the operator wants the guests off the node again.
+            Phase::GivingBack { .. } if context.case.conversation.hold().is_some() => {
+                let phase =
+                    phases::prepare_new_drain(context, "the node is drained again").map_err(|wait| wait.to_string())?;
+                (context.case.phase, context.case.origin) = (phase, origin);
+                (context.case.policy, context.case.in_place) = (PolicyName::from(MANUAL_POLICY), None);
+                context.record_event(JournalEvent::PersonJoined { by: request.by.clone(), reason: reason.to_owned() });
+                Ok(Some(id))
+            }
             _ => Err(format!("case {id} has {node} already; pitlane show {id} tells how far it is")),
         };
     }
@@ -212,6 +225,9 @@ fn apply_request_to_case(
                 "case {id} has no technician, it belongs to a round; pitlane round show {round} tells what can be done"
             ))
         }
+        RequestKind::Done { hands_off: false, .. } if let Some(hold) = context.case.conversation.hold() => {
+            Err(format!("case {id} cannot be done before an operator lets the work go on: {hold}"))
+        }
         RequestKind::Done { note, hands_off, .. } => match &mut context.case.phase {
             Phase::HandedOver { claim, cancelled, .. } if *hands_off == cancelled.is_some() => {
                 *claim = Some(DoneClaim { by: by.clone(), at, note: note.clone(), source: ClaimSource::Here });
@@ -221,6 +237,7 @@ fn apply_request_to_case(
                 } else {
                     JournalEvent::ClaimedDone { by, note }
                 });
+                context.case.conversation.question = None;
                 Ok(())
             }
             Phase::HandedOver { cancelled: Some(_), .. } => {
@@ -234,13 +251,13 @@ fn apply_request_to_case(
         RequestKind::Note { text, .. } if text.trim().is_empty() => {
             Err(format!("a note without words tells nobody anything; pitlane note {id} TEXT"))
         }
-        RequestKind::Note { text, call: true, .. } => {
-            context.record_event(JournalEvent::HelpRequested { by, text: text.clone() });
+        RequestKind::Note { text, call, .. } => {
+            conversation::record_note(context, by, text, *call);
             Ok(())
         }
-        RequestKind::Note { text, .. } => {
-            context.record_event(JournalEvent::Remark { by, text: text.clone() });
-            Ok(())
+        RequestKind::Conversation { action, .. } => conversation::apply_conversation_action(context, by, action),
+        RequestKind::Retire { .. } if let Some(report) = context.case.conversation.undecided_report() => {
+            Err(format!("case {id}: {report}; answer that first: {}", report.remedy_for_case(id)))
         }
         RequestKind::Retire { reason, .. } => match context.case.phase {
             Phase::HandedOver { .. } | Phase::Stranded { .. } | Phase::Proving { .. } | Phase::GivingBack { .. } => {
@@ -420,6 +437,7 @@ pub(super) fn new_case(
         owed: Owed::default(),
         wait: None,
         overran: false,
+        conversation: Default::default(),
         schedule: Default::default(),
         work: None,
         late: false,

@@ -1,14 +1,14 @@
-//! The notes that the job sheet writes for the technician. The journal stores them as plain text, so their wording must
-//! never change. Only this module writes or recognises that wording.
+//! The notes in which release 0.1 stored the entries of a job sheet as text. They keep their meaning in old journals.
+//! Newer versions store a [`crate::conversation::ConversationEntry`] instead, and mark their notes as plain text.
 
-use std::fmt;
+use crate::journal::JournalEvent;
 
 const STEP_DONE_PREFIX: &str = "Done: ";
 const RIGHT_MACHINE: &str = "Done: it is the right machine";
 const PHOTOS_PREFIX: &str = "Photos: ";
 const WRONG_MACHINE_PREFIX: &str = "Wrong machine";
 
-/// The meaning of a note's text. `Display` gives the stored text.
+/// The meaning of a note's text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum JobNote<'a> {
     /// A step of the checklist was ticked.
@@ -24,7 +24,17 @@ pub enum JobNote<'a> {
 }
 
 impl<'a> JobNote<'a> {
-    pub fn from_stored(text: &'a str) -> Self {
+    /// The meaning of a note or a call; `None` for any other event.
+    pub fn from_event(event: &'a JournalEvent) -> Option<Self> {
+        match event {
+            JournalEvent::Remark { text, plain, .. } | JournalEvent::HelpRequested { text, plain, .. } => {
+                Some(if *plain { Self::FreeText(text) } else { Self::from_stored(text) })
+            }
+            _ => None,
+        }
+    }
+
+    fn from_stored(text: &'a str) -> Self {
         if text == RIGHT_MACHINE {
             Self::RightMachine
         } else if let Some(step) = text.strip_prefix(STEP_DONE_PREFIX) {
@@ -37,23 +47,6 @@ impl<'a> JobNote<'a> {
             Self::FreeText(text)
         }
     }
-
-    /// Whether the note only records a tick on the job sheet.
-    pub fn is_checklist_tick(self) -> bool {
-        matches!(self, Self::StepDone { .. } | Self::RightMachine)
-    }
-}
-
-impl fmt::Display for JobNote<'_> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::StepDone { step } => write!(f, "{STEP_DONE_PREFIX}{step}"),
-            Self::RightMachine => f.write_str(RIGHT_MACHINE),
-            Self::WrongMachine { details } => write!(f, "{WRONG_MACHINE_PREFIX}: {details}"),
-            Self::Photos { names } => write!(f, "{PHOTOS_PREFIX}{names}"),
-            Self::FreeText(text) => f.write_str(text),
-        }
-    }
 }
 
 #[cfg(test)]
@@ -61,7 +54,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_job_note_keeps_its_stored_text() {
+    fn released_notes_keep_their_meaning_and_new_ones_are_only_text() {
         for (note, text) in [
             (JobNote::StepDone { step: "Replace the fan" }, "Done: Replace the fan"),
             (JobNote::RightMachine, "Done: it is the right machine"),
@@ -69,8 +62,12 @@ mod tests {
             (JobNote::Photos { names: "1.jpg, 2.jpg" }, "Photos: 1.jpg, 2.jpg"),
             (JobNote::FreeText("Done with the left one"), "Done with the left one"),
         ] {
-            assert_eq!(note.to_string(), text);
-            assert_eq!(JobNote::from_stored(text), note);
+            let stored = serde_json::json!({"noted": "remark", "by": "anna", "text": text});
+            let released: JournalEvent = serde_json::from_value(stored.clone()).expect("a released note");
+            assert_eq!(JobNote::from_event(&released), Some(note));
+            assert_eq!(serde_json::to_value(&released).expect("JSON"), stored);
+            let new = JournalEvent::Remark { by: "anna".into(), text: text.to_owned(), plain: true };
+            assert_eq!(JobNote::from_event(&new), Some(JobNote::FreeText(text)));
         }
     }
 

@@ -8,6 +8,7 @@ pub mod case;
 pub mod ceph_codes;
 pub mod clock;
 pub mod console_page;
+pub mod conversation;
 pub mod customers;
 pub mod fault;
 pub mod ids;

@@ -10,6 +10,7 @@ impl Case {
     pub fn needs_a_person(&self) -> bool {
         match &self.phase {
             Phase::Closed { .. } => false,
+            _ if self.conversation.hold().is_some() => true,
             _ if self.active_helper_work().is_some() => self.wait.as_ref().is_some_and(Wait::needs_operator_action),
             Phase::Stranded { .. } | Phase::HandedOver { cancelled: Some(_), claim: None, .. } => true,
             _ => self.wait.as_ref().is_some_and(Wait::needs_operator_action),

@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::conversation::{ConversationAction, WorkDecision};
 use super::ids::{CaseId, GuestId, NodeName, Person, PlanHash, RequestId};
 use super::recovery::{RecoveryRequest, VendorEntry};
 use super::rounds::RoundRequest;
@@ -67,6 +68,12 @@ pub enum RequestKind {
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         call: bool,
     },
+    /// A message between the technician and the operators, or another entry of the job sheet.
+    Conversation {
+        case: CaseId,
+        #[serde(flatten)]
+        action: ConversationAction,
+    },
     /// Closes a case whose node will not return.
     Retire {
         case: CaseId,
@@ -106,6 +113,9 @@ impl RequestKind {
     /// Whether the request expires after [`REQUEST_VALID_FOR`]. Requests that start or release something expire; those
     /// that stop work or record a fact never do.
     pub fn has_expiry(&self) -> bool {
+        if let Self::Conversation { action, .. } = self {
+            return matches!(action, ConversationAction::Answer { then: Some(WorkDecision::GoOn), .. });
+        }
         !matches!(
             self,
             Self::Abort { .. }
@@ -126,6 +136,8 @@ impl RequestKind {
             Self::Abort { case, .. } => format!("abort {case}"),
             Self::Done { case, .. } => format!("done {case}"),
             Self::Note { case, .. } => format!("note {case}"),
+            Self::Conversation { case, action: ConversationAction::Answer { .. } } => format!("answer {case}"),
+            Self::Conversation { case, .. } => format!("conversation {case}"),
             Self::Retire { case, .. } => format!("retire {case}"),
             Self::Accept { case, .. } => format!("accept {case}"),
             Self::Heal { case } => format!("heal {case}"),

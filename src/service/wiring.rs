@@ -44,6 +44,7 @@ impl Adapters {
             tickets: Arc::new(JobLinkTickets {
                 tickets: self.tickets.build_ticket_port(store_handles.board.clone()),
                 jobs: self.jobs.clone(),
+                archive: store_handles.archive.clone(),
             }),
             store: store_handles.store.clone(),
             fleet: store_handles.fleet.clone(),

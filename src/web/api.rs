@@ -217,6 +217,7 @@ pub(crate) async fn get_case(
     let journal = web_state.archive.read_journal(Some(CaseId(id)), page.after, page.capped_limit()).await?;
     let mut case_view = build_case_view(&web_state, CaseId(id), journal).await?;
     case_view.objections = crate::customers::objections::load_objections(&web_state, &caller, CaseId(id)).await;
+    case_view.sheet_link = crate::conversation::api::sheet_link_for_caller(&web_state, &caller, &case_view.case);
     Ok(Json(case_view))
 }
 
@@ -270,6 +271,7 @@ async fn build_case_view(
         safe_to_power_off: power_off_clearance_time_or_refusal(&snapshot, &case, latest),
         safe_to_pull: snapshot.disk_pull_clearance_time_or_refusal(id, latest).filter(|_| case.is_open()),
         moves,
+        sheet_link: None,
         story: journal,
         case,
     })

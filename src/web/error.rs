@@ -32,12 +32,27 @@ pub enum HttpRefusal {
     Malformed(String),
     #[error("there is no {0}")]
     Missing(String),
+    #[error("{0}")]
+    SheetLink(DeadLink),
+    #[error("the photo could not be stored: {0}")]
+    PhotoNotStored(String),
     #[error("this came from another site; open the console itself")]
     OtherSite,
     #[error("too many fresh looks at once; try again in a few seconds")]
     TooManyQueries,
     #[error("{0}")]
     Port(PortError),
+}
+
+/// Why a link opens no job sheet.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum DeadLink {
+    #[error("the link of this job sheet is incomplete")]
+    Incomplete,
+    #[error("the link of this job sheet is mistyped, or was replaced")]
+    Invalid,
+    #[error("this job is over")]
+    JobOver,
 }
 
 impl HttpRefusal {
@@ -47,7 +62,8 @@ impl HttpRefusal {
             Self::NotAllowed { .. } | Self::OtherCluster(_) | Self::OtherSite | Self::Closed => StatusCode::FORBIDDEN,
             Self::TooLarge(_) => StatusCode::PAYLOAD_TOO_LARGE,
             Self::Malformed(_) => StatusCode::BAD_REQUEST,
-            Self::Missing(_) => StatusCode::NOT_FOUND,
+            Self::Missing(_) | Self::SheetLink(_) => StatusCode::NOT_FOUND,
+            Self::PhotoNotStored(_) => StatusCode::SERVICE_UNAVAILABLE,
             Self::TooOften { .. } => StatusCode::TOO_MANY_REQUESTS,
             Self::TooManyQueries => StatusCode::SERVICE_UNAVAILABLE,
             Self::Port(PortError::TooSlow(_)) => StatusCode::GATEWAY_TIMEOUT,

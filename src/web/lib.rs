@@ -9,6 +9,7 @@ mod api_errors;
 mod auth;
 mod client_certificates;
 mod console;
+mod conversation;
 mod customers;
 mod error;
 mod events;
@@ -176,6 +177,7 @@ fn cluster_routes() -> Routes<WebState> {
         .with_limits(BODY_MAX, RESPONSE_TIMEOUT)
         // The following routes have their own size and time limits.
         .merge(console::upload_routes())
+        .merge(conversation::api::conversation_api_routes())
         .merge(rounds::api::round_api_routes())
         .merge(rounds::pages::round_plan_page_routes())
         .merge(status_page::transfer::transfer_routes())

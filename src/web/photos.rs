@@ -4,12 +4,12 @@
 use std::io::Write;
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
 use std::path::{Path as FilePath, PathBuf};
+use std::time::Duration;
 
-use axum::extract::{Multipart, State};
+use axum::extract::State;
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use pitlane_model::ids::CaseId;
-use pitlane_model::seen::PortError;
 
 use super::WebState;
 use super::error::HttpRefusal;
@@ -20,6 +20,8 @@ pub(crate) const SIZE_MAX: usize = 20 << 20;
 /// The most bytes of one upload form.
 pub(crate) const FORM_MAX: usize = 100 << 20;
 const PHOTOS_MAX: usize = 30;
+/// The time limit of an upload, which is often sent over a weak network.
+pub(crate) const UPLOAD_TIMEOUT: Duration = Duration::from_secs(600);
 
 /// The accepted image formats: the offset of the magic bytes, those bytes, the file extension and the MIME type.
 const IMAGE_FORMATS: [(usize, &[u8], &str, &str); 5] = [
@@ -56,60 +58,25 @@ fn photo_mime_type(file_name: &str) -> Option<&'static str> {
     IMAGE_FORMATS.iter().find(|(_, _, known, _)| ours && *known == extension).map(|(.., kind)| *kind)
 }
 
-/// Stores the photos of an upload form. Returns the names of those stored, and the error that stopped the rest.
-pub(crate) async fn store_photos_returning_names_and_error(
-    web_state: &WebState,
-    case: CaseId,
-    mut form: Multipart,
-) -> (Vec<String>, Option<HttpRefusal>) {
-    let mut names = Vec::new();
-    let Some(dir) = case_photo_dir(web_state, case) else {
-        return (names, Some(HttpRefusal::Missing("place for photos here".to_owned())));
-    };
-    remove_orphaned_photos(web_state, case).await;
-    loop {
-        match store_next_photo_returning_name(&mut form, &dir).await {
-            Ok(Some(name)) => names.push(name),
-            Ok(None) if names.is_empty() => {
-                return (names, Some(HttpRefusal::Malformed("no photo was chosen".to_owned())));
-            }
-            Ok(None) => return (names, None),
-            Err(refusal) => return (names, Some(refusal)),
-        }
-    }
-}
-
-/// Stores the form's next photo and returns its name; `None` if there are no more.
-async fn store_next_photo_returning_name(form: &mut Multipart, dir: &FilePath) -> Result<Option<String>, HttpRefusal> {
-    let broken = |_| {
-        let all = FORM_MAX >> 20;
-        HttpRefusal::Malformed(format!("the photos did not arrive whole; send fewer at once, {all} MB at most"))
-    };
-    let mut bytes = Vec::new();
-    while bytes.is_empty() {
-        let Some(mut field) = form.next_field().await.map_err(broken)? else { return Ok(None) };
-        while let Some(more) = field.chunk().await.map_err(broken)? {
-            bytes.extend_from_slice(&more);
-            if bytes.len() > SIZE_MAX {
-                return Err(HttpRefusal::Malformed(format!("a photo is larger than {} MB", SIZE_MAX >> 20)));
-            }
-        }
-    }
+/// Stores one photo of a case, and returns its name.
+pub(crate) async fn store_photo(web_state: &WebState, case: CaseId, bytes: Vec<u8>) -> Result<String, HttpRefusal> {
+    let dir =
+        case_photo_dir(web_state, case).ok_or_else(|| HttpRefusal::Missing("place for photos here".to_owned()))?;
     let begins =
         |(at, start, ..): &&(usize, &[u8], &str, &str)| bytes.get(*at..).is_some_and(|rest| rest.starts_with(start));
     let Some((_, _, extension, _)) = IMAGE_FORMATS.iter().find(begins) else {
         return Err(HttpRefusal::Malformed("that is no photo; send JPEG, PNG, WebP or HEIC".to_owned()));
     };
-    let dir = dir.to_owned();
+    remove_orphaned_photos(web_state, case).await;
     let stored = tokio::task::spawn_blocking(move || write_photo_returning_file_name(&dir, extension, &bytes)).await;
     let stored = stored.map_err(|why| why.to_string()).and_then(|done| done.map_err(|why| why.to_string()));
-    let unstored = |why| HttpRefusal::from(PortError::Unreachable(format!("the photo could not be stored: {why}")));
-    stored.map(Some).map_err(unstored)
+    let is_full = || HttpRefusal::Malformed(format!("the case has {PHOTOS_MAX} photos, and takes no more"));
+    stored.map_err(HttpRefusal::PhotoNotStored)?.ok_or_else(is_full)
 }
 
 /// Writes a photo to a temporary file first. Only the complete file gets its final name, which has the next free number
-/// in `dir`.
-fn write_photo_returning_file_name(dir: &FilePath, extension: &str, bytes: &[u8]) -> std::io::Result<String> {
+/// in `dir`. Returns `None` if no number is free.
+fn write_photo_returning_file_name(dir: &FilePath, extension: &str, bytes: &[u8]) -> std::io::Result<Option<String>> {
     std::fs::DirBuilder::new().recursive(true).mode(0o700).create(dir)?;
     let temporary = dir.join(format!("half-{}", pitlane_ports::random_hex::<8>()));
     let mut file = std::fs::OpenOptions::new().write(true).create_new(true).mode(0o600).open(&temporary)?;
@@ -125,16 +92,16 @@ fn hard_link_photo_to_unused_name(
     dir: &FilePath,
     extension: &str,
     temporary_file: &FilePath,
-) -> std::io::Result<String> {
+) -> std::io::Result<Option<String>> {
     for number in list_photo_files(dir).len() + 1..=PHOTOS_MAX {
         let name = format!("{number:03}.{extension}");
         match std::fs::hard_link(temporary_file, dir.join(&name)) {
-            Ok(()) => return Ok(name),
+            Ok(()) => return Ok(Some(name)),
             Err(why) if why.kind() == std::io::ErrorKind::AlreadyExists => {}
             Err(why) => return Err(why),
         }
     }
-    Err(std::io::Error::other(format!("the case has {PHOTOS_MAX} photos already")))
+    Ok(None)
 }
 
 /// Removes the photos of cases that are gone from the store.
@@ -157,8 +124,16 @@ pub(crate) async fn serve_photo(
     State(web_state): State<WebState>,
     Path((case, name)): Path<(u64, String)>,
 ) -> Result<Response, HttpRefusal> {
+    respond_with_photo(&web_state, CaseId(case), &name).await
+}
+
+pub(crate) async fn respond_with_photo(
+    web_state: &WebState,
+    case: CaseId,
+    name: &str,
+) -> Result<Response, HttpRefusal> {
     let missing = || HttpRefusal::Missing("such photo".to_owned());
-    let (kind, dir) = photo_mime_type(&name).zip(case_photo_dir(&web_state, CaseId(case))).ok_or_else(missing)?;
-    let bytes = tokio::fs::read(dir.join(&name)).await.map_err(|_| missing())?;
+    let (kind, dir) = photo_mime_type(name).zip(case_photo_dir(web_state, case)).ok_or_else(missing)?;
+    let bytes = tokio::fs::read(dir.join(name)).await.map_err(|_| missing())?;
     Ok(([(header::CONTENT_TYPE, kind)], bytes).into_response())
 }

@@ -92,6 +92,9 @@ pub(crate) async fn submit_request(
 ) -> Result<RequestReceipt, HttpRefusal> {
     caller.require_right(AccessRight::required_for(&kind))?;
     validate_request(&kind)?;
+    if let RequestKind::Conversation { case, action } = &kind {
+        crate::conversation::api::ensure_photos_exist(web_state, *case, action)?;
+    }
     let id = RequestId(match idempotency_key {
         Some(idempotency_key) => {
             let what = json!([caller.name, idempotency_key, kind.to_json_value()]).to_string();
@@ -128,6 +131,7 @@ fn validate_request(kind: &RequestKind) -> Result<(), HttpRefusal> {
     let text: &str = match kind {
         RequestKind::Round(kind) => validate_names_and_return_free_text(kind)?,
         RequestKind::Recovery(kind) => &kind.user_texts().join(" "),
+        RequestKind::Conversation { action, .. } => action.free_text(),
         RequestKind::Vendor { entry, .. } => &entry.to_string(),
         RequestKind::Drain { node, reason, .. } | RequestKind::Schedule { node, reason, .. } => {
             super::api::parse_node_name(node.as_str())?;

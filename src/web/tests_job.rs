@@ -5,13 +5,17 @@ use std::sync::Arc;
 use axum::body::Body;
 use axum::http::{Request, StatusCode, header};
 use pitlane_model::api::job_sheet::{JobSheetSettings, MachineDetails};
+use pitlane_model::case::{CaseEnding, Phase};
+use pitlane_model::conversation::{ConversationAction, ConversationEntry, ProblemKind, SHEET_USER};
 use pitlane_model::ids::CaseId;
+use pitlane_model::journal::JournalEvent;
+use pitlane_model::proof::SettledProof;
 use pitlane_model::request::RequestKind;
 
-use super::tests::fakes::{WebFixture, web_fixture};
+use super::tests::fakes::{WebFixture, time_after_noon, web_fixture};
 use super::tests::{body_text, send_request};
 
-fn fixture_with_job_code() -> (WebFixture, String) {
+pub(crate) fn fixture_with_job_code() -> (WebFixture, String) {
     let mut fixture = web_fixture();
     let mut jobs = JobSheetSettings::new("secret", Some("https://pitlane.example.org".to_owned()));
     let machine = MachineDetails { place: "hall B, rack 14".into(), serial: Some("5N81-4D0W".into()) };
@@ -22,11 +26,11 @@ fn fixture_with_job_code() -> (WebFixture, String) {
     (fixture, code)
 }
 
-fn get_request(path: &str) -> Request<Body> {
+pub(crate) fn get_request(path: &str) -> Request<Body> {
     Request::get(path).body(Body::empty()).expect("a valid request")
 }
 
-fn form_request(path: &str, sec_fetch_site: &str, body: &str) -> Request<Body> {
+pub(crate) fn form_request(path: &str, sec_fetch_site: &str, body: &str) -> Request<Body> {
     Request::post(path)
         .header(header::CONTENT_TYPE, "application/x-www-form-urlencoded")
         .header("sec-fetch-site", sec_fetch_site)
@@ -34,24 +38,52 @@ fn form_request(path: &str, sec_fetch_site: &str, body: &str) -> Request<Body> {
         .expect("a valid request")
 }
 
+fn confirm_serial(fixture: &WebFixture) {
+    let entry = ConversationEntry::SerialChecked { right: true, typed: String::new() };
+    fixture.store.append_to_journal(JournalEvent::Conversation { by: SHEET_USER.into(), entry });
+}
+
 #[tokio::test]
-async fn the_link_opens_one_job_and_an_invalid_link_looks_like_a_finished_job() {
+async fn the_sheet_turns_green_after_the_serial_and_only_paper_has_all_of_it() {
     let (fixture, code) = fixture_with_job_code();
-    let sheet = body_text(send_request(&fixture, get_request(&format!("/job/{code}"))).await).await;
+    let fetch_sheet = async || body_text(send_request(&fixture, get_request(&format!("/job/{code}"))).await).await;
+    let sheet = fetch_sheet().await;
     for words in
-        ["SAFE TO POWER OFF", "hall B, rack 14", "5N81-", "tel:+441632960123", "Clean FAN3", "CHECK AGAIN FIRST"]
+        ["READ THE SERIAL FIRST", "hall B, rack 14", "5N81-", "tel:+441632960123", "Clean FAN3", "CHECK AGAIN FIRST"]
     {
-        assert!(sheet.contains(words), "{words} is not in\n{sheet}");
+        assert!(
+            sheet.contains(words),
+            "{words} is not in
+{sheet}"
+        );
     }
-    assert!(!sheet.contains("4D0W"), "the end of the serial has to be read on the machine: {sheet}");
-    let none = fixture.app.jobs.access_code(CaseId(9));
-    let mut answers = Vec::new();
-    for wrong in [none.as_str(), "7-0000", "nonsense"] {
-        let answer = send_request(&fixture, get_request(&format!("/job/{wrong}"))).await;
-        assert_eq!(answer.status(), StatusCode::NOT_FOUND, "{wrong}");
-        answers.push(body_text(answer).await);
+    assert!(!sheet.contains("SAFE TO POWER OFF") && !sheet.contains("The work is done"), "{sheet}");
+    let on_paper = "<p class=\"paper\">Serial <span class=\"code\">5N81-4D0W</span></p>";
+    assert!(sheet.contains(on_paper) && !sheet.replace(on_paper, "").contains("4D0W"), "{sheet}");
+    let too_early = send_request(&fixture, form_request(&format!("/job/{code}/done"), "same-origin", "sure=yes")).await;
+    assert_eq!((too_early.status(), fixture.store.stored_requests().len()), (StatusCode::BAD_REQUEST, 0));
+    confirm_serial(&fixture);
+    let sheet = fetch_sheet().await;
+    assert!(sheet.contains("SAFE TO POWER OFF") && sheet.contains("The work is done"), "{sheet}");
+}
+
+#[tokio::test]
+async fn a_link_that_opens_nothing_says_why() {
+    let (fixture, code) = fixture_with_job_code();
+    let paid = SettledProof::from_owed(&Default::default()).expect("nothing is owed");
+    fixture.set_phase(Phase::Closed { at: time_after_noon(0), ending: CaseEnding::Returned, paid });
+    let (no_case, guessed) = (fixture.app.jobs.access_code(CaseId(9)), format!("7-{}", "0".repeat(32)));
+    for (link, words) in [
+        (code.as_str(), "This job is over"),
+        (&code[..code.len() - 1], "This link is incomplete"),
+        ("nonsense", "This link is incomplete"),
+        (no_case.as_str(), "This link is not valid"),
+        (guessed.as_str(), "This link is not valid"),
+    ] {
+        let answer = send_request(&fixture, get_request(&format!("/job/{link}"))).await;
+        assert_eq!(answer.status(), StatusCode::NOT_FOUND, "{link}");
+        assert!(body_text(answer).await.contains(words), "{link}");
     }
-    assert!(answers[0].contains("This job is over") && answers.iter().all(|page| *page == answers[0]));
 }
 
 #[tokio::test]
@@ -67,23 +99,21 @@ async fn the_technicians_forms_become_requests_for_that_case() {
     for _ in 0..2 {
         submit("cannot-finish", "key=b&text=no+key").await;
     }
+    confirm_serial(&fixture);
     // Two steps are not ticked, so the page asks for confirmation and stores no request yet.
     let unsure = form_request(&format!("/job/{code}/done"), "same-origin", "key=c&step0=on&text=new+%22fan%22");
     let unsure = body_text(send_request(&fixture, unsure).await).await;
     assert!(unsure.contains("Is the work done?") && unsure.contains("new &quot;fan&quot;"), "{unsure}");
     submit("done", "key=c&sure=yes&text=new+fan").await;
     let asked: Vec<RequestKind> = fixture.store.stored_requests().into_iter().map(|request| request.ask).collect();
-    let note = |text: &str, call| RequestKind::Note { case: CaseId(7), text: text.to_owned(), call };
-    assert_eq!(
-        asked[..3],
-        [
-            note("Wrong machine: its serial ends with \"XXXX\"", false),
-            note("Done: it is the right machine", false),
-            note("Cannot finish: no key", true)
-        ]
-    );
+    let actions = [
+        ConversationAction::CheckSerial { right: false, typed: "XXXX".into() },
+        ConversationAction::CheckSerial { right: true, typed: String::new() },
+        ConversationAction::Say { text: "no key".into(), report: Some(ProblemKind::CannotFinish), photos: Vec::new() },
+    ];
+    assert_eq!(asked[..3], actions.map(|action| RequestKind::Conversation { case: CaseId(7), action }));
     assert!(
-        matches!(&asked[3], RequestKind::Note { text, call: false, .. } if text.starts_with("Done: ")),
+        matches!(&asked[3], RequestKind::Conversation { action: ConversationAction::Tick { .. }, .. }),
         "{asked:?}"
     );
     assert_eq!(asked[4..], [RequestKind::Done { case: CaseId(7), note: "new fan".into(), hands_off: false }]);

@@ -96,6 +96,7 @@ fn api_name_and_form_path(kind: &RequestKind) -> (&'static str, &'static str) {
         RequestKind::Abort { .. } => ("abort", "/cases/7/abort"),
         RequestKind::Done { .. } => ("done", "/cases/7/done"),
         RequestKind::Note { .. } => ("note", "/cases/7/note"),
+        RequestKind::Conversation { .. } => ("conversation", "/cases/7/answer"),
         RequestKind::Retire { .. } => ("retire", "/cases/7/retire"),
         RequestKind::Accept { .. } => ("accept", "/cases/7/accept"),
         RequestKind::Heal { .. } => ("heal", "/cases/7/heal"),
@@ -117,6 +118,14 @@ async fn every_request_kind_has_a_form_and_is_in_the_openapi_file() {
         RequestKind::Abort { case, reason: reason.clone() },
         RequestKind::Done { case, note: reason.clone(), hands_off: false },
         RequestKind::Note { case, text: reason.clone(), call: false },
+        RequestKind::Conversation {
+            case,
+            action: pitlane_model::conversation::ConversationAction::Answer {
+                text: reason.clone(),
+                then: None,
+                seen: None,
+            },
+        },
         RequestKind::Retire { case, reason: reason.clone() },
         RequestKind::Accept { case, part: "PS2".into(), reason: reason.clone() },
         RequestKind::Schedule {

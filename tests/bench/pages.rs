@@ -64,6 +64,7 @@ fn closed_case(number: u32, nodes: u32, now: Time) -> Case {
         owed: Default::default(),
         wait: None,
         overran: false,
+        conversation: Default::default(),
         schedule: Default::default(),
         work: None,
         late: false,

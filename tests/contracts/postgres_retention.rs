@@ -64,6 +64,7 @@ fn open_case(id: u64) -> Case {
         owed: Default::default(),
         wait: None,
         overran: false,
+        conversation: Default::default(),
         schedule: Default::default(),
         work: None,
         late: false,

@@ -43,7 +43,7 @@ async fn execute_sql(database: &TestDatabase, statement: &str) {
 }
 
 pub fn decision_with_remarks(words: &[&str]) -> TurnDecision {
-    let what = |word: &&str| JournalEvent::Remark { by: Person::from("anna"), text: (*word).to_owned() };
+    let what = |word: &&str| JournalEvent::Remark { by: Person::from("anna"), text: (*word).to_owned(), plain: true };
     let entry = |word| JournalEntry { at: FixedStoreClock.now(), case: None, what: what(word) };
     TurnDecision { notes: words.iter().map(entry).collect(), ..TurnDecision::default() }
 }

@@ -262,6 +262,7 @@ fn sample_case(id: u64, revision: u64, phase: u8) -> Case {
         owed: Owed::default(),
         wait: None,
         overran: false,
+        conversation: Default::default(),
         schedule: Default::default(),
         work: None,
         late: false,
@@ -292,7 +293,7 @@ fn sample_notice(case: Option<u64>, n: u8) -> Notice {
 fn sample_journal_entry(case: Option<u64>, n: u8) -> JournalEntry {
     let what = match n {
         0 => JournalEvent::DrainBegins { node: "pve1".into() },
-        _ => JournalEvent::Remark { by: "anna".into(), text: format!("remark {n}") },
+        _ => JournalEvent::Remark { by: "anna".into(), text: format!("remark {n}"), plain: true },
     };
     JournalEntry { at: time_at(u64::from(n)), case: case.map(CaseId), what }
 }

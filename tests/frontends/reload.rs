@@ -94,6 +94,7 @@ pub fn store_open_cases(dir: &std::path::Path, nodes: &[&str]) {
         owed: Default::default(),
         wait: None,
         overran: false,
+        conversation: Default::default(),
         schedule: Default::default(),
         work: None,
         late: false,

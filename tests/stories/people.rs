@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use pitlane::model::case::{Case, Phase};
+use pitlane::model::conversation::{ConversationAction, ConversationSide, WorkDecision};
 use pitlane::model::ids::{CaseId, Person, PlanHash, RequestId};
 use pitlane::model::request::{OperatorRequest, RequestKind};
 use pitlane::model::time::{Period, age_at, time_after};
@@ -93,6 +94,7 @@ impl StoryRunner {
             ["done", note] => RequestKind::Done { case: case(), note: (*note).to_owned(), hands_off: false },
             ["hands-off"] => RequestKind::Done { case: case(), note: String::new(), hands_off: true },
             ["note", text] => RequestKind::Note { case: case(), text: (*text).to_owned(), call: false },
+            ["call", text] => RequestKind::Note { case: case(), text: (*text).to_owned(), call: true },
             ["retire", reason] => RequestKind::Retire { case: case(), reason: (*reason).to_owned() },
             ["accept", part, reason] => {
                 RequestKind::Accept { case: case(), part: (*part).to_owned(), reason: (*reason).to_owned() }
@@ -105,9 +107,12 @@ impl StoryRunner {
             },
             ["pause", reason] => RequestKind::Pause { reason: (*reason).to_owned() },
             ["resume"] => RequestKind::Resume,
-            _ => return Err("nobody can ask that".to_owned()),
+            other => RequestKind::Conversation { case: case(), action: parse_conversation_action(other)? },
         };
-        let technician = matches!(kind, RequestKind::Done { .. });
+        let technician = match &kind {
+            RequestKind::Conversation { action, .. } => !action.is_by_operator(),
+            other => matches!(other, RequestKind::Done { .. }),
+        };
         let by = Person::from(person.unwrap_or(if technician { "technician" } else { "operator" }));
         self.request_count += 1;
         let request = OperatorRequest {
@@ -133,6 +138,25 @@ impl StoryRunner {
         let cases = self.store.list_cases(100).await.map_err(|t| t.to_string())?;
         Ok(cases.into_iter().filter(Case::is_open).max_by_key(|case| case.id))
     }
+}
+
+/// Parses `say TEXT`, `report PROBLEM TEXT`, `answer TEXT`, `stop TEXT`, `go-on TEXT [seen N]`, `read N` or `new-link`.
+fn parse_conversation_action(words: &[&str]) -> Result<ConversationAction, String> {
+    let say = |text: &str, report| ConversationAction::Say { text: text.to_owned(), report, photos: Vec::new() };
+    let answer = |text: &str, then, seen| ConversationAction::Answer { text: text.to_owned(), then, seen };
+    Ok(match *words {
+        ["say", text] => say(text, None),
+        ["report", problem, text] => say(text, Some(problem.parse()?)),
+        ["answer", text] => answer(text, None, None),
+        ["stop", text] => answer(text, Some(WorkDecision::Stop), None),
+        ["go-on", text] => answer(text, Some(WorkDecision::GoOn), None),
+        ["go-on", text, "seen", seen] => answer(text, Some(WorkDecision::GoOn), Some(parse_number(seen)? as u32)),
+        ["read", up_to] => {
+            ConversationAction::Read { side: ConversationSide::Technician, up_to: parse_number(up_to)? as u32 }
+        }
+        ["new-link"] => ConversationAction::NewLink,
+        _ => return Err("nobody can ask that".to_owned()),
+    })
 }
 
 fn pending_plan_hash(case: Option<&Case>) -> Result<PlanHash, String> {

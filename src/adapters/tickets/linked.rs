@@ -8,19 +8,22 @@ use pitlane_model::ids::{CaseId, TicketRef};
 use pitlane_model::observed::WorkOrderView;
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::step::{StepId, WorkOrder};
-use pitlane_ports::TicketPort;
+use pitlane_ports::{ArchivePort, TicketPort};
 
 /// A ticket port that puts the job sheet's link into each new work order. Without a configured URL for the web pages it
 /// adds nothing.
 pub struct JobLinkTickets {
     pub tickets: Arc<dyn TicketPort>,
     pub jobs: JobSheetSettings,
+    /// The store from which the case is read, because the link depends on it.
+    pub archive: Arc<dyn ArchivePort>,
 }
 
 #[async_trait]
 impl TicketPort for JobLinkTickets {
     async fn open_work_order(&self, key: &StepId, case: CaseId, order: &WorkOrder) -> Result<TicketRef, PortError> {
-        let Some(link) = self.jobs.sheet_url(case) else { return self.tickets.open_work_order(key, case, order).await };
+        let link = self.archive.find_case(case).await?.and_then(|stored| self.jobs.sheet_url(&stored));
+        let Some(link) = link else { return self.tickets.open_work_order(key, case, order).await };
         let body = format!("Your job sheet, with what is safe now: {link}\n\n{}", order.body);
         self.tickets.open_work_order(key, case, &WorkOrder { body, ..order.clone() }).await
     }

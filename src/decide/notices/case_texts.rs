@@ -87,8 +87,9 @@ pub(super) fn notice_for_event(event: &JournalEvent, case: &Case) -> Option<Noti
                 }
             },
         ),
-        JournalEvent::HelpRequested { by, text } => notice_text(
-            Page,
+        JournalEvent::Conversation { entry, .. } => return super::conversation::conversation_notice(entry, case),
+        JournalEvent::HelpRequested { by, text, repeated, .. } => notice_text(
+            if *repeated { Tell } else { Page },
             &format!("calls-{}", short_hash(text)),
             format!("{node}: {by} needs an answer: {text}"),
             "waits. Somebody stands at the machine.",

@@ -11,8 +11,8 @@ use pitlane_model::step_key::StepKey;
 use pitlane_model::time::age_at;
 use pitlane_model::wait::Wait;
 
-use super::presence;
 use super::proving::return_to_technician;
+use super::{presence, work_hold};
 use crate::effects::{
     close_work_order, ensure_ha_failback_is_compatible, release_maintenance, release_noout, release_silence,
     return_guests, switch_off_locate_leds, try_abandon_locate_leds, wait_for_ha_storages,
@@ -21,6 +21,9 @@ use crate::emptiness;
 use crate::turn::CaseContext;
 
 pub(super) fn run_giving_back_phase(context: &mut CaseContext) -> Result<Phase, Wait> {
+    if let Some(phase) = work_hold::stop_return_if_held(context)? {
+        return Ok(phase);
+    }
     if context.case.owed.is_settled() {
         return close_case(context);
     }
@@ -69,7 +72,7 @@ fn stop_return_if_fault_recurs(context: &mut CaseContext) -> Result<Option<Phase
         return Ok(None);
     };
     let in_place = matches!(&context.case.phase, Phase::GivingBack { handover: Some(Handover::InPlace { .. }), .. });
-    let all_held = if in_place { !was_flag_release_tried(context) } else { is_still_drained(context)? };
+    let all_held = is_nothing_given_back(context)?;
     context.record_event(JournalEvent::ReturnStopped { fault: fault.clone() });
     // A person let Ceph rebalance (`pitlane heal`) while the node's OSDs were down. They are up again, so the next
     // repair needs noout again.
@@ -88,10 +91,16 @@ fn stop_return_if_fault_recurs(context: &mut CaseContext) -> Result<Option<Phase
     if all_held {
         return Ok(return_to_technician(context, &why));
     }
-    if let Some(order) = &mut context.case.owed.work_order {
-        order.record_reopening(&why);
-    }
+    prepare_new_drain(context, &why).map(Some)
+}
+
+/// Returns the phase in which a node is judged again after some of its guests have come back. The work order is
+/// reopened with `reason`.
+pub(crate) fn prepare_new_drain(context: &mut CaseContext, reason: &str) -> Result<Phase, Wait> {
     let cluster = context.view.cluster()?;
+    if let Some(order) = &mut context.case.owed.work_order {
+        order.record_reopening(reason);
+    }
     for (id, debt) in &mut context.case.owed.guests {
         let Some(guest) = cluster.guests.get(id) else { continue };
         debt.at = match &debt.at {
@@ -101,7 +110,13 @@ fn stop_return_if_fault_recurs(context: &mut CaseContext) -> Result<Option<Phase
             _ => GuestLocation::Away { node: guest.node.clone() },
         };
     }
-    Ok(Some(Phase::new_preparing(context.view.now)))
+    Ok(Phase::new_preparing(context.view.now))
+}
+
+/// Whether the node, or the disk that was replaced in place, can go back to the technician without a new verdict.
+pub(super) fn is_nothing_given_back(context: &CaseContext) -> Result<bool, Wait> {
+    let in_place = matches!(&context.case.phase, Phase::GivingBack { handover: Some(Handover::InPlace { .. }), .. });
+    if in_place { Ok(!was_flag_release_tried(context)) } else { is_still_drained(context) }
 }
 
 /// Whether the node is still drained: pitlane has not tried to release any flag, and no guest is on the node or

@@ -151,6 +151,7 @@ pub(crate) fn unexpected_guests_wait(context: &CaseContext) -> Result<Option<Wai
 
 /// The technician's claim that the work is done, from a request or from the ticket system.
 fn read_technician_done_report(context: &mut CaseContext) -> Result<DoneClaim, Wait> {
+    super::work_hold::ensure_work_may_finish(context)?;
     let now = context.view.now;
     let ticket_status = work_order_status(context);
     let Phase::HandedOver { claim, cancelled, .. } = &mut context.case.phase else {
@@ -234,6 +235,9 @@ pub(crate) fn confirm_disks_safe_to_pull_now(case: &Case, view: &DecisionView) -
     };
     if claim.is_some() || cancelled.is_some() {
         return Some(Err(Wait::HandsOffPending));
+    }
+    if let Some(hold) = case.conversation.hold() {
+        return Some(Err(hold));
     }
     Some(confirm_osds_may_stop_now(case, osds, view))
 }

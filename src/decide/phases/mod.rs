@@ -10,6 +10,7 @@ mod proving;
 pub(crate) mod second_failure;
 mod storages_back;
 mod stranded;
+pub(crate) mod work_hold;
 
 use pitlane_model::case::Phase;
 use pitlane_model::wait::Wait;
@@ -42,6 +43,7 @@ pub(super) fn run_phase(context: &mut CaseContext) -> Result<Phase, Wait> {
     }
 }
 
+pub(super) use giving_back::prepare_new_drain;
 pub(super) use handed_over::{confirm_disks_safe_to_pull_now, confirm_safe_to_power_off_now};
 pub(super) use proving::{proof_check_results, reset_soak_timer};
 

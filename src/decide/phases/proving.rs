@@ -215,6 +215,7 @@ pub(crate) fn proof_check_results(context: &CaseContext) -> Vec<ProofCheckStatus
     let Ok(policy) = context.view.case_policy(&context.case) else { return Vec::new() };
     let about_the_part = |check: &ProofCheck| matches!(check, ProofCheck::AlertsClear | ProofCheck::SensorsOk);
     let wanted = policy.prove.checks.iter().filter(|check| cancelled.is_none() || !about_the_part(check));
+    let wanted = wanted.filter(|check| is_check_applicable(**check, context));
     let line = |check: &ProofCheck| {
         let why = run_proof_check(*check, context).err().map(|why| match why {
             ProofFailure::Unseen(wait) => wait.to_string(),
@@ -223,6 +224,15 @@ pub(crate) fn proof_check_results(context: &CaseContext) -> Vec<ProofCheckStatus
         ProofCheckStatus { check: *check, why }
     };
     wanted.map(line).collect()
+}
+
+/// Whether the check has anything to examine on this node. One that has not always passes, and is not shown as good.
+fn is_check_applicable(check: ProofCheck, context: &CaseContext) -> bool {
+    match check {
+        ProofCheck::OsdsUp | ProofCheck::PgsClean => context.view.has_ceph(),
+        ProofCheck::SensorsOk => !context.case.faults.is_empty(),
+        ProofCheck::AlertsClear | ProofCheck::Inventory | ProofCheck::NodeServices | ProofCheck::TimeSync => true,
+    }
 }
 
 /// Why a check does not pass.

@@ -100,3 +100,20 @@ fn a_stopped_return_records_every_guests_location() {
     let now: Vec<_> = context.case.owed.guests.into_values().map(|debt| debt.at).collect();
     assert_eq!(now, [GuestLocation::OnNode, coming(5), away, stays]);
 }
+
+#[test]
+fn checks_of_ceph_are_not_shown_as_good_without_ceph() {
+    use pitlane_model::case::DoneClaim;
+    use pitlane_model::rules::{CephSetup, ProofCheck};
+    let all = [ProofCheck::TimeSync, ProofCheck::OsdsUp, ProofCheck::PgsClean];
+    let (state, observed, at) = (StoredState::default(), observed_cluster(), secs_after_noon(0));
+    let claim = DoneClaim { by: "technician".into(), at, note: String::new(), source: Default::default() };
+    let phase = Phase::Proving { since: at, handover: Handover::Died { at }, claim, good_since: None, cancelled: None };
+    for (ceph, expected) in [(CephSetup::None, &all[..1]), (CephSetup::Hyperconverged, &all[..])] {
+        let mut rules = test_rules();
+        (rules.ceph, rules.policies[0].prove.checks) = (ceph, all.to_vec());
+        let view = DecisionView::new(&state, &observed, &rules);
+        let shown = proof_check_results(&CaseContext::new(&view, case_in_phase(phase.clone())));
+        assert_eq!(shown.iter().map(|status| status.check).collect::<Vec<_>>(), expected);
+    }
+}

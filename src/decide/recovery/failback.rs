@@ -89,7 +89,14 @@ pub(crate) fn failback_advice(
         .collect();
     all.extend((!to_ha.is_empty()).then(|| RecoveryInstruction::new("Give these back to HA:", to_ha)));
     if !outage.is_cause_present() || !outage.declared.is_empty() {
-        all.extend(migration::migration_advice(&outage.node, &away, facts));
+        let case = facts.view.state.cases.iter().find(|case| case.node == outage.node);
+        match case.and_then(|case| Some((case.id, case.conversation.hold()?))) {
+            Some((id, hold)) => all.push(RecoveryInstruction::new(
+                format!("Move no guest back to {} yet: {hold}. See what was written:", outage.node),
+                [format!("pitlane conversation {id}")],
+            )),
+            None => all.extend(migration::migration_advice(&outage.node, &away, facts)),
+        }
         if (!all.is_empty() || outage.lines.iter().any(has_left_data_behind)) && outage.over_at.is_some() {
             all.push(RecoveryInstruction::new(
                 "When you need this list no longer:",

@@ -64,6 +64,8 @@ impl AccessRight {
     pub fn required_for(request: &RequestKind) -> Self {
         match request {
             RequestKind::Done { .. } | RequestKind::Note { .. } | RequestKind::Vendor { .. } => Self::Report,
+            RequestKind::Conversation { action, .. } if action.is_by_operator() => Self::Operate,
+            RequestKind::Conversation { .. } => Self::Report,
             RequestKind::Approve { .. } | RequestKind::Round(RoundRequest::Approve { .. }) => Self::Approve,
             RequestKind::Drain { .. }
             | RequestKind::Schedule { .. }

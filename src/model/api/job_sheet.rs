@@ -6,6 +6,8 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
+use crate::case::Case;
+use crate::conversation::SheetLink;
 use crate::ids::CaseId;
 use crate::machines::MachineDirectory;
 use crate::text::hex;
@@ -51,22 +53,39 @@ impl JobSheetSettings {
     }
 
     /// The access code that opens the job sheet of this case and nothing else.
-    pub fn access_code(&self, case: CaseId) -> String {
-        let hash = Sha256::new().chain_update(self.secret).chain_update(case.0.to_be_bytes()).finalize();
-        let digits = hex::encode(&hash[..CODE_LEN / 2]);
-        format!("{case}-{digits}")
+    pub fn current_access_code(&self, case: &Case) -> String {
+        self.derive_code(case.id, case.conversation.link)
     }
 
-    /// The case whose job sheet `code` opens, or `None` if the code is invalid.
-    pub fn case_for_code(&self, code: &str) -> Option<CaseId> {
-        let case = CaseId(code.split_once('-')?.0.parse().ok()?);
+    /// The access code of a case that has no [`SheetLink`], because release 0.1 wrote its work order.
+    pub fn access_code(&self, case: CaseId) -> String {
+        self.derive_code(case, None)
+    }
+
+    fn derive_code(&self, case: CaseId, link: Option<SheetLink>) -> String {
+        let mut hash = Sha256::new().chain_update(self.secret).chain_update(case.0.to_be_bytes());
+        if let Some(SheetLink { renewals, since }) = link {
+            hash = hash.chain_update(renewals.to_be_bytes()).chain_update(since.as_millisecond().to_be_bytes());
+        }
+        format!("{case}-{}", hex::encode(&hash.finalize()[..CODE_LEN / 2]))
+    }
+
+    /// The case that `code` names; `None` if the text does not have the form of a code. This does not check the code.
+    pub fn case_named_by_code(code: &str) -> Option<CaseId> {
+        let (case, digits) = code.split_once('-')?;
+        let is_whole = digits.len() == CODE_LEN && digits.bytes().all(|digit| digit.is_ascii_hexdigit());
+        case.parse().ok().filter(|_| is_whole).map(CaseId)
+    }
+
+    /// Whether `code` is the one that currently opens the case's job sheet.
+    pub fn is_code_valid(&self, code: &str, case: &Case) -> bool {
         // Compare hashes, so that the timing reveals nothing about the code.
-        (Sha256::digest(code) == Sha256::digest(self.access_code(case))).then_some(case)
+        Sha256::digest(code) == Sha256::digest(self.current_access_code(case))
     }
 
     /// The full URL of the job sheet, if a base URL is configured.
-    pub fn sheet_url(&self, case: CaseId) -> Option<String> {
-        Some(format!("{}/job/{}", self.base_url.as_ref()?, self.access_code(case)))
+    pub fn sheet_url(&self, case: &Case) -> Option<String> {
+        Some(format!("{}/job/{}", self.base_url.as_ref()?, self.current_access_code(case)))
     }
 }
 
@@ -94,13 +113,29 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_code_opens_its_own_case_alone() {
+    fn a_code_depends_on_the_secret_the_case_and_its_link() {
         let (ours, theirs) = (JobSheetSettings::new("a", None), JobSheetSettings::new("b", None));
-        let code = ours.access_code(CaseId(7));
-        assert_eq!((ours.case_for_code(&code), theirs.case_for_code(&code)), (Some(CaseId(7)), None));
-        let other = code.replacen("7-", "8-", 1);
-        for wrong in [other.as_str(), "7-", "7", "", "-", &code[..code.len() - 1], "x-1"] {
-            assert_eq!(ours.case_for_code(wrong), None, "{wrong}");
+        let released = ours.access_code(CaseId(7));
+        assert_eq!(released, "7-ab29d1a9d57bfe3ecee44d03411f780d", "links in open work orders must keep working");
+        let link = |renewals, since: &str| Some(SheetLink { renewals, since: since.parse().expect("a time") });
+        let codes = std::collections::BTreeSet::from([
+            released,
+            theirs.access_code(CaseId(7)),
+            ours.access_code(CaseId(8)).replacen("8-", "7-", 1),
+            ours.derive_code(CaseId(7), link(0, "2026-01-01T12:00:00Z")),
+            ours.derive_code(CaseId(7), link(1, "2026-01-01T12:00:00Z")),
+            ours.derive_code(CaseId(7), link(0, "2026-01-01T12:00:01Z")),
+        ]);
+        assert_eq!(codes.len(), 6);
+    }
+
+    #[test]
+    fn only_a_whole_code_names_a_case() {
+        let code = JobSheetSettings::new("a", None).access_code(CaseId(7));
+        assert_eq!(JobSheetSettings::case_named_by_code(&code), Some(CaseId(7)));
+        let with_full_stop = format!("{code}.");
+        for wrong in [with_full_stop.as_str(), "7-", "7", "", "-", &code[..code.len() - 1], "x-1"] {
+            assert_eq!(JobSheetSettings::case_named_by_code(wrong), None, "{wrong}");
         }
     }
 

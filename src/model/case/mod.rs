@@ -9,6 +9,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
+use super::conversation::ConversationState;
 use super::fault::FaultKey;
 use super::ids::{CaseId, GuestId, NodeName, OsdId, Person, PlanHash, PolicyName};
 use super::owed::Owed;
@@ -57,6 +58,9 @@ pub struct Case {
     /// Set if the case belongs to a round. To tell the two kinds of case apart, use [`Case::worker`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub work: Option<Box<NodeWork>>,
+    /// What the technician and the operators have left open, and the job sheet's link.
+    #[serde(default, skip_serializing_if = "ConversationState::is_empty")]
+    pub conversation: ConversationState,
     /// Increases with each commit. A commit based on an older revision is refused.
     pub revision: u64,
 }

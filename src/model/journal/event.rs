@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use crate::case::{CaseEnding, PhaseName};
+use crate::conversation::ConversationEntry;
 use crate::customers::LetterOccasion;
 use crate::fault::FaultKey;
 use crate::ids::{CaseId, GuestId, HostName, NodeName, OsdId, Person, PlanHash, PolicyName, TicketRef};
@@ -309,10 +310,26 @@ pub enum JournalEvent {
     #[serde(rename = "would-notify")]
     WouldNotify { urgency: NoticeUrgency, title: String },
     #[serde(rename = "remark")]
-    Remark { by: Person, text: String },
+    Remark {
+        by: Person,
+        text: String,
+        /// Whether the text is only text. It is false for the notes of release 0.1: see [`crate::job_note`].
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        plain: bool,
+    },
     /// Somebody at the machine needs an answer.
     #[serde(rename = "calls")]
-    HelpRequested { by: Person, text: String },
+    HelpRequested {
+        by: Person,
+        text: String,
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        plain: bool,
+        /// The same person has paged the operators a moment ago, so this call pages nobody.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        repeated: bool,
+    },
+    #[serde(rename = "conversation")]
+    Conversation { by: Person, entry: ConversationEntry },
     #[serde(rename = "refused")]
     Refused { by: Person, why: String },
     #[serde(rename = "paused")]

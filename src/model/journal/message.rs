@@ -371,8 +371,9 @@ impl fmt::Display for JournalEvent {
                 "Would {}: {title}; mode observe sends nothing.",
                 if *urgency == NoticeUrgency::Page { "call a person" } else { "tell people" }
             ),
-            Self::Remark { by, text } => write!(f, "{by} notes: {text}"),
-            Self::HelpRequested { by, text } => write!(f, "{by} calls for a person: {text}"),
+            Self::Remark { by, text, .. } => write!(f, "{by} notes: {text}"),
+            Self::Conversation { by, entry } => entry.write_sentence(by, f),
+            Self::HelpRequested { by, text, .. } => write!(f, "{by} calls for a person: {text}"),
             Self::Refused { by, why } => write!(f, "A request by {by} is refused: {why}."),
             Self::Paused { by, reason } => {
                 write!(f, "{by} pulls the kill switch{}. Nothing new is begun.", format_reason_as_suffix(reason))

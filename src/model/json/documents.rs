@@ -9,6 +9,7 @@ use crate::api::views::{
     RecordedTurn, RequestReceipt, RequestStatus, ServiceStatus, UnreadableDeliveries, VerdictWithPlan,
 };
 use crate::case::Case;
+use crate::conversation::{ConversationView, StoredPhoto};
 use crate::customers::{
     AnswerHistory, AnswerLink, CustomerData, CustomerLedger, CustomerLedgerRow, CustomerLetter, CustomerRoute,
     LetterPreview, LinkOpened, RecordedAnswer,
@@ -83,6 +84,8 @@ impl_from_and_to_json!(PostDraft, RecordedAnswer, RequestKind, RoundFile, ShiftD
 
 // Bodies of API responses.
 impl_from_and_to_json!(
+    ConversationView,
+    StoredPhoto,
     ActiveConfig,
     CaseReport,
     CaseReportList,
@@ -105,6 +108,7 @@ impl_from_and_to_json!(
 
 // Lists in API responses. Reading needs an implementation for the `Vec`; writing needs one only for the item type.
 impl_from_json!(Vec<CaseListEntry>, Vec<ClusterSummary>, Vec<OwedView>, Vec<RoundView>, Vec<StatusPost>);
+impl_from_json!(Vec<ConversationView>);
 impl_to_json!(CaseListEntry, ClusterSummary, JournalLine, NodeSummary, OwedView, PartHistory);
 
 // Types that are only printed as JSON and never read back.

@@ -297,6 +297,7 @@ fn is_end_of_wait(event: &JournalEvent) -> bool {
         event,
         JournalEvent::Remark { .. }
             | JournalEvent::HelpRequested { .. }
+            | JournalEvent::Conversation { .. }
             | JournalEvent::VendorNoted { .. }
             | JournalEvent::Refused { .. }
             | JournalEvent::Warned { .. }
@@ -351,6 +352,7 @@ pub fn phase_started_by(event: &JournalEvent) -> Option<PhaseName> {
         | JournalEvent::CalledOffHalfway { .. }
         | JournalEvent::ProofBroken { .. }
         | JournalEvent::HandedToHelper { .. }
+        | JournalEvent::Conversation { entry: crate::conversation::ConversationEntry::DoneWithdrawn, .. }
         | JournalEvent::WorkResumed => PhaseName::HandedOver,
         JournalEvent::NodeBack { .. } => PhaseName::Proving,
         JournalEvent::ReturnBegins { .. } | JournalEvent::FalseAlarm { .. } => PhaseName::GivingBack,

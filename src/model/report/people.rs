@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use super::LINES_MAX;
+use crate::conversation::ConversationMessage;
 use crate::job_note::JobNote;
 use crate::journal::{JournalEntry, JournalEvent};
 use crate::text::sanitize::join_into_one_line;
@@ -44,10 +45,18 @@ pub(super) fn written_notes(entries: &[JournalEntry]) -> Vec<WrittenNote> {
     let author_and_text = |entry: &JournalEntry| match &entry.what {
         JournalEvent::ClaimedDone { by, note } if !note.trim().is_empty() => Some((by.to_string(), note.clone())),
         JournalEvent::Remark { by, text, .. } | JournalEvent::HelpRequested { by, text, .. } => {
-            match JobNote::from_stored(text) {
+            match JobNote::from_event(&entry.what)? {
                 JobNote::StepDone { .. } | JobNote::RightMachine | JobNote::Photos { .. } => None,
                 JobNote::WrongMachine { .. } | JobNote::FreeText(_) => Some((by.to_string(), text.clone())),
             }
+        }
+        JournalEvent::Conversation { by, .. } => {
+            let message = ConversationMessage::from_event(entry.at, &entry.what)?;
+            let text = match message.report {
+                Some(problem) => format!("{}{}", problem.label(), words::format_reason_as_suffix(&message.text)),
+                None => message.text,
+            };
+            (!text.is_empty()).then(|| (by.to_string(), text))
         }
         _ => None,
     };

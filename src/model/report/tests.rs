@@ -27,7 +27,7 @@ fn simple_case_journal() -> Vec<JournalEntry> {
     vec![
         journal_entry(0, JournalEvent::PersonOpened { node: "pve2".into(), by: test_person(), reason: "fan".into() }),
         journal_entry(10, verdict_wait_event(vec![votes.clone(), Wait::HaDisarmed])),
-        journal_entry(20, JournalEvent::Remark { by: test_person(), text: "on it".into() }),
+        journal_entry(20, JournalEvent::Remark { by: test_person(), text: "on it".into(), plain: true }),
         journal_entry(70, verdict_wait_event(vec![votes])),
         journal_entry(100, JournalEvent::DrainBegins { node: "pve2".into() }),
         journal_entry(110, JournalEvent::NooutAsked { host: "pve2".into() }),

@@ -436,6 +436,10 @@ impl fmt::Display for Wait {
                 write!(f, "the technician has {}; the node works on", format_osd_ids(osds))
             }
             Self::HandsOffPending => f.write_str("called off; the technician has to leave the machine first"),
+            Self::ProblemReported { problem, text, .. } => {
+                write!(f, "the technician reports {problem}{}", format_reason_as_suffix(text))
+            }
+            Self::WorkStopped { by } => write!(f, "{by} has stopped the work"),
             Self::WorkOrderPending => f.write_str("the work order is not yet written"),
             Self::WorkOrderCancelled { ticket } => write!(
                 f,

@@ -185,6 +185,8 @@ impl Wait {
             Self::Technician => "technician",
             Self::DisksWithTechnician { .. } => "disks-with-technician",
             Self::HandsOffPending => "hands-off",
+            Self::ProblemReported { .. } => "problem-reported",
+            Self::WorkStopped { .. } => "work-stopped",
             Self::WorkOrderPending => "work-order-pending",
             Self::WorkOrderCancelled { .. } => "work-order-cancelled",
             Self::Unproved { .. } => "unproved",

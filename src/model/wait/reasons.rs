@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{BackupProblem, FailedNodes, GuestDownCause, ReadingSource, ReplicationProblem};
 use crate::calendar::CalendarClosure;
+use crate::conversation::ProblemKind;
 use crate::fault::FaultKey;
 use crate::ids::{
     BudgetName, CaseId, ClusterName, GuestId, HostName, NodeName, OsdId, Person, PlanHash, PolicyName, TicketRef,
@@ -441,6 +442,11 @@ pub enum Wait {
     DisksWithTechnician { osds: Vec<OsdId> },
     #[serde(rename = "hands-off")]
     HandsOffPending,
+    /// No operator has decided on the technician's report, which is message `number` of the conversation.
+    #[serde(rename = "problem-reported")]
+    ProblemReported { number: u32, problem: ProblemKind, text: String },
+    #[serde(rename = "work-stopped")]
+    WorkStopped { by: Person },
     #[serde(rename = "work-order-pending")]
     WorkOrderPending,
     /// A person rejected or cancelled the work order in the ticket system.

@@ -362,6 +362,8 @@ impl Wait {
             Self::Technician => format!("pitlane done {case} when the work is done"),
             Self::DisksWithTechnician { .. } => format!("pitlane done {case} when the disk is served"),
             Self::HandsOffPending => format!("pitlane done {case} --hands-off when nobody works on the machine"),
+            Self::ProblemReported { .. } => format!("pitlane answer {case} TEXT with --stop or --go-on"),
+            Self::WorkStopped { .. } => format!("pitlane answer {case} TEXT --go-on when the work may go on"),
             Self::WorkOrderCancelled { .. } => format!(
                 "ask who cancelled it; open it again there, or pitlane abort {case} --reason WHY, or pitlane done \
                  {case}"

@@ -233,6 +233,8 @@ impl Wait {
             | Self::StorageCopiesUnknown { .. }
             | Self::StorageServersHidden
             | Self::StorageServerMissing { .. }
+            | Self::ProblemReported { .. }
+            | Self::WorkStopped { .. }
             | Self::WorkOrderCancelled { .. }
             | Self::StepFails { .. } => ResolvedBy::Operator,
         }

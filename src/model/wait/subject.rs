@@ -11,6 +11,7 @@ impl Wait {
         let name = self.name();
         match self {
             Self::AlarmNotListed { fault } => format!("{name}/{fault}"),
+            Self::ProblemReported { number, .. } => format!("{name}/{number}"),
             Self::UnknownDomain { domain } => format!("{name}/{domain}"),
             Self::CorrelatedAlarms { class, .. } => format!("{name}/{class}"),
             Self::SecondFailure { what, .. } | Self::NoHelper { what } => format!("{name}/{what}"),
@@ -164,6 +165,7 @@ impl Wait {
             | Self::StorageServersHidden
             | Self::Technician
             | Self::HandsOffPending
+            | Self::WorkStopped { .. }
             | Self::WorkOrderPending
             | Self::WorkOrderCancelled { .. }
             | Self::LocateStillOn { .. }

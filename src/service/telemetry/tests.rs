@@ -25,6 +25,7 @@ fn snapshot_with_case(wait: Wait) -> TurnSnapshot {
         owed: Owed { maintenance: Some(debt), ..Owed::default() },
         wait: Some(wait),
         overran: false,
+        conversation: Default::default(),
         schedule: Default::default(),
         work: None,
         late: false,

@@ -21,10 +21,11 @@ use super::{
 use crate::WebState;
 use crate::api::load_case_view;
 use crate::auth::Caller;
+use crate::conversation::build_conversation;
+use crate::conversation::case_page::CaseConversation;
 use crate::customers;
 use crate::error::HttpRefusal;
 use crate::extract::{Path, Query};
-use crate::photos;
 
 pub(crate) async fn show_case_page(
     State(web_state): State<WebState>,
@@ -55,18 +56,22 @@ async fn render_case_page(
     let evidence = html! { @if case.is_open() { (fault_evidence::render_fault_evidence(case, &case_view.story, &last.part_histories(), now)) } };
     // The evidence matters while somebody decides about the case. Later it stands below the progress.
     let undecided = matches!(case.phase, Phase::Confirming { .. } | Phase::Preparing { .. });
+    let conversation =
+        CaseConversation { base_path: &base, caller, case, view: build_conversation(web_state, &case_view), now };
     let main = html! {
         p { a href={ (base) "/cases" } { "Cases" } " " span.dim { "/ Case " (id) } }
         (render_request_result(web_state, query.request).await?)
         div.head { h1 { (words::case_heading(case)) }
             span.dim { @if case.schedule.date.is_some() { "opened " } @else { "began " } (formatting::render_time_and_age(now, case.opened_at)) @if let CaseOrigin::Person { by, .. } = &case.origin { ", asked for by " (by) }
                 @if let Some(took) = case.took.filter(|took| took.until.is_some()) { ". Drain " (took) } } }
-        @if let Some(banner) = &paused { (banner) } @else { (case_banner::render_case_banner(&base, caller, &case_view, plan, now)) }
+        @if let Some(banner) = &paused { (banner) } @else if !conversation.replaces_case_banner() { (case_banner::render_case_banner(&base, caller, &case_view, plan, now)) }
+        (conversation.render_banner())
         @if let Some(outage) = last.state.outages.iter().find(|outage| outage.case == Some(id) && outage.is_reported_or_in_recovery() && outage.only_failback_remains()) {
             section.card { h2 { a href={ (base) "/recovery/" (case.node) } { (outage.headline()) } } }
         }
         div.cols {
             div {
+                (conversation.render_card())
                 @if approval { div.cards data-live="plan" { (render_plan_for_approval(case, plan, &last, now)) } }
                 section.card data-live="run" { (render_case_timeline(&case_view, now)) }
                 @if let Some(time_box) = &case_view.time_box { section.card data-live="box" { (case_work::render_time_left(case, time_box, now)) } }
@@ -79,7 +84,6 @@ async fn render_case_page(
                 @if approval { (case_actions::render_decline_card(&base, caller, case)) }
                 (case_work::render_technician_card(web_state, caller, &case_view, now))
                 (crate::recovery::vendor::render_vendor_deadlines(web_state, id))
-                (render_photo_card(&base, id, &photos::list_case_photos(web_state, id)))
                 @if !case.is_open() { section.card { h2 { "Report" } p { a href={ (base) "/cases/" (id) "/report" } { "What was done, and what anybody could notice" } } } }
                 @else if !case.owed.is_settled() { section.card data-live="held" { h2 { "Held right now" } (words::render_debts(one, now)) } }
                 (case_actions::render_retry_card(&base, caller, case, last.observed.pve.first.last_value()))
@@ -89,10 +93,11 @@ async fn render_case_page(
     };
     let (off, planned, dated) = (case.pending_cancellation().is_some(), plan.is_some(), case.schedule.date.is_some());
     let shape = format!("case {} {approval} {planned} {dated} {off} {}", case.phase.name(), paused.is_some());
-    let shape = format!("{shape} {}", describe_plan_and_cards(case));
+    let shape = format!("{shape} {} {}", describe_plan_and_cards(case), conversation.form_set_id());
     // A tab in the background shows only its title, so the title says when somebody is needed.
     let heading = words::truncate_line(&words::case_heading(case), 70);
     let title = match case_banner::banner_mark_title_and_text(caller, &case_view, plan, now) {
+        _ if let Some(call) = conversation.banner_title() => format!("{} · {heading}", words::truncate_line(&call, 70)),
         (StatusMark::ActionNeeded | StatusMark::Stop, call, _) if case.is_open() && call != heading => {
             format!("{} · {heading}", words::truncate_line(&call, 70))
         }
@@ -133,17 +138,6 @@ fn render_plan_for_approval(case: &Case, current_plan: Option<&Plan>, snapshot: 
                 @else if paused::is_paused(snapshot) { "pitlane is paused, and plans again when it goes on." }
                 @else { "It is being made anew. Look again in a moment." }
             } }
-        }
-    }
-}
-
-fn render_photo_card(base_path: &str, case: CaseId, photo_names: &[String]) -> Markup {
-    html! {
-        @if !photo_names.is_empty() {
-            section.card { h2 { "Photos" } div.row { @for (n, name) in photo_names.iter().enumerate() {
-                @let address = format!("{base_path}/cases/{case}/photos/{name}");
-                a href=(address) { img.photo src=(address) alt={ "Photo " (n + 1) } loading="lazy"; }
-            } } }
         }
     }
 }

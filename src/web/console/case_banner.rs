@@ -13,7 +13,6 @@ use pitlane_model::wait::Wait;
 
 use super::case_actions::{may_cancel_case, render_cancel_case_form, render_case_form};
 use super::cases::{case_duration_secs, case_ending_mark_and_label};
-use super::job_journal::unanswered_technician_question;
 use super::marks::StatusMark;
 use super::{failed_node, formatting, planned_work, words};
 use crate::auth::Caller;
@@ -162,11 +161,6 @@ pub(crate) fn banner_mark_title_and_text(
                 ". Everything goes back as soon as nobody has a hand in the machine."
             };
             (StatusMark::ActionNeeded, format!("Does somebody still work on {node}?"), text)
-        }
-        Phase::HandedOver { claim: None, .. } if let Some(call) = unanswered_technician_question(&case_view.story) => {
-            let text =
-                html! { "“" (words::truncate_line(call, 600)) "” A note here tells everybody that it is answered." };
-            (StatusMark::ActionNeeded, "The technician needs an answer".to_owned(), text)
         }
         _ if need.is_some() => {
             let text = html! { (planned_work::render_date_and_letters(case, case_view.letters_on_approval)) (wait) };

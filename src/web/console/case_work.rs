@@ -39,8 +39,8 @@ pub(crate) fn render_technician_card(web_state: &WebState, caller: &Caller, case
             @if matches!(case.phase, Phase::HandedOver { .. }) { div data-live="safe" { (render_power_off_status(case_view, now)) } }
             @if let Some(claim) = claim { (render_done_claim(claim, now)) }
             @else if ordered && !matches!(case.phase, Phase::GivingBack { .. }) { ol.list { @for step in checklist_steps(web_state, case_view) { li { (step) } } } }
-            @if ordered && reports { (render_job_sheet_link(web_state, case)) }
-            @if with_technician && claim.is_none() && reports {
+            @if ordered && reports { (render_job_sheet_link(web_state, caller, case)) }
+            @if with_technician && claim.is_none() && reports && (case.conversation.hold().is_none() || case.pending_cancellation().is_some()) {
                 details.fold { summary { "The technician told you that it is done?" }
                     (render_case_form(&web_state.base_path(), case.id, "done", "", html! {
                         label { "What was done" input name="text" maxlength="400"; }
@@ -60,13 +60,21 @@ fn render_done_claim(claim: &DoneClaim, now: Time) -> Markup {
     }
 }
 
-fn render_job_sheet_link(web_state: &WebState, case: &Case) -> Markup {
+fn render_job_sheet_link(web_state: &WebState, caller: &Caller, case: &Case) -> Markup {
     html! {
-        p { a.btn href={ (web_state.base_path()) "/job/" (web_state.jobs.access_code(case.id)) } { "Open the job sheet" } }
-        @if let Some(link) = web_state.jobs.sheet_url(case.id) {
+        p { a.btn href={ (web_state.base_path()) "/job/" (web_state.jobs.current_access_code(case)) } { "Open the job sheet" } }
+        @if let Some(link) = web_state.jobs.sheet_url(case) {
             details.fold { summary { "Its link, to be sent or scanned" } (render_qr_code(&link)) p { code.whole { (link) } } }
         }
-        p { small { "Whoever has its link can tick steps, write notes and say “done”. Nothing else." } }
+        p { small { "Whoever has its link can read the conversation, write in it, tick steps and say “done”." } }
+        @if caller.role.has_right(AccessRight::Operate) {
+            details.fold { summary { "The wrong person has the link?" }
+                (render_case_form(&web_state.base_path(), case.id, "new-link", "", html! {
+                    p { "The link ends at once, also in the work order and on paper. Send the new one to the technician." }
+                    button.btn { "Make a new link" }
+                }))
+            }
+        }
     }
 }
 

@@ -1,30 +1,28 @@
 //! The technician's job sheet: which machine, what is wrong, what to do, and whether it may be switched off. Its link
-//! is a secret that gives access to one case only, and expires when that case closes.
+//! is a secret that gives access to one case only. It ends when that case closes, or when an operator makes a new one.
 
 use std::collections::BTreeSet;
 
 use axum::extract::State;
-use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use maud::{Markup, html};
-use pitlane_model::api::job_sheet::MachineDetails;
+use pitlane_model::api::job_sheet::{JobSheetSettings, MachineDetails};
 use pitlane_model::api::views::CaseView;
 use pitlane_model::case::{CaseOrigin, Phase};
-use pitlane_model::job_note::JobNote;
-use pitlane_model::journal::JournalEvent;
-use pitlane_model::time::Time;
 use serde::Deserialize;
 
-use super::job_journal::{TECHNICIAN, checklist_steps, completed_steps, is_technician_at_right_machine};
+use super::job_failed_node::FailedNodeSheet;
+use super::job_journal::{
+    checklist_steps, completed_steps, is_technician_at_right_machine, locked_step, needs_serial_check,
+};
 use super::marks::StatusMark;
-use super::{formatting, job_board, job_paper, layout, request_result, words};
+use super::{job_board, job_paper, layout, request_result, words};
 use crate::WebState;
 use crate::api::load_case_view;
-use crate::error::HttpRefusal;
+use crate::conversation::sheet::SheetConversation;
+use crate::conversation::{build_conversation, has_job_sheet};
+use crate::error::{DeadLink, HttpRefusal};
 use crate::extract::{Path, Query};
-use crate::photos;
-
-const NOTES_SHOWN: usize = 20;
 
 #[derive(Default, Deserialize)]
 pub(crate) struct JobSheetQuery {
@@ -35,15 +33,15 @@ pub(crate) struct JobSheetQuery {
     request: Option<String>,
 }
 
-/// Finds the open case for the secret code in a job sheet's link. A closed case gets the same error as an unknown code.
+/// Finds the open case for the secret code in a job sheet's link. Only a valid code learns anything about its case.
 pub(crate) async fn find_case_by_code(web_state: &WebState, code: &str) -> Result<CaseView, HttpRefusal> {
-    let ended = || HttpRefusal::Missing("such job, or it is over".to_owned());
-    let id = web_state.jobs.case_for_code(code).ok_or_else(ended)?;
-    let seen = load_case_view(web_state, id).await.map_err(|refusal| match refusal {
-        HttpRefusal::Missing(_) => ended(),
-        other => other,
-    })?;
-    if seen.case.is_open() && seen.case.owed.work_order.is_some() { Ok(seen) } else { Err(ended()) }
+    let id = JobSheetSettings::case_named_by_code(code).ok_or(HttpRefusal::SheetLink(DeadLink::Incomplete))?;
+    let case = web_state.archive.find_case(id).await?.filter(|case| web_state.jobs.is_code_valid(code, case));
+    match case {
+        None => Err(HttpRefusal::SheetLink(DeadLink::Invalid)),
+        Some(case) if !has_job_sheet(&case) => Err(HttpRefusal::SheetLink(DeadLink::JobOver)),
+        Some(_) => load_case_view(web_state, id).await,
+    }
 }
 
 pub(crate) async fn show_job_sheet(
@@ -57,10 +55,16 @@ pub(crate) async fn show_job_sheet(
     }
 }
 
-/// Renders an error page that links back to the job sheet of `code`.
-pub(crate) fn render_job_refusal(web_state: &WebState, code: &str, refusal: &HttpRefusal) -> Response {
+/// Renders a page that says why a form did not work, and links back to the job sheet of `code`. `what_was_sent` says
+/// which part of the form has arrived nevertheless.
+pub(crate) fn render_job_problem(
+    web_state: &WebState,
+    code: &str,
+    refusal: &HttpRefusal,
+    what_was_sent: &str,
+) -> Response {
     let main = html! {
-        section.card { h1 { "That did not work" } p { (words::to_sentence(&refusal.to_string(), 600)) "." }
+        section.card { h1 { "That did not work" } p { (words::to_sentence(&refusal.to_string(), 600)) ". " (what_was_sent) }
             p { a.btn.main href={ (web_state.base_path()) "/job/" (code) } { "Back to the sheet" } } }
     };
     let markup = layout::render_sheet_layout(web_state, "Job", "", main);
@@ -69,12 +73,21 @@ pub(crate) fn render_job_refusal(web_state: &WebState, code: &str, refusal: &Htt
 
 pub(crate) fn render_job_unavailable(web_state: &WebState, refusal: &HttpRefusal) -> Response {
     let main = html! {
-        section.card {
-            @if refusal.status_code() == StatusCode::NOT_FOUND {
+        section.card { @match refusal {
+            HttpRefusal::SheetLink(DeadLink::JobOver) => {
                 h1 { "This job is over" }
                 p { "Thank you. There is nothing more to do here. If you still stand at the machine, leave it as it is, and call the operator." }
-            } @else { h1 { "No answer just now" } p { (refusal) ". Touch nothing, and try again." } }
-        }
+            }
+            HttpRefusal::SheetLink(DeadLink::Incomplete) => {
+                h1 { "This link is incomplete" }
+                p { "A character is missing or too many. Copy the whole link from the work order, or ask the operator for it. Touch nothing until the sheet opens." }
+            }
+            HttpRefusal::SheetLink(DeadLink::Invalid) => {
+                h1 { "This link is not valid" }
+                p { "It is mistyped, or the operator has replaced it. Ask the operator for the current link. Touch nothing until the sheet opens." }
+            }
+            other => { h1 { "No answer just now" } p { (words::to_sentence(&other.to_string(), 600)) ". Touch nothing, and try again." } }
+        } }
     };
     let markup = layout::render_sheet_layout(web_state, "Job", "ended", main);
     (refusal.status_code(), markup).into_response()
@@ -91,7 +104,11 @@ struct JobSheet<'a> {
     right_machine: Option<bool>,
     /// The machine is handed over, and the technician has not yet reported the work as done.
     work_in_progress: bool,
-    now: Time,
+    /// The machine has a known serial number, and the technician has not typed its end yet.
+    lacks_serial: bool,
+    /// Whether the printed sheet has the whole serial number. It has not while that number is the proof that a failed
+    /// node is off.
+    prints_serial: bool,
 }
 
 async fn render_job_sheet(web_state: &WebState, code: &str, case_view: &CaseView, query: JobSheetQuery) -> Markup {
@@ -104,45 +121,75 @@ async fn render_job_sheet(web_state: &WebState, code: &str, case_view: &CaseView
         steps_done: completed_steps(&case_view.story),
         right_machine: is_technician_at_right_machine(&case_view.story),
         work_in_progress,
-        now: web_state.clock.now(),
+        lacks_serial: work_in_progress && needs_serial_check(web_state, case_view),
+        prints_serial: !case_view
+            .situation
+            .iter()
+            .flat_map(|node| &node.failure)
+            .any(|failure| failure.awaits_power_off()),
+    };
+    let now = web_state.clock.now();
+    let conversation = SheetConversation {
+        address: &sheet.address,
+        case,
+        view: build_conversation(web_state, case_view),
+        takes_photos: web_state.jobs.photos.is_some(),
+        now,
     };
     let title = case.owed.work_order.as_ref().and_then(|order| order.ticket.as_ref());
     let title =
         title.map_or_else(|| format!("Job {}", case.id), |ticket| words::truncate_line(&format!("Job {ticket}"), 44));
-    if let Some(failed) = super::job_failed_node::FailedNodeSheet::for_case(web_state, code, case_view) {
-        let result = request_result::render_request_result(web_state, query.request).await.unwrap_or_default();
-        let main = html! { (result) (failed.render_board()) (failed.render_machine_and_steps(true)) (sheet.render_earlier_notes()) (sheet.render_problem_forms()) };
-        return layout::render_sheet_layout(web_state, &title, &format!("failed {:?}", failed.task), main);
-    }
-    let cancelled = matches!(case.phase, Phase::HandedOver { cancelled: Some(_), claim: None, .. });
-    if work_in_progress && !cancelled && sheet.right_machine == Some(false) {
-        return layout::render_sheet_layout(web_state, &title, "wrong", sheet.render_wrong_machine_warning());
-    }
+    let result = html! {
+        (request_result::render_request_result(web_state, query.request).await.unwrap_or_default())
+        @if query.said == "sent" { p.say.ok role="status" { (StatusMark::Good.render_icon()) "Stored. The operator sees it." } }
+    };
     let cluster = web_state.last_turn.borrow().clone();
     let around = job_board::BannerContext {
         place: &sheet.machine.place,
         cluster: cluster.observed.pve.first.last_value(),
         led_by: cluster.led_by.as_deref(),
     };
-    let board = job_board::choose_job_banner(case_view, &around);
-    let steps = checklist_steps(web_state, case_view);
-    let photos = photos::list_case_photos(web_state, case.id).len();
-    let main = html! {
-        (request_result::render_request_result(web_state, query.request).await.unwrap_or_default())
-        @if query.said == "sent" { p.say.ok role="status" { (StatusMark::Good.render_icon()) "Stored. The operator sees it." } }
-        (board.render_banner(sheet.now))
-        @if cancelled { (sheet.render_technician_has_left_form()) }
-        (job_paper::render_print_warning(web_state, case.id))
-        @if case.pending_cancellation().is_none() { (job_board::render_proof_checks(&case_view.proof)) }
-        (sheet.render_machine_card())
-        (sheet.render_work_reason_card())
-        (crate::recovery::vendor::render_vendor_deadlines(web_state, case.id))
-        @if !work_in_progress { (sheet.render_nothing_to_do_card()) } @else if !cancelled { (sheet.render_checklist_form(&steps)) }
-        @if work_in_progress && web_state.jobs.photos.is_some() { (sheet.render_photo_form(photos)) }
-        (sheet.render_earlier_notes())
-        (sheet.render_problem_forms())
+    let cancelled = matches!(case.phase, Phase::HandedOver { cancelled: Some(_), claim: None, .. });
+    let is_wrong_machine = work_in_progress && !cancelled && sheet.right_machine == Some(false);
+    let (is_held, quotes) = (conversation.is_work_held(), conversation.render_board_quotes());
+    let board = match is_wrong_machine {
+        true => job_board::wrong_machine_banner(&case.node),
+        false => job_board::choose_job_banner(case_view, &around),
     };
-    let shape = format!("job {} {work_in_progress} {cancelled} {:?}", case.phase.name(), sheet.right_machine);
+    let board =
+        board.with_open_conditions(case, &sheet.machine.place, conversation.board_while_held(), sheet.lacks_serial);
+    let board = board.render_banner(now, &quotes);
+    let failed = FailedNodeSheet::for_case(web_state, code, case_view);
+    let content = match &failed {
+        Some(failed) => html! {
+            @if is_held { (board) (conversation.render_card()) } @else { (failed.render_board(&quotes)) }
+            (failed.render_machine_and_steps(!is_held))
+        },
+        None if is_wrong_machine => html! {
+            (board) @if is_held { (conversation.render_card()) } (sheet.render_find_machine_card())
+        },
+        None => html! {
+            (board)
+            @if cancelled { (sheet.render_technician_has_left_form()) }
+            @if is_held { (conversation.render_card()) }
+            (job_paper::render_print_warning(web_state, case))
+            @if case.pending_cancellation().is_none() { (job_board::render_proof_checks(&case_view.proof)) }
+            (sheet.render_machine_card())
+            (sheet.render_work_reason_card())
+            (crate::recovery::vendor::render_vendor_deadlines(web_state, case.id))
+            @if work_in_progress && !cancelled { (sheet.render_checklist_form(&checklist_steps(web_state, case_view))) }
+            @else if !work_in_progress && !is_held { (sheet.render_nothing_to_do_card()) }
+        },
+    };
+    let main = html! {
+        (result) (content) @if !is_held { (conversation.render_card()) } (conversation.render_report_forms())
+    };
+    let (phase, task) = (case.phase.name(), failed.map(|failed| failed.task));
+    let shape = format!(
+        "job {phase} {task:?} {work_in_progress} {cancelled} {:?} {}",
+        sheet.right_machine,
+        conversation.form_set_id()
+    );
     layout::render_sheet_layout(web_state, &title, &shape, main)
 }
 
@@ -156,17 +203,13 @@ impl JobSheet<'_> {
         }
     }
 
-    /// Renders the "wrong machine" warning. It replaces the whole job sheet, so that no green "safe" sign shows until
-    /// the technician is at the right machine.
-    fn render_wrong_machine_warning(&self) -> Markup {
+    /// Renders the only card that the sheet has while the technician is at another machine.
+    fn render_find_machine_card(&self) -> Markup {
         let known = self.machine.split_serial_into_shown_and_hidden().is_some();
         html! {
-            section.board.no role="alert" { (StatusMark::Stop.render_icon()) h1 { "WRONG MACHINE" }
-                p { "Touch nothing at this one, and look for " (self.seen.case.node) "." } }
             section.card { h2 { "Which machine" } (self.render_machine_location())
                 @if known { (self.render_serial_form("It is this one")) }
                 @else { (self.render_form("serial", html! { button.btn.main.wide { "I stand at " (self.seen.case.node) " now" } })) } }
-            (self.render_problem_forms())
         }
     }
 
@@ -174,7 +217,10 @@ impl JobSheet<'_> {
         html! {
             p.big { (self.seen.case.node) }
             @if !self.machine.place.is_empty() { p { b { (self.machine.place) } } }
-            @if let Some((known, _)) = self.machine.split_serial_into_shown_and_hidden() { p { "Serial " span.code { (known) "····" } } }
+            @if let Some((shown, hidden)) = self.machine.split_serial_into_shown_and_hidden() {
+                p.screen[self.prints_serial] { "Serial " span.code { (shown) "····" } }
+                @if self.prints_serial { p.paper { "Serial " span.code { (shown) (hidden) } } }
+            }
         }
     }
 
@@ -213,15 +259,25 @@ impl JobSheet<'_> {
     }
 
     fn render_checklist_form(&self, steps: &[String]) -> Markup {
+        let (is_held, locked) = (self.seen.case.conversation.hold().is_some(), locked_step(&self.seen.case, steps));
+        let may_finish = !is_held && !self.lacks_serial;
         let fields = html! {
             fieldset { legend.hide { "Steps" } @for (n, step) in steps.iter().enumerate() {
-                label.pick { input type="checkbox" name={ "step" (n) } checked[self.steps_done.contains(step.as_str())]; span { (step) } }
+                label.pick {
+                    input type="checkbox" name={ "step" (n) } checked[self.steps_done.contains(step.as_str())] disabled[locked == Some(n)];
+                    @if locked == Some(n) { span { s.dim { (step) } br; (StatusMark::Stop.render_inline("Not until the operator allows it")) } }
+                    @else { span { (step) } }
+                }
             } }
             label { "What did you do? " small.dim { "New part? Write both numbers." } textarea name="text" rows="3" maxlength="2000" {} }
             button.btn.wide formaction={ (self.address) "/save" } { "Save, I am not done yet" }
-            button.btn.main.wide { "The work is done" }
+            @if may_finish { button.btn.main.wide { "The work is done" } }
         };
-        html! { section.card { h2 { "What to do" } (self.render_form("done", fields)) } }
+        html! {
+            section.card { h2 { "What to do" } (self.render_form("done", fields))
+                @if is_held { p.dim.screen { "You can say “done” once the operator lets the work go on." } }
+                @else if self.lacks_serial { p.dim.screen { "You can say “done” once you have checked the serial number." } } }
+        }
     }
 
     /// Renders the form with which the technician confirms having left the machine. It replaces the checklist once the
@@ -246,62 +302,6 @@ impl JobSheet<'_> {
                         p { "pitlane moves the servers away. You need not do anything. When it is done, this page turns green." } }
                 }
                 _ => {}
-            }
-        }
-    }
-
-    fn render_photo_form(&self, stored_count: usize) -> Markup {
-        html! {
-            section.card.screen { div.head { h2 { "Photos" } @if stored_count > 0 { small { (stored_count) " stored" } } }
-                form method="post" enctype="multipart/form-data" action={ (self.address) "/photo" } {
-                    label for="photo" { "Labels, cables, what is broken " small.dim { "at most " (photos::SIZE_MAX >> 20) " MB each" } }
-                    input #photo type="file" name="photo" accept="image/*" multiple required;
-                    button.btn.wide { "Send" }
-                }
-            }
-        }
-    }
-
-    /// Lists the technician's earlier notes, so that nothing is written twice.
-    fn render_earlier_notes(&self) -> Markup {
-        let ours = self.seen.story.iter().rev().filter_map(|line| match &line.note.what {
-            JournalEvent::Remark { by, text } | JournalEvent::HelpRequested { by, text }
-                if by.as_str() == TECHNICIAN =>
-            {
-                (!JobNote::from_stored(text).is_checklist_tick()).then_some((line.at, text))
-            }
-            JournalEvent::ClaimedDone { by, note } if by.as_str() == TECHNICIAN && !note.is_empty() => {
-                Some((line.at, note))
-            }
-            _ => None,
-        });
-        let lines: Vec<_> = ours.take(NOTES_SHOWN).collect();
-        html! {
-            @if !lines.is_empty() { section.card { h2 { "What you wrote" }
-                ul.list { @for (at, text) in lines { li { (words::truncate_line(text, 2000)) " " small { (formatting::render_time(self.now, at)) } } } } } }
-        }
-    }
-
-    fn render_problem_forms(&self) -> Markup {
-        let at_the_machine = matches!(self.seen.case.phase, Phase::HandedOver { .. } | Phase::Stranded { .. });
-        let ways = [
-            ("wrong-machine", "This is the wrong machine", "What does its label say?"),
-            ("cannot-finish", "I cannot finish", "What is missing?"),
-            ("more-damage", "I found more damage", "What did you see?"),
-        ];
-        let note = |fields: Markup| self.render_form("note", fields);
-        html! {
-            section.card.screen { h2 { @if at_the_machine { "Something else?" } @else { "Anything to add?" } }
-                @if at_the_machine { @for (what, summary, question) in ways {
-                    details.fold { summary { (summary) } (self.render_form(what, html! {
-                        label { (question) textarea name="text" rows="2" required maxlength="2000" {} }
-                        button.btn.wide { "Tell the operator now" }
-                    })) }
-                } }
-                details.fold { summary { "Add a note" } (note(html! {
-                    label { "For everybody who reads this job" textarea name="text" rows="2" required maxlength="2000" {} }
-                    button.btn.wide { "Add the note" }
-                })) }
             }
         }
     }

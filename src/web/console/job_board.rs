@@ -2,7 +2,8 @@
 
 use maud::{Markup, html};
 use pitlane_model::api::views::{CaseView, JournalLine};
-use pitlane_model::case::{CaseEnding, Handover, Phase};
+use pitlane_model::case::{Case, CaseEnding, Handover, Phase};
+use pitlane_model::ids::NodeName;
 use pitlane_model::journal::JournalEvent;
 use pitlane_model::observed::ClusterSnapshot;
 use pitlane_model::rules::ProofCheck;
@@ -115,6 +116,10 @@ pub(crate) fn choose_job_banner(case_view: &CaseView, context: &BannerContext<'_
     }
 }
 
+pub(crate) fn wrong_machine_banner(node: &NodeName) -> JobBanner {
+    new_banner(StatusMark::Stop, "WRONG MACHINE", html! { "Touch nothing at this one, and look for " (node) "." })
+}
+
 fn technician_may_leave_banner(text: Markup) -> JobBanner {
     new_banner(StatusMark::Good, "YOU CAN LEAVE", html! { "All checks are good. Thank you! " (text) })
 }
@@ -128,13 +133,39 @@ fn soak_period(journal: &[JournalLine]) -> Option<Period> {
 }
 
 impl JobBanner {
-    pub(crate) fn render_banner(&self, now: Time) -> Markup {
+    /// Replaces the banner while the work is held, or while the serial number is unchecked. `held` is the mark and title
+    /// for a held case. A red banner stays, because it may warn of something else.
+    pub(crate) fn with_open_conditions(
+        self,
+        case: &Case,
+        place: &str,
+        held: Option<(StatusMark, &'static str)>,
+        lacks_serial: bool,
+    ) -> Self {
+        let machine = html! { b { (case.node) @if !place.is_empty() { ": " (place) } "." } };
+        match held {
+            _ if self.mark == StatusMark::Stop => self,
+            Some((StatusMark::Stop, title)) => new_banner(StatusMark::Stop, title, machine),
+            Some((mark, title)) => {
+                new_banner(mark, title, html! { (machine) " Do not switch it on, and do not go on with the work." })
+            }
+            None if lacks_serial && self.mark == StatusMark::Good => {
+                let text = html! { (machine) " Type the end of its serial number below. Then this page turns green." };
+                new_banner(StatusMark::Working, "READ THE SERIAL FIRST", text)
+            }
+            None => self,
+        }
+    }
+
+    /// `quotes` are the messages that the technician must see first.
+    pub(crate) fn render_banner(&self, now: Time, quotes: &Markup) -> Markup {
         html! {
             section class={ "board screen " (self.mark.css_class()) } data-live="board" {
                 (self.mark.render_icon()) h1 { (self.title) } p { (self.text) }
                 @if let Some(seen) = self.checked_at {
                     p { "Checked at " (formatting::render_time_with_seconds(now, seen)) ". Is it later than " (formatting::render_time(now, time_after(seen, CLEARANCE_VALID_FOR))) "? Then check again first." }
                 }
+                (quotes)
                 a.btn.wide href="" { "Check again now" }
             }
             // live.js reveals this section after a minute without a response from the service.

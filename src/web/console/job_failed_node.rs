@@ -9,6 +9,7 @@ use maud::{Markup, html};
 use pitlane_model::api::access::Role;
 use pitlane_model::api::job_sheet::MachineDetails;
 use pitlane_model::api::views::CaseView;
+use pitlane_model::conversation::SHEET_USER;
 use pitlane_model::ids::{NodeName, Person};
 use pitlane_model::node_state::{FailureCause, NodeFailure};
 use pitlane_model::recovery::RecoveryRequest;
@@ -18,7 +19,6 @@ use serde::Deserialize;
 
 use super::forms::{non_empty_idempotency_key, render_form_with_idempotency_key};
 use super::job::{find_case_by_code, render_job_unavailable};
-use super::job_journal::TECHNICIAN;
 use super::layout;
 use super::login::require_same_site;
 use super::marks::StatusMark;
@@ -78,8 +78,10 @@ impl<'a> FailedNodeSheet<'a> {
         Some(Self { task, address: format!("{}/job/{code}", web_state.base_path()), node, failure, machine })
     }
 
-    pub(crate) fn render_board(&self) -> Markup {
+    /// `quotes` are the operator's unread messages.
+    pub(crate) fn render_board(&self, quotes: &Markup) -> Markup {
         let node = self.node;
+        let render_board = |mark, title: &str, text: &Markup| render_board_with_quotes(mark, title, text, quotes);
         let why = html! { b { (node) " has failed and has to be switched off." } " Until then, " (format_count(self.failure.guests_down, "server")) " cannot come back." };
         match self.task {
             FailedNodeTask::SwitchOff => render_board(StatusMark::Working, "READ THE SERIAL FIRST", &why),
@@ -159,9 +161,13 @@ impl<'a> FailedNodeSheet<'a> {
 }
 
 fn render_board(mark: StatusMark, title: &str, text: &Markup) -> Markup {
+    render_board_with_quotes(mark, title, text, &html! {})
+}
+
+fn render_board_with_quotes(mark: StatusMark, title: &str, text: &Markup, quotes: &Markup) -> Markup {
     html! {
         section class={ "board screen " (mark.css_class()) } data-live="board" {
-            (mark.render_icon()) h1 { (title) } p { (text) }
+            (mark.render_icon()) h1 { (title) } p { (text) } (quotes)
             a.btn.wide href="" { "Check again now" }
         }
         // live.js reveals this section after a minute without a response from the service.
@@ -179,7 +185,9 @@ fn sheet_asking_for_power_off<'a>(
     code: &str,
     case_view: &'a CaseView,
 ) -> Option<FailedNodeSheet<'a>> {
-    FailedNodeSheet::for_case(web_state, code, case_view).filter(|sheet| sheet.task == FailedNodeTask::SwitchOff)
+    let may_work = case_view.case.conversation.hold().is_none();
+    FailedNodeSheet::for_case(web_state, code, case_view)
+        .filter(|sheet| may_work && sheet.task == FailedNodeTask::SwitchOff)
 }
 
 /// Compares the typed serial number. This is a GET request, so that the page keeps checking that the machine still has
@@ -226,7 +234,7 @@ async fn confirm_power_off(
         return Ok("/off".to_owned());
     }
     // The request needs an operator's right. The sheet has it only here: for its own node, with the right serial number.
-    let technician = Caller { name: Person::from(TECHNICIAN), role: Role::Operate, clusters: None };
+    let technician = Caller { name: Person::from(SHEET_USER), role: Role::Operate, clusters: None };
     let request = RequestKind::Recovery(RecoveryRequest::Off { node: sheet.node.clone(), serial: form.serial.clone() });
     let receipt = submit_request(web_state, &technician, request, non_empty_idempotency_key(&form.key)).await?;
     Ok(match wait_for_reply(web_state, &receipt).await {

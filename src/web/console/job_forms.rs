@@ -2,28 +2,26 @@
 //! no other.
 
 use axum::Form;
-use axum::extract::{Multipart, State};
+use axum::extract::State;
 use axum::http::HeaderMap;
 use axum::response::{IntoResponse, Redirect, Response};
 use maud::{Markup, html};
 use pitlane_model::api::access::Role;
-use pitlane_model::api::views::RequestReceipt;
+use pitlane_model::api::views::{CaseView, RequestReceipt};
 use pitlane_model::case::Phase;
-use pitlane_model::ids::{CaseId, Person};
-use pitlane_model::job_note::JobNote;
+use pitlane_model::conversation::{ConversationAction, ConversationSide, SHEET_USER};
+use pitlane_model::ids::{CaseId, Person, RequestId};
 use pitlane_model::request::{RequestKind, RequestReply};
 
-use super::job::{find_case_by_code, render_job_refusal, render_job_unavailable};
-use super::job_journal::{TECHNICIAN, checklist_steps, completed_steps};
+use super::job::{find_case_by_code, render_job_problem, render_job_unavailable};
+use super::job_journal::{checklist_steps, completed_steps, locked_step, needs_serial_check};
 use super::layout;
 use super::login::require_same_site;
+use crate::WebState;
 use crate::auth::Caller;
 use crate::error::HttpRefusal;
 use crate::extract::Path;
 use crate::requests::{submit_request, wait_for_reply};
-use crate::{WebState, photos};
-
-const SENT_QUERY: &str = "?said=sent";
 
 pub(crate) async fn submit_job_form(
     State(web_state): State<WebState>,
@@ -38,50 +36,32 @@ pub(crate) async fn submit_job_form(
     respond_to_submission(&web_state, &code, said.await)
 }
 
-pub(crate) async fn upload_job_photos(
-    State(web_state): State<WebState>,
-    Path(code): Path<String>,
-    headers: HeaderMap,
-    files: Multipart,
-) -> Response {
-    let said = async {
-        require_same_site(&headers)?;
-        let case = find_case_by_code(&web_state, &code).await?.case.id;
-        let (names, failed) = photos::store_photos_returning_names_and_error(&web_state, case, files).await;
-        let mut said = NextPage::Sheet(SENT_QUERY.to_owned());
-        if !names.is_empty() {
-            let note = JobNote::Photos { names: &names.join(", ") }.to_string();
-            said = submit_request_and_await_next_page(&web_state, build_note_request(case, note, false), "").await?;
-        }
-        failed.map_or(Ok(said), Err)
-    };
-    respond_to_submission(&web_state, &code, said.await)
-}
-
 /// Turns the result of a submission into a redirect to the sheet, a confirmation question or an error page.
-fn respond_to_submission(
+pub(super) fn respond_to_submission(
     web_state: &WebState,
     code: &str,
     submission_result: Result<NextPage, HttpRefusal>,
 ) -> Response {
+    let to_sheet = |query: &str| Redirect::to(&format!("{}/job/{code}?{query}", web_state.base_path())).into_response();
     match submission_result {
-        Ok(NextPage::Sheet(submission_result)) => {
-            Redirect::to(&format!("{}/job/{code}{submission_result}", web_state.base_path())).into_response()
-        }
+        Ok(NextPage::Sent) => to_sheet("said=sent"),
+        Ok(NextPage::Refused(request)) => to_sheet(&format!("request={request}")),
         Ok(NextPage::ConfirmDone(question)) => {
             layout::render_sheet_layout(web_state, "Job", "", question).into_response()
         }
         Err(refusal @ (HttpRefusal::Malformed(_) | HttpRefusal::TooLarge(_))) => {
-            render_job_refusal(web_state, code, &refusal)
+            render_job_problem(web_state, code, &refusal, "")
         }
         Err(refusal) => render_job_unavailable(web_state, &refusal),
     }
 }
 
 /// What the technician sees after a submission.
-enum NextPage {
-    /// The job sheet, with the query string that selects its top message.
-    Sheet(String),
+pub(super) enum NextPage {
+    /// The job sheet, with the confirmation that the input is stored.
+    Sent,
+    /// The job sheet, with the reason why this request was refused.
+    Refused(RequestId),
     /// A confirmation question, because some steps are not ticked.
     ConfirmDone(Markup),
 }
@@ -94,34 +74,31 @@ impl JobFormFields {
     }
 }
 
-fn build_note_request(case: CaseId, text: String, call_operators: bool) -> RequestKind {
-    RequestKind::Note { case, text, call: call_operators }
-}
-
-async fn submit_as_technician(
+pub(super) async fn submit_as_technician(
     web_state: &WebState,
     kind: RequestKind,
     form_key: &str,
 ) -> Result<RequestReceipt, HttpRefusal> {
-    let who = Caller { name: Person::from(TECHNICIAN), role: Role::Technician, clusters: None };
+    let who = Caller { name: Person::from(SHEET_USER), role: Role::Technician, clusters: None };
     submit_request(web_state, &who, kind, (!form_key.is_empty()).then_some(form_key)).await
 }
 
-/// Submits a request, waits for its reply, and returns the page to show next.
-async fn submit_request_and_await_next_page(
+/// Submits an action, waits for its reply, and returns the page to show next.
+pub(super) async fn submit_action_and_await_next_page(
     web_state: &WebState,
-    kind: RequestKind,
+    case: CaseId,
+    action: ConversationAction,
     form_key: &str,
 ) -> Result<NextPage, HttpRefusal> {
-    let receipt = submit_as_technician(web_state, kind, form_key).await?;
+    let receipt = submit_as_technician(web_state, RequestKind::Conversation { case, action }, form_key).await?;
     Ok(await_next_page(web_state, &receipt).await)
 }
 
-async fn await_next_page(web_state: &WebState, receipt: &RequestReceipt) -> NextPage {
-    NextPage::Sheet(match wait_for_reply(web_state, receipt).await {
-        Some(RequestReply::Refused { .. }) => format!("?request={}", receipt.request),
-        _ => SENT_QUERY.to_owned(),
-    })
+pub(super) async fn await_next_page(web_state: &WebState, receipt: &RequestReceipt) -> NextPage {
+    match wait_for_reply(web_state, receipt).await {
+        Some(RequestReply::Refused { .. }) => NextPage::Refused(receipt.request.clone()),
+        _ => NextPage::Sent,
+    }
 }
 
 async fn process_job_form(
@@ -130,75 +107,69 @@ async fn process_job_form(
     action_name: &str,
     fields: &JobFormFields,
 ) -> Result<NextPage, HttpRefusal> {
-    let seen = find_case_by_code(web_state, code).await?;
-    let case = &seen.case;
-    let (key, text) = (fields.get("key"), fields.get("text").to_owned());
-    let call_text = match action_name {
+    let case_view = find_case_by_code(web_state, code).await?;
+    let case = &case_view.case;
+    let say = |report| ConversationAction::Say { text: fields.get("text").to_owned(), report, photos: Vec::new() };
+    let action = match action_name {
+        "save" | "done" => return process_checklist(web_state, code, &case_view, action_name == "done", fields).await,
         "serial" => {
-            let machine = web_state.jobs.machines.get(&case.node);
             let typed = fields.get("serial");
-            let said = match machine.and_then(|machine| machine.matches_serial(typed)) {
-                Some(false) => {
-                    JobNote::WrongMachine { details: &format!("its serial ends with {typed:?}") }.to_string()
-                }
-                _ => JobNote::RightMachine.to_string(),
-            };
-            return submit_request_and_await_next_page(web_state, build_note_request(case.id, said, false), key).await;
+            let matches = web_state.jobs.machines.get(&case.node).and_then(|machine| machine.matches_serial(typed));
+            let right = matches != Some(false);
+            ConversationAction::CheckSerial { right, typed: if right { String::new() } else { typed.to_owned() } }
         }
-        "note" => {
-            return submit_request_and_await_next_page(web_state, build_note_request(case.id, text, false), key).await;
+        "read" => {
+            let up_to = fields.get("up_to").parse().unwrap_or(0);
+            ConversationAction::Read { side: ConversationSide::Technician, up_to }
         }
-        "save" | "done" => {
-            let done = completed_steps(&seen.story);
-            let steps = checklist_steps(web_state, &seen);
-            let open = steps.iter().enumerate().filter(|(_, step)| !done.contains(step.as_str()));
-            let (ticked, left): (Vec<_>, Vec<_>) = open.partition(|(n, _)| !fields.get(&format!("step{n}")).is_empty());
-            let mut last = None;
-            for (n, step) in ticked {
-                let ticked = build_note_request(case.id, JobNote::StepDone { step }.to_string(), false);
-                last = Some(submit_as_technician(web_state, ticked, &format!("{key}-{n}")).await?);
-            }
-            if action_name == "done" {
-                let hands_off = matches!(case.phase, Phase::HandedOver { cancelled: Some(_), .. });
-                if hands_off && !text.is_empty() {
-                    // The job was called off. In that state a "done" request records no text, so store the technician's
-                    // text as a separate note.
-                    submit_as_technician(
-                        web_state,
-                        build_note_request(case.id, text.clone(), false),
-                        &format!("{key}-text"),
-                    )
-                    .await?;
-                }
-                if !hands_off && !left.is_empty() && fields.get("sure").is_empty() {
-                    return Ok(NextPage::ConfirmDone(render_done_confirmation(
-                        &format!("{}/job/{code}", web_state.base_path()),
-                        key,
-                        &left,
-                        &text,
-                    )));
-                }
-                return submit_request_and_await_next_page(
-                    web_state,
-                    RequestKind::Done { case: case.id, note: text, hands_off },
-                    key,
-                )
-                .await;
-            }
-            return match last {
-                _ if !text.is_empty() => {
-                    submit_request_and_await_next_page(web_state, build_note_request(case.id, text, false), key).await
-                }
-                Some(last) => Ok(await_next_page(web_state, &last).await),
-                None => Ok(NextPage::Sheet(SENT_QUERY.to_owned())),
-            };
-        }
-        "wrong-machine" => JobNote::WrongMachine { details: &text }.to_string(),
-        "cannot-finish" => format!("Cannot finish: {text}"),
-        "more-damage" => format!("More damage: {text}"),
-        other => return Err(HttpRefusal::Missing(format!("form {other:?}"))),
+        "note" => say(None),
+        other => say(Some(other.parse().map_err(|_| HttpRefusal::Missing(format!("form {other:?}")))?)),
     };
-    submit_request_and_await_next_page(web_state, build_note_request(case.id, call_text, true), key).await
+    submit_action_and_await_next_page(web_state, case.id, action, fields.get("key")).await
+}
+
+/// Stores the new ticks and the text. With `is_done`, it also reports the work as done, if that is allowed.
+async fn process_checklist(
+    web_state: &WebState,
+    code: &str,
+    case_view: &CaseView,
+    is_done: bool,
+    fields: &JobFormFields,
+) -> Result<NextPage, HttpRefusal> {
+    let (case, key, text) = (&case_view.case, fields.get("key"), fields.get("text"));
+    let (steps, done) = (checklist_steps(web_state, case_view), completed_steps(&case_view.story));
+    let locked = locked_step(case, &steps);
+    let open = steps.iter().enumerate().filter(|(_, step)| !done.contains(step.as_str()));
+    let (ticked, left): (Vec<_>, Vec<_>) =
+        open.partition(|(n, _)| locked != Some(*n) && !fields.get(&format!("step{n}")).is_empty());
+    let hands_off = matches!(case.phase, Phase::HandedOver { cancelled: Some(_), .. });
+    let lacks_serial = !hands_off && needs_serial_check(web_state, case_view);
+    // Only an accepted "done" records its own text, so the text is stored separately in every other situation.
+    let ends_work = is_done && !hands_off && !lacks_serial && case.conversation.hold().is_none();
+    let mut actions: Vec<_> =
+        ticked.into_iter().map(|(_, step)| ConversationAction::Tick { step: step.clone() }).collect();
+    if !ends_work && !text.is_empty() {
+        actions.push(ConversationAction::LogWork { text: text.to_owned() });
+    }
+    let mut last = None;
+    for action in actions {
+        last = Some(submit_as_technician(web_state, RequestKind::Conversation { case: case.id, action }, key).await?);
+    }
+    if is_done && lacks_serial {
+        return Err(HttpRefusal::Malformed("check the machine's serial number before you say “done”".to_owned()));
+    }
+    if ends_work && !left.is_empty() && fields.get("sure").is_empty() {
+        let sheet_url = format!("{}/job/{code}", web_state.base_path());
+        return Ok(NextPage::ConfirmDone(render_done_confirmation(&sheet_url, key, &left, text)));
+    }
+    if is_done {
+        let request = RequestKind::Done { case: case.id, note: text.to_owned(), hands_off };
+        last = Some(submit_as_technician(web_state, request, key).await?);
+    }
+    match last {
+        Some(receipt) => Ok(await_next_page(web_state, &receipt).await),
+        None => Ok(NextPage::Sent),
+    }
 }
 
 /// Asks whether the work is done despite unticked steps. The typed text is kept in a hidden field.

@@ -1,10 +1,10 @@
-//! Derives the state of a job sheet from the journal: the steps done, whether the technician is at the right machine,
-//! and open questions to the operator.
+//! Derives the state of a job sheet from the journal: the steps done, and whether the technician is at the right machine.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::api::views::{CaseView, JournalLine};
-use pitlane_model::case::{Handover, Phase};
+use pitlane_model::case::{Case, Handover, Phase};
+use pitlane_model::conversation::{ConversationEntry, ProblemKind, WorkDecision};
 use pitlane_model::fault::recurring::{RecurringFault, fill_work_order_text};
 use pitlane_model::job_note::JobNote;
 use pitlane_model::journal::JournalEvent;
@@ -12,8 +12,6 @@ use pitlane_model::journal::JournalEvent;
 use super::words;
 use crate::WebState;
 
-/// The name under which the journal records whoever uses the job sheet.
-pub(crate) const TECHNICIAN: &str = "technician at the machine";
 /// The first words of a checklist step in the shipped policies. That step is left out if the job sheet itself asks for
 /// the serial number.
 const SERIAL_STEP: &str = "Compare the serial number on the sheet";
@@ -74,8 +72,11 @@ pub(crate) fn completed_steps(journal: &[JournalLine]) -> BTreeSet<&str> {
             | JournalEvent::ProofBroken { .. } => {
                 done.clear();
             }
-            JournalEvent::Remark { text, .. } => {
-                if let JobNote::StepDone { step } = JobNote::from_stored(text) {
+            JournalEvent::Conversation { entry: ConversationEntry::StepTicked { step }, .. } => {
+                done.insert(step.as_str());
+            }
+            note @ JournalEvent::Remark { .. } => {
+                if let Some(JobNote::StepDone { step }) = JobNote::from_event(note) {
                     done.insert(step);
                 }
             }
@@ -85,35 +86,36 @@ pub(crate) fn completed_steps(journal: &[JournalLine]) -> BTreeSet<&str> {
     done
 }
 
-/// Whether the technician is at the right machine; `None` if not reported since the handover.
-pub(crate) fn is_technician_at_right_machine(journal: &[JournalLine]) -> Option<bool> {
-    journal.iter().rev().find_map(|line| match &line.note.what {
-        JournalEvent::HandedOver { .. } | JournalEvent::HandedOverInPlace { .. } => Some(None),
-        JournalEvent::Remark { text, .. } if JobNote::from_stored(text) == JobNote::RightMachine => Some(Some(true)),
-        JournalEvent::Remark { text, .. } | JournalEvent::HelpRequested { text, .. }
-            if matches!(JobNote::from_stored(text), JobNote::WrongMachine { .. }) =>
-        {
-            Some(Some(false))
-        }
-        _ => None,
-    })?
+/// The index of the step that switches the machine on, while the work is held and that step must not be taken.
+pub(crate) fn locked_step(case: &Case, steps: &[String]) -> Option<usize> {
+    let in_place = matches!(case.phase, Phase::HandedOver { handover: Handover::InPlace { .. }, .. });
+    steps.len().checked_sub(1).filter(|_| !in_place && case.conversation.hold().is_some())
 }
 
-/// The technician's question that still needs an answer. A note by somebody else closes it, and so does the end of the
-/// work.
-pub(crate) fn unanswered_technician_question(journal: &[JournalLine]) -> Option<&str> {
-    let last = journal.iter().rev().find(|line| match &line.note.what {
-        JournalEvent::Remark { by, .. } => by.as_str() != TECHNICIAN,
-        JournalEvent::HelpRequested { .. }
-        | JournalEvent::ClaimedDone { .. }
-        | JournalEvent::HandedOver { .. }
-        | JournalEvent::HandedOverInPlace { .. } => true,
-        _ => false,
-    })?;
-    match &last.note.what {
-        JournalEvent::HelpRequested { by, text } if by.as_str() == TECHNICIAN => Some(text),
-        _ => None,
-    }
+/// Whether the technician still has to type the end of the machine's serial number.
+pub(crate) fn needs_serial_check(web_state: &WebState, case_view: &CaseView) -> bool {
+    let machine = web_state.jobs.machines.get(&case_view.case.node);
+    machine.is_some_and(|machine| machine.split_serial_into_shown_and_hidden().is_some())
+        && is_technician_at_right_machine(&case_view.story) != Some(true)
+}
+
+/// Whether the technician is at the right machine; `None` if that has not been checked since the handover, or since an
+/// operator resolved the report of a wrong machine.
+pub(crate) fn is_technician_at_right_machine(journal: &[JournalLine]) -> Option<bool> {
+    journal.iter().fold(None, |before, line| match &line.note.what {
+        JournalEvent::HandedOver { .. } | JournalEvent::HandedOverInPlace { .. } => None,
+        JournalEvent::Conversation { entry, .. } => match entry {
+            ConversationEntry::SerialChecked { right, .. } => Some(*right),
+            ConversationEntry::Message { report: Some(ProblemKind::WrongMachine), .. } => Some(false),
+            ConversationEntry::Answer { then: Some(WorkDecision::GoOn), .. } => before.filter(|right| *right),
+            _ => before,
+        },
+        other => match JobNote::from_event(other) {
+            Some(JobNote::RightMachine) => Some(true),
+            Some(JobNote::WrongMachine { .. }) => Some(false),
+            _ => before,
+        },
+    })
 }
 
 #[cfg(test)]

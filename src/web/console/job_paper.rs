@@ -2,12 +2,12 @@
 //! code for the live sheet.
 
 use maud::{Markup, html};
-use pitlane_model::ids::CaseId;
+use pitlane_model::case::Case;
 use qrcode::{Color, QrCode};
 
 use crate::WebState;
 
-pub(crate) fn render_print_warning(web_state: &WebState, case: CaseId) -> Markup {
+pub(crate) fn render_print_warning(web_state: &WebState, case: &Case) -> Markup {
     let (link, phone) = (web_state.jobs.sheet_url(case), &web_state.jobs.phone);
     html! {
         section.card.paper { div.where {

@@ -24,6 +24,7 @@ mod job_board;
 mod job_failed_node;
 mod job_forms;
 mod job_journal;
+mod job_message;
 mod job_paper;
 pub(crate) mod kept_form;
 mod lane;
@@ -43,8 +44,6 @@ pub(crate) mod roles;
 mod tiles;
 pub(crate) mod words;
 
-use std::time::Duration;
-
 use axum::http::header;
 use axum::response::IntoResponse;
 pub(super) use error_page::refusals_to_html;
@@ -58,7 +57,6 @@ use super::{WebState, photos};
 use crate::access_table::RouteAccess::{Open, Page};
 use crate::routes::Routes;
 
-const UPLOAD_TIMEOUT: Duration = Duration::from_secs(600);
 pub(crate) const STYLE: &str = include_str!("style.css");
 const SCRIPT: &str = include_str!("live.js");
 
@@ -79,6 +77,7 @@ pub(crate) fn console_routes() -> Routes<WebState> {
         // The right to view is enough to reach this handler. The handler then checks the right that the submitted
         // request needs.
         .post("/cases/{case}/{ask}", Page(View), forms::submit_case_form)
+        .merge(crate::conversation::forms::conversation_form_routes())
         .merge(crate::customers::pages::customer_page_routes())
         .merge(crate::rounds::pages::round_page_routes())
         .merge(crate::recovery::pages::recovery_page_routes())
@@ -95,6 +94,7 @@ pub(crate) fn console_routes() -> Routes<WebState> {
         .get("/job/{code}", Open, job::show_job_sheet)
         .get("/job/{code}/off", Open, job_failed_node::show_power_off_page)
         .post("/job/{code}/off", Open, job_failed_node::submit_power_off_form)
+        .get("/job/{code}/photos/{photo}", Open, job_message::serve_job_photo)
         .post("/job/{code}/{what}", Open, job_forms::submit_job_form)
 }
 
@@ -102,8 +102,9 @@ pub(crate) fn console_routes() -> Routes<WebState> {
 pub(crate) fn upload_routes() -> Routes<WebState> {
     Routes::new()
         // The handler checks the code in the path.
-        .post("/job/{code}/photo", Open, job_forms::upload_job_photos)
-        .with_limits(photos::FORM_MAX, UPLOAD_TIMEOUT)
+        .post("/job/{code}/message", Open, job_message::submit_job_message)
+        .post("/job/{code}/photo", Open, job_message::submit_job_message)
+        .with_limits(photos::FORM_MAX, photos::UPLOAD_TIMEOUT)
 }
 
 pub(crate) async fn serve_stylesheet() -> impl IntoResponse {

@@ -116,6 +116,7 @@ pub(crate) fn format_journal_entry(line: &JournalLine, now: Time) -> String {
         line.note.what,
         Remark { .. }
             | HelpRequested { .. }
+            | Conversation { .. }
             | ClaimedDone { .. }
             | PersonOpened { .. }
             | PersonJoined { .. }

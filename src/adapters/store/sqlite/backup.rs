@@ -186,6 +186,7 @@ impl PartialCopy {
                       then resume"
                 .to_owned();
         let what = JournalEvent::Remark {
+            plain: true,
             by: Person::from(RESTORE_AUTHOR),
             text: format!("{reason}. The next case is {next}"),
         };

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use pitlane_model::case::{Case, CaseOrigin, Handover, Phase, Worker};
+use pitlane_model::conversation::SheetLink;
 use pitlane_model::fault::recurring::{fill_work_order_text, ordinal_word};
 use pitlane_model::ids::OsdId;
 use pitlane_model::journal::JournalEvent;
@@ -45,6 +46,7 @@ pub(crate) fn open_work_order(context: &mut CaseContext) -> Result<(), Wait> {
             warned: 0,
             names: context.case.faults.clone(),
         });
+        context.case.conversation.link.get_or_insert(SheetLink { renewals: 0, since: context.view.now });
         let title = compose_work_order(context)?.title;
         context.record_event(JournalEvent::WorkOrderAsked { title });
     }

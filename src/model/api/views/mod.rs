@@ -369,6 +369,10 @@ pub struct CaseView {
     /// The guests' migrations in order, during a drain or a failback.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub moves: Vec<GuestMove>,
+    /// The link of the job sheet, while there is one. Only the API sets it, and only for callers who may use the sheet.
+    /// Without a configured public URL it is a path.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sheet_link: Option<String>,
 }
 
 /// The progress of a drain or a failback, counted in guests.

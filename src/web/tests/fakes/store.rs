@@ -8,6 +8,7 @@ use async_trait::async_trait;
 use pitlane_model::alert::{AlertEpisode, AlertEpisodes};
 use pitlane_model::api::views::{UnreadableDeliveries, UnreadableDelivery};
 use pitlane_model::case::{Case, CaseOrigin, Handover, Phase};
+use pitlane_model::conversation::ConversationState;
 use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::{CaseId, RequestId};
 use pitlane_model::journal::{JournalEntry, JournalEvent};
@@ -32,6 +33,9 @@ pub(crate) struct FakeWebStore {
     pub(super) wait: Mutex<Option<Wait>>,
     /// Untrusted text to use for every name that comes from outside. If empty, ordinary names are used.
     pub(super) untrusted_text: Mutex<String>,
+    conversation: Mutex<ConversationState>,
+    /// The entries that follow the usual ones in the journal of case 7.
+    later_events: Mutex<Vec<JournalEvent>>,
 }
 
 impl FakeWebStore {
@@ -59,7 +63,16 @@ impl FakeWebStore {
             case.wait = Some(Wait::CephHealth { code: untrusted.clone(), summary: untrusted });
         }
         case.wait = wait.or(case.wait);
+        case.conversation = self.conversation.lock().expect("no test panics holding it").clone();
         case
+    }
+
+    pub(crate) fn change_conversation(&self, change: impl FnOnce(&mut ConversationState)) {
+        change(&mut self.conversation.lock().expect("no test panics holding it"));
+    }
+
+    pub(crate) fn append_to_journal(&self, event: JournalEvent) {
+        self.later_events.lock().expect("no test panics holding it").push(event);
     }
 
     pub(crate) fn stored_requests(&self) -> Vec<OperatorRequest> {
@@ -100,6 +113,7 @@ pub(super) fn handed_over_case() -> Case {
         owed: Owed { maintenance: Some(debt), work_order: Some(order), ..Owed::default() },
         wait: Some(Wait::Technician),
         overran: false,
+        conversation: Default::default(),
         schedule: Default::default(),
         work: None,
         late: false,
@@ -197,11 +211,12 @@ impl ArchivePort for FakeWebStore {
             let technician = || pitlane_model::ids::Person::from("technician at the machine");
             all.extend([
                 JournalEvent::PersonOpened { node: "pve2".into(), by: by.clone(), reason: text.clone() },
-                JournalEvent::Remark { by, text: text.clone() },
-                JournalEvent::Remark { by: technician(), text: text.clone() },
+                JournalEvent::Remark { by, text: text.clone(), plain: true },
+                JournalEvent::Remark { by: technician(), text: text.clone(), plain: true },
                 JournalEvent::ClaimedDone { by: technician(), note: text },
             ]);
         }
+        all.extend(self.later_events.lock().expect("no test panics holding it").clone());
         let wanted = after < 1 && case != Some(CaseId(8));
         let entry = |what| JournalEntry { at: time_after_noon(0), case: Some(CaseId(7)), what };
         Ok((1..).zip(all.into_iter().map(entry)).filter(|_| wanted).collect())

@@ -112,6 +112,7 @@ fn case_with_fan_fault(id: u64, phase: Phase) -> Case {
         owed: Owed::default(),
         wait: None,
         overran: false,
+        conversation: Default::default(),
         schedule: Default::default(),
         work: None,
         late: false,
@@ -132,7 +133,7 @@ fn journal_entry(case_id: u64, event: JournalEvent) -> JournalEntry {
 }
 
 fn remark_event(text: &str) -> JournalEvent {
-    JournalEvent::Remark { by: Person::from("anna"), text: text.into() }
+    JournalEvent::Remark { by: Person::from("anna"), text: text.into(), plain: true }
 }
 
 fn comment_step(case_id: u64, subject: &str) -> Step {

@@ -1,0 +1,159 @@
+//! Applies what technicians and operators write to each other, and the other entries of a job sheet.
+
+use std::time::Duration;
+
+use pitlane_model::conversation::{
+    ConversationAction, ConversationEntry, ConversationSide, OpenMessage, ProblemKind, SHEET_USER, SheetLink,
+    WorkDecision,
+};
+use pitlane_model::ids::Person;
+use pitlane_model::journal::JournalEvent;
+use pitlane_model::text::words::format_count;
+use pitlane_model::time::age_at;
+
+use crate::phases::work_hold::withdraw_done_claim;
+use crate::turn::CaseContext;
+
+/// The most reports that may wait for an operator. Refusing a further one is safe, because the work is stopped anyway.
+const OPEN_REPORTS_MAX: usize = 20;
+/// The most ordinary messages of one case. Reports and answers are accepted beyond it.
+const MESSAGES_MAX: u32 = 500;
+/// After a note has paged the operators, further calls by the same person do not page for this long.
+const CALL_PAGES_AGAIN_AFTER: Duration = Duration::from_secs(600);
+
+pub(super) fn apply_conversation_action(
+    context: &mut CaseContext,
+    by: Person,
+    action: &ConversationAction,
+) -> Result<(), String> {
+    let (id, now) = (context.case.id, context.view.now);
+    // An operator must be able to end a hold even if the work order was closed in the same moment.
+    let was_held = context.case.conversation.hold().is_some();
+    if context.case.owed.work_order.is_none() && !was_held {
+        return Err(format!(
+            "case {id} has no work order, so it has no technician and no job sheet; pitlane note {id} TEXT adds a note"
+        ));
+    }
+    let state = &mut context.case.conversation;
+    let entry = match action {
+        ConversationAction::Say { text, report, photos } => accept_message(context, text.trim(), *report, photos)?,
+        ConversationAction::Answer { text, then, seen } => accept_answer(context, &by, text.trim(), *then, *seen)?,
+        ConversationAction::LogWork { text } | ConversationAction::Tick { step: text } if text.trim().is_empty() => {
+            return Err("the text is empty; write what was done".to_owned());
+        }
+        ConversationAction::LogWork { text } => ConversationEntry::WorkLogged { text: text.trim().to_owned() },
+        ConversationAction::Tick { step } => ConversationEntry::StepTicked { step: step.clone() },
+        ConversationAction::CheckSerial { right, typed } => {
+            ConversationEntry::SerialChecked { right: *right, typed: typed.clone() }
+        }
+        ConversationAction::Read { side, up_to } => {
+            let up_to = (*up_to).min(state.newest);
+            let read_before = match side {
+                ConversationSide::Technician => &mut state.read_by_technician,
+                ConversationSide::Operator => &mut state.read_by_operator,
+            };
+            if up_to <= *read_before {
+                return Ok(());
+            }
+            *read_before = up_to;
+            state.question.take_if(|question| *side == ConversationSide::Operator && question.number <= up_to);
+            ConversationEntry::Read { side: *side, up_to }
+        }
+        ConversationAction::NewLink => {
+            let renewals = state.link.map_or(0, |link| link.renewals) + 1;
+            state.link = Some(SheetLink { renewals, since: now });
+            ConversationEntry::LinkReplaced
+        }
+    };
+    let is_report = matches!(entry, ConversationEntry::Message { report: Some(_), .. });
+    context.record_event(JournalEvent::Conversation { by, entry });
+    if is_report || (!was_held && context.case.conversation.hold().is_some()) {
+        withdraw_done_claim(context);
+    }
+    Ok(())
+}
+
+fn accept_message(
+    context: &mut CaseContext,
+    text: &str,
+    report: Option<ProblemKind>,
+    photos: &[String],
+) -> Result<ConversationEntry, String> {
+    let state = &mut context.case.conversation;
+    let number = state.newest + 1;
+    let sent_photos = format_count(photos.len(), "photo");
+    let summary = if text.is_empty() && !photos.is_empty() { sent_photos.as_str() } else { text };
+    let open = OpenMessage::new(number, report, summary);
+    let notifies = match report {
+        Some(_) if state.reports.len() >= OPEN_REPORTS_MAX => {
+            return Err(format!("{OPEN_REPORTS_MAX} reports wait for an answer already; call the operator"));
+        }
+        Some(_) => {
+            let is_new_kind = state.reports.iter().all(|earlier| earlier.report != report);
+            state.reports.push(open);
+            is_new_kind
+        }
+        None if summary.is_empty() => return Err("the message is empty; write something, or add a photo".to_owned()),
+        None if state.newest >= MESSAGES_MAX => {
+            return Err(format!("the case has {MESSAGES_MAX} messages, which is the limit; call the operator"));
+        }
+        // Photos without words only document the work, unless an operator has stopped it and waits for news.
+        None if text.is_empty() && state.stopped_by.is_none() => false,
+        None => state.question.replace(open).is_none() && state.reports.is_empty(),
+    };
+    state.newest = number;
+    Ok(ConversationEntry::Message { number, text: text.to_owned(), report, photos: photos.to_vec(), notifies })
+}
+
+fn accept_answer(
+    context: &mut CaseContext,
+    by: &Person,
+    text: &str,
+    decision: Option<WorkDecision>,
+    seen: Option<u32>,
+) -> Result<ConversationEntry, String> {
+    let (id, state) = (context.case.id, &mut context.case.conversation);
+    if text.is_empty() && decision.is_none() {
+        return Err("the answer is empty; write something, or decide whether the work goes on".to_owned());
+    }
+    if decision == Some(WorkDecision::GoOn) {
+        // Nobody may wave through a report that arrived while they were answering another one.
+        let unseen = match seen {
+            Some(seen) => state.reports.iter().find(|report| report.number > seen),
+            None => state.reports.get(1),
+        };
+        if let Some(OpenMessage { number, excerpt, .. }) = unseen {
+            return Err(format!(
+                "the work stays stopped, because message {number} is a further report: {excerpt:?}; read it, and answer \
+                 again (pitlane answer {id} TEXT --go-on --seen {})",
+                state.newest
+            ));
+        }
+    }
+    let seen = seen.map_or(state.newest, |seen| seen.min(state.newest));
+    if let Some(decision) = decision {
+        state.reports.retain(|report| report.number > seen);
+        state.stopped_by = (decision == WorkDecision::Stop).then(|| by.clone());
+    }
+    state.question.take_if(|question| question.number <= seen);
+    state.read_by_operator = state.read_by_operator.max(seen);
+    state.newest += 1;
+    Ok(ConversationEntry::Answer { number: state.newest, text: text.to_owned(), then: decision, seen })
+}
+
+/// Adds a note to the journal. With `calls_operators`, they are paged, unless the same person has just done so.
+pub(super) fn record_note(context: &mut CaseContext, by: Person, text: &str, calls_operators: bool) {
+    // Only the job sheet of release 0.1 sends notes under this name. One may still be stored from before an upgrade.
+    let (text, plain) = (text.to_owned(), by.as_str() != SHEET_USER);
+    if !calls_operators {
+        return context.record_event(JournalEvent::Remark { by, text, plain });
+    }
+    let (now, last_call) = (context.view.now, &mut context.case.conversation.last_call);
+    let repeated = last_call
+        .as_ref()
+        .is_some_and(|(caller, at)| *caller == by && *at <= now && age_at(now, *at) < CALL_PAGES_AGAIN_AFTER);
+    if !repeated {
+        *last_call = Some((by.clone(), now));
+    }
+    context.record_event(JournalEvent::HelpRequested { by, text, plain, repeated });
+}
