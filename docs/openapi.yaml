@@ -648,7 +648,10 @@ components:
               restarting: {$ref: "#/components/schemas/Span"}
               "off": {$ref: "#/components/schemas/Span"}
         late: {type: array, items: {$ref: "#/components/schemas/Line"}}
-        written: {type: array, items: {$ref: "#/components/schemas/Line"}, description: What people wrote about the work}
+        written:
+          type: array
+          description: What people wrote about the work
+          items: {type: object, properties: {at: {$ref: "#/components/schemas/Time"}, text: {type: string}, by: {type: string}}}
         recovered: {type: array, items: {$ref: "#/components/schemas/GuestOutcome"}}
         vendor: {type: array, items: {$ref: "#/components/schemas/Line"}}
         phases:
@@ -930,6 +933,12 @@ components:
             maintenances: {type: array, items: {type: object}}
             posts: {type: array, description: Oldest first, items: {$ref: "#/components/schemas/Post"}}
             shift: {type: [array, "null"], description: "When the last shift began, and its lead", items: {type: string}}
+            observed:
+              type: object
+              description: The days on which pitlane saw the cluster, in the page's time zone
+              properties:
+                since: {type: [string, "null"], format: date-time}
+                days: {type: object, additionalProperties: {enum: [no-failure, guests-down]}}
         shifts: {type: array, description: Newest first, items: {$ref: "#/components/schemas/Shift"}}
         copy:
           description: Null if no copy is configured
@@ -966,6 +975,8 @@ components:
         text: {type: string}
         ends: {type: [string, "null"], format: date-time}
         next: {type: [string, "null"], format: date-time}
+        next_by_pitlane: {type: boolean, description: pitlane itself writes the promised post}
+        revised_end: {enum: [on-time, late, unknown], description: Set if the news of this post is a changed end}
         lead: {type: [string, "null"]}
         corrects: {type: [string, "null"]}
         by: {type: string}

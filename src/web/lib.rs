@@ -216,3 +216,5 @@ mod tests_job;
 mod tests_pages;
 #[cfg(test)]
 mod tests_status_page;
+#[cfg(test)]
+mod tests_typed_times;

@@ -2,19 +2,24 @@
 
 use axum::body::Body;
 use axum::http::{Request, StatusCode, header};
+use pitlane_model::case::Phase;
+use pitlane_model::ids::GuestId;
 use pitlane_model::record::RecordFilter;
 use pitlane_model::status_page::{StatusPageSettings, StatusPost};
 use pitlane_model::text::translations::{LanguageTexts, Translations};
+use pitlane_model::wait::Wait;
 use serde_json::{Value, json};
 
-use super::tests::fakes::{WebFixture, web_fixture};
+use super::tests::fakes::{WebFixture, time_after_noon, web_fixture};
 use super::tests::{body_text, send_request};
 
 fn fixture_with_status_page() -> WebFixture {
     let fixture = web_fixture();
     let provider =
         json!({"name": "A", "url": "https://a.example", "mail": "a@a.example", "zone": "UTC", "language": "en"});
-    let texts = Translations::new(LanguageTexts { code: "en".to_owned(), texts: [].into() }, Vec::new());
+    let shipped = include_str!("../../docs/texts/status.en.yaml").lines().filter_map(|line| line.split_once(": "));
+    let texts = shipped.map(|(key, text)| (key.to_owned(), text.trim_matches('"').to_owned())).collect();
+    let texts = Translations::new(LanguageTexts { code: "en".to_owned(), texts }, Vec::new());
     let provider = serde_json::from_value(provider).expect("a provider");
     fixture.app.status_page.settings.send_replace(Some(StatusPageSettings::new(
         provider,
@@ -63,4 +68,40 @@ async fn a_post_is_stored_once_and_no_merge_changes_it() {
     let path = StatusPost { id: "../../index".to_owned(), ..changed };
     assert_eq!(post_to_status_page(&fixture, "merge", json!([path])).await.0, StatusCode::BAD_REQUEST);
     assert_eq!(stored_posts(&fixture).await, [first]);
+}
+
+/// The headline of the tab's banner, and whether that banner is green.
+async fn read_tab_banner(fixture: &WebFixture) -> (String, bool) {
+    let request = Request::get("/news").header(header::COOKIE, "pitlane=operate").body(Body::empty());
+    let page = body_text(send_request(fixture, request.expect("a valid request")).await).await;
+    let (before, rest) = page.split_once("<h1>").expect("a headline");
+    (rest.split('<').next().unwrap_or_default().to_owned(), before.contains("class=\"call ok\""))
+}
+
+#[tokio::test]
+async fn the_tab_is_green_only_while_no_incident_is_open() {
+    assert_eq!(read_tab_banner(&fixture_with_status_page()).await, ("No incident is open".to_owned(), true));
+    let hour = json!(time_after_noon(3600));
+    for (next, next_by_pitlane, expected) in [
+        (Value::Null, false, "An incident is open, and no update is promised"),
+        (hour.clone(), true, "An incident is open; pitlane posts the next update by 13:00 UTC"),
+        (hour, false, "Post an update by 13:00 UTC"),
+    ] {
+        let (fixture, id, at) = (fixture_with_status_page(), "0123456789ab", time_after_noon(0));
+        let post = json!({
+            "id": id, "incident": id, "at": at, "order": at, "progress": "identified", "impact": "partial", "services": [],
+            "say": "found", "text": "", "next": next, "next_by_pitlane": next_by_pitlane,
+        });
+        assert_eq!(post_to_status_page(&fixture, "merge", json!([post])).await.0, StatusCode::OK);
+        assert_eq!(read_tab_banner(&fixture).await, (expected.to_owned(), false));
+    }
+}
+
+#[tokio::test]
+async fn the_tab_says_that_guests_are_down_before_an_incident_does() {
+    let fixture = fixture_with_status_page();
+    fixture.set_phase(Phase::Stranded { since: time_after_noon(0), cancelled: None });
+    fixture.set_wait(Wait::StrandedGuests { guests: vec![GuestId(101)] });
+    let expected = "Guests are down, and the status page does not say so".to_owned();
+    assert_eq!(read_tab_banner(&fixture).await, (expected, false));
 }

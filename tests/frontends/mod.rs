@@ -21,6 +21,7 @@ mod service;
 mod store;
 mod stored_request;
 mod test_service;
+mod typed_times;
 mod waiting;
 
 use std::path::Path;

@@ -38,6 +38,7 @@ mod rounds;
 pub mod script;
 pub mod setup;
 mod status_page_fire;
+mod status_page_history;
 pub mod story_store;
 mod watchdog;
 

@@ -5,6 +5,7 @@
 //!   `job to nas`.
 //! - `at 1m recovery cards`; also `plan pve2`, `commands pve2`, `proof pve2`, `home pve2`, `notice`, `posts`, `report`
 //!   and `verdict pve2`.
+//! - `at 1m recovery post-texts`: the posts as customers read them; `day`: what the status page records of this day.
 //! - `at 1m recovery begin pve2 [STORAGE]`; also `off pve2 SERIAL`, `done 101`, `failed 101`, `skip 101`, `close pve2`
 //!   and `tried 101 10m`.
 //! - `at 1m recovery copy 101`: copies the guest's commands. `paste 101` runs the copied commands, or else the current
@@ -20,7 +21,7 @@ use pitlane::model::recovery::{
 };
 use pitlane::model::report::CaseReport;
 use pitlane::model::request::{OperatorRequest, RequestKind};
-use pitlane::model::status_page::StatusPost;
+use pitlane::model::status_page::{DayObservation, StatusPost};
 use pitlane::model::text::words::format_list;
 use pitlane::model::time::{Period, time_after};
 use pitlane::ports::{LiveQueries as _, RecordPort};
@@ -235,15 +236,23 @@ impl StoryRunner {
             ["notice"] => {
                 self.store.recorded_notices().into_iter().max_by_key(|notice| notice.at).ok_or("no notice")?.body
             }
-            ["posts"] => {
+            ["day"] => {
+                let snapshot = self.reconciler.subscribe_snapshots().borrow().clone();
+                format!("this day: {:?}", DayObservation::from_snapshot(&snapshot).map(|(_, seen)| seen))
+            }
+            [what @ ("posts" | "post-texts")] => {
                 let mut posts: Vec<StatusPost> = (&*self.store.inner as &dyn RecordPort)
                     .read_records(RecordFilter::All)
                     .await
                     .map_err(|why| why.to_string())?;
                 posts.sort_by_key(|post| post.order);
-                let lines = posts
-                    .iter()
-                    .map(|post| format!("{} {}, end: {}\n", post.at, post.progress.name(), format_list(post.ends)));
+                let settings = super::status_page_fire::empty_site().settings;
+                let lines = posts.iter().map(|post| match *what {
+                    "posts" => format!("{} {}, end: {}\n", post.at, post.progress.name(), format_list(post.ends)),
+                    _ => {
+                        format!("{} {}\n", post.at, settings.default_wording().full_post_text(post).replace('\n', " "))
+                    }
+                });
                 format!("status page:\n{}", lines.collect::<String>())
             }
             ["report"] => {

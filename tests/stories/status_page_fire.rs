@@ -32,11 +32,11 @@ impl Clock for MinuteClock {
     }
 }
 
-fn at_minute(n: i64) -> Time {
+pub(super) fn at_minute(n: i64) -> Time {
     Time::from_second(1_804_636_800 + 60 * n).expect("a time")
 }
 
-fn empty_site() -> StatusPageData {
+pub(super) fn empty_site() -> StatusPageData {
     let public =
         json!({"provider": "Example Hosting", "url": "https://status.example.org", "mail": "help@example.org"});
     let public: PublicSettings = serde_json::from_value(public).expect("settings");
@@ -47,7 +47,7 @@ fn post_from_draft(site: &StatusPageData, draft: Value, now: Time) -> Result<Sta
     serde_json::from_value::<PostDraft>(draft).expect("a draft").validate_into_post(site, random_hex::<ID_BYTES>(), now)
 }
 
-fn add_post(site: &mut StatusPageData, draft: Value, now: Time) -> StatusPost {
+pub(super) fn add_post(site: &mut StatusPageData, draft: Value, now: Time) -> StatusPost {
     let post = post_from_draft(site, draft, now).expect("a good draft");
     site.merge_posts(vec![post.clone()]);
     post

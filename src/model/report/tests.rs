@@ -238,3 +238,34 @@ fn interruptions_are_summed_per_guest() {
     let touched: Vec<String> = report.touched.iter().map(ToString::to_string).collect();
     assert_eq!(touched, ["3 (c): off 3m1s", "2 (c): restarting 30s", "1 (c): locked while it moved 1m5s"]);
 }
+
+#[test]
+fn a_guest_is_off_from_when_it_is_seen_down_until_it_is_seen_running() {
+    let (guest, name) = (GuestId(3), || "c".to_owned());
+    let asked = || JournalEvent::ShutsDown { guest, name: name(), why: "no target".into() };
+    let down = || JournalEvent::GuestShutDown { guest, name: name() };
+    let started = || JournalEvent::StartedAgain { guest, name: name() };
+    let runs = || JournalEvent::RunsAgain { guest, name: name() };
+    let home = || JournalEvent::GuestHome { guest, name: name(), took: None };
+    for (what, events, expected_secs) in [
+        ("its node starts it", vec![(0, asked()), (10, down()), (70, runs()), (200, home())], 60),
+        ("an older journal has only its return", vec![(0, asked()), (10, down()), (200, home())], 190),
+        ("its node goes down twice", vec![(0, asked()), (10, down()), (20, runs()), (50, down()), (55, runs())], 15),
+        ("it does not start yet", vec![(0, asked()), (10, down()), (100, started())], 390),
+        ("an abort overtakes the shutdown", vec![(0, asked()), (30, started()), (40, home())], 40),
+        ("it ignores the shutdown", vec![(0, asked()), (300, home())], 0),
+        ("its owner stopped it", vec![(10, down()), (200, home())], 0),
+    ] {
+        let entries: Vec<_> = events.into_iter().map(|(secs, event)| journal_entry(secs, event)).collect();
+        let report = CaseReport::from_journal(CaseId(1), "pve2".into(), &entries, at_second(400));
+        assert_eq!(report.touched.first().map_or(0, |one| one.off.0.as_secs()), expected_secs, "{what}");
+    }
+}
+
+#[test]
+fn what_people_wrote_names_its_author() {
+    let entries = [journal_entry(5, JournalEvent::ClaimedDone { by: "kim".into(), note: "new fan".into() })];
+    let report = CaseReport::from_journal(CaseId(1), "pve2".into(), &entries, at_second(10));
+    assert_eq!(report.written, [WrittenNote { at: at_second(5), text: "new fan".into(), by: "kim".into() }]);
+    assert!(report.to_string().contains("2026-03-01T10:00:05Z kim: new fan"));
+}

@@ -209,6 +209,29 @@ mod tests {
         assert_eq!(describe_faulty_parts(faults.iter()), "fans FAN3 and FAN4; psu PS1; temperature");
     }
 
+    #[tokio::test]
+    async fn a_guest_that_runs_again_is_not_listed_as_shut_down() {
+        let fixture = crate::tests::fakes::web_fixture();
+        let mut case = fixture.app.last_turn.borrow().state.cases[0].clone();
+        let debt = pitlane_model::owed::GuestDebt {
+            name: "build".to_owned(),
+            kind: pitlane_model::observed::GuestKind::Qemu,
+            home: case.node.clone(),
+            was: pitlane_model::observed::PowerState::Running,
+            ha: false,
+            native: false,
+            no_failback: false,
+            first_home: None,
+            at: GuestLocation::ShutDown,
+            missing: None,
+        };
+        case.owed.guests = [(GuestId(207), debt)].into();
+        let held = |case: &Case| render_debts(std::slice::from_ref(case), Time::UNIX_EPOCH).into_string();
+        assert!(held(&case).contains("shut down"));
+        case.owed.running_again.insert(GuestId(207));
+        assert!(!held(&case).contains("guest"), "{}", held(&case));
+    }
+
     #[test]
     fn a_long_text_is_cut_between_letters() {
         assert_eq!(truncate_line("ä\nb", 9), "ä b");
