@@ -1,6 +1,11 @@
 //! Black-box tests of the HTTP interface, through its router.
 
+mod browser;
+mod case_page;
+mod commands;
 pub(super) mod fakes;
+mod readiness;
+mod refusals;
 
 use std::sync::Arc;
 

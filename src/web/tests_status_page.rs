@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 use super::tests::fakes::{WebFixture, time_after_noon, web_fixture};
 use super::tests::{body_text, send_request};
 
-fn fixture_with_status_page() -> WebFixture {
+pub(super) fn fixture_with_status_page() -> WebFixture {
     let fixture = web_fixture();
     let provider =
         json!({"name": "A", "url": "https://a.example", "mail": "a@a.example", "zone": "UTC", "language": "en"});

@@ -10,9 +10,9 @@ use pitlane_model::api::views::{UnreadableDeliveries, UnreadableDelivery};
 use pitlane_model::case::{Case, CaseOrigin, Handover, Phase};
 use pitlane_model::conversation::ConversationState;
 use pitlane_model::fault::FaultKey;
-use pitlane_model::ids::{CaseId, RequestId};
+use pitlane_model::ids::{CaseId, GuestId, RequestId};
 use pitlane_model::journal::{JournalEntry, JournalEvent};
-use pitlane_model::owed::{Debt, Owed, WorkOrderDebt};
+use pitlane_model::owed::{Debt, FailedMigrations, Owed, WorkOrderDebt};
 use pitlane_model::rates::{DrainForecast, DrainTimes, ForecastBasis};
 use pitlane_model::request::{OperatorRequest, RequestReply};
 use pitlane_model::seen::PortError;
@@ -33,6 +33,10 @@ pub(crate) struct FakeWebStore {
     pub(super) wait: Mutex<Option<Wait>>,
     /// Untrusted text to use for every name that comes from outside. If empty, ordinary names are used.
     pub(super) untrusted_text: Mutex<String>,
+    /// Why the turn refuses every request; `None` if it accepts them.
+    refusal: Mutex<Option<String>>,
+    /// A guest of case 7 whose migration has failed.
+    failed_guest: Mutex<Option<GuestId>>,
     conversation: Mutex<ConversationState>,
     /// The entries that follow the usual ones in the journal of case 7.
     later_events: Mutex<Vec<JournalEvent>>,
@@ -63,6 +67,11 @@ impl FakeWebStore {
             case.wait = Some(Wait::CephHealth { code: untrusted.clone(), summary: untrusted });
         }
         case.wait = wait.or(case.wait);
+        if let Some(guest) = *self.failed_guest.lock().expect("no test panics holding it") {
+            let (phase, why) = (case.phase.since(), "no route".to_owned());
+            let failure = FailedMigrations { phase, failed: 3, last: phase, why, cleared: false, given_up: true };
+            case.owed.tries.insert(guest, failure);
+        }
         case.conversation = self.conversation.lock().expect("no test panics holding it").clone();
         case
     }
@@ -73,6 +82,14 @@ impl FakeWebStore {
 
     pub(crate) fn append_to_journal(&self, event: JournalEvent) {
         self.later_events.lock().expect("no test panics holding it").push(event);
+    }
+
+    pub(crate) fn refuse_requests(&self, why: &str) {
+        *self.refusal.lock().expect("no test panics holding it") = Some(why.to_owned());
+    }
+
+    pub(crate) fn fail_migration_of(&self, guest: GuestId) {
+        *self.failed_guest.lock().expect("no test panics holding it") = Some(guest);
     }
 
     pub(crate) fn stored_requests(&self) -> Vec<OperatorRequest> {
@@ -183,7 +200,10 @@ impl StorePort for FakeWebStore {
 
     async fn find_reply(&self, id: &RequestId) -> Result<Option<RequestReply>, PortError> {
         let known = self.stored_requests().iter().any(|r| &r.id == id);
-        Ok(known.then_some(RequestReply::Accepted { case: Some(CaseId(7)) }))
+        Ok(known.then(|| match self.refusal.lock().expect("no test panics holding it").clone() {
+            Some(why) => RequestReply::Refused { why },
+            None => RequestReply::Accepted { case: Some(CaseId(7)) },
+        }))
     }
 }
 

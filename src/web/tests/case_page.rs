@@ -1,0 +1,68 @@
+//! Tests what the case page folds away, and what it gives live.js to notice a change.
+
+use axum::http::StatusCode;
+use pitlane_model::api::access::Role;
+use pitlane_model::ids::{CaseId, GuestId};
+use pitlane_model::request::RequestKind;
+use pitlane_model::wait::Wait;
+
+use super::browser::{assert_says, open_page, submit_as, text_between};
+use super::fakes::web_fixture;
+
+#[tokio::test]
+async fn another_plan_gives_the_page_another_shape() {
+    let mut fixture = web_fixture();
+    let mut seen = Vec::new();
+    for guest_name in ["web1", "web1", "db1"] {
+        fixture.make_guest_move_await_approval(guest_name);
+        if guest_name == "db1" {
+            fixture.add_shutdown_to_plan(GuestId(103));
+        }
+        let page = open_page(&fixture, "/cases/7").await;
+        seen.push(text_between(&page, r#"data-shape=""#, "\"").to_owned());
+        assert_says(text_between(&page, r#"data-live="plan""#, r#"data-live="run""#), &[guest_name]);
+    }
+    assert!(seen[0] == seen[1] && seen[1] != seen[2], "{seen:?}");
+}
+
+#[tokio::test]
+async fn the_title_says_when_a_person_is_needed() {
+    let fixture = web_fixture();
+    let title = async || text_between(&open_page(&fixture, "/cases/7").await, "<title>", "</title>").to_owned();
+    assert_eq!(title().await, "pve2: fan · pitlane");
+    fixture.set_phase(pitlane_model::case::Phase::new_preparing(super::time_after_noon(0)));
+    fixture.set_wait(Wait::Verdict { reasons: [Wait::HaDisarmed].into_iter().collect() });
+    assert_eq!(title().await, "pve2 needs you · pve2: fan · pitlane");
+}
+
+#[tokio::test]
+async fn the_journal_is_folded_and_rare_actions_are_in_one_menu() {
+    let page = open_page(&web_fixture(), "/cases/7").await;
+    let timeline = text_between(&page, r#"data-live="run""#, "</section>");
+    assert!(timeline.contains("alice") && !timeline.contains("<details open"), "{timeline}");
+    let (before, menu) = page.split_once("<summary>More actions</summary>").expect("the menu");
+    for action in
+        ["/cases/7/vendor", "/cases/7/accept", "/cases/7/heal", "/cases/7/retire", "Give it back without pitlane"]
+    {
+        assert!(menu.contains(action) && !before.contains(action), "{action}");
+    }
+}
+
+#[tokio::test]
+async fn one_guest_can_be_tried_again() {
+    let fixture = web_fixture();
+    fixture.store.fail_migration_of(GuestId(101));
+    assert_says(
+        &open_page(&fixture, "/cases/7").await,
+        &["1 guest in trouble", "No route", r#"name="guest" value="101""#],
+    );
+    for (fields, status) in [
+        ("guest=101", StatusCode::SEE_OTHER),
+        ("guest=", StatusCode::SEE_OTHER),
+        ("guest=web", StatusCode::BAD_REQUEST),
+    ] {
+        assert_eq!(submit_as(&fixture, Role::Operate, "/cases/7/retry", fields).await.0, status, "{fields}");
+    }
+    let asked: Vec<RequestKind> = fixture.store.stored_requests().into_iter().map(|request| request.ask).collect();
+    assert_eq!(asked, [Some(GuestId(101)), None].map(|guest| RequestKind::Retry { case: CaseId(7), guest }));
+}
