@@ -4,7 +4,6 @@ use std::time::Duration;
 
 use pitlane_model::api::call_catalog::{CallEffect, ExternalCall, ExternalSystem};
 use pitlane_model::seen::PortError;
-use pitlane_model::text::encoding;
 use pitlane_net::http::{HttpAuth, HttpClient, HttpClientSettings, HttpSetupError};
 use pitlane_net::tls::TlsTrust;
 use reqwest::Method;
@@ -32,15 +31,14 @@ impl CustomerListClient {
     }
 
     /// # Errors
-    /// The server does not answer, returns an error, or sends something that is not text.
-    pub async fn fetch_customer_list_text(&self) -> Result<String, PortError> {
+    /// The server does not answer, or returns an error.
+    pub async fn fetch_customer_list(&self) -> Result<Vec<u8>, PortError> {
         let answer = self.client.send(self.client.build_request(Method::GET, &self.url)).await;
         let answer = answer.map_err(|failure| PortError::Unreachable(format!("customers.url: {failure}")))?;
         if !answer.status().is_success() {
             return Err(PortError::Refused(format!("customers.url answered {}", answer.status())));
         }
-        encoding::decode_text(answer.into_body().into())
-            .map_err(|why| PortError::BadResponse(format!("customers.url: {why}")))
+        Ok(answer.into_body().into())
     }
 }
 

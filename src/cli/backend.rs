@@ -110,7 +110,7 @@ pub struct ConnectionTestResults {
 /// What `doctor` found out about the configured systems.
 pub struct Diagnosis {
     pub systems: SystemChecks,
-    /// Whether every BMC, Alertmanager and the customer list respond, keyed by configuration section.
+    /// Whether every BMC and Alertmanager respond, keyed by configuration section.
     pub reachability: BTreeMap<String, Result<(), PortError>>,
     /// The Proxmox API token's privileges on each path; `None` if the cluster does not respond.
     pub privileges: Option<TokenPrivileges>,
@@ -119,6 +119,8 @@ pub struct Diagnosis {
     /// The names of firing alerts about members that Alertmanager does not route to pitlane. It is filled only if the
     /// configured receiver gets no alerts at all.
     pub unrouted_alerts: BTreeSet<String>,
+    /// What `customers.url` serves, with the notes about it.
+    pub customer_list: Option<(pitlane_config::TableReport, Vec<pitlane_config::Mistake>)>,
 }
 
 /// A command's result, as text and as JSON.

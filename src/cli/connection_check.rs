@@ -32,7 +32,9 @@ pub(crate) async fn check_connections(global: &GlobalArgs, backend: &dyn LocalBa
         .iter()
         .map(|(name, sent)| json!({"channel": name, "error": sent.as_ref().err().map(ToString::to_string)}))
         .collect();
+    let tables = &cluster_config.tables.reports;
     let failed = channels.iter().any(|(_, sent)| sent.is_err())
+        || tables.iter().any(|table| !table.is_readable())
         || tickets.as_ref().is_some_and(|tickets| !tickets.lacks.is_empty())
         || matches!(&rights, Some(Ok(found)) if !found.lacks.is_empty())
         || matches!(&alertmanager, Some(Err(PortError::Refused(_))))
@@ -44,6 +46,7 @@ pub(crate) async fn check_connections(global: &GlobalArgs, backend: &dyn LocalBa
         };
     let answer = json!({
         "mistakes": [],
+        "tables": tables,
         "channels": all,
         "tickets": tickets,
         "token": result_to_json(rights.as_ref()),
@@ -53,7 +56,8 @@ pub(crate) async fn check_connections(global: &GlobalArgs, backend: &dyn LocalBa
         "alertmanager": alertmanager.as_ref().map(|answer| json!({"error": answer.as_ref().err().map(ToString::to_string)})),
     });
     printer.print_result(&answer, || {
-        format_channel_results(&channels)
+        tables.iter().map(|table| format!("{table}.\n")).collect::<String>()
+            + &format_channel_results(&channels)
             + &format_ticket_result(tickets.as_ref())
             + &format_token_result(rights.as_ref())
             + &format_ceph_result(ceph.as_ref())

@@ -9,6 +9,7 @@ use std::path::Path;
 use pitlane_config::{ClusterConfig, shipped};
 use pitlane_model::api::doctor::{DoctorFindings, describe_service_problems};
 use pitlane_model::api::views::ServiceStatus;
+use pitlane_model::ids::NodeName;
 use pitlane_model::text::words::format_list;
 use pitlane_model::time::Time;
 
@@ -25,8 +26,12 @@ pub(crate) async fn run_doctor(global: &GlobalArgs, backend: &dyn LocalBackend, 
         return local::run_config_command(&ConfigCommand::Check { send: false }, global, printer);
     };
     let config = service.find_cluster(global.cluster.as_deref()).map_err(|text| CliError::new(CliExit::Usage, text))?;
-    let (running, mut findings) = tokio::join!(find_running_service_problems(global), examine_setup(config, backend));
-    findings.missing.splice(0..0, running);
+    let status = async { ServiceClient::new(global)?.get_json::<ServiceStatus>("/api/v1/status").await };
+    let mut findings = DoctorFindings::default();
+    let (status, ()) = tokio::join!(status, add_external_system_findings(config, backend, &mut findings));
+    let members = status.as_ref().map(|status| status.members.clone()).unwrap_or_default();
+    add_config_findings(config, &members, &mut findings);
+    findings.missing.splice(0..0, find_running_service_problems(status));
     printer.print_result(&findings, || format_findings(&findings));
     Ok(if findings.missing.is_empty() { CliExit::Done } else { CliExit::Failed })
 }
@@ -35,20 +40,20 @@ pub(crate) async fn run_doctor(global: &GlobalArgs, backend: &dyn LocalBackend, 
 pub async fn examine_setup(config: &ClusterConfig, backend: &dyn LocalBackend) -> DoctorFindings {
     let mut findings = DoctorFindings::default();
     add_external_system_findings(config, backend, &mut findings).await;
-    findings.could_be_added.extend(pitlane_config::config_hints_for_cluster(config));
+    add_config_findings(config, &[], &mut findings);
+    findings
+}
+
+fn add_config_findings(config: &ClusterConfig, discovered_members: &[NodeName], findings: &mut DoctorFindings) {
+    findings.could_be_added.extend(pitlane_config::config_hints_with_members(config, discovered_members));
     if let Some(dir) = &config.file.policies {
         findings.could_be_added.extend(describe_differences_from_shipped_policies(dir));
     }
-    findings
 }
 
 /// Returns the problems of the running service: it is unreachable or failing, or does not match the installed version
 /// or configuration.
-async fn find_running_service_problems(global: &GlobalArgs) -> Vec<String> {
-    let status = match ServiceClient::new(global) {
-        Ok(client) => client.get_json::<ServiceStatus>("/api/v1/status").await,
-        Err(error) => Err(error),
-    };
+fn find_running_service_problems(status: Result<ServiceStatus, CliError>) -> Vec<String> {
     let status = match status {
         Ok(status) => status,
         Err(error) if error.exit == CliExit::Unseen => {
@@ -77,8 +82,14 @@ async fn add_external_system_findings(
     backend: &dyn LocalBackend,
     findings: &mut DoctorFindings,
 ) {
-    let Diagnosis { systems, reachability: answers, privileges: granted, pins, unrouted_alerts: unrouted } =
-        backend.diagnose_systems(config).await;
+    let Diagnosis {
+        systems,
+        reachability: answers,
+        privileges: granted,
+        pins,
+        unrouted_alerts: unrouted,
+        customer_list,
+    } = backend.diagnose_systems(config).await;
     let SystemChecks { token_rights: rights, ceph_rights: ceph, helpers, sensors, tickets } = systems;
     let DoctorFindings { works, missing, expiring, too_much, could_be_added } = findings;
     match rights {
@@ -130,6 +141,10 @@ async fn add_external_system_findings(
         }
         missing.extend(answer.err().map(|why| format!("{section}: {why}")));
     }
+    for table in config.tables.reports.iter().chain(customer_list.iter().map(|(table, _)| table)) {
+        if table.is_readable() { &mut *works } else { &mut *missing }.push(table.to_string());
+    }
+    could_be_added.extend(customer_list.iter().flat_map(|(_, notes)| notes).map(ToString::to_string));
     if !unrouted.is_empty() {
         missing.push(format!(
             "alertmanager: alerts about the members fire ({}), and none is routed to the receiver in alertmanager.receiver; \

@@ -135,10 +135,14 @@ pub(crate) fn run_config_command(command: &ConfigCommand, global: &GlobalArgs, p
             Err(mistakes) => report_mistakes(&mistakes, printer),
             Ok(service) => {
                 report_valid_config(&service, &global.config, printer);
-                Ok(CliExit::Done)
+                Ok(if has_unreadable_table(&service) { CliExit::Failed } else { CliExit::Done })
             }
         },
     }
+}
+
+fn has_unreadable_table(service: &ServiceConfig) -> bool {
+    service.clusters().iter().flat_map(|cluster| &cluster.tables.reports).any(|table| !table.is_readable())
 }
 
 /// Prints a summary of a valid configuration, with its hints.
@@ -150,23 +154,25 @@ fn report_valid_config(service: &ServiceConfig, path: &Path, printer: Printer) {
         .collect();
     let json = match (service, &clusters[..]) {
         (ServiceConfig::Single(one), [(_, hours)]) => {
-            json!({"mistakes": [], "hints": hints, "calendars": hours, "ceph_codes": group_health_codes(&one.rules)})
+            json!({"mistakes": [], "hints": hints, "calendars": hours, "tables": one.tables.reports, "ceph_codes": group_health_codes(&one.rules)})
         }
         _ => {
-            let line = |(one, hours): &(&ClusterConfig, _)| json!({"name": one.cluster, "mode": one.rules.mode, "policies": one.rules.policies.len(), "calendars": hours, "ceph_codes": group_health_codes(&one.rules)});
+            let line = |(one, hours): &(&ClusterConfig, _)| json!({"name": one.cluster, "mode": one.rules.mode, "policies": one.rules.policies.len(), "calendars": hours, "tables": one.tables.reports, "ceph_codes": group_health_codes(&one.rules)});
             json!({"mistakes": [], "hints": hints, "clusters": clusters.iter().map(line).collect::<Vec<_>>()})
         }
     };
     printer.print_result(&json, || {
+        let verdict = if has_unreadable_table(service) { "names a table that cannot be read" } else { "is good" };
         let mut out = match service {
-            ServiceConfig::Single(_) => format!("{} is good: ", path.display()),
-            ServiceConfig::Fleet { .. } => format!("{} is good: {} clusters.\n", path.display(), clusters.len()),
+            ServiceConfig::Single(_) => format!("{} {verdict}: ", path.display()),
+            ServiceConfig::Fleet { .. } => format!("{} {verdict}: {} clusters.\n", path.display(), clusters.len()),
         };
         for (one, hours) in &clusters {
             if let ServiceConfig::Fleet { .. } = service {
                 out.push_str(&format!("{}: ", one.cluster.as_deref().unwrap_or_default()));
             }
             out.push_str(&format!("mode {}, {} policies.\n", one.rules.mode, one.rules.policies.len()));
+            one.tables.reports.iter().for_each(|table| out.push_str(&format!("{table}.\n")));
             hours.iter().for_each(|calendar| out.push_str(&format!("{calendar}\n")));
             out.push_str(&format_health_codes(&group_health_codes(&one.rules)));
         }

@@ -3,15 +3,18 @@
 //!
 //! The suffix distinguishes a calendar from a policy, so that one flat directory (or one ConfigMap) can hold both.
 
-use std::collections::{BTreeMap, BTreeSet};
+mod closed_days;
 
-use pitlane_model::calendar::{Calendar, CalendarDate, ClockTime};
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+
+use pitlane_model::calendar::{Calendar, ClockTime};
 use pitlane_model::ids::CalendarName;
-use serde_json::Value;
 
 use super::mistakes::{Mistakes, SourcePosition, closest_match};
 use super::reader::parse_document;
 use super::section::SectionChecker;
+use super::{files, icalendar};
 
 /// The file name suffix of a calendar.
 pub(crate) const CALENDAR_SUFFIX: &str = ".calendar.yaml";
@@ -25,16 +28,23 @@ pub(crate) struct CalendarSet {
     /// The names of calendars whose files are invalid. These files were already reported, so the calendars must not be
     /// reported as missing too.
     invalid: BTreeSet<String>,
+    /// The iCalendar files that the calendars name.
+    named_files: Vec<PathBuf>,
 }
 
 impl CalendarSet {
     /// Parses `(name, text)` pairs and reports their mistakes. A text of `None` means that the file was unreadable,
     /// which was already reported.
-    pub(crate) fn from_files(file_names_and_texts: &[(String, Option<String>)], mistakes: &mut Mistakes) -> Self {
+    pub(crate) fn from_files(
+        file_names_and_texts: &[(String, Option<String>)],
+        dir: Option<&Path>,
+        mistakes: &mut Mistakes,
+    ) -> Self {
         let mut all = Self::default();
         for (name, text) in file_names_and_texts {
             mistakes.switch_to_file(name);
-            let Some(calendar) = text.as_ref().and_then(|text| parse_calendar(text, mistakes)) else {
+            let calendar = text.as_ref().and_then(|text| parse_calendar_in(dir, text, &mut all.named_files, mistakes));
+            let Some(calendar) = calendar else {
                 let file = name.rsplit('/').next().unwrap_or_default();
                 all.invalid.insert(file.trim_end_matches(CALENDAR_SUFFIX).to_owned());
                 continue;
@@ -69,6 +79,20 @@ impl CalendarSet {
         found
     }
 
+    /// Notes each iCalendar file in `dir` that neither a calendar nor `holiday_files` names.
+    pub(crate) fn note_unnamed_files(&self, dir: &Path, holiday_files: &[PathBuf], mistakes: &mut Mistakes) {
+        let named: Vec<PathBuf> =
+            self.named_files.iter().chain(holiday_files).filter_map(|path| path.canonicalize().ok()).collect();
+        mistakes.switch_to_file(dir.display().to_string());
+        for path in files::list_dir(dir).unwrap_or_default() {
+            let name = path.file_name().unwrap_or_default().to_string_lossy();
+            if icalendar::is_icalendar_file(&name) && !path.canonicalize().is_ok_and(|path| named.contains(&path)) {
+                let remedy = format!("name it in a calendar, as closed: [{{file: {name}}}], or in customers.holidays");
+                mistakes.add_note(SourcePosition::START, format!("{name} is not read; {remedy}"));
+            }
+        }
+    }
+
     pub(crate) fn into_list(self) -> Vec<Calendar> {
         self.valid.into_values().collect()
     }
@@ -76,18 +100,26 @@ impl CalendarSet {
 
 /// Parses one calendar file. Returns `None` after reporting its mistakes.
 pub fn parse_calendar(text: &str, mistakes: &mut Mistakes) -> Option<Calendar> {
+    parse_calendar_in(None, text, &mut Vec::new(), mistakes)
+}
+
+/// Parses a calendar that may name iCalendar files in `dir`, and adds their paths to `named_files`.
+fn parse_calendar_in(
+    dir: Option<&Path>,
+    text: &str,
+    named_files: &mut Vec<PathBuf>,
+    mistakes: &mut Mistakes,
+) -> Option<Calendar> {
     let before = mistakes.as_slice().len();
     let mut document = parse_document::<Calendar>(text, mistakes)?;
-    report_calendar_mistakes(&mut SectionChecker::for_document(&document, mistakes));
+    let checker = &mut SectionChecker::for_document(&document, mistakes);
+    report_calendar_mistakes(checker);
+    let closed_events = closed_days::check_and_load_closed_days(checker, dir, named_files);
     if mistakes.as_slice().len() > before {
         return None;
     }
-    let closed = document.json.get_mut("closed").and_then(Value::as_array_mut);
-    for days in closed.into_iter().flatten().filter_map(Value::as_object_mut) {
-        let day = days["day"].clone();
-        days.entry("until").or_insert(day);
-    }
-    document.deserialize_if_valid(mistakes)
+    closed_days::complete_written_days(&mut document.json);
+    Some(Calendar { closed_events, ..document.deserialize_if_valid(mistakes)? })
 }
 
 /// Checks the rules that span several keys of a calendar file.
@@ -108,17 +140,6 @@ fn report_calendar_mistakes(checker: &mut SectionChecker) {
                 }
                 _ => {}
             }
-        }
-    }
-    for i in 0..checker.get_list("closed").len() {
-        let date = |key: &str| checker.get::<CalendarDate>(&format!("closed.{i}.{key}"));
-        if let (Some(day), Some(until)) = (date("day"), date("until"))
-            && until < day
-        {
-            checker.report_mistake(
-                &format!("closed.{i}.until"),
-                format!("it ends before it begins; write {day} or later"),
-            );
         }
     }
     // An invalid list does not count as empty here, because its mistake was already reported.

@@ -14,7 +14,7 @@ use super::mistakes::{Mistakes, SourcePosition};
 use super::{logo, pem};
 
 /// The size limit of a configuration, secret or certificate file.
-const MAX_FILE_BYTES: u64 = 4 << 20;
+pub(crate) const MAX_FILE_BYTES: u64 = 4 << 20;
 
 /// The schema formats of settings that refer to a path, a file or an environment variable. Files with a format in
 /// `PRIVATE_FORMATS` should be readable only by the service.
@@ -287,7 +287,7 @@ pub fn read_text_or_report(path: &Path, reference_position: SourcePosition, mist
     None
 }
 
-fn read_bytes(path: &Path, max_bytes: u64) -> Result<Vec<u8>, ReadTextError> {
+pub(crate) fn read_bytes(path: &Path, max_bytes: u64) -> Result<Vec<u8>, ReadTextError> {
     let name = path.display().to_string();
     let file = File::open(path).map_err(|why| ReadTextError::File(name.clone(), why.to_string()))?;
     if file.metadata().is_ok_and(|about| about.len() > max_bytes) {

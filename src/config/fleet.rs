@@ -19,6 +19,7 @@ use super::reader::CheckedDocument;
 use super::section::SectionChecker;
 use super::sign_in::report_unknown_sign_in_clusters;
 use super::store::StoreBackupSettings;
+use super::tables::load_tables;
 
 /// Keys that apply to the whole process and are allowed only in the fleet's file.
 const FLEET_ONLY_KEYS: [&str; 8] =
@@ -99,7 +100,12 @@ pub fn load_service_config(path: &Path) -> Result<ServiceConfig, Mistakes> {
         report_fleet_keys_in_cluster_file(&document, &mut mistakes);
         build_cluster_config(document, &mut mistakes).map(|config| ServiceConfig::Single(Box::new(config)))
     });
-    mistakes.into_result(service)
+    let mut service = mistakes.into_result(service)?;
+    match &mut service {
+        ServiceConfig::Single(config) => load_tables(config),
+        ServiceConfig::Fleet { clusters, .. } => clusters.iter_mut().for_each(load_tables),
+    }
+    Ok(service)
 }
 
 fn load_fleet(document: CheckedDocument, mistakes: &mut Mistakes) -> Option<ServiceConfig> {

@@ -7,6 +7,7 @@ use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::Path;
 
 use pitlane_model::ceph_codes;
+use pitlane_model::ids::NodeName;
 use pitlane_model::rules::CephSetup;
 
 use super::files;
@@ -30,6 +31,11 @@ pub fn config_hints_for_all_clusters(service: &ServiceConfig) -> Vec<String> {
 }
 
 pub fn config_hints_for_cluster(config: &ClusterConfig) -> Vec<String> {
+    config_hints_with_members(config, &[])
+}
+
+/// Like [`config_hints_for_cluster`], but also considers members that the configuration does not name.
+pub fn config_hints_with_members(config: &ClusterConfig, discovered_members: &[NodeName]) -> Vec<String> {
     let mut hints = Vec::new();
     add_missing_setting_hints(config, &mut hints);
     super::notify_hints::add_notify_hints(config, &mut hints);
@@ -37,6 +43,7 @@ pub fn config_hints_for_cluster(config: &ClusterConfig) -> Vec<String> {
     add_health_code_hints(config, &mut hints);
     add_secret_file_hints(config, &mut hints);
     add_missing_kill_file_dir_hint(config, &mut hints);
+    hints.extend(super::tables::machine_table_hints(config, discovered_members));
     hints.extend(config.notes.iter().map(ToString::to_string));
     hints
 }

@@ -14,6 +14,7 @@ mod pem;
 mod reader;
 mod section;
 mod table;
+mod table_copy;
 pub mod wall_time;
 mod yaml_pitfalls;
 mod yaml_tree;
@@ -22,6 +23,7 @@ mod yaml_tree;
 // tests, and the input of the offline planner.
 pub mod calendar_test;
 pub mod calendars;
+mod icalendar;
 pub mod planning;
 pub mod policy;
 pub mod policy_test;
@@ -63,6 +65,7 @@ mod hints;
 mod load;
 mod locations;
 mod notify_hints;
+mod tables;
 
 pub use bmc::BmcNode;
 pub use cluster::{HelperMemberSettings, ProxmoxSettings};
@@ -71,11 +74,13 @@ pub use file::{ConfigFile, LogFormat};
 pub use files::{Pem, ReadTextError, Secret, read_piped_text, read_secret, read_text_limited, read_text_or_report};
 pub use fleet::{ServiceConfig, cluster_state_dir, load_service_config};
 pub use formats::validate_cluster_name;
-pub use hints::{config_hints_for_all_clusters, config_hints_for_cluster};
+pub use hints::{config_hints_for_all_clusters, config_hints_for_cluster, config_hints_with_members};
+pub use icalendar::parse_icalendar;
 pub use load::{ClusterConfig, load_cluster_config};
 pub use locations::{
     PolicySettings, ServiceAddress, StoreLocation, find_cluster_file, find_fleet_store_locations, find_store_location,
 };
+pub use machines::parse_machine_table;
 pub use mail::MailSettings;
 pub use mistakes::{Mistake, Mistakes, SourcePosition};
 pub use notify::ChannelSettings;
@@ -83,6 +88,9 @@ pub use reader::{parse_document, schema_of};
 pub use sign_in::{OidcSettings, ProxmoxSignInSettings, SignInSettings};
 pub use status_page::{CopySettings, PublicSettings};
 pub use store::{PostgresSettings, RetentionSettings, StoreBackupSettings};
+pub use table::{TABLE_MAX, TableReport, TableSummary, read_table_file};
+pub use table_copy::TableCopy;
+pub use tables::LoadedTables;
 pub use tickets::{TicketKind, TicketSettings};
 pub use tokens::{TokensFile, parse_tokens_file};
 

@@ -12,14 +12,14 @@ use pitlane_model::rounds::RoundRules;
 use pitlane_model::rules::{AlarmsSetup, BackupRequired, HelperSetup, Policy, RecoveryLimits, Rules};
 use pitlane_model::text::translations::Translations;
 
-use super::customers::CustomerListReader;
 use super::file::{self, ConfigFile};
 use super::mistakes::{Mistake, Mistakes, SourcePosition};
 use super::reader::{CheckedDocument, parse_and_resolve};
 use super::section::SectionChecker;
+use super::tables::{LoadedTables, load_tables};
 use super::tickets::{self, TicketKind};
 use super::tokens::parse_tokens_file;
-use super::{files, machines, notify, own_location, policy, texts};
+use super::{customers, files, notify, own_location, policy, texts};
 
 /// The loaded configuration of a cluster. It dereferences to the `ConfigFile` with the settings as written.
 #[derive(Clone, Debug)]
@@ -42,6 +42,7 @@ pub struct ClusterConfig {
     pub private_files: Vec<(String, PathBuf)>,
     /// Notes about settings that are valid but may be unintended.
     pub notes: Vec<Mistake>,
+    pub tables: LoadedTables,
 }
 
 impl Deref for ClusterConfig {
@@ -62,7 +63,9 @@ pub fn load_cluster_config(path: &Path) -> Result<ClusterConfig, Mistakes> {
         report_fleet_keys_in_cluster_file(&document, &mut mistakes);
         build_cluster_config(document, &mut mistakes)
     });
-    mistakes.into_result(config)
+    let mut config = mistakes.into_result(config)?;
+    load_tables(&mut config);
+    Ok(config)
 }
 
 /// Parses one file and resolves its references. An unreadable file is reported at `reference_position`.
@@ -107,22 +110,15 @@ pub(crate) fn build_cluster_config(mut document: CheckedDocument, mistakes: &mut
         let text = files::read_text_or_report(&file, place, mistakes)?;
         Some(mistakes.with_mistakes_attributed_to_file(&file, |mistakes| parse_tokens_file(&text, mistakes)))
     });
-    let machines = named("/jobs/machines_file").and_then(|file| {
-        let place = document.root.nearest_node("jobs.machines_file").place;
-        let text = files::read_text(&file)
-            .map_err(|why| mistakes.add_note(place, format!("{why}; job sheets lack it")))
-            .ok()?;
-        Some(
-            mistakes.with_mistakes_attributed_to_file(&file, |mistakes| machines::parse_machine_table(&text, mistakes)),
-        )
-    });
+    let own_dir = Path::new(&own_name).parent().unwrap_or(Path::new("."));
+    let holidays = customers::load_holiday_files(&mut SectionChecker::for_document(&document, mistakes), own_dir);
     let texts = SectionChecker::for_document(&document, mistakes)
         .subsection("public")
         .map(|mut public| texts::load_texts(&mut public));
     let texts = texts.unwrap_or_else(texts::shipped_texts);
     let mut file: Option<ConfigFile> = document.deserialize_if_valid(mistakes);
     let policies_dir = named("/policies");
-    let (policies, mut calendars) = policy::load_policies_and_calendars(policies_dir.as_deref(), mistakes);
+    let (policies, mut calendars) = policy::load_policy_directory(policies_dir.as_deref(), &holidays.paths, mistakes);
     if policies_dir.is_none() {
         // Drop the shipped calendars. They are only examples, and no shipped policy refers to them.
         calendars.clear();
@@ -130,17 +126,8 @@ pub(crate) fn build_cluster_config(mut document: CheckedDocument, mistakes: &mut
     notify::report_unknown_channels_in_policies(&policies, &document, mistakes);
     if let Some(file) = &mut file {
         file.limits.recovery = read_recovery_limits(&SectionChecker::for_document(&document, mistakes));
-        for (node, machine) in machines.unwrap_or_default() {
-            file.jobs.machines.entry(node).or_insert(machine);
-        }
-        if let Some((reader, path)) = CustomerListReader::from_config(file, texts.clone()).zip(named("/customers/file"))
-            && let Err(why) = reader.read_file(&path, mistakes)
-        {
-            mistakes.switch_to_file(&own_name);
-            mistakes.add_note(
-                document.root.nearest_node("customers.file").place,
-                format!("{why}; until then no letter leaves"),
-            );
+        if let Some(customers) = &mut file.customers {
+            customers.rules.holiday_events = holidays.events_by_country;
         }
         file.tickets = file.tickets.take().filter(|tickets| tickets.kind != TicketKind::Board);
     }
@@ -153,6 +140,7 @@ pub(crate) fn build_cluster_config(mut document: CheckedDocument, mistakes: &mut
         missing_self,
         private_files: document.private_files,
         notes: mistakes.take_notes(),
+        tables: LoadedTables::default(),
         file,
     })
 }

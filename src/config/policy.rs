@@ -84,6 +84,15 @@ pub fn load_policies(dir: Option<&Path>, mistakes: &mut Mistakes) -> Vec<Policy>
 
 /// Like [`load_policies`], but also returns the calendars of the directory.
 pub fn load_policies_and_calendars(dir: Option<&Path>, mistakes: &mut Mistakes) -> (Vec<Policy>, Vec<Calendar>) {
+    load_policy_directory(dir, &[], mistakes)
+}
+
+/// `holiday_files` are the iCalendar files that the configuration itself names. They may be in `dir` too.
+pub(crate) fn load_policy_directory(
+    dir: Option<&Path>,
+    holiday_files: &[PathBuf],
+    mistakes: &mut Mistakes,
+) -> (Vec<Policy>, Vec<Calendar>) {
     let owned = |(name, text): (&str, &str)| (name.to_owned(), Some(text.to_owned()));
     let files = match dir {
         None => shipped::POLICIES.into_iter().chain(shipped::CALENDARS).map(owned).collect(),
@@ -94,7 +103,10 @@ pub fn load_policies_and_calendars(dir: Option<&Path>, mistakes: &mut Mistakes) 
     }
     let (calendar_files, files): (Vec<_>, Vec<_>) =
         files.into_iter().partition(|(name, _)| name.ends_with(calendars::CALENDAR_SUFFIX));
-    let calendars = CalendarSet::from_files(&calendar_files, mistakes);
+    let calendars = CalendarSet::from_files(&calendar_files, dir, mistakes);
+    if let Some(dir) = dir {
+        calendars.note_unnamed_files(dir, holiday_files, mistakes);
+    }
     let mut policies: Vec<Policy> = Vec::new();
     let mut names = BTreeSet::new();
     for (name, text) in files {

@@ -5,6 +5,7 @@ mod backups;
 mod checks;
 mod cluster_service;
 mod connection;
+mod customer_list;
 mod customers;
 mod discover;
 mod doctor;
@@ -25,6 +26,7 @@ pub mod status_page;
 mod store_command;
 mod store_handles;
 mod systemd;
+mod table_copies;
 pub mod telemetry;
 mod tickets;
 mod unavailable_clusters;
@@ -201,6 +203,11 @@ pub(crate) struct ClusterContext {
 }
 
 impl ClusterContext {
+    /// Whether this is `pitlane run`, and not a single command that builds the same adapters, perhaps as another user.
+    pub(crate) fn is_long_running(&self) -> bool {
+        self.configuration.is_some()
+    }
+
     /// A tracing span that labels log lines with the cluster's name in a fleet.
     pub(crate) fn tracing_span(&self) -> tracing::Span {
         match &self.cluster {

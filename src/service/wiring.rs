@@ -94,9 +94,12 @@ pub(crate) fn build_adapters(config: &ClusterConfig, context: &ClusterContext) -
         meter: context.loop_metrics.clone(),
         fleet: stored.fleet.clone(),
         records: stored.records.clone(),
-        mailing: super::customers::build_letter_ports(config, stored.records.clone())?,
+        mailing: super::customers::build_letter_ports(config, context)?,
         kill_files: config.kill_files.clone(),
     };
+    if context.is_long_running() {
+        super::table_copies::log_tables_and_keep_copies(config);
+    }
     Ok(Adapters { ports, tickets, jobs: super::job_sheet_settings(config, context.cluster.as_ref()) })
 }
 

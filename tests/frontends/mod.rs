@@ -20,6 +20,7 @@ mod secrets;
 mod service;
 mod store;
 mod stored_request;
+mod tables;
 mod test_service;
 mod typed_times;
 mod waiting;

@@ -254,7 +254,7 @@ fn build_mailing(config: &ClusterConfig, records: Arc<dyn RecordPort>) -> Option
     let (file, texts) = (config.customers.as_ref()?.file.as_ref()?, config.texts.clone());
     let list = CustomerListReader::from_config(config, texts.clone())?.read_file(file, &mut Mistakes::default());
     Some(Arc::new(LetterPorts {
-        customers: Box::new(Arc::new(list.expect("the list of customers"))),
+        customers: Box::new(Arc::new(list.expect("the list of customers").0)),
         channels: Default::default(),
         records,
         letterhead: Letterhead { provider: config.public.as_ref()?.to_provider(), texts, secret: String::new() },

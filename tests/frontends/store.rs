@@ -92,3 +92,28 @@ fn a_service_copies_its_store_by_itself_and_says_when_it_cannot() {
     wait_until("the journal has it", || service.http_get("/api/v1/journal", "read").contains("file/copies"));
     assert_eq!(made().len(), 1, "what was there stays");
 }
+
+#[tokio::test]
+async fn verify_counts_every_kind_of_record() {
+    use pitlane::model::record::RecordWrite;
+    use pitlane::ports::RecordPort as _;
+
+    let dir = create_config_dir("");
+    let clock = std::sync::Arc::new(crate::end_to_end::lab::RealClock);
+    let store = pitlane::adapters::store::open_store(&dir.path().join("state"), clock).expect("opens");
+    let kinds = [("letter", 2), ("answers", 3), ("will", 4), ("round", 5), ("status-post", 6), ("answer-link", 7)];
+    let write = |kind: &str, key: u32| RecordWrite {
+        kind: kind.to_owned(),
+        key: key.to_string(),
+        case: None,
+        pending: false,
+        doc: Some("{}".to_owned()),
+    };
+    let writes = kinds.into_iter().flat_map(|(kind, count)| (0..count).map(move |key| write(kind, key)));
+    store.write_records(writes.collect()).await.expect("written");
+    let (_, out, err) = run_store_command(dir.path(), &["verify"]);
+    assert!(out.contains("2 letters, 3 answers, 4 wills, 5 rounds, 6 posts, 7 other records"), "{out}{err}");
+    let (_, out, _) = run_store_command(dir.path(), &["verify", "--json"]);
+    let told: serde_json::Value = serde_json::from_str(&out).expect("JSON");
+    assert!(told["holds"]["letters"] == 2 && told["holds"]["records"]["answer-link"] == 7, "{out}");
+}

@@ -18,12 +18,16 @@ mod ceph_json;
 mod configuration;
 #[path = "targets/customers.rs"]
 mod customers;
+#[path = "targets/icalendar.rs"]
+mod icalendar;
 #[path = "targets/migration_log.rs"]
 mod migration_log;
 #[path = "targets/planner.rs"]
 mod planner;
 #[path = "targets/policies.rs"]
 mod policies;
+#[path = "targets/tables.rs"]
+mod tables;
 #[path = "targets/typed_time.rs"]
 mod typed_time;
 #[path = "targets/upid.rs"]

@@ -1,62 +1,45 @@
-//! Reads the customer list, as CSV or JSON.
+//! Reads the customer list.
 //!
-//! Other programs write the list, so mistakes in it never stop the service. An unreadable row or cell is noted and
-//! skipped. A maintenance that needs the skipped data then waits, because a guest has no owner or a customer was not
-//! reached.
+//! An unreadable row or cell is noted and skipped. A maintenance that needs the skipped data then waits, because a
+//! guest has no owner or a customer was not reached.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 
-use csv::StringRecord;
 use pitlane_model::calendar::NamedTimeZone;
-use pitlane_model::customers::{Customer, CustomerId, CustomerList, CustomerRoute, CustomerRules, has_holidays};
+use pitlane_model::customers::{Customer, CustomerId, CustomerList, CustomerRoute, CustomerRules};
 use pitlane_model::ids::GuestId;
-use pitlane_model::notice::ChannelName;
-use pitlane_model::text::sanitize::sanitize_name;
 use pitlane_model::text::translations::Translations;
-use pitlane_model::text::words::format_list;
+use pitlane_model::text::words::format_count;
 use pitlane_model::time::Period;
-use serde_json::{Map, Value};
 
+use super::cells;
+use super::routes::RouteParser;
+use super::row::{CustomerDetails, LAYOUT, RowReader};
 use crate::file::ConfigFile;
-use crate::files::read_text_limited;
-use crate::mistakes::{Mistakes, SourcePosition, closest_match};
-use crate::table::CsvTable;
+use crate::mistakes::Mistakes;
+use crate::table::{GroupedNotes, Table, TableSummary, read_table_file};
 
-/// The size limit of the list in bytes; enough for 100,000 customers.
-pub const LIST_MAX: usize = 16 << 20;
-
-/// The accepted headers of each column; the first is the canonical name.
-const COLUMNS: [&[&str]; 11] = [
-    &["id", "customer id", "customer", "account"],
-    &["name", "company"],
-    &["mail", "email", "e-mail"],
-    &["channels"],
-    &["phone", "telephone"],
-    &["language"],
-    &["zone", "time zone", "timezone"],
-    &["country"],
-    &["notice"],
-    &["all work"],
-    &["guests", "guest", "vmid", "vmids"],
-];
+/// The most routes of one customer. Each is tried in turn, so more are of no use.
+const ROUTES_MAX: usize = 100;
+/// The most guests that a list can assign. Without a limit, ranges could fill the memory.
+const GUESTS_MAX: usize = 1_000_000;
 
 /// Parses the customer list with the channels, languages and defaults of the configuration.
 #[derive(Clone)]
 pub struct CustomerListReader {
-    relays: Vec<ChannelName>,
-    webhooks: BTreeSet<ChannelName>,
+    routes: RouteParser,
     zone: NamedTimeZone,
-    texts: Arc<Translations>,
-    rules: CustomerRules,
+    pub(super) texts: Arc<Translations>,
+    pub(super) rules: CustomerRules,
 }
 
-struct CustomerRow<'a> {
-    columns: &'a [Option<usize>],
-    cells: &'a StringRecord,
-    place: SourcePosition,
-    mistakes: &'a mut Mistakes,
+/// What the rows so far say about one customer.
+#[derive(Default)]
+struct CustomerDraft {
+    details: CustomerDetails,
+    routes: Vec<CustomerRoute>,
 }
 
 impl CustomerListReader {
@@ -65,187 +48,101 @@ impl CustomerListReader {
         let (customers, zone) = (file.customers.as_ref()?, file.public.as_ref()?.zone.clone());
         let webhooks = file.notify.channels.iter().filter(|(_, channel)| channel.smtp.is_none());
         let webhooks = webhooks.map(|(name, _)| name.clone()).collect();
-        Some(Self { relays: customers.mail.clone(), webhooks, zone, texts, rules: customers.rules.clone() })
+        let routes = RouteParser { relays: customers.mail.clone(), webhooks };
+        Some(Self { routes, zone, texts, rules: customers.rules.clone() })
     }
 
     /// # Errors
-    /// The file cannot be read or is not a customer list.
-    pub fn read_file(&self, path: &Path, mistakes: &mut Mistakes) -> Result<CustomerList, String> {
-        let text = read_text_limited(path, LIST_MAX as u64).map_err(|why| why.to_string())?;
+    /// The file cannot be read, or is not a customer list.
+    pub fn read_file(&self, path: &Path, mistakes: &mut Mistakes) -> Result<(CustomerList, TableSummary), String> {
+        let bytes = read_table_file(path)?;
         mistakes
-            .with_mistakes_attributed_to_file(path, |mistakes| self.parse_list(&text, mistakes))
+            .with_mistakes_attributed_to_file(path, |mistakes| self.parse_list(&bytes, mistakes))
             .map_err(|why| format!("{}: {why}", path.display()))
     }
 
     /// # Errors
-    /// The text is not a customer list.
-    pub fn parse_list(&self, text: &str, mistakes: &mut Mistakes) -> Result<CustomerList, String> {
-        let table = if text.trim_start().starts_with(['[', '{']) {
-            table_from_json(text)?
-        } else {
-            CsvTable::from_csv(text, mistakes)
-        };
-        let columns = COLUMNS.map(|names| table.find_column(names));
-        if let [None, ..] | [_, _, None, None, None, ..] = columns {
-            return Err("its first line must name the columns; write id, name, mail, phone, guests".to_owned());
-        }
-        for (_, name) in table.headers.iter().enumerate().filter(|(at, _)| !columns.contains(&Some(*at))) {
-            let missing = COLUMNS.iter().zip(columns).filter(|(_, at)| at.is_none()).map(|(names, _)| names[0]);
-            if let Some(near) = closest_match(name, missing) {
-                mistakes
-                    .add_note(SourcePosition::START, format!("the column {name:?} is not read; did you mean {near}?"));
+    /// The bytes are not a customer list, or it is damaged or has no customers.
+    pub fn parse_list(&self, bytes: &[u8], mistakes: &mut Mistakes) -> Result<(CustomerList, TableSummary), String> {
+        let mut notes = GroupedNotes::default();
+        let table = Table::parse(bytes, &LAYOUT, &mut notes)?;
+        let (mut list, mut rows_left_out, mut guest_count) = (CustomerList::default(), 0, 0);
+        let mut drafts = BTreeMap::<CustomerId, CustomerDraft>::new();
+        for row in &table.rows {
+            let mut row = RowReader { table: &table, row, notes: &mut notes };
+            let Some(id) = row.read_id() else {
+                rows_left_out += 1;
+                continue;
+            };
+            guest_count += assign_guests(&id, &mut row, &mut list);
+            if guest_count > GUESTS_MAX {
+                return Err(format!("it names more than {GUESTS_MAX} guests; write smaller ranges"));
             }
+            let draft = drafts.entry(id).or_default();
+            let details = row.read_details(self);
+            draft.details.merge(details, &mut row);
+            self.add_routes(&mut row, &mut draft.routes);
         }
-        let mut all = CustomerList::default();
-        for (place, cells) in &table.rows {
-            let mut row = CustomerRow { columns: &columns, cells, place: *place, mistakes };
-            match row.cell_text("id").parse() {
-                _ if cells.iter().skip(table.headers.len()).any(|cell| !cell.is_empty()) => {
-                    row.add_note("this row has more cells than the first line, and is left out; put a cell with a comma in quotes");
-                }
-                Ok(id) => self.add_row(id, &mut row, &mut all),
-                Err(why) => row.add_note(why),
-            }
-        }
-        Ok(all)
+        notes.report(mistakes);
+        list.customers = drafts.into_iter().map(|(id, draft)| (id.clone(), self.finish_customer(id, draft))).collect();
+        let summary = table.summarize(list.customers.len(), describe_contents(&list), rows_left_out)?;
+        Ok((list, summary))
     }
 
-    /// Adds a row to the list. A further row of the same customer adds guests and addresses.
-    fn add_row(&self, id: CustomerId, row: &mut CustomerRow, list: &mut CustomerList) {
-        for guest in row.parse_cell_items("guests", |text| {
-            text.parse().map(GuestId).map_err(|_| format!("{text:?} is no guest; write its number"))
-        }) {
-            let owners = list.guests.entry(guest).or_default();
-            if owners.insert(id.clone()) && owners.len() > 1 {
-                row.add_note(format!(
-                    "guest {guest} belongs to another customer, too, and so has no known owner; keep one"
-                ));
-            }
-        }
-        let mut routes = row.parse_cell_items("mail", |address| self.parse_mail_routes(address)).concat();
-        routes.extend(row.parse_cell_items("channels", |text| self.parse_channel_routes(text)).concat());
-        let customer = list.customers.entry(id.clone()).or_insert_with(|| self.parse_customer(id, row));
-        for route in routes {
-            if !customer.routes.contains(&route) {
-                customer.routes.push(route);
+    fn add_routes(&self, row: &mut RowReader, routes: &mut Vec<CustomerRoute>) {
+        let mut found = row.read_items("mail", |cell| self.routes.parse_mail_cell(cell));
+        found.extend(row.read_items("channels", |cell| self.routes.parse_channels_cell(cell)));
+        for route in found.into_iter().flatten() {
+            if routes.len() == ROUTES_MAX {
+                row.add_note(
+                    "mail",
+                    "too many",
+                    format!("only the first {ROUTES_MAX} addresses of a customer are used"),
+                );
+            } else if !routes.contains(&route) {
+                routes.push(route);
             }
         }
     }
 
-    fn parse_customer(&self, id: CustomerId, row: &mut CustomerRow) -> Customer {
-        let language = row.parse_cell("language", |code| {
-            let known = || format_list(self.texts.languages().map(|language| language.language_code()));
-            self.texts
-                .find_language(code)
-                .ok_or_else(|| format!("there are no texts for {code:?}; write one of {}", known()))
-        });
-        let country = row.parse_cell("country", |code| match code.to_uppercase() {
-            code if has_holidays(&code, &self.rules) => Ok(code),
-            _ => Err(format!(
-                "no holidays are known of {code:?}; write a code such as DE, or add it to customers.holidays"
-            )),
-        });
-        let all_work = row.parse_cell("all work", |word| match word.to_lowercase().as_str() {
-            "yes" | "true" | "1" | "x" => Ok(true),
-            "no" | "false" | "0" => Ok(false),
-            _ => Err(format!("{word:?} is neither yes nor no; write one of them")),
-        });
-        let zone = row.parse_cell("zone", |name| {
-            name.parse().map_err(|_| format!("{name:?} is no time zone; write one like Europe/Berlin"))
-        });
+    fn finish_customer(&self, id: CustomerId, CustomerDraft { details, routes }: CustomerDraft) -> Customer {
         Customer {
-            name: row.parse_cell("name", |name| Ok(sanitize_name(name))).unwrap_or_else(|| id.to_string()),
+            name: details.name.unwrap_or_else(|| id.to_string()),
             id,
-            routes: Vec::new(),
-            phone: row.parse_cell("phone", |phone| Ok(sanitize_name(phone.trim_start_matches('\'')))),
-            language: language.unwrap_or_else(|| self.texts.language_or_default("")).language_code().to_owned(),
-            zone: zone.unwrap_or_else(|| self.zone.clone()),
-            country,
-            notice: row.parse_cell("notice", |span| span.parse::<Period>().map_err(|why| why.to_string())),
-            all_work: all_work == Some(true),
-        }
-    }
-
-    /// Returns one route to the mail address for each configured mail server.
-    fn parse_mail_routes(&self, address: &str) -> Result<Vec<CustomerRoute>, String> {
-        let address = address.trim_start_matches("mailto:").trim_matches(['<', '>']);
-        if !address.is_ascii() || address.parse::<lettre::Address>().is_err() {
-            return Err(format!("{address:?} is no mail address; write name@example.org"));
-        }
-        Ok(self
-            .relays
-            .iter()
-            .map(|relay| CustomerRoute { channel: relay.clone(), address: address.to_owned() })
-            .collect())
-    }
-
-    /// Parses `sms:+441632960123`, `acme-hook` or a mail address.
-    fn parse_channel_routes(&self, text: &str) -> Result<Vec<CustomerRoute>, String> {
-        let (name, address) = text.split_once(':').unwrap_or((text, ""));
-        match self.webhooks.get(&name.into()) {
-            Some(channel) => Ok(vec![CustomerRoute { channel: channel.clone(), address: sanitize_name(address) }]),
-            None if text.contains('@') => self.parse_mail_routes(text),
-            None => {
-                Err(format!("{name:?} is no webhook of notify.channels; write NAME or NAME:ADDRESS, without spaces"))
-            }
+            routes,
+            phone: details.phone,
+            language: details.language.unwrap_or_else(|| self.texts.language_or_default("").language_code().to_owned()),
+            zone: details.zone.unwrap_or_else(|| self.zone.clone()),
+            country: details.country,
+            notice: details.notice,
+            all_work: details.all_work == Some(true),
         }
     }
 }
 
-impl<'a> CustomerRow<'a> {
-    fn cell_text(&self, column_name: &str) -> &'a str {
-        let column =
-            COLUMNS.iter().zip(self.columns).find(|(names, _)| names[0] == column_name).and_then(|(_, at)| *at);
-        column.and_then(|at| self.cells.get(at)).unwrap_or_default()
+/// Makes the customer an owner of the row's guests, and returns their number.
+fn assign_guests(id: &CustomerId, row: &mut RowReader, list: &mut CustomerList) -> usize {
+    let ranges = row.read_items("guests", cells::parse_guests);
+    let mut count = 0;
+    for guest in ranges.into_iter().flatten().map(GuestId).take(GUESTS_MAX + 1) {
+        let owners = list.guests.entry(guest).or_default();
+        if owners.insert(id.clone()) && owners.len() > 1 {
+            let text = format!("guest {guest} belongs to another customer, too, and so has no known owner; keep one");
+            row.add_note("guests", "two owners", text);
+        }
+        count += 1;
     }
-
-    fn parse_cell<T>(&mut self, column_name: &str, parse: impl Fn(&str) -> Result<T, String>) -> Option<T> {
-        let cell = Some(self.cell_text(column_name)).filter(|cell| !cell.is_empty())?;
-        parse(cell).map_err(|why| self.add_note(format!("{column_name}: {why}"))).ok()
-    }
-
-    fn parse_cell_items<T>(&mut self, column_name: &str, parse: impl Fn(&str) -> Result<T, String>) -> Vec<T> {
-        let words = self
-            .cell_text(column_name)
-            .split(|c: char| c.is_whitespace() || ",;".contains(c))
-            .filter(|word| !word.is_empty());
-        words
-            .filter_map(|word| parse(word).map_err(|why| self.add_note(format!("{column_name}: {why}"))).ok())
-            .collect()
-    }
-
-    fn add_note(&mut self, text: impl Into<String>) {
-        self.mistakes.add_note(self.place, text);
-    }
+    count
 }
 
-/// Converts a JSON list of objects to a table whose columns are the objects' keys. Each object's number in the list
-/// serves as the position of its row.
-fn table_from_json(text: &str) -> Result<CsvTable, String> {
-    fn json_cell_text(value: &Value) -> String {
-        match value {
-            Value::Null => String::new(),
-            Value::String(text) => text.trim().to_owned(),
-            Value::Array(all) => all.iter().map(json_cell_text).collect::<Vec<_>>().join(" "),
-            other => other.to_string(),
-        }
-    }
-    let objects: Vec<Map<String, Value>> = serde_json::from_str(text).map_err(|why| {
-        let (line, column) = (why.line(), why.column());
-        format!(
-            "line {line}, column {column}: this is no JSON list of customers; write [{{\"id\": …, \"mail\": …}}, …]"
-        )
-    })?;
-    let known =
-        |key: &&String| COLUMNS.iter().any(|names| names.contains(&key.to_lowercase().replace('_', " ").as_str()));
-    let keys: BTreeSet<&String> = objects.iter().flat_map(Map::keys).filter(known).collect();
-    let row = |object: &Map<String, Value>| {
-        keys.iter().map(|key| object.get(*key).map(json_cell_text).unwrap_or_default()).collect()
-    };
-    let rows = objects
-        .iter()
-        .zip(1..)
-        .map(|(object, number)| (SourcePosition::from_parser_position(number, 0), row(object)))
-        .collect();
-    Ok(CsvTable { headers: keys.iter().map(|key| key.to_lowercase()).collect(), rows })
+fn describe_contents(list: &CustomerList) -> String {
+    let customers = || list.customers.values();
+    let promised = customers().filter(|customer| customer.notice > Some(Period::default())).count();
+    format!(
+        "{}, {} with an address{}, {}",
+        format_count(list.customers.len(), "customer"),
+        customers().filter(|customer| !customer.routes.is_empty()).count(),
+        if promised == 0 { String::new() } else { format!(", {promised} with a promised notice") },
+        format_count(list.guests.len(), "guest")
+    )
 }

@@ -1,12 +1,17 @@
 //! The section `customers`: where the customer list comes from, which channels reach them, and which letters they get.
 
+mod cells;
 mod list;
+mod routes;
+mod row;
 #[cfg(test)]
 mod tests;
 
-use std::path::PathBuf;
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
 
-pub use list::{CustomerListReader, LIST_MAX};
+pub use list::CustomerListReader;
+use pitlane_model::calendar::AllDayEvent;
 use pitlane_model::customers::{CustomerRules, Holiday};
 use pitlane_model::notice::ChannelName;
 use schemars::JsonSchema;
@@ -14,6 +19,7 @@ use serde::Deserialize;
 
 use super::files::{Pem, Secret};
 use super::formats::{MailAddress, Sha256, is_unencrypted_remote};
+use super::icalendar::{is_icalendar_file, load_events};
 use super::section::SectionChecker;
 
 /// Who owns the guests, and how they learn of work. It needs the section `public`.
@@ -69,9 +75,31 @@ pub(super) fn report_customers_section_mistakes(checker: &mut SectionChecker) {
     }
     for country in customers.child_keys("holidays") {
         for (i, day) in customers.get_list(&format!("holidays.{country}")).iter().enumerate() {
-            if let Some(Err(why)) = day.as_str().map(str::parse::<Holiday>) {
+            if let Some(Err(why)) = day.as_str().filter(|day| !is_icalendar_file(day)).map(str::parse::<Holiday>) {
                 customers.report_mistake(&format!("holidays.{country}.{i}"), why);
             }
         }
     }
+}
+
+/// The iCalendar files that `customers.holidays` names.
+#[derive(Default)]
+pub(super) struct HolidayFiles {
+    pub paths: Vec<PathBuf>,
+    pub events_by_country: BTreeMap<String, Vec<AllDayEvent>>,
+}
+
+/// Reads the files, whose names are relative to `dir`. `checker` is that of the whole configuration.
+pub(super) fn load_holiday_files(checker: &mut SectionChecker, dir: &Path) -> HolidayFiles {
+    let mut files = HolidayFiles::default();
+    for country in checker.child_keys("customers.holidays") {
+        for (i, entry) in checker.get_list(&format!("customers.holidays.{country}")).iter().enumerate() {
+            let Some(name) = entry.as_str().filter(|name| is_icalendar_file(name)) else { continue };
+            let path = dir.join(name);
+            let events = load_events(&path, &format!("customers.holidays.{country}.{i}"), checker);
+            files.events_by_country.entry(country.to_uppercase()).or_default().extend(events);
+            files.paths.push(path);
+        }
+    }
+    files
 }

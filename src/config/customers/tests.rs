@@ -24,9 +24,9 @@ fn parse_customer_list(text: &str) -> Result<CustomerList, String> {
     let mut mistakes = Mistakes::default();
     let list = CustomerListReader::from_config(&config, config.texts.clone())
         .expect("configured")
-        .parse_list(text, &mut mistakes);
+        .parse_list(text.as_bytes(), &mut mistakes);
     assert_eq!(mistakes.notes(), [], "{text}");
-    list
+    list.map(|(list, _)| list)
 }
 
 #[test]
@@ -48,7 +48,7 @@ fn the_list_reads_the_same_however_it_is_saved() {
 
 #[test]
 fn invalid_input_is_not_taken_for_an_empty_list() {
-    for text in ["", "<html>Log in</html>", "acme,a@a.example\n", "{\"error\": 1}", "[{\"id\": 1", "[]"] {
+    for text in ["", "<html>Log in</html>", "acme,a@a.example\n", "{\"error\": 1}", "[{\"id\": 1", "[]", "id,mail\n"] {
         assert!(parse_customer_list(text).is_err(), "{text}");
     }
 }
@@ -83,4 +83,54 @@ fn mistakes_in_the_section_are_reported() {
     assert_each_edit_causes_one_mistake(GOOD, &changes, |config| {
         load_config_and_format_mistakes(config, &[("list.csv", "id,mail\n")])
     });
+}
+
+/// Returns one line for each customer, then the summary and the notes; or else the error.
+fn describe_list(bytes: &[u8]) -> String {
+    let config = load_config_with_files(GOOD, &[]).expect("good");
+    let reader = CustomerListReader::from_config(&config, config.texts.clone()).expect("configured");
+    let mut mistakes = Mistakes::for_file("list");
+    let (list, summary) = match reader.parse_list(bytes, &mut mistakes) {
+        Ok(read) => read,
+        Err(why) => return why,
+    };
+    let customers = list.customers.values().map(|customer| {
+        let mut words = vec![customer.id.to_string(), customer.name.clone()];
+        words.extend(customer.routes.iter().map(|route| route.address.clone()));
+        words.extend(customer.phone.clone());
+        words.extend([customer.language.clone(), customer.zone.to_string()]);
+        words.extend(customer.country.clone());
+        words.extend(customer.notice.map(|notice| notice.to_string()));
+        words.extend(customer.all_work.then(|| "all work".to_owned()));
+        let guests = list.guests.iter().filter(|(_, owners)| owners.contains(&customer.id));
+        words.extend(guests.map(|(guest, _)| guest.to_string()));
+        words.join("|")
+    });
+    let notes = mistakes.notes().iter().map(ToString::to_string);
+    customers.chain([summary.to_string()]).chain(notes).collect::<Vec<_>>().join("\n")
+}
+
+/// `PITLANE_BLESS=1` records the expected text.
+#[test]
+fn exports_of_billing_systems_and_spreadsheets_are_read_or_their_fault_is_named() {
+    let dir = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/data/tables");
+    let mut read = String::new();
+    for path in crate::files::list_dir(&dir.join("customers")).expect("the samples") {
+        let name = path.file_name().expect("a name").to_string_lossy();
+        read += &format!("== {name}\n{}\n", describe_list(&std::fs::read(&path).expect("readable")));
+    }
+    let expected = dir.join("customers.expected");
+    if std::env::var_os("PITLANE_BLESS").is_some() {
+        std::fs::write(&expected, &read).expect("writable");
+    }
+    assert_eq!(read, std::fs::read_to_string(expected).expect("recorded"));
+}
+
+#[test]
+fn a_mistake_in_every_row_is_noted_once() {
+    let rows: String = (0..300).map(|n| format!("c{n},c{n}@a.example,klingon{n}\n")).collect();
+    let said = load_config_and_format_notes(GOOD, &[("list.csv", &format!("id,mail,language\n{rows}"))]);
+    assert_eq!(said.lines().count(), 1, "{said}");
+    assert!(said.contains("list.csv:2:1: language: there are no texts for \"klingon0\""), "{said}");
+    assert!(said.contains("(likewise in 299 other lines: 3, 4, 5, 6, 7, 8, 9, 10 and 291 more)"), "{said}");
 }

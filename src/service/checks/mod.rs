@@ -31,14 +31,15 @@ pub(crate) async fn test_connections(config: &ClusterConfig, clock: Arc<dyn Cloc
 }
 
 pub(crate) async fn diagnose_systems(config: &ClusterConfig, clock: Arc<dyn Clock>) -> Diagnosis {
-    let (systems, reachability, privileges, pins, unrouted_alerts) = tokio::join!(
+    let (systems, reachability, privileges, pins, unrouted_alerts, customer_list) = tokio::join!(
         probe_outside_systems(config, clock.clone()),
         reachability::probe_reachability_of_systems(config, clock.clone()),
         inspection::fetch_privileges(config, clock.clone()),
         probe_pin_states_by_server(config, clock.clone()),
         inspection::find_unrouted_alert_names(config, clock.clone()),
+        reachability::probe_customer_list_url(config),
     );
-    Diagnosis { systems, reachability, privileges, pins, unrouted_alerts }
+    Diagnosis { systems, reachability, privileges, pins, unrouted_alerts, customer_list }
 }
 
 async fn probe_outside_systems(config: &ClusterConfig, clock: Arc<dyn Clock>) -> SystemChecks {

@@ -8,11 +8,11 @@ use std::sync::Arc;
 use futures::future::join_all;
 use pitlane_adapters::bmc::BmcAdapter;
 use pitlane_cli::CliError;
-use pitlane_config::ClusterConfig;
+use pitlane_config::{ClusterConfig, Mistake, TableReport};
 use pitlane_model::seen::{PortError, Seen};
-use pitlane_ports::{Clock, CustomerSource as _, random_hex};
+use pitlane_ports::{Clock, random_hex};
 
-use crate::service::customers::CustomerListSource;
+use crate::service::customer_list::CustomerListSource;
 use crate::service::identity_providers::probe_identity_providers;
 use crate::service::{command_failed_error, wiring};
 
@@ -32,14 +32,17 @@ pub(crate) async fn probe_reachability_of_systems(
     let mut answers: ReachabilityResults = bmcs.unwrap_or_else(|error| [("bmc".to_owned(), unfit(error))].into());
     answers.extend(providers);
     answers.extend(alertmanager.map(|answer| ("alertmanager".to_owned(), answer)));
-    if let Some(source) = CustomerListSource::from_config(config).transpose() {
-        let answer = match source {
-            Ok(source) => source.load_customers().await.map(drop),
-            Err(error) => unfit(error),
-        };
-        answers.insert("customers".to_owned(), answer);
-    }
     answers
+}
+
+/// Fetches the customer list if it has a URL. A file was already read with the configuration.
+pub(crate) async fn probe_customer_list_url(config: &ClusterConfig) -> Option<(TableReport, Vec<Mistake>)> {
+    config.customers.as_ref()?.url.as_ref()?;
+    let (result, notes) = match CustomerListSource::from_config(config, false).transpose()? {
+        Ok(source) => source.describe_list().await,
+        Err(error) => (Err(error.text), Vec::new()),
+    };
+    Some((TableReport::new("customers.url", result), notes))
 }
 
 pub(crate) async fn probe_alertmanagers_if_configured(

@@ -21,7 +21,8 @@ static READER: LazyLock<CustomerListReader> = LazyLock::new(|| {
 });
 
 fuzz_target!(|text: &str| {
-    if let Ok(list) = READER.parse_list(text, &mut Mistakes::default()) {
+    if let Ok((list, _)) = READER.parse_list(text.as_bytes(), &mut Mistakes::default()) {
+        assert!(!list.customers.is_empty());
         assert!(list.guests.values().flatten().all(|owner| list.customers.contains_key(owner)));
         let mut routes = list.customers.values().flat_map(|customer| &customer.routes);
         assert!(routes.all(|route| !route.address.contains(['\r', '\n'])));

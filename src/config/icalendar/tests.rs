@@ -1,0 +1,112 @@
+use jiff::ToSpan as _;
+use jiff::civil::date;
+use pitlane_model::customers::BusinessHours;
+
+use super::*;
+use crate::customers::CustomerListReader;
+use crate::tests::{load_config_and_format_mistakes, load_config_with_files};
+
+/// Wraps events, whose properties are separated by `|`, in a calendar.
+fn calendar_file(events: &[&str]) -> String {
+    let events: String = events.iter().map(|event| format!("BEGIN:VEVENT|{event}|END:VEVENT|")).collect();
+    format!("BEGIN:VCALENDAR|VERSION:2.0|{events}END:VCALENDAR|").replace('|', "\r\n")
+}
+
+/// The days from 2026 to 2028 that the events cover.
+fn covered_days(events: &[&str]) -> String {
+    let mut mistakes = Mistakes::default();
+    let read = parse_icalendar(calendar_file(events).as_bytes(), &mut mistakes).expect("events");
+    assert_eq!(mistakes.notes(), []);
+    let days = date(2026, 1, 1).series(1.day()).take_while(|day| day.year() < 2029);
+    let days = days.filter(|day| read.iter().any(|event| event.covers_day(*day)));
+    days.map(|day| day.strftime("%y%m%d").to_string()).collect::<Vec<_>>().join(" ")
+}
+
+#[test]
+fn all_day_events_cover_their_days() {
+    for (event, expected) in [
+        ("DTSTART;VALUE=DATE:20261224", "261224"),
+        ("DTSTART;VALUE=DATE:20261224|DTEND;VALUE=DATE:2026| 1227", "261224 261225 261226"),
+        ("DTSTART:20261224|DURATION:P2D|BEGIN:VALARM|DURATION:PT5M|END:VALARM", "261224 261225"),
+        ("DTSTART;TZID=\"(UTC+01:00) Berlin\":20261224T000000|DTEND:20261225T000000", "261224"),
+        ("DTSTART:20260403|RDATE;VALUE=DATE:20270326,20280414", "260403 270326 280414"),
+        ("DTSTART:20001231|DTEND:20010102|RRULE:FREQ=YEARLY;UNTIL=20270101T000000Z", "260101 261231 270101"),
+        ("DTSTART:20250501|RRULE:FREQ=YEARLY;COUNT=3|EXDATE:20260501", "270501"),
+        ("DTSTART:20240501|RRULE:FREQ=YEARLY;INTERVAL=2;BYMONTH=5;BYMONTHDAY=1", "260501 280501"),
+        ("DTSTART:20240229|RRULE:FREQ=YEARLY", "280229"),
+        ("DTSTART:20200525|RRULE:FREQ=YEARLY;BYMONTH=5;BYDAY=-1MO", "260525 270531 280529"),
+        ("DTSTART:20201126|RRULE:FREQ=YEARLY;BYMONTH=11;BYDAY=TH;BYSETPOS=4", "261126 271125 281123"),
+        ("DTSTART:20271117|RRULE:FREQ=YEARLY;BYMONTH=11;BYDAY=WE;BYMONTHDAY=16,17,18,19,20,21,22", "271117 281122"),
+    ] {
+        assert_eq!(covered_days(&[event]), expected, "{event}");
+    }
+    let moved_and_cancelled = [
+        "UID:a|DTSTART:20260501|RRULE:FREQ=YEARLY",
+        "UID:a|RECURRENCE-ID;VALUE=DATE:20270501|DTSTART:20270503",
+        "UID:a|RECURRENCE-ID;VALUE=DATE:20280501|DTSTART:20280501|STATUS:CANCELLED",
+    ];
+    assert_eq!(covered_days(&moved_and_cancelled), "260501 270503");
+}
+
+#[test]
+fn what_is_not_understood_is_said() {
+    let file = calendar_file(&[
+        "DTSTART:20261224",
+        "SUMMARY:Party\\, upstairs|DTSTART:20261218T180000Z",
+        "SUMMARY:Fridays|DTSTART:20261218|RRULE:FREQ=WEEKLY",
+        "DTSTART:20261218|RRULE:FREQ=YEARLY;BYDAY=20MO",
+        "DTSTART:20260230",
+    ]);
+    let mut mistakes = Mistakes::for_file("h.ics");
+    assert_eq!(parse_icalendar(file.as_bytes(), &mut mistakes).map(|events| events.len()), Ok(1));
+    assert_eq!(
+        mistakes.notes().iter().map(ToString::to_string).collect::<Vec<_>>(),
+        [
+            "h.ics:6:1: the event \"Party, upstairs\" is not read: it has a time of day; make it an all-day event",
+            "h.ics:10:1: the event \"Fridays\" is not read: its rule does not name one day a year; export single events \
+             (likewise in 1 other line: 15)",
+            "h.ics:19:1: the event \"\" is not read: one of its dates is missing or does not exist",
+        ]
+    );
+    for broken in ["", "<html>", &file[..100], &calendar_file(&[]), &file.replacen("END:VEVENT", "END:VTODO", 1)] {
+        assert!(parse_icalendar(broken.as_bytes(), &mut mistakes).is_err(), "{broken}");
+    }
+}
+
+#[test]
+fn a_file_closes_a_calendar_and_holds_back_reminders() {
+    let yaml = "policies: .
+public: {provider: A, url: 'https://a.example', mail: help@a.example}
+notify: {channels: {relay: {smtp: {host: mail.a.example, from: help@a.example, to: [ops@a.example]}}}}
+customers: {file: list.csv, mail: [relay], holidays: {ie: [ie.ics]}}
+";
+    let dir = tempfile::tempdir().expect("a directory");
+    let events = calendar_file(&["SUMMARY:St Patrick|DTSTART:20200317|RRULE:FREQ=YEARLY"]);
+    let calendar =
+        "calendar: days\nzone: UTC\nopen: [{days: [wed], from: 00:00, to: 24:00}]\nclosed: [{file: a.ics}]\n";
+    let manual = crate::shipped::POLICIES.iter().find(|(name, _)| name.ends_with("manual.yaml")).expect("shipped").1;
+    for (name, text) in
+        [("manual.yaml", manual), ("days.calendar.yaml", calendar), ("a.ics", events.as_str()), ("b.ics", "")]
+    {
+        std::fs::write(dir.path().join(name), text).expect("writable");
+    }
+    let yaml = yaml.replace("policies: .", &format!("policies: {}", dir.path().display()));
+    let config = load_config_with_files(&yaml, &[("ie.ics", &events)]).unwrap_or_else(|mistakes| panic!("{mistakes}"));
+    let [holiday, next_week] = ["2027-03-17T12:00:00Z", "2027-03-24T12:00:00Z"].map(|at| at.parse().expect("a time"));
+    let calendar = &config.calendars[0];
+    assert!(!calendar.is_open(holiday) && calendar.is_open(next_week));
+    assert_eq!(calendar.closure_reason(holiday), Some("St Patrick"));
+    let unread: Vec<&str> =
+        config.notes.iter().map(|note| note.text.as_str()).filter(|it| it.contains(".ics")).collect();
+    assert!(matches!(unread[..], [note] if note.starts_with("b.ics is not read")), "{unread:?}");
+
+    let reader = CustomerListReader::from_config(&config, config.texts.clone()).expect("configured");
+    let (list, _) =
+        reader.parse_list(b"id,mail,country\na,a@a.example,IE\n", &mut Mistakes::default()).expect("a list");
+    let rules = config.rules.customers.as_ref().expect("configured");
+    let hours = BusinessHours::for_customer(list.customers.values().next().expect("one"), rules);
+    assert!(!hours.contains(holiday) && hours.contains(next_week));
+
+    let said = load_config_and_format_mistakes(&yaml, &[("ie.ics", &events[..60])]);
+    assert!(said.contains("customers.holidays.ie.0: ") && said.contains("it is cut off"), "{said}");
+}

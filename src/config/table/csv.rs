@@ -1,0 +1,188 @@
+//! Reads CSV with any common delimiter, finds its header below a title, and detects damage.
+//!
+//! The rows are split here because CSV libraries accept a quote that is never closed, and return the rest of the file
+//! as one cell.
+
+use std::cmp::Reverse;
+
+use pitlane_model::text::sanitize::is_deceptive_char;
+
+use super::{ColumnMap, GroupedNotes, Row, Table, TableLayout, TableSummary};
+
+const DELIMITERS: [char; 4] = [',', ';', '\t', '|'];
+/// The header must be among this many lines at the top.
+const HEADER_LINES_MAX: usize = 30;
+const COLUMNS_MAX: usize = 1000;
+
+struct RowSplitter<'a> {
+    rest: &'a str,
+    line: usize,
+    delimiter: char,
+    /// Whether text followed a closing quote in the last row.
+    has_stray_quote: bool,
+}
+
+pub(super) fn parse_csv(text: &str, layout: &TableLayout, notes: &mut GroupedNotes) -> Result<Table, String> {
+    let (header, columns, mut splitter) = find_header(text, layout)
+        .ok_or_else(|| format!("its first line must name the columns; write {}", layout.example))?;
+    let summary = TableSummary { title_lines: header.line - 1, ..TableSummary::default() };
+    let mut table = Table { headers: header.cells, columns, rows: Vec::new(), summary };
+    let width = table.headers.len();
+    while !splitter.rest.is_empty() {
+        let row = splitter.take_row()?;
+        if row.cells.iter().all(String::is_empty) || is_repeated_header(&row, &table, layout)? {
+            continue;
+        }
+        check_quotes(&row, &splitter, &table, notes)?;
+        if row.cells.iter().skip(width).any(|cell| !cell.is_empty()) {
+            let text = "this row has more cells than the header, and is left out; put a cell with a comma in quotes";
+            notes.add(("row", "too long"), row.line, text);
+            table.summary.rows_left_out += 1;
+        } else {
+            table.rows.push(row);
+        }
+    }
+    check_row_widths(&table, text.ends_with('\n'), notes)?;
+    Ok(table)
+}
+
+/// Finds the first line that names the needed columns, and the delimiter with which it names the most.
+fn find_header<'a>(text: &'a str, layout: &TableLayout) -> Option<(Row, ColumnMap, RowSplitter<'a>)> {
+    let starts = [0].into_iter().chain(text.match_indices('\n').map(|(at, _)| at + 1));
+    let mut lines = starts.zip(1_usize..).filter(|(at, _)| !text[*at..].starts_with('\n')).take(HEADER_LINES_MAX);
+    lines.find_map(|(at, line)| {
+        let candidates = DELIMITERS.into_iter().filter_map(|delimiter| {
+            let mut splitter = RowSplitter { rest: &text[at..], line, delimiter, has_stray_quote: false };
+            let header = splitter.take_row().ok()?;
+            let columns = ColumnMap::from_headers(&header.cells, layout, false);
+            (layout.is_usable)(&columns).then_some((header, columns, splitter))
+        });
+        candidates.min_by_key(|(_, columns, _)| Reverse(columns.count_read()))
+    })
+}
+
+/// Whether the row is the header again, as in exports that were joined or have pages.
+///
+/// # Errors
+/// The row is the header of another table, whose rows would be misread.
+fn is_repeated_header(row: &Row, table: &Table, layout: &TableLayout) -> Result<bool, String> {
+    // Nearly every row of data has an address or a long number, and this test is much cheaper than the next.
+    let is_data = |cell: &String| cell.contains('@') || cell.bytes().filter(u8::is_ascii_digit).count() > 1;
+    if row.cells.iter().zip(&table.headers).any(|(cell, header)| is_data(cell) && cell != header) {
+        return Ok(false);
+    }
+    let columns = ColumnMap::from_headers(&row.cells, layout, false);
+    if columns == table.columns {
+        Ok(true)
+    } else if (layout.is_usable)(&columns) {
+        Err(format!("line {}: a second table with other columns begins here; keep one table in the file", row.line))
+    } else {
+        Ok(false)
+    }
+}
+
+/// Detects a quote that was left open and is closed by an unrelated one, further on in the row or in a later row.
+fn check_quotes(row: &Row, splitter: &RowSplitter, table: &Table, notes: &mut GroupedNotes) -> Result<(), String> {
+    let width = table.headers.len();
+    if splitter.has_stray_quote {
+        if row.cells.len() < width {
+            return Err(unclosed_quote_error(row.line));
+        }
+        notes.add(("row", "stray quote"), row.line, "text follows a closing quote; inside quotes, write a quote twice");
+    }
+    let is_whole_row = |line: &str| width > 2 && line.matches(splitter.delimiter).count() + 1 >= width;
+    for (at, _) in row.cells.iter().enumerate().filter(|(_, cell)| cell.split('\n').skip(1).any(is_whole_row)) {
+        if table.columns.is_read(at) {
+            return Err(unclosed_quote_error(row.line));
+        }
+        let text = "a quoted cell holds lines that look like rows; if they are, close the quote";
+        notes.add(("row", "swallowed rows"), row.line, text);
+    }
+    Ok(())
+}
+
+/// Detects rows whose number of cells differs from that of the others.
+fn check_row_widths(table: &Table, has_final_line_break: bool, notes: &mut GroupedNotes) -> Result<(), String> {
+    let width = table.headers.len();
+    if let [complete @ .., last] = table.rows.as_slice()
+        && !has_final_line_break
+        && last.cells.len() < width
+        && !complete.is_empty()
+        && complete.iter().all(|row| row.cells.len() >= width)
+    {
+        return Err(format!(
+            "line {}: the file ends in the middle of this row; if it is complete, end it with a line break",
+            last.line
+        ));
+    }
+    // Some programs end every row with a delimiter. If only a few rows are wider, a cell probably lacks its quotes.
+    let wider: Vec<&Row> = table.rows.iter().filter(|row| row.cells.len() > width).collect();
+    if wider.len() < table.rows.len() {
+        for row in wider {
+            let text = "this row has more cells than the header, so its values may be in the wrong columns; put a cell \
+                        with a comma in quotes";
+            notes.add(("row", "too wide"), row.line, text);
+        }
+    }
+    Ok(())
+}
+
+fn unclosed_quote_error(line: usize) -> String {
+    format!("line {line}: a quote is not closed; close it, or remove it")
+}
+
+impl<'a> RowSplitter<'a> {
+    fn take_row(&mut self) -> Result<Row, String> {
+        let mut row = Row { line: self.line, cells: Vec::new() };
+        self.has_stray_quote = false;
+        while row.cells.len() < COLUMNS_MAX {
+            row.cells.push(clean_cell(&self.take_cell()?).to_owned());
+            let mut chars = self.rest.chars();
+            let separator = chars.next();
+            self.rest = chars.as_str();
+            if separator != Some(self.delimiter) {
+                self.line += 1;
+                return Ok(row);
+            }
+        }
+        Err(format!("line {}: this row has more than {COLUMNS_MAX} cells; export fewer columns", row.line))
+    }
+
+    fn take_cell(&mut self) -> Result<String, String> {
+        let Some(mut inside) = self.rest.trim_start_matches([' ', '\u{feff}']).strip_prefix('"') else {
+            return Ok(self.take_until_separator().to_owned());
+        };
+        let mut text = String::new();
+        loop {
+            let (part, after) = inside.split_once('"').ok_or_else(|| unclosed_quote_error(self.line))?;
+            text.push_str(part);
+            self.rest = after;
+            let Some(more) = after.strip_prefix('"') else { break };
+            text.push('"');
+            inside = more;
+        }
+        let (tail, line_breaks) = (self.take_until_separator(), text.matches('\n').count());
+        if !tail.trim().is_empty() {
+            if line_breaks > 0 {
+                return Err(unclosed_quote_error(self.line));
+            }
+            self.has_stray_quote = true;
+        }
+        self.line += line_breaks;
+        Ok(text + tail)
+    }
+
+    fn take_until_separator(&mut self) -> &'a str {
+        let (text, rest) = self.rest.split_at(self.rest.find([self.delimiter, '\n']).unwrap_or(self.rest.len()));
+        self.rest = rest;
+        text
+    }
+}
+
+/// Removes padding, and the marks that make a spreadsheet treat a cell as text: `="007"` and `'007`.
+fn clean_cell(cell: &str) -> &str {
+    let cell = cell.trim_matches(|c: char| c.is_whitespace() || is_deceptive_char(c));
+    let in_formula = cell.strip_prefix("=\"").and_then(|rest| rest.strip_suffix('"'));
+    let is_number = |rest: &&str| rest.starts_with(|c: char| c.is_ascii_digit() || c == '+') && !rest.ends_with('\'');
+    in_formula.or_else(|| cell.strip_prefix('\'').filter(is_number)).unwrap_or(cell)
+}

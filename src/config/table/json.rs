@@ -1,0 +1,52 @@
+//! Reads a JSON list of objects as a table whose columns are the objects' keys.
+
+use std::collections::BTreeSet;
+
+use serde_json::{Map, Value};
+
+use super::columns::normalize_header;
+use super::{ColumnMap, Row, Table, TableLayout, TableSummary};
+
+/// Tells JSON from CSV that begins with a title in brackets.
+pub(super) fn is_json(text: &str) -> bool {
+    let text = text.trim_start();
+    text.starts_with('{') || text.strip_prefix('[').is_some_and(|rest| !rest.starts_with(char::is_alphabetic))
+}
+
+pub(super) fn parse_json(text: &str, layout: &TableLayout) -> Result<Table, String> {
+    let expected = format!("write a list of objects with the keys {}", layout.example);
+    let objects: Vec<Map<String, Value>> = serde_json::from_str(text)
+        .map_err(|why| format!("line {}, column {}: this is no JSON list; {expected}", why.line(), why.column()))?;
+    let keys: BTreeSet<&String> = objects.iter().flat_map(Map::keys).collect();
+    let is_known = |key: &str| layout.columns.iter().any(|column| column.rank_of(key).is_some());
+    // Only known keys become columns, so that objects with keys of their own do not widen every row.
+    let headers: BTreeSet<String> = keys.iter().map(|key| normalize_header(key)).filter(|key| is_known(key)).collect();
+    let unread_columns = keys.into_iter().filter(|key| !headers.contains(&normalize_header(key))).cloned().collect();
+    let headers: Vec<String> = headers.into_iter().collect();
+    let columns = ColumnMap::from_headers(&headers, layout, true);
+    if !(layout.is_usable)(&columns) {
+        return Err(format!("it has no entries with the needed keys; {expected}"));
+    }
+    let to_row = |(object, line): (&Map<String, Value>, usize)| {
+        let mut cells = vec![String::new(); headers.len()];
+        for (key, value) in object {
+            if let Ok(at) = headers.binary_search(&normalize_header(key))
+                && cells[at].is_empty()
+            {
+                cells[at] = cell_text(value);
+            }
+        }
+        Row { line, cells }
+    };
+    let rows = objects.iter().zip(1..).map(to_row).collect();
+    Ok(Table { headers, columns, rows, summary: TableSummary { unread_columns, ..TableSummary::default() } })
+}
+
+fn cell_text(value: &Value) -> String {
+    match value {
+        Value::Null => String::new(),
+        Value::String(text) => text.trim().to_owned(),
+        Value::Array(items) => items.iter().map(cell_text).collect::<Vec<_>>().join("; "),
+        other => other.to_string(),
+    }
+}
