@@ -9,6 +9,7 @@ mod flood;
 mod host_behaviour;
 mod hostile_labels;
 mod instances;
+mod node_state;
 mod offline_recovery;
 mod planner;
 mod printed_commands;
