@@ -75,6 +75,7 @@ fn format_failure(node: &NodeName, failure: &NodeFailure) -> String {
 fn format_needs(situation: &NodeSituation) -> String {
     let command = |need: OperatorNeed, case: CaseId| match need {
         OperatorNeed::Customers { .. } => format!("; see pitlane customers calls {case}"),
+        OperatorNeed::Answer => format!("; see pitlane conversation {case}"),
         _ => format!("; see pitlane show {case}"),
     };
     let line = |need: &OperatorNeed| {

@@ -5,8 +5,8 @@ use super::wait::Wait;
 
 impl Case {
     /// Whether the case goes on only when an operator acts. Front ends show the wider
-    /// [`crate::node_state::NodeSituation`] instead. A technician's ongoing work does not count, because the maintenance's
-    /// time limit monitors it.
+    /// [`crate::node_state::NodeSituation`] instead. A technician's ongoing work does not count, because the
+    /// maintenance's time limit monitors it.
     pub fn needs_a_person(&self) -> bool {
         match &self.phase {
             Phase::Closed { .. } => false,

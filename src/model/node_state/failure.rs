@@ -126,8 +126,8 @@ impl NodeFailure {
     /// The next step as a sentence without its full stop.
     pub fn describe_next_step(&self) -> &'static str {
         match self.next_step {
-            RecoveryStep::ProveOff => "First make sure that it is off: switch it off, and read its serial number",
-            RecoveryStep::Begin => "Begin the recovery: that opens its case and tells the customers",
+            RecoveryStep::ProveOff => "First make sure that it is off. Switch it off, and read its serial number",
+            RecoveryStep::Begin => "Begin the recovery, which opens its case and tells the customers",
             RecoveryStep::RestoreGuests if self.has_plan => "Bring its guests back as the recovery plan says",
             RecoveryStep::RestoreGuests => "Make sure that its guests do not run there, then start them on other nodes",
             RecoveryStep::Repair => "No guest waits for its recovery any more; the repair is left",

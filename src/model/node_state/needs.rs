@@ -20,6 +20,8 @@ use crate::wait::Wait;
 pub enum OperatorNeed {
     /// The node has failed; [`NodeFailure::next_step`] says what to do.
     Recovery,
+    /// The technician waits for an answer, or the work is stopped until an operator lets it go on.
+    Answer,
     Approval,
     /// The case's wait ends only when an operator acts.
     Blocked,
@@ -61,9 +63,18 @@ pub(super) fn collect_needs(
         Some(Wait::CustomersObject { .. }) => !open.is_empty(),
         _ => matches!(case.phase, Phase::Stranded { .. }) && !needs.is_empty(),
     };
+    let hold = case.conversation.hold();
+    if hold.is_some() || case.conversation.question.is_some() {
+        needs.push(OperatorNeed::Answer);
+    }
+    let is_blocked = match &hold {
+        Some(_) if matches!(case.phase, Phase::HandedOver { cancelled: Some(_), claim: None, .. }) => true,
+        Some(hold) => case.wait.as_ref().is_some_and(|wait| wait != hold && wait.needs_operator_action()),
+        None => case.needs_a_person(),
+    };
     if case.needs_approval() {
         needs.push(OperatorNeed::Approval);
-    } else if case.needs_a_person() && !is_wait_listed {
+    } else if is_blocked && !is_wait_listed {
         needs.push(OperatorNeed::Blocked);
     }
     if !open.is_empty() {
@@ -104,6 +115,7 @@ impl fmt::Display for OperatorNeed {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match *self {
             Self::Recovery => f.write_str("the node has to be recovered"),
+            Self::Answer => f.write_str("the technician waits for an answer"),
             Self::Approval => f.write_str("the plan has to be approved"),
             Self::Blocked => f.write_str("the case cannot go on by itself"),
             Self::Customers { objections, calls } => {

@@ -141,11 +141,13 @@ pub(crate) fn banner_mark_title_and_text(
             };
             (mark, word.to_owned(), text)
         }
-        _ if let Some(failure) = failure.filter(|_| matches!(need, None | Some(OperatorNeed::Recovery))) => {
+        _ if let Some(failure) =
+            failure.filter(|_| matches!(need, None | Some(OperatorNeed::Recovery | OperatorNeed::Answer))) =>
+        {
             let text = html! { (failed_node::render_failure_text(failure, now)) @if !failure.has_plan || need.is_none() { " " (wait) } };
             (StatusMark::Stop, failure.headline(node), text)
         }
-        _ if need == Some(OperatorNeed::Approval) => {
+        _ if situation.is_some_and(|situation| situation.needs.contains(&OperatorNeed::Approval)) => {
             let second = matches!(case.wait, Some(Wait::SecondPerson { .. }));
             let forecast = plan.and_then(|plan| plan.forecast.as_ref());
             let text = html! {

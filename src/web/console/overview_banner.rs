@@ -96,6 +96,21 @@ impl OverviewFacts<'_> {
         let (title, text, link_text) = match need {
             OperatorNeed::Recovery => return self.failure_banner(situation),
             OperatorNeed::Approval => return Some(self.approval_banner(case?)),
+            OperatorNeed::Answer => {
+                let conversation = &case?.conversation;
+                let (title, text) = match (conversation.awaited_text(), &conversation.stopped_by) {
+                    (None, Some(by)) => (
+                        format!("The work on {node} is stopped"),
+                        format!("{by} stopped it. The technician waits until it may go on."),
+                    ),
+                    (text, _) => {
+                        let quote = text.filter(|text| !text.is_empty()).map(|text| format!("“{text}”"));
+                        (format!("The technician at {node} needs an answer"), quote.unwrap_or_default())
+                    }
+                };
+                let text = html! { p { (words::truncate_line(&text, 400)) } (roles::render_who_must_act(self.caller, AccessRight::Operate)) };
+                (title, text, "Look at the case")
+            }
             OperatorNeed::Blocked => {
                 let case = case?;
                 let text = html! {

@@ -4,8 +4,8 @@ use maud::{Markup, html};
 use pitlane_model::api::access::AccessRight;
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::conversation::{ConversationMessage, ConversationSide, ConversationView};
+use pitlane_model::node_state::{NodeSituation, OperatorNeed};
 use pitlane_model::time::Time;
-use pitlane_model::wait::Wait;
 use pitlane_ports::random_hex;
 
 use super::messages::{render_messages, render_thumbnails};
@@ -44,16 +44,11 @@ impl CaseConversation<'_> {
     }
 
     /// Whether the case's own banner is left out. It stays if it has something else to ask of an operator.
-    pub(crate) fn replaces_case_banner(&self) -> bool {
-        let case = self.case;
-        let is_own_wait = |wait: &&Wait| matches!(wait, Wait::ProblemReported { .. } | Wait::WorkStopped { .. });
-        let has_other_need = case
-            .wait
-            .as_ref()
-            .filter(|wait| !is_own_wait(wait))
-            .is_some_and(Wait::needs_operator_action)
-            || matches!(case.phase, Phase::Stranded { .. } | Phase::HandedOver { cancelled: Some(_), claim: None, .. });
-        self.banner_title().is_some() && !has_other_need
+    pub(crate) fn replaces_case_banner(&self, situation: Option<&NodeSituation>) -> bool {
+        let says_more = |situation: &NodeSituation| {
+            situation.failure.is_some() || situation.needs.iter().any(|need| *need != OperatorNeed::Answer)
+        };
+        self.banner_title().is_some() && !situation.is_some_and(says_more)
     }
 
     /// Changes whenever the forms do, so that an open page is renewed and no answer refers to an outdated conversation.

@@ -4,6 +4,7 @@ mod served_turn;
 mod situations;
 
 use pitlane::model::api::views::{ClusterSummary, TurnSnapshot};
+use pitlane::model::conversation::ProblemKind;
 use pitlane::model::customers::AnswerChoice::{Call, Later, Read};
 use pitlane::model::recovery::RecoveryRequest;
 use pitlane::model::request::RequestKind;
@@ -50,6 +51,8 @@ async fn every_front_end_agrees_on_the_condition_and_on_who_must_act() {
         ("recovery disabled", stranded_without_recovery(), "failed", "operator", down),
         ("storage lost", storage_lost(), "failed", "operator", Some("pve2 has lost a storage: 2 guests are down")),
         ("with the technician", with_technician(), "out", "technician", None),
+        ("question", technician_wrote(None), "out", "operator", None),
+        ("report", technician_wrote(Some(ProblemKind::MoreDamage)), "out", "operator", None),
         ("approval", awaiting_approval(), "waits", "operator", None),
         ("no answer", answered(&[]), "waits", "pitlane", None),
         ("objection", answered(&[Later]), "waits", "operator", None),
@@ -102,7 +105,7 @@ async fn check_front_ends(turn: TurnSnapshot, condition: &str, actor: &str, head
     assert_eq!(node_page.contains("Needs you"), tile.contains("Needs you"));
     for banner in pages.iter().map(|page| banner_of(page)) {
         assert_says(banner, &[&format!("class=\"call {colour}")], &[]);
-        assert_says(banner, headline.as_slice(), if needs_operator { &["Nothing for you"] } else { &["needs you"] });
+        assert_says(banner, headline.as_slice(), &[if needs_operator { "Nothing for you" } else { "needs you" }]);
     }
     if let Some(headline) = headline {
         assert_says(banner_of(&node_page), &[headline], &[]);
@@ -148,7 +151,11 @@ async fn the_sheet_of_a_failed_node_asks_for_the_serial_and_then_for_the_power()
     let served = ServedTurn::start(recovery_begun(), SERIAL).await;
     let sheet = served.sheet_path().await;
     let first = served.page("read", &sheet).await;
-    assert_says(&first, &["READ THE SERIAL FIRST", "5N81-", "name=\"serial\""], &["4D2W", "DO NOT TOUCH", "It is off<"]);
+    assert_says(
+        &first,
+        &["READ THE SERIAL FIRST", "5N81-", "name=\"serial\""],
+        &["4D2W", "DO NOT TOUCH", "It is off<"],
+    );
     let wrong = served.page("read", &format!("{sheet}/off?serial=4D1W")).await;
     assert_says(&wrong, &["WRONG MACHINE"], &["4D2W", "It is off<"]);
     served.post_form(&format!("{sheet}/off"), "serial=4D1W").await;
@@ -195,6 +202,14 @@ async fn an_objection_stays_visible_in_the_customers_words_while_another_node_is
     }
 }
 
+/// The store of this test has no journal, so an overview that searched journals would find no question.
+#[tokio::test]
+async fn the_overview_shows_a_technicians_question_without_reading_any_journal() {
+    let served = ServedTurn::start(technician_wrote(None), SERIAL).await;
+    let overview = served.page("operate", "/").await;
+    assert_says(banner_of(&overview), &["The technician at pve2 needs an answer", "May I switch it on?"], &[]);
+}
+
 #[tokio::test]
 async fn the_date_and_the_letters_stand_where_people_approve() {
     let served = ServedTurn::start(awaiting_approval(), SERIAL).await;
@@ -202,7 +217,11 @@ async fn the_date_and_the_letters_stand_where_people_approve() {
         assert_says(banner_of(&served.page("operate", path).await), &["January", "3 customers get a letter"], &[]);
     }
     let overview = served.page("read", "/").await;
-    assert_says(part_of(&overview, "Planned work", "</table>"), &["January", "pve2: new firmware", "not told yet"], &[]);
+    assert_says(
+        part_of(&overview, "Planned work", "</table>"),
+        &["January", "pve2: new firmware", "not told yet"],
+        &[],
+    );
     assert_says(banner_of(&overview), &["waits for an approval"], &[]);
     assert_says(&served.command("show 1").await, &["Date: 2026-01-19 12:00:00Z", "a letter to 3 customers"], &[]);
 }

@@ -8,8 +8,8 @@ use pitlane::config::policy::minimal_rules;
 use pitlane::model::api::access::{KnownToken, Role};
 use pitlane::model::api::job_sheet::{JobSheetSettings, MachineDetails};
 use pitlane::model::api::views::{TurnSnapshot, VerdictWithPlan};
-use pitlane::model::ids::NodeName;
-use pitlane::model::recovery::{LastBackup, RecoveryQuery, RecoveryView};
+use pitlane::model::ids::{GuestId, NodeName};
+use pitlane::model::recovery::{LastBackup, RecoverabilityCard, RecoveryQuery, RecoveryView, RestoreTime};
 use pitlane::model::rounds::{Round, RoundFile};
 use pitlane::model::seen::PortError;
 use pitlane::model::state::TurnDecision;
@@ -40,16 +40,19 @@ impl Clock for FixedWorld {
 #[async_trait]
 impl LiveQueries for FixedWorld {
     async fn assess_node(&self, node: &NodeName) -> Result<VerdictWithPlan, PortError> {
-        let card = pitlane::model::recovery::RecoverabilityCard {
-            guest: pitlane::model::ids::GuestId(101),
+        let card = RecoverabilityCard {
+            guest: GuestId(101),
             name: "web".into(),
             backup: LastBackup::Unseen { why: "no answer".into(), unanswered: true },
             read_at: "2026-01-01T11:56:00Z".parse().ok(),
             replicas: Vec::new(),
             replicas_unseen: None,
-            restore: RESTORE,
+            restore: RestoreTime { at_least: None, basis: "no rate is known".into() },
         };
-        Ok(VerdictWithPlan::new(Verdict { node: node.clone(), at: noon(), checks: Vec::new(), cards: vec![card] }, None))
+        Ok(VerdictWithPlan::new(
+            Verdict { node: node.clone(), at: noon(), checks: Vec::new(), cards: vec![card] },
+            None,
+        ))
     }
 
     async fn query_recovery_view(&self, _: &RecoveryQuery) -> Result<RecoveryView, PortError> {
@@ -84,7 +87,8 @@ impl ServedTurn {
             clusters: None,
         };
         let mut jobs = JobSheetSettings::new("secret", None);
-        jobs.machines = [("pve2".into(), MachineDetails { place: "rack 14".into(), serial: serial.map(Into::into) })].into();
+        jobs.machines =
+            [("pve2".into(), MachineDetails { place: "rack 14".into(), serial: serial.map(Into::into) })].into();
         let app = WebContext {
             cluster: None,
             store: store.clone(),
@@ -109,11 +113,17 @@ impl ServedTurn {
             json!({"name": "A", "url": "https://a.example", "mail": "a@a.example", "zone": "UTC", "language": "en"});
         let texts = Translations::new(LanguageTexts { code: "en".to_owned(), texts: [].into() }, Vec::new());
         let provider = serde_json::from_value(provider).expect("a provider");
-        app.status_page.settings.send_replace(Some(StatusPageSettings::new(provider, &texts, &[], &["Servers".into()])));
+        app.status_page.settings.send_replace(Some(StatusPageSettings::new(
+            provider,
+            &texts,
+            &[],
+            &["Servers".into()],
+        )));
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a free port");
         let url = format!("http://{}", listener.local_addr().expect("its address"));
         let router = web::cluster_router(app, axum::Router::new());
         let server = tokio::spawn(async { axum::serve(listener, router).await.expect("it serves") });
+        let _ = rustls::crypto::ring::default_provider().install_default();
         let client = reqwest::Client::builder().no_proxy().redirect(reqwest::redirect::Policy::none());
         Self { store, url, client: client.build().expect("a client"), server }
     }
@@ -127,8 +137,10 @@ impl ServedTurn {
     /// Signs in with `role` and returns the page, with no-break spaces as ordinary ones.
     pub async fn page(&self, role: &str, path: &str) -> String {
         let signed_in = self.post_form("/login", &format!("token={role}")).await;
-        let cookies = signed_in.headers().get_all(SET_COOKIE).iter().filter_map(|value| value.to_str().ok()?.split(';').next());
-        let request = self.client.get(format!("{}{path}", self.url)).header(COOKIE, cookies.collect::<Vec<_>>().join("; "));
+        let cookies =
+            signed_in.headers().get_all(SET_COOKIE).iter().filter_map(|value| value.to_str().ok()?.split(';').next());
+        let request =
+            self.client.get(format!("{}{path}", self.url)).header(COOKIE, cookies.collect::<Vec<_>>().join("; "));
         Self::read_body(request, path).await.replace('\u{a0}', " ")
     }
 
@@ -154,7 +166,8 @@ impl ServedTurn {
             let dir = tempfile::tempdir().expect("a directory");
             let token_file = dir.path().join("token");
             std::fs::write(&token_file, "operate").expect("the token is written");
-            std::fs::set_permissions(&token_file, std::os::unix::fs::PermissionsExt::from_mode(0o600)).expect("its mode");
+            std::fs::set_permissions(&token_file, std::os::unix::fs::PermissionsExt::from_mode(0o600))
+                .expect("its mode");
             let (code, out, err) = run_pitlane(dir.path(), &line.split(' ').collect::<Vec<_>>());
             assert_eq!(code, 0, "{line}: {out}{err}");
             out

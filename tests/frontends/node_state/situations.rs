@@ -6,6 +6,7 @@ use std::time::Duration;
 use pitlane::model::api::views::TurnSnapshot;
 use pitlane::model::case::schedule::WorkDate;
 use pitlane::model::case::{Case, Handover, Phase};
+use pitlane::model::conversation::{OpenMessage, ProblemKind};
 use pitlane::model::customers::{AnswerChoice, AnswerHistory, CustomerAnswer, CustomerLetter, CustomerOutlook};
 use pitlane::model::customers::{LetterDelivery, NoAnswerRule};
 use pitlane::model::ids::{CaseId, GuestId, PlanHash};
@@ -30,7 +31,7 @@ fn work_date() -> WorkDate {
     WorkDate { begins, ends: time_after(begins, Duration::from_secs(3600)) }
 }
 
-pub fn state_of(turn: &mut TurnSnapshot) -> &mut StoredState {
+fn state_of(turn: &mut TurnSnapshot) -> &mut StoredState {
     Arc::make_mut(&mut turn.state)
 }
 
@@ -38,7 +39,8 @@ fn turn_with_pve2(is_online: bool) -> TurnSnapshot {
     let row = |online| NodeStatus { online, address: None, capacity: None, storages: Default::default() };
     let nodes = [("pve1".into(), row(true)), ("pve2".into(), row(is_online)), ("pve3".into(), row(true))].into();
     let cluster = ClusterSnapshot { member: "pve1".into(), cluster: None, quorate: true, nodes, guests: [].into() };
-    let mut turn = TurnSnapshot { turn_at: noon(), turn_interval: Period::secs(10), ..TurnSnapshot::before_first_turn() };
+    let mut turn =
+        TurnSnapshot { turn_at: noon(), turn_interval: Period::secs(10), ..TurnSnapshot::before_first_turn() };
     turn.observed.at = noon();
     turn.observed.pve.first = Seen::Known { at: noon(), value: cluster };
     turn
@@ -139,6 +141,19 @@ pub fn with_technician() -> TurnSnapshot {
     turn
 }
 
+/// Two nodes are with technicians, and the one at pve2 has written.
+pub fn technician_wrote(report: Option<ProblemKind>) -> TurnSnapshot {
+    let mut turn = with_technician();
+    add_case(&mut turn, "pve1", "new board", handed_over(), Wait::Technician);
+    let message = OpenMessage::new(1, report, "May I switch it on?");
+    let conversation = &mut state_of(&mut turn).cases[0].conversation;
+    match report {
+        Some(_) => conversation.reports.push(message),
+        None => conversation.question = Some(message),
+    }
+    turn
+}
+
 fn letter_to(customer: &str) -> CustomerLetter {
     let WorkDate { begins, ends } = work_date();
     let update = json!({
@@ -174,7 +189,8 @@ pub fn answered_while_another_node_is_out(choices: &[AnswerChoice]) -> TurnSnaps
     let mut turn = with_dated_case(Phase::new_preparing(noon()), wait);
     add_case(&mut turn, "pve1", "new board", handed_over(), Wait::Technician);
     let letter = letter_to("bakery");
-    let all = choices.iter().map(|choice| CustomerAnswer::for_letter(&letter, *choice, CUSTOMER_WORDS, noon())).collect();
+    let all =
+        choices.iter().map(|choice| CustomerAnswer::for_letter(&letter, *choice, CUSTOMER_WORDS, noon())).collect();
     let state = state_of(&mut turn);
     state.answers.push(AnswerHistory { customer: letter.customer.clone(), case: CaseId(1), all });
     state.letters.push(letter);
