@@ -21,7 +21,7 @@ pub(crate) fn build_identity_providers(service: &ServiceConfig) -> Result<SignIn
             providers.proxmox = Some(Arc::new(proxmox) as Arc<dyn PasswordSignIn>);
         }
     }
-    let oidc = build_oidc_sign_in(service.process_config())?;
+    let oidc = build_oidc_sign_in(service.process_wide_config())?;
     providers.oidc = oidc.map(|oidc| Arc::new(oidc) as Arc<dyn RedirectSignIn>);
     Ok(providers)
 }
