@@ -300,6 +300,7 @@ components:
         failing: {type: [string, "null"]}
         led_by: {type: string}
         members: {type: array, items: {type: string}}
+        nodes: {type: array, items: {$ref: "#/components/schemas/Situation"}}
         not_asked: {type: object, additionalProperties: {type: string}}
         pin_warnings: {type: array, items: {type: string}}
         token:
@@ -334,12 +335,42 @@ components:
         refused:
           type: [object, "null"]
           properties: {at: {$ref: "#/components/schemas/Time"}, mistakes: {type: array, items: {type: string}}}
+    Situation:
+      type: object
+      description: The state of a node, and who has to act
+      required: [node, condition, needs, actor]
+      properties:
+        node: {type: string}
+        condition: {enum: [failed, out, disk-change, not-seen, waits, watched, in-service]}
+        case: {type: [integer, "null"]}
+        actor: {enum: [operator, technician, pitlane, nobody]}
+        needs:
+          type: array
+          description: What operators have to do, most urgent first
+          items:
+            type: object
+            required: [need]
+            properties:
+              need: {enum: [recovery, answer, approval, blocked, customers]}
+              objections: {type: integer}
+              calls: {type: integer}
+        failure:
+          type: [object, "null"]
+          properties:
+            cause: {enum: [offline, storage-lost, gone], description: "`gone`: the node is back, and guests are still down"}
+            since: {$ref: "#/components/schemas/Time"}
+            guests_down: {type: integer}
+            has_plan: {type: boolean}
+            proved_off: {type: boolean}
+            begun: {type: boolean}
+            next_step: {enum: [prove-off, begin, restore-guests, repair]}
     Node:
       type: object
       required: [name, state]
       properties:
         name: {type: string}
         state: {enum: [in-service, needs-person, out, disk-change, not-seen, waits, watched]}
+        situation: {$ref: "#/components/schemas/Situation"}
         out: {type: boolean, description: "Its case has taken it out of service, also if a person is needed"}
         case: {type: [integer, "null"]}
         phase: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Phase"}], description: Where its case is}
@@ -569,6 +600,19 @@ components:
       properties:
         now: {$ref: "#/components/schemas/Time"}
         case: {$ref: "#/components/schemas/Case"}
+        situation: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Situation"}]}
+        letters_on_approval: {type: integer, description: How many customers get a letter when the plan is approved}
+        objections:
+          type: array
+          description: Open objections and wishes for a call; only for the roles approve and operate
+          items:
+            type: object
+            properties:
+              customer: {type: string}
+              name: {type: string}
+              wants_call: {type: boolean}
+              text: {type: string}
+              at: {$ref: "#/components/schemas/Time"}
         story: {type: array, items: {$ref: "#/components/schemas/StoryLine"}}
         safe_to_power_off: {$ref: "#/components/schemas/Judgement"}
         safe_to_pull: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Judgement"}]}

@@ -69,7 +69,7 @@ groups:
         for: 4h
         labels: {severity: warning}
         annotations:
-          summary: "the case of {{ $labels.node }} has waited for a person for four hours"
+          summary: "{{ $labels.node }} has waited for a person for four hours"
           action: "pitlane status says what is missing, and the command for it: most often an approval."
 
       - alert: PitlaneAlertsUnplaced
