@@ -33,6 +33,13 @@ pub struct HttpSettings {
     pub people: Vec<ListedPerson>,
 }
 
+impl HttpSettings {
+    /// Whether browsers use HTTPS, with the listener itself or with a proxy in front of it.
+    pub fn is_reached_by_https(&self) -> bool {
+        self.tls.is_some() || self.public_url.as_ref().is_some_and(|url| url.to_ascii_lowercase().starts_with("https:"))
+    }
+}
+
 pub(crate) fn default_listen_address() -> SocketAddr {
     SocketAddr::from(([127, 0, 0, 1], 9690))
 }

@@ -175,6 +175,7 @@ impl DemoEnvironment {
             wake: wake.clone(),
             registry: metrics.registry(),
             access: Arc::new(AcceptedTokens::new(demo_tokens(), false)),
+            sign_in: pitlane_web::SignInService::for_tokens_only(Arc::new(store.clone()), clock.clone()),
             rate_limiter: Arc::default(),
             configuration: None,
             jobs: Arc::new(jobs),

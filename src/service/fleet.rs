@@ -19,7 +19,7 @@ use tokio::sync::Notify;
 
 use super::cluster_service::ClusterService;
 use super::running::FleetParts;
-use super::{count_alert_delivery, unavailable_clusters, usage_error};
+use super::{count_alert_delivery, sessions, unavailable_clusters, usage_error};
 
 /// Builds the complete router from this configuration. `ticket_webhooks` are in the same order as `cluster_services`.
 ///
@@ -31,10 +31,12 @@ pub(crate) fn build_service_router(
     ticket_webhooks: Vec<Router>,
     fleet_parts: Option<&FleetParts>,
 ) -> Result<Router, CliError> {
+    let Some(records) = sessions::session_store(cluster_services, fleet_parts) else { return Ok(Router::new()) };
+    let sign_in = sessions::build_sign_in(service, records, fleet_clock(cluster_services))?;
     let own = |cluster_service: &ClusterService, hook: Router| -> Result<Router, CliError> {
         let config =
             service.find_cluster(cluster_service.name.as_ref().map(ClusterName::as_str)).map_err(usage_error)?;
-        Ok(cluster_service.context.build_router(config, hook, &cluster_service.leadership))
+        Ok(cluster_service.context.build_router(config, hook, &cluster_service.leadership, sign_in.clone()))
     };
     let Some(fleet_parts) = fleet_parts else {
         let alone = cluster_services.iter().zip(ticket_webhooks).next();
@@ -62,7 +64,8 @@ pub(crate) fn build_service_router(
         members: Arc::new(members),
         archive: fleet_parts.refused.archive.clone(),
         clock: fleet_clock(cluster_services),
-        access: Arc::new(AcceptedTokens::new(config.tokens.clone(), config.http.tls.is_some())),
+        access: Arc::new(AcceptedTokens::new(config.tokens.clone(), config.http.is_reached_by_https())),
+        sign_in,
         rate_limiter: any.map(|context| context.rate_limiter.clone()).unwrap_or_default(),
         configuration: any.and_then(|context| context.configuration.clone()),
         registry: fleet_parts.metrics.registry(),
@@ -72,7 +75,7 @@ pub(crate) fn build_service_router(
 
 /// A clock for work that belongs to no single cluster. Any cluster's clock will do, since each compensates for jumps of
 /// the system clock.
-fn fleet_clock(cluster_services: &[ClusterService]) -> Arc<dyn pitlane_ports::Clock> {
+pub(super) fn fleet_clock(cluster_services: &[ClusterService]) -> Arc<dyn pitlane_ports::Clock> {
     match cluster_services.first() {
         Some(cluster_service) => cluster_service.context.clock.clone(),
         None => Arc::new(super::SystemClock),

@@ -21,6 +21,7 @@ mod recovery;
 mod reload;
 mod rights;
 mod running;
+mod sessions;
 mod standalone;
 pub mod status_page;
 mod store_command;
@@ -51,7 +52,7 @@ use pitlane_model::api::job_sheet::JobSheetSettings;
 use pitlane_model::ids::ClusterName;
 use pitlane_model::time::Time;
 use pitlane_ports::{Clock, ConfigPort, random_hex};
-use pitlane_web::{AcceptedTokens, CertificateClients, WebContext};
+use pitlane_web::{AcceptedTokens, CertificateClients, SignInService, WebContext};
 pub use program::run_program;
 use running::{FleetParts, RunningService};
 use sha2::{Digest, Sha256};
@@ -222,9 +223,10 @@ impl ClusterContext {
         config: &ClusterConfig,
         ticket_webhook: axum::Router,
         leadership: &Arc<Leadership>,
+        sign_in: Arc<SignInService>,
     ) -> axum::Router {
         pitlane_web::cluster_router(
-            self.build_web_app(config, leadership),
+            WebContext { sign_in, ..self.build_web_app(config, leadership) },
             alert_webhook_router(config, self).merge(ticket_webhook),
         )
     }
@@ -243,7 +245,8 @@ impl ClusterContext {
             rules: Arc::new(config.rules.clone()),
             wake: self.wake.clone(),
             registry: self.metrics.registry(),
-            access: Arc::new(AcceptedTokens::new(config.tokens.clone(), config.http.tls.is_some())),
+            access: Arc::new(AcceptedTokens::new(config.tokens.clone(), config.http.is_reached_by_https())),
+            sign_in: SignInService::for_tokens_only(self.stored.records.clone(), self.clock.clone()),
             rate_limiter: self.rate_limiter.clone(),
             configuration: self.configuration.clone(),
             jobs: Arc::new(job_sheet_settings(config, self.cluster.as_ref())),

@@ -134,6 +134,9 @@ impl RunningService {
         };
         let mut tasks: Vec<JoinSet<()>> =
             cluster_services.iter().map(|cluster_service| cluster_service.spawn_tasks(&stop)).collect();
+        if let Some(records) = super::sessions::session_store(&cluster_services, fleet_parts.as_ref()) {
+            super::sessions::spawn_session_cleanup(records, fleet::fleet_clock(&cluster_services), stop.clone());
+        }
         if let Some((database, _)) = process.database {
             tokio::spawn(wakes::poll_wake_counters(database, cluster_services.clone(), stop.clone()));
         }

@@ -6,15 +6,17 @@
 use std::sync::Arc;
 
 use axum::extract::{MatchedPath, Request, State};
+use axum::http::request::Parts;
 use axum::http::{HeaderMap, Method};
 use axum::middleware::Next;
-use axum::response::{IntoResponse, Redirect, Response};
+use axum::response::{IntoResponse, Response};
 use pitlane_model::api::access::{AccessRight, KnownClient};
 use pitlane_model::ids::ClusterName;
 
-use super::auth::{AcceptedTokens, Caller, bearer_token, cookie_token};
+use super::auth::{AcceptedTokens, Caller, bearer_token};
 use super::error::HttpRefusal;
 use super::rate_limit::{PeerAddress, RateLimiter};
+use super::sign_in::{SessionRefusal, SignInService, redirect_to_sign_in, session_secret};
 
 /// The credentials and the right that a route requires.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -24,7 +26,7 @@ pub(crate) enum RouteAccess {
     Open,
     /// A bearer token or a known certificate.
     Api(AccessRight),
-    /// The console's cookie or a known certificate. A client with neither is redirected to the login.
+    /// A session's cookie or a known certificate. A client with neither is redirected to the sign-in page.
     Page(AccessRight),
 }
 
@@ -47,6 +49,7 @@ pub(crate) struct RouteGuard {
 #[derive(Clone)]
 pub(crate) struct AccessGate {
     pub access: Arc<AcceptedTokens>,
+    pub sign_in: Arc<SignInService>,
     pub rate_limiter: Arc<RateLimiter>,
     /// The cluster of a fleet that these routes belong to, if any.
     pub cluster: Option<ClusterName>,
@@ -70,24 +73,26 @@ fn find_route_access(table: &[AccessEntry], method: &Method, path: &str) -> Opti
 /// Middleware that attaches the authenticated caller to the request, or else refuses it.
 pub(crate) async fn enforce_access(
     State(RouteGuard { gate, table }): State<RouteGuard>,
-    mut request: Request,
+    request: Request,
     next: Next,
 ) -> Response {
     let Some(path) = request.extensions().get::<MatchedPath>().map(|path| path.as_str().to_owned()) else {
         // No route matched. The 404 response reveals nothing, so it needs no access check.
         return next.run(request).await;
     };
-    match authorize_request(&gate, &table, &request, &path) {
-        Ok(Some(who)) => drop(request.extensions_mut().insert(who)),
+    let (mut head, body) = request.into_parts();
+    match authorize_request(&gate, &table, &head, &path).await {
+        Ok(Some(who)) => drop(head.extensions.insert(who)),
         Ok(None) => {}
-        Err(AccessDenied::NeedsLogin) => return Redirect::to(&format!("{}/login", gate.base_path())).into_response(),
+        Err(AccessDenied::NeedsSignIn(refusal)) => return redirect_to_sign_in(&gate, &head, refusal),
         Err(AccessDenied::Refused(refusal)) => return refusal.into_response(),
     }
-    next.run(request).await
+    next.run(Request::from_parts(head, body)).await
 }
 
 enum AccessDenied {
-    NeedsLogin,
+    /// Holds the reason if the request came with a session's cookie.
+    NeedsSignIn(Option<SessionRefusal>),
     Refused(HttpRefusal),
 }
 
@@ -97,49 +102,56 @@ impl From<HttpRefusal> for AccessDenied {
     }
 }
 
-fn authorize_request(
+async fn authorize_request(
     gate: &AccessGate,
     table: &[AccessEntry],
-    request: &Request,
+    request: &Parts,
     path: &str,
 ) -> Result<Option<Caller>, AccessDenied> {
-    let (headers, method) = (request.headers(), request.method());
-    let peer = request.extensions().get::<PeerAddress>().copied().unwrap_or_default();
-    let certificate = request.extensions().get::<KnownClient>();
-    let entry = find_route_access(table, method, path).ok_or(HttpRefusal::Closed)?;
-    let (token, right) = match entry {
+    let (mut who, right) = match find_route_access(table, &request.method, path).ok_or(HttpRefusal::Closed)? {
         RouteAccess::Open => return Ok(None),
-        RouteAccess::Api(right) => (bearer_token(headers), right),
-        RouteAccess::Page(right) => (cookie_token(headers), right),
+        RouteAccess::Api(right) => (identify_api_caller(gate, request)?, right),
+        RouteAccess::Page(right) => (identify_page_caller(gate, request).await?, right),
     };
-    let who = match (token, certificate) {
-        (Some(token), _) => match gate.rate_limiter.authenticate(peer, &gate.access, token) {
-            Err(HttpRefusal::WrongToken) if matches!(entry, RouteAccess::Page(_)) => {
-                return Err(AccessDenied::NeedsLogin);
-            }
-            known => known?,
-        },
-        (None, Some(client)) => {
-            // A browser sends its certificate even with requests from other sites, so check the origin.
-            if !method.is_safe() {
-                reject_cross_site(headers)?;
-            }
-            Caller::from_client_certificate(client)
-        }
-        (None, None) => {
-            return Err(if matches!(entry, RouteAccess::Page(_)) {
-                AccessDenied::NeedsLogin
-            } else {
-                HttpRefusal::NoToken.into()
-            });
-        }
-    };
+    who.name = gate.sign_in.people.name_of(who.name.as_str());
     who.require_right(right)?;
     if let Some(cluster) = gate.cluster.as_ref().filter(|cluster| !who.may_access_cluster(cluster)) {
         return Err(HttpRefusal::OtherCluster(cluster.clone()).into());
     }
     gate.rate_limiter.enforce_caller_rate_limit(&who)?;
     Ok(Some(who))
+}
+
+fn identify_api_caller(gate: &AccessGate, request: &Parts) -> Result<Caller, HttpRefusal> {
+    let peer = request.extensions.get::<PeerAddress>().copied().unwrap_or_default();
+    match bearer_token(&request.headers) {
+        Some(token) => gate.rate_limiter.authenticate(peer, &gate.access, token),
+        None => identify_by_certificate(request)?.ok_or(HttpRefusal::NoToken),
+    }
+}
+
+async fn identify_page_caller(gate: &AccessGate, request: &Parts) -> Result<Caller, AccessDenied> {
+    let mut refusal = None;
+    if let Some(secret) = session_secret(&request.headers) {
+        let only_reads = request.method.is_safe();
+        if !only_reads {
+            super::console::require_same_site(&request.headers)?;
+        }
+        match gate.sign_in.identify_session(secret, &gate.access, only_reads).await {
+            Ok(caller) => return Ok(caller),
+            Err(why) => refusal = Some(why),
+        }
+    }
+    identify_by_certificate(request)?.ok_or(AccessDenied::NeedsSignIn(refusal))
+}
+
+fn identify_by_certificate(request: &Parts) -> Result<Option<Caller>, HttpRefusal> {
+    let Some(client) = request.extensions.get::<KnownClient>() else { return Ok(None) };
+    // A browser sends its certificate even with requests from other sites, so check the origin.
+    if !request.method.is_safe() {
+        reject_cross_site(&request.headers)?;
+    }
+    Ok(Some(Caller::from_client_certificate(client)))
 }
 
 /// Refuses a browser request that comes from another site. Browsers send `Sec-Fetch-Site` or `Origin` with every

@@ -1,4 +1,4 @@
-//! Authentication: programs send a bearer token, and the console sends the same token in a cookie.
+//! Tokens. Programs send one with each request; people can exchange theirs for a session.
 //!
 //! Only hashes are stored. Every hash is compared in constant time and without an early exit, so that timing reveals
 //! nothing.
@@ -10,12 +10,11 @@ use axum::http::request::Parts;
 use axum::http::{HeaderMap, header};
 use pitlane_model::api::access::{AccessRight, KnownClient, KnownToken, Role};
 use pitlane_model::ids::{ClusterName, Person};
+use pitlane_model::text::hex;
 use sha2::{Digest, Sha256};
 use subtle::{ConditionallySelectable, ConstantTimeEq};
 
 use super::error::HttpRefusal;
-
-pub(crate) const COOKIE: &str = "pitlane";
 
 /// Longer tokens are rejected unhashed, so that a client cannot make the service hash megabytes.
 const TOKEN_MAX: usize = 512;
@@ -24,7 +23,7 @@ const TOKEN_MAX: usize = 512;
 #[derive(Clone, Debug, Default)]
 pub struct AcceptedTokens {
     tokens: Vec<KnownToken>,
-    /// The listener uses TLS, so cookies can have the `Secure` flag.
+    /// Browsers reach pitlane by HTTPS, so cookies can have the `Secure` flag.
     pub secure: bool,
 }
 
@@ -38,8 +37,8 @@ pub struct Caller {
 }
 
 impl AcceptedTokens {
-    pub fn new(tokens: Vec<KnownToken>, uses_tls: bool) -> Self {
-        Self { tokens, secure: uses_tls }
+    pub fn new(tokens: Vec<KnownToken>, uses_https: bool) -> Self {
+        Self { tokens, secure: uses_https }
     }
 
     /// Returns the caller to whom `token` belongs.
@@ -58,11 +57,20 @@ impl AcceptedTokens {
             found.conditional_assign(&i, hash.ct_eq(&known.sha256));
         }
         let known = usize::try_from(found).ok().and_then(|i| self.tokens.get(i)).ok_or(HttpRefusal::WrongToken)?;
-        Ok(Caller { name: Person(known.name.clone()), role: known.role, clusters: known.clusters.clone() })
+        Ok(Caller::from_token(known))
+    }
+
+    /// Returns the caller whose token has this SHA-256, given in hexadecimal digits.
+    pub(crate) fn find_by_hash(&self, sha256: &str) -> Option<Caller> {
+        self.tokens.iter().find(|known| hex::encode(known.sha256) == sha256).map(Caller::from_token)
     }
 }
 
 impl Caller {
+    fn from_token(known: &KnownToken) -> Self {
+        Self { name: Person(known.name.clone()), role: known.role, clusters: known.clusters.clone() }
+    }
+
     pub(crate) fn from_client_certificate(client: &KnownClient) -> Self {
         Self { name: Person(client.name.clone()), role: client.role, clusters: None }
     }
@@ -88,14 +96,6 @@ pub(crate) fn bearer_token(headers: &HeaderMap) -> Option<&str> {
     let value = headers.get(header::AUTHORIZATION)?.to_str().ok()?;
     let (scheme, token) = value.split_once(' ')?;
     scheme.eq_ignore_ascii_case("bearer").then(|| token.trim()).filter(|token| !token.is_empty())
-}
-
-/// The token in the console's cookie; an empty one counts as absent.
-pub(crate) fn cookie_token(headers: &HeaderMap) -> Option<&str> {
-    let all = headers.get_all(header::COOKIE).iter().filter_map(|value| value.to_str().ok());
-    all.flat_map(|value| value.split(';'))
-        .filter_map(|pair| pair.trim().split_once('='))
-        .find_map(|(name, token)| (name == COOKIE && !token.trim().is_empty()).then_some(token))
 }
 
 impl<S: Sync> FromRequestParts<S> for Caller {
@@ -125,6 +125,6 @@ mod tests {
         let mut headers = HeaderMap::new();
         headers.insert(header::AUTHORIZATION, header::HeaderValue::from_static("Bearer  "));
         headers.insert(header::COOKIE, header::HeaderValue::from_static("a=1; pitlane="));
-        assert_eq!((bearer_token(&headers), cookie_token(&headers)), (None, None));
+        assert_eq!((bearer_token(&headers), crate::sign_in::session_secret(&headers)), (None, None));
     }
 }

@@ -16,11 +16,11 @@ use crate::json::Json;
 pub enum HttpRefusal {
     #[error("no token: send `Authorization: Bearer TOKEN`")]
     NoToken,
-    #[error("this token is not known here; look into the tokens file")]
+    #[error("this token is not known here; pitlane token list shows those that are")]
     WrongToken,
-    #[error("a token with the role {role} may not do that; it needs the role {needs}")]
+    #[error("the role {role} may not do that; it needs the role {needs}")]
     NotAllowed { role: &'static str, needs: &'static str },
-    #[error("this token is not for cluster {0}")]
+    #[error("this token or account is not for cluster {0}")]
     OtherCluster(ClusterName),
     #[error("too often; try again in {secs} s")]
     TooOften { secs: u64 },
@@ -40,6 +40,8 @@ pub enum HttpRefusal {
     OtherSite,
     #[error("too many fresh looks at once; try again in a few seconds")]
     TooManyQueries,
+    #[error("your session cannot be checked, because pitlane's store fails ({0}); the command line needs no session")]
+    SessionUnreadable(PortError),
     #[error("{0}")]
     Port(PortError),
 }
@@ -65,7 +67,7 @@ impl HttpRefusal {
             Self::Missing(_) | Self::SheetLink(_) => StatusCode::NOT_FOUND,
             Self::PhotoNotStored(_) => StatusCode::SERVICE_UNAVAILABLE,
             Self::TooOften { .. } => StatusCode::TOO_MANY_REQUESTS,
-            Self::TooManyQueries => StatusCode::SERVICE_UNAVAILABLE,
+            Self::TooManyQueries | Self::SessionUnreadable(_) => StatusCode::SERVICE_UNAVAILABLE,
             Self::Port(PortError::TooSlow(_)) => StatusCode::GATEWAY_TIMEOUT,
             Self::Port(_) => StatusCode::SERVICE_UNAVAILABLE,
         }

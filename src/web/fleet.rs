@@ -10,8 +10,8 @@ use std::sync::Arc;
 use axum::Router;
 use axum::extract::{FromRef, Request, State};
 use axum::http::uri::PathAndQuery;
-use axum::http::{StatusCode, Uri};
-use axum::middleware::map_response;
+use axum::http::{HeaderMap, StatusCode, Uri};
+use axum::middleware::{from_fn_with_state, map_response};
 use axum::response::{IntoResponse, Response};
 use maud::{Markup, html};
 use pitlane_model::api::access::AccessRight::{DeliverAlerts, Operate, View};
@@ -33,6 +33,8 @@ use super::{BODY_MAX, RESPONSE_TIMEOUT, RateLimiter, add_security_headers, healt
 use crate::access_table::RouteAccess::{Api, Open, Page};
 use crate::json::Json;
 use crate::routes::Routes;
+use crate::sign_in::session_list::render_session_list;
+use crate::sign_in::{SignInService, sign_in_routes};
 
 /// The error text for a request that calls one cluster's API route without naming the cluster.
 const CLUSTER_MISSING: &str =
@@ -58,6 +60,7 @@ pub struct FleetWebContext {
     pub archive: Arc<dyn ArchivePort>,
     pub clock: Arc<dyn Clock>,
     pub access: Arc<AcceptedTokens>,
+    pub sign_in: Arc<SignInService>,
     pub rate_limiter: Arc<RateLimiter>,
     pub configuration: Option<Arc<dyn ConfigPort>>,
     /// The metrics of the process itself.
@@ -66,8 +69,13 @@ pub struct FleetWebContext {
 
 impl FromRef<FleetWebContext> for AccessGate {
     fn from_ref(fleet_context: &FleetWebContext) -> Self {
-        let FleetWebContext { access, rate_limiter, .. } = fleet_context;
-        AccessGate { access: access.clone(), rate_limiter: rate_limiter.clone(), cluster: None }
+        let FleetWebContext { access, sign_in, rate_limiter, .. } = fleet_context;
+        AccessGate {
+            access: access.clone(),
+            sign_in: sign_in.clone(),
+            rate_limiter: rate_limiter.clone(),
+            cluster: None,
+        }
     }
 }
 
@@ -83,13 +91,13 @@ pub fn fleet_router(fleet_context: FleetWebContext, alerts: Router) -> Router {
         .get("/", Page(View), show_fleet_page)
         .get("/style.css", Open, console::serve_stylesheet)
         .get("/live.js", Open, console::serve_live_script)
-        .get("/login", Open, console::show_login_page)
-        .post("/login", Open, console::log_in)
-        .post("/logout", Open, console::log_out)
+        .merge(sign_in_routes())
+        .get("/sessions", Page(View), show_fleet_session_page)
         .with_webhook_access_rule("/alerts/alertmanager", Api(DeliverAlerts))
         .map_router(|router| router.method_not_allowed_fallback(error::method_not_allowed))
         .with_limits(BODY_MAX, RESPONSE_TIMEOUT)
         .into_guarded_router(fleet_context.clone(), AccessGate::from_ref(&fleet_context), alerts)
+        .layer(from_fn_with_state(AccessGate::from_ref(&fleet_context), console::refusals_to_html))
         .layer(CatchPanicLayer::custom(error::panic_response))
         .layer(map_response(add_security_headers));
     // Each cluster's router does its own access checks and adds its own security headers.
@@ -193,6 +201,15 @@ async fn post_fleet_reload(
         return Err(HttpRefusal::Closed);
     }
     reload_configuration(fleet_context.configuration.as_ref(), &caller).await
+}
+
+async fn show_fleet_session_page(
+    State(gate): State<AccessGate>,
+    caller: Caller,
+    headers: HeaderMap,
+) -> Result<Markup, HttpRefusal> {
+    let main = render_session_list(&gate, &caller, &headers).await?;
+    Ok(console::render_fleet_layout("Sessions", &caller, "sessions", main))
 }
 
 async fn show_fleet_page(State(fleet_context): State<FleetWebContext>, ConsoleUser(caller): ConsoleUser) -> Markup {

@@ -28,6 +28,7 @@ mod requests;
 mod rounds;
 mod routes;
 mod serve;
+mod sign_in;
 pub mod status_page;
 mod system;
 mod write_timeout;
@@ -55,6 +56,7 @@ pub use rate_limit::RateLimiter;
 pub use replaceable_router::{RouterReplacer, replaceable_router};
 use routes::Routes;
 pub use serve::{BoundListener, ConnectionLimits, TlsRenewer, load_tls_config, serve_http, serve_with_limits};
+pub use sign_in::SignInService;
 use tokio::sync::{Notify, watch};
 use tower_http::catch_panic::CatchPanicLayer;
 
@@ -84,6 +86,7 @@ pub struct WebContext {
     pub wake: Arc<Notify>,
     pub registry: prometheus::Registry,
     pub access: Arc<AcceptedTokens>,
+    pub sign_in: Arc<SignInService>,
     /// The rate limiter. It is kept across configuration reloads, so that a reload does not reset the limits on wrong
     /// tokens and live queries.
     pub rate_limiter: Arc<RateLimiter>,
@@ -111,8 +114,13 @@ impl FromRef<WebState> for AccessGate {
 
 impl WebState {
     fn access_gate(&self) -> AccessGate {
-        let WebContext { access, rate_limiter, cluster, .. } = &self.app;
-        AccessGate { access: access.clone(), rate_limiter: rate_limiter.clone(), cluster: cluster.clone() }
+        let WebContext { access, sign_in, rate_limiter, cluster, .. } = &self.app;
+        AccessGate {
+            access: access.clone(),
+            sign_in: sign_in.clone(),
+            rate_limiter: rate_limiter.clone(),
+            cluster: cluster.clone(),
+        }
     }
 
     /// The path prefix of all links on this cluster's pages.

@@ -10,11 +10,17 @@
 //!
 //! All memory use here is bounded.
 
+mod sign_ins;
+
 use std::collections::HashMap;
+use std::convert::Infallible;
+use std::fmt;
 use std::net::{IpAddr, Ipv4Addr};
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
+use axum::extract::FromRequestParts;
+use axum::http::request::Parts;
 use pitlane_model::api::access::Role;
 use pitlane_model::locks::MutexExt;
 use tokio::sync::{Semaphore, SemaphorePermit};
@@ -43,6 +49,20 @@ impl Default for PeerAddress {
     /// The address for requests without a connection, as in tests.
     fn default() -> Self {
         Self(IpAddr::V4(Ipv4Addr::UNSPECIFIED))
+    }
+}
+
+impl fmt::Display for PeerAddress {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}{}", self.0, if self.0.is_ipv6() { "/64" } else { "" })
+    }
+}
+
+impl<S: Sync> FromRequestParts<S> for PeerAddress {
+    type Rejection = Infallible;
+
+    async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Self, Infallible> {
+        Ok(parts.extensions.get::<Self>().copied().unwrap_or_default())
     }
 }
 
@@ -110,12 +130,13 @@ const LIVE_QUERIES_MAX: usize = 2;
 #[derive(Debug)]
 pub struct RateLimiter {
     inner: Mutex<LimiterState>,
+    sign_ins: Mutex<sign_ins::SignInAllowances>,
     live_queries: Semaphore,
 }
 
 impl Default for RateLimiter {
     fn default() -> Self {
-        Self { inner: Mutex::default(), live_queries: Semaphore::new(LIVE_QUERIES_MAX) }
+        Self { inner: Mutex::default(), sign_ins: Mutex::default(), live_queries: Semaphore::new(LIVE_QUERIES_MAX) }
     }
 }
 

@@ -362,7 +362,7 @@ async fn the_console_lets_in_whoever_has_a_token() {
     let response = send_request(&fixture, console_form_request("/login", "", "same-origin", "token=technician")).await;
     assert_eq!(response.status(), StatusCode::SEE_OTHER);
     let cookie = response.headers()[header::SET_COOKIE].to_str().expect("plain").to_owned();
-    for part in ["pitlane=technician;", "HttpOnly", "SameSite=Strict"] {
+    for part in ["pitlane=", "HttpOnly", "SameSite=Lax"] {
         assert!(cookie.contains(part), "{cookie}");
     }
     for token in ["wrong", "alerts"] {
@@ -372,7 +372,7 @@ async fn the_console_lets_in_whoever_has_a_token() {
         assert!(!response.headers().contains_key(header::SET_COOKIE));
     }
     let stranger = Request::get("/cases").body(Body::empty()).expect("a valid request");
-    assert_eq!(send_request(&fixture, stranger).await.headers()[header::LOCATION], "/login");
+    assert_eq!(send_request(&fixture, stranger).await.headers()[header::LOCATION], "/login?next=%2Fcases");
     let page = body_text(send_request(&fixture, console_get_request("/cases", "read")).await).await;
     assert!(page.contains("pve2") && page.contains("With the technician"), "{page}");
 }

@@ -13,14 +13,14 @@ use crate::access_table::{AccessEntry, RouteAccess};
 
 /// The credentials that a test request presents.
 #[derive(Clone, Copy, Debug)]
-enum TestCredentials {
+pub(super) enum TestCredentials {
     Anonymous,
     WrongToken,
     Token(Role),
     Certificate(Role),
 }
 
-fn build_request(
+pub(super) fn build_request(
     method: &str,
     path_template: &str,
     access: RouteAccess,
@@ -63,10 +63,10 @@ async fn denial_status(
     credentials: TestCredentials,
 ) -> Option<StatusCode> {
     let response = send_request(fixture, build_request(method, path, access, credentials)).await;
-    let to_login = response.headers().get(header::LOCATION).is_some_and(|to| to == "/login");
+    let to_login = response.headers().get(header::LOCATION).is_some_and(|to| to.as_bytes().starts_with(b"/login"));
     match response.status() {
         StatusCode::SEE_OTHER if to_login && path != "/logout" => Some(StatusCode::SEE_OTHER),
-        StatusCode::UNAUTHORIZED if path == "/login" => None,
+        StatusCode::UNAUTHORIZED if path.starts_with("/login") => None,
         status @ (StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN) => Some(status),
         _ => None,
     }

@@ -81,6 +81,7 @@ fn build_app(store: &SqliteStore, reconciler: Arc<Reconciler>, clock: Arc<dyn Cl
         KnownToken { name: "bench".into(), role: Role::Operate, sha256: Sha256::digest(TOKEN).into(), clusters: None };
     WebContext {
         cluster: None,
+        sign_in: web::SignInService::for_tokens_only(Arc::new(store.clone()), clock.clone()),
         store: Arc::new(store.clone()),
         archive: Arc::new(store.clone()),
         records: Arc::new(store.clone()),
@@ -133,11 +134,17 @@ async fn main() {
         println!("http://{} with the token {TOKEN}", listening.address);
         return web::serve_http(listening, router, CancellationToken::new()).await;
     }
+    let sign_in = Request::post("/login")
+        .header(header::CONTENT_TYPE, "application/x-www-form-urlencoded")
+        .header("sec-fetch-site", "same-origin")
+        .body(Body::from(format!("token={TOKEN}")));
+    let signed_in = router.clone().oneshot(sign_in.expect("a valid request")).await.expect("a router always answers");
+    let cookie = signed_in.headers()[header::SET_COOKIE].clone();
     for path in ["/", "/cases", "/reports?since=30d"] {
         let mut took = Vec::new();
         let mut bytes = 0;
         for _ in 0..REQUESTS_PER_PAGE {
-            let request = Request::get(path).header(header::COOKIE, format!("pitlane={TOKEN}"));
+            let request = Request::get(path).header(header::COOKIE, cookie.clone());
             let request = request.body(Body::empty()).expect("a valid request");
             let began = Instant::now();
             let answer = router.clone().oneshot(request).await.expect("a router always answers");

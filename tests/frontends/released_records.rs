@@ -228,6 +228,7 @@ where
     let token = KnownToken { name: TOKEN.into(), role: Role::Operate, sha256, clusters: None };
     let app = WebContext {
         cluster: None,
+        sign_in: web::SignInService::for_tokens_only(store.clone(), cluster.clone()),
         store: store.clone(),
         archive: store.clone(),
         records: store,

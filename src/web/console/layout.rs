@@ -78,7 +78,8 @@ pub(crate) fn render_page(web_state: &WebState, caller: &Caller, page: &PageMeta
         footer.foot {
             span { "Times are " (formatting::format_local_time_zone(now)) }
             span { (caller.name) ", role " (caller.role.name()) }
-            form method="post" action={ (base) "/logout" } { button.link { "Log out" } }
+            a href={ (base) "/sessions" } { "Sessions" }
+            form method="post" action={ (base) "/logout" } { button.link { "Sign out" } }
             span { "pitlane " (env!("CARGO_PKG_VERSION")) }
         }
     };
@@ -130,7 +131,8 @@ pub(crate) fn render_fleet_layout(title: &str, caller: &Caller, form_set_id: &st
         main #main { (main) }
         footer.foot {
             span { (caller.name) ", role " (caller.role.name()) }
-            form method="post" action="/logout" { button.link { "Log out" } }
+            a href="/sessions" { "Sessions" }
+            form method="post" action="/logout" { button.link { "Sign out" } }
             span { "pitlane " (env!("CARGO_PKG_VERSION")) }
         }
     };

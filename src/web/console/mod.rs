@@ -1,7 +1,6 @@
 //! The web console, rendered on the server. Everything works without JavaScript; live.js only refreshes texts.
 //!
-//! Users log in with their bearer token, which is kept in a cookie that other sites cannot send and scripts cannot
-//! read. Every form also checks the origin. Forms only store requests and decide nothing.
+//! Users sign in and get a session. Every form checks the origin. Forms only store requests and decide nothing.
 
 mod case;
 mod case_actions;
@@ -48,8 +47,8 @@ use axum::http::header;
 use axum::response::IntoResponse;
 pub(super) use error_page::refusals_to_html;
 pub(super) use layout::render_fleet_layout;
+pub(super) use login::ConsoleUser;
 pub(super) use login::require_same_site;
-pub(super) use login::{ConsoleUser, log_in, log_out, show_login_page};
 pub(super) use marks::StatusMark;
 use pitlane_model::api::access::AccessRight::{Operate, Report, View};
 
@@ -65,9 +64,8 @@ pub(crate) fn console_routes() -> Routes<WebState> {
         .get("/", Page(View), overview::show_overview)
         .get("/style.css", Open, serve_stylesheet)
         .get("/live.js", Open, serve_live_script)
-        .get("/login", Open, login::show_login_page)
-        .post("/login", Open, login::log_in)
-        .post("/logout", Open, login::log_out)
+        .merge(crate::sign_in::sign_in_routes())
+        .get("/sessions", Page(View), crate::sign_in::session_list::show_session_page)
         .get("/nodes/{node}", Page(View), node::show_node_page)
         .get("/verdict", Page(View), node::show_node_page_by_query)
         .get("/cases", Page(View), cases::show_case_list)

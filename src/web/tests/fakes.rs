@@ -302,6 +302,7 @@ pub(crate) fn web_fixture() -> WebFixture {
         wake: Arc::new(Notify::new()),
         registry: prometheus::Registry::new(),
         access: Arc::new(AcceptedTokens::new(token_per_role(), false)),
+        sign_in: crate::sign_in::tests::service_with_session_per_role(clock.clone()),
         rate_limiter: Arc::default(),
         configuration: Some(Arc::new(RefusedConfiguration)),
         jobs: Arc::new(JobSheetSettings::new("secret", None)),
