@@ -90,7 +90,7 @@ pub(crate) fn demo_rules() -> Rules {
         ceph: CephSetup::Hyperconverged,
         helper: HelperSetup::Installed,
         public: true,
-        recovery: RecoveryRules { machines: machine_locations(), ..RecoveryRules::default() },
+        recovery: RecoveryRules { machines: machine_locations().into(), ..RecoveryRules::default() },
         rounds: RoundRules { allowed: true, calendars: Vec::new() },
         budgets: Budgets { drains_per_day_max: 20, ..Budgets::default() },
         ..policy::minimal_rules(policies)
