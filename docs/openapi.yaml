@@ -177,7 +177,7 @@ paths:
       summary: How each guest would come back, and a node's plan
       parameters:
         - {name: node, in: query, description: Only this node's cards and its plan, schema: {type: string}}
-        - {name: trial, in: query, description: The guest whose trial restore is wanted, schema: {type: integer}}
+        - {name: trial, in: query, description: The guest whose restore test is wanted, schema: {type: integer}}
       responses:
         "200": {description: Found, content: {application/json: {schema: {$ref: "#/components/schemas/Recovery"}}}}
         default: {$ref: "#/components/responses/Error"}

@@ -205,7 +205,7 @@ pub enum CliCommand {
     /// Update or reboot every node, one after the other.
     #[command(subcommand)]
     Round(RoundCommand),
-    /// How each guest comes back when its node does not: cards, plans, trial restores.
+    /// How each guest comes back when its node does not: cards, plans, restore tests.
     Recovery(RecoveryArgs),
     /// Note what a vendor has promised for a case, and who is asked next.
     Vendor(VendorArgs),

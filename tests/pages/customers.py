@@ -74,6 +74,8 @@ def answer() -> None:
     with sync_playwright() as playwright:
         walk = Walk(playwright.chromium.launch(executable_path=CHROMIUM), CONSOLE, "alice", Path(pictures) if pictures else None)
         page = walk.visitor(390, "light", scripts=False)
+        calls = walk.visitor(1440, "light")
+        calls.goto(f"{CONSOLE}/cases/1/customers")
         for name, choice in IN_A_BROWSER.items():
             page.goto(links[name])
             expect(page.locator("tbody th")).to_have_text(f"shop-{name}")
@@ -82,6 +84,9 @@ def answer() -> None:
             page.fill("input[name=text]", "<i>inventory</i> that night")
             page.click("button.main")
             expect(page.locator(".call.ok")).to_be_visible()
+        # The list was opened before these answers, and shows them by itself.
+        expect(calls.locator("[data-live=to-call]")).to_contain_text("<i>inventory</i> that night", timeout=60_000)
+        assert "to call" in calls.title()
         walk.look("notice", links[SILENT])
         walk.look("notice-sent", links["firm4"])
         for name, path in [("planned", ""), ("customers", "/customers"), ("customer", "/customers/firm4")]:

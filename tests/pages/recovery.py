@@ -15,8 +15,9 @@ def send(page: Page, button: str) -> None:
 
 
 def before(walk: Walk, page: Page) -> None:
-    page.get_by_role("link", name="What to mend").click()
-    page.get_by_text("Try <b>db</b> next").click()
+    page.get_by_role("link", name="What to fix").click()
+    page.get_by_role("link", name="Test <b>db</b> next").click()
+    walk.look("recovery-guest", page.url)
     page.get_by_label("How long did the restore take?").fill("2m")
     send(page, "It worked")
     walk.look("recovery-cards", "/recovery")
@@ -40,7 +41,8 @@ def on_the_day(walk: Walk, page: Page) -> None:
 
 def after(walk: Walk, page: Page) -> None:
     page.goto(f"{page.url}cases/1")
-    page.get_by_text("The vendor's clock", exact=True).click()
+    page.get_by_text("More actions", exact=True).click()
+    page.get_by_text("Note a ticket of the vendor").click()
     page.get_by_label("Who is asked next").fill("the duty manager")
     send(page, "Set the vendor's clock")
     walk.look("recovery-case", "/cases/1")

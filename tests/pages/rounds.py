@@ -14,28 +14,32 @@ from walk import CHROMIUM, PATIENCE, Walk
 
 def start(walk: Walk, page: Page) -> None:
     walk.look("round-new", "/rounds")
-    page.get_by_role("link", name="Rounds").click()
+    page.get_by_role("link", name="Rolling updates").click()
     page.fill("[name=round]", "december")
     page.get_by_label("Hours").select_option("nights")
     page.get_by_label("Watch the first node for").fill("5s")
     page.get_by_text("More", exact=True).click()
     page.get_by_label("Soak of each node").fill("2s")
+    page.get_by_role("button", name="Only show the plan").click()
+    expect(page.get_by_text("Nothing was stored or touched")).to_be_visible(timeout=PATIENCE)
+    expect(page.get_by_text("No guest stops")).to_be_visible()
+    walk.judge("round-plan-only", page)
     page.get_by_role("button", name="Make the plan").click()
     expect(page.get_by_text("No guest stops")).to_be_visible(timeout=PATIENCE)
     walk.look("round-plan", "/rounds/december")
     walk.describe("planned", status_page=False)
-    page.get_by_role("button", name="Approve the round").click()
+    page.get_by_role("button", name="Approve the rolling update").click()
     expect(page.get_by_text("Accepted.")).to_be_visible(timeout=PATIENCE)
 
 
 def wait(walk: Walk, page: Page) -> None:
-    expect(page.get_by_role("link", name="Round december: 2 of 6 done, next window")).to_contain_text("over by about")
+    expect(page.get_by_role("link", name="Rolling update december: 2 of 6 done, next window")).to_contain_text("over by about")
     walk.look("round-overview", "/")
     walk.look("round-case", "/cases/1")
 
 
 def resume(walk: Walk, page: Page) -> None:
-    page.get_by_role("link", name="Look at the round").click()
+    page.get_by_role("link", name="Look at the rolling update").click()
     expect(page.locator("[data-live=call]")).to_contain_text("FAN3 of pve5")
     walk.look("round-halted", "/rounds/december")
     page.get_by_role("button", name="Let it go on").click()
@@ -43,8 +47,8 @@ def resume(walk: Walk, page: Page) -> None:
 
 
 def report(walk: Walk, page: Page) -> None:
-    page.get_by_role("link", name="Rounds").click()
-    page.get_by_role("link", name="Round december: 6 of 6 done, finished").click()
+    page.get_by_role("link", name="Rolling updates").click()
+    page.get_by_role("link", name="Rolling update december: 6 of 6 done, finished").click()
     expect(page.locator("tbody tr")).to_have_count(6)
     walk.look("round-report", "/rounds/december")
     walk.describe("finished", status_page=False)

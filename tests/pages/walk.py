@@ -15,6 +15,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
+import layout
 from axe_playwright_python.sync_playwright import Axe  # type: ignore[import-untyped, import-not-found, unused-ignore]
 from described import Description
 from fan import Fan
@@ -171,7 +172,11 @@ def until_approval(walk: Walk, page: Page, fan: Fan, looks: bool) -> str:
     expect(page.locator("form[action$=approve]")).to_have_count(0)
     if looks:
         walk.look("confirming", case)
-    fan.fails()
+    if looks:
+        with layout.banner_and_title_follow(page, walk.base + case, "May pitlane move"):
+            fan.fails()
+    else:
+        fan.fails()
     wait_for(page, walk.base, f"{fan.node} waits for your approval", "")
     page.click("section.call a")
     expect(page.locator("[data-live=belief]")).to_contain_text("failed 3 times")
@@ -209,11 +214,14 @@ def with_scripts(walk: Walk) -> None:
     walk.describe("approval")
     walk.look("approval", case)
     walk.look("cases", "/cases")
+    layout.an_outdated_approval_is_withdrawn(page, walk.base + case)
+    layout.the_case_is_short(page, walk.base + case)
     what_is_typed_stays(page, walk.base + case)
     approve(page, walk.base + case)
     walk.look("draining", case)
     wait_for(page, walk.base + case, "Safe to power off", "")
     walk.look("handed-over", case)
+    layout.the_case_is_short(walk.screens[0][1], walk.base + case)
     walk.describe("handed over")
     walk.look("node-out", "/nodes/pve4")
     walk.look("overview", "/")
@@ -231,6 +239,7 @@ def with_scripts(walk: Walk) -> None:
     walk.look("report", f"{case}/report")
     walk.look("reports", "/reports")
     walk.look("recovery", "/recovery")
+    pages_for_rare_days(walk, page)
     page.goto(walk.base)
     page.click("details.kill summary")
     page.fill("details.kill input[name=text]", "network work")
@@ -240,10 +249,25 @@ def with_scripts(walk: Walk) -> None:
     page.click("form[action$=resume] button")
 
 
+def pages_for_rare_days(walk: Walk, page: Page) -> None:
+    """The menu of a phone, a restore test, a refused form, and the pages about pitlane itself."""
+    desktop, phone = (screen for _, screen in walk.screens)
+    layout.the_head_is_one_line(phone, walk.base, walk.judge)
+    walk.look("guest", layout.a_guest_is_found_and_its_commands_are_copied(page, walk.base))
+    layout.a_refused_form_keeps_its_text(phone, walk.base, walk.judge)
+    for name in ("alerts", "doctor", "audit"):
+        phone.goto(f"{walk.base}/{name}")
+        walk.judge(name, phone)
+    desktop.goto(walk.base + "/audit")
+    desktop.get_by_role("button", name="Verify the journal").click()
+    expect(desktop.locator("h1")).to_have_text("Nothing was changed")
+
+
 def what_is_typed_stays(page: Page, address: str) -> None:
     """Texts are renewed every five seconds; forms, focus and open folds are not."""
     page.goto(address)
     page.click("details.fold summary")
+    page.get_by_text("Add a note", exact=True).click()
     page.fill("textarea", "half a sentence")
     before = page.inner_text("[data-live=run] small")
     expect(page.locator("[data-live=run] small").first).not_to_have_text(before)

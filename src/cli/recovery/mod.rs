@@ -77,9 +77,9 @@ enum RecoveryCommand {
         #[arg(add = ArgValueCandidates::new(complete::node_completion_candidates))]
         node: String,
     },
-    /// The commands for a trial restore: of this guest, or of the one that is longest untested.
+    /// The commands for a restore test: of this guest, or of the one that is longest untested.
     Trial { guest: Option<u32> },
-    /// Note a trial restore. Its rate counts from then on.
+    /// Note a restore test. Its rate counts from then on.
     Tried {
         guest: u32,
         /// The storage that held the backup.

@@ -166,7 +166,7 @@ impl CardInputs<'_> {
             .filter(|last| last.took.is_none())?;
         build_finding(
             FindingKind::TrialFailed,
-            format!("its last trial restore, from {}, failed", last.from),
+            format!("its last restore test, from {}, failed", last.from),
             &format!("mend the cause and try again: pitlane recovery trial {guest}"),
         )
     }

@@ -368,12 +368,12 @@ impl fmt::Display for Wait {
             // The reasons below concern rounds.
             Self::RoundApproval { hash, news, second, .. } => write!(
                 f,
-                "plan {} of the round needs {}{}",
+                "plan {} of the rolling update needs {}{}",
                 hash.short_form(),
                 if *second { "a second person's approval" } else { "an approval" },
                 format_reason_as_suffix(news)
             ),
-            Self::RoundHalted { why, .. } => write!(f, "the round is halted: {why}"),
+            Self::RoundHalted { why, .. } => write!(f, "the rolling update is halted: {why}"),
             Self::FirstSoak { until } => {
                 write!(f, "the first nodes are watched with their guests until {}", format_timestamp(*until))
             }
