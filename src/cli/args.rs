@@ -276,6 +276,12 @@ pub enum CliCommand {
         #[arg(long)]
         canary: bool,
     },
+    /// The tokens of people and programs: add, list, remove.
+    #[command(subcommand)]
+    Token(super::tokens::TokenCommand),
+    /// Who is signed in to the pages; end their sessions.
+    #[command(subcommand)]
+    Session(super::sessions::SessionCommand),
     /// The journal.
     #[command(subcommand)]
     Audit(AuditCommand),

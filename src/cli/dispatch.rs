@@ -200,6 +200,10 @@ pub(crate) async fn dispatch_command(
         CliCommand::Audit(AuditCommand::Export { case }) => {
             journal_lines::print_journal(backend, &store_location(global)?, case.map(CaseId)).await
         }
+        CliCommand::Token(command) => super::tokens::run_token_command(global, command, printer).await,
+        CliCommand::Session(command) => {
+            super::sessions::run_session_command(&ServiceClient::for_fleet(global)?, command, printer).await
+        }
         CliCommand::Calls => {
             calls::print_external_calls(&backend.list_possible_external_calls(), printer);
             Ok(CliExit::Done)

@@ -39,9 +39,11 @@ mod resolve;
 mod rounds;
 mod schedule;
 mod screen;
+mod sessions;
 mod status_page;
 mod systemd_unit;
 mod text;
+mod tokens;
 mod verdict;
 
 use std::io::Write as _;

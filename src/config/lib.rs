@@ -33,6 +33,7 @@ pub mod shipped;
 mod template_text;
 pub mod texts;
 mod ticket_template;
+mod token_edits;
 mod tokens;
 
 // The following modules define `pitlane.yaml` and its sections.
@@ -79,6 +80,7 @@ pub use icalendar::parse_icalendar;
 pub use load::{ClusterConfig, load_cluster_config};
 pub use locations::{
     PolicySettings, ServiceAddress, StoreLocation, find_cluster_file, find_fleet_store_locations, find_store_location,
+    find_tokens_file,
 };
 pub use machines::parse_machine_table;
 pub use mail::MailSettings;
@@ -92,6 +94,7 @@ pub use table::{TABLE_MAX, TableReport, TableSummary, read_table_file};
 pub use table_copy::TableCopy;
 pub use tables::LoadedTables;
 pub use tickets::{TicketKind, TicketSettings};
+pub use token_edits::{TokensText, format_token_entry};
 pub use tokens::{TokensFile, parse_tokens_file};
 
 #[cfg(test)]

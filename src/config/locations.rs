@@ -128,6 +128,20 @@ pub fn find_cluster_file(path: &Path, cluster: Option<&str>) -> Result<PathBuf, 
     }
 }
 
+/// Returns the tokens file that the configuration names, whether or not it exists.
+///
+/// # Errors
+/// The configuration cannot be read, or names no tokens file.
+pub fn find_tokens_file(path: &Path) -> Result<PathBuf, String> {
+    let mut mistakes = Mistakes::default();
+    let document =
+        read_unresolved_config(path, &mut mistakes).ok_or_else(|| format!("{mistakes}; write --config FILE"))?;
+    let file = document.json["http"]["tokens_file"].as_str();
+    file.map(|file| parent_dir(path).join(file)).ok_or_else(|| {
+        format!("{} names no tokens file; add `tokens_file: tokens.yaml` to its section http", path.display())
+    })
+}
+
 /// Finds a cluster's store: its state directory, or the database that several instances share.
 ///
 /// # Errors

@@ -28,7 +28,7 @@ struct TokenEntry {
     /// Shown in the journal as the person who asked.
     name: String,
     role: Role,
-    /// SHA-256 (hex) of the token: `printf %s "$TOKEN" | sha256sum`.
+    /// SHA-256 (hex) of the token. `pitlane token add` makes a token and writes its entry.
     #[schemars(with = "formats::Sha256")]
     sha256: String,
     /// Where there are many clusters: the only ones that it is good for. All if not given.

@@ -9,6 +9,7 @@ use pitlane::sim::SimCluster;
 use serde_json::Value;
 
 use crate::end_to_end::site::{MANUAL_POLICY, QUICK_CONFIG, TestSite, small_cluster};
+use crate::frontends::sign_in::{get_session_page, sign_in_with_token};
 use crate::postgres::{TestDatabase, shared_database, unique_cluster_name};
 
 /// Enough for a drain or a return in a small cluster on two busy cores, including one change of leader.
@@ -122,4 +123,20 @@ async fn the_standby_takes_over_from_a_killed_or_stopped_leader() {
     assert_eq!((owed.code, owed.out.trim()), (0, "[]"), "{owed:?}");
     let whole = pair.sites[1].run_cli("bob", &["store", "verify"]).await;
     assert!(whole.code == 0 && whole.out.contains(" 1 cases") && whole.out.contains(" 1 work orders"), "{whole:?}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+async fn a_session_from_one_instance_works_on_the_other_until_that_revokes_it() {
+    let database = shared_database();
+    let mut pair = InstancePair::new(&database).await;
+    for site in &mut pair.sites {
+        site.start_service().await;
+    }
+    let [first, second] = &pair.sites;
+    let cookie = sign_in_with_token(first.listen_address(), "bob");
+    assert!(get_session_page(second.listen_address(), &cookie).contains("this browser"));
+    assert!(get_session_page(first.listen_address(), &cookie).contains("this browser"));
+    let output = second.run_cli("alice", &["session", "revoke", "--person", "bob"]).await;
+    assert_eq!(output.code, 0, "{output:?}");
+    assert!(get_session_page(first.listen_address(), &cookie).contains("ended=revoked"));
 }

@@ -19,6 +19,7 @@ mod reload;
 mod same_answer;
 mod secrets;
 mod service;
+pub mod sign_in;
 mod store;
 mod stored_request;
 mod tables;

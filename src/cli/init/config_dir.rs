@@ -22,11 +22,7 @@ impl ConfigDir {
     /// # Errors
     /// The directory cannot be written.
     pub(crate) fn open(dir: &Path) -> Result<Self, CliError> {
-        let root = fs::metadata("/proc/self").is_ok_and(|me| std::os::unix::fs::MetadataExt::uid(&me) == 0);
-        let owner = root
-            .then(|| fs::read_to_string("/etc/passwd").ok().and_then(|text| parse_service_uid_gid(&text)))
-            .flatten();
-        let place = Self { dir: dir.to_owned(), owner };
+        let place = Self { dir: dir.to_owned(), owner: service_uid_gid() };
         let secrets = place.path("secrets");
         let made =
             fs::create_dir_all(&secrets).and_then(|()| fs::set_permissions(&secrets, PermissionsExt::from_mode(0o700)));
@@ -80,6 +76,12 @@ impl ConfigDir {
         );
         CliError::new(CliExit::Usage, text)
     }
+}
+
+/// The user and group ID of the service; `None` unless this process runs as root and that user exists.
+pub(crate) fn service_uid_gid() -> Option<(u32, u32)> {
+    fs::metadata("/proc/self").ok().filter(|me| std::os::unix::fs::MetadataExt::uid(me) == 0)?;
+    parse_service_uid_gid(&fs::read_to_string("/etc/passwd").ok()?)
 }
 
 /// Finds the user and group ID of the service in the text of `/etc/passwd`.

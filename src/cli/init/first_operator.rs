@@ -3,8 +3,8 @@
 
 use std::path::{Path, PathBuf};
 
-use pitlane_config::read_secret;
-use pitlane_model::text::hex;
+use pitlane_config::{TokensText, read_secret};
+use pitlane_model::api::access::{KnownToken, Role};
 use pitlane_ports::random_hex;
 use sha2::{Digest as _, Sha256};
 
@@ -21,14 +21,13 @@ pub(crate) fn ensure_first_operator_token_file(config_dir: &ConfigDir) -> Result
     }
     let token = read_secret(&file).map_err(|why| usage_error(why.to_string()))?;
     let name = ["SUDO_USER", "USER"].iter().find_map(|name| std::env::var(name).ok()).filter(|name| !name.is_empty());
-    let name = serde_json::to_string(&name.unwrap_or_else(|| "root".to_owned())).unwrap_or_default();
-    let sha256 = hex::encode(Sha256::digest(token.as_bytes()));
-    let text = format!(
-        "# Who may ask what: docs/ACCESS.md#tokens. Only the hash of a token stands here.\ntokens:\n  - {{name: {name}, role: operate, \
-         sha256: {}}}\n",
-        sha256
-    );
-    config_dir.write_file("tokens.yaml", &text, true)?;
+    let name = name.unwrap_or_else(|| "root".to_owned());
+    let operator =
+        KnownToken { name, role: Role::Operate, sha256: Sha256::digest(token.as_bytes()).into(), clusters: None };
+    let tokens = TokensText::default().with_token(&operator);
+    let tokens =
+        tokens.ok_or_else(|| usage_error(format!("{:?} cannot be a token's name; set USER", operator.name)))?;
+    config_dir.write_file("tokens.yaml", tokens.as_str(), true)?;
     Ok(Some(file))
 }
 

@@ -11,6 +11,7 @@ mod runs_on;
 mod script_output;
 mod undo;
 
+pub(crate) use config_dir::service_uid_gid;
 use std::collections::BTreeMap;
 use std::io::{BufRead as _, IsTerminal as _, Write as _};
 use std::path::Path;
