@@ -71,6 +71,22 @@ http:
   tokens_file: tokens.yaml
   # public_url: https://pitlane.example.org:9690   # for links in notices and work orders
 
+# sign_in:                          # signing in besides tokens: SIGN-IN.md
+#   proxmox:                        # with a Proxmox account; in a fleet, add cluster: NAME
+#     roles:                        # the first entry that applies counts; in a fleet, it may have clusters: [NAME]
+#       - {group: operators, role: operate}
+#       - {privilege: Sys.Audit, role: read}
+#   oidc:                           # with OpenID Connect; needs http.public_url
+#     issuer: https://login.example.org/realms/staff
+#     client_id: pitlane
+#     client_secret_file: secrets/oidc   # and ca_file, as above
+#     label: single sign-on
+#     scopes: [profile]
+#     name_claim: preferred_username
+#     groups_claim: groups
+#     roles:
+#       - {group: operators, role: operate}
+
 # jobs:                             # for the technician's job sheet
 #   phone: +44 1632 960123          # whom the technician calls
 #   machines:

@@ -225,7 +225,10 @@ fn refusal_for_token_error(
     match &error {
         RequestTokenError::ServerResponse(response) => match response.error() {
             CoreErrorResponseType::InvalidClient | CoreErrorResponseType::UnauthorizedClient => {
-                unavailable("the provider refuses sign_in.oidc.client_id or its secret", &error)
+                // The provider's own description might repeat the secret.
+                SignInRefusal::Unavailable {
+                    detail: "the provider refuses sign_in.oidc.client_id or its secret".into(),
+                }
             }
             _ => if_refused,
         },

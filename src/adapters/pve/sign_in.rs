@@ -137,7 +137,11 @@ impl ProxmoxSignIn {
             Err(PveError::NotAuthenticated { .. } | PveError::BadParameters { .. }) => {
                 Err(SignInRefusal::WrongCredentials)
             }
-            Err(error) => Err(unavailable(error)),
+            Err(error @ PveError::Unreachable { .. }) => Err(unavailable(error)),
+            // The text of any other error comes from the server, and might repeat the password.
+            Err(_) => Err(SignInRefusal::Unavailable {
+                detail: "the password check gave no usable answer; see the log of pvedaemon".to_owned(),
+            }),
         }
     }
 
