@@ -214,6 +214,26 @@ paths:
       responses:
         "200": {description: What counts now, content: {application/json: {schema: {$ref: "#/components/schemas/InForce"}}}}
         default: {$ref: "#/components/responses/Error"}
+  /api/v1/sessions:
+    get:
+      summary: Running sessions; your own, or all with the role operate for all clusters
+      responses:
+        "200": {$ref: "#/components/responses/Sessions"}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v1/sessions/revoke:
+    post:
+      summary: End one session, or all of a person
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              oneOf:
+                - {type: object, required: [id], properties: {id: {type: string}}}
+                - {type: object, required: [person], properties: {person: {type: string}}}
+      responses:
+        "200": {$ref: "#/components/responses/Sessions"}
+        default: {$ref: "#/components/responses/Error"}
   /api/v1/requests:
     post:
       summary: Ask for something
@@ -268,6 +288,7 @@ components:
 
   responses:
     Status: {description: As the last turn saw it, content: {application/json: {schema: {$ref: "#/components/schemas/Status"}}}}
+    Sessions: {description: Newest first, content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Session"}}}}}
     Error:
       description: The text says what to do instead
       content: {application/json: {schema: {type: object, required: [error], properties: {error: {type: string}}}}}
@@ -276,6 +297,17 @@ components:
     Time: {type: string, format: date-time}
     Span: {type: string, description: "A span of time, such as 4h or 1m30s", pattern: '^([0-9.]+(ms|s|m|h|d|w|y))+$'}
     Phase: {enum: [confirming, preparing, draining, handed-over, proving, giving-back, stranded, closed]}
+    Session:
+      type: object
+      required: [id, person, login, role, address, started_at, expires_at]
+      properties:
+        id: {type: string}
+        person: {type: string, description: The name that the journal records}
+        login: {type: string, description: "A token's name, or an account such as proxmox:alice@pve"}
+        role: {enum: [read, technician, approve, operate]}
+        address: {type: string, description: From where the person signed in}
+        started_at: {$ref: "#/components/schemas/Time"}
+        expires_at: {$ref: "#/components/schemas/Time"}
     Judgement:
       description: Yes with the time at which it was true, or no with the reason. A yes is never older than 15 s
       oneOf:
