@@ -157,7 +157,10 @@ async fn perform_setup(
     warn_about_pin_expiry(&global, backend, printer).await;
     check::run_check_command(&global, &question, backend, printer).await?;
     if let Some(token) = token {
-        printer.print_hint(&format!("\nYour token for the service is in {}. Make one for a colleague: pitlane token add NAME --role operate", token.display()));
+        printer.print_hint(&format!(
+            "\nYour token for the service is in {}. Make one for a colleague: pitlane token add NAME --role operate",
+            token.display()
+        ));
     }
     if args.answer.is_some() {
         printer.print_hint("\nThe member's answer holds secrets: delete it here, and on the member.");

@@ -257,7 +257,7 @@ fn a_guest_is_off_from_when_it_is_seen_down_until_it_is_seen_running() {
         ("its owner stopped it", vec![(10, down()), (200, home())], 0),
     ] {
         let entries: Vec<_> = events.into_iter().map(|(secs, event)| journal_entry(secs, event)).collect();
-        let report = CaseReport::from_journal(CaseId(1), "pve2".into(), &entries, at_second(400));
+        let report = CaseReport::from_journal(CaseId(1), "pve2".into(), &entries, test_time_at_second(400));
         assert_eq!(report.touched.first().map_or(0, |one| one.off.0.as_secs()), expected_secs, "{what}");
     }
 }
@@ -265,7 +265,7 @@ fn a_guest_is_off_from_when_it_is_seen_down_until_it_is_seen_running() {
 #[test]
 fn what_people_wrote_names_its_author() {
     let entries = [journal_entry(5, JournalEvent::ClaimedDone { by: "kim".into(), note: "new fan".into() })];
-    let report = CaseReport::from_journal(CaseId(1), "pve2".into(), &entries, at_second(10));
-    assert_eq!(report.written, [WrittenNote { at: at_second(5), text: "new fan".into(), by: "kim".into() }]);
+    let report = CaseReport::from_journal(CaseId(1), "pve2".into(), &entries, test_time_at_second(10));
+    assert_eq!(report.written, [WrittenNote { at: test_time_at_second(5), text: "new fan".into(), by: "kim".into() }]);
     assert!(report.to_string().contains("2026-03-01T10:00:05Z kim: new fan"));
 }
