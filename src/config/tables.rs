@@ -83,7 +83,7 @@ pub(crate) fn machine_table_hints(config: &ClusterConfig, discovered_members: &[
     let (mut no_serial, mut no_place) = (Vec::new(), Vec::new());
     for node in &members {
         let machine = config.rules.recovery.machines.get(node).cloned().unwrap_or_default();
-        no_serial.extend(machine.split_serial().is_none().then_some(node.as_str()));
+        no_serial.extend(machine.split_serial_into_shown_and_hidden().is_none().then_some(node.as_str()));
         no_place.extend(machine.place.is_empty().then_some(node.as_str()));
     }
     let gaps = [

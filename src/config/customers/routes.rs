@@ -66,8 +66,8 @@ impl RouteParser {
     }
 
     fn find_webhook(&self, name: &str) -> Option<&ChannelName> {
-        let exact = self.webhooks.iter().find(|known| known.as_str() == name);
-        exact.or_else(|| self.webhooks.iter().find(|known| known.as_str().eq_ignore_ascii_case(name)))
+        let exact = self.webhooks.iter().find(|known| known.0 == name);
+        exact.or_else(|| self.webhooks.iter().find(|known| known.0.eq_ignore_ascii_case(name)))
     }
 
     fn parse_channel_routes(&self, entry: &str) -> ParsedAddress {
