@@ -105,6 +105,7 @@ impl FireFixture {
             }
             for owed in self.store.list_undelivered().await.expect("the outbox") {
                 self.history.push(format!("{} {}: {}", now.strftime("%H:%M"), owed.channel, owed.notice.title));
+                assert_eq!(owed.notice.link(Some("")).as_deref(), Some("/news"), "{}", owed.notice.id);
                 self.store.record_delivery(&owed.notice.id, &owed.channel, now, &Ok(())).await.expect("stored");
             }
             self.clock.0.fetch_add(1, Ordering::SeqCst);
