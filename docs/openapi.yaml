@@ -54,6 +54,34 @@ paths:
       responses:
         "200": {description: The report, content: {application/json: {schema: {$ref: "#/components/schemas/Report"}}}}
         default: {$ref: "#/components/responses/Error"}
+  /api/v1/conversations:
+    get:
+      summary: The conversation of each case that has a job sheet
+      responses:
+        "200": {description: Newest case first, content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Conversation"}}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v1/cases/{case}/conversation:
+    get:
+      summary: What technician and operators wrote to each other. To write, send a request of the kind `conversation`
+      parameters: [{$ref: "#/components/parameters/case"}]
+      responses:
+        "200": {description: The conversation, content: {application/json: {schema: {$ref: "#/components/schemas/Conversation"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v1/cases/{case}/photos:
+    post:
+      summary: Stores a photo (JPEG, PNG, WebP or HEIC; 20 MB at most, 30 a case), which a message can then name. Role technician
+      parameters: [{$ref: "#/components/parameters/case"}]
+      requestBody: {required: true, content: {application/octet-stream: {}}}
+      responses:
+        "201": {description: Its name, content: {application/json: {schema: {type: object, required: [photo], properties: {photo: {type: string}}}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v1/cases/{case}/photos/{photo}:
+    get:
+      summary: One photo
+      parameters: [{$ref: "#/components/parameters/case"}, {name: photo, in: path, required: true, schema: {type: string}, example: 001.jpg}]
+      responses:
+        "200": {description: As it was sent, content: {"image/*": {}}}
+        default: {$ref: "#/components/responses/Error"}
   /api/v1/cases/{case}/customers:
     get:
       summary: Who gets letters about the case, and how each stands
@@ -655,6 +683,32 @@ components:
           type: array
           items: {type: object, properties: {check: {type: string}, why: {type: [string, "null"]}}}
         moves: {type: array, items: {$ref: "#/components/schemas/GuestMove"}}
+        sheet_link: {type: string, description: "The job sheet's link, for the roles technician and operate. A path if `http.public_url` is not set"}
+    Conversation:
+      type: object
+      required: [case, node, messages, newest, hold, photos]
+      properties:
+        case: {type: integer}
+        node: {type: string}
+        newest: {type: integer, description: The number of the newest message}
+        hold: {description: Why the work is stopped, oneOf: [{type: "null"}, {$ref: "#/components/schemas/Wait"}]}
+        photos: {type: array, items: {type: string}}
+        messages:
+          type: array
+          items:
+            type: object
+            required: [number, at, by, side, text, photos, report, then, read_at, open]
+            properties:
+              number: {type: [integer, "null"], description: Null for a note that expects no answer}
+              at: {$ref: "#/components/schemas/Time"}
+              by: {type: string}
+              side: {enum: [technician, operator]}
+              text: {type: string}
+              photos: {type: array, items: {type: string}}
+              report: {enum: [more-damage, cannot-finish, wrong-machine, null]}
+              then: {enum: [stop, go-on, null]}
+              read_at: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Time"}]}
+              open: {type: boolean, description: It waits for an operator}
     GuestMove:
       type: object
       required: [guest, name, to, expected, began, ended, failed]
@@ -795,7 +849,16 @@ components:
         next: {type: [string, "null"]}
         next_at: {anyOf: [{$ref: "#/components/schemas/Time"}, {type: "null"}]}
         delivered: {type: boolean}
-        do: {enum: [start, approve, pause, resume, stop, skip, again], description: What is asked about a round}
+        do: {enum: [start, approve, pause, resume, stop, skip, again, say, log-work, answer, read, tick, check-serial, new-link], description: What is asked about a round or in a conversation}
+        report: {enum: [more-damage, cannot-finish, wrong-machine, null]}
+        photos: {type: array, items: {type: string}}
+        then: {enum: [stop, go-on, null]}
+        seen: {type: [integer, "null"], description: The newest message that the operator has seen}
+        side: {enum: [technician, operator]}
+        up_to: {type: integer}
+        step: {type: string}
+        right: {type: boolean}
+        typed: {type: string}
         round: {type: string}
         file: {$ref: "#/components/schemas/RoundFile"}
         node: {type: string}

@@ -1,5 +1,5 @@
-//! The notes in which release 0.1 stored the entries of a job sheet as text. They keep their meaning in old journals.
-//! Newer versions store a [`crate::conversation::ConversationEntry`] instead, and mark their notes as plain text.
+//! The notes in which earlier versions stored the entries of a job sheet as text. They keep their meaning in old journals.
+//! This version stores a [`crate::conversation::ConversationEntry`] instead, and marks its notes as plain text.
 
 use crate::journal::JournalEvent;
 

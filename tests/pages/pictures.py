@@ -31,6 +31,9 @@ def main() -> int:
         job = page.get_attribute("a[href*='/job/']", "href") or ""
         phone = walk.visitor(390, "light")
         phone.goto(base + job)
+        phone.fill("input[name=serial]", "4D4W")
+        phone.click("form[action$=serial] button")
+        wait_for(phone, base + job, "SAFE TO POWER OFF", "")
         phone.screenshot(path=PLACE / "sheet.png", clip={"x": 0, "y": 0, "width": 390, "height": 760})
         browser.close()
     return 0

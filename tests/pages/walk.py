@@ -17,6 +17,7 @@ from pathlib import Path
 
 import layout
 from axe_playwright_python.sync_playwright import Axe  # type: ignore[import-untyped, import-not-found, unused-ignore]
+from conversation import Conversation, use_the_command_line
 from described import Description
 from fan import Fan
 from playwright.sync_api import (  # type: ignore[import-untyped, import-not-found, unused-ignore]
@@ -282,15 +283,15 @@ def sheet(walk: Walk, job: str, case: str, fan: Fan) -> None:
     page = context.new_page()
     page.set_default_timeout(PATIENCE)
     page.goto(walk.base + job)
-    expect(page.locator(".board.ok h1")).to_have_text("SAFE TO POWER OFF")
-    walk.look("sheet", job)
-    walk.weigh("the sheet", job, SHEET_MAX)
+    expect(page.locator(".board.pit h1")).to_have_text("READ THE SERIAL FIRST")
     page.fill("input[name=serial]", "XXXX")
     page.click("form[action$=serial] button")
     expect(page.locator("main")).to_contain_text("WRONG MACHINE")
     page.fill("input[name=serial]", "4D4W")
     page.click("form[action$=serial] button")
-    wait_for(page, walk.base + job, "It is the right machine", "")
+    wait_for(page, walk.base + job, "SAFE TO POWER OFF", "")
+    walk.look("sheet", job)
+    walk.weigh("the sheet", job, SHEET_MAX)
     # Without an answer for a minute it must not go on saying that the machine is safe.
     page.clock.install()
     page.goto(walk.base + job)
@@ -306,8 +307,16 @@ def sheet(walk: Walk, job: str, case: str, fan: Fan) -> None:
         "buffer": page.screenshot(),
     }
     page.set_input_files("input[type=file]", [picture])
-    page.click("form[action$=photo] button")
-    expect(page.locator("main")).to_contain_text("1 stored")
+    page.click("form[action$=message] button")
+    expect(page.locator("main")).to_contain_text("1 photo stored")
+    console = walk.visitor(1440, "light")
+    console.goto(walk.base + case)
+    conversation = Conversation(page, console, scripts=True, audit=walk.look)
+    conversation.ask_and_answer()
+    walk.describe("conversation")
+    job = conversation.replace_the_link()
+    console.close()
+    page.goto(walk.base + job)
     repair(page, walk.base + job, fan)
     walk.look("leave", job)
     walk.look("proving", case)
@@ -326,17 +335,23 @@ def repair(page: Page, address: str, fan: Fan) -> None:
     expect(page.locator("main")).to_contain_text("It is repaired")
 
 
-def without_scripts(walk: Walk) -> None:
+def without_scripts(walk: Walk, program: str) -> None:
     """The same again for another node, with nothing but links and forms."""
     page = walk.visitor(390, "light", scripts=False)
     fan = Fan(page.request, walk.base, walk.token, "pve5")
     case = walk.base + until_approval(walk, page, fan, looks=False)
     approve(page, case)
     job = walk.base + wait_for(page, case, "Safe to power off", "a[href*='/job/']")
-    wait_for(page, job, "SAFE TO POWER OFF", "")
+    wait_for(page, job, "READ THE SERIAL FIRST", "")
     page.fill("input[name=serial]", "4D5W")
     page.click("form[action$=serial] button")
-    wait_for(page, job, "It is the right machine", "")
+    wait_for(page, job, "SAFE TO POWER OFF", "")
+    console = walk.visitor(1440, "light", scripts=False)
+    console.goto(case)
+    # axe-core needs scripts, and has judged the same pages with them.
+    Conversation(page, console, scripts=False, audit=lambda _name, _address: None).ask_and_answer()
+    job = use_the_command_line(program, walk.base, walk.token, fan.node, page.screenshot())
+    page.goto(job)
     repair(page, job, fan)
     read_the_report(page, case, fan)
     walk.looked += 1
@@ -389,7 +404,7 @@ def main() -> int:
         browser = playwright.chromium.launch(executable_path=CHROMIUM, args=["--no-sandbox"])
         walk = Walk(browser, base, token, pictures)
         with_scripts(walk)
-        without_scripts(walk)
+        without_scripts(walk, program)
         no_name_is_public(walk)
         called_off(walk)
         browser.close()

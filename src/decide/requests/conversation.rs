@@ -143,7 +143,7 @@ fn accept_answer(
 
 /// Adds a note to the journal. With `calls_operators`, they are paged, unless the same person has just done so.
 pub(super) fn record_note(context: &mut CaseContext, by: Person, text: &str, calls_operators: bool) {
-    // Only the job sheet of release 0.1 sends notes under this name. One may still be stored from before an upgrade.
+    // Only the job sheet of earlier versions sends notes under this name. One may still be stored from before an upgrade.
     let (text, plain) = (text.to_owned(), by.as_str() != SHEET_USER);
     if !calls_operators {
         return context.record_event(JournalEvent::Remark { by, text, plain });

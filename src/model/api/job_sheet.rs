@@ -57,7 +57,7 @@ impl JobSheetSettings {
         self.derive_code(case.id, case.conversation.link)
     }
 
-    /// The access code of a case that has no [`SheetLink`], because release 0.1 wrote its work order.
+    /// The access code of a case that has no [`SheetLink`], because an earlier version wrote its work order.
     pub fn access_code(&self, case: CaseId) -> String {
         self.derive_code(case, None)
     }

@@ -26,7 +26,7 @@ pub struct ConversationState {
     pub read_by_technician: u32,
     /// The number of the newest message that an operator has answered or marked as read.
     pub read_by_operator: u32,
-    /// `None` before the work order, and for a work order that release 0.1 wrote.
+    /// `None` before the work order, and for a work order that an earlier version wrote.
     pub link: Option<SheetLink>,
     /// Who last paged the operators with a note, and when.
     pub last_call: Option<(Person, Time)>,

@@ -28,7 +28,7 @@ pub struct ConversationView {
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ConversationMessage {
-    /// `None` for a note that expects no answer, and for whatever release 0.1 stored.
+    /// `None` for a note that expects no answer, and for whatever earlier versions stored.
     pub number: Option<u32>,
     pub at: Time,
     pub by: Person,
@@ -148,7 +148,7 @@ fn read_mark(event: &JournalEvent) -> Option<(ConversationSide, u32)> {
     }
 }
 
-/// Whether the event ends a call that release 0.1 stored as text. That release took anybody's note for the answer.
+/// Whether the event ends a call that an earlier version stored as text. That version took anybody's note for the answer.
 fn ends_released_call(event: &JournalEvent) -> bool {
     match event {
         JournalEvent::Remark { by, plain, .. } => !plain && by.as_str() != SHEET_USER,

@@ -313,7 +313,7 @@ pub enum JournalEvent {
     Remark {
         by: Person,
         text: String,
-        /// Whether the text is only text. It is false for the notes of release 0.1: see [`crate::job_note`].
+        /// Whether the text is only text. It is false for the notes of earlier versions: see [`crate::job_note`].
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         plain: bool,
     },

@@ -126,7 +126,7 @@ async fn new_text_is_only_text() {
 }
 
 #[tokio::test]
-async fn the_notes_of_release_0_1_keep_their_meaning() {
+async fn notes_that_earlier_versions_stored_keep_their_meaning() {
     let (fixture, code) = fixture_with_job_code();
     let store_released = |noted: &str, by: &str, text: &str| {
         let event = serde_json::from_value(json!({"noted": noted, "by": by, "text": text}));
