@@ -44,7 +44,8 @@ pub(crate) async fn dispatch_command(
             let judged: VerdictWithPlan =
                 client()?.get_json(&format!("/api/v1/nodes/{}/verdict", parse_node_name(node)?)).await?;
             let judged = if matches!(command, CliCommand::Plan { .. }) { &judged } else { judged.for_manual_drain() };
-            printer.print_result(judged, || text::format_plan(judged) + &text::format_plan_blockers(judged));
+            let date = super::node_state::fetch_date_and_letters(&client()?, &judged.verdict.node).await;
+            printer.print_result(judged, || text::format_plan(judged) + &date + &text::format_plan_blockers(judged));
             Ok(if judged.plan.is_some() { CliExit::Done } else { request::exit_for_verdict(&judged.verdict) })
         }
         CliCommand::Drain(args) => match args.date.at {

@@ -6,6 +6,7 @@ use pitlane_model::node_state::{FailureCause, NodeCondition, NodeFailure, NodeSi
 use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::text::words::format_count;
 
+use super::client::ServiceClient;
 use super::text::format_time_for_people;
 
 /// Lists the nodes that have failed, cannot be seen, or need an operator.
@@ -40,6 +41,22 @@ pub(crate) fn format_case_situation(view: &CaseView) -> String {
     if !situation.needs_operator() {
         out.push_str(&format!("Next to act: {}.\n", situation.actor));
     }
+    out + &format_date_and_letters(view)
+}
+
+/// The date and the letters of the node's case, for the person who is about to approve its plan. They only add to the
+/// plan, so nothing is returned if they cannot be read.
+pub(crate) async fn fetch_date_and_letters(client: &ServiceClient, node: &NodeName) -> String {
+    let status = client.get_json::<ServiceStatus>("/api/v1/status").await;
+    let Some(case) = status.iter().flat_map(|status| &status.cases).find(|case| &case.node == node) else {
+        return String::new();
+    };
+    let view = client.get_json::<CaseView>(&format!("/api/v1/cases/{}?limit=1", case.id)).await;
+    view.map(|view| format_date_and_letters(&view)).unwrap_or_default()
+}
+
+fn format_date_and_letters(view: &CaseView) -> String {
+    let mut out = String::new();
     if let Some(date) = view.case.schedule.pending_date() {
         let (begins, ends) = (format_time_for_people(date.begins), format_time_for_people(date.ends));
         out.push_str(&format!("Date: {begins} to {ends}.\n"));

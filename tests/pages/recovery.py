@@ -26,6 +26,15 @@ def before(walk: Walk, page: Page) -> None:
 
 def on_the_day(walk: Walk, page: Page) -> None:
     api = Description(page.request, page.url.rstrip("/"), "alice")
+    expect(page.locator(".failed [aria-current]")).to_contain_text("Prove it is off")
+    expect(page.locator(".tile.no")).to_contain_text("3 guests down")
+    overview = page.url
+    page.goto(f"{overview}cases/1")
+    sheet = page.locator("a[href*='/job/']").first.get_attribute("href")
+    assert sheet
+    for name, path in [("overview", "/"), ("node", "/nodes/pve2"), ("sheet", sheet), ("off", f"{sheet}/off?serial=4D2W")]:
+        walk.look(f"failed-{name}", path)
+    page.goto(overview)
     page.get_by_role("link", name="Open the recovery plan").click()
     expect(page.locator("li pre").first).to_contain_text("#   mv ")
     page.get_by_label("The serial number on the machine").fill("5n81-4d2w")

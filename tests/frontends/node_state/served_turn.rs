@@ -16,7 +16,7 @@ use pitlane::model::state::TurnDecision;
 use pitlane::model::status_page::StatusPageSettings;
 use pitlane::model::text::translations::{LanguageTexts, Translations};
 use pitlane::model::time::Time;
-use pitlane::model::verdict::Verdict;
+use pitlane::model::verdict::{CheckAnswer, CheckName, Verdict, VerdictCheck};
 use pitlane::ports::{Clock, LiveQueries, LoopMetrics as _, StorePort as _};
 use pitlane::service::telemetry::ServiceMetrics;
 use pitlane::web::{self, AcceptedTokens, WebContext};
@@ -49,8 +49,10 @@ impl LiveQueries for FixedWorld {
             replicas_unseen: None,
             restore: RestoreTime { at_least: None, basis: "no rate is known".into() },
         };
+        let (name, answer) = (CheckName::Quorum, CheckAnswer::Pass);
+        let quorum = VerdictCheck { name, answer, reading: "3 of 3".into(), age: None, reasons: Vec::new() };
         Ok(VerdictWithPlan::new(
-            Verdict { node: node.clone(), at: noon(), checks: Vec::new(), cards: vec![card] },
+            Verdict { node: node.clone(), at: noon(), checks: vec![quorum], cards: vec![card] },
             None,
         ))
     }
@@ -98,6 +100,7 @@ impl ServedTurn {
             mailing: watch::channel(None).1,
             live_queries: world.clone(),
             doctor: None,
+            sign_in: web::SignInService::for_tokens_only(store.clone(), world.clone()),
             clock: world,
             rules: Arc::new(minimal_rules(Vec::new())),
             wake: Arc::default(),
