@@ -81,3 +81,19 @@ fn the_last_good_tables_outlast_a_reload_and_a_restart() {
     assert_eq!(service.run_cli("operate", &["reload"]).0, 0);
     assert!(!copy.exists(), "names and addresses go with their section");
 }
+
+#[test]
+fn the_manual_states_the_limits_that_the_program_enforces() {
+    let dir = create_dir_with_tables();
+    let manual = include_str!("../../docs/CONFIGURATION.md").replace('\n', " ");
+    let check = || run_pitlane(dir.path(), &["--config", "pitlane.yaml", "config", "check"]).1;
+    File::create(dir.path().join("customers.csv")).and_then(|file| file.set_len(17 << 20)).expect("writable");
+    assert!(check().contains("larger than 16 MiB") && manual.contains("16 MiB"));
+    for (yaml, said, stated) in [
+        (format!("a: {}{}", "[".repeat(30), "]".repeat(30)), "nested more than 24 deep", "24 levels"),
+        ("a: &x 1".to_owned(), "anchors are not used", "anchors, aliases and tags are refused"),
+    ] {
+        fs::write(dir.path().join("pitlane.yaml"), yaml).expect("writable");
+        assert!(check().contains(said) && manual.contains(stated), "{}", check());
+    }
+}
