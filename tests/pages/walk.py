@@ -232,6 +232,7 @@ def with_scripts(walk: Walk) -> None:
     walk.look("not-now", "/nodes/pve3")
     walk.look("no-such-node", "/nodes/pve99")
     walk.look("login", "/login")
+    walk.look("sessions", "/sessions")
     read_the_report(page, walk.base + case, fan)
     walk.look("closed", case)
     page.goto(walk.base + case)
