@@ -28,7 +28,7 @@ const PHOTO_TIMEOUT: Duration = Duration::from_secs(600);
 pub enum ConversationCommand {
     /// What technician and operators wrote to each other: in one case, or what is unanswered in all cases.
     Conversation {
-        #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_candidates))]
+        #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_completion_candidates))]
         case: Option<CaseRef>,
         /// Mark the other side's messages as read. A report stays open until it is answered.
         #[arg(long, value_name = "SIDE", requires = "case", value_parser = ["operator", "technician"])]
@@ -36,7 +36,7 @@ pub enum ConversationCommand {
     },
     /// Write to the technician. Only --stop and --go-on decide about the work; the text never does.
     Answer {
-        #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_candidates))]
+        #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_completion_candidates))]
         case: CaseRef,
         text: String,
         /// Stop the work: the node is not given back.
@@ -51,7 +51,7 @@ pub enum ConversationCommand {
     },
     /// Write to the operators, as the technician.
     Say {
-        #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_candidates))]
+        #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_completion_candidates))]
         case: CaseRef,
         #[arg(required_unless_present_any = ["report", "photo"])]
         text: Option<String>,
@@ -64,7 +64,7 @@ pub enum ConversationCommand {
     },
     /// List the photos of a case, or save them.
     Photos {
-        #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_candidates))]
+        #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_completion_candidates))]
         case: CaseRef,
         /// Save them in this directory, as case-CASE-NAME.
         #[arg(long, value_name = "DIR")]
@@ -72,7 +72,7 @@ pub enum ConversationCommand {
     },
     /// Print the link of the technician's job sheet.
     Sheet {
-        #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_candidates))]
+        #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_completion_candidates))]
         case: CaseRef,
         /// Make a new link first. The old one ends, also in the work order.
         #[arg(long)]
