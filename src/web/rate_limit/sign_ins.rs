@@ -15,6 +15,8 @@ use super::{BucketRate, PeerAddress, RateLimiter, TokenBucket, WRONG_TOKEN_RATE}
 
 /// Five wrong attempts at once, then one a minute.
 const ACCOUNT_RATE: BucketRate = BucketRate { burst: 5.0, per_sec: 1.0 / 60.0 };
+/// Anybody can begin a sign-in on the provider's pages, and each one makes pitlane call the provider.
+const REDIRECT_RATE: BucketRate = BucketRate { burst: 30.0, per_sec: 1.0 };
 const FAMILIAR_FOR: Duration = Duration::from_secs(30 * 24 * 3600);
 /// The most allowances tracked. While all are partly used, attempts that need a new one are refused: forgetting one
 /// would let its guesses begin again.
@@ -25,6 +27,7 @@ const NAME_CHARS_MAX: usize = 64;
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 enum Allowance {
     Address(PeerAddress),
+    Redirects(PeerAddress),
     /// A user name without its realm, because there are several ways to spell the realm.
     Account(String),
     /// A user name and a realm exactly as they were typed in a successful sign-in.
@@ -35,6 +38,7 @@ impl Allowance {
     fn rate(&self) -> BucketRate {
         match self {
             Self::Address(_) => WRONG_TOKEN_RATE,
+            Self::Redirects(_) => REDIRECT_RATE,
             Self::Account(_) | Self::AccountAtFamiliarAddress(..) => ACCOUNT_RATE,
         }
     }
@@ -72,14 +76,18 @@ impl SignInAllowances {
             }
         };
         for (taken, allowance) in charged.iter().enumerate() {
-            let rate = allowance.rate();
-            let bucket = self.buckets.entry(allowance.clone()).or_insert_with(|| TokenBucket::new_full(rate, now));
-            if let Err(secs) = bucket.take_token_or_report_wait_secs(rate, now) {
+            if let Err(secs) = self.charge(allowance, now) {
                 self.refund(&charged[..taken]);
                 return Err(secs);
             }
         }
         Ok(CountedSignIn { charged, familiar_if_accepted: here })
+    }
+
+    fn charge(&mut self, allowance: &Allowance, now: Instant) -> Result<(), u64> {
+        let rate = allowance.rate();
+        let bucket = self.buckets.entry(allowance.clone()).or_insert_with(|| TokenBucket::new_full(rate, now));
+        bucket.take_token_or_report_wait_secs(rate, now)
     }
 
     fn make_room(&mut self, now: Instant) -> Result<(), u64> {
@@ -116,6 +124,16 @@ impl RateLimiter {
     /// The seconds to wait, if there were too many wrong attempts.
     pub(crate) fn begin_sign_in(&self, peer: PeerAddress, account: Option<(&str, &str)>) -> Result<CountedSignIn, u64> {
         self.sign_ins.lock_ignoring_poison().begin(peer, account, Instant::now())
+    }
+
+    /// Counts a redirect to the provider's pages.
+    ///
+    /// # Errors
+    /// The seconds to wait, if this address has asked for too many.
+    pub(crate) fn count_sign_in_redirect(&self, peer: PeerAddress) -> Result<(), u64> {
+        let (mut allowances, now) = (self.sign_ins.lock_ignoring_poison(), Instant::now());
+        allowances.make_room(now)?;
+        allowances.charge(&Allowance::Redirects(peer), now)
     }
 
     /// Stops counting the attempt if it succeeded. One that the provider could not answer still counts, because a slow

@@ -12,7 +12,7 @@ use base64::prelude::{BASE64_URL_SAFE_NO_PAD, Engine as _};
 use pitlane_model::people::AccountProvider;
 use pitlane_model::record::Record;
 use pitlane_model::time::{Time, time_after};
-use pitlane_ports::{SignInRefusal, SignInSecret, random_hex};
+use pitlane_ports::{SignInRedirect, SignInRefusal, SignInSecret, random_hex};
 use serde::Deserialize;
 
 use super::cookies::{clear_cookie, read_cookie, set_cookie};
@@ -57,18 +57,15 @@ fn attempt_cookie_name(gate: &AccessGate, state_sha256: &str) -> String {
     format!("{}pitlane-sign-in-{state_sha256:.8}", if gate.access.secure { "__Host-" } else { "" })
 }
 
-pub(super) async fn begin_sign_in(State(gate): State<AccessGate>, Query(query): Query<SignInQuery>) -> Response {
+pub(super) async fn begin_sign_in(
+    State(gate): State<AccessGate>,
+    peer: PeerAddress,
+    Query(query): Query<SignInQuery>,
+) -> Response {
     let Some(next) = ReturnPath::parse(&query.next) else {
         return refuse_sign_in(&gate, &SignInForms::default(), SignInFailure::ForeignReturnPath).await;
     };
-    let begun = match &gate.sign_in.providers.oidc {
-        Some(oidc) => oidc.begin().await.map_err(|refusal| {
-            tracing::warn!(detail = refusal.detail(), "a sign-in cannot begin: {refusal}");
-            SignInFailure::Provider(refusal)
-        }),
-        None => Err(SignInFailure::NotConfigured),
-    };
-    let redirect = match begun {
+    let redirect = match ask_for_redirect(&gate, peer).await {
         Ok(redirect) => redirect,
         Err(failure) => return refuse_sign_in(&gate, &SignInForms { next, ..SignInForms::default() }, failure).await,
     };
@@ -79,6 +76,15 @@ pub(super) async fn begin_sign_in(State(gate): State<AccessGate>, Query(query): 
     let name = attempt_cookie_name(&gate, &attempt.state_sha256);
     set_cookie(&mut response, &gate, &name, &attempt.to_cookie_value(), ATTEMPT_LIFETIME);
     response
+}
+
+async fn ask_for_redirect(gate: &AccessGate, peer: PeerAddress) -> Result<SignInRedirect, SignInFailure> {
+    let oidc = gate.sign_in.providers.oidc.as_ref().ok_or(SignInFailure::NotConfigured)?;
+    gate.rate_limiter.count_sign_in_redirect(peer).map_err(|secs| SignInFailure::TooOften { secs })?;
+    oidc.begin().await.map_err(|refusal| {
+        tracing::warn!(detail = refusal.detail(), "a sign-in cannot begin: {refusal}");
+        SignInFailure::Provider(refusal)
+    })
 }
 
 /// What the provider appends to the callback. Without a `code`, it has declined.

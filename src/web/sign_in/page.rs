@@ -53,7 +53,7 @@ pub(super) enum SignInFailure {
     WrongToken,
     #[error("{0}")]
     Provider(SignInRefusal),
-    #[error("There were too many wrong attempts. Try again in {secs} s.")]
+    #[error("There were too many attempts. Try again in {secs} s.")]
     TooOften { secs: u64 },
     #[error("The link leads to another site after signing in, so it was not followed. You can sign in here instead.")]
     ForeignReturnPath,

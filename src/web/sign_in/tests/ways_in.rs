@@ -81,11 +81,23 @@ async fn a_wrong_password_keeps_the_name_and_the_link_and_is_slowed_down() {
     }
     let right = attempt("right").await;
     assert!(right.headers().contains_key(header::RETRY_AFTER));
-    assert_refused(right, StatusCode::TOO_MANY_REQUESTS, "too many wrong attempts").await;
+    assert_refused(right, StatusCode::TOO_MANY_REQUESTS, "too many attempts").await;
     assert_eq!(fixture.provider.state().calls, 5, "Proxmox is not asked while the account waits");
     for _ in 0..20 {
         fixture.proxmox_session("carol").await;
     }
+}
+
+#[tokio::test]
+async fn strangers_cannot_make_pitlane_call_the_provider_without_limit() {
+    let fixture = SignInFixture::new();
+    for _ in 0..1000 {
+        let response = fixture.get("/login/oidc", "").await;
+        if response.status() != StatusCode::SEE_OTHER {
+            return assert_refused(response, StatusCode::TOO_MANY_REQUESTS, "too many attempts").await;
+        }
+    }
+    panic!("no attempt was refused");
 }
 
 #[tokio::test]
