@@ -32,7 +32,10 @@ pub(super) fn describe_case(context: &CaseContext) -> Vec<String> {
         None => {}
     }
     // There is a plan only up to the turn in which the drain begins. Later notices report what has really happened.
-    if let Some((_, Some(plan))) = &context.verdict_with_plan {
+    // The plan of a node that may not leave can lack guests, so it would understate the effect.
+    if let Some((verdict, Some(plan))) = &context.verdict_with_plan
+        && (awaits_approval || verdict.is_clear())
+    {
         lines.push(format_line("Effect", &describe_effect(plan, context.view)));
         if awaits_approval {
             let customers = count_letter_recipients(plan, context).filter(|count| *count > 0);
