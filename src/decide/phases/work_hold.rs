@@ -11,7 +11,7 @@ use pitlane_model::wait::Wait;
 
 use super::giving_back::is_nothing_given_back;
 use super::reset_soak_timer;
-use crate::effects::work_order_status;
+use crate::effects::{restart_evacuated_guests, work_order_status};
 use crate::turn::CaseContext;
 
 /// The reason with which the work order is reopened.
@@ -62,6 +62,8 @@ pub(super) fn stop_return_if_held(context: &mut CaseContext) -> Result<Option<Ph
         record_withdrawal(context);
         return Ok(Some(context.handed_over_phase(handover, None)));
     }
+    // The guests that are still away may stay there for long, so they are looked after as during the work.
+    restart_evacuated_guests(context);
     reset_soak_timer(&mut context.case);
     Err(hold)
 }
