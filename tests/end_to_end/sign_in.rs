@@ -96,6 +96,7 @@ async fn the_service_starts_while_the_provider_is_down_and_a_reload_changes_the_
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "long: tests/run long_end_to_end"]
 async fn a_link_in_a_mail_leads_through_each_kind_of_sign_in_to_the_approval() {
     let mut site = TestSite::new(small_cluster(1), 20.0).await;
     let relay = LabEnvironment::start("smtp-lab", &["--tls", "none"]);
