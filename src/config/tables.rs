@@ -27,7 +27,7 @@ pub(crate) fn load_tables(config: &mut ClusterConfig) {
     if let Some((path, reader)) = customers_file.zip(CustomerListReader::from_config(config, config.texts.clone())) {
         let mut mistakes = Mistakes::default();
         let result = reader.read_file(&path, &mut mistakes).map(|(_, summary)| summary).map_err(|why| {
-            format!("{why}. The last good copy serves for a day; without one, planned work and letters wait")
+            format!("{why}. The last good copy is used for a day; without one, planned work and letters wait")
         });
         config.tables.reports.push(TableReport::new("customers.file", result));
         config.notes.extend(mistakes.take_notes());
@@ -36,7 +36,7 @@ pub(crate) fn load_tables(config: &mut ClusterConfig) {
         let result = load_machine_table(config, &path).map_err(|why| {
             let copy = TableCopy::of_machines(&config.state).load();
             match copy.map(|(bytes, _)| add_machines(config, &bytes, &mut Mistakes::default())) {
-                Some(Ok(summary)) => format!("{why}. The last good copy serves: {}", summary.contents),
+                Some(Ok(summary)) => format!("{why}. The last good copy is used: {}", summary.contents),
                 _ => format!("{why}. Job sheets lack its places and serial numbers"),
             }
         });

@@ -135,7 +135,7 @@ impl CustomerListSource {
                     cache.good = tokio::task::spawn_blocking(move || source.load_copy()).await.ok().flatten();
                 }
                 if cache.error.as_ref() != Some(&error) {
-                    let fallback = if cache.usable_list().is_some() { "; the last good copy serves" } else { "" };
+                    let fallback = if cache.usable_list().is_some() { "; the last good copy is used" } else { "" };
                     tracing::warn!("the list of customers cannot be read: {error}{fallback}");
                 }
                 cache.error = Some(error);

@@ -65,7 +65,7 @@ fn the_last_good_tables_outlast_a_reload_and_a_restart() {
         assert!(export(&service).contains("\"Acme Ltd\""), "after a restart: {}", export(&service));
     }
     let expected =
-        "a quote is not closed; close it, or remove it. The last good copy serves: 1 machine, 1 with a serial";
+        "a quote is not closed; close it, or remove it. The last good copy is used: 1 machine, 1 with a serial";
     assert!(service.log_text().contains(expected), "{}", service.log_text());
 
     let two_days_ago = SystemTime::now() - Duration::from_secs(2 * 24 * 3600);

@@ -67,10 +67,12 @@ pub(super) struct RowReader<'a> {
 
 impl RowReader<'_> {
     pub(super) fn read_id(&mut self) -> Option<CustomerId> {
-        let id = match self.table.cell(self.row, "id") {
-            Some(cell) => ensure_not_rounded(cell).and_then(|cell| sanitize_name(cell).parse::<CustomerId>()),
-            None => Err("this row has no customer id, and is left out; write the id in every row".to_owned()),
+        let Some(cell) = self.table.cell(self.row, "id") else {
+            let text = "this row has no customer id, and is left out; write the id in every row";
+            self.add_note("id", "missing", text.to_owned());
+            return None;
         };
+        let id = ensure_not_rounded(cell).and_then(|cell| sanitize_name(cell).parse::<CustomerId>());
         id.map_err(|why| self.add_note("id", "unreadable", why)).ok()
     }
 
