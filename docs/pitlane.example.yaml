@@ -70,7 +70,7 @@ http:
   listen: 127.0.0.1:9690            # another address needs tls: {cert: …, key: …}
   tokens_file: tokens.yaml          # pitlane token add writes it
   # people: [{name: alice, logins: ["proxmox:alice@pve"]}]   # which logins are one person: SIGN-IN.md
-  # public_url: https://pitlane.example.org:9690   # for links in notices and work orders
+  public_url: https://pitlane.example.org:9690     # for links in notices and work orders
 
 # sign_in:                          # signing in besides tokens: SIGN-IN.md
 #   proxmox:                        # with a Proxmox account; in a fleet, add cluster: NAME
