@@ -10,6 +10,7 @@ use crate::contracts::notify_services::start_fake_service;
 use crate::end_to_end::lab::LabEnvironment;
 use crate::end_to_end::site::{EVENT_TIMEOUT, MANUAL_POLICY, QUICK_CONFIG, TestSite, free_port};
 use crate::end_to_end::smtp_real::{mail_header, received_mails};
+use crate::frontends::sign_in::sign_in_with_token;
 
 /// Configures a fleet with the cluster `berlin`. Its notices go by mail, by plain webhook and by a template. The first
 /// relay for letters refuses its sender.
@@ -49,6 +50,14 @@ async fn wait_for_mail(site: &TestSite, relay: &LabEnvironment, address: &str) -
     (mail, text)
 }
 
+/// Returns the page with no-break spaces as ordinary ones, or `None` for an error or a redirect to the sign-in page.
+async fn open_page(url: &str, cookie: &str) -> Option<String> {
+    let client = reqwest::Client::builder().redirect(reqwest::redirect::Policy::none()).build().expect("a client");
+    let request = client.get(url).header("cookie", cookie.split(';').next().unwrap_or_default());
+    let response = request.send().await.ok().filter(|response| response.status().is_success())?;
+    Some(response.text().await.ok()?.replace('\u{a0}', " "))
+}
+
 fn text_between<'a>(text: &'a str, before: &str, after: &str) -> &'a str {
     let found = text.split_once(before).and_then(|(_, rest)| rest.split_once(after));
     found.unwrap_or_else(|| panic!("no {before:?} in {text}")).0
@@ -82,10 +91,9 @@ async fn every_channel_links_to_the_case_and_everybody_reads_the_same_pause() {
         }
     }
 
-    let open = async |page: ConsolePage| site.api_get(&format!("/clusters/berlin{}", page.path())).await;
-    let case_page = open(ConsolePage::Case(pitlane::model::ids::CaseId(1))).await.expect("the link opens");
+    let cookie = tokio::task::block_in_place(|| sign_in_with_token(site.listen_address(), "alice"));
+    let case_page = open_page(&link, &cookie).await.expect("the link opens");
     let pause = text_between(&notice, "for about ", " each");
-    let case_page = case_page.as_str().expect("HTML").replace('\u{a0}', " ");
     assert_eq!(text_between(&case_page, "off for about ", " now"), pause);
     for page in [
         ConsolePage::Overview,
@@ -94,7 +102,8 @@ async fn every_channel_links_to_the_case_and_everybody_reads_the_same_pause() {
         ConsolePage::RestorePlan("pve1".into()),
         ConsolePage::StatusPageEditor,
     ] {
-        site.wait_until(&page.path(), EVENT_TIMEOUT, async || open(page.clone()).await, Option::is_some).await;
+        let url = format!("{}/clusters/berlin{}", site.url, page.path());
+        site.wait_until(&url, EVENT_TIMEOUT, async || open_page(&url, &cookie).await, Option::is_some).await;
     }
 
     run(&["approve", "1", "--plan", text_between(&notice, "approve plan ", "?")]).await;

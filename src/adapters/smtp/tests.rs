@@ -88,9 +88,11 @@ fn a_mail_names_its_sender_and_its_mime_version() {
         assert_eq!(header_names(&text), header_names(&format_mail(&sample_mail("a", "b"))), "{text}");
         text.lines().next().unwrap_or_default().to_owned()
     };
-    assert_eq!(from("Example, Inc."), "From: \"Example, Inc.\" <pitlane@lab.example>");
+    assert_eq!(from("Example Hosting"), "From: \"Example Hosting\" <pitlane@lab.example>");
     assert_eq!(from(""), "From: pitlane@lab.example");
-    assert!(from("Müller & Söhne (\"MS\")").starts_with("From: =?utf-8?"));
+    for name in ["Example, Inc.", "Müller & Söhne (\"MS\")"] {
+        assert!(from(name).starts_with("From: =?utf-8?"), "{name}");
+    }
     assert!(from("a\r\nBcc: b@lab.example").ends_with("<pitlane@lab.example>"));
 }
 
