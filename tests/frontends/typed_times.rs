@@ -43,7 +43,20 @@ public: {{provider: A, url: 'http://{public}', listen: '{public}', mail: help@ex
         site.run_cli("alice", &["drain", "pve1", "--at", &start, "--for", "1h 30m", "--timeout", "90min"]).await;
     assert!(planned.code == 0 && format!("{planned:?}").contains("14:45 +0545"), "{planned:?}");
     for args in [
-        &["vendor", "pve1", "--opened", "90min ago", "--by", "4h", "--ask", "the manager", "--at", "tomorrow 16:00"][..],
+        &[
+            "vendor",
+            "pve1",
+            "--number",
+            "SR-1",
+            "--opened",
+            "90min ago",
+            "--by",
+            "4h",
+            "--ask",
+            "the manager",
+            "--at",
+            "tomorrow 16:00",
+        ][..],
         &["post", "--say", "known", "--next", "+30m", "--eta", &start],
         &["report", "--since", "2 weeks"],
     ] {

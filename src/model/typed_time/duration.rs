@@ -27,7 +27,7 @@ pub fn read_duration(text: &str) -> Result<Period, String> {
     let trimmed = text.trim();
     let millis = sum_millis(trimmed.strip_prefix('+').unwrap_or(trimmed).trim_start());
     millis.map(|millis| Period(Duration::from_millis(millis))).ok_or_else(|| {
-        format!("{text:?} is not a duration; write numbers with units, largest first, such as 45s, 90min or 1h 30m")
+        format!("{text:?} is not a duration; write numbers with units, largest first, such as 30d, 90min or 1h 30m")
     })
 }
 

@@ -24,7 +24,9 @@ fn zoned_minute() -> impl Strategy<Value = jiff::Zoned> {
         |(zone, minute, is_near_change, shift)| {
             let zone = TimeZone::get(ZONES[zone]).expect("a zone");
             let at = Time::from_second(minute * 60).expect("a time");
-            let change = zone.following(at).next().filter(|_| is_near_change).map(|change| change.timestamp());
+            // Some databases list a change at the end of 32-bit time, which is no whole minute.
+            let next_change = zone.following(at).next().map(|change| change.timestamp());
+            let change = next_change.filter(|change| is_near_change && change.as_second() % 60 == 0);
             change.map_or(at, |change| change + SignedDuration::from_mins(shift)).to_zoned(zone)
         },
     )

@@ -158,6 +158,6 @@ fn the_usual_ways_to_write_a_duration_are_read() {
     }
     for text in ["", "+", "90", "1h30", "1:30", "1M", "30m 1h", "1h 1h", "-5m", ".5h", "1.h", "1.5h 3m", "99999999999y"]
     {
-        assert!(read_duration(text).expect_err(text).contains("such as 45s"), "{text}");
+        assert!(read_duration(text).expect_err(text).contains("such as 30d"), "{text}");
     }
 }
