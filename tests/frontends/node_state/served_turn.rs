@@ -5,6 +5,7 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use pitlane::adapters::store::MemoryStore;
 use pitlane::config::policy::minimal_rules;
+use pitlane::config::texts::shipped_texts;
 use pitlane::model::api::access::{KnownToken, Role};
 use pitlane::model::api::job_sheet::{JobSheetSettings, MachineDetails};
 use pitlane::model::api::views::{TurnSnapshot, VerdictWithPlan};
@@ -14,7 +15,6 @@ use pitlane::model::rounds::{Round, RoundFile};
 use pitlane::model::seen::PortError;
 use pitlane::model::state::TurnDecision;
 use pitlane::model::status_page::StatusPageSettings;
-use pitlane::model::text::translations::{LanguageTexts, Translations};
 use pitlane::model::time::Time;
 use pitlane::model::verdict::{CheckAnswer, CheckName, Verdict, VerdictCheck};
 use pitlane::ports::{Clock, LiveQueries, LoopMetrics as _, StorePort as _};
@@ -114,7 +114,7 @@ impl ServedTurn {
         };
         let provider =
             json!({"name": "A", "url": "https://a.example", "mail": "a@a.example", "zone": "UTC", "language": "en"});
-        let texts = Translations::new(LanguageTexts { code: "en".to_owned(), texts: [].into() }, Vec::new());
+        let texts = shipped_texts();
         let provider = serde_json::from_value(provider).expect("a provider");
         app.status_page.settings.send_replace(Some(StatusPageSettings::new(
             provider,
