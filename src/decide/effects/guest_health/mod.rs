@@ -88,7 +88,9 @@ pub(crate) fn observe_guests(context: &mut CaseContext) {
             (GuestHealth::Healthy, Some(unhealthy)) => {
                 context.case.owed.unhealthy.remove(&id);
                 // A guest that was moved back was reported on the node that it came from.
-                if unhealthy.told || context.last_attempt(&StepKey::MoveBack(id)).is_some() {
+                let was_moved_back =
+                    debt.at == GuestLocation::OnNode && context.last_attempt(&StepKey::MoveBack(id)).is_some();
+                if unhealthy.told || was_moved_back {
                     context.record_event(JournalEvent::RunsAgain { guest: id, name: debt.name });
                 }
             }
