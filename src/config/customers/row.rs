@@ -6,7 +6,7 @@ use pitlane_model::text::sanitize::sanitize_name;
 use pitlane_model::time::Period;
 
 use super::{CustomerListReader, cells};
-use crate::table::{Column, GroupedNotes, Row, Table, TableLayout, ensure_not_rounded, quote_cell};
+use crate::table::{Column, GroupedNotes, Row, Table, TableLayout, ensure_intact, quote_cell};
 
 /// `VMs` and `servers` are not among the names, because such a column often holds a count.
 pub(super) const LAYOUT: TableLayout = TableLayout {
@@ -72,14 +72,15 @@ impl RowReader<'_> {
             self.add_note("id", "missing", text.to_owned());
             return None;
         };
-        let id = ensure_not_rounded(cell).and_then(|cell| sanitize_name(cell).parse::<CustomerId>());
+        let id = ensure_intact(cell).and_then(|cell| sanitize_name(cell).parse::<CustomerId>());
         id.map_err(|why| self.add_note("id", "unreadable", why)).ok()
     }
 
     pub(super) fn read_details(&mut self, reader: &CustomerListReader) -> CustomerDetails {
         let (table, row) = (self.table, self.row);
         let person: Vec<&str> = ["first name", "last name"].iter().filter_map(|key| table.cell(row, key)).collect();
-        let name = table.cell(row, "name").map_or_else(|| sanitize_name(&person.join(" ")), sanitize_name);
+        let name = self.read_cell("name", |name| ensure_intact(name).map(sanitize_name));
+        let name = name.unwrap_or_else(|| sanitize_name(&person.join(" ")));
         let notice = self.read_cell("notice", cells::parse_notice);
         if let Some(short) = notice.filter(|notice| !notice.0.is_zero() && *notice < PLAUSIBLE_NOTICE_MIN) {
             let text = format!("notice: {short} is less than an hour, since m means minutes; for a month write 30d");
@@ -87,8 +88,7 @@ impl RowReader<'_> {
         }
         CustomerDetails {
             name: Some(name).filter(|name| !name.is_empty()),
-            phone: self
-                .read_cell("phone", |phone| ensure_not_rounded(phone.trim_start_matches('\'')).map(sanitize_name)),
+            phone: self.read_cell("phone", |phone| ensure_intact(phone.trim_start_matches('\'')).map(sanitize_name)),
             language: self.read_cell("language", |language| cells::parse_language(language, &reader.texts)),
             zone: self.read_cell("zone", |name| {
                 name.parse().map_err(|_| format!("{} is no time zone; write one like Europe/Berlin", quote_cell(name)))

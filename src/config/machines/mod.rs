@@ -14,7 +14,7 @@ use pitlane_model::text::words::format_count;
 
 use crate::mistakes::Mistakes;
 use crate::table::{
-    Column, GroupedNotes, Row, Table, TableLayout, TableSummary, ensure_not_rounded, quote_cell, without_zero_decimals,
+    Column, GroupedNotes, Row, Table, TableLayout, TableSummary, ensure_intact, quote_cell, without_zero_decimals,
 };
 
 const LAYOUT: TableLayout = TableLayout {
@@ -69,11 +69,16 @@ pub fn parse_machine_table(
     let (mut machines, mut unnamed) = (BTreeMap::<NodeName, MachineDetails>::new(), 0);
     let mut serial_owners = BTreeMap::new();
     for row in &table.rows {
-        let Some(name) = table.cell(row, "node").map(short_host_name).filter(|name| !name.is_empty()) else {
+        let Some(name) =
+            table.cell(row, "node").map(short_host_name).filter(|name| name.contains(char::is_alphanumeric))
+        else {
             unnamed += 1;
             continue;
         };
-        let machine = MachineDetails { place: format_place(&table, row), serial: read_serial(&table, row, &mut notes) };
+        let machine = MachineDetails {
+            place: format_place(&table, row, &mut notes),
+            serial: read_serial(&table, row, &mut notes),
+        };
         if let Some(serial) = &machine.serial
             && let Some(other) = serial_owners.insert(serial.clone(), name.clone()).filter(|other| *other != name)
         {
@@ -131,8 +136,8 @@ fn merge_machine(known: &mut MachineDetails, row: MachineDetails) -> bool {
 
 fn read_serial(table: &Table, row: &Row, notes: &mut GroupedNotes) -> Option<String> {
     let is_set = |serial: &&str| !UNSET_SERIALS.iter().any(|unset| unset.eq_ignore_ascii_case(serial));
-    let serial = ensure_not_rounded(table.cells(row, "serial").find(is_set)?);
-    let serial = serial.map_err(|why| notes.add(("serial", "rounded"), row.line, format!("serial: {why}"))).ok()?;
+    let serial = ensure_intact(table.cells(row, "serial").find(is_set)?);
+    let serial = serial.map_err(|why| notes.add(("serial", "lost"), row.line, format!("serial: {why}"))).ok()?;
     let first_word = serial.split_once(' ').map(|(word, _)| word).unwrap_or_default();
     if PLACE_KEYS.iter().any(|key| key.eq_ignore_ascii_case(first_word)) {
         let text = format!("serial: {} is a place; put a cell with a comma in quotes", quote_cell(serial));
@@ -144,10 +149,12 @@ fn read_serial(table: &Table, row: &Row, notes: &mut GroupedNotes) -> Option<Str
 
 /// Joins the location columns of a row, as in `hall B, rack 14, unit 22`. A cell that holds only a short code gets the
 /// name of its column.
-fn format_place(table: &Table, row: &Row) -> String {
+fn format_place(table: &Table, row: &Row, notes: &mut GroupedNotes) -> String {
     let parts = PLACE_KEYS.iter().filter_map(|key| {
-        let text = without_zero_decimals(table.cell(row, key)?);
-        let is_bare = !matches!(*key, "site" | "place") && text.len() <= 4 && !text.contains(' ');
+        let text = ensure_intact(table.cell(row, key)?).map(without_zero_decimals);
+        let text = text.map_err(|why| notes.add((*key, "lost"), row.line, format!("{key}: {why}"))).ok()?;
+        let length = text.chars().filter(|c| c.is_alphanumeric()).count();
+        let is_bare = !matches!(*key, "site" | "place") && length <= 4 && !text.contains(' ');
         Some(if is_bare { format!("{key} {text}") } else { text.to_owned() })
     });
     sanitize_name(&parts.collect::<Vec<_>>().join(", "))

@@ -7,6 +7,7 @@ use std::cmp::Reverse;
 
 use pitlane_model::text::sanitize::is_deceptive_char;
 
+use super::columns::normalize_header;
 use super::{ColumnMap, GroupedNotes, Row, Table, TableLayout, TableSummary};
 
 const DELIMITERS: [char; 4] = [',', ';', '\t', '|'];
@@ -42,7 +43,13 @@ pub(super) fn parse_csv(text: &str, layout: &TableLayout, notes: &mut GroupedNot
             table.rows.push(row);
         }
     }
-    check_row_widths(&table, text.ends_with('\n'), notes)?;
+    let total = table.rows.pop_if(|row| is_total_row(row));
+    if let Some(total) = &total {
+        notes.add(("row", "total"), total.line, "this row is taken for a total, and is left out");
+        table.summary.rows_left_out += 1;
+    }
+    let is_complete = total.is_some() || text.ends_with('\n');
+    check_row_widths(&table, is_complete, notes)?;
     Ok(table)
 }
 
@@ -81,6 +88,13 @@ fn is_repeated_header(row: &Row, table: &Table, layout: &TableLayout) -> Result<
     }
 }
 
+/// Whether the row sums up the others. Its sums would be read as guests or as a place.
+fn is_total_row(row: &Row) -> bool {
+    let label = row.cells.iter().find(|cell| !cell.is_empty()).map(|cell| normalize_header(cell)).unwrap_or_default();
+    ["total", "totals", "grandtotal", "sum", "summe", "gesamt"].contains(&label.as_str())
+        && !row.cells.iter().any(|cell| cell.contains('@'))
+}
+
 /// Detects a quote that was left open and is closed by an unrelated one, further on in the row or in a later row.
 fn check_quotes(row: &Row, splitter: &RowSplitter, table: &Table, notes: &mut GroupedNotes) -> Result<(), String> {
     let width = table.headers.len();
@@ -102,10 +116,10 @@ fn check_quotes(row: &Row, splitter: &RowSplitter, table: &Table, notes: &mut Gr
 }
 
 /// Detects rows whose number of cells differs from that of the others.
-fn check_row_widths(table: &Table, has_final_line_break: bool, notes: &mut GroupedNotes) -> Result<(), String> {
+fn check_row_widths(table: &Table, is_complete: bool, notes: &mut GroupedNotes) -> Result<(), String> {
     let width = table.headers.len();
     if let [complete @ .., last] = table.rows.as_slice()
-        && !has_final_line_break
+        && !is_complete
         && last.cells.len() < width
         && !complete.is_empty()
         && complete.iter().all(|row| row.cells.len() >= width)

@@ -118,17 +118,21 @@ impl Table {
     }
 }
 
-/// Refuses a long number that a spreadsheet has rounded, such as `2.10235E+11`. Its digits are lost.
+/// Refuses a cell whose value a spreadsheet has lost: a rounded number such as `2.10235E+11`, or an error such as
+/// `#REF!`.
 ///
 /// # Errors
-/// The cell is such a number.
-pub(crate) fn ensure_not_rounded(cell: &str) -> Result<&str, String> {
+/// The cell is one of these.
+pub(crate) fn ensure_intact(cell: &str) -> Result<&str, String> {
     let is_number = |text: &str| !text.is_empty() && text.chars().all(|c| c.is_ascii_digit() || ".,".contains(c));
     match cell.split_once("E+").or_else(|| cell.split_once("e+")) {
         Some((digits, exponent)) if is_number(digits) && is_number(exponent) => Err(format!(
             "{} was rounded by a spreadsheet; format the column as text, and enter the number again",
             quote_cell(cell)
         )),
+        _ if cell.starts_with('#') && cell.ends_with(['!', '?']) => {
+            Err(format!("{} is an error of a spreadsheet; correct its formula", quote_cell(cell)))
+        }
         _ => Ok(cell),
     }
 }

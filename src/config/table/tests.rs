@@ -67,6 +67,7 @@ fn doubtful_rows_are_noted() {
     for (rows, expected) in [
         ("b,B, Ltd,b@x\n", "t:3:1: this row has more cells than the header, and is left out"),
         ("b,B, Ltd,,\n", "t:3:1: this row has more cells than the header, so its values may be"),
+        ("Total:,,205", "t:3:1: this row is taken for a total"),
         ("b,\"B\" Ltd,b@x\n", "t:3:1: text follows a closing quote"),
     ] {
         let read = read_table(format!("id,name,mail\na,A,a@x\n{rows}").as_bytes()).expect(rows);
