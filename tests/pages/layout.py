@@ -7,7 +7,7 @@ from contextlib import contextmanager
 from playwright.sync_api import Locator, Page, expect  # type: ignore[import-untyped, import-not-found, unused-ignore]
 
 # In pixels. The head is one line of buttons; the pages are measured with the demo's 40 guests.
-PHONE_HEAD_MAX = 72
+HEAD_MAX = 72
 PHONE_RECOVERY_MAX = 3_500
 NOTE = "half a sentence"
 
@@ -71,13 +71,13 @@ def the_case_is_short(page: Page, address: str) -> None:
 
 
 def the_head_is_one_line(page: Page, base: str, judge: Callable[[str, Page], None]) -> None:
-    """On a phone, down to the narrowest."""
+    """From the narrowest phone to a desktop. `page` is that of a phone."""
     page.goto(base + "/cases")
     size = page.viewport_size
     assert size
-    for width in (320, size["width"]):
+    for width in (1440, 1210, 1100, 320, size["width"]):
         page.set_viewport_size({"width": width, "height": size["height"]})
-        assert height(page.locator("header.top")) <= PHONE_HEAD_MAX, width
+        assert height(page.locator("header.top")) <= HEAD_MAX, width
     page.get_by_text("Menu", exact=True).click()
     expect(page.locator(".menu")).to_contain_text("Sees the cluster")
     judge("menu (phone)", page)

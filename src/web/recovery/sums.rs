@@ -9,7 +9,7 @@ use pitlane_model::recovery::{
     CardColour, DataState, FindingKind, GuestCard, RecoveryView, RestoreMethod, RestoreTest,
 };
 use pitlane_model::text::words::format_count;
-use pitlane_model::time::{Time, age_at};
+use pitlane_model::time::{Period, Time, age_at};
 
 use crate::console::formatting;
 use crate::console::marks::StatusMark;
@@ -138,7 +138,9 @@ fn data_loss_shares(view: &RecoveryView, now: Time) -> [Share; 4] {
             DataState::Whole => counts[0] += 1,
             DataState::AsOf(at) => {
                 counts[1] += 1;
-                oldest = age_at(now, at).as_secs().max(oldest);
+                // The cards assume a failure at the last reading, so the sum does, too.
+                let lost = Period::rounded_up_to_minutes(age_at(view.read_at.unwrap_or(now), at));
+                oldest = lost.0.as_secs().max(oldest);
             }
             DataState::Unknown => counts[3] += 1,
         }

@@ -109,6 +109,16 @@ async fn sums_come_first_and_green_guests_are_folded() {
 }
 
 #[tokio::test]
+async fn the_sum_of_data_loss_counts_from_the_reading_as_the_cards_do() {
+    let mut view = view_with_guests(0, 2);
+    view.read_at = Some(time_after_noon(900));
+    view.cards[0].way_back.data = DataState::AsOf(time_after_noon(0));
+    let fixture = fixture_showing(view);
+    fixture.clock.set_time(time_after_noon(1_800));
+    assert_says(&open_page(&fixture, "/recovery").await, &["would lose up to 15 min"]);
+}
+
+#[tokio::test]
 async fn the_page_keeps_its_length_with_a_thousand_guests() {
     let mut view = view_with_guests(120, 880);
     let rare = RecoveryFinding { kind: FindingKind::RateUnknown, text: "the rare cause".into(), remedy: String::new() };
