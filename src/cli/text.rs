@@ -294,11 +294,11 @@ pub(crate) fn format_case(view: &CaseView) -> String {
     let mut out =
         format!("Case {} of {}: {}, {}\n", case.id, case.node, case.phase.name(), format_age(now, case.phase.since()));
     if let Some(wait) = &case.wait {
-        out.push_str(&format!(
-            "Waits: {}.\n       {}\n",
-            join_into_one_line(&wait.to_string()),
-            wait.remedy_for_case(case.id)
-        ));
+        out.push_str(&format!("Waits: {}.\n", join_into_one_line(&wait.to_string())));
+        // A remedy that says to do nothing would contradict the need that follows.
+        if wait.has_advice() || !view.situation.as_ref().is_some_and(|situation| situation.needs_operator()) {
+            out.push_str(&format!("       {}\n", wait.remedy_for_case(case.id)));
+        }
     }
     out.push_str(&node_state::format_case_situation(view));
     if let Some(took) = &case.took {

@@ -38,6 +38,7 @@ pub(crate) fn render_technician_card(web_state: &WebState, caller: &Caller, case
             h2 { (title.as_deref().unwrap_or("The technician")) }
             @if matches!(case.phase, Phase::HandedOver { .. }) { div data-live="safe" { (render_power_off_status(case_view, now)) } }
             @if let Some(claim) = claim { (render_done_claim(claim, now)) }
+            @else if matches!(case.phase, Phase::Stranded { .. }) { p { "The repair begins when no guest is down any more." } }
             @else if ordered && !matches!(case.phase, Phase::GivingBack { .. }) { ol.list { @for step in checklist_steps(web_state, case_view) { li { (step) } } } }
             @if ordered && reports { (render_job_sheet_link(web_state, caller, case)) }
             @if with_technician && claim.is_none() && reports && (case.conversation.hold().is_none() || case.pending_cancellation().is_some()) {
@@ -66,7 +67,7 @@ fn render_job_sheet_link(web_state: &WebState, caller: &Caller, case: &Case) -> 
         @if let Some(link) = web_state.jobs.sheet_url(case) {
             details.fold { summary { "Its link, to be sent or scanned" } (render_qr_code(&link)) p { code.whole { (link) } } }
         }
-        p { small { "Whoever has its link can read the conversation, write in it, tick steps and say “done”." } }
+        p { small { "Whoever has its link can read the conversation, write in it, tick steps, say “done”, and confirm that a failed machine is off." } }
         @if caller.role.has_right(AccessRight::Operate) {
             details.fold { summary { "The wrong person has the link?" }
                 (render_case_form(&web_state.base_path(), case.id, "new-link", "", html! {
