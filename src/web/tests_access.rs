@@ -98,6 +98,10 @@ async fn each_route_admits_exactly_the_roles_in_the_access_table() {
             // The right to view is enough to reach this form handler, which then checks the right for the submitted
             // request.
             let expected = match credentials {
+                // A session whose token may not see the pages is ended.
+                TestCredentials::Token(Role::Alerts) if matches!(entry, RouteAccess::Page(_)) => {
+                    Some(StatusCode::SEE_OTHER)
+                }
                 TestCredentials::Token(role) | TestCredentials::Certificate(role) if path == "/cases/{case}/{ask}" => {
                     (!role.has_right(AccessRight::Report)).then_some(StatusCode::FORBIDDEN)
                 }
