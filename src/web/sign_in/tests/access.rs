@@ -7,7 +7,7 @@ use axum::http::{Request, StatusCode, header};
 use pitlane_model::api::access::{AccessRight, Role};
 use pitlane_ports::SignInRefusal;
 
-use super::{SignInFixture, assert_refused, location};
+use super::{SignInFixture, assert_refused, location, page_request, send_through};
 use crate::AcceptedTokens;
 use crate::access_table::{AccessEntry, RouteAccess};
 use crate::sign_in::session::SESSION_LIFETIME;
@@ -30,10 +30,11 @@ fn request_with_cookie(entry: &AccessEntry, cookie: &str) -> Request<Body> {
 async fn an_accounts_session_reaches_the_pages_of_its_role_and_no_api_route() {
     for role in [Role::Read, Role::Technician, Role::Approve, Role::Operate] {
         let fixture = SignInFixture::new();
+        let router = fixture.router();
         fixture.provider.state().role = Some(role);
         for cookie in [fixture.proxmox_session("bob").await, fixture.oidc_session().await] {
             for entry in guarded_routes() {
-                let response = fixture.send(request_with_cookie(&entry, &cookie)).await;
+                let response = send_through(&router, request_with_cookie(&entry, &cookie)).await;
                 let expected = match entry.access {
                     // This handler checks the right that the submitted request needs.
                     _ if entry.path == "/cases/{case}/{ask}" => {
@@ -53,13 +54,15 @@ async fn an_accounts_session_reaches_the_pages_of_its_role_and_no_api_route() {
 
 /// Checks that no route lets `cookie` in, and that the sign-in page says `message`.
 async fn assert_locked_out(fixture: &SignInFixture, cookie: &str, message: &str) {
+    let router = fixture.router();
     for entry in guarded_routes() {
-        let response = fixture.send(request_with_cookie(&entry, cookie)).await;
+        let response = send_through(&router, request_with_cookie(&entry, cookie)).await;
         if matches!(entry.access, RouteAccess::Api(_)) {
             assert_eq!(response.status(), StatusCode::UNAUTHORIZED, "{entry:?}");
             continue;
         }
-        let page = fixture.follow_to_sign_in(&response).await;
+        assert!(location(&response).starts_with("/login?"), "{entry:?}");
+        let page = body_text(send_through(&router, page_request(location(&response), "")).await).await;
         assert!(page.contains(message), "{entry:?}: {message} is not in {page}");
         assert_eq!(page.contains("was not saved"), entry.method == "POST", "{entry:?}");
     }

@@ -74,9 +74,13 @@ impl SignInFixture {
         self.web.clock.set_time(time_after(self.web.clock.now(), span));
     }
 
+    /// Building a router is slow, so tests that visit every route keep one.
+    fn router(&self) -> Router {
+        crate::cluster_router(self.web.app.clone(), Router::new())
+    }
+
     async fn send(&self, request: Request<Body>) -> Response {
-        let router = crate::cluster_router(self.web.app.clone(), Router::new());
-        router.oneshot(request).await.expect("a router always answers")
+        send_through(&self.router(), request).await
     }
 
     async fn get(&self, path: &str, cookie: &str) -> Response {
@@ -116,6 +120,10 @@ impl SignInFixture {
         assert!(location(response).starts_with("/login"), "{}", location(response));
         body_text(self.get(location(response), "").await).await
     }
+}
+
+async fn send_through(router: &Router, request: Request<Body>) -> Response {
+    router.clone().oneshot(request).await.expect("a router always answers")
 }
 
 fn page_request(path: &str, cookie: &str) -> Request<Body> {
