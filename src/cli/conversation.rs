@@ -45,7 +45,7 @@ pub enum ConversationCommand {
         /// Let the work go on, after a report or after --stop.
         #[arg(long)]
         go_on: bool,
-        /// The newest message that you have read; --go-on needs it if several reports are open.
+        /// The newest message that you have read; --go-on needs it unless it ends one report or your own --stop.
         #[arg(long, value_name = "NUMBER")]
         seen: Option<u32>,
     },

@@ -107,6 +107,10 @@ impl People {
 }
 
 fn directory_of_login(login: &str) -> Option<AccountDirectory> {
+    // Administrators use this account besides their own.
+    if normalize_login(login) == "proxmox:root@pam" {
+        return None;
+    }
     let provider = AccountProvider::of_login(login)?;
     let realm = match provider {
         AccountProvider::Proxmox => login.rsplit_once('@').map_or("", |(_, realm)| realm),
@@ -152,6 +156,8 @@ mod tests {
             ("alice", "proxmox:alice@pam", Unknown),
             ("carol", "proxmox:carol@pve", Unknown),
             ("proxmox:carol@pve", "proxmox:root@pam", Unknown),
+            ("proxmox:carol@pam", "proxmox:root@pam", Unknown),
+            ("bob", "proxmox:root@pam", Unknown),
             ("proxmox:carol@pve", "oidc:c@example.org", Unknown),
         ] {
             let (first, second) = (Person::from(first), Person::from(second));

@@ -81,6 +81,7 @@ async fn a_token_with_a_wrong_claim_is_refused() {
         (json!({"nonce": "of another attempt"}), "Invalid nonce"),
         (json!({"nonce": null}), "Invalid nonce"),
         (json!({"preferred_username": "ann\napproved by root"}), "not plain text"),
+        (json!({"preferred_username": null}), "no claim preferred_username"),
         (json!({"sub": "18", "groups": null}), "another person"),
     ] {
         lab.change_provider(|provider| provider.id_token = claims);

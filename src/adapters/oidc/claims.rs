@@ -63,13 +63,18 @@ impl PersonClaims {
         self.find_claim(name).is_some()
     }
 
-    /// The person's name, or their subject if the provider does not send that claim.
+    /// The person's name. No other claim may replace a missing one: people can withhold a scope, and with a second name
+    /// they would count as a second person.
     pub(super) fn login(&self, name_claim: &str) -> Result<String, SignInRefusal> {
         let is_unverified = self.0.get("email_verified").is_some_and(|value| *value == false || *value == "false");
         if name_claim == "email" && is_unverified {
             return Err(not_verified("the provider has not verified the person's mail address"));
         }
-        let name = self.find_claim(name_claim).and_then(Value::as_str).unwrap_or(self.subject());
+        let Some(name) = self.find_claim(name_claim).and_then(Value::as_str) else {
+            return Err(not_verified(&format!(
+                "the provider sent no claim {name_claim}; see sign_in.oidc.scopes and name_claim"
+            )));
+        };
         // A name is not cleaned up, because it could then equal somebody else's.
         if name.is_empty() || sanitize_name(name) != name {
             return Err(not_verified(&format!("the claim {name_claim} is empty, too long or not plain text")));

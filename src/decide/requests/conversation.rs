@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use pitlane_model::conversation::{
-    ConversationAction, ConversationEntry, ConversationSide, OpenMessage, ProblemKind, SHEET_USER, SheetLink,
-    WorkDecision,
+    ConversationAction, ConversationEntry, ConversationSide, ConversationState, OpenMessage, ProblemKind, SHEET_USER,
+    SheetLink, WorkDecision,
 };
 use pitlane_model::ids::Person;
 use pitlane_model::journal::JournalEvent;
@@ -116,21 +116,21 @@ fn accept_answer(
     if text.is_empty() && decision.is_none() {
         return Err("the answer is empty; write something, or decide whether the work goes on".to_owned());
     }
-    if decision == Some(WorkDecision::GoOn) {
-        // Nobody may wave through a report that arrived while they were answering another one.
-        let unseen = match seen {
-            Some(seen) => state.reports.iter().find(|report| report.number > seen),
-            None => state.reports.get(1),
-        };
-        if let Some(OpenMessage { number, excerpt, .. }) = unseen {
-            return Err(format!(
-                "the work stays stopped, because message {number} is a further report: {excerpt:?}; read it, and answer \
-                 again (pitlane answer {id} TEXT --go-on --seen {})",
-                state.newest
-            ));
-        }
+    if decision == Some(WorkDecision::GoOn)
+        && let Some(unseen) = describe_unseen_objection(state, by, seen)
+    {
+        return Err(format!(
+            "the work stays stopped, because {unseen}; read it, and answer again (pitlane answer {id} TEXT --go-on \
+             --seen {})",
+            state.newest
+        ));
     }
-    let seen = seen.map_or(state.newest, |seen| seen.min(state.newest));
+    let seen = match (seen, state.reports.get(1)) {
+        (Some(seen), _) => seen.min(state.newest),
+        // A decision that names no message answers only the oldest report.
+        (None, Some(further)) if decision.is_some() => further.number.saturating_sub(1),
+        (None, _) => state.newest,
+    };
     if let Some(decision) = decision {
         state.reports.retain(|report| report.number > seen);
         state.stopped_by = (decision == WorkDecision::Stop).then(|| by.clone());
@@ -139,6 +139,21 @@ fn accept_answer(
     state.read_by_operator = state.read_by_operator.max(seen);
     state.newest += 1;
     Ok(ConversationEntry::Answer { number: state.newest, text: text.to_owned(), then: decision, seen })
+}
+
+/// Describes a report, or another operator's stop, that may have arrived while `by` was writing "go on".
+fn describe_unseen_objection(state: &ConversationState, by: &Person, seen: Option<u32>) -> Option<String> {
+    let report = match seen {
+        Some(seen) => state.reports.iter().find(|report| report.number > seen),
+        // The operator means either the stop or the oldest report.
+        None if state.stopped_by.is_some() => state.reports.first(),
+        None => state.reports.get(1),
+    };
+    if let Some(OpenMessage { number, excerpt, .. }) = report {
+        return Some(format!("message {number} is a further report: {excerpt:?}"));
+    }
+    let other = state.stopped_by.as_ref().filter(|other| *other != by)?;
+    seen.is_none_or(|seen| seen < state.newest).then(|| format!("{other} has stopped it in the conversation"))
 }
 
 /// Adds a note to the journal. With `calls_operators`, they are paged, unless the same person has just done so.
@@ -156,4 +171,47 @@ pub(super) fn record_note(context: &mut CaseContext, by: Person, text: &str, cal
         *last_call = Some((by.clone(), now));
     }
     context.record_event(JournalEvent::HelpRequested { by, text, plain, repeated });
+}
+
+#[cfg(test)]
+mod tests {
+    use pitlane_model::case::Phase;
+    use pitlane_model::state::StoredState;
+
+    use super::*;
+    use crate::fixture::{case_in_phase, observed_cluster, secs_after_noon, test_rules};
+    use crate::view::DecisionView;
+
+    fn report_damage(context: &mut CaseContext, text: &str) {
+        accept_message(context, text, Some(ProblemKind::MoreDamage), &[]).expect("a report is accepted");
+    }
+
+    fn answer(context: &mut CaseContext, by: &str, decision: WorkDecision, seen: Option<u32>) -> Result<(), String> {
+        accept_answer(context, &Person::from(by), "", Some(decision), seen).map(drop)
+    }
+
+    #[test]
+    fn a_decision_never_overrides_what_its_operator_may_not_have_seen() {
+        let (rules, state, observed) = (test_rules(), StoredState::default(), observed_cluster());
+        let view = DecisionView::new(&state, &observed, &rules);
+        let context = &mut CaseContext::new(&view, case_in_phase(Phase::new_preparing(secs_after_noon(0))));
+
+        report_damage(context, "a bent cage");
+        answer(context, "anna", WorkDecision::Stop, Some(1)).expect("a stop is accepted");
+        for seen in [Some(1), None] {
+            let refusal = answer(context, "ben", WorkDecision::GoOn, seen).expect_err("ben has not seen the stop");
+            assert!(refusal.contains("anna has stopped it") && refusal.contains("--seen 2"), "{refusal}");
+        }
+
+        report_damage(context, "smoke");
+        let refusal = answer(context, "anna", WorkDecision::GoOn, None).expect_err("anna may only mean her stop");
+        assert!(refusal.contains("smoke"), "{refusal}");
+
+        report_damage(context, "water");
+        answer(context, "anna", WorkDecision::Stop, None).expect("a stop is accepted");
+        assert_eq!(context.case.conversation.awaited_text(), Some("water"));
+
+        answer(context, "ben", WorkDecision::GoOn, Some(5)).expect("ben has seen everything");
+        assert!(context.case.conversation.hold().is_none());
+    }
 }

@@ -1,5 +1,7 @@
 //! Receives a technician's message with its photos, and shows those photos on the job sheet.
 
+use std::time::Duration;
+
 use axum::extract::multipart::{Field, MultipartError};
 use axum::extract::{Multipart, State};
 use axum::http::HeaderMap;
@@ -17,6 +19,8 @@ use crate::{WebState, photos};
 
 /// The most bytes of a text field. It is far more than the longest text that a request may have.
 const FIELD_BYTES_MAX: usize = 64 << 10;
+/// How long the form may take to arrive. The route's own time limit is later, because it would drop the message too.
+const READ_TIMEOUT: Duration = photos::UPLOAD_TIMEOUT.saturating_sub(Duration::from_secs(30));
 
 /// The fields of the form that have arrived, with the names of the photos that are stored.
 #[derive(Default)]
@@ -42,8 +46,7 @@ pub(crate) async fn submit_job_message(
         Ok(case_view) => case_view.case.id,
         Err(refusal) => return respond_to_submission(&web_state, &code, Err(refusal)),
     };
-    let mut form = MessageForm::default();
-    let failure = read_message_form(&web_state, case, multipart, &mut form).await.err();
+    let (form, failure) = receive_message_form(&web_state, case, multipart, READ_TIMEOUT).await;
     let MessageForm { key, text, report, photos } = form;
     let sent = match (text.is_empty() && report.is_none(), photos.len()) {
         (true, 0) => {
@@ -58,6 +61,22 @@ pub(crate) async fn submit_job_message(
         (Ok(NextPage::Sent), Some(failure)) => render_job_problem(&web_state, &code, &failure, &sent),
         (result, _) => respond_to_submission(&web_state, &code, result),
     }
+}
+
+/// Returns what has arrived within `timeout`, and why that is not the whole form.
+async fn receive_message_form(
+    web_state: &WebState,
+    case: CaseId,
+    multipart: Multipart,
+    timeout: Duration,
+) -> (MessageForm, Option<HttpRefusal>) {
+    let mut form = MessageForm::default();
+    let read = tokio::time::timeout(timeout, read_message_form(web_state, case, multipart, &mut form)).await;
+    let failure = match read {
+        Ok(result) => result.err(),
+        Err(_) => Some(HttpRefusal::Malformed("the photos took too long to arrive; send fewer at once".to_owned())),
+    };
+    (form, failure)
 }
 
 async fn read_message_form(
@@ -116,4 +135,34 @@ pub(crate) async fn serve_job_photo(
 ) -> Result<Response, HttpRefusal> {
     let case = find_case_by_code(&web_state, &code).await?.case.id;
     photos::respond_with_photo(&web_state, case, &name).await
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use axum::body::Body;
+    use axum::extract::FromRequest as _;
+    use axum::http::{Request, header};
+    use futures::{StreamExt as _, stream};
+
+    use super::*;
+    use crate::tests_job::fixture_with_job_code;
+
+    #[tokio::test]
+    async fn a_report_outlasts_a_photo_that_never_arrives() {
+        let (fixture, _) = fixture_with_job_code();
+        let web_state = WebState { app: fixture.app.clone(), recent_verdicts: Arc::default() };
+        let part = |(name, value): (&str, &str)| {
+            format!("--x\r\ncontent-disposition: form-data; name=\"{name}\"\r\n\r\n{value}\r\n")
+        };
+        let arrived = [("report", "more-damage"), ("text", "smoke"), ("photo", "the first bytes")].map(part).concat();
+        let body = Body::from_stream(stream::iter([Ok::<String, std::io::Error>(arrived)]).chain(stream::pending()));
+        let request = Request::post("/").header(header::CONTENT_TYPE, "multipart/form-data; boundary=x");
+        let request = request.body(body).expect("a valid request");
+        let multipart = Multipart::from_request(request, &()).await.expect("a form");
+        let (form, failure) = receive_message_form(&web_state, CaseId(7), multipart, Duration::from_millis(50)).await;
+        assert_eq!((form.report, form.text.as_str()), (Some(ProblemKind::MoreDamage), "smoke"));
+        assert!(failure.is_some());
+    }
 }
