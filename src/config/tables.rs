@@ -26,7 +26,8 @@ pub(crate) fn load_tables(config: &mut ClusterConfig) {
     let customers_file = config.customers.as_ref().and_then(|customers| customers.file.clone());
     if let Some((path, reader)) = customers_file.zip(CustomerListReader::from_config(config, config.texts.clone())) {
         let mut mistakes = Mistakes::default();
-        let result = reader.read_file(&path, &mut mistakes).map(|(_, summary)| summary).map_err(|why| {
+        let copy = TableCopy::of_customers(&config.state);
+        let result = reader.read_file(&path, &copy, &mut mistakes).map(|(_, summary)| summary).map_err(|why| {
             format!("{why}. The last good copy is used for a day; without one, planned work and letters wait")
         });
         config.tables.reports.push(TableReport::new("customers.file", result));
@@ -57,6 +58,7 @@ fn add_machines(config: &mut ClusterConfig, bytes: &[u8], mistakes: &mut Mistake
     let lower_case = |node: &NodeName| node.as_str().to_ascii_lowercase();
     let members: BTreeSet<String> = configured_members(config).iter().map(lower_case).collect();
     let (mut machines, summary) = parse_machine_table(bytes, &members, mistakes)?;
+    TableCopy::of_machines(&config.state).ensure_not_cut_off(bytes, &summary)?;
     for node in config.jobs.machines.keys() {
         machines.remove(lower_case(node).as_str());
     }

@@ -148,6 +148,7 @@ impl CustomerListSource {
 impl SharedSource {
     fn parse_and_keep(&self, bytes: &[u8], mistakes: &mut Mistakes) -> Result<(CustomerList, TableSummary), String> {
         let read = self.reader.parse_list(bytes, mistakes)?;
+        self.copy.ensure_not_cut_off(bytes, &read.1)?;
         if self.writes_copy
             && let Err(why) = self.copy.save(bytes)
         {

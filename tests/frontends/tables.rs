@@ -57,7 +57,9 @@ fn the_last_good_tables_outlast_a_reload_and_a_restart() {
     assert_eq!(fs::metadata(&copy).expect("there").permissions().mode() & 0o777, 0o600);
     let export = |service: &TestService| service.http_get("/api/v1/customers/acme", "operate");
     service.write_file("machines.csv", "Hostname,Rack,Serial #\nPVE1,\"14,5N81-4D1W\n");
-    for broken in ["id,name,mail\n", "id,mail,name\nacme,it@acme.example,\"Acme\nbakery,b@b.example,Bakery\n"] {
+    let cut_off = "id,name,mail\nacme,Acme,it@acme.example\nbak";
+    for broken in [cut_off, "id,name,mail\n", "id,mail,name\nacme,it@acme.example,\"Acme\nbakery,b@b.example,Bakery\n"]
+    {
         service.write_file("customers.csv", broken);
         assert_eq!(service.run_cli("operate", &["reload"]).0, 0);
         assert!(export(&service).contains("\"Acme Ltd\""), "after a reload: {}", export(&service));

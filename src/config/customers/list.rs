@@ -20,6 +20,7 @@ use super::row::{CustomerDetails, LAYOUT, RowReader};
 use crate::file::ConfigFile;
 use crate::mistakes::Mistakes;
 use crate::table::{GroupedNotes, Table, TableSummary, read_table_file};
+use crate::table_copy::TableCopy;
 
 /// The most routes of one customer. Each is tried in turn, so more are of no use.
 const ROUTES_MAX: usize = 100;
@@ -53,11 +54,17 @@ impl CustomerListReader {
     }
 
     /// # Errors
-    /// The file cannot be read, or is not a customer list.
-    pub fn read_file(&self, path: &Path, mistakes: &mut Mistakes) -> Result<(CustomerList, TableSummary), String> {
+    /// The file cannot be read, is not a customer list, or was cut off as `copy` shows.
+    pub(crate) fn read_file(
+        &self,
+        path: &Path,
+        copy: &TableCopy,
+        mistakes: &mut Mistakes,
+    ) -> Result<(CustomerList, TableSummary), String> {
         let bytes = read_table_file(path)?;
         mistakes
             .with_mistakes_attributed_to_file(path, |mistakes| self.parse_list(&bytes, mistakes))
+            .and_then(|(list, summary)| copy.ensure_not_cut_off(&bytes, &summary).map(|()| (list, summary)))
             .map_err(|why| format!("{}: {why}", path.display()))
     }
 

@@ -80,3 +80,11 @@ jobs: {machines_file: machines.csv, machines: {PVE3: {place: cellar}}}
         "{hints}"
     );
 }
+
+#[test]
+fn a_row_whose_cells_resemble_names_of_columns_is_no_header() {
+    for text in ["node,site\nnode1,DC\npve2,FRA\n", "name,role,site\npve1,Server,DC\npve2,Server,FRA\n"] {
+        let (_, said) = read_pve2(text.as_bytes());
+        assert!(said.starts_with("2 machines"), "{text}: {said}");
+    }
+}

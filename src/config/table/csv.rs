@@ -48,8 +48,15 @@ pub(super) fn parse_csv(text: &str, layout: &TableLayout, notes: &mut GroupedNot
         notes.add(("row", "total"), total.line, "this row is taken for a total, and is left out");
         table.summary.rows_left_out += 1;
     }
-    let is_complete = total.is_some() || text.ends_with('\n');
-    check_row_widths(&table, is_complete, notes)?;
+    if total.is_none() && !text.ends_with('\n') {
+        table.summary.unfinished_line = find_short_last_row(&table);
+    }
+    if let Some(line) = table.summary.unfinished_line {
+        let text = "the file may be cut off in this row, which is shorter than the others; if it is complete, end it \
+                    with a line break";
+        notes.add(("row", "unfinished"), line, text);
+    }
+    note_wide_rows(&table, notes);
     Ok(table)
 }
 
@@ -78,6 +85,16 @@ fn is_repeated_header(row: &Row, table: &Table, layout: &TableLayout) -> Result<
     if row.cells.iter().zip(&table.headers).any(|(cell, header)| is_data(cell) && cell != header) {
         return Ok(false);
     }
+    // The row `node1,DC` consists of names of columns, but no header has a number where the rows have their name.
+    let name_indexes = layout.columns.first().map(|column| table.columns.indexes(column.key)).unwrap_or_default();
+    let is_numbered = |at: &usize| {
+        row.cells
+            .get(*at)
+            .is_some_and(|cell| cell.contains(|c: char| c.is_ascii_digit()) && *cell != table.headers[*at])
+    };
+    if name_indexes.iter().any(is_numbered) {
+        return Ok(false);
+    }
     let columns = ColumnMap::from_headers(&row.cells, layout, false);
     if columns == table.columns {
         Ok(true)
@@ -104,7 +121,11 @@ fn check_quotes(row: &Row, splitter: &RowSplitter, table: &Table, notes: &mut Gr
         }
         notes.add(("row", "stray quote"), row.line, "text follows a closing quote; inside quotes, write a quote twice");
     }
-    let is_whole_row = |line: &str| width > 2 && line.matches(splitter.delimiter).count() + 1 >= width;
+    let is_whole_row = |line: &str| {
+        width > 2
+            && line.matches(splitter.delimiter).count() + 1 >= width
+            && !is_list_of_one_kind(line, splitter.delimiter)
+    };
     for (at, _) in row.cells.iter().enumerate().filter(|(_, cell)| cell.split('\n').skip(1).any(is_whole_row)) {
         if table.columns.is_read(at) {
             return Err(unclosed_quote_error(row.line));
@@ -115,20 +136,22 @@ fn check_quotes(row: &Row, splitter: &RowSplitter, table: &Table, notes: &mut Gr
     Ok(())
 }
 
-/// Detects rows whose number of cells differs from that of the others.
-fn check_row_widths(table: &Table, is_complete: bool, notes: &mut GroupedNotes) -> Result<(), String> {
+/// Whether a line of a cell lists only numbers or only mail addresses, which a row of the table does not.
+fn is_list_of_one_kind(line: &str, delimiter: char) -> bool {
+    let items = || line.trim_end().trim_end_matches(delimiter).split(delimiter).map(str::trim);
+    let is_number = |item: &str| !item.is_empty() && item.bytes().all(|byte| byte.is_ascii_digit() || byte == b'-');
+    items().all(is_number) || items().all(|item| item.contains('@'))
+}
+
+/// The line of the last row, if it alone has fewer cells than the header.
+fn find_short_last_row(table: &Table) -> Option<usize> {
+    let is_short = |row: &Row| row.cells.len() < table.headers.len();
+    let (last, others) = table.rows.split_last()?;
+    (is_short(last) && !others.is_empty() && !others.iter().any(is_short)).then_some(last.line)
+}
+
+fn note_wide_rows(table: &Table, notes: &mut GroupedNotes) {
     let width = table.headers.len();
-    if let [complete @ .., last] = table.rows.as_slice()
-        && !is_complete
-        && last.cells.len() < width
-        && !complete.is_empty()
-        && complete.iter().all(|row| row.cells.len() >= width)
-    {
-        return Err(format!(
-            "line {}: the file ends in the middle of this row; if it is complete, end it with a line break",
-            last.line
-        ));
-    }
     // Some programs end every row with a delimiter. If only a few rows are wider, a cell probably lacks its quotes.
     let wider: Vec<&Row> = table.rows.iter().filter(|row| row.cells.len() > width).collect();
     if wider.len() < table.rows.len() {
@@ -138,7 +161,6 @@ fn check_row_widths(table: &Table, is_complete: bool, notes: &mut GroupedNotes) 
             notes.add(("row", "too wide"), row.line, text);
         }
     }
-    Ok(())
 }
 
 fn unclosed_quote_error(line: usize) -> String {

@@ -114,6 +114,7 @@ impl Table {
             rows_left_out: self.summary.rows_left_out + rows_left_out,
             title_lines: self.summary.title_lines,
             unread_columns: self.unread_headers(),
+            unfinished_line: self.summary.unfinished_line,
         })
     }
 }

@@ -19,6 +19,9 @@ pub struct TableSummary {
     /// The number of lines above the header.
     pub title_lines: usize,
     pub unread_columns: Vec<String>,
+    /// The line of a short last row without a line break. Both a file that is cut off and one typed by hand end so.
+    #[serde(skip)]
+    pub unfinished_line: Option<usize>,
 }
 
 /// The result of reading one configured table.

@@ -54,7 +54,6 @@ fn a_damaged_table_is_refused_as_a_whole() {
         ("id,name,mail\nb,\"B,b@x\nc,\"C\",c@x\n", "line 2: a quote is not closed"),
         ("id,mail,name\nb,b@x,\"B\nc,c@x,C\"\n", "line 2: a quote is not closed"),
         ("id,name,mail\n\"b\",\"B,\"b@x\"\n", "line 2: a quote is not closed"),
-        ("id,name,mail\na,A,a@x\nb,Bak", "line 3: the file ends in the middle"),
         ("id,name,mail\na,A,a@x\nname,id,mail\nB,b,b@x\n", "line 3: a second table"),
     ] {
         let error = read_table(text.as_bytes()).expect_err(text);
@@ -63,10 +62,19 @@ fn a_damaged_table_is_refused_as_a_whole() {
 }
 
 #[test]
+fn a_cell_with_several_lines_of_numbers_or_addresses_is_no_open_quote() {
+    for cell in ["101,102,103,\n104, 105-107, 108", "a@x,\nb@x, c@x, d@x,\ne@x"] {
+        let read = read_table(format!("id,name,mail\na,A,\"{cell}\"\n").as_bytes());
+        assert_eq!(read, Ok(vec![format!("a|A|{cell}")]));
+    }
+}
+
+#[test]
 fn doubtful_rows_are_noted() {
     for (rows, expected) in [
         ("b,B, Ltd,b@x\n", "t:3:1: this row has more cells than the header, and is left out"),
         ("b,B, Ltd,,\n", "t:3:1: this row has more cells than the header, so its values may be"),
+        ("b,Bak", "t:3:1: the file may be cut off in this row"),
         ("Total:,,205", "t:3:1: this row is taken for a total"),
         ("b,\"B\" Ltd,b@x\n", "t:3:1: text follows a closing quote"),
     ] {
