@@ -204,19 +204,24 @@ async fn a_cross_site_page_cannot_use_a_client_certificate() {
 #[tokio::test]
 async fn a_rate_limited_client_gets_retry_after() {
     let fixture = web_fixture();
-    let mut last = None;
+    let mut refusal = None;
     for _ in 0..30 {
         use tower::ServiceExt;
         // Build a new router each time, as a reload does. That must not reset the rate limit.
         let router = super::cluster_router(fixture.app.clone(), axum::Router::new());
         let guess = Request::get("/api/v1/status").header(header::AUTHORIZATION, "Bearer guess");
         let guess = guess.body(Body::empty()).expect("a valid request");
-        last = Some(router.oneshot(guess).await.expect("a router always answers"));
+        let response = router.oneshot(guess).await.expect("a router always answers");
+        if response.status() == StatusCode::TOO_MANY_REQUESTS {
+            refusal = Some(response);
+            break;
+        }
     }
-    let last = last.expect("asked");
-    assert_eq!(last.status(), StatusCode::TOO_MANY_REQUESTS);
-    assert_eq!(last.headers()[header::RETRY_AFTER], "6");
-    assert!(last.headers().contains_key("content-security-policy"), "hardened as every answer");
+    let refusal = refusal.expect("guesses are limited");
+    // One guess is allowed every six seconds, and the guesses themselves took some of that time.
+    let wait: u32 = refusal.headers()[header::RETRY_AFTER].to_str().expect("ASCII").parse().expect("seconds");
+    assert!((1..=6).contains(&wait), "{wait}");
+    assert!(refusal.headers().contains_key("content-security-policy"), "hardened as every answer");
 }
 
 /// The templates escape all text, and only four files may bypass that. Two of them insert built-in drawings. The other

@@ -14,7 +14,7 @@ fn a_wrong_command_line_is_usage_and_says_what_to_write() {
         (&["chekc", "pve1"][..], "check"),
         (&["plan"], "<NODE>"),
         (&["check"], "pitlane check --standalone"),
-        (&["drain", "pve1", "--timeout", "90"], "such as 10m"),
+        (&["drain", "pve1", "--timeout", "90"], "such as 30d, 90min"),
         (&["approve", "1"], "--plan <HASH>"),
         (&["approve", "1", "--plan", "abc", "--url", "http://127.0.0.1:1", "--token-file", "t"], "first 12 characters"),
         (&["--url", "http://127.0.0.1:1", "check", "pve1"], "--token-file FILE"),
