@@ -41,6 +41,11 @@ pub(crate) async fn dispatch_command(
         CliCommand::Doctor => doctor::run_doctor(global, backend, printer).await,
         CliCommand::Init(args) => init::run_init(global, args, backend, printer).await,
         CliCommand::Plan { node } | CliCommand::Drain(DrainArgs { node, dry_run: true, .. }) => {
+            if let CliCommand::Drain(args) = command
+                && let Some(at) = args.date.at
+            {
+                schedule::ensure_time_is_ahead(&client()?, at).await?;
+            }
             let judged: VerdictWithPlan =
                 client()?.get_json(&format!("/api/v1/nodes/{}/verdict", parse_node_name(node)?)).await?;
             let judged = if matches!(command, CliCommand::Plan { .. }) { &judged } else { judged.for_manual_drain() };

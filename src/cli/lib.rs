@@ -23,6 +23,7 @@ mod exit;
 mod explain;
 mod files;
 mod follow;
+mod holiday_files;
 mod init;
 mod input;
 mod journal_lines;

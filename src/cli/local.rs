@@ -18,7 +18,7 @@ use serde_json::json;
 use super::Printer;
 use super::args::{CliArgs, ConfigCommand, DEFAULT_CONFIG, GlobalArgs, PolicyCommand};
 use super::exit::{CliError, CliExit, CliResult};
-use super::{calendar_status, policy_test};
+use super::{calendar_status, holiday_files, policy_test};
 
 /// Prints all mistakes, as JSON or as lines that editors can jump to.
 fn report_mistakes(mistakes: &Mistakes, printer: Printer) -> CliResult {
@@ -173,6 +173,7 @@ fn report_valid_config(service: &ServiceConfig, path: &Path, printer: Printer) {
             }
             out.push_str(&format!("mode {}, {} policies.\n", one.rules.mode, one.rules.policies.len()));
             one.tables.reports.iter().for_each(|table| out.push_str(&format!("{table}.\n")));
+            holiday_files::describe_holiday_files(one).iter().for_each(|line| out.push_str(&format!("{line}.\n")));
             hours.iter().for_each(|calendar| out.push_str(&format!("{calendar}\n")));
             out.push_str(&format_health_codes(&group_health_codes(&one.rules)));
         }

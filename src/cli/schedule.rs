@@ -2,15 +2,15 @@
 
 use clap::Args;
 use jiff::tz::TimeZone;
-use pitlane_model::api::views::CaseView;
+use pitlane_model::api::views::{CaseView, ServiceStatus};
 use pitlane_model::request::RequestKind;
 use pitlane_model::status_page::StatusPageView;
-use pitlane_model::time::{Period, Time};
+use pitlane_model::time::{Period, Time, format_timestamp};
 use pitlane_model::typed_time::{TimeDirection, TypedTimeError, read_duration, read_time};
 
 use super::case_ref::CaseRef;
 use super::client::ServiceClient;
-use super::exit::{CliExit, CliResult};
+use super::exit::{CliError, CliExit, CliResult};
 use super::follow::{WaitDeadline, WaitGoal, follow_case};
 use super::{DrainArgs, Printer, request};
 
@@ -51,8 +51,12 @@ fn parse_start_time(text: &str) -> Result<Time, String> {
 }
 
 /// The planned time in this machine's zone, and in the status page's if customers read another time there.
-async fn describe_planned_time(client: &ServiceClient, start_time: Time) -> String {
-    let format_in = |zone: TimeZone| start_time.to_zoned(zone).strftime("%a %Y-%m-%d %H:%M %Z").to_string();
+async fn describe_planned_time(client: &ServiceClient, start_time: Time, end_time: Option<Time>) -> String {
+    let format_in = |zone: TimeZone| {
+        let format_time = |time: Time| time.to_zoned(zone.clone()).strftime("%a %Y-%m-%d %H:%M %Z").to_string();
+        let until = end_time.map(|end| format!(", until {}", format_time(end))).unwrap_or_default();
+        format!("{}{until}", format_time(start_time))
+    };
     let here = format_in(TimeZone::system());
     // The request fails if there is no status page.
     let page = client.get_json::<StatusPageView>("/api/v1/news").await.ok();
@@ -61,6 +65,16 @@ async fn describe_planned_time(client: &ServiceClient, start_time: Time) -> Stri
         Some(there) => format!("Planned for {here}; on the status page that is {there}."),
         None => format!("Planned for {here}."),
     }
+}
+
+/// Refuses a dry run for a time that has passed on the service's clock, as the service refuses the real request.
+pub(crate) async fn ensure_time_is_ahead(client: &ServiceClient, start_time: Time) -> Result<(), CliError> {
+    let status: ServiceStatus = client.get_json("/api/v1/status").await?;
+    if start_time <= status.now {
+        let text = format!("refused: {} has passed; name a later time", format_timestamp(start_time));
+        return Err(CliError::new(CliExit::Refused, text));
+    }
+    Ok(())
 }
 
 /// Schedules a drain. The current verdict is not checked: the node is evaluated when the date comes.
@@ -75,12 +89,13 @@ pub(crate) async fn schedule_drain(
     let Some(case) = request::request_and_await_reply(client, &request, None, printer).await? else {
         return Ok(CliExit::Done);
     };
-    printer.print_hint(&describe_planned_time(client, start_time).await);
+    let view: CaseView = client.get_json(&format!("/api/v1/cases/{case}?limit=1")).await?;
+    let end_time = view.case.schedule.date.map(|date| date.ends);
+    printer.print_hint(&describe_planned_time(client, start_time, end_time).await);
     if args.wait.wait {
         return follow_case(client, case, WaitGoal::Drained, &WaitDeadline::from_timeout(args.wait.timeout), printer)
             .await;
     }
-    let view: CaseView = client.get_json(&format!("/api/v1/cases/{case}?limit=1")).await?;
     if let Some(count) = view.letters_on_approval {
         printer.print_hint(&super::node_state::describe_letters_on_approval(count));
     }

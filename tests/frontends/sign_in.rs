@@ -58,6 +58,7 @@ fn a_token_is_added_and_removed_while_the_service_runs_and_its_session_ends_with
 
     let (code, out, hints) = service.run_cli("operate", &["token", "remove", "Carol"]);
     assert_eq!((code, out.as_str()), (0, "Removed 1 token of Carol.\n"), "{hints}");
+    assert!(!hints.contains("Warning"), "{hints}");
     assert_eq!(service.read_file("tokens.yaml"), hand_written);
     assert!(service.http_get("/api/v1/status", token).starts_with("HTTP/1.1 401"));
     assert!(get_session_page(address_of(&service), &cookie).contains("ended=token-removed"));
@@ -65,6 +66,7 @@ fn a_token_is_added_and_removed_while_the_service_runs_and_its_session_ends_with
     // A reader may not reload, so the service keeps accepting the token.
     let (code, _, hints) = service.run_cli("read", &["token", "remove", "alice"]);
     assert!(code == 5 && hints.contains("STILL ACCEPTS"), "{code} {hints}");
+    assert!(hints.contains("no token with the role operate is left"), "{hints}");
 }
 
 #[test]

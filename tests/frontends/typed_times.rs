@@ -42,6 +42,9 @@ public: {{provider: A, url: 'http://{public}', listen: '{public}', mail: help@ex
     let planned =
         site.run_cli("alice", &["drain", "pve1", "--at", &start, "--for", "1h 30m", "--timeout", "90min"]).await;
     assert!(planned.code == 0 && format!("{planned:?}").contains("14:45 +0545"), "{planned:?}");
+    assert!(format!("{planned:?}").contains("16:15 +0545"), "the end is missing: {planned:?}");
+    let past = site.run_cli("alice", &["drain", "pve1", "--at", "2020-01-01 22:00", "-n"]).await;
+    assert!(past.code == 3 && format!("{past:?}").contains("has passed"), "{past:?}");
     for args in [
         &[
             "vendor",

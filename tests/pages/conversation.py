@@ -39,6 +39,7 @@ class Conversation:
         self.report_damage()
         self.audit("case-conversation", case)
         self.audit("sheet-waiting", sheet)
+        self.answer_from_an_outdated_page(case)
         self.keep_it_off()
         self.audit("sheet-conversation", sheet)
         self.read_and_reply()
@@ -59,6 +60,17 @@ class Conversation:
         expect(console.get_by_label("Your answer")).to_have_value("")
         expect(console.locator("section.call img")).not_to_have_js_property("naturalWidth", 0)
         assert "The technician asks" in console.title(), console.title()
+
+    def answer_from_an_outdated_page(self, case: str) -> None:
+        """The form is made to look as if it had been loaded before the report."""
+        console = self.console
+        console.get_by_label("Your answer").fill("Go on, the part is in locker 3")
+        console.locator("section.call input[name=seen]").evaluate("field => field.value = '0'")
+        console.click("section.call button[value=go-on]")
+        expect(console.locator("main")).to_contain_text("is a further report")
+        expect(console.locator("main textarea")).to_have_value("Go on, the part is in locker 3")
+        expect(console.get_by_role("button", name="Send it again")).to_have_count(0)
+        console.goto(case)
 
     def keep_it_off(self) -> None:
         phone, console = self.phone, self.console

@@ -154,6 +154,13 @@ async fn remove_tokens(
     let result =
         json!({"removed": selected.iter().map(token_json).collect::<Vec<Value>>(), "reloaded": reloaded.is_ok()});
     printer.print_result(&result, || format!("Removed {} of {name}.\n", format_count(selected.len(), "token")));
+    let can_operate = |token: &KnownToken| token.role == Role::Operate;
+    if selected.iter().any(can_operate) && !edited.tokens().iter().any(can_operate) {
+        printer.print_hint(
+            "Warning: no token with the role operate is left. To make one: pitlane token add NAME --role operate, then \
+             systemctl reload pitlane.",
+        );
+    }
     let Err(error) = reloaded else { return Ok(CliExit::Done) };
     printer.print_hint(&format!(
         "A running service STILL ACCEPTS what was removed, until it reloads (systemctl reload pitlane). It could not be reloaded \

@@ -77,9 +77,24 @@ pub(super) fn parse_yes_or_no(cell: &str) -> Result<bool, String> {
     }
 }
 
+/// Each unit of a notice period with its German and French names.
+const UNIT_NAMES: [(&str, &str); 4] = [
+    ("hours", "stunde,stunden,std,heure,heures"),
+    ("days", "tag,tage,tagen,jour,jours"),
+    ("weeks", "woche,wochen,semaine,semaines"),
+    ("months", "monat,monate,monaten,mois"),
+];
+
+/// Turns `14 tage` into `14 days`. Any other text stays as it is.
+fn with_english_unit(text: &str) -> String {
+    let (count, name) = text.split_at(text.find(char::is_alphabetic).unwrap_or(text.len()));
+    let unit = UNIT_NAMES.iter().find(|(_, names)| names.split(',').any(|known| known == name));
+    unit.map_or_else(|| text.to_owned(), |(unit, _)| format!("{} {unit}", count.trim()))
+}
+
 /// Parses a promised notice. A month counts as 31 days, so that the promise is kept in every month.
 pub(super) fn parse_notice(cell: &str) -> Result<Period, String> {
-    let text = cell.to_lowercase();
+    let text = with_english_unit(&cell.to_lowercase());
     let months = text.trim_end_matches('s').strip_suffix("month").and_then(|count| count.trim().parse::<u8>().ok());
     let period = months.map(|months| Period::hours(u64::from(months) * 31 * 24));
     period

@@ -36,7 +36,7 @@ pub(super) const LAYOUT: TableLayout = TableLayout {
         Column::single("language", "language, lang, locale, language code, preferred language, sprache"),
         Column::single("zone", "zone, time zone, tz, zeitzone"),
         Column::single("country", "country, country code, land"),
-        Column::single("notice", "notice, notice period, advance notice, maintenance notice"),
+        Column::single("notice", "notice, notice period, advance notice, maintenance notice, vorlauf, vorlaufzeit"),
         Column::single("notice days", "notice days, notice in days, notice period days, days notice"),
         Column::single("all work", "all work"),
         Column::repeatable("guests", "guests, guest, vmid, vmids, guest id, guest ids, ctid, ctids"),

@@ -127,6 +127,26 @@ fn exports_of_billing_systems_and_spreadsheets_are_read_or_their_fault_is_named(
 }
 
 #[test]
+fn a_notice_period_may_have_a_german_or_french_unit() {
+    for (cell, days) in [
+        ("14 Tage", 14),
+        ("1 Tag", 1),
+        ("2 Wochen", 14),
+        ("1 Monat", 31),
+        ("48 Stunden", 2),
+        ("14\u{a0}jours", 14),
+        ("2 semaines", 14),
+        ("2 mois", 62),
+    ] {
+        assert_eq!(cells::parse_notice(cell), Ok(pitlane_model::time::Period::hours(days * 24)), "{cell}");
+    }
+    // Working days are longer than days, so reading them as days would break the promise.
+    for cell in ["5 Werktage", "5 jours ouvrés", "Tage"] {
+        assert!(cells::parse_notice(cell).is_err(), "{cell}");
+    }
+}
+
+#[test]
 fn a_mistake_in_every_row_is_noted_once() {
     let rows: String = (0..300).map(|n| format!("c{n},c{n}@a.example,klingon{n}\n")).collect();
     let said = load_config_and_format_notes(GOOD, &[("list.csv", &format!("id,mail,language\n{rows}"))]);

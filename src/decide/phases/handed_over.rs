@@ -87,7 +87,11 @@ pub(super) fn run_handed_over_phase(context: &mut CaseContext) -> Result<Phase, 
             danger?;
             // An error of the ticket system is reported only after the dangers. It may last for days, and would
             // otherwise hide them.
-            work_order_result?;
+            // A report or a stop is not hidden for the moment that it takes to reopen the work order.
+            let is_held = context.case.conversation.hold().is_some();
+            if !(is_held && matches!(work_order_result, Err(Wait::WorkOrderPending))) {
+                work_order_result?;
+            }
             return Err(match (&context.case.in_place, wait) {
                 (Some(parts), Wait::Technician) if in_place => {
                     Wait::DisksWithTechnician { osds: parts.osds.iter().copied().collect() }

@@ -116,6 +116,11 @@ fn accept_answer(
     if text.is_empty() && decision.is_none() {
         return Err("the answer is empty; write something, or decide whether the work goes on".to_owned());
     }
+    if let Some(seen) = seen.filter(|seen| *seen > state.newest) {
+        return Err(format!(
+            "case {id} has no message {seen}; pitlane conversation {id} shows the messages with their numbers"
+        ));
+    }
     if decision == Some(WorkDecision::GoOn)
         && let Some(unseen) = describe_unseen_objection(state, by, seen)
     {
@@ -126,7 +131,7 @@ fn accept_answer(
         ));
     }
     let seen = match (seen, state.reports.get(1)) {
-        (Some(seen), _) => seen.min(state.newest),
+        (Some(seen), _) => seen,
         // A decision that names no message answers only the oldest report.
         (None, Some(further)) if decision.is_some() => further.number.saturating_sub(1),
         (None, _) => state.newest,
@@ -188,6 +193,20 @@ mod tests {
 
     fn answer(context: &mut CaseContext, by: &str, decision: WorkDecision, seen: Option<u32>) -> Result<(), String> {
         accept_answer(context, &Person::from(by), "", Some(decision), seen).map(drop)
+    }
+
+    #[test]
+    fn an_answer_to_a_message_that_does_not_exist_releases_nothing() {
+        let (rules, state, observed) = (test_rules(), StoredState::default(), observed_cluster());
+        let view = DecisionView::new(&state, &observed, &rules);
+        let context = &mut CaseContext::new(&view, case_in_phase(Phase::new_preparing(secs_after_noon(0))));
+
+        report_damage(context, "smoke");
+        for decision in [WorkDecision::GoOn, WorkDecision::Stop] {
+            let refusal = answer(context, "anna", decision, Some(2)).expect_err("there is only message 1");
+            assert!(refusal.contains("has no message 2"), "{refusal}");
+        }
+        assert_eq!(context.case.conversation.awaited_text(), Some("smoke"));
     }
 
     #[test]

@@ -77,9 +77,16 @@ pub(crate) async fn explain_refusals(State(web_state): State<WebState>, request:
         let base = web_state.base_path();
         let key = if refused.may_be_stored { typed.get("key").to_owned() } else { random_hex::<16>() };
         let title = if refused.may_be_stored { "That could not be finished" } else { "That was not accepted" };
+        // An answer names the newest message that its page showed, so the turn would refuse the same form again.
+        let is_outdated = refusal.is_none() && route.ends_with("/answer");
         let main = html! {
             section.call.you { (StatusMark::ActionNeeded.render_icon()) div { h1 { (title) } (render_sentences(&refused.cause)) } }
             @if is_round { (crate::rounds::new_round::render_new_round_form(&web_state, &caller, &typed, true)) }
+            @else if is_outdated { section.card.narrow {
+                h2 { "What you typed" }
+                label { "Your text" textarea rows="5" readonly { (typed.get("text")) } }
+                p { "Copy it, go back to read what is new, and answer there." }
+            } }
             @else { section.card.narrow { h2 { "What you typed" } (render_form_again(&base, &path, &typed, &key)) } }
             p { a href={ (base) (page_of_form(&path, &typed)) } { "Back, without sending it" } }
         };
