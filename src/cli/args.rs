@@ -403,6 +403,6 @@ mod tests {
     #[test]
     fn a_wrong_duration_says_what_to_write() {
         let said = parse_command_line("pitlane drain pve2 --timeout 90").expect_err("no unit").to_string();
-        assert!(said.contains("such as 10m"), "{said}");
+        assert!(said.contains("such as 30d, 90min"), "{said}");
     }
 }
