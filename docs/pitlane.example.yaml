@@ -93,6 +93,7 @@ http:
 #   machines:
 #     pve1: {place: "hall B, rack 14, unit 22", serial: 5N81-4D0W}
 #   machines_file: machines.csv     # the same from a spreadsheet
+#   confirm_power_off: true         # a technician may confirm on the sheet that a failed node is off
 
 mapping:                            # from an alert's labels to a node
   # node_labels: [node, nodename, hostname, pve_node]

@@ -25,6 +25,8 @@ pub struct JobSettings {
     /// that all of them see.
     #[schemars(extend("format" = "path"))]
     pub photos: Option<PathBuf>,
+    /// Lets a technician confirm on the job sheet that a failed node is off, which releases its guests for recovery.
+    pub confirm_power_off: bool,
 }
 
 impl ClusterConfig {
@@ -36,11 +38,12 @@ impl ClusterConfig {
         // known to every instance, and never shown to users.
         let secret = self.proxmox.as_ref().map_or("", |proxmox| proxmox.api_token());
         let mut jobs = JobSheetSettings::new(secret, root.map(|root| format!("{root}{path_prefix}")));
-        let JobSettings { phone, machines, photos, .. } = self.file.jobs.clone();
+        let JobSettings { phone, machines, photos, confirm_power_off, .. } = self.file.jobs.clone();
         // Each cluster gets its own subdirectory, because case numbers repeat across clusters.
         let shared = |dir: PathBuf| dir.join(path_prefix.rsplit('/').next().unwrap_or_default());
         jobs.photos = Some(photos.map_or_else(|| self.file.state.join("photos"), shared));
         (jobs.phone, jobs.machines) = (phone, machines.into());
+        jobs.may_confirm_power_off = confirm_power_off;
         jobs
     }
 }

@@ -253,7 +253,8 @@ where
 
 fn build_mailing(config: &ClusterConfig, records: Arc<dyn RecordPort>) -> Option<Arc<LetterPorts>> {
     let (file, texts) = (config.customers.as_ref()?.file.as_ref()?, config.texts.clone());
-    let list = CustomerListReader::from_config(config, texts.clone())?.read_file(file, &mut Mistakes::default());
+    let table = std::fs::read(file).expect("the file of customers");
+    let list = CustomerListReader::from_config(config, texts.clone())?.parse_list(&table, &mut Mistakes::default());
     Some(Arc::new(LetterPorts {
         customers: Box::new(Arc::new(list.expect("the list of customers").0)),
         channels: Default::default(),

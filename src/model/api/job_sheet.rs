@@ -43,6 +43,8 @@ pub struct JobSheetSettings {
     pub machines: MachineDirectory,
     /// The directory for photos; `None` disables photos.
     pub photos: Option<PathBuf>,
+    /// Whether a technician may confirm on the sheet that a failed node is off. Otherwise only an operator can.
+    pub may_confirm_power_off: bool,
 }
 
 impl JobSheetSettings {

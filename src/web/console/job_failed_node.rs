@@ -33,7 +33,7 @@ use crate::requests::{submit_request, wait_for_reply};
 pub(crate) enum FailedNodeTask {
     /// Read the serial number, switch the machine off, and say so on the sheet.
     SwitchOff,
-    /// No serial number is configured, so the sheet cannot tell the right machine. An operator takes the statement.
+    /// An operator takes the statement, because sheets may not, or because no serial number is configured to compare.
     CallOperator,
     LeaveOff,
     /// This instance has no fresh reading that the node is still offline.
@@ -70,7 +70,7 @@ impl<'a> FailedNodeSheet<'a> {
             FailedNodeTask::LeaveOff
         } else if !is_offline || !snapshot.is_healthy(case_view.now) {
             FailedNodeTask::Unknown
-        } else if machine.split_serial_into_shown_and_hidden().is_some() {
+        } else if web_state.jobs.may_confirm_power_off && machine.split_serial_into_shown_and_hidden().is_some() {
             FailedNodeTask::SwitchOff
         } else {
             FailedNodeTask::CallOperator

@@ -185,6 +185,15 @@ async fn a_sheet_confirms_no_power_off_that_it_did_not_ask_for() {
 }
 
 #[tokio::test]
+async fn a_sheet_confirms_a_power_off_only_if_the_configuration_allows_it() {
+    let served = ServedTurn::start_with_sheet_right(recovery_begun(), SERIAL, false).await;
+    let sheet = served.sheet_path().await;
+    assert_says(&served.page("read", &sheet).await, &["CALL THE OPERATOR FIRST"], &["/off\"", "4D2W"]);
+    served.post_form(&format!("{sheet}/off"), "serial=4D2W").await;
+    assert_eq!(stored_requests(&served).await, []);
+}
+
+#[tokio::test]
 async fn an_objection_stays_visible_in_the_customers_words_while_another_node_is_out() {
     for (choice, headline, count) in
         [(Later, "bakery objects", "1 customer objects"), (Call, "bakery wants a call", "1 customer wants a call")]

@@ -76,6 +76,10 @@ pub struct ServedTurn {
 impl ServedTurn {
     /// Each role's token is the role's name. `serial` is the configured serial number of pve2.
     pub async fn start(turn: TurnSnapshot, serial: Option<&str>) -> Self {
+        Self::start_with_sheet_right(turn, serial, true).await
+    }
+
+    pub async fn start_with_sheet_right(turn: TurnSnapshot, serial: Option<&str>, may_confirm_power_off: bool) -> Self {
         let world = Arc::new(FixedWorld);
         let store = Arc::new(MemoryStore::in_memory(world.clone()));
         let decision = TurnDecision { cases: turn.state.cases.clone(), ..TurnDecision::default() };
@@ -89,6 +93,7 @@ impl ServedTurn {
             clusters: None,
         };
         let mut jobs = JobSheetSettings::new("secret", None);
+        jobs.may_confirm_power_off = may_confirm_power_off;
         jobs.machines =
             [("pve2".into(), MachineDetails { place: "rack 14".into(), serial: serial.map(Into::into) })].into();
         let app = WebContext {
