@@ -15,7 +15,8 @@ use crate::end_to_end::site::{EVENT_TIMEOUT, MANUAL_POLICY, QUICK_CONFIG, TestSi
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_plan_of_a_node_that_died_while_pitlane_was_down() {
     let mut site = TestSite::new(test_cluster(), 1.0).await;
-    let recovery = "recovery: {rates: [{from: pbs, rate: 100MiB}]}\njobs: {machines: {pve2: {serial: 5N81-4D2W}}}\n";
+    let recovery = "recovery: {rates: [{from: pbs, rate: 100MiB}]}\n\
+        jobs: {confirm_power_off: true, machines: {pve2: {serial: 5N81-4D2W}}}\n";
     site.write_config(&format!("mode: act\nceph: {{setup: none}}\n{QUICK_CONFIG}{recovery}"));
     site.write_file("policies/manual.yaml", MANUAL_POLICY);
     site.start_service().await;
