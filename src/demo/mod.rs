@@ -121,7 +121,9 @@ struct DemoEnvironment {
 impl DemoEnvironment {
     async fn set_up(dir: &Path, speed: f64) -> anyhow::Result<Self> {
         let world = match std::fs::read(dir.join("world.json")) {
-            Ok(bytes) => serde_json::from_slice(&bytes).context("reading the simulated cluster that was put away")?,
+            Ok(bytes) => {
+                scene::read_saved_cluster(&bytes).context("reading the simulated cluster that was put away")?
+            }
             Err(why) if why.kind() == std::io::ErrorKind::NotFound => scene::build_demo_cluster(),
             Err(why) => return Err(why).context("reading the simulated cluster that was put away"),
         };

@@ -14,6 +14,7 @@ use pitlane_model::rules::{AutomationMode, Budgets, CephSetup, ContainerPolicy, 
 use pitlane_model::time::Period;
 use pitlane_sim::SimCluster;
 use pitlane_sim::world::audit::AuditExpectations;
+use pitlane_sim::world::hardware::cpu_flags_of_x86_64_level;
 use pitlane_sim::world::{GIB, SimRunState};
 
 /// The node whose fan fails.
@@ -73,6 +74,16 @@ pub(crate) fn build_demo_cluster() -> SimCluster {
     });
     // Guest 207 has the passed-through device; the operator's approval of the plan allows shutting it down.
     builder.with_ha_guests(&ha).with_change(|world| world.safety.may_shut_down = [GuestId(207)].into()).build()
+}
+
+/// Reads the cluster that an earlier run of the demo saved.
+pub(crate) fn read_saved_cluster(json: &[u8]) -> serde_json::Result<SimCluster> {
+    let mut cluster: SimCluster = serde_json::from_slice(json)?;
+    // Version 0.1 saved only a few CPU flags, not even `lm` for 64 bits. No VM would start on such a processor.
+    for node in cluster.nodes.values_mut().filter(|node| !node.machine.flags.contains("lm")) {
+        node.machine.flags = cpu_flags_of_x86_64_level(3);
+    }
+    Ok(cluster)
 }
 
 /// The shipped policies, adjusted for the demo: an operator approves the plan, and the soak is shortened to 20 minutes.

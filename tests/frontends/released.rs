@@ -103,6 +103,15 @@ async fn released_state_directories_read_the_same_after_the_migration() {
     }
 }
 
+#[test]
+fn a_drain_that_the_released_demo_began_goes_on_to_its_end() {
+    let dir = tempfile::tempdir().expect("a directory");
+    run_checked(Command::new("tar").arg("-xf").arg(released_data_path("mid-drain.tar.xz")).current_dir(&dir));
+    let (code, out, err) = run_pitlane(dir.path(), &["demo", "--dir", "demo"]);
+    assert_eq!(code, 0, "{out}{err}");
+    assert!(out.contains("Nothing is owed"), "{out}");
+}
+
 #[tokio::test]
 async fn a_released_database_is_migrated() {
     let restored = restore_dump("handed-over.sql").await;
