@@ -4,7 +4,7 @@ info:
   version: "1"
   description: |
     Shows the cluster as the last turn saw it, and stores requests that the next turn answers. In a fleet all of this is below
-    `/clusters/NAME`. Later releases add fields and routes; none is taken away. API.md explains roles, limits and errors.
+    `/clusters/NAME`. Later releases add fields and routes; none is taken away. docs/reference/api.md explains roles, limits and errors.
 servers:
   - url: http://127.0.0.1:9690
 security: [{token: []}]
@@ -831,7 +831,7 @@ components:
             type: object
             properties: {at: {$ref: "#/components/schemas/Time"}, why: {type: string}, size: {type: integer}, beginning: {type: string}}
     Ask:
-      description: API.md says which role each of them needs
+      description: docs/reference/api.md says which role each of them needs
       type: object
       required: [ask]
       properties:
@@ -1084,7 +1084,7 @@ components:
           type: [object, "null"]
           properties: {good_at: {type: [string, "null"], format: date-time}, failing_since: {type: [string, "null"], format: date-time}, error: {type: [string, "null"]}}
     PostDraft:
-      description: It needs `say` or `text`. STATUS-PAGE.md explains the fields as options of `pitlane post`
+      description: It needs `say` or `text`. docs/how-to/status-page.md explains the fields as options of `pitlane post`
       type: object
       properties:
         incident: {type: string, description: "An id, or `new`"}

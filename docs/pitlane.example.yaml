@@ -1,4 +1,4 @@
-# The configuration of pitlane: every key. The pages that it names are those of the manual, which begins with FIRST-VERDICT.md.
+# The configuration of pitlane: every key. The pages that it names are those of the manual, which begins with docs/start/quick-start.md.
 mode: observe                       # observe, approve or act; a policy may be stricter
 state: /var/lib/pitlane             # the database; only this program writes here
 policies: policies                  # a directory; without this key: the shipped policies
@@ -7,7 +7,7 @@ self: {outside: true}               # where pitlane runs: {vmid: N}, {node: NAME
 # log: text                         # or json; the level comes from PITLANE_LOG
 
 proxmox:
-  endpoints:                        # one is enough, see CONFIGURATION.md; asked in this order
+  endpoints:                        # one is enough, see docs/reference/configuration.md; asked in this order
     - {node: pve1, url: "https://192.0.2.11:8006"}
     - {node: pve2, url: "https://192.0.2.12:8006"}
     - {node: pve3, url: "https://192.0.2.13:8006"}
@@ -20,7 +20,7 @@ hand:                               # the helper; asked in this order, and never
     - {node: pve2, address: 192.0.2.12}
     - {node: pve3, address: 192.0.2.13}   # port: 22
   key: secrets/hand
-  # work_key: secrets/work          # a second key, for rounds: docs/ROUNDS-ACCESS.md
+  # work_key: secrets/work          # a second key, for rounds: docs/reference/rolling-update-access.md
   known_hosts: known_hosts
   # user: root
 
@@ -43,10 +43,10 @@ prometheus:
 
 alertmanager:                       # asked which alerts fire; without this section only deliveries count
   urls: ["http://127.0.0.1:9093"]   # every member of a pair
-  receiver: pitlane                 # as in ALERTS.md; without it all alerts are read
+  receiver: pitlane                 # as in docs/integrations/alertmanager.md; without it all alerts are read
   # token_file: secrets/alertmanager  # or user: NAME and password_file: FILE
   # ca_file, cert_file, key_file as above; fingerprints: ["AB:CD:…"]
-  # silences:                       # off by default, see ALERTS.md; needs `name`
+  # silences:                       # off by default, see docs/integrations/alertmanager.md; needs `name`
   #   for: 30m                      # 10m to 4h; renewed while the node is out
   #   alertnames: [NodeDown, TargetDown, CephOSDHostDown]   # whole names, no patterns
   #   label: node                   # the label with the node's name; default: the first of mapping.node_labels
@@ -56,23 +56,23 @@ alertmanager:                       # asked which alerts fire; without this sect
 #     pve1: {redfish: "https://192.0.2.21", user: pitlane, password_file: secrets/bmc, fingerprint: "AB:CD:…"}
 #     pve2: {ipmi: 192.0.2.22, user: pitlane, password_file: secrets/bmc, workarounds: [opensesspriv]}
 
-notify:                             # who is called, and who is informed: NOTICES.md
+notify:                             # who is called, and who is informed: docs/integrations/notifications.md
   channels:
     oncall: {webhook: "https://oncall.example.org/pitlane"}   # token_file, ca_file, … as above
   page: [oncall]
   tell: [oncall]
 
 # name: lab                         # of this cluster, in tickets and silences; do not change it later
-# tickets:                          # work orders in your ticket system, too: TICKETS.md
+# tickets:                          # work orders in your ticket system, too: docs/integrations/ticket-systems.md
 #   kind: rt
 
 http:
   listen: 127.0.0.1:9690            # another address needs tls: {cert: …, key: …}
   tokens_file: tokens.yaml          # pitlane token add writes it
-  # people: [{name: alice, logins: ["proxmox:alice@pve"]}]   # which logins are one person: SIGN-IN.md
+  # people: [{name: alice, logins: ["proxmox:alice@pve"]}]   # which logins are one person: docs/integrations/sign-in.md
   public_url: https://pitlane.example.org:9690     # for links in notices and work orders
 
-# sign_in:                          # signing in besides tokens: SIGN-IN.md
+# sign_in:                          # signing in besides tokens: docs/integrations/sign-in.md
 #   proxmox:                        # with a Proxmox account; in a fleet, add cluster: NAME
 #     roles:                        # the first entry that applies counts; in a fleet, it may have clusters: [NAME]
 #       - {group: operators, role: operate}
@@ -114,18 +114,18 @@ mapping:                            # from an alert's labels to a node
 #   texts: texts                    # a directory with your changes to the texts
 #   other_languages: [fr, de]
 #   services: [Virtual servers, Storage, Network]
-#   copy:                           # static files at another site: see STATUS-PAGE.md
+#   copy:                           # static files at another site: see docs/how-to/status-page.md
 #     url: https://status.example.net
 #     pull: rsync -rc status.example.net:/srv/status/ .
 #     push: rsync -rc --delay-updates . status.example.net:/srv/status/
 
-# customers:                        # who owns the guests, and is asked before work: CUSTOMERS.md; needs public
+# customers:                        # who owns the guests, and is asked before work: docs/how-to/maintenance-windows.md; needs public
 #   file: customers.csv
 #   mail: [relay]                   # channels of notify that have smtp
 #     timeout: 1m
 
 budgets:                            # they stop new drains, never the way back
-  nodes_out_max: 1                  # nodes out at once, for any reason; more than 1 with HA: see ACCESS.md#helper
+  nodes_out_max: 1                  # nodes out at once, for any reason; more than 1 with HA: see docs/reference/permissions.md#helper
   drains_per_day_max: 2
   attempts_per_node: {max: 3, within: 30d}   # drains of one node by alarms; after that a person decides
   nodes_alarming_max: 3             # more at once is the room or the power, not a broken part
@@ -144,18 +144,18 @@ limits:
   # proof_patience: 30m             # how long a check may fail after "done" before the work order is reopened
   # turn_busy: 10s                  # from one turn to the next while a case is open
   # turn_quiet: 1m                  # … while none is open
-  # ceph_benign: [OSD_BACKFILLFULL] # further health codes that do not stop a drain; see CEPH.md
+  # ceph_benign: [OSD_BACKFILLFULL] # further health codes that do not stop a drain; see docs/reference/ceph.md
   # backup_max_age: 36h             # an older backup gives a warning
   # replication_max_lag: 1h         # a replication that is further behind gives a warning
   # restore_rate: 100MiB            # bytes per second of a restore, where neither a trial nor recovery.rates tells it
   # require_backup: false           # true: every guest needs a good backup before the node may leave
 
-recovery:                           # see RED-CARDS.md
+recovery:                           # see docs/how-to/recovery-readiness.md
   trial_every: 7d                   # how often you are reminded to try a restore
   # rates: [{from: pbs, to: tank, rate: 200MiB}]
   # first: [100, 102]               # guests that the recovery itself needs
   # served_by: {pbs: 105}           # the guest that serves a storage
-  # served_by_node: {tank: pve1}    # the member that serves a storage; see CHECKS.md
+  # served_by_node: {tank: pve1}    # the member that serves a storage; see docs/reference/preflight-checks.md
   # served_outside: [san]           # storages that no member or guest has a part in
   # back_within: 4h                 # a guest that needs longer has a red card
   # promised: {acme: 30m}           # the same for one customer's guests
@@ -177,8 +177,8 @@ packing:
 
 store:
   backup:                           # off without this section
-    dir: /var/lib/pitlane/backups   # better on another disk: see CONFIGURATION.md
+    dir: /var/lib/pitlane/backups   # better on another disk: see docs/reference/configuration.md
     # every: 24h
     # keep: 14                      # copies that stay
   # keep: {closed_cases: 400d, journal: 400d}  # default: for ever; at least 400d
-  # postgres: …                     # several instances, one database: FLEET.md
+  # postgres: …                     # several instances, one database: docs/reference/multi-cluster.md

@@ -13,7 +13,7 @@ imagePullSecrets: []
 nameOverride: ""
 fullnameOverride: ""
 
-# pitlane.yaml, as docs/CONFIGURATION.md describes it, without the keys that the chart sets itself: state, policies, kill_file, log
+# pitlane.yaml, as docs/reference/configuration.md describes it, without the keys that the chart sets itself: state, policies, kill_file, log
 # and http. Secrets are files below /etc/pitlane/secrets, other files below /etc/pitlane/files.
 config:
   mode: observe

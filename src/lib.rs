@@ -1,7 +1,7 @@
 //! pitlane takes a faulty Proxmox VE node out of service, gets it repaired, and puts it back.
 //!
 //! Each layer is a crate of its own. This one puts them together: [`service`] is the running program, and [`demo`] runs
-//! it in front of a simulated cluster. See `docs/ARCHITECTURE.md`.
+//! it in front of a simulated cluster. See `docs/development/architecture.md`.
 
 pub mod demo;
 pub mod service;

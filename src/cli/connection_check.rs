@@ -136,9 +136,9 @@ fn format_ceph_result(result: Option<&Result<CephRights, PortError>>) -> String 
 /// on one member is enough to drain another member.
 fn format_helper_results(result: &[HelperTestResult]) -> String {
     let line = |(node, result): &HelperTestResult| match result {
-        Err(why) => format!("helper: {}; to mend it, see docs/ACCESS.md#helper\n", why.message()),
+        Err(why) => format!("helper: {}; to mend it, see docs/reference/permissions.md#helper\n", why.message()),
         Ok(version) if version.is_outdated() => format!(
-            "helper: {node}: version {} is older than this pitlane's, {}; install the new one: docs/ACCESS.md#helper\n",
+            "helper: {node}: version {} is older than this pitlane's, {}; install the new one: docs/reference/permissions.md#helper\n",
             version.installed, version.brought
         ),
         Ok(version) => format!("helper: {node}: version {} answers.\n", version.installed),

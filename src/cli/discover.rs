@@ -119,7 +119,7 @@ pub(crate) fn render_config_yaml(
         None => "# HA could not be seen.".to_owned(),
     });
     for (privilege, path) in &discovered.lacking {
-        line(&format!("# WARNING: the token lacks {privilege} on {path}; see docs/ACCESS.md#proxmox"));
+        line(&format!("# WARNING: the token lacks {privilege} on {path}; see docs/reference/permissions.md#proxmox"));
     }
     line("");
     line("mode: observe                 # touches nothing; approve and act come later");
@@ -175,7 +175,7 @@ pub(crate) fn render_config_yaml(
     let off = if existing.helper { "" } else { "# " };
     line("# The root helper does what the API cannot: HA maintenance.");
     if !existing.helper {
-        line("# docs/ACCESS.md#helper makes its key.");
+        line("# docs/reference/permissions.md#helper makes its key.");
     }
     line(&format!("{off}hand:"));
     line(&format!("{off}  key: secrets/hand"));
@@ -197,7 +197,7 @@ pub(crate) fn render_config_yaml(
     line("  listen: 127.0.0.1:9690");
     line(match existing.tokens {
         true => "  tokens_file: tokens.yaml    # who may ask what",
-        false => "  # tokens_file: tokens.yaml  # who may ask what; docs/ACCESS.md#tokens",
+        false => "  # tokens_file: tokens.yaml  # who may ask what; docs/reference/permissions.md#tokens",
     });
     out
 }
@@ -244,7 +244,7 @@ fn render_ceph_section(discovered: &DiscoveredCeph, existing: &ExistingSetup) ->
             out,
             "# Ceph runs on the members: {osds} OSDs. Until its key is there Ceph cannot be seen, and unknown is no.\n\
              ceph:\n  setup: hyperconverged\n  # client: {{keyring: secrets/ceph.client.pitlane.keyring}}   # \
-             docs/ACCESS.md#ceph"
+             docs/reference/permissions.md#ceph"
         ),
         DiscoveredCeph::Unclear { why } => writeln!(
             out,

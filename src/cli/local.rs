@@ -203,7 +203,7 @@ fn format_health_codes(groups: &BTreeMap<HealthImpact, Vec<&str>>) -> String {
     for (counts, codes) in groups {
         if out.is_empty() {
             out.push_str(
-                "Ceph's health codes, when a node is to leave; one that is not named is a no (docs/CEPH.md):\n",
+                "Ceph's health codes, when a node is to leave; one that is not named is a no (docs/reference/ceph.md):\n",
             );
         }
         let mut line = format!("  {}:", counts.description());

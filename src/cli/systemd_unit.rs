@@ -15,11 +15,15 @@ pub(crate) fn instructions_for_starting_service() -> &'static str {
     if UNIT_PATHS.iter().any(|place| Path::new(place).exists()) {
         "systemctl enable pitlane && systemctl restart pitlane"
     } else {
-        "there is no unit yet; docs/ACCESS.md#the-program makes it and its user. Then: systemctl enable --now pitlane"
+        "there is no unit yet; docs/reference/permissions.md#the-program makes it and its user. Then: systemctl enable --now pitlane"
     }
 }
 
 /// How to remove pitlane and all its files from this machine.
 pub(crate) fn instructions_for_uninstalling() -> &'static str {
-    if Path::new(DPKG_FILE_LIST).exists() { "apt purge pitlane" } else { "see the end of docs/ACCESS.md#the-program" }
+    if Path::new(DPKG_FILE_LIST).exists() {
+        "apt purge pitlane"
+    } else {
+        "see the end of docs/reference/permissions.md#the-program"
+    }
 }

@@ -132,8 +132,10 @@ pub(crate) fn report_cluster_section_mistakes(checker: &mut SectionChecker) {
     if let Some(mut helper) = checker.subsection("hand") {
         helper.report_duplicate_values_in_list("members", "node");
         if helper.has_valid_value("work_key") && helper.get_str("work_key") == helper.get_str("key") {
-            helper
-                .report_mistake("work_key", "a key has one forced command; make a second key (docs/ROUNDS-ACCESS.md)");
+            helper.report_mistake(
+                "work_key",
+                "a key has one forced command; make a second key (docs/reference/rolling-update-access.md)",
+            );
         }
     }
     if checker.get_str("ceph.setup") == Some("none") && checker.has_valid_value("ceph.client") {

@@ -20,7 +20,7 @@ pub struct TokensText {
 
 impl Default for TokensText {
     fn default() -> Self {
-        let text = "# Who may ask what: docs/ACCESS.md#tokens. Only the hash of a token stands here.\ntokens: []\n";
+        let text = "# Who may ask what: docs/reference/permissions.md#tokens. Only the hash of a token stands here.\ntokens: []\n";
         Self { text: text.to_owned(), tokens: Vec::new() }
     }
 }

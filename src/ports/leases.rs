@@ -1,6 +1,6 @@
 //! Coordination between instances that serve the same clusters: which one may decide, and wake-up signals.
 //!
-//! The lease protocol is described in `docs/decisions/leases.md`.
+//! The lease protocol is described in `docs/development/decisions/leases.md`.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -104,7 +104,7 @@ pub async fn watch_store_outages(
             let title = "pitlane stands still: its own store cannot be read or written";
             let body = format!(
                 "{why}\n\nNothing new is begun. What is held stays held, and moves that run go on. pitlane goes on by itself \
-                 when the store works again; `pitlane owed --offline` shows what is held, docs/RECOVERY.md what to do.\n"
+                 when the store works again; `pitlane owed --offline` shows what is held, docs/how-to/troubleshooting.md what to do.\n"
             );
             let left = to.iter().cloned().collect();
             (build_urgent_notice(id, clock.as_ref(), title, body, to), left)
@@ -135,7 +135,7 @@ pub async fn page_operators_about_unserved_cluster(
     let id = NoticeId(format!("not-served/{}", clock.now()));
     let body = format!(
         "{reason}\n\nNobody looks after cluster {cluster}: its alarms wait, and what is held stays held. pitlane has to be restarted once \
-         this is mended; the other clusters go on. docs/RECOVERY.md says what to do.\n"
+         this is mended; the other clusters go on. docs/how-to/troubleshooting.md says what to do.\n"
     );
     let notice = build_urgent_notice(id, clock, "not served: its state cannot be used", body, channels);
     let mut left: BTreeSet<ChannelName> = notice.to.iter().cloned().collect();

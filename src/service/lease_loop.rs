@@ -1,6 +1,6 @@
 //! Manages a cluster's lease: waits while another instance holds it, renews it while this one does, and releases it at
 //! shutdown. A reconcile loop runs only while the lease is held, and each loop is bound to one lease. The protocol is
-//! in `docs/decisions/leases.md`.
+//! in `docs/development/decisions/leases.md`.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};

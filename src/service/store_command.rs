@@ -35,7 +35,7 @@ pub async fn run_store_command(location: &StoreLocation, command: &StoreCommand)
         }
         (StoreLocation::Database { .. }, _) => Err(CliError::new(
             CliExit::Usage,
-            "the state is in a database: its own tools copy it and put it back (pg_dump, pg_restore; see docs/CONFIGURATION.md#backup)",
+            "the state is in a database: its own tools copy it and put it back (pg_dump, pg_restore; see docs/reference/configuration.md#backup)",
         )),
     }
 }

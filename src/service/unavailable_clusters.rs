@@ -120,7 +120,7 @@ pub(crate) async fn release_orphaned_slots(
         let BudgetSlot { budget, cluster, node, .. } = &slot;
         let holds = format!("cluster {cluster}, which no file names, holds a place in {budget} for {node}");
         if !is_only_instance {
-            tracing::warn!("{holds}; if it is gone for good, docs/FLEET.md says how to free it");
+            tracing::warn!("{holds}; if it is gone for good, docs/reference/multi-cluster.md says how to free it");
             continue;
         }
         match budgets.release_slot(&slot).await {

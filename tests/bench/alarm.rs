@@ -1,5 +1,5 @@
 //! Measures the time from an alarm to pitlane's reaction. The HTTP webhook, the store on disk and the loop are real;
-//! the cluster is simulated without delays. It prints the figures for docs/PERFORMANCE.md and is never run by a test.
+//! the cluster is simulated without delays. It prints the figures for docs/development/benchmarks.md and is never run by a test.
 //!
 //! `cargo bench --bench alarm -- [looks] [calls] [storm]`
 

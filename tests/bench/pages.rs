@@ -1,5 +1,5 @@
 //! Measures how long the overview pages take for a large cluster with a long history. It prints the figures for
-//! docs/PERFORMANCE.md and is never run by a test.
+//! docs/development/benchmarks.md and is never run by a test.
 //!
 //! `cargo bench --bench pages -- [--nodes 100] [--cases 1000] [--serve] [--blind]`
 //!

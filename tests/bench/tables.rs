@@ -1,5 +1,5 @@
 //! Measures how long the customer list takes to read, for 10,000 and 100,000 customers. It prints the figures for
-//! docs/PERFORMANCE.md, and fails if the time per customer grows with the list.
+//! docs/development/benchmarks.md, and fails if the time per customer grows with the list.
 //!
 //! `cargo bench --bench tables`
 

@@ -1,4 +1,4 @@
-//! Checks every row of the tables in `docs/EXPORTERS.md`: the example rule raises an alert, the alert resolves to the
+//! Checks every row of the tables in `docs/integrations/exporters.md`: the example rule raises an alert, the alert resolves to the
 //! part, and the exporter's metric then shows whether the part is good.
 
 use std::collections::BTreeMap;
@@ -108,7 +108,7 @@ impl ExporterRow {
 
 #[test]
 fn each_exporter_raises_an_alert_that_names_the_part_and_then_tells_whether_it_is_good() {
-    let page = std::fs::read_to_string(prometheus_docs_dir().join("../EXPORTERS.md")).expect("the page");
+    let page = std::fs::read_to_string(prometheus_docs_dir().join("../integrations/exporters.md")).expect("the page");
     let rows: Vec<ExporterRow> = page.lines().filter_map(ExporterRow::parse).collect();
     assert!(rows.len() > 20, "only {} lines", rows.len());
 

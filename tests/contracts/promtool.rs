@@ -51,7 +51,8 @@ fn prometheus_understands_every_shipped_sensor() {
 
 #[test]
 fn prometheus_accepts_the_job_that_reads_our_metrics() {
-    let page = std::fs::read_to_string(prometheus_docs_dir().join("../ALERTS.md")).expect("it is there");
+    let page =
+        std::fs::read_to_string(prometheus_docs_dir().join("../integrations/alertmanager.md")).expect("it is there");
     let job = &page[page.find("scrape_configs:").expect("the manual shows it")..];
     let dir = tempfile::tempdir().expect("a directory");
     std::fs::write(dir.path().join("job.yaml"), &job[..job.find("```").expect("its end")]).expect("writable");

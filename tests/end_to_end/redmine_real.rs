@@ -17,7 +17,7 @@ use crate::end_to_end::lab::{LabEnvironment, RealClock};
 
 const CASE: CaseId = CaseId(1);
 
-/// The configuration that the template's header and `docs/TICKETS.md` describe.
+/// The configuration that the template's header and `docs/integrations/ticket-systems.md` describe.
 fn redmine_config(lab: &LabEnvironment) -> HttpTicketConfig {
     let dir = tempfile::tempdir().expect("a directory");
     let template = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/tickets/redmine.yaml");

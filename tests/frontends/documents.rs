@@ -33,7 +33,7 @@ fn the_configuration_of_the_manual_is_good_and_leaves_nothing_out() {
     let config = fs::read_to_string(example).expect("the example");
     assert!(config.contains(switch.0), "the manual names the kill file");
     put("pitlane.yaml", &config.replace(switch.0, switch.1));
-    put("tokens.yaml", &yaml_example("ACCESS.md", "pitlane tokens"));
+    put("tokens.yaml", &yaml_example("reference/permissions.md", "pitlane tokens"));
     put("secrets/proxmox", "pitlane@pve!ctl=00000000-0000-0000-0000-000000000000\n");
     for name in ["secrets/ceph.client.pitlane.keyring", "known_hosts"] {
         put(name, "");
@@ -54,8 +54,8 @@ fn the_configuration_of_the_manual_is_good_and_leaves_nothing_out() {
 fn the_fleet_example_is_valid_and_a_key_in_the_wrong_file_is_reported() {
     let dir = tempfile::tempdir().expect("a directory");
     let put = |name: &str, text: &str| write_private_file(dir.path(), name, text);
-    put("pitlane.yaml", &yaml_example("FLEET.md", "pitlane fleet"));
-    put("tokens.yaml", &yaml_example("ACCESS.md", "pitlane tokens"));
+    put("pitlane.yaml", &yaml_example("reference/multi-cluster.md", "pitlane fleet"));
+    put("tokens.yaml", &yaml_example("reference/permissions.md", "pitlane tokens"));
     put("clusters/token", "pitlane@pve!ctl=00000000-0000-0000-0000-000000000000\n");
     let cluster = |host: u8, more: &str| {
         format!(
@@ -102,7 +102,7 @@ fn every_command_that_a_page_names_exists() {
 fn the_policy_of_the_manual_passes_its_own_tests() {
     let dir = tempfile::tempdir().expect("a directory");
     for name in ["gpu.yaml", "gpu.test.yaml"] {
-        fs::write(dir.path().join(name), yaml_example("POLICIES.md", name)).expect("writable");
+        fs::write(dir.path().join(name), yaml_example("reference/policies.md", name)).expect("writable");
     }
     let (code, out, err) = run_pitlane(dir.path(), &["policy", "test", "."]);
     assert_eq!(code, 0, "{out}{err}");

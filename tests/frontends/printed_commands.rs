@@ -87,7 +87,7 @@ fn the_undo_commands_fit_the_schema_for_each_kind_of_guest() {
 
 #[test]
 fn the_recovery_guides_commands_fit_the_schema_and_need_no_ssh() {
-    let (methods, card) = (schema_methods(), read_repo_file("docs/RECOVERY.md"));
+    let (methods, card) = (schema_methods(), read_repo_file("docs/how-to/troubleshooting.md"));
     let pasted = card.split("```").skip(1).step_by(2).flat_map(str::lines);
     let commands: Vec<&str> = pasted.filter(|line| line.starts_with("pvesh create")).collect();
     assert!(commands.len() >= 3, "{commands:?}");

@@ -87,7 +87,7 @@ fn the_last_good_tables_outlast_a_reload_and_a_restart() {
 #[test]
 fn the_manual_states_the_limits_that_the_program_enforces() {
     let dir = create_dir_with_tables();
-    let manual = include_str!("../../docs/CONFIGURATION.md").replace('\n', " ");
+    let manual = include_str!("../../docs/reference/configuration.md").replace('\n', " ");
     let check = || run_pitlane(dir.path(), &["--config", "pitlane.yaml", "config", "check"]).1;
     File::create(dir.path().join("customers.csv")).and_then(|file| file.set_len(17 << 20)).expect("writable");
     assert!(check().contains("larger than 16 MiB") && manual.contains("16 MiB"));

@@ -1,4 +1,4 @@
-//! An exhaustive model check of the lease protocol in `docs/decisions/leases.md`: two instances, one database, two
+//! An exhaustive model check of the lease protocol in `docs/development/decisions/leases.md`: two instances, one database, two
 //! cases, and every possible order of events. That page also lists what the model leaves out.
 //!
 //! This models the protocol, not the code. It shows that the rules are sufficient and that each is necessary. To see

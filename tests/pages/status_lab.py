@@ -1,4 +1,4 @@
-"""A real pitlane with a status page, as docs/STATUS-PAGE.md sets it up. Its cluster does not answer, as in a fire."""
+"""A real pitlane with a status page, as docs/how-to/status-page.md sets it up. Its cluster does not answer, as in a fire."""
 
 import hashlib
 import json
@@ -17,7 +17,7 @@ from typing import Any
 
 import yaml  # type: ignore[import-untyped, import-not-found, unused-ignore]
 
-MANUAL = Path(__file__).parents[2] / "docs/STATUS-PAGE.md"
+MANUAL = Path(__file__).parents[2] / "docs/how-to/status-page.md"
 PATIENCE = 120
 TOKEN = "operate"
 

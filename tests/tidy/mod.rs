@@ -248,20 +248,20 @@ fn documents_name_what_exists() {
     assert!(violations.is_empty(), "documents name what is not there:\n{}", violations.join("\n"));
 }
 
-/// Operators must be able to look up every check in `docs/CHECKS.md`, and each must have a story that tests it.
+/// Operators must be able to look up every check in `docs/reference/preflight-checks.md`, and each must have a story that tests it.
 #[test]
 fn every_check_is_in_the_table_with_a_story() {
     let source = read_file(&repo_root().join("src/model/verdict.rs"));
     let (_, names) = source.split_once("impl fmt::Display for CheckName").expect("checks have names");
     let names: BTreeSet<&str> = names.split("=> \"").skip(1).filter_map(|rest| rest.split('"').next()).collect();
-    let table = read_file(&repo_root().join("docs/CHECKS.md"));
+    let table = read_file(&repo_root().join("docs/reference/preflight-checks.md"));
     let rows: Vec<(&str, &str)> = table
         .lines()
         .filter_map(|line| line.strip_prefix("| `"))
         .filter_map(|row| Some((row.split('`').next()?, row.rsplit("`tests/stories/").next()?.split('`').next()?)))
         .collect();
     let documented: BTreeSet<&str> = rows.iter().map(|(check, _)| *check).collect();
-    assert_eq!(names, documented, "the checks, and those that docs/CHECKS.md tells of");
+    assert_eq!(names, documented, "the checks, and those that docs/reference/preflight-checks.md tells of");
     for (check, story) in rows {
         let history = repo_root().join("tests/stories").join(story).join("history");
         assert!(history.exists(), "{check}: there is no story {story}");

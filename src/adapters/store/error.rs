@@ -39,7 +39,7 @@ pub enum StoreError {
         "{file} has lost what was written to it: it knows {found} commits, and {known} were acknowledged, so what it says is owed \
          would be wrong. The `-wal` file beside it is missing or cut (then put it back), or an older copy was put in its place, or \
          `pitlane store restore` was broken off: then run it again. Otherwise take a newer backup, or a copy of this file, with \
-         `pitlane store restore`, and compare with what the cluster holds: docs/RECOVERY.md, \"The store is damaged\""
+         `pitlane store restore`, and compare with what the cluster holds: docs/how-to/troubleshooting.md, \"The store is damaged\""
     )]
     CommitsLost { file: PathBuf, found: u64, known: u64 },
     #[error(

@@ -8,7 +8,7 @@ use pitlane_model::observed::TokenPrivileges;
 use pitlane_model::rules::{BackupRequired, ImmovablePolicy};
 
 const INIT_REMEDY: &str = "pitlane init MEMBER gives it";
-const BACKUPS_REMEDY: &str = "the commands are in docs/ACCESS.md#backups";
+const BACKUPS_REMEDY: &str = "the commands are in docs/reference/permissions.md#backups";
 
 /// A privilege that the token lacks.
 pub(crate) struct LackingPrivilege {

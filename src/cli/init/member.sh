@@ -61,7 +61,7 @@ if [ -e "$PVE/ceph.conf" ]; then
         answer ceph.conf <"$PVE/ceph.conf"
         unsafe=$(unsafe_ceph_versions)
         [ -z "$unsafe" ] || say "WARNING: in Ceph $unsafe any key can read Ceph's stored secrets. Protect pitlane's key like the" \
-            "admin's until you have updated to 19.2.6, 20.2.4 or newer: docs/ACCESS.md#ceph"
+            "admin's until you have updated to 19.2.6, 20.2.4 or newer: docs/reference/permissions.md#ceph"
     else
         why=$(printf '%s\n' "$why" | grep . | tail -n 1)
         say "WARNING: no Ceph key, so no node with OSDs can be drained: ${why:-Ceph does not answer}; run pitlane init again when it does"

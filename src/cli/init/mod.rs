@@ -39,7 +39,7 @@ const CONFIRMATION_TEXT: &str = "as root, pitlane will make:
   two roles, the user pitlane@pve and an API token: it can read settings and states (not the guests' data), move guests, and
     switch them off and on
   a Ceph key: it can read, set noout for single hosts, and have another manager take over. Before Ceph 19.2.6 and 20.2.4 a
-    thief can do much more with any key: docs/ACCESS.md#ceph
+    thief can do much more with any key: docs/reference/permissions.md#ceph
   /usr/local/sbin/pitlane-hand on every member, and an SSH key that can run this alone: it sets HA maintenance and takes it back
 It begins in mode observe, in which pitlane uses these to read, and changes nothing.
 Every command of it: pitlane init --print";
@@ -166,7 +166,7 @@ async fn perform_setup(
         printer.print_hint("\nThe member's answer holds secrets: delete it here, and on the member.");
     }
     printer.print_hint(&format!(
-        "\nStart the service: {}\nThen connect your alarms: docs/INTO-SERVICE.md#2-connect-your-alarms",
+        "\nStart the service: {}\nThen connect your alarms: docs/start/put-into-service.md#2-connect-your-alarms",
         systemd_unit::instructions_for_starting_service()
     ));
     Ok(CliExit::Done)
@@ -365,7 +365,10 @@ mod tests {
         assert_eq!(rights_for_grants(&audit, &drain), TokenRights::default());
         for role in [&audit, &drain] {
             let by_hand = format!("--privs \"{}\"", role.join(","));
-            assert!(include_str!("../../../docs/ACCESS.md").contains(&by_hand), "ACCESS.md lacks {by_hand}");
+            assert!(
+                include_str!("../../../docs/reference/permissions.md").contains(&by_hand),
+                "the permissions page lacks {by_hand}"
+            );
         }
         // Skip Pool.Audit: a drain does not need it, and `doctor` reports it separately.
         for privilege in drain.iter().filter(|one| **one != "Pool.Audit") {

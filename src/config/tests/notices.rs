@@ -85,9 +85,12 @@ fn all_mistakes_of_all_channels_come_at_once() {
 
 #[test]
 fn every_shipped_template_is_valid_and_documented() {
-    let manual = include_str!("../../../docs/NOTICES.md");
+    let manual = include_str!("../../../docs/integrations/notifications.md");
     for (name, _) in SHIPPED_NOTICE_TEMPLATES {
-        assert!(manual.contains(&format!("(notices/{name}.yaml)")), "docs/NOTICES.md lacks {name}");
+        assert!(
+            manual.contains(&format!("(../notices/{name}.yaml)")),
+            "docs/integrations/notifications.md lacks {name}"
+        );
         let text = format!("notify: {{channels: {{it: {{webhook: 'https://a.example', template: {name}}}}}}}");
         let said = load_config_and_format_mistakes(&text, &[]);
         let own = said.lines().find(|line| line.contains(".yaml") && !line.contains("pitlane.yaml"));

@@ -1,6 +1,6 @@
 //! A running guest with `cpu: host` or `max` sees its node's own processor. Proxmox does not compare processors: the
 //! guest migrates successfully to one with fewer features, and crashes when a program uses a missing one.
-//! `docs/decisions/processors.md` has the reasons.
+//! `docs/development/decisions/processors.md` has the reasons.
 
 use pitlane_model::observed::{GuestRequirements, NodeCapabilities};
 

@@ -114,7 +114,7 @@ impl CardInputs<'_> {
             LastBackup::Unseen { why, .. } => build_finding(
                 FindingKind::BackupsUnseen,
                 format!("its backups are not observable: {why}"),
-                "look at them by hand; docs/ACCESS.md names the rights that let pitlane list them",
+                "look at them by hand; docs/reference/permissions.md names the rights that let pitlane list them",
             ),
         }
     }

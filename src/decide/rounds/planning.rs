@@ -43,7 +43,8 @@ pub fn draft_round(
     let mut wrong: Vec<String> =
         file.invalid_keys_with_remedies().into_iter().map(|(key, text)| format!("{key}: {text}")).collect();
     if !rules.rounds.allowed {
-        wrong.push("rounds need a key of their own, hand.work_key (docs/ROUNDS-ACCESS.md)".to_owned());
+        wrong
+            .push("rounds need a key of their own, hand.work_key (docs/reference/rolling-update-access.md)".to_owned());
     }
     wrong.extend(rules.rounds.calendar_for(file).err());
     let named = file.listed_nodes().iter().chain(&file.except).chain(&file.order);

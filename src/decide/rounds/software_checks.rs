@@ -70,7 +70,9 @@ pub(crate) fn reasons_to_refuse_work(file: &RoundFile, software: &NodeSoftware) 
     }
     let missing = file.script.iter().filter(|name| !software.scripts.contains_key(*name));
     let mut all: Vec<String> = missing
-        .map(|name| format!("it has no script {name} that only root can write (docs/ROUNDS-ACCESS.md)"))
+        .map(|name| {
+            format!("it has no script {name} that only root can write (docs/reference/rolling-update-access.md)")
+        })
         .collect();
     let Some(upgrade) = pending_upgrade(file, software) else { return all };
     all.extend(upgrade.refusal.iter().chain(&software.repository_problems).cloned());

@@ -102,7 +102,7 @@ impl TokenRights {
     }
 
     pub fn describe_missing(&self) -> impl Iterator<Item = String> {
-        let line = |right| format!("the token of Proxmox lacks {right}; see docs/ACCESS.md#proxmox");
+        let line = |right| format!("the token of Proxmox lacks {right}; see docs/reference/permissions.md#proxmox");
         self.lacks.iter().map(line)
     }
 

@@ -252,7 +252,7 @@ pub struct LoopLimits {
     /// … and while none is.
     #[schemars(extend("formatMinimum" = "1s"))]
     pub turn_quiet: Period,
-    /// Further health codes of Ceph that do not stop a drain, beside those that are built in: docs/CEPH.md.
+    /// Further health codes of Ceph that do not stop a drain, beside those that are built in: docs/reference/ceph.md.
     #[schemars(with = "Vec<String>")]
     pub ceph_benign: BTreeSet<String>,
     /// In the configuration these stand among the others.

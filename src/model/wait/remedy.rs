@@ -142,7 +142,7 @@ impl Wait {
                 format!("pitlane proceed {case} --emergency --reason WHY, or pitlane abort {case} --reason WHY")
             }
             Self::OwnerUnknown { .. } => format!(
-                "name the owner (docs/CUSTOMERS.md); or, unless customers.unowned is wait: pitlane proceed {case} \
+                "name the owner (docs/how-to/maintenance-windows.md); or, unless customers.unowned is wait: pitlane proceed {case} \
                  --reason WHY"
             ),
 

@@ -61,7 +61,7 @@ impl ReadingSource {
             Self::Survey => "check that the members and the backup storage answer".to_owned(),
             Self::Customers => "check customers.file or customers.url; pitlane doctor tries it".to_owned(),
             Self::Software => {
-                "check hand.work_key, and that pitlane-work is installed on the node (docs/ROUNDS-ACCESS.md)".to_owned()
+                "check hand.work_key, and that pitlane-work is installed on the node (docs/reference/rolling-update-access.md)".to_owned()
             }
             Self::Cluster
             | Self::SecondMember

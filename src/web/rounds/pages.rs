@@ -82,7 +82,7 @@ async fn show_round_list(
     let main = html! {
         (render_request_result(&web_state, query.request).await?)
         div { h1 { "Rolling updates" } p.dim { "A rolling update installs packages on the nodes, or reboots them, one after the other. Guests move away before, and come home after each node." } }
-        @if !web_state.rules.rounds.allowed { section.card { p { "Rolling updates need a key of their own: " code { "hand.work_key" } ", as in " code { "docs/ROUNDS-ACCESS.md" } "." } } }
+        @if !web_state.rules.rounds.allowed { section.card { p { "Rolling updates need a key of their own: " code { "hand.work_key" } ", as in " code { "docs/reference/rolling-update-access.md" } "." } } }
         @for round in all.iter().filter(|round| round.end.is_none()) { (render_round_card(&base, round, now)) }
         @if web_state.rules.rounds.allowed {
             @let typed = new_round::prefilled_fields(all.first().map(|last| &last.file), now);

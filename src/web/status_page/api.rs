@@ -157,7 +157,7 @@ async fn error_message_if_text_leaks_names(web_state: &WebState, text: &str) -> 
 
 fn require_page_settings(web_state: &WebState) -> Result<StatusPageSettings, HttpRefusal> {
     let missing =
-        "status page; add the section `public` to the configuration and restart pitlane (docs/STATUS-PAGE.md)";
+        "status page; add the section `public` to the configuration and restart pitlane (docs/how-to/status-page.md)";
     web_state.status_page.settings.borrow().clone().ok_or_else(|| HttpRefusal::Missing(missing.to_owned()))
 }
 

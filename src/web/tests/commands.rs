@@ -49,7 +49,7 @@ fn matches_route(route: &str, address: &str) -> bool {
 #[tokio::test]
 async fn every_command_has_a_page_or_a_reason_why_it_has_none() {
     // Tests run in their crate's folder.
-    let manual = std::fs::read_to_string("../../docs/PAGES.md").expect("the manual") + "\n## ";
+    let manual = std::fs::read_to_string("../../docs/reference/web-ui.md").expect("the manual") + "\n## ";
     let rows =
         text_between(&manual, "## Commands and their pages", "\n## ").lines().filter(|line| line.starts_with("| `"));
     let (routes, mut listed) = (crate::cluster_routes().table, Vec::new());
@@ -83,7 +83,7 @@ async fn every_command_has_a_page_or_a_reason_why_it_has_none() {
     let unknown: Vec<&String> = listed.iter().filter(|command| !commands.contains(command)).collect();
     assert!(
         missing.is_empty() && unknown.is_empty(),
-        "docs/PAGES.md lacks {missing:?}, and has no such command: {unknown:?}"
+        "docs/reference/web-ui.md lacks {missing:?}, and has no such command: {unknown:?}"
     );
 }
 

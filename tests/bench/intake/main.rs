@@ -1,5 +1,5 @@
 //! Compares the cost of alert intake in pitlane's webhook and in Alertmanager, with the same label sets, alternating on
-//! the same machine. It prints a table; docs/PERFORMANCE.md explains how to reproduce it.
+//! the same machine. It prints a table; docs/development/benchmarks.md explains how to reproduce it.
 //!
 //! `cargo bench --bench intake -- [--pitlane PROGRAM] [--alertmanager PROGRAM] [--runs 5] [--connections 16] [--short]
 //! [WHAT ...]`

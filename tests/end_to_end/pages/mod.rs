@@ -33,12 +33,20 @@ const QUICK_LIMITS: &str = "limits: {clean_for: 2s, turn_busy: 1s, turn_quiet: 2
 
 #[test]
 fn from_nothing_to_the_service_and_back() {
-    follow_guides_in_sandbox(&["FIRST-VERDICT.md", "ACCESS.md#The program", "INTO-SERVICE.md"]);
+    follow_guides_in_sandbox(&[
+        "start/quick-start.md",
+        "reference/permissions.md#The program",
+        "start/put-into-service.md",
+    ]);
 }
 
 #[test]
 fn access_by_hand() {
-    follow_guides_in_sandbox(&["ACCESS.md", "CONFIGURATION.md", "ALERTS.md"]);
+    follow_guides_in_sandbox(&[
+        "reference/permissions.md",
+        "reference/configuration.md",
+        "integrations/alertmanager.md",
+    ]);
 }
 
 /// Re-executes the calling test inside the sandbox, where it follows these guides.

@@ -1,6 +1,6 @@
 //! Leases, one row per cluster. Only the database's clock decides whether a lease has expired. The holder measures the
 //! lease's duration from just before it sent its request. It therefore always stops before the database considers the
-//! lease expired. See `docs/decisions/leases.md`.
+//! lease expired. See `docs/development/decisions/leases.md`.
 
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant, SystemTime};

@@ -3,7 +3,7 @@
 //! [`PostgresFleet`] is the database; [`PostgresStore`] is one cluster in it, under a lease. Every row carries its
 //! cluster's name. A transaction that saves a decision checks and locks the cluster's lease ([`lease`]); one that only
 //! records input needs no lease. The SQL is limited to what PostgreSQL-compatible distributed databases support: see
-//! `docs/decisions/postgres.md`.
+//! `docs/development/decisions/postgres.md`.
 
 mod budgets;
 mod change_log;
