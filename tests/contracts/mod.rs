@@ -32,6 +32,7 @@ mod notify_forms;
 pub mod notify_services;
 mod notify_webhook;
 mod oidc_server;
+mod postgres_connections;
 mod postgres_records;
 mod postgres_retention;
 mod postgres_store;

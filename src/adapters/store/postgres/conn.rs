@@ -1,14 +1,16 @@
 //! One PostgreSQL connection. Statements are pipelined, so a transaction needs another round trip only when a query
 //! depends on an earlier result.
 
+use std::sync::Arc;
 use std::time::Instant;
 
 use futures::future::{BoxFuture, FutureExt as _, join_all};
 use pitlane_net::format_error_chain;
+use rustls::ClientConfig;
 use tokio::task::JoinHandle;
 use tokio_postgres::error::SqlState;
 use tokio_postgres::types::ToSql;
-use tokio_postgres::{Client, Error, NoTls};
+use tokio_postgres::{Client, Config, Error, NoTls};
 
 use super::settings::ConnectOptions;
 use super::tls::RustlsConnectorFactory;
@@ -35,8 +37,20 @@ pub(super) const BEGIN_LONG_WRITE: &str = "BEGIN ISOLATION LEVEL READ COMMITTED;
 ///
 /// With these settings the server probes a client after 10 s of silence, and drops it after another 15 s without a
 /// reply. It also drops a client that does not acknowledge data for 25 s.
-const KEEPALIVE_SETTINGS: &str = "SET tcp_keepalives_idle = 10; SET tcp_keepalives_interval = 5; SET tcp_keepalives_count = 3; \
-    SET tcp_user_timeout = 25000";
+const KEEPALIVE_SETTINGS: [&str; 4] =
+    ["tcp_keepalives_idle=10", "tcp_keepalives_interval=5", "tcp_keepalives_count=3", "tcp_user_timeout=25000"];
+
+/// How connection poolers and compatible databases refuse settings in the startup message.
+const STARTUP_OPTIONS_REFUSED: [SqlState; 3] =
+    [SqlState::PROTOCOL_VIOLATION, SqlState::UNDEFINED_OBJECT, SqlState::FEATURE_NOT_SUPPORTED];
+
+/// Adds the keepalive settings to the startup options that the database URL already has.
+fn with_keepalive_options(config: &Config) -> Config {
+    let keepalive = KEEPALIVE_SETTINGS.map(|setting| format!("-c {setting}")).join(" ");
+    let mut extended = config.clone();
+    extended.options(format!("{keepalive} {}", config.get_options().unwrap_or_default()).trim_end());
+    extended
+}
 
 pub(super) type QueryResults = Vec<Vec<SqlRow>>;
 
@@ -75,22 +89,34 @@ impl Drop for PostgresConnection {
 
 impl PostgresConnection {
     pub(super) async fn open(options: &ConnectOptions) -> Result<Self, StoreError> {
-        let away = |error: Error| StoreError::Unreachable { why: describe_postgres_error(&error) };
-        let (client, task) = match &options.tls {
+        let tls = options.tls.as_ref();
+        // The settings travel in the startup message, so that they also cover a client that dies before its first
+        // statement.
+        let opened = match Self::connect(&with_keepalive_options(&options.config), tls).await {
+            Err(error) if error.code().is_some_and(|code| STARTUP_OPTIONS_REFUSED.contains(code)) => {
+                Self::connect(&options.config, tls).await
+            }
+            opened => opened,
+        };
+        let conn = opened.map_err(|error| StoreError::Unreachable { why: describe_postgres_error(&error) })?;
+        // For servers that refuse or ignore startup options. Errors are ignored: some databases lack these settings.
+        let statements = KEEPALIVE_SETTINGS.map(|setting| format!("SET {setting}")).join("; ");
+        let _ = conn.client.batch_execute(&statements).await;
+        Ok(conn)
+    }
+
+    async fn connect(config: &Config, tls: Option<&Arc<ClientConfig>>) -> Result<Self, Error> {
+        let (client, task) = match tls {
             Some(tls) => {
-                let (client, connection) =
-                    options.config.connect(RustlsConnectorFactory(tls.clone())).await.map_err(away)?;
+                let (client, connection) = config.connect(RustlsConnectorFactory(tls.clone())).await?;
                 (client, tokio::spawn(connection.map(drop)))
             }
             None => {
-                let (client, connection) = options.config.connect(NoTls).await.map_err(away)?;
+                let (client, connection) = config.connect(NoTls).await?;
                 (client, tokio::spawn(connection.map(drop)))
             }
         };
-        let conn = Self { client, task, opened_at: Instant::now() };
-        // Ignore errors: some compatible databases lack these settings.
-        let _ = conn.client.batch_execute(KEEPALIVE_SETTINGS).await;
-        Ok(conn)
+        Ok(Self { client, task, opened_at: Instant::now() })
     }
 
     pub(super) fn is_closed(&self) -> bool {
