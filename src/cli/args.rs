@@ -104,6 +104,8 @@ pub enum CliCommand {
     Drain(DrainArgs),
     /// What pitlane is doing.
     Status,
+    /// List the nodes: state, guests, open case, and who has to act.
+    Nodes,
     /// The clusters of a fleet, and how each of them stands.
     Clusters,
     /// What fails now, and alerts that lead nowhere.
@@ -140,8 +142,11 @@ pub enum CliCommand {
     Approve {
         #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_completion_candidates))]
         case: CaseRef,
+        /// The hash that `pitlane plan NODE` shows. Without it nothing is approved, and the answer names the hash.
         #[arg(long, value_name = "HASH")]
-        plan: String,
+        plan: Option<String>,
+        #[command(flatten)]
+        wait: WaitArgs,
     },
     /// Call a case off. Everything goes back; after the hand-over only when `done --hands-off` says that nobody works on the machine.
     Abort {

@@ -3,24 +3,21 @@
 use std::path::PathBuf;
 
 use pitlane_config::StoreLocation;
-use pitlane_model::api::views::{
-    ActiveConfig, CaseListEntry, CaseView, ClusterSummary, RecordedTurn, ServiceStatus, UnreadableDeliveries,
-    VerdictWithPlan,
-};
+use pitlane_model::api::views::{ActiveConfig, ClusterSummary, RecordedTurn, ServiceStatus, UnreadableDeliveries};
 use pitlane_model::ids::{CaseId, GuestId};
 use pitlane_model::report::{CaseReport, CaseReportList, PostMortem};
 use pitlane_model::request::RequestKind;
 use pitlane_model::time::Time;
 use serde_json::json;
 
-use super::args::{AuditCommand, CliCommand, ConfigCommand, DrainArgs, GlobalArgs, PolicyCommand, StoreCommand};
+use super::args::{AuditCommand, CliCommand, ConfigCommand, GlobalArgs, PolicyCommand, StoreCommand};
 use super::client::ServiceClient;
 use super::exit::{CliError, CliExit, CliResult};
 use super::recovery::{self, vendor};
 use super::{
-    CASES_MAX, LocalBackend, Printer, calls, check, cluster_config_file, complete, connection_check, customers,
-    discover, doctor, explain, files, init, journal_lines, local, owed, parse_node_name, planner, request, resolve,
-    rounds, schedule, status_page, store_location, text,
+    LocalBackend, Printer, calls, cases, check, cluster_config_file, complete, connection_check, customers, discover,
+    doctor, explain, files, init, journal_lines, local, nodes, owed, plan, planner, request, resolve, rounds, schedule,
+    status_page, store_location, text,
 };
 
 /// The most deliveries that `alerts --unreadable` shows.
@@ -40,23 +37,13 @@ pub(crate) async fn dispatch_command(
         }
         CliCommand::Doctor => doctor::run_doctor(global, backend, printer).await,
         CliCommand::Init(args) => init::run_init(global, args, backend, printer).await,
-        CliCommand::Plan { node } | CliCommand::Drain(DrainArgs { node, dry_run: true, .. }) => {
-            if let CliCommand::Drain(args) = command
-                && let Some(at) = args.date.at
-            {
-                schedule::ensure_time_is_ahead(&client()?, at).await?;
-            }
-            let judged: VerdictWithPlan =
-                client()?.get_json(&format!("/api/v1/nodes/{}/verdict", parse_node_name(node)?)).await?;
-            let judged = if matches!(command, CliCommand::Plan { .. }) { &judged } else { judged.for_manual_drain() };
-            let date = super::node_state::fetch_date_and_letters(&client()?, &judged.verdict.node).await;
-            printer.print_result(judged, || text::format_plan(judged) + &date + &text::format_plan_blockers(judged));
-            Ok(if judged.plan.is_some() { CliExit::Done } else { request::exit_for_verdict(&judged.verdict) })
-        }
-        CliCommand::Drain(args) => match args.date.at {
+        CliCommand::Plan { node } => plan::show_plan(&client()?, node, printer).await,
+        CliCommand::Drain(args) if args.dry_run => plan::show_dry_run(&client()?, args, printer).await,
+        CliCommand::Drain(args) => match &args.date.at {
             Some(at) => schedule::schedule_drain(&client()?, args, at, printer).await,
             None => request::request_drain(&client()?, args, printer).await,
         },
+        CliCommand::Nodes => nodes::list_nodes(&client()?, printer).await,
         CliCommand::Proceed(args) => schedule::request_proceed(&client()?, args, printer).await,
         CliCommand::Recovery(args) => recovery::run_recovery_command(global, args, backend, printer).await,
         CliCommand::Conversation(command) => {
@@ -96,18 +83,8 @@ pub(crate) async fn dispatch_command(
             printer.print_result(&config, || text::format_reload_result(&config, Time::now()));
             Ok(if config.refused.is_none() { CliExit::Done } else { CliExit::Usage })
         }
-        CliCommand::Cases => {
-            let cases: Vec<CaseListEntry> = client()?.get_json(&format!("/api/v1/cases?limit={CASES_MAX}")).await?;
-            printer.print_result(&cases, || text::format_case_list(&cases));
-            Ok(CliExit::Done)
-        }
-        CliCommand::Show { case } => {
-            let client = client()?;
-            let view: CaseView =
-                client.get_json(&format!("/api/v1/cases/{}", case.resolve_latest_case(&client).await?)).await?;
-            printer.print_result(&view, || text::format_case(&view));
-            Ok(CliExit::Done)
-        }
+        CliCommand::Cases => cases::list_cases(&client()?, printer).await,
+        CliCommand::Show { case } => cases::show_case(&client()?, case, printer).await,
         CliCommand::Report { case: Some(case), post_mortem, .. } => {
             let client = client()?;
             let report: CaseReport =
@@ -125,9 +102,9 @@ pub(crate) async fn dispatch_command(
             printer.print_result(&reports, || reports.to_string());
             Ok(CliExit::Done)
         }
-        CliCommand::Approve { case, plan } => {
+        CliCommand::Approve { case, plan, wait } => {
             let client = client()?;
-            request::approve_plan(&client, case.resolve_open_case(&client).await?, plan, printer).await
+            request::approve_plan(&client, case.resolve_open_case(&client).await?, plan.as_deref(), wait, printer).await
         }
         CliCommand::Undrain { case, reason, wait } => {
             request::run_undrain(&client()?, case, reason, wait, printer).await

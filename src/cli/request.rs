@@ -174,9 +174,24 @@ pub(crate) async fn run_undrain(
 pub(crate) async fn approve_plan(
     client: &ServiceClient,
     case: CaseId,
-    plan_hash_prefix: &str,
+    plan_hash_prefix: Option<&str>,
+    wait: &WaitArgs,
     printer: Printer,
 ) -> CliResult {
+    let wait_deadline = wait.wait.then(|| WaitDeadline::from_timeout(wait.timeout));
+    let Some(plan_hash_prefix) = plan_hash_prefix else {
+        let CaseView { case: open, .. } = client.get_json(&format!("/api/v1/cases/{case}?limit=1")).await?;
+        let text = match open.approvable_plan() {
+            Some(hash) => format!(
+                "nothing was approved, because --plan is missing. Read the plan: pitlane plan {}\n\
+                 Approve it: pitlane approve {case} --plan {}",
+                open.node,
+                hash.short_form()
+            ),
+            None => format!("case {case} waits for no plan to be approved; see `pitlane show {case}`"),
+        };
+        return Err(CliError::new(CliExit::Usage, text));
+    };
     PlanHash::validate_prefix_length(plan_hash_prefix).map_err(|why| CliError::new(CliExit::Usage, why))?;
     let view: CaseView = client.get_json(&format!("/api/v1/cases/{case}?limit=1")).await?;
     let shown = match &view.case.phase {
@@ -197,8 +212,11 @@ pub(crate) async fn approve_plan(
             return Err(CliError::new(CliExit::Refused, text));
         }
     };
-    request_and_await_reply(client, &RequestKind::Approve { case, hash }, None, printer).await?;
-    Ok(CliExit::Done)
+    request_and_await_reply(client, &RequestKind::Approve { case, hash }, wait_deadline.as_ref(), printer).await?;
+    match wait_deadline {
+        Some(wait_deadline) => follow_case(client, case, WaitGoal::Drained, &wait_deadline, printer).await,
+        None => Ok(CliExit::Done),
+    }
 }
 
 /// The exit status for a verdict: passed, blocked, or undecided because something could not be observed.

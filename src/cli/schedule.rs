@@ -6,19 +6,20 @@ use pitlane_model::api::views::{CaseView, ServiceStatus};
 use pitlane_model::request::RequestKind;
 use pitlane_model::status_page::StatusPageView;
 use pitlane_model::time::{Period, Time, format_timestamp};
-use pitlane_model::typed_time::{TimeDirection, TypedTimeError, read_duration, read_time};
+use pitlane_model::typed_time::{TimeDirection, TypedTimeError, read_duration};
 
 use super::case_ref::CaseRef;
 use super::client::ServiceClient;
 use super::exit::{CliError, CliExit, CliResult};
 use super::follow::{WaitDeadline, WaitGoal, follow_case};
+use super::time_arg::TimeArg;
 use super::{DrainArgs, Printer, request};
 
 #[derive(Clone, Debug, Default, Args)]
 pub struct DateArgs {
     /// Plan it for this time, or move it there: "2027-01-12 22:00" in this machine's zone, 2027-01-12T21:00Z, or +7d.
     #[arg(long, value_name = "TIME", value_parser = parse_start_time, conflicts_with = "standalone")]
-    pub at: Option<Time>,
+    pub at: Option<TimeArg>,
     /// How long it lasts until the guests are home. The policy's time box if not given.
     #[arg(long = "for", value_name = "DURATION", value_parser = read_duration, requires = "at")]
     pub lasts: Option<Period>,
@@ -36,13 +37,8 @@ pub struct ProceedArgs {
     pub emergency: bool,
 }
 
-/// Reads a time in this machine's zone.
-pub(crate) fn parse_time_arg(text: &str, direction: TimeDirection) -> Result<Time, TypedTimeError> {
-    read_time(text, &TimeZone::system(), Time::now(), direction)
-}
-
-fn parse_start_time(text: &str) -> Result<Time, String> {
-    parse_time_arg(text, TimeDirection::Future).map_err(|why| match &why {
+fn parse_start_time(text: &str) -> Result<TimeArg, String> {
+    TimeArg::parse_typed(text, TimeDirection::Future).map_err(|why| match &why {
         TypedTimeError::Window { start, length, .. } => {
             format!("{why}. For a window write --at {start:?} --for {length}")
         }
@@ -68,7 +64,8 @@ async fn describe_planned_time(client: &ServiceClient, start_time: Time, end_tim
 }
 
 /// Refuses a dry run for a time that has passed on the service's clock, as the service refuses the real request.
-pub(crate) async fn ensure_time_is_ahead(client: &ServiceClient, start_time: Time) -> Result<(), CliError> {
+pub(crate) async fn ensure_time_is_ahead(client: &ServiceClient, start_time: &TimeArg) -> Result<(), CliError> {
+    let start_time = start_time.resolve_with_service_clock(client).await?;
     let status: ServiceStatus = client.get_json("/api/v1/status").await?;
     if start_time <= status.now {
         let text = format!("refused: {} has passed; name a later time", format_timestamp(start_time));
@@ -81,9 +78,10 @@ pub(crate) async fn ensure_time_is_ahead(client: &ServiceClient, start_time: Tim
 pub(crate) async fn schedule_drain(
     client: &ServiceClient,
     args: &DrainArgs,
-    start_time: Time,
+    start_time: &TimeArg,
     printer: Printer,
 ) -> CliResult {
+    let start_time = start_time.resolve_with_service_clock(client).await?;
     let (node, reason) = (super::parse_node_name(&args.node)?, args.reason.clone());
     let request = RequestKind::Schedule { node, reason, yes: args.yes, at: start_time, lasts: args.date.lasts };
     let Some(case) = request::request_and_await_reply(client, &request, None, printer).await? else {

@@ -71,6 +71,7 @@ impl StoryRunner {
             CliCommand::Drain(args) => {
                 let (node, reason, yes) = (NodeName::from(args.node.as_str()), args.reason, args.yes);
                 if let Some(at) = args.date.at {
+                    let at = at.resolve_at(self.now()).map_err(|why| why.to_string())?;
                     return Ok(Some(RequestKind::Schedule { node, reason, yes, at, lasts: args.date.lasts }));
                 }
                 let judged = self.request_verdict(&node).await?;
@@ -80,7 +81,8 @@ impl StoryRunner {
                 }
                 RequestKind::Drain { node, reason, yes }
             }
-            CliCommand::Approve { case, plan } => {
+            CliCommand::Approve { case, plan, .. } => {
+                let plan = plan.ok_or("--plan is missing")?;
                 RequestKind::Approve { case: self.resolve_case(case)?, hash: PlanHash(plan) }
             }
             CliCommand::Abort { case, reason, .. } => RequestKind::Abort { case: self.resolve_case(case)?, reason },

@@ -3,13 +3,12 @@
 use clap::{ArgGroup, Args};
 use pitlane_model::recovery::VendorEntry;
 use pitlane_model::request::RequestKind;
-use pitlane_model::time::Time;
 use pitlane_model::typed_time::TimeDirection;
 
 use crate::case_ref::CaseRef;
 use crate::client::ServiceClient;
 use crate::exit::CliResult;
-use crate::schedule::parse_time_arg;
+use crate::time_arg::TimeArg;
 use crate::{Printer, request};
 
 #[derive(Clone, Debug, Args)]
@@ -21,20 +20,20 @@ pub struct VendorArgs {
     #[arg(long, value_name = "TEXT", group = "news")]
     number: Option<String>,
     /// When it was opened: "2027-01-12 22:00", 9:30 or "2h ago". The time of the first note if not given.
-    #[arg(long, value_name = "TIME", value_parser = |text: &str| parse_time_arg(text, TimeDirection::Past), group = "news")]
-    opened: Option<Time>,
+    #[arg(long, value_name = "TIME", value_parser = |text: &str| TimeArg::parse_typed(text, TimeDirection::Past), group = "news")]
+    opened: Option<TimeArg>,
     /// What the vendor has promised.
     #[arg(long, value_name = "TEXT", group = "news")]
     promised: Option<String>,
     /// By when: "2027-01-12 22:00", 16:00 or 4h.
-    #[arg(long, value_name = "TIME", value_parser = |text: &str| parse_time_arg(text, TimeDirection::Future), group = "news")]
-    by: Option<Time>,
+    #[arg(long, value_name = "TIME", value_parser = |text: &str| TimeArg::parse_typed(text, TimeDirection::Future), group = "news")]
+    by: Option<TimeArg>,
     /// Who is asked next.
     #[arg(long, value_name = "WHO", group = "news")]
     ask: Option<String>,
     /// When; you get a notice then.
-    #[arg(long, value_name = "TIME", value_parser = |text: &str| parse_time_arg(text, TimeDirection::Future), group = "news")]
-    at: Option<Time>,
+    #[arg(long, value_name = "TIME", value_parser = |text: &str| TimeArg::parse_typed(text, TimeDirection::Future), group = "news")]
+    at: Option<TimeArg>,
     /// Stop the clock.
     #[arg(long, group = "news")]
     delivered: bool,
@@ -42,6 +41,11 @@ pub struct VendorArgs {
 
 pub(crate) async fn run_vendor_command(client: &ServiceClient, args: &VendorArgs, printer: Printer) -> CliResult {
     let VendorArgs { case, number, opened, promised, by, ask: next, at, delivered } = args.clone();
+    let resolve = async |typed: Option<TimeArg>| match typed {
+        Some(typed) => typed.resolve_with_service_clock(client).await.map(Some),
+        None => Ok(None),
+    };
+    let (opened, by, at) = (resolve(opened).await?, resolve(by).await?, resolve(at).await?);
     let entry =
         Box::new(VendorEntry { number, opened_at: opened, promised, promised_by: by, next, next_at: at, delivered });
     request::submit_request_for_open_case(client, &case, |case| RequestKind::Vendor { case, entry }, None, printer)

@@ -108,7 +108,7 @@ impl_from_and_to_json!(
 
 // Lists in API responses. Reading needs an implementation for the `Vec`; writing needs one only for the item type.
 impl_from_json!(Vec<CaseListEntry>, Vec<ClusterSummary>, Vec<OwedView>, Vec<RoundView>, Vec<StatusPost>);
-impl_from_json!(Vec<ConversationView>);
+impl_from_json!(Vec<ConversationView>, Vec<NodeSummary>);
 impl_to_json!(CaseListEntry, ClusterSummary, JournalLine, NodeSummary, OwedView, PartHistory);
 
 // Types that are only printed as JSON and never read back.

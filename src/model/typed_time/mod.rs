@@ -83,6 +83,27 @@ pub fn read_time(
     }
 }
 
+/// Like [`read_time`], for a caller that does not know the current time yet. Returns `None` if the text is well formed
+/// and its meaning depends on the current time.
+///
+/// # Errors
+/// The text is wrong at any time.
+pub fn read_time_without_clock(
+    text: &str,
+    default_zone: &TimeZone,
+    direction: TimeDirection,
+) -> Result<Option<Time>, TypedTimeError> {
+    let (text, any_time) = (text.trim(), Time::UNIX_EPOCH);
+    if let Some(result) = read_relative_time(text, any_time, direction) {
+        return result.map(|_| None);
+    }
+    let written = WrittenTime::parse(text)?;
+    match written.day {
+        Some(WrittenDay::Date(_)) => read_time(text, default_zone, any_time, direction).map(Some),
+        _ => WrittenZone::parse(&written, default_zone).map(|_| None),
+    }
+}
+
 /// Reads a time that is written as its distance from now, to the second. Returns `None` for any other text.
 fn read_relative_time(text: &str, now: Time, direction: TimeDirection) -> Option<Result<Time, TypedTimeError>> {
     let (distance, is_ahead) = match (text.strip_prefix("in "), text.strip_suffix(" ago")) {

@@ -1,0 +1,57 @@
+//! `pitlane nodes`: one line for each node, with its state, its guests, its case and who has to act.
+
+use pitlane_model::api::views::{NodeSummary, ServiceStatus};
+use pitlane_model::node_state::{NextActor, NodeCondition};
+
+use super::client::ServiceClient;
+use super::exit::{CliError, CliExit, CliResult};
+use super::screen::{render_table, table_with_header};
+use super::{Printer, node_state};
+
+pub(crate) async fn list_nodes(client: &ServiceClient, printer: Printer) -> CliResult {
+    let nodes: Vec<NodeSummary> = client.get_json("/api/v1/nodes").await?;
+    if nodes.is_empty() {
+        return Err(CliError::new(CliExit::Unseen, "pitlane cannot read the cluster; `pitlane status` says why"));
+    }
+    let status: ServiceStatus = client.get_json("/api/v1/status").await?;
+    printer.print_result(&nodes, || {
+        let to_do = node_state::format_node_lines(&status);
+        format_node_table(&nodes) + if to_do.is_empty() { "" } else { "\n" } + &to_do
+    });
+    if !status.ready {
+        printer.print_hint("This list may be out of date; `pitlane status` says why.");
+        return Ok(CliExit::Unseen);
+    }
+    Ok(CliExit::Done)
+}
+
+fn format_node_table(nodes: &[NodeSummary]) -> String {
+    let mut rows = table_with_header(["node", "state", "guests", "case", "next to act"]);
+    for node in nodes {
+        let guests = match node.load {
+            Some(load) if load.stopped > 0 => format!("{} ({} stopped)", load.guests, load.stopped),
+            Some(load) => load.guests.to_string(),
+            None => "unknown".to_owned(),
+        };
+        let case = node.case.zip(node.phase).map_or_else(|| "-".to_owned(), |(case, phase)| format!("{case} {phase}"));
+        let actor = match node.situation.actor {
+            NextActor::Nobody => "-".to_owned(),
+            actor => actor.to_string(),
+        };
+        let state = describe_condition(node.situation.condition).to_owned();
+        rows.add_row([node.name.to_string(), state, guests, case, actor]);
+    }
+    render_table(rows)
+}
+
+fn describe_condition(condition: NodeCondition) -> &'static str {
+    match condition {
+        NodeCondition::Failed => "failed",
+        NodeCondition::Out => "in maintenance",
+        NodeCondition::DiskChange => "disk change",
+        NodeCondition::NotSeen => "not reachable",
+        NodeCondition::Waits => "drain pending",
+        NodeCondition::Watched => "fault suspected",
+        NodeCondition::InService => "in service",
+    }
+}
