@@ -26,20 +26,27 @@ const PHOTO_TIMEOUT: Duration = Duration::from_secs(600);
 
 #[derive(Debug, Subcommand)]
 pub enum ConversationCommand {
-    /// What technician and operators wrote to each other: in one case, or what is unanswered in all cases.
+    /// Show the messages between technician and operators.
+    ///
+    /// Without a case it lists what is unanswered in all cases.
     Conversation {
+        /// The case's number, or its node's name.
         #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_completion_candidates))]
         case: Option<CaseRef>,
         /// Mark the other side's messages as read. A report stays open until it is answered.
         #[arg(long, value_name = "SIDE", requires = "case", value_parser = ["operator", "technician"])]
         read_as: Option<String>,
     },
-    /// Write to the technician. Only --stop and --go-on decide about the work; the text never does.
+    /// Write to the technician.
+    ///
+    /// Only --stop and --go-on decide whether the work continues; the text never does.
     Answer {
+        /// The case's number, or its node's name.
         #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_completion_candidates))]
         case: CaseRef,
+        /// The message.
         text: String,
-        /// Stop the work: the node is not given back.
+        /// Stop the work; the node does not return to service.
         #[arg(long, conflicts_with = "go_on")]
         stop: bool,
         /// Let the work go on, after a report or after --stop.
@@ -51,8 +58,10 @@ pub enum ConversationCommand {
     },
     /// Write to the operators, as the technician.
     Say {
+        /// The case's number, or its node's name.
         #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_completion_candidates))]
         case: CaseRef,
+        /// The message.
         #[arg(required_unless_present_any = ["report", "photo"])]
         text: Option<String>,
         /// Stop the work until an operator decides: more-damage, cannot-finish or wrong-machine.
@@ -64,6 +73,7 @@ pub enum ConversationCommand {
     },
     /// List the photos of a case, or save them.
     Photos {
+        /// The case's number, or its node's name.
         #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_completion_candidates))]
         case: CaseRef,
         /// Save them in this directory, as case-CASE-NAME.
@@ -72,9 +82,10 @@ pub enum ConversationCommand {
     },
     /// Print the link of the technician's job sheet.
     Sheet {
+        /// The case's number, or its node's name.
         #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_completion_candidates))]
         case: CaseRef,
-        /// Make a new link first. The old one ends, also in the work order.
+        /// Make a new link first. The old one stops working, also in the work order.
         #[arg(long)]
         new_link: bool,
     },

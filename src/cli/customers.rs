@@ -19,43 +19,60 @@ use super::{Printer, screen};
 
 #[derive(Clone, Debug, Subcommand)]
 pub enum CustomersCommand {
-    /// Who gets letters about a case, what became of them, and who has answered.
+    /// Show who is notified of a case, what was delivered, and who answered.
     Ledger {
+        /// The case's number, or its node's name.
         #[arg(value_name = "CASE|NODE")]
         case: CaseRef,
     },
-    /// The customers to call, with their telephone numbers.
+    /// List the customers to call, with their telephone numbers.
     Calls {
+        /// The case's number, or its node's name.
         #[arg(value_name = "CASE|NODE")]
         case: CaseRef,
     },
-    /// The newest letter to one customer, or to each. Before the approval: as it would leave.
+    /// Show the newest email to one customer, or to each.
+    ///
+    /// Before the plan is approved, it shows the email as it would be sent.
     Preview {
+        /// The case's number, or its node's name.
         #[arg(value_name = "CASE|NODE")]
         case: CaseRef,
+        /// The customer's ID in the customer list.
         customer: Option<CustomerId>,
     },
-    /// Send one customer's letter to the test recipient.
+    /// Send one customer's email to the test recipient.
     Test {
+        /// The case's number, or its node's name.
         #[arg(value_name = "CASE|NODE")]
         case: CaseRef,
+        /// The customer's ID in the customer list.
         customer: CustomerId,
     },
-    /// Write down what a customer said, or that their mail came back.
+    /// Record what a customer said, or that their email bounced.
     Answer {
+        /// The case's number, or its node's name.
         #[arg(value_name = "CASE|NODE")]
         case: CaseRef,
+        /// The customer's ID in the customer list.
         customer: CustomerId,
+        /// They have read it, ask for a later date, want a call, or the email bounced.
         #[arg(value_parser = PossibleValuesParser::new(["read", "later", "call", "bounced"]).try_map(parse_reported_answer))]
         answer: ReportedAnswer,
         /// With whom you spoke, or what they want.
         #[arg(long, default_value = "")]
         text: String,
     },
-    /// Everything that pitlane has of one customer, as JSON.
-    Export { customer: CustomerId },
-    /// Delete the letters, answers and links of one customer.
-    Forget { customer: CustomerId },
+    /// Print everything that is stored about one customer, as JSON.
+    Export {
+        /// The customer's ID in the customer list.
+        customer: CustomerId,
+    },
+    /// Delete the emails, answers and links of one customer.
+    Forget {
+        /// The customer's ID in the customer list.
+        customer: CustomerId,
+    },
 }
 
 fn parse_reported_answer(word: String) -> serde_json::Result<ReportedAnswer> {

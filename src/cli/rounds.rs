@@ -26,68 +26,93 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 #[derive(Clone, Debug, Subcommand)]
 pub enum RoundCommand {
-    /// Show what a round would do. Nothing is stored or touched.
+    /// Show what a rolling update would do, and change nothing.
+    ///
+    /// Exits with 3 if it would be refused.
     Plan {
-        /// The round's file; `pitlane files` has round.example.yaml.
+        /// The file that describes the update; `pitlane files round.example.yaml` prints an example.
         file: PathBuf,
     },
-    /// Start a round. It shows its plan and waits for an approval.
+    /// Start a rolling update; it shows its plan and waits for approval.
+    ///
+    /// Exits with 3 if it is refused, and with --wait with 1 if it is stopped.
     Start {
-        /// The round's file.
+        /// The file that describes the update; `pitlane files round.example.yaml` prints an example.
         file: PathBuf,
-        /// Approve its plan unread.
+        /// Approve the plan in advance, whatever it is.
         #[arg(long)]
         yes: bool,
-        /// Stay and show how it goes, to the end.
+        /// Show the progress until the rolling update ends.
         #[arg(long)]
         wait: bool,
         /// Wait no longer than this.
         #[arg(long, value_name = "TIME", value_parser = read_duration, default_value = "30d")]
         timeout: Period,
     },
-    /// Agree to the round's plan, for all its nodes.
+    /// Approve the plan of a rolling update, for all its nodes.
     Approve {
+        /// The rolling update's name, which means the newest of that name, or an ID from `round show`.
         round: String,
         /// The plan's hash, or its first 12 characters.
         #[arg(long, value_name = "HASH")]
         plan: String,
     },
-    /// Let no further node leave. A node that is out is brought to its end.
+    /// Start no further node; a node whose update has begun is finished.
     Pause {
+        /// The rolling update's name, which means the newest of that name, or an ID from `round show`.
         round: String,
+        /// Why; it is recorded in the journal.
         #[arg(long, value_name = "TEXT")]
         reason: String,
     },
-    /// Let a paused or halted round go on.
+    /// Continue a paused or halted rolling update.
     Resume {
+        /// The rolling update's name, which means the newest of that name, or an ID from `round show`.
         round: String,
+        /// Why; it is recorded in the journal.
         #[arg(long, value_name = "TEXT", default_value = "")]
         reason: String,
     },
-    /// End the round. Work that has begun on a node is finished first.
+    /// End a rolling update; a node whose update has begun is finished first.
     Stop {
+        /// The rolling update's name, which means the newest of that name, or an ID from `round show`.
         round: String,
+        /// Why; it is recorded in the journal.
         #[arg(long, value_name = "TEXT")]
         reason: String,
     },
-    /// Leave a node out. If it is drained, it gets its guests back as it is.
+    /// Leave a node out; if it is drained, its guests move back.
     Skip {
+        /// The rolling update's name, which means the newest of that name, or an ID from `round show`.
         round: String,
+        /// The node's name, as Proxmox shows it.
         #[arg(add = ArgValueCandidates::new(complete::node_completion_candidates))]
         node: String,
+        /// Why; it is recorded in the journal.
         #[arg(long, value_name = "TEXT", default_value = "")]
         reason: String,
     },
-    /// Try a node again whose work failed, or that is done or skipped.
+    /// Update a node again that failed, is done or was skipped.
     Again {
+        /// The rolling update's name, which means the newest of that name, or an ID from `round show`.
         round: String,
+        /// The node's name, as Proxmox shows it.
         #[arg(add = ArgValueCandidates::new(complete::node_completion_candidates))]
         node: String,
     },
-    /// How a round stands. Without a name: the newest, and a list of the earlier ones.
-    Show { round: Option<String> },
-    /// Nodes, packages, what each guest went through, and what was refused; as Markdown.
-    Report { round: String },
+    /// Show the progress of a rolling update.
+    ///
+    /// Without a name it shows the newest, and lists the earlier ones.
+    #[command(visible_aliases = ["status", "list"])]
+    Show {
+        /// The rolling update's name, which means the newest of that name, or an ID from `round show`.
+        round: Option<String>,
+    },
+    /// Print a report in Markdown: nodes, packages, guests and refusals.
+    Report {
+        /// The rolling update's name, which means the newest of that name, or an ID from `round show`.
+        round: String,
+    },
 }
 
 pub(crate) async fn run_round_command(

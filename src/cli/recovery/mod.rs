@@ -22,7 +22,7 @@ use source::RecoverySource;
 
 #[derive(Clone, Debug, Args)]
 pub struct RecoveryArgs {
-    /// Only this node: its plan while its guests are down, and else its cards.
+    /// Only this node: its recovery plan during an outage, otherwise the recovery status of its guests.
     #[arg(add = ArgValueCandidates::new(complete::node_completion_candidates))]
     node: Option<String>,
     /// Read the store instead of asking the service.
@@ -34,53 +34,72 @@ pub struct RecoveryArgs {
 
 #[derive(Clone, Debug, Subcommand)]
 enum RecoveryCommand {
-    /// The plan with its commands, also while the node is well: to be printed.
+    /// Print a node's recovery plan with its commands, also before an outage.
     Plan {
+        /// The node's name, as Proxmox shows it.
         #[arg(add = ArgValueCandidates::new(complete::node_completion_candidates))]
         node: String,
-        /// Read the store instead of asking the service.
+        /// Read the store and poll the cluster once, instead of asking the service.
         #[arg(long)]
         offline: bool,
     },
-    /// Take an outage on: open its case, and tell customers and the status page.
+    /// Start a recovery: open its case, notify customers, update the status page.
     Begin {
+        /// The node's name, as Proxmox shows it.
         #[arg(add = ArgValueCandidates::new(complete::node_completion_candidates))]
         node: String,
-        /// This storage is lost, whatever Proxmox lists.
+        /// Treat this storage as lost, whatever Proxmox lists; may be repeated.
         #[arg(long, value_name = "NAME")]
         storage: Vec<String>,
     },
-    /// You have seen that the machine is off.
+    /// Confirm that you have seen that the server is powered off.
     Off {
+        /// The node's name, as Proxmox shows it.
         #[arg(add = ArgValueCandidates::new(complete::node_completion_candidates))]
         node: String,
-        /// As you read it on the machine.
+        /// The serial number, as you read it on the server.
         #[arg(long)]
         serial: String,
     },
-    /// Mark a guest as back.
-    Done { guest: u32 },
-    /// A guest's replica or backup is no good: plan with the next one.
+    /// Mark a guest as recovered.
+    Done {
+        /// The guest's ID, such as 101.
+        guest: u32,
+    },
+    /// Mark a guest's replica or backup as unusable, and plan with the next one.
     Failed {
+        /// The guest's ID, such as 101.
         guest: u32,
+        /// Why; it is recorded in the journal.
         #[arg(long, value_name = "TEXT")]
         reason: String,
     },
-    /// Go on without this guest.
+    /// Continue the recovery without this guest.
     Skip {
+        /// The guest's ID, such as 101.
         guest: u32,
+        /// Why; it is recorded in the journal.
         #[arg(long, value_name = "TEXT")]
         reason: String,
     },
-    /// End the plan and its way home. Also takes back a storage that you gave up.
+    /// End the recovery and its failback.
+    ///
+    /// A storage that you declared lost is used again.
     Close {
+        /// The node's name, as Proxmox shows it.
         #[arg(add = ArgValueCandidates::new(complete::node_completion_candidates))]
         node: String,
     },
-    /// The commands for a restore test: of this guest, or of the one that is longest untested.
-    Trial { guest: Option<u32> },
-    /// Note a restore test. Its rate counts from then on.
+    /// Print the commands for a restore test.
+    ///
+    /// Exits with 3 if no test is possible.
+    Trial {
+        /// The guest's ID. Default: the guest that has gone untested longest.
+        guest: Option<u32>,
+    },
+    /// Record a restore test; later estimates use its speed.
     Tried {
+        /// The guest's ID, such as 101.
         guest: u32,
         /// The storage that held the backup.
         #[arg(long, value_name = "NAME")]
@@ -91,7 +110,7 @@ enum RecoveryCommand {
         /// How long the restore took: 12m30s, or as the shell prints it: 12m29.512s.
         #[arg(long, value_name = "TIME", value_parser = read_duration, required_unless_present = "failed")]
         took: Option<Period>,
-        /// It did not end, or the copy did not boot.
+        /// The restore did not finish, or the copy did not boot.
         #[arg(long, conflicts_with = "took")]
         failed: bool,
     },

@@ -7,7 +7,7 @@ use pitlane_model::status_page::{Impact, PostDraft, Sentence};
 
 #[derive(Debug, Subcommand)]
 pub enum NewsCommand {
-    /// Publish news on the status page: open an incident, or update the open one.
+    /// Open an incident on the status page, or update the open one.
     Post(Box<PostArgs>),
     /// Name the lead of the next shift, and leave a hand-over note.
     Shift {
@@ -17,7 +17,9 @@ pub enum NewsCommand {
         #[arg(long, default_value = "")]
         note: String,
     },
-    /// What the status page says: incidents, the next promised update, the shift, the copy.
+    /// Show, export or merge the status page.
+    ///
+    /// It shows the incidents, the next promised update, the shift and the state of the copy.
     News {
         /// Read this copy of the page instead of asking the service.
         #[arg(long, value_name = "DIR")]
@@ -30,9 +32,15 @@ pub enum NewsCommand {
 #[derive(Debug, Subcommand)]
 pub enum NewsTransfer {
     /// Write the whole status page as static files. Posts that are in the directory already stay.
-    Export { dir: PathBuf },
+    Export {
+        /// The directory to write to.
+        dir: PathBuf,
+    },
     /// Give the service the posts that were written into a copy.
-    Merge { dir: PathBuf },
+    Merge {
+        /// The directory of the copy.
+        dir: PathBuf,
+    },
 }
 
 #[derive(Clone, Debug, Args)]
