@@ -27,7 +27,7 @@ mod kills;
 pub mod lab;
 mod network;
 mod notice_links;
-mod pages;
+pub mod pages;
 mod postgres_tls;
 mod proxy;
 mod recovery;

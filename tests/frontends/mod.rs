@@ -8,6 +8,7 @@ mod fingerprints;
 mod flood;
 mod host_behaviour;
 mod hostile_labels;
+mod how_to_pages;
 mod instances;
 mod node_state;
 mod offline_recovery;

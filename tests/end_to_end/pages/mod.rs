@@ -2,7 +2,7 @@
 //! script) next to a simulated cluster, and must print what the guide says. Stubs in `bin` replace Proxmox's programs.
 //! Needs root.
 
-mod blocks;
+pub mod blocks;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;

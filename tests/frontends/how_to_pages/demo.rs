@@ -1,0 +1,52 @@
+//! Test fixture: a running `pitlane demo --serve`.
+
+use std::io::{BufRead, BufReader};
+use std::path::Path;
+use std::process::{Child, Stdio};
+
+use serde_json::Value;
+
+use crate::frontends::interactive_command;
+
+/// Dropping this value kills the demo.
+pub struct ServingDemo {
+    child: Child,
+    /// The line in which the demo says where it serves.
+    announcement: Value,
+}
+
+impl Drop for ServingDemo {
+    fn drop(&mut self) {
+        let _ = self.child.kill();
+        let _ = self.child.wait();
+    }
+}
+
+impl ServingDemo {
+    /// Returns the directory of a demo whose scripted maintenance is over. Copies of it serve at once.
+    pub fn play_scripted_part() -> tempfile::TempDir {
+        let dir = tempfile::tempdir().expect("a directory");
+        drop(Self::start_in(dir.path()));
+        dir
+    }
+
+    /// Starts or resumes the demo in `dir`, and waits until it serves.
+    pub fn start_in(dir: &Path) -> Self {
+        let mut command = interactive_command();
+        command.args(["--json", "demo", "--serve", "--speed", "60", "--dir"]).arg(dir).stdout(Stdio::piped());
+        let mut demo = Self { child: command.spawn().expect("it starts"), announcement: Value::Null };
+        let mut lines = BufReader::new(demo.child.stdout.take().expect("piped")).lines().map_while(Result::ok);
+        let mut events = lines.by_ref().map(|line| serde_json::from_str::<Value>(&line).expect("JSON"));
+        demo.announcement = events.find(|event| event["url"].is_string()).expect("the demo says where it serves");
+        // Keep reading, or the demo would block on a full pipe.
+        std::thread::spawn(move || lines.for_each(drop));
+        demo
+    }
+
+    /// The variables that point `pitlane` to this demo.
+    pub fn environment(&self) -> impl Iterator<Item = (&'static str, &str)> {
+        [("PITLANE_URL", "url"), ("PITLANE_TOKEN_FILE", "token_file"), ("PITLANE_CONFIG", "config")]
+            .into_iter()
+            .filter_map(|(variable, key)| Some((variable, self.announcement[key].as_str()?)))
+    }
+}

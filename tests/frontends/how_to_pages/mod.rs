@@ -1,0 +1,151 @@
+//! Follows every page of `docs/how-to` against its own `pitlane demo --serve`. `PAGE=substring` selects pages.
+//!
+//! | block | what the test does |
+//! |---|---|
+//! | `sh` | runs it. `HASH` stands for the last plan hash that was printed |
+//! | `text` | expects these lines from the block before. If that ends with a read-only command, it is repeated until they appear |
+//! | a file whose first line is `# NAME.EXT` | writes it to the working directory |
+//!
+//! Blocks inside an HTML comment count too: they are the steps that only the test needs.
+
+mod demo;
+mod shell;
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::path::Path;
+use std::time::{Duration, Instant};
+
+use self::demo::ServingDemo;
+use self::shell::PageShell;
+use super::run_pitlane;
+use crate::end_to_end::pages::blocks::{DocBlock, DocBlockKind, read_doc_blocks};
+
+/// Programs that a demo cannot serve, each with the beginnings of the arguments that its stand-in accepts.
+/// `printed_commands` checks the `pvesh create` lines against Proxmox's schema.
+const STAND_INS: &[(&str, &[&str])] = &[
+    ("ceph", &["osd dump --format json", "osd safe-to-destroy osd.", "osd tree"]),
+    ("pveceph", &["osd create /dev/", "osd destroy "]),
+    ("pvesh", &["get /nodes/", "create /nodes/"]),
+    ("zpool", &["status ", "replace "]),
+];
+/// How long a read-only command is repeated. Generous, because simulated time slows down on a busy machine.
+const OUTPUT_TIMEOUT: Duration = Duration::from_secs(240);
+/// Commands that change nothing, and may therefore be repeated.
+const READ_ONLY_COMMANDS: [&str; 17] = [
+    "alerts",
+    "cases",
+    "check",
+    "conversation",
+    "customers calls",
+    "customers ledger",
+    "customers preview",
+    "news",
+    "nodes",
+    "owed",
+    "plan",
+    "recovery plan",
+    "recovery trial",
+    "round plan",
+    "round show",
+    "show",
+    "status",
+];
+
+#[test]
+fn every_block_runs_and_prints_what_the_page_says() {
+    let pages = how_to_pages();
+    let played = ServingDemo::play_scripted_part();
+    let played = played.path();
+    let failed: Vec<&String> = std::thread::scope(|scope| {
+        let runs: Vec<_> = pages.iter().map(|page| (page, scope.spawn(move || follow_page(page, played)))).collect();
+        runs.into_iter().filter_map(|(page, run)| run.join().is_err().then_some(page)).collect()
+    });
+    assert!(failed.is_empty(), "these pages fail, see above: {failed:?}");
+}
+
+/// Appends `--help` to each command, so that the program parses it without executing it.
+#[test]
+fn every_command_in_running_text_exists() {
+    let mut commands = BTreeSet::new();
+    for page in how_to_pages() {
+        let text = fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("docs").join(&page)).expect("text");
+        let prose: String = text.split("```").step_by(2).collect();
+        let quoted = prose.split('`').skip(1).step_by(2).filter(|code| code.starts_with("pitlane "));
+        commands.extend(quoted.map(|code| (page.clone(), code.to_owned())));
+    }
+    assert!(!commands.is_empty());
+    for (page, command) in commands {
+        // A quoted argument is free text, and counts as one word.
+        let plain: String = command.split('"').step_by(2).collect::<Vec<_>>().join("text");
+        let words: Vec<&str> = plain.split_whitespace().skip(1).chain(["--help"]).collect();
+        let (code, _, error) = run_pitlane(Path::new("/"), &words);
+        assert_eq!(code, 0, "docs/{page}: `{command}`: {error}");
+    }
+}
+
+/// The selected pages, as paths below `docs`.
+fn how_to_pages() -> Vec<String> {
+    let wanted = std::env::var("PAGE").unwrap_or_default();
+    let folder = fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/how-to")).expect("the folder");
+    let names = folder.map(|entry| entry.expect("an entry").file_name().into_string().expect("text"));
+    let pages: Vec<String> = names.filter(|name| name.contains(&wanted)).map(|name| format!("how-to/{name}")).collect();
+    assert!(!pages.is_empty(), "no page has {wanted:?} in its name");
+    pages
+}
+
+fn follow_page(page: &str, played_demo: &Path) {
+    let blocks = read_doc_blocks(page);
+    assert!(blocks.iter().any(|block| block.kind == DocBlockKind::Commands), "docs/{page} shows no command");
+    let mut shell = PageShell::with_copy_of_demo(played_demo);
+    let mut blocks = blocks.iter().peekable();
+    while let Some(block) = blocks.next() {
+        match block.kind {
+            DocBlockKind::Commands => {
+                let expected = blocks.next_if(|next| next.kind == DocBlockKind::Output);
+                run_and_compare(&mut shell, block, expected);
+            }
+            DocBlockKind::Output => panic!("{}: this output follows no block of commands", block.location),
+            DocBlockKind::File => shell.write_file_if_named(&block.text),
+        }
+    }
+}
+
+fn run_and_compare(shell: &mut PageShell, block: &DocBlock, expected: Option<&DocBlock>) {
+    let (at, commands) = (&block.location, block.text.trim_end());
+    let (before, last) = commands.rsplit_once('\n').unwrap_or(("", commands));
+    let (once, repeated) = if is_read_only(last) { (before, last) } else { (commands, "") };
+    let first = shell.run_script(once);
+    assert_eq!(first.exit, Some(0), "{at}: the commands fail:\n{once}\n{}", first.output);
+    let deadline = Instant::now() + OUTPUT_TIMEOUT;
+    loop {
+        let run = shell.run_script(repeated);
+        let output = format!("{}{}", first.output, run.output);
+        // `check` reports a verdict of "no" with exit code 3.
+        let succeeded = run.exit == Some(0) || run.exit == Some(3) && repeated.starts_with("pitlane check");
+        let missing = expected.and_then(|expected| expected.first_line_missing_in(&output));
+        if succeeded && missing.is_none() {
+            return println!("{at}\n{commands}\n{output}");
+        }
+        assert!(
+            !repeated.is_empty() && expected.is_some() && Instant::now() < deadline,
+            "{at}: exit code {:?}, missing line {missing:?}:\n{commands}\n{output}",
+            run.exit
+        );
+        std::thread::sleep(Duration::from_millis(500));
+    }
+}
+
+fn is_read_only(line: &str) -> bool {
+    let command = line.split(" #").next().unwrap_or_default();
+    let words: Vec<&str> = command.split_whitespace().collect();
+    match words[..] {
+        ["pitlane", "news", "export" | "merge", ..] => false,
+        ["pitlane", "recovery"] => true,
+        ["pitlane", "recovery", node] if node.starts_with("pve") => true,
+        ["pitlane", ..] => {
+            READ_ONLY_COMMANDS.iter().any(|known| words[1..].starts_with(&known.split(' ').collect::<Vec<_>>()))
+        }
+        _ => false,
+    }
+}
