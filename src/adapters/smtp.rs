@@ -96,7 +96,7 @@ pub enum SmtpError {
     Setup(String),
     #[error("no connection to the mail server: {0}")]
     NoConnection(String),
-    #[error("the mail server offers no STARTTLS; nothing was sent in the clear")]
+    #[error("the mail server offers no STARTTLS; nothing was sent unencrypted")]
     NoStartTls,
     #[error("the mail server offers no login that we know ({0})")]
     NoLogin(&'static str),
@@ -104,17 +104,17 @@ pub enum SmtpError {
     TemporaryFailure { doing: &'static str, why: String },
     #[error("the mail server refused {doing}: {why}")]
     Refused { doing: &'static str, why: String },
-    #[error("the mail server broke off at {0}")]
+    #[error("the mail server closed the connection at {0}")]
     BrokenOff(&'static str),
-    #[error("the mail server broke off after the text; it may have arrived")]
+    #[error("the mail server closed the connection after the text; it may have arrived")]
     BrokenAfterText,
-    #[error("the mail server did not come to an end within {0:?}; it may have arrived")]
+    #[error("the mail server did not finish within {0:?}; it may have arrived")]
     TooSlow(Duration),
-    #[error("no mailbox takes it: {0}")]
+    #[error("no recipient accepts it: {0}")]
     AllRefused(String),
-    #[error("the mail server takes no mail from pitlane; check helo_name, from and the login: {0}")]
+    #[error("the mail server accepts no mail from pitlane; check helo_name, from and the login: {0}")]
     NotRelayed(String),
-    #[error("not every mailbox took it yet: {0}")]
+    #[error("not every recipient has accepted it yet: {0}")]
     SomeDeferred(String),
 }
 
@@ -164,11 +164,11 @@ impl SmtpClient {
     /// An address or the certificates are invalid, or the configuration lacks TLS for a host other than loopback.
     pub(crate) fn new(config: SmtpConfig) -> Result<Self, SmtpError> {
         if config.tls == MailTls::None && !MailTls::is_loopback_host(&config.host) {
-            let text = format!("mail to {} would travel in the clear; use starttls or tls", config.host);
+            let text = format!("mail to {} would be sent unencrypted; use starttls or tls", config.host);
             return Err(SmtpError::Setup(text));
         }
         if config.tls == MailTls::Unencrypted && config.login.is_some() && !MailTls::is_loopback_host(&config.host) {
-            let text = format!("the login at {} would travel in the clear; use starttls or tls", config.host);
+            let text = format!("the login at {} would be sent unencrypted; use starttls or tls", config.host);
             return Err(SmtpError::Setup(text));
         }
         let to = config.to.iter().map(|to| parse_mailbox(to)).collect::<Result<Vec<Mailbox>, _>>()?;
@@ -355,11 +355,11 @@ impl SmtpClient {
 }
 
 fn parse_mailbox(text: &str) -> Result<Mailbox, SmtpError> {
-    text.parse().map_err(|e| SmtpError::Setup(format!("{text:?} is no mail address: {e}")))
+    text.parse().map_err(|e| SmtpError::Setup(format!("{text:?} is not a valid email address: {e}")))
 }
 
 fn message_build_error(why: impl std::fmt::Display) -> SmtpError {
-    SmtpError::Setup(format!("the letter cannot be written: {why}"))
+    SmtpError::Setup(format!("the email cannot be built: {why}"))
 }
 
 async fn log_in(connection: &mut AsyncSmtpConnection, login: &MailLogin) -> Result<(), SmtpError> {

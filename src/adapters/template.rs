@@ -18,7 +18,7 @@ use crate::text::truncate_with_marker;
 pub(crate) enum TemplateRenderError {
     #[error("template cannot be filled: {0}")]
     Text(String),
-    #[error("template's body is no JSON: {0}")]
+    #[error("template's body is not JSON: {0}")]
     NoJson(serde_json::Error),
 }
 

@@ -113,7 +113,7 @@ pub(crate) fn report_alarm_section_mistakes(checker: &mut SectionChecker) {
     let Some(mut silences) = alertmanager.subsection("silences") else { return };
     for (i, name) in silences.get_list("alertnames").iter().enumerate() {
         if let Some(name) = name.as_str().filter(|name| !is_alert_name(name)) {
-            let text = format!("{name:?} is no alert's name; write it as its rule has it, without patterns");
+            let text = format!("{name:?} is not a valid alert name; write it as its rule has it, without patterns");
             silences.report_mistake(&format!("alertnames.{i}"), text);
         }
     }

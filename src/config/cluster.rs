@@ -150,7 +150,7 @@ fn report_proxmox_section_mistakes(proxmox: &mut SectionChecker) {
     proxmox.report_duplicate_values_in_list("endpoints", "url");
     for key in ["token_file", "token_env"] {
         if proxmox.get_str(key).is_some_and(|token| !is_api_token(token)) {
-            proxmox.report_mistake(key, "what it holds is no API token; it must be one line, USER@REALM!NAME=UUID");
+            proxmox.report_mistake(key, "its content is not an API token; it must be one line, USER@REALM!NAME=UUID");
         }
     }
     let pinned = proxmox.child_keys("fingerprints");

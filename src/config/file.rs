@@ -174,12 +174,13 @@ fn report_missing_or_invalid_cluster_name(file: &mut SectionChecker) {
         None if !file.is_key_in_file("name") => {
             file.report_mistake(
                 user,
-                "name is missing, by which ours are found again; write the one that pvecm status shows",
+                "name is missing, and pitlane finds its tickets and silences by it; write the one that pvecm status \
+                 shows",
             );
         }
         Some(name) if !is_valid_in_correlation_id(name) => {
             let text = format!(
-                "{name:?} cannot stand in a ticket or a silence; write letters, digits, ., _ and -, 40 at most"
+                "{name:?} cannot be used in a ticket or a silence; write letters, digits, ., _ and -, 40 at most"
             );
             file.report_mistake("name", text);
         }

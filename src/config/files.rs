@@ -122,7 +122,7 @@ pub(crate) fn resolve_file_or_env_reference(
             return match check(&pem, &path) {
                 Ok(()) => Ok(pem.into()),
                 Err(why) if format == "authorities-file" && !pem.contains(pem::CERTIFICATE_BEGIN) => {
-                    let warning = Some(format!("{why}; until then no certificate is believed there"));
+                    let warning = Some(format!("{why}; until then no certificate is trusted there"));
                     Ok(ResolvedReference { text: String::new(), warning })
                 }
                 Err(why) => Err(why),

@@ -31,7 +31,7 @@ pub(crate) fn convert_value_by_schema_format(schema: &Value, value: Value) -> Re
         "duration" => validate_duration(text, schema),
         "matcher" => text.parse::<LabelMatcher>().map(drop).map_err(|why| why.to_string()),
         "https-url" if text.starts_with("http://") => {
-            Err(format!("{:?} would send the token in the clear; write https://", strip_credentials(text)))
+            Err(format!("{:?} would send the token unencrypted; write https://", strip_credentials(text)))
         }
         "url" | "https-url" => validate_url(text, schema),
         "node-name" => validate_identifier(text, "a node's name", &['-']),
@@ -47,15 +47,15 @@ pub(crate) fn convert_value_by_schema_format(schema: &Value, value: Value) -> Re
         "socket-address" => text
             .parse::<SocketAddr>()
             .map(drop)
-            .map_err(|_| format!("{text:?} is no address with a port; write for example 127.0.0.1:9690")),
+            .map_err(|_| format!("{text:?} is not an address with a port; write for example 127.0.0.1:9690")),
         "client-name" => rustls::pki_types::ServerName::try_from(text).map(drop).map_err(|_| {
-            format!("{text:?} is no name of a machine; write one as the certificate has it, alertmanager.example.org")
+            format!("{text:?} is not a host name; write one as the certificate has it, alertmanager.example.org")
         }),
         "host" if text.is_empty() || text.contains(|c: char| c.is_whitespace() || c == '/') => {
             Err("write the server's name or address alone".to_owned())
         }
         "json-pointer" if !text.is_empty() && !text.starts_with('/') => {
-            Err(format!("{text:?} is no JSON pointer; write it with / at the beginning, as in /issues/0/key"))
+            Err(format!("{text:?} is not a JSON pointer; write it with / at the beginning, as in /issues/0/key"))
         }
         _ => Ok(()),
     }
@@ -146,7 +146,7 @@ fn validate_duration(text: &str, schema: &Value) -> Result<(), String> {
 fn validate_url(text: &str, schema: &Value) -> Result<(), String> {
     // Take the example URL from this setting's schema, because each system has its own usual port.
     let example = schema["examples"][0].as_str().unwrap_or("https://192.0.2.11:8006");
-    let wrong = || format!("{:?} is no URL; write for example {example}", strip_credentials(text));
+    let wrong = || format!("{:?} is not a URL; write for example {example}", strip_credentials(text));
     let parsed: http::Uri = text.parse().map_err(|_| wrong())?;
     let schemed = matches!(parsed.scheme_str(), Some("http" | "https"));
     if !schemed || parsed.host().is_none_or(str::is_empty) {
@@ -185,7 +185,7 @@ fn validate_label_name(text: &str) -> Result<(), String> {
     if !text.is_empty() && text.chars().all(fine) && !text.starts_with(|c: char| c.is_ascii_digit()) {
         return Ok(());
     }
-    Err(format!("{text:?} is no label name; write for example node or serial_number"))
+    Err(format!("{text:?} is not a label name; write for example node or serial_number"))
 }
 
 /// Validates a time zone name, and suggests the right one for a bare city or a misspelling.
@@ -208,7 +208,7 @@ fn parse_sha256(text: &str) -> Result<String, String> {
         return Ok(digits);
     }
     // Do not echo the value: somebody may have put the token itself here.
-    Err("this is no SHA-256; write its 64 hexadecimal digits, with or without colons".to_owned())
+    Err("this is not a SHA-256 hash; write its 64 hexadecimal digits, with or without colons".to_owned())
 }
 
 const SIZES: [(&str, u64); 5] = [("TiB", 1 << 40), ("GiB", 1 << 30), ("MiB", 1 << 20), ("KiB", 1 << 10), ("", 1)];
@@ -219,7 +219,7 @@ fn parse_size(text: &str) -> Result<u64, String> {
         .into_iter()
         .find_map(|(unit, size)| text.strip_suffix(unit).map(|count| (count.trim(), size)))
         .and_then(|(count, size)| count.parse::<u64>().ok()?.checked_mul(size))
-        .ok_or_else(|| format!("{text:?} is no size; write for example 2GiB or 256MiB"))
+        .ok_or_else(|| format!("{text:?} is not a size; write for example 2GiB or 256MiB"))
 }
 
 /// Formats bytes in the largest unit that divides them evenly, such as `2GiB`.

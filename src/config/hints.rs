@@ -51,31 +51,31 @@ pub fn config_hints_with_members(config: &ClusterConfig, discovered_members: &[N
 fn add_missing_setting_hints(config: &ClusterConfig, hints: &mut Vec<String>) {
     let mut hint = |text: &str| hints.push(text.to_owned());
     match &config.proxmox {
-        None => hint("no proxmox section: there is no cluster to look at, so `pitlane run` will refuse"),
+        None => hint("no proxmox section: no cluster is configured, so `pitlane run` will refuse"),
         Some(proxmox) if proxmox.ca_file.is_none() => {
             let pinned = proxmox.fingerprints.keys();
             let asked: BTreeSet<_> = proxmox.endpoints.iter().map(|e| &e.node).chain(pinned).collect();
             if asked.len() < 3 {
                 hint(
-                    "fewer than three members can be asked: before a node may leave, two beside it have to answer; members \
-                     that are found by themselves are asked only if ca_file or a fingerprint says whom to believe",
+                    "fewer than three nodes can be queried: before a node is drained, two others have to answer; \
+                     discovered nodes are queried only if ca_file or a fingerprint verifies their certificate",
                 );
             }
         }
         Some(_) => {}
     }
     if config.ceph.setup != CephSetup::None && config.ceph.client.is_none() {
-        hint("no ceph.client: Ceph cannot be seen, and unknown is no; add it, or declare ceph.setup: none");
+        hint("no ceph.client: Ceph cannot be read, so no drain is allowed; add it, or declare ceph.setup: none");
     }
     if config.helper.is_none() {
-        hint("no hand: HA maintenance cannot be asked for, so nodes with HA guests cannot be drained");
+        hint("no hand (the root helper): HA maintenance mode cannot be set, so nodes with HA guests cannot be drained");
     }
     if config.prometheus.is_none() {
         hint("no prometheus: sensors cannot be read, so checks with sensors_ok never pass");
     }
     match &config.alertmanager {
         None => hint(
-            "no alertmanager: what fires cannot be asked for, so a delivered alarm is believed without asking back",
+            "no alertmanager: firing alerts cannot be queried, so a delivered alert is accepted without a cross-check",
         ),
         Some(asked) if asked.receiver.is_none() => {
             hint("alertmanager without receiver: every alert that it knows is read at each poll");
@@ -83,13 +83,13 @@ fn add_missing_setting_hints(config: &ClusterConfig, hints: &mut Vec<String>) {
         Some(_) => {}
     }
     if config.rules.notify.page.is_empty() {
-        hint("no notify.page: nobody is called when something goes wrong");
+        hint("no notify.page: nobody is paged when something goes wrong");
     }
     if let Some(unsaid) = &config.missing_self {
         hint(&unsaid.to_string());
     }
     if config.tokens.is_empty() {
-        hint("no tokens: nobody may ask, and no alert can be delivered");
+        hint("no tokens: nobody can use the API, and no alert can be delivered");
     }
     // This hint never appears in a fleet: `site.clusters` is empty there, because the fleet routes the alerts.
     let site = &config.rules.mapping.site;
@@ -174,7 +174,7 @@ fn add_secret_file_hints(config: &ClusterConfig, hints: &mut Vec<String>) {
         let mode = about.permissions().mode() & 0o777;
         let shown = file.display();
         if mode & 0o007 != 0 {
-            hints.push(format!("{key}: everybody on this machine may use {shown} (mode {mode:04o}); chmod 0600 it"));
+            hints.push(format!("{key}: every user of this host can access {shown} (mode {mode:04o}); chmod 0600 it"));
         } else if (key == "hand.key" || key == "hand.work_key") && mode & 0o077 != 0 && about.uid() != 0 {
             hints.push(format!(
                 "{key}: ssh refuses a key that its owner's group may read, {shown} (mode {mode:04o}); chmod 0600 it"

@@ -100,14 +100,14 @@ pub(crate) fn report_http_section_mistakes(http: &mut SectionChecker) {
     if beyond && !http.is_key_in_file("tls") {
         http.report_mistake(
             "listen",
-            "beyond loopback tokens would travel in the clear; add http.tls: {cert: …, key: …}",
+            "beyond loopback tokens would be sent unencrypted; add http.tls: {cert: …, key: …}",
         );
     }
     let Some(mut tls) = http.subsection("tls") else { return };
     report_key_certificate_mismatch(&mut tls);
     let named = ["alert_clients", "clients"].into_iter().find(|key| tls.has_valid_value(key));
     match (tls.is_key_in_file("client_ca"), named) {
-        (false, Some(key)) => tls.report_mistake(key, "nobody could tell whose certificates these are; add client_ca"),
+        (false, Some(key)) => tls.report_mistake(key, "these certificates cannot be verified; add client_ca"),
         (true, None) => tls.report_mistake(
             "client_ca",
             "its certificates may do nothing; add alert_clients with the names that may deliver alerts, or clients",

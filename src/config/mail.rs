@@ -75,11 +75,11 @@ impl MailSettings {
 /// # Errors
 /// It is no such address; the message says what to write.
 pub(crate) fn parse_mail_address(text: &str) -> Result<String, String> {
-    let wrong = || format!("{text:?} is no mail address; write name@example.org");
+    let wrong = || format!("{text:?} is not a valid email address; write name@example.org");
     let (user, domain) = text.rsplit_once('@').ok_or_else(wrong)?;
     if !user.is_ascii() {
         return Err(format!(
-            "{text:?} is no mail address that every server takes; write one with only ASCII before the @"
+            "{text:?} is not a valid email address that every server takes; write one with only ASCII before the @"
         ));
     }
     let address = match domain.is_ascii() {
@@ -98,7 +98,10 @@ pub(crate) fn parse_helo_name(text: &str) -> Result<String, String> {
         return Ok(address.to_string());
     }
     idna::domain_to_ascii_strict(text).ok().filter(|name| is_fully_qualified_name(name)).ok_or_else(|| {
-        format!("{text:?} is no name with its domain; write one like pitlane.example.org, or this machine's IP address")
+        format!(
+            "{text:?} is not a fully qualified domain name; write one like pitlane.example.org, or this host's IP \
+                 address"
+        )
     })
 }
 
@@ -117,10 +120,11 @@ pub(crate) fn check_smtp_section(smtp: &mut SectionChecker) {
     match smtp.get_str("tls") {
         Some("none") => smtp.report_mistake(
             "tls",
-            "none is for a server on this machine; write starttls or tls, or unencrypted for a relay of your own that has neither",
+            "none is for a server on this host; write starttls or tls, or unencrypted for a relay of your own that \
+             has neither",
         ),
         Some("unencrypted") if smtp.has_valid_value(secret) => {
-            smtp.report_mistake(secret, "it would travel in the clear; write tls: starttls, or leave out the login");
+            smtp.report_mistake(secret, "it would be sent unencrypted; write tls: starttls, or leave out the login");
         }
         _ => {}
     }

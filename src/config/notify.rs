@@ -93,7 +93,7 @@ pub(crate) fn report_notify_section_mistakes(file: &mut SectionChecker) {
     let channels = file.child_keys("notify.channels");
     for name in &channels {
         if !name.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '-' | '_')) || name.len() > 63 {
-            let text = format!("{name:?} is no name; write letters, digits, - and _, at most 63");
+            let text = format!("{name:?} is not a valid name; write letters, digits, - and _, at most 63");
             file.report_mistake("notify.channels", text);
         } else if let Some(mut channel) = file.subsection(&format!("notify.channels.{name}")) {
             report_channel_mistakes(&mut channel);

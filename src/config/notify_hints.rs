@@ -12,7 +12,8 @@ pub(crate) fn add_notify_hints(config: &ClusterConfig, hints: &mut Vec<String>) 
     let (channels, rules) = (&config.notify.channels, &config.rules.notify);
     if config.http.public_url.is_none() && !(rules.page.is_empty() && rules.tell.is_empty()) {
         hints.push(
-            "no http.public_url: notices have no links; write the address at which people open pitlane".to_owned(),
+            "no http.public_url: notifications have no links; write the address at which people open pitlane"
+                .to_owned(),
         );
     }
     for (name, _) in channels.iter().filter(|(_, channel)| is_at_opsgenie(channel)) {
@@ -29,8 +30,8 @@ pub(crate) fn add_notify_hints(config: &ClusterConfig, hints: &mut Vec<String>) 
     };
     if !rules.page.is_empty() && rules.page.iter().all(is_teams) {
         hints.push(
-            "notify.page has only Teams, which accepts a notice before its workflow runs, so a lost page goes unnoticed; \
-             add another channel"
+            "notify.page has only Teams, which accepts a notification before its workflow runs, so a lost page goes \
+             unnoticed; add another channel"
                 .to_owned(),
         );
     }

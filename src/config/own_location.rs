@@ -45,7 +45,7 @@ pub(crate) fn detect_own_location(declared: Option<&OwnLocationSettings>) -> Own
 pub(crate) fn report_own_location_mistakes(section: &mut SectionChecker) {
     section.report_unless_exactly_one_key_set(&["vmid", "node", "outside"]);
     if section.get("outside") == Some(false) {
-        section.report_mistake("outside", "then where? Write vmid: N or node: NAME");
+        section.report_mistake("outside", "say where pitlane runs: write vmid: N or node: NAME");
     }
 }
 

@@ -98,7 +98,7 @@ pub(crate) fn validate_ssh_key(text: &str, file: &Path) -> Result<(), String> {
     } else if !text.ends_with('\n') {
         "lacks the end of its last line, without which ssh refuses it: echo >> FILE"
     } else if !text.starts_with(SSH_BEGIN) || !text.contains(SSH_END) {
-        "is no whole key; copy it again, with its first and its last line"
+        "is not a complete key; copy it again, with its first and its last line"
     } else if !text[SSH_BEGIN.len()..].starts_with(SSH_UNENCRYPTED_PREFIX) {
         "is locked with a passphrase, which a service cannot type; take it off: ssh-keygen -p -f FILE"
     } else {

@@ -37,7 +37,8 @@ pub(crate) fn find_query_mistakes(query: &str) -> Vec<String> {
     }
     if let Some(sign) = scan.comparisons.first().filter(|_| scan.bool_modifiers == 0) {
         scan.mistakes.push(format!(
-            "{sign} drops the samples for which it is false, so a bad part looks like one that nobody can see; write {sign} bool"
+            "{sign} drops the samples for which it is false, so a bad part looks like one without data; write {sign} \
+             bool"
         ));
     }
     scan.mistakes.dedup();

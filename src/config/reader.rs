@@ -198,7 +198,7 @@ impl<'s> SchemaChecker<'s, '_> {
         let text = match near {
             _ if secret.contains(&key.to_ascii_lowercase().as_str()) => {
                 let name = near.map(|near| format!(" as {near}")).unwrap_or_default();
-                format!("{whole}: secrets do not stand in this file; put it in a file of its own and name that{name}")
+                format!("{whole}: secrets do not belong in this file; put it in a file of its own and name that{name}")
             }
             Some(near) => format!("{whole} is not known; did you mean {near}?"),
             None => format!("{whole} is not known; known here: {}", known_keys.join(", ")),

@@ -145,7 +145,7 @@ impl<'a> SectionChecker<'a> {
         let Some(open) = urls.find(|url| is_unencrypted_remote(url)) else { return };
         for key in secret_keys {
             if self.has_valid_value(key) {
-                self.report_mistake(key, format!("{open} would carry it in the clear; write https://"));
+                self.report_mistake(key, format!("{open} would send it unencrypted; write https://"));
             }
         }
     }

@@ -170,14 +170,14 @@ fn report_proxmox_role_mistakes(entry: &mut SectionChecker) {
         name.contains('.') && name.split('.').all(|part| part.starts_with(|c: char| c.is_ascii_uppercase()))
     };
     if let Some(name) = entry.get_str("privilege").filter(|name| !is_privilege(name)) {
-        entry.report_mistake("privilege", format!("{name:?} is no Proxmox privilege; write one such as Sys.Audit"));
+        entry.report_mistake("privilege", format!("{name:?} is not a Proxmox privilege; write one such as Sys.Audit"));
     }
 }
 
 fn report_oidc_mistakes(file: &mut SectionChecker) {
     let issuer = file.get_str("sign_in.oidc.issuer").unwrap_or_default();
     if is_unencrypted_remote(issuer) {
-        file.report_mistake("sign_in.oidc.issuer", "codes and tokens would travel in the clear; write https://");
+        file.report_mistake("sign_in.oidc.issuer", "codes and tokens would be sent unencrypted; write https://");
     } else if let Some((base, _)) = issuer.split_once("/.well-known/") {
         file.report_mistake("sign_in.oidc.issuer", format!("this is the address of its metadata; write only {base}"));
     }
@@ -187,7 +187,7 @@ fn report_oidc_mistakes(file: &mut SectionChecker) {
             "the provider needs an address to send people back to; add http.public_url",
         );
     } else if file.get_str("http.public_url").is_some_and(is_unencrypted_remote) {
-        file.report_mistake("http.public_url", "sign_in.oidc would send its codes there in the clear; write https://");
+        file.report_mistake("http.public_url", "sign_in.oidc would send its codes there unencrypted; write https://");
     }
 }
 

@@ -139,13 +139,13 @@ pub(crate) fn report_postgres_setting_mistakes(file: &mut SectionChecker) {
     let named = file.get_str("name").is_some_and(|name| validate_cluster_name(name).is_ok());
     if !named && !file.is_key_in_file("clusters") {
         let text =
-            "several clusters may lie in one database, so each needs a name of letters, digits, - and _; write name: …";
+            "several clusters can share one database, so each needs a name of letters, digits, - and _; write name: …";
         file.report_mistake("store.postgres", text);
     }
 }
 
 fn validate_postgres_url(url: &str) -> Result<(), String> {
-    const INVALID_URL: &str = "it is no address of a database; write postgres://USER@HOST:5432/DATABASE";
+    const INVALID_URL: &str = "it is not a database URL; write postgres://USER@HOST:5432/DATABASE";
     let rest = url.strip_prefix("postgres://").or_else(|| url.strip_prefix("postgresql://")).ok_or(INVALID_URL)?;
     let (before, database) = rest.split_once('/').ok_or(INVALID_URL)?;
     let host = before.rsplit('@').next().unwrap_or_default();
@@ -155,7 +155,7 @@ fn validate_postgres_url(url: &str) -> Result<(), String> {
     let secret = before.rsplit_once('@').is_some_and(|(user, _)| user.contains(':'));
     if secret || url.contains("password=") {
         return Err(
-            "the password does not belong into it; put it into a file and name that as password_file".to_owned()
+            "the password does not belong in the URL; put it into a file and name that as password_file".to_owned()
         );
     }
     for (word, path) in DatabaseAddress::parse(url)?.tls_files_by_url_parameter() {

@@ -28,7 +28,10 @@ pub(crate) fn load_tables(config: &mut ClusterConfig) {
         let mut mistakes = Mistakes::default();
         let copy = TableCopy::of_customers(&config.state);
         let result = reader.read_file(&path, &copy, &mut mistakes).map(|(_, summary)| summary).map_err(|why| {
-            format!("{why}. The last good copy is used for a day; without one, planned work and letters wait")
+            format!(
+                "{why}. The last good copy is used for a day; without one, planned maintenance and customer \
+                     notifications wait"
+            )
         });
         config.tables.reports.push(TableReport::new("customers.file", result));
         config.notes.extend(mistakes.take_notes());

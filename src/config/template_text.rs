@@ -70,7 +70,8 @@ pub(crate) fn validate_template_rendering(
     }
     serde_json::from_str::<serde::de::IgnoredAny>(&filled).map(drop).map_err(|error| {
         format!(
-            "it is no JSON when it is filled: {error}; values bring their own quotes, write {{\"title\": {{{{ title }}}}}}"
+            "it is not JSON when it is filled: {error}; values bring their own quotes, write {{\"title\": {{{{ title \
+             }}}}}}"
         )
     })
 }

@@ -68,7 +68,10 @@ pub(crate) fn report_ticket_template_mistakes(
         check.report_unrenderable_text("page", page, on_ticket, RenderFormat::Plain);
     }
     if !template.comment.body.as_deref().unwrap_or_default().contains("receipt") {
-        check.file.report_mistake("comment.body", "it must use receipt, by which a comment is known to have been said");
+        check.file.report_mistake(
+            "comment.body",
+            "it must use receipt, by which pitlane recognises a comment that it has posted",
+        );
     }
 }
 

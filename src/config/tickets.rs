@@ -138,7 +138,7 @@ pub(crate) fn report_tickets_section_mistakes(tickets: &mut SectionChecker) {
                 let reads = |(_, needs, may): &&(&str, &[&str], &[&str])| needs.contains(&key) || may.contains(&key);
                 let others: Vec<&str> = KEYS_BY_KIND.iter().filter(reads).map(|(name, ..)| *name).collect();
                 let text =
-                    format!("it says nothing for kind {kind}; take it out, or write kind: {}", others.join(" or "));
+                    format!("it has no effect for kind {kind}; take it out, or write kind: {}", others.join(" or "));
                 tickets.report_mistake(key, text);
             }
         }
@@ -176,7 +176,7 @@ fn report_duplicate_status_words(file: &mut SectionChecker) {
     if let Some(word) =
         file.get::<TicketStatusNames>("statuses").as_ref().and_then(TicketStatusNames::find_duplicate_status_name)
     {
-        file.report_mistake("statuses", format!("{word:?} stands there twice; a word means one thing"));
+        file.report_mistake("statuses", format!("{word:?} is listed twice; give each status one meaning"));
     }
 }
 

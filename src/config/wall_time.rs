@@ -49,8 +49,9 @@ impl FromStr for WallTime {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        let wrong =
-            || format!("{text:?} is no time of a day; write for example 2026-03-30 07:00, or 2026-10-25 02:30+01:00");
+        let wrong = || {
+            format!("{text:?} is not a date and time; write for example 2026-03-30 07:00, or 2026-10-25 02:30+01:00")
+        };
         let (Some(date), Some(' ' | 'T'), Some(time)) =
             (text.get(..10), text.get(10..11).and_then(|c| c.chars().next()), text.get(11..16))
         else {

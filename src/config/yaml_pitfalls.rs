@@ -22,8 +22,8 @@ fn is_removable_zero_width(c: char) -> bool {
 fn invisible_char_index_and_message(text: &str) -> Option<(usize, String)> {
     let (at, c) = text.chars().enumerate().find(|(_, c)| is_invisible(*c))?;
     let what = match c {
-        '\u{a0}' | '\u{2007}' | '\u{202f}' => "a no-break space stands here; write an ordinary one".to_owned(),
-        c => format!("an invisible character stands here (U+{:04X}); take it out", c as u32),
+        '\u{a0}' | '\u{2007}' | '\u{202f}' => "there is a no-break space here; write an ordinary one".to_owned(),
+        c => format!("there is an invisible character here (U+{:04X}); take it out", c as u32),
     };
     Some((at, what))
 }
@@ -48,7 +48,7 @@ pub(crate) fn message_and_corrected_scalar(text: &str, is_unquoted: bool) -> Opt
         .strip_prefix(CURLY_QUOTES)?
         .strip_suffix(CURLY_QUOTES)
         .filter(|inner| is_unquoted && !inner.contains(CURLY_QUOTES))?;
-    Some((format!("{text} stands in curly quotes; write \"{inner}\""), inner.to_owned()))
+    Some((format!("{text} is in curly quotes; write \"{inner}\""), inner.to_owned()))
 }
 
 /// Looks for a known pitfall that explains why the parser stopped at `error_position`.
@@ -72,7 +72,7 @@ pub(crate) fn parse_error_position_and_message(
     for (i, line) in near {
         let blanks = line.len() - line.trim_start().len();
         if let Some(at) = line[..blanks].find('\t') {
-            let what = "a tab stands here; YAML wants blanks".to_owned();
+            let what = "there is a tab here; YAML needs spaces".to_owned();
             return Some((SourcePosition { line: i + 1, column: at + 1 }, what));
         }
         if let Some(at) = index_of_text_needing_quotes(line) {

@@ -131,7 +131,7 @@ impl From<ScanError> for FatalYamlError {
             [" at byte ", " at char "].iter().fold(text.as_str(), |text, at| text.split(at).next().unwrap_or(text));
         Self {
             place: SourcePosition::from_parser_position(mark.line(), mark.col()),
-            text: format!("this is no YAML: {text}"),
+            text: format!("this is not valid YAML: {text}"),
         }
     }
 }

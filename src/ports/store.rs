@@ -85,7 +85,7 @@ pub trait StorePort: Send + Sync {
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum CommitError {
-    #[error("somebody else decided meanwhile")]
+    #[error("another decision was stored in the meantime")]
     Conflict,
     #[error("{0}")]
     Store(PortError),

@@ -26,7 +26,7 @@ pub(crate) async fn execute_steps(ports: &Ports, steps: &[Step]) {
         }
         if let Err(error) = ports.store.record_step_outcome(&step.id, ports.clock.now(), &outcome).await {
             // The stored outcome of the step stays `Owed`. The next turn observes whether the step took effect.
-            warn!(step.id = %step.id, "what became of {} could not be written down: {error}", step.id);
+            warn!(step.id = %step.id, "the outcome of {} could not be recorded: {error}", step.id);
         }
     }
 }
@@ -41,11 +41,13 @@ pub(crate) async fn end_leaked_silences(ports: &Ports, silence_ids: &BTreeSet<St
         }
         let which = SilenceSelector::Id(id.clone());
         match lease::run_within_lease(&*ports.lease, ACTION_TIMEOUT, alarms.end_silence(&which)).await {
-            Ok(Ok(())) => info!(silence.id = %id, "silence {id} of ours was owed by no case; it is ended"),
+            Ok(Ok(())) => info!(silence.id = %id, "pitlane's silence {id} belonged to no case and was expired"),
             Ok(Err(error)) => {
-                warn!(silence.id = %id, "silence {id}, which no case owes, does not end: {error}")
+                warn!(silence.id = %id, "silence {id}, which belongs to no case, could not be expired: {error}")
             }
-            Err(late) => warn!(silence.id = %id, "silence {id}, which no case owes, does not end: {late}"),
+            Err(late) => {
+                warn!(silence.id = %id, "silence {id}, which belongs to no case, could not be expired: {late}")
+            }
         }
     }
 }
@@ -67,7 +69,7 @@ async fn execute_step(ports: &Ports, step: &Step) -> StepOutcome {
 
 async fn perform_step_action(ports: &Ports, step: &Step) -> Result<Option<pitlane_model::ids::TicketRef>, PortError> {
     let no_helper = || PortError::NotConfigured("the root helper is not configured".to_owned());
-    let no_alertmanager = || PortError::NotConfigured("no Alertmanager is configured to be asked".to_owned());
+    let no_alertmanager = || PortError::NotConfigured("no Alertmanager is configured".to_owned());
     let avoid = &step.node;
     match &step.action {
         StepAction::FailMgr { mgr } => match (&ports.ceph, &ports.helper) {

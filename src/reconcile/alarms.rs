@@ -95,7 +95,7 @@ impl PollResult {
 
 async fn poll_alerts_if_due(ports: &Ports, previous: &Observed) -> PollResult {
     let Some(alarms) = &ports.alarms else {
-        let why = "no Alertmanager is configured to be asked; write alertmanager: {urls: …}".to_owned();
+        let why = "no Alertmanager is configured; write alertmanager: {urls: …}".to_owned();
         return PollResult::NotFresh(PortError::NotConfigured(why).into());
     };
     let missed = ports.alerts_missed.swap(false, Ordering::SeqCst);
@@ -126,7 +126,10 @@ async fn poll_alerts_if_due(ports: &Ports, previous: &Observed) -> PollResult {
 fn log_alertmanager_availability_change(current: &AlarmsView, before: &Observed) {
     let was = before.alarms.last_value().is_none_or(|before| before.whole);
     if was && !current.whole {
-        warn!("not every Alertmanager could be heard ({}): no absent alert counts as over", current.silent.join("; "));
+        warn!(
+            "not every Alertmanager answered ({}): absent alerts do not count as resolved",
+            current.silent.join("; ")
+        );
     } else if !was && current.whole {
         info!("every Alertmanager answers again");
     }

@@ -105,11 +105,11 @@ pub(super) async fn release_unused_slots(ports: &Ports, rules: &Rules, observed:
         }
         match fleet.release_slot(slot).await {
             Ok(()) => {
-                info!(node.name = %slot.node, "{} gives its place in budget {} back", slot.node, slot.budget)
+                info!(node.name = %slot.node, "{} releases its slot in budget {}", slot.node, slot.budget)
             }
             Err(why) => warn!(
                 node.name = %slot.node,
-                "the place of {} in budget {} could not be given back yet: {why}", slot.node, slot.budget
+                "the slot of {} in budget {} could not be released yet: {why}", slot.node, slot.budget
             ),
         }
     }

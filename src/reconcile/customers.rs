@@ -58,7 +58,7 @@ impl Reconciler {
         loop {
             let batch = self.send_letters_and_report_if_more().await;
             if let Some(error) = batch.as_ref().err().filter(|error| logged.as_ref() != Some(*error)) {
-                tracing::warn!("letters to customers cannot be sent: {error}");
+                tracing::warn!("customer notifications cannot be sent: {error}");
             }
             tokio::select! {
                 _ = turns.changed() => {}

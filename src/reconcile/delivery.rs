@@ -104,7 +104,7 @@ impl NoticeDelivery {
                 let sent = send_with_timeout(channel.as_ref(), name, notice).await;
                 (self.on_result)(name, &sent);
                 if let Err(why) = &sent {
-                    info!(notice.id = %notice.id, "notice {} did not reach {name}: {why}", notice.id);
+                    info!(notice.id = %notice.id, "notification {} did not reach {name}: {why}", notice.id);
                 }
                 sent.is_err().then(|| name.clone())
             }
@@ -125,16 +125,18 @@ impl NoticeDelivery {
             };
             (self.on_result)(&channel_name, &sent);
             match &sent {
-                Ok(()) => debug!(notice.id = %notice.id, "notice {} reached {channel_name}", notice.id),
+                Ok(()) => debug!(notice.id = %notice.id, "notification {} reached {channel_name}", notice.id),
                 Err(why) if tries + 1 == FAILING_AFTER_ATTEMPTS => {
-                    warn!(notice.id = %notice.id, "notices do not reach {channel_name}: {why}; it is tried on and on");
+                    warn!(notice.id = %notice.id, "notifications do not reach {channel_name}: {why}; delivery is retried");
                 }
-                Err(why) => info!(notice.id = %notice.id, "notice {} did not reach {channel_name}: {why}", notice.id),
+                Err(why) => {
+                    info!(notice.id = %notice.id, "notification {} did not reach {channel_name}: {why}", notice.id)
+                }
             }
             let at = self.clock.now();
             if let Err(error) = self.outbox.record_delivery(&notice.id, &channel_name, at, &sent).await {
                 // The notice stays in the outbox and is sent again under the same ID.
-                warn!(notice.id = %notice.id, "the delivery of {} could not be written down: {error}", notice.id);
+                warn!(notice.id = %notice.id, "the delivery of {} could not be recorded: {error}", notice.id);
                 return;
             }
             if matches!(sent, Err(PortError::Unreachable(_) | PortError::TooSlow(_))) {

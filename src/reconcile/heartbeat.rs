@@ -24,9 +24,7 @@ impl Heartbeat {
         self.0 = now;
         (passed > max_gap).then(|| {
             let secs = passed.as_secs();
-            format!(
-                "this process stood still for {secs} s (stopped, or its machine was); everything is looked at again"
-            )
+            format!("this process was suspended for {secs} s (it or its host was stopped); everything is read again")
         })
     }
 }

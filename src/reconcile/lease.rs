@@ -34,7 +34,7 @@ pub(super) async fn run_within_lease<T>(
         // request must then not be sent.
         biased;
         () = wait_for_expiry(lease) => Err(PortError::TooSlow(
-            "this instance's lease of the cluster ended meanwhile; it may have happened, whoever leads now looks".to_owned(),
+            "this instance's lease of the cluster ended meanwhile; it may have happened, and the new leader will check".to_owned(),
         )),
         answer = tokio::time::timeout(timeout, action) => answer.map_err(|_| {
             PortError::TooSlow(format!("no answer within {} s; it may have happened", timeout.as_secs()))

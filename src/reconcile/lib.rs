@@ -128,11 +128,11 @@ pub struct Reconciler {
 /// Why a turn ended without a decision.
 #[derive(Debug, thiserror::Error)]
 pub enum TurnError {
-    #[error("reading what is remembered: {0}")]
+    #[error("reading the stored state: {0}")]
     Load(PortError),
-    #[error("writing down what was decided: {0}")]
+    #[error("storing the decision: {0}")]
     Commit(PortError),
-    #[error("somebody else decided meanwhile")]
+    #[error("another decision was stored in the meantime")]
     Conflict,
 }
 
@@ -263,7 +263,7 @@ impl Reconciler {
                     TURN_PAUSE_MIN
                 }
                 Err(failed) => {
-                    error!(error = %failed, "the turn failed: {failed}");
+                    error!(error = %failed, "the poll cycle failed: {failed}");
                     self.publish_failure(&failed).await;
                     retry_backoff.next_backoff().unwrap_or(TURN_PAUSE_MIN)
                 }

@@ -110,7 +110,7 @@ impl Reconciler {
         let mut turns = self.subscribe_snapshots();
         while turns.changed().await.is_ok() {
             if let Err(error) = self.renew_recovery_catalog().await {
-                tracing::warn!("the guests' wills cannot be renewed: {error}");
+                tracing::warn!("the guests' saved configurations cannot be updated: {error}");
             }
         }
     }
@@ -121,7 +121,7 @@ impl Reconciler {
 async fn run_on_blocking_thread<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> Result<T, PortError> {
     tokio::task::spawn_blocking(work)
         .await
-        .map_err(|why| PortError::BadResponse(format!("the cards cannot be made: {why}")))
+        .map_err(|why| PortError::BadResponse(format!("the recovery status cannot be computed: {why}")))
 }
 
 fn guest_list_hash(cluster: &ClusterSnapshot, state: &StoredState) -> u64 {

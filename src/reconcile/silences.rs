@@ -25,7 +25,7 @@ pub(super) async fn read_silences(
         return Seen::NotAsked;
     }
     let Some(alarms) = &ports.alarms else {
-        let why = "no Alertmanager is configured to be asked; write alertmanager: {urls: …}".to_owned();
+        let why = "no Alertmanager is configured; write alertmanager: {urls: …}".to_owned();
         return PortError::NotConfigured(why).into();
     };
     let is_recent = previous.silences.observed_at().is_some_and(|at| {

@@ -85,7 +85,8 @@ pub async fn watch_store_outages(
             if let Some((page, left)) = outage.take().and_then(|outage| outage.notice) {
                 let channels: Vec<ChannelName> = page.to.iter().filter(|name| !left.contains(name)).cloned().collect();
                 let id = NoticeId(format!("{}/over", page.id));
-                let (title, body) = ("pitlane goes on: its store can be written again", "There is nothing to do.\n");
+                let (title, body) =
+                    ("pitlane has resumed: its store can be written again", "There is nothing to do.\n");
                 let ends = vec![page.id];
                 let notice =
                     Notice { ends, ..build_urgent_notice(id, clock.as_ref(), title, body.to_owned(), channels) };
@@ -99,12 +100,13 @@ pub async fn watch_store_outages(
         }
         let (notice, left) = outage.notice.get_or_insert_with(|| {
             let to = paging_channels();
-            warn!("standing still: {why}; {} channels are told without the outbox", to.len());
+            warn!("stalled: {why}; {} channels are notified directly", to.len());
             let id = NoticeId(format!("store/{}", known.unwrap_or_else(|| clock.now())));
-            let title = "pitlane stands still: its own store cannot be read or written";
+            let title = "pitlane is stalled: its own store cannot be read or written";
             let body = format!(
-                "{why}\n\nNothing new is begun. What is held stays held, and moves that run go on. pitlane goes on by itself \
-                 when the store works again; `pitlane owed --offline` shows what is held, docs/how-to/troubleshooting.md what to do.\n"
+                "{why}\n\nNothing new is started. Flags and maintenance modes stay set, and running migrations \
+                 continue. pitlane resumes when the store works again; `pitlane owed --offline` shows the changes \
+                 to undo, docs/how-to/troubleshooting.md what to do.\n"
             );
             let left = to.iter().cloned().collect();
             (build_urgent_notice(id, clock.as_ref(), title, body, to), left)
@@ -112,7 +114,7 @@ pub async fn watch_store_outages(
         if !left.is_empty() && Instant::now() >= outage.next.at {
             *left = delivery.send_directly_returning_failed_channels(notice, left).await;
             if left.is_empty() {
-                info!("everybody was told that pitlane stands still");
+                info!("all channels were notified that pitlane is stalled");
             } else {
                 outage.next.record_failure(Instant::now());
             }
@@ -134,8 +136,9 @@ pub async fn page_operators_about_unserved_cluster(
     tokio::time::sleep(GRACE_PERIOD).await;
     let id = NoticeId(format!("not-served/{}", clock.now()));
     let body = format!(
-        "{reason}\n\nNobody looks after cluster {cluster}: its alarms wait, and what is held stays held. pitlane has to be restarted once \
-         this is mended; the other clusters go on. docs/how-to/troubleshooting.md says what to do.\n"
+        "{reason}\n\nCluster {cluster} is not managed: its alerts wait, and flags and maintenance modes stay set. \
+         Restart pitlane once this is fixed; the other clusters go on. docs/how-to/troubleshooting.md says what to \
+         do.\n"
     );
     let notice = build_urgent_notice(id, clock, "not served: its state cannot be used", body, channels);
     let mut left: BTreeSet<ChannelName> = notice.to.iter().cloned().collect();

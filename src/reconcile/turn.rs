@@ -90,15 +90,12 @@ impl Reconciler {
     fn log_clock_and_visibility_changes(&self, observed: &Observed) {
         if let Some(secs) = observed.jumped {
             let way = if secs < 0 { "back" } else { "forward" };
-            warn!(
-                "the clock of this machine was set {way} by {} s; what was watched is watched anew",
-                secs.unsigned_abs()
-            );
+            warn!("the system clock was set {way} by {} s; observation periods start again", secs.unsigned_abs());
         }
         let was_unreadable = self.snapshot.borrow().cluster_read_error().is_some();
         match observed.cluster_read_error() {
-            Some(why) if !was_unreadable => error!("the cluster cannot be seen: {why}"),
-            None if was_unreadable => info!("the cluster can be seen again"),
+            Some(why) if !was_unreadable => error!("the cluster cannot be read: {why}"),
+            None if was_unreadable => info!("the cluster can be read again"),
             _ => {}
         }
     }

@@ -30,7 +30,7 @@ pub(crate) async fn discover_cluster(
     })?;
     if !args.endpoint.starts_with("https://") {
         return Err(usage_error(format!(
-            "{:?} is no member's address; write for example https://192.0.2.11:8006",
+            "{:?} is not a node's address; write for example https://192.0.2.11:8006",
             args.endpoint
         ))
         .into());

@@ -118,7 +118,7 @@ impl StandbyState<'_> {
         };
         if self.logged.as_ref() != Some(&holder) {
             let cluster = &self.shared.cluster;
-            info!("instance {holder} looks after cluster {cluster}; this one waits beside it");
+            info!("instance {holder} is the leader for cluster {cluster}; this one is on standby");
             self.logged = Some(holder.clone());
         }
         self.loaded = Some(LoadedStateInfo {
@@ -132,7 +132,7 @@ impl StandbyState<'_> {
 
     fn report_database_error(&mut self, db_error: &PortError) {
         let cluster = &self.shared.cluster;
-        let why = format!("whether cluster {cluster} is looked after cannot be asked: {db_error}");
+        let why = format!("the lease of cluster {cluster} cannot be read: {db_error}");
         if self.logged.as_ref() != Some(&why) {
             error!("{why}");
             self.logged = Some(why.clone());
@@ -165,7 +165,7 @@ async fn lead_under_lease(
         Err(why) => return leadership.publish_failure(why),
     };
     let term = lease.fencing_token().map(|fence| fence.term).unwrap_or_default();
-    info!("this instance looks after cluster {cluster} now (term {term})");
+    info!("this instance is the leader for cluster {cluster} (term {term})");
     let lease_duration = cluster_store.database.leases().lease_duration();
     // This token is not a child of `stop`, because the lease must be renewed until the last turn has ended.
     let ends = CancellationToken::new();
@@ -188,15 +188,15 @@ async fn lead_under_lease(
     join_all_tasks(&mut tasks).await;
     leadership.end_term();
     match end {
-        TermEnd::Stopping => info!("cluster {cluster} is given up"),
+        TermEnd::Stopping => info!("the lease of cluster {cluster} is released"),
         TermEnd::Lost(why) => return error!("the lease of cluster {cluster} is lost: {why}"),
         TermEnd::Broken => {
-            error!("the loop of cluster {cluster} ended by itself; the cluster is given up, and asked for again");
+            error!("the loop of cluster {cluster} ended unexpectedly; its lease is released and requested again");
         }
     }
     // Releasing is safe here: no turn and no renewal is in progress.
     if let Err(trouble) = lease.release_lease().await {
-        warn!("cluster {cluster} could not be given up ({trouble}); it is free when its lease is over");
+        warn!("the lease of cluster {cluster} could not be released ({trouble}); it is free once it expires");
     }
     if matches!(end, TermEnd::Broken) {
         // This instance's loop has failed. Wait before trying to take the lease again, so that a standby instance can

@@ -109,7 +109,7 @@ pub(crate) async fn run_service(global: &GlobalArgs) -> CliResult {
         () = looking => {}
     }
     systemd::notify_stopping();
-    tracing::info!("stopping: the running turn is finished first");
+    tracing::info!("stopping: the running poll cycle is finished first");
     Ok(running.shut_down().await)
 }
 
@@ -124,8 +124,8 @@ pub(crate) async fn run_standalone_drain(global: &GlobalArgs, args: &DrainArgs) 
     config.file.http.tls = None;
     if config.store.postgres.is_some() {
         return Err(usage_error(
-            "the state is in a database that instances share, so the cluster is drained by the one that looks after it: drain \
-             without --standalone",
+            "the state is in a database that instances share, so the cluster is drained by its leader: drain without \
+             --standalone",
         ));
     }
     // Refuse a standalone drain if the cluster shares budgets with others. The service of those clusters tracks the
@@ -171,7 +171,7 @@ struct StopSignals {
 
 impl StopSignals {
     fn install_handlers() -> Result<Self, CliError> {
-        let listen = |kind| signal(kind).map_err(|e| command_failed_error("signals cannot be heard", e));
+        let listen = |kind| signal(kind).map_err(|e| command_failed_error("signal handlers cannot be installed", e));
         Ok(Self { term: listen(SignalKind::terminate())?, int: listen(SignalKind::interrupt())? })
     }
 

@@ -35,7 +35,7 @@ pub fn run_program() -> ExitCode {
 async fn dispatch_command(cli: &CliArgs) -> CliExit {
     let global = &cli.global;
     let ended = match &cli.command {
-        None => Err(CliError::new(CliExit::Usage, "what shall be done? See `pitlane --help`")),
+        None => Err(CliError::new(CliExit::Usage, "no command given; see `pitlane --help`")),
         Some(CliCommand::Run) => super::run_service(global).await,
         Some(CliCommand::Demo(args)) => {
             let options =

@@ -219,7 +219,7 @@ impl Reloader {
     pub(crate) async fn run_reload_loop(self, mut requests: ReloadRequests, stop: CancellationToken) {
         let this = Arc::new(self);
         let Ok(mut hangup) = signal(SignalKind::hangup()) else {
-            tracing::error!("SIGHUP cannot be heard; the configuration is read again by `pitlane reload` alone");
+            tracing::error!("SIGHUP cannot be handled; the configuration is read again by `pitlane reload` alone");
             return;
         };
         loop {
@@ -333,16 +333,16 @@ impl Reloader {
         if let Some((tls, clients)) = configuration.tls {
             self.renewal.replace_tls(tls, clients);
         }
-        tracing::info!("the configuration was read again; it counts from the next turn on");
+        tracing::info!("the configuration was read again; it takes effect with the next poll");
         for key in &needs_restart {
-            tracing::warn!("{key} has changed; it counts only after a restart");
+            tracing::warn!("{key} has changed; it takes effect only after a restart");
         }
         ActiveConfig { since: now, needs_restart, tickets_lack: Vec::new(), refused: None }
     }
 }
 
 fn config_after_refused_reload(active_config: ActiveConfig, now: Time, mistakes: Vec<String>) -> ActiveConfig {
-    tracing::error!("the configuration was read again and is wrong; the one from before still counts");
+    tracing::error!("the configuration was read again and is invalid; the previous one stays in effect");
     for mistake in &mistakes {
         tracing::error!("{mistake}");
     }

@@ -177,7 +177,7 @@ impl RunningService {
             Ok(ended) if ended.iter().all(|no_panic| *no_panic) => CliExit::Done,
             Ok(_) => CliExit::Failed,
             Err(_) => {
-                tracing::warn!("a turn did not end within {} s and is left behind", STOP_TIMEOUT.as_secs());
+                tracing::warn!("a poll cycle did not end within {} s and is abandoned", STOP_TIMEOUT.as_secs());
                 CliExit::Done
             }
         }

@@ -52,7 +52,7 @@ pub(crate) async fn compute_verdicts(
     let members = view.first.last_value().map(|seen| seen.nodes.keys().cloned().collect::<Vec<NodeName>>());
     let nodes = match (only_node, members) {
         (Some(node), Some(members)) if !members.contains(node) => {
-            let text = format!("there is no node {node} in this cluster; members are {}", format_list(members));
+            let text = format!("there is no node {node} in this cluster; the nodes are {}", format_list(members));
             return Err(CliError::new(CliExit::Usage, text));
         }
         // Continue even if the cluster is unreachable: the verdict then reports what is unknown.
@@ -60,8 +60,8 @@ pub(crate) async fn compute_verdicts(
         (None, Some(members)) => members,
         (None, None) => {
             let why = match &view.first {
-                Seen::Unknown { why } => format!("the cluster cannot be seen: {why}"),
-                _ => "the cluster cannot be seen".to_owned(),
+                Seen::Unknown { why } => format!("the cluster cannot be read: {why}"),
+                _ => "the cluster cannot be read".to_owned(),
             };
             return Err(unseen(&why));
         }

@@ -110,10 +110,10 @@ fn describe_intact_store(report: &InspectionReport) -> String {
     let InspectionReport { letters, answers, wills, rounds, posts, records, .. } = report;
     let other_records = records.values().sum::<usize>() - (letters + answers + wills + rounds + posts);
     format!(
-        "The store is whole: {cases} cases ({open_cases} open, {owing} with debts), {steps} steps, {requests} requests, {episodes} \
-         alerts, {notices} notices, {work_orders} work orders, {letters} letters, {answers} answers, {wills} wills, \
-         {rounds} rounds, {posts} posts, {other_records} other records, {} unreadable deliveries, {} journal entries \
-         whose last hash is {}.\n",
+        "The store is intact: {cases} cases ({open_cases} open, {owing} with changes to undo), {steps} steps, \
+         {requests} requests, {episodes} alerts, {notices} notifications, {work_orders} work orders, {letters} \
+         customer notifications, {answers} answers, {wills} saved configurations, {rounds} rolling updates, {posts} \
+         posts, {other_records} other records, {} unreadable deliveries, {} journal entries whose last hash is {}.\n",
         report.unreadable,
         report.journal.entry_count(),
         report.journal.hash

@@ -59,7 +59,7 @@ impl LoopMetrics for WatchdogMetrics {
 /// The status line that `systemctl status` shows.
 fn systemd_status_line(snapshot: &TurnSnapshot) -> String {
     match (snapshot.cluster_read_error(), snapshot.state.cases.len()) {
-        (Some(why), _) => format!("blind, the cluster cannot be seen: {}", why.metric_label()),
+        (Some(why), _) => format!("the cluster cannot be read: {}", why.metric_label()),
         (None, 1) => "1 open case".to_owned(),
         (None, n) => format!("{n} open cases"),
     }

@@ -129,42 +129,48 @@ impl ServiceMetrics {
         )?;
         registry.register(Box::new(readings.clone()))?;
         let turn_seconds = Histogram::with_opts(
-            HistogramOpts::new("pitlane_turn_seconds", "How long a turn took, from the look to the last step.")
-                .buckets(vec![0.01, 0.05, 0.1, 0.5, 1.0, 2.5, 5.0, 10.0, 20.0, 60.0]),
+            HistogramOpts::new(
+                "pitlane_turn_seconds",
+                "Duration of a poll cycle, from reading the cluster to the last step.",
+            )
+            .buckets(vec![0.01, 0.05, 0.1, 0.5, 1.0, 2.5, 5.0, 10.0, 20.0, 60.0]),
         )?;
         registry.register(Box::new(turn_seconds.clone()))?;
         let last_turn =
-            Gauge::new("pitlane_last_turn_timestamp_seconds", "When the last turn ended, seconds since 1970.")?;
+            Gauge::new("pitlane_last_turn_timestamp_seconds", "When the last poll cycle ended, seconds since 1970.")?;
         registry.register(Box::new(last_turn.clone()))?;
         let config_read = Gauge::new(
             "pitlane_config_last_reload_success_timestamp_seconds",
-            "Since when the configuration in force counts, seconds since 1970.",
+            "When the active configuration was loaded, seconds since 1970.",
         )?;
         registry.register(Box::new(config_read.clone()))?;
         let metrics = Self {
-            turns: counter("pitlane_turns_total", "Turns of the loop.")?,
+            turns: counter("pitlane_turns_total", "Poll cycles of the control loop.")?,
             turn_seconds,
             last_turn,
-            leads: gauge("pitlane_leads", "1 while this instance looks after the cluster, 0 while another one does.")?,
-            blind: gauge("pitlane_blind", "1 while the cluster cannot be seen.")?,
+            leads: gauge(
+                "pitlane_leads",
+                "1 while this instance is the leader for the cluster, 0 while it is on standby.",
+            )?,
+            blind: gauge("pitlane_blind", "1 while the cluster cannot be read.")?,
             readings,
-            looks: counters("pitlane_looks_total", "Looks at each source by outcome.", &["source", "outcome"])?,
+            looks: counters("pitlane_looks_total", "Polls of each source by outcome.", &["source", "outcome"])?,
             steps: counters("pitlane_steps_total", "Steps taken by outcome.", &["action", "outcome"])?,
             cases: gauges("pitlane_cases", "Open cases in each phase.", &["phase"])?,
-            waits: gauges("pitlane_waits", "Open cases that wait for this.", &["wait"])?,
+            waits: gauges("pitlane_waits", "Open cases by the reason they are waiting.", &["wait"])?,
             person_needed: gauges("pitlane_person_needed", "1 while an operator has to act for this node.", &["node"])?,
             conditions: gauges(
                 "pitlane_node_condition",
                 "1 for the condition that this node is in.",
                 &["node", "condition"],
             )?,
-            owed: gauges("pitlane_owed", "What is taken from the cluster and not given back.", &["what"])?,
+            owed: gauges("pitlane_owed", "Changes to the cluster that pitlane has yet to undo.", &["what"])?,
             overdue: gauge("pitlane_owed_overdue", "Flags held for longer than was promised.")?,
             unplaced: gauges("pitlane_unplaced_alerts", "Alerts that lead to no fault.", &["why"])?,
             deliveries: counters("pitlane_deliveries_total", "Deliveries of alerts by outcome.", &["outcome"])?,
-            episodes: counters("pitlane_episodes_total", "Told episodes of alerts.", &["outcome"])?,
-            notices: counters("pitlane_notices_total", "Tries to deliver a notice by outcome.", &["outcome"])?,
-            silent: gauge("pitlane_channels_silent", "Channels that notices do not reach.")?,
+            episodes: counters("pitlane_episodes_total", "Alert firings reported to pitlane.", &["outcome"])?,
+            notices: counters("pitlane_notices_total", "Notification delivery attempts by outcome.", &["outcome"])?,
+            silent: gauge("pitlane_channels_silent", "Channels that notifications do not reach.")?,
             maintenance: gauges(
                 "pitlane_node_maintenance",
                 "1 while pitlane has this node out; inhibit your own alerts by it.",
@@ -173,14 +179,14 @@ impl ServiceMetrics {
             paused: gauge("pitlane_paused", "1 while the kill switch is pulled.")?,
             config_good: gauge(
                 "pitlane_config_last_reload_successful",
-                "0 while the configuration on disk is wrong and the one from before counts.",
+                "0 while the configuration on disk is invalid and the previous one is in effect.",
             )?,
             pins: pins::PinMetrics::new(&registry)?,
             recovery: recovery::RecoveryMetrics::new(&registry)?,
             config_read,
             config_restart: gauge(
                 "pitlane_config_needs_restart",
-                "Keys of the configuration on disk that count only after a restart.",
+                "Keys of the configuration on disk that take effect only after a restart.",
             )?,
             registry,
         };

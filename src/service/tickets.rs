@@ -96,7 +96,7 @@ pub(crate) async fn find_ticket_configuration_problems(team_tickets: &TeamTicket
         tracing::error!("{line}");
     }
     if lines.is_empty() {
-        tracing::info!("tickets: the system answers, and what can be asked beforehand is good");
+        tracing::info!("tickets: the system answers, and the checks that need no ticket pass");
     }
     lines
 }
@@ -109,7 +109,7 @@ pub(crate) async fn probe_ticket_system_setup(
 ) -> Option<TicketSetupReport> {
     let settings = config.tickets.as_ref()?;
     if let Some(mail) = &settings.smtp {
-        let saw = format!("mail to {}: nothing can be asked beforehand, and no letter was sent", mail.to.join(", "));
+        let saw = format!("mail to {}: nothing can be checked in advance, and no email was sent", mail.to.join(", "));
         return Some(TicketSetupReport { confirmed: vec![saw], problems: Vec::new() });
     }
     let lacks = |text: String| TicketSetupReport { confirmed: Vec::new(), problems: vec![text] };

@@ -89,8 +89,8 @@ pub(crate) fn orphaned_state_errors_by_cluster(
             continue;
         }
         let why = format!(
-            "its state lies in {} and no file names it; put {name}.yaml back, or move the directory away if nothing is held \
-             there (pitlane owed --offline)",
+            "its state is in {} and no file names it; put {name}.yaml back, or move the directory away if nothing is \
+             held there (pitlane owed --offline)",
             dir.display()
         );
         tracing::error!("cluster {name} is not served: {why}");
@@ -114,18 +114,18 @@ pub(crate) async fn release_orphaned_slots(
     };
     let abandoned = match budgets.list_slots().await {
         Ok(budgets) => budgets.into_iter().filter(|slot| !here(slot)),
-        Err(error) => return tracing::warn!("the places in shared budgets cannot be read: {error}"),
+        Err(error) => return tracing::warn!("the slots in shared budgets cannot be read: {error}"),
     };
     for slot in abandoned {
         let BudgetSlot { budget, cluster, node, .. } = &slot;
-        let holds = format!("cluster {cluster}, which no file names, holds a place in {budget} for {node}");
+        let holds = format!("cluster {cluster}, which no file names, holds a slot in {budget} for {node}");
         if !is_only_instance {
             tracing::warn!("{holds}; if it is gone for good, docs/reference/multi-cluster.md says how to free it");
             continue;
         }
         match budgets.release_slot(&slot).await {
-            Ok(()) => tracing::info!("{holds}; it is given back"),
-            Err(error) => tracing::warn!("{holds}; it cannot be given back: {error}"),
+            Ok(()) => tracing::info!("{holds}; it is released"),
+            Err(error) => tracing::warn!("{holds}; it cannot be released: {error}"),
         }
     }
 }

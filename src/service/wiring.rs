@@ -75,7 +75,7 @@ pub(crate) fn build_adapters(config: &ClusterConfig, context: &ClusterContext) -
     let board = stored.board.clone();
     let tickets = tickets::build_ticket_setup(config, board.clone(), clock.clone(), context.wake.clone())?;
     let proxmox = config.proxmox.as_ref().ok_or_else(|| {
-        usage_error("there is no cluster to look at; add proxmox: {endpoints: …, token_file: …} to the configuration")
+        usage_error("no cluster is configured; add proxmox: {endpoints: …, token_file: …} to the configuration")
     })?;
     let pve = ProxmoxAdapter::with_https(proxmox_settings(proxmox)?, clock.clone())
         .map_err(|e| command_failed_error("proxmox", e))?;

@@ -84,7 +84,7 @@ impl RawAlert {
         let labels = self.nonempty_labels()?;
         let start = parse_time_field(&self.starts_at, "startsAt")?
             .filter(|start| *start >= START_MIN)
-            .ok_or("startsAt is not set, so the episode cannot be told from others")?;
+            .ok_or("startsAt is not set, so this firing of the alert cannot be told apart from others")?;
         // Truncate the start to milliseconds, the API's precision, so that an alert has the same key from the webhook
         // and from a poll.
         let starts_at = Time::from_millisecond(start.as_millisecond()).unwrap_or(start);

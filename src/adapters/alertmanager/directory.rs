@@ -75,7 +75,7 @@ impl ClusterDirectory {
                 format_list(has)
             ))),
             (_, false) => Err(NoCluster::Later(format!(
-                "it has no label {label}, and the members of {} are not known yet",
+                "it has no label {label}, and the nodes of {} are not known yet",
                 format_list(unseen)
             ))),
         }

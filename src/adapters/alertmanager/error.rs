@@ -6,7 +6,7 @@ use reqwest::{StatusCode, Url};
 
 #[derive(Debug, thiserror::Error)]
 pub enum PollError {
-    #[error("the Alertmanager's address {0} cannot be asked")]
+    #[error("the Alertmanager address {0} is not usable")]
     Url(Url),
     #[error("there is no Alertmanager to ask")]
     NoInstances,
@@ -18,9 +18,9 @@ pub enum PollError {
     Unauthorised(StatusCode),
     #[error("it refuses ({status}): {text}")]
     Refused { status: StatusCode, text: String },
-    #[error("it is not at work ({0})")]
+    #[error("it is unavailable ({0})")]
     Unavailable(StatusCode),
-    #[error("it has no receiver {wanted}, so no alarm leads to a drain; write one of {known} as alertmanager.receiver")]
+    #[error("it has no receiver {wanted}, so no alert leads to a drain; write one of {known} as alertmanager.receiver")]
     NoReceiver { wanted: String, known: String },
     #[error("its answer: {0}")]
     BadResponse(String),

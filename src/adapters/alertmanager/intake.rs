@@ -157,7 +157,7 @@ impl WebhookIntake {
     }
 
     fn reserve_bytes(&self, bytes: usize) -> Result<SemaphorePermit<'_>, IntakeOutcome> {
-        let busy = || IntakeOutcome::NotNow("too much is being taken in at this moment");
+        let busy = || IntakeOutcome::NotNow("too many deliveries are in progress");
         let bytes = u32::try_from(bytes).map_err(|_| busy())?;
         self.byte_budget.try_acquire_many(bytes).map_err(|_| busy())
     }
@@ -184,7 +184,7 @@ impl WebhookIntake {
         let parsed = match read {
             Ok(parsed) => parsed,
             Err(why) => {
-                tracing::warn!("a delivery could not be read and is kept for people: {why}");
+                tracing::warn!("a delivery could not be parsed and is kept for inspection: {why}");
                 return match store.save_unparsable_delivery(&body, &why.to_string(), now).await {
                     Ok(()) => IntakeOutcome::Unreadable,
                     Err(error) => IntakeOutcome::NotStored(error),
@@ -221,7 +221,7 @@ fn log_outcome(outcome: &IntakeOutcome) {
         | IntakeOutcome::Truncated { .. }
         | IntakeOutcome::Unreadable
         | IntakeOutcome::TooLarge => {}
-        IntakeOutcome::NotNow(why) => tracing::warn!("a delivery was not taken in: {why}"),
+        IntakeOutcome::NotNow(why) => tracing::warn!("a delivery was rejected: {why}"),
         IntakeOutcome::NotStored(error) => {
             tracing::error!("a delivery could not be stored, Alertmanager will repeat it: {error}");
         }

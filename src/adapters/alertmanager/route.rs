@@ -91,7 +91,7 @@ fn outcome_response(outcome: IntakeOutcome) -> Response {
             counts.new, counts.resolved, counts.known
         )
         .into_response(),
-        IntakeOutcome::Unreadable => "it could not be read; it is kept for people\n".into_response(),
+        IntakeOutcome::Unreadable => "it could not be read; it is kept for inspection\n".into_response(),
         IntakeOutcome::TooLarge => (StatusCode::PAYLOAD_TOO_LARGE, "the body is too large\n").into_response(),
         IntakeOutcome::NotNow(why) => again(format!("{why}\n")),
         // The reason is in our log; the sender is only told to retry.

@@ -255,7 +255,7 @@ fn parse_own_silences(body: &[u8]) -> Result<Vec<(RawSilence, ListedSilence)>, s
         let raw: RawSilence = serde_json::from_value(item)?;
         // The ID becomes part of a URL.
         if !raw.id.bytes().all(|b| b.is_ascii_alphanumeric() || b == b'-') {
-            return Err(serde::de::Error::custom(format!("{:?} is no id of a silence", raw.id)));
+            return Err(serde::de::Error::custom(format!("{:?} is not a valid silence id", raw.id)));
         }
         if let Some((mark, edited)) =
             SilenceMark::parse_mark_and_detect_matcher_edit(&created_by, &comment, &raw.matchers)

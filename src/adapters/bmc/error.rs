@@ -12,7 +12,7 @@ use crate::child::ChildError;
 #[derive(Debug, thiserror::Error)]
 pub enum BmcError {
     // --- Configuration errors ---
-    #[error("the BMC's address {0} cannot be asked")]
+    #[error("the BMC address {0} is not usable")]
     Address(String),
     #[error("the client for a BMC: {0}")]
     Setup(#[from] HttpSetupError),

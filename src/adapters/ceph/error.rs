@@ -15,7 +15,7 @@ pub enum CephError {
     Client { command: String, source: ChildError },
     #[error("`ceph {command}` gave no answer within {limit:.0?}")]
     TooSlow { command: String, limit: Duration },
-    #[error("no monitor let us in: {text}")]
+    #[error("no monitor accepted the connection: {text}")]
     NoMonitor { text: String },
     /// Without quorum, anything that the monitors report may be old, including HEALTH_OK.
     #[error("the monitors have no quorum ({have} of {all} agree)")]
@@ -38,7 +38,7 @@ pub enum CephError {
     #[error("the manager does not know all placement groups yet: {text}")]
     NotYet { text: String },
     /// The command reported success, but reading back showed no effect.
-    #[error("`ceph {command}` said that it is done, but it is not: {why}")]
+    #[error("`ceph {command}` reported success, but had no effect: {why}")]
     NotDone { command: String, why: String },
 }
 

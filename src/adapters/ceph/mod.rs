@@ -372,7 +372,7 @@ impl CephClient {
             (false, true) => return Ok(()),
             (false, false) => return Err(CephError::InvalidRequest(format!("there is no manager named {mgr}"))),
             (true, _) if before.standbys.is_empty() => {
-                return Err(CephError::InvalidRequest(format!("nobody stands by to take over from {mgr}")));
+                return Err(CephError::InvalidRequest(format!("there is no standby manager to take over from {mgr}")));
             }
             (true, _) => {}
         }

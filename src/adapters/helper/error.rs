@@ -9,9 +9,9 @@ use crate::child::{ChildError, ChildOutput, last_error_line};
 
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum HelperError {
-    #[error("no member with pitlane-hand is configured")]
+    #[error("no node with pitlane-hand is configured")]
     NoMembers,
-    #[error("no member is left to ask: {0}")]
+    #[error("no node is left to ask: {0}")]
     NoMemberLeft(String),
     #[error("running ssh to {member}")]
     Ssh { member: NodeName, source: ChildError },
@@ -20,7 +20,7 @@ pub(crate) enum HelperError {
     Connection { member: NodeName, text: String },
     #[error("{member} does not accept our key")]
     KeyRefused { member: NodeName },
-    #[error("{member} shows another host key than the one we know")]
+    #[error("{member} presents a host key that differs from the known one")]
     WrongHostKey { member: NodeName },
     #[error("pitlane-hand is not installed on {member}")]
     NotInstalled { member: NodeName },
@@ -38,7 +38,7 @@ pub(crate) enum HelperError {
     BadResponse { member: NodeName, why: String },
     #[error("{0:?} is not a name that can be sent")]
     NotAName(String),
-    #[error("{member} said that {what} is done, but it is not")]
+    #[error("{member} reported that {what} is done, but it had no effect")]
     NotDone { member: NodeName, what: String },
 }
 

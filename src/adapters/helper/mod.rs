@@ -109,7 +109,7 @@ impl SshHelper {
         match (tried.len(), tried.pop()) {
             (1, Some(only)) => Err(only),
             (0, _) if self.config.members.is_empty() => Err(HelperError::NoMembers),
-            (0, _) => Err(HelperError::NoMemberLeft("every member with the helper is to be avoided".into())),
+            (0, _) => Err(HelperError::NoMemberLeft("every node with the helper is excluded at the moment".into())),
             (_, last) => {
                 let all: Vec<String> = tried.iter().chain(&last).map(HelperError::to_string).collect();
                 Err(HelperError::NoMemberLeft(all.join("; ")))

@@ -58,13 +58,13 @@ pub struct ServiceChannel {
 
 #[derive(Debug, thiserror::Error)]
 enum ServiceChannelError {
-    #[error("the notice {0}")]
+    #[error("the notification {0}")]
     Fill(#[from] TemplateRenderError),
     #[error("{0}")]
     Setup(String),
     #[error("{service}: {failure}")]
     Call { service: String, failure: HttpCallError },
-    #[error("{service} did not take it ({status}){}", format_reason_suffix(why))]
+    #[error("{service} rejected it ({status}){}", format_reason_suffix(why))]
     Rejected { service: String, status: StatusCode, why: String },
 }
 
@@ -170,7 +170,11 @@ impl ServiceChannel {
         };
         let mut headers = HeaderMap::from_iter([(CONTENT_TYPE, HeaderValue::from_static("application/json"))]);
         for (name, text) in &self.template.headers {
-            let wrong = |_| ServiceChannelError::Setup(format!("the notice template's header {name} is none"));
+            let wrong = |_| {
+                ServiceChannelError::Setup(format!(
+                    "the notification template's header {name} is not a valid HTTP header"
+                ))
+            };
             let (header, text) =
                 (name.parse::<HeaderName>().map_err(|e| wrong(e.to_string()))?, template_context.render_text(text)?);
             if !text.is_empty() {

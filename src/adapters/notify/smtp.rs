@@ -63,7 +63,7 @@ impl Notifier for MailChannel {
         for RefusedRecipient { who, why } in self.send_notice_mail(notice).await? {
             // The other recipients have the notice, so it counts as delivered. Retrying the refused mailbox forever
             // would only make the mail server block pitlane.
-            tracing::error!(notice.id = %notice.id, "{who} did not take notice {}, others did: {why}", notice.id);
+            tracing::error!(notice.id = %notice.id, "{who} rejected notification {}, other recipients accepted it: {why}", notice.id);
         }
         Ok(())
     }
@@ -73,7 +73,7 @@ impl Notifier for MailChannel {
         let all: Vec<String> = missed.iter().map(|RefusedRecipient { who, why }| format!("{who}: {why}")).collect();
         match all.is_empty() {
             true => Ok(()),
-            false => Err(PortError::Refused(format!("some took it, these did not: {}", all.join("; ")))),
+            false => Err(PortError::Refused(format!("some recipients accepted it, these did not: {}", all.join("; ")))),
         }
     }
 }

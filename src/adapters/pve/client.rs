@@ -189,7 +189,7 @@ impl PveClient {
         let slots = self.call_semaphore_for_node(call.executes_on.as_ref().unwrap_or(&endpoint.node));
         // The slot is acquired before anything is sent, so a busy node never causes an unknown outcome.
         let Ok(slot) = timeout_at(until, slots.acquire()).await else {
-            let failure = HttpCallError::NoConnection("its places stayed taken".into());
+            let failure = HttpCallError::NoConnection("too many calls to it were in progress".into());
             let why = TransportError { node: endpoint.node.clone(), failure };
             return Err(PveError::Unreachable { call: call.to_string(), attempts: vec![why] });
         };

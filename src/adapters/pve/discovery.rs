@@ -97,7 +97,7 @@ impl MemberDiscovery {
     fn register_endpoint(&self, name: &str, ip: Option<&str>) -> Result<PveEndpoint, String> {
         let trust = match &self.trust {
             DiscoveryTrust::Nobody => {
-                return Err("nothing says whom to believe; write proxmox.ca_file, or name it as an endpoint".into());
+                return Err("its certificate cannot be verified; set proxmox.ca_file, or name it as an endpoint".into());
             }
             DiscoveryTrust::CaFile(file) => TlsTrust::File(file.clone()),
             DiscoveryTrust::Pinned(pins) => match pins.get(&NodeName::from(name)) {
@@ -107,7 +107,7 @@ impl MemberDiscovery {
         };
         let address: IpAddr = ip
             .and_then(|ip| ip.parse().ok())
-            .ok_or_else(|| "the cluster does not tell its address; name it as an endpoint".to_owned())?;
+            .ok_or_else(|| "the cluster does not report its address; name it as an endpoint".to_owned())?;
         // Use the node name as the host, so that the certificate is verified against the name that every member's own
         // certificate carries.
         let endpoint = PveEndpoint::new(name, format!("https://{name}:{}", self.port));
@@ -143,7 +143,7 @@ pub enum DetectedCeph {
 /// # Errors
 /// Nothing answers there, or the response names no local node.
 pub async fn fetch_node_name(url: &str, trust: &TlsTrust, token: ApiToken) -> Result<NodeName, PveError> {
-    let endpoint = PveEndpoint::new("the member", url);
+    let endpoint = PveEndpoint::new("the node", url);
     let https = HttpsTransport::new([(&endpoint, trust)], PveConnectionLimits::default())?;
     let client = PveClient::new(vec![endpoint], Arc::new(https), token, PveCallLimits::default());
     let call = calls::cluster_status();
@@ -151,7 +151,7 @@ pub async fn fetch_node_name(url: &str, trust: &TlsTrust, token: ApiToken) -> Re
     let status = client.send_call(&call, &MemberRoute::default()).await?.value;
     let local = status.member_rows().find(|row| row.local.is_some_and(|flag| flag.0));
     let name = local.and_then(|row| row.name.as_deref());
-    name.map(NodeName::from).ok_or(PveError::BadResponse { call: path, what: "no member calls itself local".into() })
+    name.map(NodeName::from).ok_or(PveError::BadResponse { call: path, what: "no node is marked as local".into() })
 }
 
 impl ProxmoxAdapter {

@@ -23,12 +23,12 @@ pub enum PveError {
         source: BoxedError,
     },
     /// Every allowed member was tried, and none accepted the call. It was certainly not executed.
-    #[error("{call}: no member of the cluster can be reached ({})", AttemptList(attempts))]
+    #[error("{call}: no node of the cluster can be reached ({})", AttemptList(attempts))]
     Unreachable { call: String, attempts: Vec<TransportError> },
     /// The route excludes every known member.
     #[error(
-        "{call}: a node that is serviced or judged is not asked itself, and no member is known but {}; name another one in \
-         proxmox.endpoints",
+        "{call}: a node under maintenance or assessment is not queried itself, and no node is known except {}; name \
+         another one in proxmox.endpoints",
         format_list(members)
     )]
     NoEndpoint { call: String, members: Vec<String> },
@@ -43,7 +43,7 @@ pub enum PveError {
         source: TransportError,
     },
     /// A changing request may or may not have been accepted. Check for its task or its effect before repeating it.
-    #[error("{call}: it is not known whether the order was taken; look before repeating it")]
+    #[error("{call}: it is not known whether the request was accepted; check before repeating it")]
     OutcomeUnknown {
         call: String,
         #[source]
@@ -72,7 +72,7 @@ pub enum PveError {
     #[error("{call}: {text}")]
     Refused { call: String, why: PveRefusal, text: String },
     /// A response that cannot be parsed. It is never treated as an empty one.
-    #[error("{call}: the answer makes no sense: {what}")]
+    #[error("{call}: the answer is invalid: {what}")]
     BadResponse { call: String, what: String },
     /// The response exceeds the size limit.
     #[error("{call}: the answer has more than {limit} bytes")]
@@ -136,7 +136,7 @@ impl fmt::Display for ProxyFailure {
             ProxyFailure::NotConnected => "no connection to it",
             ProxyFailure::NoAnswer => "no answer from it in time",
             ProxyFailure::BrokenOff => "its answer broke off",
-            ProxyFailure::Other => "the way to it failed",
+            ProxyFailure::Other => "the proxy connection to it failed",
         })
     }
 }

@@ -15,7 +15,7 @@ const UNKNOWN_NODE: HaNode =
 /// The member that was asked has lost quorum, so it shows a status file that is not being updated.
 pub fn ha_view_from_status(status: ManagerStatusResponse) -> Result<HaView, PortError> {
     if status.quorum.and_then(|quorum| quorum.quorate) == Some(PerlBool(false)) {
-        let why = "the member that was asked for HA's state has no quorum";
+        let why = "the node that was asked for HA's state has no quorum";
         return Err(PortError::Refused(why.to_owned()));
     }
     let manager_state = status.manager_status;

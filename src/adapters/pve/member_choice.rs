@@ -81,7 +81,7 @@ impl ObservationReader<'_> {
         let local = status.member_rows().find(|row| views::is_flag_set(row.local)).and_then(|row| row.name.as_deref());
         if let Some(name) = local.filter(|name| *name != via) {
             let why = format!("the address configured for {via} is answered by {name}");
-            return Err(PortError::NotConfigured(format!("{why}; give each member its own address")));
+            return Err(PortError::NotConfigured(format!("{why}; give each node its own address")));
         }
         Ok(ChosenMember { member: NodeName::from(via), status, at })
     }
@@ -113,10 +113,10 @@ fn combine_member_errors(failures: &[(&str, PortError)]) -> PortError {
     let each: Vec<String> = reasons.iter().map(|(why, members)| format!("{}: {why}", format_list(members))).collect();
     let each = each.join("; ");
     match failures.first().map(|(_, why)| why) {
-        Some(PortError::TooSlow(_)) => PortError::TooSlow(format!("no member answers ({each})")),
+        Some(PortError::TooSlow(_)) => PortError::TooSlow(format!("no node answers ({each})")),
         Some(PortError::Refused(_)) => PortError::Refused(each),
         Some(PortError::BadResponse(_)) => PortError::BadResponse(each),
         Some(PortError::NotConfigured(_)) => PortError::NotConfigured(each),
-        _ => PortError::Unreachable(format!("no member answers ({each})")),
+        _ => PortError::Unreachable(format!("no node answers ({each})")),
     }
 }

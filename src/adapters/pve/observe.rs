@@ -125,7 +125,7 @@ impl ObservationReader<'_> {
         route.avoid.insert(first_member.to_string());
         let allowed = self.pve.client.endpoints().iter().any(|endpoint| route.allows_endpoint(endpoint));
         if !allowed {
-            let why = format!("beside {first_member} no other member may be asked; name one more in the configuration");
+            let why = format!("no node other than {first_member} may be queried; add one to proxmox.endpoints");
             return Err(PortError::NotConfigured(why));
         }
         self.read_snapshot(&self.choose_member(&route, |_| true).await?).await

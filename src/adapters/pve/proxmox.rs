@@ -258,7 +258,7 @@ impl PvePort for ProxmoxAdapter {
         let rows = self.client.send_call(&calls::cluster_tasks(), &route).await?.value;
         Ok(rows
             .iter()
-            .filter_map(|row| super::detail::task_from_row(&"a member".into(), row))
+            .filter_map(|row| super::detail::task_from_row(&"a node".into(), row))
             .filter(PveTask::is_running)
             .collect())
     }

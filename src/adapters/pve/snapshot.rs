@@ -33,7 +33,7 @@ pub fn build_snapshot(
     for row in resources {
         match &*row.kind {
             "qemu" | "lxc" => {
-                let lost = || bad_response_error(format!("{member} lists {} without a place", &*row.id));
+                let lost = || bad_response_error(format!("{member} lists {} without a node", &*row.id));
                 guests.push(guest_from_row(row).ok_or_else(lost)?);
             }
             "node" => {

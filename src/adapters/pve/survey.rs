@@ -162,7 +162,7 @@ impl SurveyReader<'_> {
         let named: Vec<(&str, &StorageDefinition)> =
             storage_names.iter().filter_map(|name| Some((name.as_str(), stores.get(name)?))).collect();
         let (groups, unlistable) = storages_by_member_and_unlistable(self.node, &named, online);
-        let unreachable = || PortError::Unreachable("no member that has it is online".to_owned()).into();
+        let unreachable = || PortError::Unreachable("no node that has it is online".to_owned()).into();
         let mut lists: Vec<_> = unlistable.into_iter().map(|name| (name.to_owned(), unreachable())).collect();
         // A loop instead of a closure, because the compiler cannot prove that a closure's future is `Send`.
         let mut reads = Vec::new();

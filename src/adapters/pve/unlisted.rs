@@ -43,7 +43,7 @@ impl ObservationReader<'_> {
             Seen::NotAsked => return all(&PortError::Refused("nobody was asked for a list".to_owned())),
         };
         if !view.privileges.last_value().is_some_and(|all| all.has_privilege("VM.Audit", "/vms")) {
-            return all(&PortError::Refused("our token may not see every guest".to_owned()));
+            return all(&PortError::Refused("the API token lacks the right to list every guest".to_owned()));
         }
         // A loop instead of a closure, because the compiler cannot prove that a closure's future is `Send`.
         let mut reads = Vec::new();
@@ -85,5 +85,5 @@ fn unlisted_guest_error(id: GuestId, lists: &GuestListsByMember) -> PortError {
             Err(why) => return why.clone(),
         }
     }
-    PortError::NotFound(format!("no member has guest {id}"))
+    PortError::NotFound(format!("no node has guest {id}"))
 }

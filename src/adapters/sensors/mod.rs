@@ -59,23 +59,23 @@ pub struct PrometheusClient {
 pub enum SensorError {
     #[error("{0}")]
     Query(#[from] QueryTemplateError),
-    #[error("the sensors' address {0} cannot be asked")]
+    #[error("the Prometheus address {0} is not usable")]
     Url(Url),
     #[error("prometheus.headers: {0} cannot be sent")]
     Header(String),
-    #[error("the client for the sensors: {0}")]
+    #[error("the Prometheus client: {0}")]
     Setup(#[from] HttpSetupError),
-    #[error("the sensors' Prometheus: {0}")]
+    #[error("Prometheus: {0}")]
     Call(#[from] HttpCallError),
-    #[error("the sensors do not accept our token ({0})")]
+    #[error("Prometheus does not accept the token ({0})")]
     Unauthorised(StatusCode),
     #[error("the query was refused: {0}")]
     Refused(String),
-    #[error("the sensors are not at work ({0})")]
+    #[error("Prometheus is unavailable ({0})")]
     ServerError(StatusCode),
-    #[error("the sensors' answer: {0}")]
+    #[error("the answer of Prometheus: {0}")]
     BadResponse(String),
-    #[error("no sample: nobody sees it")]
+    #[error("no sample: the query returns no data")]
     NoSample,
     #[error("no query is configured")]
     NoQuery,
@@ -290,7 +290,7 @@ fn reading_and_oldest_sample_time(samples: &[SampleRow], now: Time) -> Result<(S
         }
         let at = time_from_seconds(*seconds).ok_or_else(|| bad_response_error("a sample has no sensible time"))?;
         if at > time_after(now, CLOCK_SKEW_MAX) {
-            return Err(bad_response_error("a sample is of the future; the clocks disagree"));
+            return Err(bad_response_error("a sample has a timestamp in the future; the clocks disagree"));
         }
         oldest = Some(oldest.map_or(at, |old| old.min(at)));
     }

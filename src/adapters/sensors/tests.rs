@@ -130,7 +130,7 @@ async fn every_unusable_response_gives_an_unknown_reading() {
     let half = r#"{"status":"success","isPartial":true,"data":{"resultType":"vector","result":[]}}"#;
     let wrong = r#"{"status":"error","errorType":"bad_data","error":"parse error"}"#;
     let table = [
-        (vector_response(""), "no_trace", "no sample: nobody sees it"),
+        (vector_response(""), "no_trace", "no sample: the query returns no data"),
         (vector_response(&sample_json(NOW, "2")), "nonsense", "the query must give 1 or 0"),
         (vector_response(&sample_json(NOW, "NaN")), "nonsense", "the query must give 1 or 0"),
         (vector_response(&sample_json(NOW + 60, "1")), "nonsense", "the clocks disagree"),

@@ -20,7 +20,7 @@ pub(crate) fn parse_slots(rows: &[SqlRow]) -> Result<Vec<BudgetSlot>, StoreError
             cluster: ClusterName(row.get_text(1)?.to_owned()),
             node: NodeName::from(row.get_text(2)?),
             case: row.get_optional_u64(3)?.map(CaseId),
-            since: parse_timestamp("a place in a shared budget", row.get_text(4)?)?,
+            since: parse_timestamp("a slot in a shared budget", row.get_text(4)?)?,
         })
     };
     rows.iter().map(one).collect()

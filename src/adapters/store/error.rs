@@ -30,16 +30,17 @@ pub enum StoreError {
         source: rusqlite::Error,
     },
     #[error(
-        "{file} is damaged or no database of pitlane's ({why}): stop pitlane, keep a copy of the whole directory, then \
-         run `pitlane store restore BACKUP`; without a backup, move it away, start anew, and give back by hand what \
-         the cluster still holds"
+        "{file} is damaged or not a pitlane database ({why}): stop pitlane, keep a copy of the whole directory, then \
+         run `pitlane store restore BACKUP`; without a backup, move it away, start with an empty store, and \
+         manually undo the changes that remain in the cluster"
     )]
     Damaged { file: PathBuf, why: String },
     #[error(
-        "{file} has lost what was written to it: it knows {found} commits, and {known} were acknowledged, so what it says is owed \
-         would be wrong. The `-wal` file beside it is missing or cut (then put it back), or an older copy was put in its place, or \
-         `pitlane store restore` was broken off: then run it again. Otherwise take a newer backup, or a copy of this file, with \
-         `pitlane store restore`, and compare with what the cluster holds: docs/how-to/troubleshooting.md, \"The store is damaged\""
+        "{file} has lost what was written to it: it knows {found} commits, and {known} were acknowledged, so its list \
+         of changes to undo would be wrong. The `-wal` file beside it is missing or cut (then put it back), or an \
+         older copy was put in its place, or `pitlane store restore` was interrupted: then run it again. Otherwise \
+         take a newer backup, or a copy of this file, with `pitlane store restore`, and compare with what the \
+         cluster holds: docs/how-to/troubleshooting.md, \"The store is damaged\""
     )]
     CommitsLost { file: PathBuf, found: u64, known: u64 },
     #[error(
@@ -59,18 +60,18 @@ pub enum StoreError {
         #[source]
         source: rusqlite::Error,
     },
-    #[error("somebody else decided meanwhile")]
+    #[error("another decision was stored in the meantime")]
     Conflict,
     #[error(
         "{what} is stored in a form that this pitlane does not accept ({why}); nothing is decided until a person has \
          looked at it"
     )]
     Document { what: String, why: String },
-    #[error("the journal does not hold together at entry {seq}: {why}")]
+    #[error("the journal's hash chain is broken at entry {seq}: {why}")]
     Journal { seq: u64, why: String },
-    #[error("step {0} was never planned, so nothing can have become of it")]
+    #[error("step {0} was never planned, so it can have no outcome")]
     NeverPlanned(StepId),
-    #[error("notice {0} was never written for that channel")]
+    #[error("notification {0} was never queued for that channel")]
     UnknownNotice(NoticeId),
     #[error("request {0} was already made, with other contents")]
     RequestIdReused(RequestId),
@@ -82,29 +83,29 @@ pub enum StoreError {
     )]
     Corrupt { doing: &'static str, source: rusqlite::Error },
     #[error(
-        "{doing}: the disk of the state directory is full ({source}). Nothing is begun that cannot be written down; make room, and \
-         pitlane goes on by itself"
+        "{doing}: the disk of the state directory is full ({source}). Nothing is started that cannot be recorded; \
+         make room, and pitlane goes on by itself"
     )]
     DiskFull { doing: &'static str, source: rusqlite::Error },
     #[error(
-        "{doing}: the file system of the state directory does not let us write ({source}). Nothing is begun that cannot be \
-         written down; make it writable (`dmesg` tells why it is not), and pitlane goes on by itself"
+        "{doing}: the file system of the state directory is not writable ({source}). Nothing is started that cannot \
+         be recorded; make it writable (`dmesg` tells why it is not), and pitlane goes on by itself"
     )]
     ReadOnly { doing: &'static str, source: rusqlite::Error },
     #[error(
-        "{doing}: the disk of the state directory does not do what it is asked ({source}). Nothing is begun that cannot be written \
-         down; look at `dmesg` and the disk's health"
+        "{doing}: the disk of the state directory reports I/O errors ({source}). Nothing is started that cannot be \
+         recorded; look at `dmesg` and the disk's health"
     )]
     Disk { doing: &'static str, source: rusqlite::Error },
     /// The PostgreSQL connection settings are invalid.
     #[error("store.postgres: {0}")]
     Address(String),
     #[error(
-        "PostgreSQL is not reached ({why}). Nothing is begun that cannot be written down; a service that runs goes on by itself \
-         when it answers again"
+        "PostgreSQL cannot be reached ({why}). Nothing is started that cannot be recorded; a service that runs goes \
+         on by itself when it answers again"
     )]
     Unreachable { why: String },
-    #[error("{doing}: PostgreSQL said no ({why})")]
+    #[error("{doing}: PostgreSQL returned an error ({why})")]
     Remote { doing: &'static str, why: String },
     #[error("{doing}: the connection to PostgreSQL was lost ({why}); it may be written")]
     CommitUnknown { doing: &'static str, why: String },
@@ -122,11 +123,11 @@ pub enum StoreError {
     )]
     ClusterExists { cluster: ClusterName, why: String },
     #[error(
-        "the state in {dir} was moved to PostgreSQL ({to}): configure store.postgres, and start pitlane with that. If the \
-         cluster is not there, the move was broken off: remove {dir}/pitlane.moved and move it again"
+        "the state in {dir} was moved to PostgreSQL ({to}): configure store.postgres, and start pitlane with that. If \
+         the cluster is not there, the move was interrupted: remove {dir}/pitlane.moved and move it again"
     )]
     Moved { dir: PathBuf, to: String },
-    #[error("{doing}: the database said no")]
+    #[error("{doing}: the database returned an error")]
     Sql {
         doing: &'static str,
         #[source]
@@ -144,7 +145,7 @@ pub enum StoreError {
 impl StoreError {
     /// The error for a row that differs from what was written.
     pub(super) fn corrupt_row(row_name: impl Into<String>) -> Self {
-        Self::invalid_document(row_name, "its seal is broken: the disk, or somebody's hand, has changed it")
+        Self::invalid_document(row_name, "its checksum does not match: it was damaged on disk or edited manually")
     }
 
     /// The error for a document that cannot be parsed or fails validation.

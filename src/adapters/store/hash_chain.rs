@@ -87,7 +87,7 @@ impl ChainVerifier {
             return Err(StoreError::Journal { seq, why });
         }
         if entry.compute_hash(&self.last.hash)[..] != hash[..] {
-            let why = "its contents are not what its hash was made of".into();
+            let why = "its contents do not match its hash".into();
             return Err(StoreError::Journal { seq, why });
         }
         self.last = JournalHead::new(seq, to_hex(hash));

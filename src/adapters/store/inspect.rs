@@ -102,7 +102,7 @@ pub(crate) fn inspect_store(tx: &mut dyn SqlTransaction) -> Result<InspectionRep
 fn verify_and_count_notices(tx: &mut dyn SqlTransaction) -> Result<usize, StoreError> {
     let rows = tx.query_rows(query!("SELECT id, doc FROM notices WHERE cluster = ?1"))?;
     for row in &rows {
-        let what = format!("notice {}", row.get_text(0)?);
+        let what = format!("notification {}", row.get_text(0)?);
         let notice: Notice = from_json(&what, row.get_text(1)?)?;
         if notice.id.0 != row.get_text(0)? {
             return Err(StoreError::corrupt_row(what));

@@ -37,7 +37,7 @@ pub(crate) fn save_notices(tx: &mut dyn SqlTransaction, notices: &[Notice]) -> R
             seq,
             notice.case.map(|case| case.0),
             format_timestamp(notice.at),
-            to_json(&format!("notice {}", notice.id), notice)?,
+            to_json(&format!("notification {}", notice.id), notice)?,
         ))?;
         for channel in notice.to.iter().collect::<BTreeSet<_>>() {
             tx.execute(query!(
@@ -46,7 +46,7 @@ pub(crate) fn save_notices(tx: &mut dyn SqlTransaction, notices: &[Notice]) -> R
                 &notice.id.0,
                 &channel.0,
                 format_timestamp(notice.at),
-                to_json("an owed delivery", &StepOutcome::Owed)?,
+                to_json("a pending delivery", &StepOutcome::Owed)?,
             ))?;
         }
     }
@@ -103,7 +103,7 @@ pub(crate) fn load_undelivered_notices(tx: &mut dyn SqlTransaction) -> Result<Ve
         READ_MAX,
     );
     let one = |row: &SqlRow| {
-        let notice: Notice = from_json("a notice", row.get_text(0)?)?;
+        let notice: Notice = from_json("a notification", row.get_text(0)?)?;
         let at = parse_timestamp(&format!("the delivery of {}", notice.id), row.get_text(3)?)?;
         let tries = u32::try_from(row.get_u64(2)?).unwrap_or(u32::MAX);
         Ok(UndeliveredNotice { notice, channel: ChannelName(row.get_text(1)?.to_owned()), tries, at })

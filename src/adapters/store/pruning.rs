@@ -145,7 +145,7 @@ fn queue_history_deletions_returning_has_more(
             }
             // Corrupt entries are kept as evidence; the rest of the pruning continues.
             Err(error @ StoreError::Journal { .. }) => {
-                tracing::error!("old entries of the journal are not let go: {error}");
+                tracing::error!("old journal entries are not pruned: {error}");
             }
             Err(error) => return Err(error),
         }

@@ -136,11 +136,11 @@ impl<D: SqlDatabase> SqlStore<D> {
     async fn prune_expired(&self, now: Time) {
         let keep = *self.shared.retention.lock_ignoring_poison();
         let forget = move |tx: &mut dyn SqlTransaction| pruning::prune_expired(tx, keep, now);
-        match self.run_transaction(TransactionMode::Decide, "forgetting what is old", forget).await {
+        match self.run_transaction(TransactionMode::Decide, "pruning old entries", forget).await {
             // `Fenced` means that this instance does not hold the lease. Pruning is then left to the instance that
             // does.
             Ok(()) | Err(StoreError::Fenced(_)) => {}
-            Err(error) => tracing::warn!("old entries could not be forgotten: {}", error.full_message()),
+            Err(error) => tracing::warn!("old entries could not be pruned: {}", error.full_message()),
         }
     }
 
@@ -340,9 +340,13 @@ impl<D: SqlDatabase> ArchivePort for SqlStore<D> {
         let head = self.verify_journal().await?;
         let gone = match head.begins_after {
             0 => String::new(),
-            last => format!(" Those up to number {last} were let go (store.keep)."),
+            last => format!(" Those up to number {last} were pruned (store.keep)."),
         };
-        Ok(format!("The journal is whole: {} entries, the last one's hash is {}.{gone}", head.entry_count(), head.hash))
+        Ok(format!(
+            "The journal is intact: {} entries, the last one's hash is {}.{gone}",
+            head.entry_count(),
+            head.hash
+        ))
     }
 
     async fn export_numbered_journal_lines(

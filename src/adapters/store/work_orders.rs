@@ -77,7 +77,7 @@ impl<D: SqlDatabase> TicketBoard<D> {
             // order was opened.
             (true, _) | (false, UpdateKind::Close) => Ok(()),
             (false, _) => {
-                Err(PortError::Refused(format!("case {case} has no work order on the board; open one first")))
+                Err(PortError::Refused(format!("case {case} has no work order on the built-in board; open one first")))
             }
         }
     }
@@ -108,7 +108,7 @@ impl<D: SqlDatabase> TicketPort for TicketBoard<D> {
         let at = self.clock.now();
         match self.find_sheet(case).await {
             Ok(Some(sheet)) => Seen::known(WorkOrderView::from_status(sheet.ticket, sheet.status), at),
-            Ok(None) => PortError::Refused(format!("case {case} has no work order on the board")).into(),
+            Ok(None) => PortError::Refused(format!("case {case} has no work order on the built-in board")).into(),
             Err(why) => why.into(),
         }
     }

@@ -106,6 +106,6 @@ impl TicketResponse {
                 why,
             });
         }
-        self.json.ok_or_else(|| client.bad_response_error(format!("the answer to {operation} is no JSON")))
+        self.json.ok_or_else(|| client.bad_response_error(format!("the answer to {operation} is not JSON")))
     }
 }

@@ -256,7 +256,7 @@ impl TeamTickets {
         }
         let Some(first) = all.first().filter(|ticket| ticket.case_link == CaseLink::Id).cloned() else {
             let (system, doing) = (self.system.clone(), "writing the correlation id on our ticket");
-            let why = "it has none afterwards; does the robot have the right to change that field?".to_owned();
+            let why = "it has none afterwards; does pitlane's account have the right to change that field?".to_owned();
             return Err(TicketError::NotApplied { system, doing, why });
         };
         // A person's clone of the ticket has a different title, so it does not count as a duplicate.
@@ -475,7 +475,7 @@ fn render_ticket_body(correlation_id: &str, order: &WorkOrder, done_status_name:
     let done_status_name = done_status_name.map_or_else(String::new, |word| {
         format!(
             "\nDone? Say so in pitlane, as above, or set this ticket to \"{word}\": both say the same. The node is \
-                 checked before it goes back to work.\n"
+             checked before it returns to service.\n"
         )
     });
     format!("{}\n\n{list}{done_status_name}\n{correlation_id}\n", order.body.trim_end())

@@ -14,9 +14,9 @@ pub enum TicketError {
     Setup(String),
     #[error("{system}, while {doing}: {failure}{}", message_suffix_if_outcome_unknown(failure))]
     Call { system: String, doing: &'static str, failure: HttpCallError },
-    #[error("{system} is not at work ({status}) while {doing}")]
+    #[error("{system} is unavailable ({status}) while {doing}")]
     Unavailable { system: String, doing: &'static str, status: StatusCode },
-    #[error("{system} does not know our token ({status})")]
+    #[error("{system} does not accept the token ({status})")]
     Unauthorised { system: String, status: StatusCode },
     #[error("{system} refused {doing} ({status}){}", prefix_colon_unless_empty(why))]
     Refused { system: String, doing: &'static str, status: StatusCode, why: String },
@@ -25,15 +25,15 @@ pub enum TicketError {
     /// The system accepted a change, but reading the ticket back shows that it was not applied.
     #[error("{system} accepted {doing} and did not do it: {why}")]
     NotApplied { system: String, doing: &'static str, why: String },
-    #[error("no ticket carries {0}; was it deleted or moved out of our sight?")]
+    #[error("no ticket carries {0}; was it deleted or moved where pitlane cannot read it?")]
     NoTicket(String),
     #[error(
-        "ticket {name} was opened and is not found by its id {id}: was it deleted or moved out of our sight, or does the \
-         account's password or token not count any more?"
+        "ticket {name} was opened and is not found by its id {id}: was it deleted or moved where pitlane cannot read \
+         it, or has the account's password or token expired?"
     )]
     Vanished { name: String, id: String },
     /// The search may not show a recently created ticket yet.
-    #[error("{system} shows new tickets up to {} s late; looking once more before a ticket is created", lag.as_secs())]
+    #[error("{system} shows new tickets up to {} s late; searching once more before a ticket is created", lag.as_secs())]
     Lagging { system: String, lag: Duration },
 }
 

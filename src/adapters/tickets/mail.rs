@@ -78,7 +78,8 @@ impl MailTickets {
 
 fn instructions_for_reporting_work_done(case: CaseId) -> String {
     format!(
-        "Nobody reads answers to this mail. When the work is done, say so in pitlane's console, or: pitlane done {case}"
+        "Nobody reads answers to this mail. When the work is done, report it in pitlane's web UI, or: pitlane done \
+         {case}"
     )
 }
 
@@ -99,7 +100,7 @@ impl TicketPort for MailTickets {
 
     async fn add_comment(&self, key: &StepId, case: CaseId, text: &str) -> Result<(), PortError> {
         self.board.add_comment(key, case, text).await?;
-        self.send_mail(key, case, "News of the work", text).await
+        self.send_mail(key, case, "Update on the work", text).await
     }
 
     async fn close_work_order(&self, key: &StepId, case: CaseId, text: &str) -> Result<(), PortError> {

@@ -63,7 +63,7 @@ pub(super) fn parse_country(cell: &str, rules: &CustomerRules) -> Result<String,
     let mut codes = codes.chain(code_for_name(cell, &COUNTRY_NAMES).map(str::to_owned));
     codes.find(|code| has_holidays(code, rules)).ok_or_else(|| {
         format!(
-            "no holidays are known of {}; write a code such as DE, or add it to customers.holidays",
+            "no holidays are known for {}; write a code such as DE, or add it to customers.holidays",
             quote_cell(cell)
         )
     })
@@ -100,7 +100,7 @@ pub(super) fn parse_notice(cell: &str) -> Result<Period, String> {
     period
         .or_else(|| text.parse().ok())
         .or_else(|| read_duration(&text).ok())
-        .ok_or_else(|| format!("{} is no duration; write a number with its unit, such as 14 days", quote_cell(cell)))
+        .ok_or_else(|| format!("{} is not a duration; write a number with its unit, such as 14 days", quote_cell(cell)))
 }
 
 /// Parses the cell of a column whose name gives days as the unit.
@@ -136,7 +136,7 @@ fn parse_guest_range(word: &str) -> Result<RangeInclusive<u32>, String> {
             Ok(first..=last)
         }
         _ => Err(format!(
-            "{} is no guest; write its number, or a range of at most {GUESTS_IN_RANGE_MAX} such as 101-103",
+            "{} is not a guest id; write its number, or a range of at most {GUESTS_IN_RANGE_MAX} such as 101-103",
             quote_cell(word)
         )),
     }

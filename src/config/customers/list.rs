@@ -149,7 +149,7 @@ fn describe_contents(list: &CustomerList) -> String {
         "{}, {} with an address{}, {}",
         format_count(list.customers.len(), "customer"),
         customers().filter(|customer| !customer.routes.is_empty()).count(),
-        if promised == 0 { String::new() } else { format!(", {promised} with a promised notice") },
+        if promised == 0 { String::new() } else { format!(", {promised} with a promised notice period") },
         format_count(list.guests.len(), "guest")
     )
 }

@@ -55,7 +55,7 @@ pub struct CustomerSettings {
 /// Checks the rules that span several keys of `customers` and the sections that it depends on.
 pub(super) fn report_customers_section_mistakes(checker: &mut SectionChecker) {
     if checker.has_valid_value("customers") && !checker.is_key_in_file("public") {
-        checker.report_mistake("customers", "their letters lead to the public pages; add the section public");
+        checker.report_mistake("customers", "customer emails link to the status page; add the section public");
     }
     for (i, name) in checker.get_list("customers.mail").iter().enumerate() {
         if let Some(name) =
@@ -63,7 +63,7 @@ pub(super) fn report_customers_section_mistakes(checker: &mut SectionChecker) {
         {
             checker.report_mistake(
                 &format!("customers.mail.{i}"),
-                format!("{name} is no mail server; name one of notify.channels that has smtp"),
+                format!("{name} is not a mail channel; name one of notify.channels that has smtp"),
             );
         }
     }
@@ -71,7 +71,7 @@ pub(super) fn report_customers_section_mistakes(checker: &mut SectionChecker) {
     customers.report_unless_exactly_one_key_set(&["file", "url"]);
     customers.report_if_both_keys_set("ca_file", "fingerprint");
     if customers.get_str("url").is_some_and(is_unencrypted_remote) {
-        customers.report_mistake("url", "names and addresses would travel in the clear; write https://");
+        customers.report_mistake("url", "names and addresses would be sent unencrypted; write https://");
     }
     for country in customers.child_keys("holidays") {
         for (i, day) in customers.get_list(&format!("holidays.{country}")).iter().enumerate() {

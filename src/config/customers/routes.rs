@@ -36,7 +36,7 @@ impl RouteParser {
     fn parse_mail_routes(&self, word: &str) -> ParsedAddress {
         let bare = word.trim_start_matches("mailto:").trim_matches(['"', '\'', '[', ']']).trim_end_matches('.');
         let address = parse_mail_address(bare)
-            .map_err(|_| format!("{} is no mail address; write name@example.org", quote_cell(word)))?;
+            .map_err(|_| format!("{} is not a valid email address; write name@example.org", quote_cell(word)))?;
         Ok(self.relays.iter().map(|relay| CustomerRoute { channel: relay.clone(), address: address.clone() }).collect())
     }
 
@@ -75,7 +75,9 @@ impl RouteParser {
         match self.find_webhook(name) {
             Some(channel) => Ok(vec![CustomerRoute { channel: channel.clone(), address: sanitize_name(address) }]),
             None if entry.contains('@') => self.parse_mail_routes(entry.trim_matches(['<', '>'])),
-            None => Err(format!("{} is no webhook of notify.channels; write NAME or NAME:ADDRESS", quote_cell(name))),
+            None => {
+                Err(format!("{} is not a webhook of notify.channels; write NAME or NAME:ADDRESS", quote_cell(name)))
+            }
         }
     }
 }

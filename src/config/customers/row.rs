@@ -91,7 +91,8 @@ impl RowReader<'_> {
             phone: self.read_cell("phone", |phone| ensure_intact(phone.trim_start_matches('\'')).map(sanitize_name)),
             language: self.read_cell("language", |language| cells::parse_language(language, &reader.texts)),
             zone: self.read_cell("zone", |name| {
-                name.parse().map_err(|_| format!("{} is no time zone; write one like Europe/Berlin", quote_cell(name)))
+                name.parse()
+                    .map_err(|_| format!("{} is not a time zone; write one like Europe/Berlin", quote_cell(name)))
             }),
             country: self.read_cell("country", |country| cells::parse_country(country, &reader.rules)),
             notice: notice.max(self.read_cell("notice days", cells::parse_notice_in_days)),

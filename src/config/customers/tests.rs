@@ -59,7 +59,7 @@ fn all_mistakes_in_the_list_are_noted_with_their_line() {
     let said = load_config_and_format_notes(GOOD, &[("list.csv", list)]);
     for expected in [
         "list.csv:1:1: the column \"langauge\" is not read; did you mean language?",
-        "list.csv:2:1: mail: \"nobody\" is no mail address",
+        "list.csv:2:1: mail: \"nobody\" is not a valid email address",
         "list.csv:2:1: zone: \"Mars\" is no time zone",
         "list.csv:3:1: \"b/c\" is no customer id",
         "list.csv:4:1: guests: \"x\" is no guest",
@@ -75,7 +75,7 @@ fn mistakes_in_the_section_are_reported() {
     let changes = [
         ("public:", "#", "add the section public"),
         ("[relay]", "[sms]", "sms is no mail server"),
-        ("file: list.csv", "url: 'http://billing.example'", "would travel in the clear"),
+        ("file: list.csv", "url: 'http://billing.example'", "would be sent unencrypted"),
         ("06-02", "06-31", "\"06-31\" is no day"),
         ("holidays", "holydays", "did you mean holidays"),
         ("go_on", "goon", "go_on"),

@@ -77,14 +77,15 @@ fn split_events(text: &str) -> Result<Vec<RawEvent>, String> {
     let is =
         |line: Option<&(usize, String)>, text: &str| line.is_some_and(|(_, it)| it.trim().eq_ignore_ascii_case(text));
     if !is(lines.first(), "BEGIN:VCALENDAR") {
-        return Err("this is no iCalendar file, which begins with BEGIN:VCALENDAR".to_owned());
+        return Err("this is not an iCalendar file, which begins with BEGIN:VCALENDAR".to_owned());
     } else if !is(lines.last(), "END:VCALENDAR") {
         return Err("it is cut off before END:VCALENDAR; export it again".to_owned());
     }
     let (mut events, mut components) = (Vec::<RawEvent>::new(), Vec::<String>::new());
     for (number, line) in &lines {
-        let (name, value) = split_property(line)
-            .ok_or_else(|| format!("line {number}: this is no property; write NAME:VALUE, or export the file again"))?;
+        let (name, value) = split_property(line).ok_or_else(|| {
+            format!("line {number}: this is not a property; write NAME:VALUE, or export the file again")
+        })?;
         match name.as_str() {
             "BEGIN" => {
                 components.push(value.to_ascii_uppercase());

@@ -86,7 +86,7 @@ pub fn parse_machine_table(
             notes.add(("serial", "shared"), row.line, text);
         }
         if merge_machine(machines.entry(name.as_str().into()).or_default(), machine) {
-            let text = format!("{name} stands in the table twice, with two places or serials; the last one counts");
+            let text = format!("{name} is in the table twice, with two places or serials; the last one counts");
             notes.add(("node", "contradiction"), row.line, text);
         }
     }

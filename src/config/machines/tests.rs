@@ -50,7 +50,7 @@ fn exports_of_inventories_are_read_or_their_fault_is_named() {
 fn a_missing_header_or_conflicting_rows_are_reported_with_their_position() {
     for (text, expected) in [
         ("pve1,rack 1\n", "its first line must name the columns"),
-        ("node,serial\npve1,A\nsw1,\npve1,B\n", "machines.csv:4:1: pve1 stands in the table twice"),
+        ("node,serial\npve1,A\nsw1,\npve1,B\n", "machines.csv:4:1: pve1 is in the table twice"),
         ("node,serial\npve1,#REF!\n", "machines.csv:2:1: serial: \"#REF!\" is an error of a spreadsheet"),
         ("node,unit\npve1,2.0E+01\n", "machines.csv:2:1: unit: \"2.0E+01\" was rounded"),
         ("node,serial\npve1,A\npve2,A\n", "machines.csv:3:1: pve2 and pve1 have the same serial number"),

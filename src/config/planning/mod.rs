@@ -54,7 +54,7 @@ fn find_all_mistakes(text: &str, error: &serde_json::Error) -> Vec<(SourcePositi
     if !matches!(error.classify(), serde_json::error::Category::Data) {
         let said = error.to_string();
         let said = said.split(" at line ").next().unwrap_or(&said);
-        return vec![(place, format!("this is no JSON: {said}; write a pitlane-plan-instance/1 as JSON"))];
+        return vec![(place, format!("this is not JSON: {said}; write a pitlane-plan-instance/1 as JSON"))];
     }
     if text.len() > REPARSE_BYTES_MAX {
         return vec![(place, error.to_string())];

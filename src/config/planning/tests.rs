@@ -42,7 +42,7 @@ fn each_mistake_has_its_place_and_says_what_to_write() {
         ("\"id\":\"b\"", "\"id\":\"a\"", "stands here twice"),
         ("\"zfs\":10}},", "\"zfs\":null}},", "storage zfs is local"),
         ("plan-instance/1", "plan-instance/2", "pitlane-plan-instance/1"),
-        ("\"rules\":[]", "\"rules\":[}", "x.json:10:10: this is no JSON: expected value; write"),
+        ("\"rules\":[]", "\"rules\":[}", "x.json:10:10: this is not JSON: expected value; write"),
         ("\"slots_in\":2", "\"slots_in\":0", "params.slots_in"),
         ("\"stream_mbps\":8000", "\"stream_mbps\":0", "params.stream_mbps"),
     ] {

@@ -31,7 +31,7 @@ pub(crate) fn report_policy_mistakes(file: &mut SectionChecker) {
         if needs_work && !file.is_key_in_file(part) {
             file.report_mistake(
                 "respond.action",
-                format!("it is a work on the machine, and {part} is not given; add {part}:"),
+                format!("it describes work on the server, and {part} is not given; add {part}:"),
             );
         }
     }

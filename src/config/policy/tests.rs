@@ -90,7 +90,7 @@ fn every_mistake_has_its_place_and_its_remedy() {
             (
                 "prove:\n  soak: 2h\n  checks: [alerts_clear]\n",
                 "",
-                "respond.action: it is a work on the machine, and prove is not given",
+                "respond.action: it describes work on the server, and prove is not given",
             ),
             (
                 "prove:",

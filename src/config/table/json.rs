@@ -16,7 +16,7 @@ pub(super) fn is_json(text: &str) -> bool {
 pub(super) fn parse_json(text: &str, layout: &TableLayout) -> Result<Table, String> {
     let expected = format!("write a list of objects with the keys {}", layout.example);
     let objects: Vec<Map<String, Value>> = serde_json::from_str(text)
-        .map_err(|why| format!("line {}, column {}: this is no JSON list; {expected}", why.line(), why.column()))?;
+        .map_err(|why| format!("line {}, column {}: this is not a JSON list; {expected}", why.line(), why.column()))?;
     let keys: BTreeSet<&String> = objects.iter().flat_map(Map::keys).collect();
     let is_known = |key: &str| layout.columns.iter().any(|column| column.rank_of(key).is_some());
     // Only known keys become columns, so that objects with keys of their own do not widen every row.

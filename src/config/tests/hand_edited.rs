@@ -212,8 +212,8 @@ fn a_secret_or_an_authority_that_looks_wrong_keeps_nothing_else_from_starting() 
             ("file: gitlab}\nn", "file: quoted}\nn", "quoted holds it in quotes"),
             ("file: gitlab,", "file: word,", "word holds an invisible character at column 2"),
             ("{token: gitlab}", "{token: word}", "word holds an invisible character at column 2"),
-            ("ca_file: ca.pem}}}\na", "ca_file: der.pem}}}\na", "until then no certificate is believed there"),
-            ("ca_file: ca.pem}}}\nt", "ca_file: der.pem}}}\nt", "until then no certificate is believed there"),
+            ("ca_file: ca.pem}}}\na", "ca_file: der.pem}}}\na", "until then no certificate is trusted there"),
+            ("ca_file: ca.pem}}}\nt", "ca_file: der.pem}}}\nt", "until then no certificate is trusted there"),
         ],
         |text| load_config_and_format_notes(text, &files),
     );
@@ -227,10 +227,10 @@ fn lookalike_spaces_and_quotes_are_reported_with_their_position() {
     assert_each_edit_causes_one_mistake(
         good,
         &[
-            ("mode: ", "mode:\u{a0}", "1:6: a no-break space stands here; write an ordinary one"),
-            ("self: {", "self:\u{a0}{", "2:6: a no-break space stands here"),
+            ("mode: ", "mode:\u{a0}", "1:6: there is a no-break space here; write an ordinary one"),
+            ("self: {", "self:\u{a0}{", "2:6: there is a no-break space here"),
             ("mode: observe", "```yaml\nmode: observe", "1:1: this line is Markdown; take it out"),
-            ("self: {outside: true}", "self:\n\toutside: true", "3:1: a tab stands here; YAML wants blanks"),
+            ("self: {outside: true}", "self:\n\toutside: true", "3:1: there is a tab here; YAML needs spaces"),
         ],
         |text| load_config_and_format_mistakes(text, &[]),
     );
@@ -241,15 +241,15 @@ fn lookalike_spaces_and_quotes_are_reported_with_their_position() {
             (
                 "self: {",
                 "self: {\u{a0}",
-                "2:8: \"\\u{a0}outside\": a no-break space stands here; write an ordinary one",
+                "2:8: \"\\u{a0}outside\": there is a no-break space here; write an ordinary one",
             ),
-            ("name: lab", "name: lab\u{a0}", "3:7: \"lab\\u{a0}\": a no-break space stands here"),
+            ("name: lab", "name: lab\u{a0}", "3:7: \"lab\\u{a0}\": there is a no-break space here"),
             (
                 "name: lab",
                 "name: l\u{200b}ab",
-                "3:7: \"l\\u{200b}ab\": an invisible character stands here (U+200B); take it out",
+                "3:7: \"l\\u{200b}ab\": there is an invisible character here (U+200B); take it out",
             ),
-            ("name: lab", "name: “lab”", "3:7: “lab” stands in curly quotes; write \"lab\""),
+            ("name: lab", "name: “lab”", "3:7: “lab” is in curly quotes; write \"lab\""),
         ],
         |text| load_config_and_format_notes(text, &[]),
     );

@@ -54,9 +54,9 @@ fn template_mistakes_are_reported_with_their_position() {
         GATEWAY_TEMPLATE,
         &[
             ("title|cut", "titel|cut", "gateway.yaml:3:7: body: it cannot be filled"),
-            ("{{ title|cut(160) }}", "{{ title }} x", "it is no JSON when it is filled"),
+            ("{{ title|cut(160) }}", "{{ title }} x", "it is not JSON when it is filled"),
             // After this edit, the template renders valid JSON only for notices that have a link.
-            ("{% if link %}, ", ", {% if link %}", "it is no JSON when it is filled"),
+            ("{% if link %}, ", ", {% if link %}", "it is not JSON when it is filled"),
             ("service: the gateway", "servce: x", "did you mean service?"),
         ],
         |text| load_config_and_format_mistakes(VALID_CONFIG, &[FILES[0], ("gateway.yaml", text)]),
@@ -123,8 +123,8 @@ fn mail_works_with_an_oauth_token_or_without_a_login() {
         &[
             ("        user: pitlane@example.org\n", "", "oauth_token_file: it needs user beside it"),
             ("token\n", "token\n        password_file: word\n", "write password_file or oauth_token_file, not both"),
-            ("token\n", "token\n        tls: unencrypted\n", "oauth_token_file: it would travel in the clear"),
-            ("token\n", "token\n        tls: none\n", "none is for a server on this machine"),
+            ("token\n", "token\n        tls: unencrypted\n", "oauth_token_file: it would be sent unencrypted"),
+            ("token\n", "token\n        tls: none\n", "none is for a server on this host"),
             ("_file: token", "_file: nowhere", "oauth_token_file: cannot read"),
         ],
         |text| load_config_and_format_mistakes(text, &FILES),
@@ -147,7 +147,9 @@ fn channels_that_can_lose_a_page_and_missing_links_get_a_hint() {
         .replace("[chat]", "[chat, pager]")
         .replace("api.eu.opsgenie.com", "api.atlassian.com/jsm/ops/integration");
     let good = good + "http: {public_url: 'https://pitlane.example'}\n";
-    for hint in ["pager: Opsgenie's API ends on 2027-04-05", "notify.page has only Teams", "notices have no links"] {
+    for hint in
+        ["pager: Opsgenie's API ends on 2027-04-05", "notify.page has only Teams", "notifications have no links"]
+    {
         assert!(hints(doubtful).contains(hint), "{hint}: {}", hints(doubtful));
         assert!(!hints(&good).contains(hint), "{hint}");
     }

@@ -126,23 +126,24 @@ fn every_mistake_has_its_place_and_its_remedy() {
             (
                 "\"https://192.0.2.12:8006\"",
                 "pve2",
-                "6:25: proxmox.endpoints.1.url: \"pve2\" is no URL; write for example",
+                "6:25: proxmox.endpoints.1.url: \"pve2\" is not a URL; write for example",
             ),
             ("node: pve2", "node: pve1", "6:14: proxmox.endpoints.1.node: pve1 is there twice; keep one"),
             (
                 "token_file: token",
                 "token: abc",
-                "7:3: proxmox.token: secrets do not stand in this file; put it in a file of its own and name that as token_file",
+                "7:3: proxmox.token: secrets do not belong in this file; put it in a file of its own and name that as \
+                 token_file",
             ),
             ("token_file: token", "token_file: nowhere", "7:15: proxmox.token_file: cannot read "),
-            ("token_file: token", "token_file: word", "7:15: proxmox.token_file: what it holds is no API token"),
+            ("token_file: token", "token_file: word", "7:15: proxmox.token_file: its content is not an API token"),
             ("token_file: token", "token_env: PITLANE_NOT_SET", "the environment has no PITLANE_NOT_SET; set it"),
             ("  token_file: token\n", "", "4:3: proxmox: write one of token_file, token_env"),
             ("token_file: token", "token_file: token\n  ca_file: nowhere.pem", "8:12: proxmox.ca_file: cannot read "),
             (
                 "  token_file: token",
                 "  fingerprints: {pve1: [\"9f:86\"], pve2: []}\n  token_file: token",
-                "7:25: proxmox.fingerprints.pve1.0: this is no SHA-256; write its 64 hexadecimal digits",
+                "7:25: proxmox.fingerprints.pve1.0: this is not a SHA-256 hash; write its 64 hexadecimal digits",
             ),
             (
                 "token_file: token",
@@ -161,7 +162,7 @@ fn every_mistake_has_its_place_and_its_remedy() {
                 "13:26: budgets.nodes_out_max: 0 is out of range; write 1 or more",
             ),
             ("nodes_out_max: 2", "nodes_out_max: 5000000000", "budgets.nodes_out_max: 5000000000 is out of range"),
-            ("4GiB", "4GB", "14:25: packing.node_reserve: \"4GB\" is no size; write for example 2GiB"),
+            ("4GiB", "4GB", "14:25: packing.node_reserve: \"4GB\" is not a size; write for example 2GiB"),
             ("4GiB}", "4GiB}\npolicies: nowhere", "nowhere:1:1: cannot read "),
             ("4GiB}", "4GiB}\nmode: act", "15:1: mode is written twice, first in line 1; keep one"),
             (
@@ -175,7 +176,11 @@ fn every_mistake_has_its_place_and_its_remedy() {
                 "15:21: limits.turn_busy: 0s is out of range; write 1s or more",
             ),
             ("4GiB}", "4GiB}\nself: {}", "15:7: self: write one of vmid, node, outside"),
-            ("4GiB}", "4GiB}\nself: {outside: false}", "15:17: self.outside: then where? Write vmid: N or node: NAME"),
+            (
+                "4GiB}",
+                "4GiB}\nself: {outside: false}",
+                "15:17: self.outside: say where pitlane runs: write vmid: N or node: NAME",
+            ),
             ("4GiB}", "4GiB}\nclusters: state", "--cluster"),
             ("4GiB}", "4GiB}\ncluster_labels: [a]", "they tell alerts of several clusters apart, and here is one"),
         ],
@@ -188,11 +193,11 @@ fn mistakes_in_the_http_section_are_reported() {
     assert_each_edit_causes_one_mistake(
         "http:\n  listen: 127.0.0.1:0\n  tls: {cert: ca.pem, key: ca.key, client_ca: ca.pem, alert_clients: [a.example.org]}\n",
         &[
-            ("127.0.0.1:0", "localhost", "2:11: http.listen: \"localhost\" is no address with a port"),
+            ("127.0.0.1:0", "localhost", "2:11: http.listen: \"localhost\" is not an address with a port"),
             ("127.0.0.1:0\n  tls", "0.0.0.0:9690\n  tlz", "3:3: http.tlz is not known; did you mean tls?"),
-            ("client_ca: ca.pem, ", "", ": nobody could tell whose certificates these are; add client_ca"),
+            ("client_ca: ca.pem, ", "", ": these certificates cannot be verified; add client_ca"),
             (", alert_clients: [a.example.org]", "", "http.tls.client_ca: its certificates may do nothing"),
-            ("[a.example.org]", "[\"a b\"]", ": http.tls.alert_clients.0: \"a b\" is no name of a machine"),
+            ("[a.example.org]", "[\"a b\"]", ": http.tls.alert_clients.0: \"a b\" is not a host name"),
             (
                 "[a.example.org]",
                 "[a.example.org], clients: [{certificate: A.example.org, name: a, role: operate}]",
@@ -203,7 +208,7 @@ fn mistakes_in_the_http_section_are_reported() {
     );
     let open = load_config_and_format_mistakes("http: {listen: '0.0.0.0:9690'}\n", &FILES);
     assert!(
-        open.contains("1:16: http.listen: beyond loopback tokens would travel in the clear; add http.tls"),
+        open.contains("1:16: http.listen: beyond loopback tokens would be sent unencrypted; add http.tls"),
         "{open}"
     );
 }
@@ -233,17 +238,17 @@ prometheus: {url: 'http://127.0.0.1:9090'}
             (
                 "127.0.0.1:9093']",
                 "192.0.2.5:9093']\n  token_file: word",
-                "alertmanager.token_file: http://192.0.2.5:9093 would carry it in the clear; write https://",
+                "alertmanager.token_file: http://192.0.2.5:9093 would send it unencrypted; write https://",
             ),
             ("  urls: ['http://127.0.0.1:9093']\n", "", "3:3: alertmanager.urls is missing"),
             ("name: lab\n", "", "alertmanager.silences: name is missing, by which ours are found again"),
-            ("name: lab", "name: a b", "1:7: name: \"a b\" cannot stand in a ticket or a silence; write letters"),
+            ("name: lab", "name: a b", "1:7: name: \"a b\" cannot be used in a ticket or a silence; write letters"),
             ("20m", "1d", "4:19: alertmanager.silences.for: 1d is out of range; write 10m to 4h"),
             ("[NodeDown]", "[]", "alertmanager.silences.alertnames needs at least 1 entry"),
             (
                 "[NodeDown]",
                 "['Node.*']",
-                "alertmanager.silences.alertnames.0: \"Node.*\" is no alert's name; write it as its rule",
+                "alertmanager.silences.alertnames.0: \"Node.*\" is not a valid alert name; write it as its rule",
             ),
             ("[NodeDown]", "[A, A]", "alertmanager.silences.alertnames.1: A is there twice; keep one"),
             ("9090'}", "9090', ca_file: word}", "prometheus.ca_file: "),
@@ -271,11 +276,11 @@ fn mistakes_in_the_store_section_are_reported() {
     assert_each_edit_causes_one_mistake(
         database,
         &[
-            ("name: lab\n", "", "store.postgres: several clusters may lie in one database, so each needs a name"),
+            ("name: lab\n", "", "store.postgres: several clusters can share one database, so each needs a name"),
             ("lease: 15s", "lease: 2s", "store.postgres.lease: 2s is out of range; write 6s to 5m"),
             ("lease: 15s}", "lease: 15s}\n  backup: {dir: copies}", "pg_dump"),
             ("postgres://pitlane@db/pitlane", "mysql://db/x", "write postgres://USER@HOST:5432/DATABASE"),
-            ("postgres://pitlane@db/pitlane", "postgres://a@db", "it is no address of a database"),
+            ("postgres://pitlane@db/pitlane", "postgres://a@db", "it is not a database URL"),
             ("postgres://pitlane@db/pitlane", "postgres://a:b@db/x", "name that as password_file"),
             ("@db/pitlane", "@db/pitlane?sslmode=verify", "sslmode=verify is not known; write one of disable"),
             ("@db/pitlane", "@db/pitlane?sslcrl=/x", "sslcrl cannot be honoured by pitlane; leave it out"),
@@ -299,7 +304,7 @@ fn mistakes_in_the_bmc_section_are_reported() {
             (
                 "https",
                 "http",
-                "3:21: bmc.nodes.pve1.redfish: \"http://192.0.2.21\" would send the token in the clear; write https://",
+                "3:21: bmc.nodes.pve1.redfish: \"http://192.0.2.21\" would send the token unencrypted; write https://",
             ),
             (
                 "file: word}\n    pve2",
@@ -333,7 +338,7 @@ fn mistakes_in_notify_channels_are_reported() {
             (
                 "        user: pitlane\n",
                 "        user: pitlane\n        tls: none\n",
-                "7:14: notify.channels.ops.smtp.tls: none is for a server on this machine; write starttls or tls",
+                "7:14: notify.channels.ops.smtp.tls: none is for a server on this host; write starttls or tls",
             ),
             ("        user: pitlane\n", "", "notify.channels.ops.smtp.password_file: it needs user beside it"),
             ("        password_file: word\n", "", "notify.channels.ops.smtp.user: it needs password_file beside it"),
@@ -342,9 +347,13 @@ fn mistakes_in_notify_channels_are_reported() {
             (
                 "from: pitlane@example.org",
                 "from: pitlane",
-                "8:15: notify.channels.ops.smtp.from: \"pitlane\" is no mail address",
+                "8:15: notify.channels.ops.smtp.from: \"pitlane\" is not a valid email address",
             ),
-            ("bob@", "bob <b>@", "9:31: notify.channels.ops.smtp.to.1: \"bob <b>@example.org\" is no mail address"),
+            (
+                "bob@",
+                "bob <b>@",
+                "9:31: notify.channels.ops.smtp.to.1: \"bob <b>@example.org\" is not a valid email address",
+            ),
             (
                 "host: mail.example.org",
                 "host: ''",

@@ -53,19 +53,19 @@ pub(crate) fn backup_job_finding(
         (Some(_), ..) if facts.nodes.keys().all(|node| taking(node).is_some()) => None,
         (Some(job), ..) => finding(
             FindingKind::JobBoundToNode,
-            format!("backup job {} loses it when it leaves {}", job.id, recovery_info.node),
+            format!("backup job {} stops including it when it leaves {}", job.id, recovery_info.node),
             all_nodes,
         ),
         (None, Some(BackupJob { id, enabled: true, node: Some(only), .. }), _) => {
             finding(red, format!("backup job {id} takes only guests on {only}"), all_nodes)
         }
-        (None, Some(job), _) => finding(red, format!("backup job {} is switched off", job.id), "switch it on"),
+        (None, Some(job), _) => finding(red, format!("backup job {} is disabled", job.id), "enable it"),
         _ if has_good_backup => None,
         (None, None, Some(job)) => finding(
             red,
             format!("backup job {} writes to {}, and {}", job.id, job.storage.as_ref()?, risk(job)?),
             "add a job with a storage elsewhere",
         ),
-        (None, None, None) => finding(red, "no backup job takes it".to_owned(), "add it to a job"),
+        (None, None, None) => finding(red, "no backup job includes it".to_owned(), "add it to a job"),
     }
 }

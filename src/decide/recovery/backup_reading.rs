@@ -98,7 +98,7 @@ pub(crate) fn waiting_for_backups_view(
         name: restore.recovery_info.name.clone(),
         owner: restore.recovery_info.owner.clone(),
         state: GuestRestoreState::Waits,
-        way: "its way back depends on its backups".to_owned(),
+        way: "its recovery depends on its backups".to_owned(),
         takes: None,
         back_at: None,
         lost: DataState::Unknown.describe_loss(outage.since, &[]),
@@ -124,7 +124,7 @@ pub(crate) fn notes_on_backup_list_freshness(
         match &store.backups {
             Seen::Unknown { why } => {
                 let last = facts.cluster.listed_at.get(name).map(|at| format_timestamp(*at));
-                let last = last.map(|at| format!("; its list is of {at}")).unwrap_or_default();
+                let last = last.map(|at| format!("; its list was read at {at}")).unwrap_or_default();
                 notes.push(format!(
                     "storage {} did not answer the last time: {why}{last}",
                     storage_name_of_volume(name)

@@ -182,12 +182,12 @@ impl BackupStores<'_> {
         if allows("Datastore.Allocate", &storage) {
             None
         } else if !allows("Datastore.AllocateSpace", &storage) {
-            Some(format!("our token lacks Datastore.AllocateSpace on {storage}"))
+            Some(format!("the API token lacks Datastore.AllocateSpace on {storage}"))
         } else {
             // If the privilege is missing for all guests, the message names the path `/vms`, so that it is the same for
             // every guest.
             let path = if allows("VM.Backup", "/vms") { &vm } else { "/vms" };
-            (!allows("VM.Backup", &vm)).then(|| format!("our token lacks VM.Backup on {path}"))
+            (!allows("VM.Backup", &vm)).then(|| format!("the API token lacks VM.Backup on {path}"))
         }
     }
 
@@ -195,10 +195,10 @@ impl BackupStores<'_> {
     pub(crate) fn why_storage_is_lost_with_guest(&self, storage_name: &str, loss: &LostResources) -> Option<String> {
         let (store, LostResources { node, served, storages }) = (self.stores.get(storage_name)?, loss);
         if !store.shared {
-            return store.is_available_on(node).then(|| format!("that lies on {node} itself"));
+            return store.is_available_on(node).then(|| format!("that storage is on {node} itself"));
         }
         if storages.contains(storage_name) {
-            return Some("the guest's disks lie there, too".to_owned());
+            return Some("the guest's disks are there, too".to_owned());
         }
         if served.contains(storage_name) {
             return Some(format!("its server is {node} itself"));
@@ -224,7 +224,7 @@ fn may_decrypt(storage_key: Option<&str>, backup_key: Option<&str>) -> bool {
 pub(crate) fn why_storages_hidden(privileges: &TokenPrivileges) -> Option<String> {
     let sees = ["Datastore.Audit", "Datastore.AllocateSpace"];
     let sees_all = sees.iter().any(|privilege| privileges.has_privilege(privilege, "/storage"));
-    (!sees_all).then(|| "our token lacks Datastore.Audit on /storage".to_owned())
+    (!sees_all).then(|| "the API token lacks Datastore.Audit on /storage".to_owned())
 }
 
 fn to_found_backup(BackupCopy { store, backup }: &BackupCopy, now: Time) -> FoundBackup {

@@ -87,7 +87,7 @@ pub(crate) fn failback_advice(
             )
         })
         .collect();
-    all.extend((!to_ha.is_empty()).then(|| RecoveryInstruction::new("Give these back to HA:", to_ha)));
+    all.extend((!to_ha.is_empty()).then(|| RecoveryInstruction::new("Return these guests to HA:", to_ha)));
     if !outage.is_cause_present() || !outage.declared.is_empty() {
         let case = facts.view.state.cases.iter().find(|case| case.node == outage.node);
         match case.and_then(|case| Some((case.id, case.conversation.hold()?))) {
@@ -99,7 +99,7 @@ pub(crate) fn failback_advice(
         }
         if (!all.is_empty() || outage.lines.iter().any(has_left_data_behind)) && outage.over_at.is_some() {
             all.push(RecoveryInstruction::new(
-                "When you need this list no longer:",
+                "When you are done with this list:",
                 [format!("pitlane recovery close {}", outage.node)],
             ));
         }
@@ -113,7 +113,7 @@ fn advice_before_node_boots(outage: &Outage, guests_on_node: &[(&GuestRestore, &
     let ids = |restores: &[&GuestRestore]| format_list(restores.iter().map(|restore| restore.recovery_info.guest));
     let mut all = vec![RecoveryInstruction::new(
         format!(
-            "If {node} returned now, it would start by itself: {}. It would leave off: {}.",
+            "If {node} returned now, it would start by itself: {}. These would stay off: {}.",
             ids(&starts),
             ids(&stays)
         ),
@@ -121,7 +121,8 @@ fn advice_before_node_boots(outage: &Outage, guests_on_node: &[(&GuestRestore, &
     )];
     for restore in own.filter(|restore| restore.progress.result() == Some(RestoreResult::Marked)) {
         let text = format!(
-            "{} is marked as done, but its file is still on {node}. Park it, or it may run twice:",
+            "{} is marked as done, but its file is still on {node}. Park the file (rename it), or the guest may run \
+             twice:",
             restore.recovery_info.id_and_name()
         );
         all.push(RecoveryInstruction::new(
@@ -149,13 +150,15 @@ fn replication_advice(outage: &Outage, facts: &RecoveryFacts) -> Vec<RecoveryIns
     let all = [
         (
             format!(
-                "These jobs turn round, and will overwrite the old disks on {node} with their last minutes. Hold them before it returns:"
+                "These replication jobs reverse direction and will overwrite the old disks on {node}, including their \
+                 last changes. Disable them before it returns:"
             ),
             hold,
         ),
         (
             format!(
-                "These jobs are held. Their first run overwrites or deletes the old disks on {node}. When you need nothing from those:"
+                "These replication jobs are disabled. Their first run overwrites or deletes the old disks on {node}. \
+                 When you need nothing from those:"
             ),
             release,
         ),

@@ -72,7 +72,7 @@ impl CardInputs<'_> {
         match &self.restore_plan.way {
             RestoreMethod::None { why } => build_finding(
                 FindingKind::NoWayBack,
-                format!("no way back: {why}"),
+                format!("cannot be recovered: {why}"),
                 "give it shared disks, a replica, or a backup elsewhere with room to restore it",
             ),
             _ => build_finding(
@@ -108,13 +108,13 @@ impl CardInputs<'_> {
             }
             LastBackup::Unseen { why, unanswered: true } => build_finding(
                 FindingKind::BackupsUnseen,
-                format!("its backups are not observable: {why}"),
+                format!("its backups cannot be listed: {why}"),
                 pitlane_model::wait::BackupProblem::unlisted_backups_remedy(true),
             ),
             LastBackup::Unseen { why, .. } => build_finding(
                 FindingKind::BackupsUnseen,
-                format!("its backups are not observable: {why}"),
-                "look at them by hand; docs/reference/permissions.md names the rights that let pitlane list them",
+                format!("its backups cannot be listed: {why}"),
+                "check them manually; docs/reference/permissions.md names the rights that let pitlane list them",
             ),
         }
     }
@@ -167,7 +167,7 @@ impl CardInputs<'_> {
         build_finding(
             FindingKind::TrialFailed,
             format!("its last restore test, from {}, failed", last.from),
-            &format!("mend the cause and try again: pitlane recovery trial {guest}"),
+            &format!("fix the cause and repeat the restore test: pitlane recovery trial {guest}"),
         )
     }
 
@@ -179,8 +179,8 @@ impl CardInputs<'_> {
             let (state, remedy) = match verdict::replica_status(job, *at, limits).state {
                 ReplicaState::Current => return None,
                 ReplicaState::Disabled => (
-                    "is switched off".to_owned(),
-                    "switch it on in Datacenter, Replication; that overwrites the guest's disks on the job's target",
+                    "is disabled".to_owned(),
+                    "enable it in Datacenter, Replication; that overwrites the guest's disks on the job's target",
                 ),
                 ReplicaState::Failing { .. } => ("fails".to_owned(), remedy_text.as_str()),
                 ReplicaState::Never => ("has never run".to_owned(), remedy_text.as_str()),
@@ -258,7 +258,7 @@ impl CardInputs<'_> {
             .filter(|promised| self.recovery_time > Some(*promised))?;
         build_finding(
             FindingKind::TooSlow,
-            format!("it needs longer than the promised {promised}"),
+            format!("its recovery takes longer than the promised {promised}"),
             "give it a replica or shared disks",
         )
     }

@@ -76,7 +76,7 @@ pub(crate) fn find_ha_start_obstacles(
     let unmet = |reason, remedy: &str, is_certain| UnmetRequirement { reason, remedy: remedy.to_owned(), is_certain };
     let candidates = match capacity.ha.allowed_nodes_or_reason(recovery_info) {
         Ok(candidates) => candidates,
-        Err(why) => return vec![unmet(format!("HA has no place for it: {why}"), "change the HA rule", true)],
+        Err(why) => return vec![unmet(format!("HA has no node for it: {why}"), "change the HA rule", true)],
     };
     let Some(expected) = capacity.expected_ha_target(recovery_info) else { return Vec::new() };
     let needs = capacity.guest_needs(recovery_info, ArrivalMethod::StartByHa);

@@ -18,7 +18,7 @@ use super::{
 };
 
 const REMOVE_FROM_HA_TEXT: &str =
-    "HA cannot bring it back. Take it from HA, as root on any member; then this line shows the next step:";
+    "HA cannot recover it. Take it out of HA, as root on any node; then this line shows the next step:";
 
 /// Returns the recovery plan for the node's open outage or, if there is none, the plan for a hypothetical failure of
 /// the node.
@@ -100,7 +100,8 @@ fn plan_for_hypothetical_outage(node: &NodeName, is_offline: bool, facts: &Recov
 }
 
 fn no_quorum_advice(facts: &RecoveryFacts) -> Option<RecoveryInstruction> {
-    let text = "Do nothing until the cluster has quorum: bring members back. Do not lower the expected votes, because the other side may be at work.";
+    let text = "Do nothing until the cluster has quorum: bring nodes back. Do not lower the expected votes, because \
+                the other partition may still be running.";
     lost_quorum::lost_quorum_advice(facts)
         .or_else(|| facts.view.cluster().err().map(|wait| RecoveryInstruction::new(format!("{wait}. {text}"), [])))
 }
@@ -131,14 +132,15 @@ impl InstructionBuilder<'_> {
                 "If the storage will not be back soon"
             };
             all.push(RecoveryInstruction::new(
-                format!("{when}, begin. That opens the case, and tells customers and the status page:"),
+                format!("{when}, begin. That opens the case, notifies customers and updates the status page:"),
                 [format!("pitlane recovery begin {node}")],
             ));
         }
         all.extend(RecoveryInstruction::for_unowned_guests(&owners::unowned_guests(outage, self.facts.view)));
         if outage.is_node_offline() && !self.may_run_commands {
             let text = format!(
-                "Without proof the commands are comments. Switch {node} off, read the serial number on it, and say so:"
+                "The commands are commented out until {node} is confirmed off. Power it off, read the serial number \
+                 on it, and confirm:"
             );
             all.push(RecoveryInstruction::new(text, [format!("pitlane recovery off {node} --serial SERIAL")]));
         }
@@ -151,8 +153,9 @@ impl InstructionBuilder<'_> {
                 )
             };
             let text = format!(
-                "Paste the blocks in their order. While a restore runs, go on with the lines that need none. pitlane sees by itself when a \
-                 guest is back.{hangs} If a replica or backup is no good: pitlane recovery failed GUEST --reason WHY"
+                "Paste the blocks in their order. While a restore runs, go on with the lines that need none. pitlane \
+                 detects when a guest is back.{hangs} If a replica or backup is no good: pitlane recovery failed \
+                 GUEST --reason WHY"
             );
             all.push(RecoveryInstruction::new(text, []));
         }
@@ -192,7 +195,7 @@ impl InstructionBuilder<'_> {
                 .map(|other| other.recovery_info.guest)
                 .collect();
             notes.extend((!needed.is_empty()).then(|| format!("wait for {}", format_list(needed))));
-            notes.extend(way.obstacle.iter().map(|why| format!("before it can start, mend this: {why}")));
+            notes.extend(way.obstacle.iter().map(|why| format!("before it can start, fix this: {why}")));
             notes.extend(way.basis.iter().chain(&way.notes).cloned());
             notes.extend(backup_reading::notes_on_backup_list_freshness(restore, self.outage, self.facts));
         }
@@ -244,7 +247,7 @@ impl InstructionBuilder<'_> {
             } else {
                 "It has no target".to_owned()
             };
-            let text = format!("{why}. Mend that, or repair {node}. To go on without it:");
+            let text = format!("{why}. Fix that, or repair {node}. To go on without it:");
             return (
                 GuestRestoreState::NoWay,
                 RecoveryInstruction::new(text, [format!("pitlane recovery skip {id} --reason WHY")]),
@@ -329,7 +332,7 @@ impl InstructionBuilder<'_> {
         );
         let back = match listed_guest {
             _ if self.facts.view.cluster().is_err() => {
-                return (GuestRestoreState::Waits, RecoveryInstruction::new("The cluster cannot be seen.", []));
+                return (GuestRestoreState::Waits, RecoveryInstruction::new("The cluster cannot be read.", []));
             }
             Some(listed_guest)
                 if &listed_guest.node == node
@@ -389,7 +392,7 @@ fn advice_for_recovery_in_progress(
 ) -> RecoveryInstruction {
     let (id, node, restored) = (restore.recovery_info.guest, &listed_guest.node, restore.is_from_backup());
     if restore.progress.running_since().is_some() {
-        return RecoveryInstruction::new(format!("It is on {node}; pitlane looks once more."), []);
+        return RecoveryInstruction::new(format!("It is on {node}; pitlane checks it once more."), []);
     } else if restored && listed_guest.lock.is_some() {
         let unlock = format!("{} unlock {id}", listed_guest.kind.cli_command());
         return RecoveryInstruction::new(

@@ -18,9 +18,10 @@ use super::progress::MAX_OBSERVATION_GAP;
 use super::{commands, plan, power_off_evidence, progress};
 use crate::view::DecisionView;
 
-const SPLIT_BRAIN_WARNING: &str = "If a missing member runs after all, both sides may start the same guest and destroy its disks. Keep the \
-                       missing members off until they can reach this one, and do not change the cluster's members meanwhile. A \
-                       restart of corosync undoes the command.";
+const SPLIT_BRAIN_WARNING: &str = "If a missing node is still running, both sides may start the same guest and \
+                                   destroy its disks. Keep the missing nodes off until they can reach this one, and \
+                                   do not change the cluster's members meanwhile. A restart of corosync undoes the \
+                                   command.";
 
 /// Returns the snapshot of the member that answers, if that member has no quorum.
 fn snapshot_without_quorum<'a>(view: &DecisionView<'a>) -> Option<&'a ClusterSnapshot> {
@@ -84,9 +85,10 @@ pub(crate) fn lost_quorum_advice(facts: &RecoveryFacts) -> Option<RecoveryInstru
         RecoveryInstruction::new(text, commands_to_lower_votes(member, &present, &missing, facts))
     } else {
         let text = format!(
-            "{member} has no quorum, so no guest can start, and nodes with guests of HA reset themselves. Bring members back if you \
-             can. Do not lower the expected votes yet, because the other side may be at work. If they will not be back soon, switch \
-             {} off, read the serial number on the machine, and say so; then this plan shows the next step:",
+            "{member} has no quorum, so no guest can start, and nodes with HA guests reset themselves. Bring nodes \
+             back if you can. Do not lower the expected votes yet, because the other partition may still be \
+             running. If they will not be back soon, switch {} off, read the serial number on the server, and \
+             confirm it; then this plan shows the next step:",
             format_list(&unconfirmed)
         );
         RecoveryInstruction::new(

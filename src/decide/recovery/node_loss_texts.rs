@@ -15,7 +15,7 @@ use crate::cluster_needs::replicated_storage::may_store_data_on_members;
 use crate::cluster_needs::storage_servers::StorageServer;
 
 const ADD_VOTE_REMEDY: &str =
-    "add a quorum device (pvecm qdevice setup) or a member, or bring back the votes that are missing";
+    "add a quorum device (pvecm qdevice setup) or a node, or bring back the votes that are missing";
 
 pub(crate) fn node_loss_findings(
     recovery_info: &GuestRecoveryInfo,
@@ -99,7 +99,7 @@ fn storage_server_finding(recovery_info: &GuestRecoveryInfo, facts: &RecoveryFac
         build_finding(
             FindingKind::NeedsAnotherMachine,
             format!("its disks go down with {server}, which serves storage {storage}"),
-            "keep a backup on another machine, or move its disks to a storage that needs no single node",
+            "keep a backup on another server, or move its disks to a storage that needs no single node",
         )
     })
 }
@@ -115,8 +115,8 @@ fn unknown_storage_redundancy_finding(
     })?;
     build_finding(
         FindingKind::CopiesUnknown,
-        format!("pitlane cannot see whether storage {name} ({}) has a complete copy without its node", store.kind),
-        "watch it with its own tools; if no member holds its data, list it in recovery.served_outside",
+        format!("pitlane cannot tell whether storage {name} ({}) has a complete copy without its node", store.kind),
+        "watch it with its own tools; if no cluster node holds its data, list it in recovery.served_outside",
     )
 }
 

@@ -48,7 +48,7 @@ fn add_recovery_notice(
 pub(crate) fn notify_red_cards(new_cards: &[CardSummary], view: &DecisionView, decision: &mut TurnDecision) {
     let grouped =
         group_guests_by_finding(new_cards.iter().map(|card| (card.guest, card.colour, card.red_findings.as_slice())));
-    let mut todo = "pitlane recovery shows all cards.".to_owned();
+    let mut todo = "pitlane recovery shows the recovery status of all guests.".to_owned();
     for (_, finding, guests) in grouped.iter().take(FINDINGS_MAX).cloned() {
         todo += &format!(
             "\n- {}: {}. {}.",
@@ -59,7 +59,7 @@ pub(crate) fn notify_red_cards(new_cards: &[CardSummary], view: &DecisionView, d
         add_journal_entry(view, decision, JournalEvent::RedCard { guests, finding: join_into_one_line(&finding.text) });
     }
     if let Some(worst) = grouped.first() {
-        let title = format!("{}; the worst: {}", format_count(new_cards.len(), "new red card"), worst.1.text);
+        let title = format!("{}; the worst: {}", format_count(new_cards.len(), "new recovery risk"), worst.1.text);
         let does = "tells you this once. Nothing is broken yet, but these guests would come back late or not at all.";
         add_recovery_notice(
             notice_text(Page, &format!("red-cards/{}", view.now), title, does, todo),
@@ -72,8 +72,8 @@ pub(crate) fn notify_red_cards(new_cards: &[CardSummary], view: &DecisionView, d
 }
 
 pub(crate) fn notify_restore_test_due(test_plan: &RestoreTestPlan, view: &DecisionView, decision: &mut TurnDecision) {
-    let title = format!("time to try a restore: {} ({})", test_plan.guest, test_plan.name);
-    let does = "counts with the rate that you measure. recovery.trial_every sets how often it reminds you.";
+    let title = format!("a restore test is due: {} ({})", test_plan.guest, test_plan.name);
+    let does = "uses the rate that you measure for its estimates. recovery.trial_every sets how often it reminds you.";
     add_recovery_notice(
         notice_text(Tell, &format!("trial/{}", view.now), title, does, test_plan.to_string()),
         None,
@@ -99,7 +99,7 @@ pub(crate) fn add_outage_notice(
             (Page, "seen", describe_down_guests(outage), format!("follow the plan: {plan}"))
         }
         JournalEvent::OffProofLost { .. } if at_work => {
-            (Page, "unproved", "holds the commands back.".to_owned(), format!("paste nothing more; see {plan}"))
+            (Page, "unproved", "withholds the recovery commands.".to_owned(), format!("paste nothing more; see {plan}"))
         }
         JournalEvent::OutageCauseGone { .. } => (
             if at_work { Page } else { Tell },
@@ -111,7 +111,7 @@ pub(crate) fn add_outage_notice(
             Tell,
             OVER_SUBJECT,
             "moves none of these guests.".to_owned(),
-            format!("read the way home before {node} or its storage returns: {plan}"),
+            format!("read the failback steps before {node} or its storage returns: {plan}"),
         ),
         _ => return,
     };
@@ -154,9 +154,17 @@ pub(crate) fn notify_replication_reversal(
 ) {
     let node = &outage.node;
     let title = format!("{node}: replication will overwrite the old disks of {}", restore.recovery_info.id_and_name());
-    let todo = format!("if you need their last minutes, hold the jobs before {node} returns: pitlane recovery {node}");
+    let todo = format!(
+        "if you need their last changes, disable the replication jobs before {node} returns: pitlane recovery {node}"
+    );
     add_recovery_notice(
-        notice_text(Page, &format!("old-disks/{}", outage.key()), title, "may not hold a job.", todo),
+        notice_text(
+            Page,
+            &format!("old-disks/{}", outage.key()),
+            title,
+            "has no permission to disable a replication job.",
+            todo,
+        ),
         Some(node),
         false,
         view,

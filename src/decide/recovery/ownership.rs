@@ -46,7 +46,7 @@ impl BackupOwner {
     pub(crate) fn classify_backup(&self, backup: &GuestBackup, store: Option<&StorageDefinition>) -> BackupOwnership {
         let guest = &self.guest;
         if backup.guest_kind().is_some_and(|kind| kind != guest.kind) {
-            return BackupOwnership::Foreign("it is of another kind of guest".to_owned());
+            return BackupOwnership::Foreign("it is a backup of another guest type".to_owned());
         }
         if let Some(ctime) = guest.identity.ctime.filter(|ctime| backup.at < *ctime) {
             return BackupOwnership::Foreign(format!("it is older than the guest, made {}", format_timestamp(ctime)));

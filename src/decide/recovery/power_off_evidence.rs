@@ -23,7 +23,7 @@ type EvidenceResult = Result<String, String>;
 
 pub(crate) fn collect_power_off_evidence(outage: &Outage, view: &DecisionView) -> Vec<NodeOffEvidence> {
     let bmc = verified_power_state_or_reason(&outage.node, view).and_then(|power| match power {
-        OnOff::Off => Ok("the power is off, and the serial number fits".to_owned()),
+        OnOff::Off => Ok("the power is off, and the serial number matches".to_owned()),
         OnOff::On => Err("the power is on".to_owned()),
     });
     let all = [
@@ -70,9 +70,9 @@ fn watchdog_evidence(outage: &Outage, view: &DecisionView) -> EvidenceResult {
     } else if !in_service || !ha.watchdogs.contains(&outage.node) {
         Err("it was not active on that node, even if HA says \"fencing acknowledged\"".to_owned())
     } else if age_at(view.now, since) < WATCHDOG_RESET_TIME {
-        Err("it was active, and is proof after two minutes".to_owned())
+        Err("it was active, and counts as evidence after two minutes".to_owned())
     } else {
-        Ok("it was active, so it has reset the machine".to_owned())
+        Ok("it was active, so it has reset the server".to_owned())
     }
 }
 
@@ -83,7 +83,7 @@ pub(crate) fn verified_power_state_or_reason(node: &NodeName, view: &DecisionVie
         .fresh_value(view.now, POWER_STATE_MAX_AGE)
         .map_err(|why| why.to_string())?
         .power
-        .ok_or("it does not tell the power")?;
+        .ok_or("it does not report the power state")?;
     let says = if power == OnOff::Off { "it says off" } else { "it says on" };
     let known = view.rules.recovery.machines.get(node).and_then(|machine| machine.serial.as_deref());
     let known =
@@ -92,13 +92,13 @@ pub(crate) fn verified_power_state_or_reason(node: &NodeName, view: &DecisionVie
     let serials: Vec<_> = listed.into_iter().flat_map(|listed| listed.machine_serials()).collect();
     match serials.iter().any(|serial| serial.trim().eq_ignore_ascii_case(known.trim())) {
         true => Ok(power),
-        false if serials.is_empty() => Err(format!("{says}, but has not told its serial number")),
+        false if serials.is_empty() => Err(format!("{says}, but has not reported its serial number")),
         false => Err(format!("{says}, but its serial number {} is not {node}'s", format_list(serials))),
     }
 }
 
 fn operator_evidence(outage: &Outage, view: &DecisionView) -> EvidenceResult {
-    let by = outage.availability.power_off_confirmed_by().ok_or("no person has said that it is off")?;
+    let by = outage.availability.power_off_confirmed_by().ok_or("nobody has confirmed that it is off")?;
     let compared = view
         .rules
         .recovery
@@ -107,6 +107,6 @@ fn operator_evidence(outage: &Outage, view: &DecisionView) -> EvidenceResult {
         .is_some_and(|machine| machine.split_serial_into_shown_and_hidden().is_some());
     Ok(format!(
         "{by} has seen it off; {}",
-        if compared { "the serial number fits" } else { "jobs.machines has no serial number to compare" }
+        if compared { "the serial number matches" } else { "jobs.machines has no serial number to compare" }
     ))
 }

@@ -41,8 +41,10 @@ pub(crate) fn apply_recovery_request<'a>(
     decision: &mut TurnDecision,
 ) -> RecoveryReply {
     let OutageTracker { view, facts, outages: all } = outages;
-    let facts =
-        facts.as_ref().ok_or("the wills cannot be read, or recovery.enabled is false; pitlane recovery says which")?;
+    let facts = facts.as_ref().ok_or(
+        "the guests' saved configurations cannot be read, or recovery.enabled is false; pitlane \
+                              recovery says which",
+    )?;
     let mut request = RecoveryRequestHandler { by: operator, outages: all, facts, out: decision };
     match kind {
         RecoveryRequest::Begin { node, storages } => {
@@ -116,7 +118,7 @@ impl RecoveryRequestHandler<'_> {
         let mut outage = at.map_or_else(|| Outage::new(node.clone(), view.now), |at| self.outages[at].clone());
         if at.is_none() && !cluster.nodes.contains_key(node) {
             return Err(format!(
-                "{node} is not a member of the cluster; members are {}",
+                "{node} is not a node of the cluster; the nodes are {}",
                 format_list(cluster.nodes.keys())
             ));
         }
@@ -164,9 +166,9 @@ impl RecoveryRequestHandler<'_> {
         let view = self.facts.view;
         let fits = self.facts.rules.machines.get(node).and_then(|machine| machine.matches_serial(serial));
         if serial.is_empty() || serial == "SERIAL" {
-            return Err("write the serial number that stands on the machine".to_owned());
+            return Err("enter the serial number that is printed on the server".to_owned());
         } else if fits == Some(false) {
-            return Err(format!("{serial} is not the serial number of {node}; you may be at the wrong machine"));
+            return Err(format!("{serial} is not the serial number of {node}; you may be at the wrong server"));
         } else if power_off_evidence::verified_power_state_or_reason(node, view) == Ok(OnOff::On) {
             return Err(format!("the BMC of {node} says that its power is on; switch it off first"));
         }
@@ -216,7 +218,11 @@ impl RecoveryRequestHandler<'_> {
                     ));
                 }
                 let copy = restore.restore_plan.backup_or_replica_id().ok_or_else(|| {
-                    format!("the way of {guest} uses no copy; if its disks are lost: pitlane recovery begin {} --storage NAME", outage.node)
+                    format!(
+                        "the recovery of {guest} uses no replica or backup; if its disks are lost: pitlane \
+                             recovery begin {} --storage NAME",
+                        outage.node
+                    )
                 })?;
                 restore.failed.push(copy.clone());
                 restore.folder = row.map_or(&restore.folder, |row| &row.node).clone();
@@ -287,11 +293,10 @@ impl RecoveryRequestHandler<'_> {
         target_storage: &str,
         duration: Option<Period>,
     ) -> RecoveryReply {
-        let recovery_info = self
-            .facts
-            .guests
-            .get(&guest)
-            .ok_or_else(|| format!("guest {guest} has no card; name the guest whose backup you restored"))?;
+        let recovery_info =
+            self.facts.guests.get(&guest).ok_or_else(|| {
+                format!("guest {guest} has no recovery status; name the guest whose backup you restored")
+            })?;
         let (source_storage, target_storage, at) =
             (source_storage.to_owned(), target_storage.to_owned(), self.facts.view.now);
         self.ensure_storages_exist(&[source_storage.clone(), target_storage.clone()])?;

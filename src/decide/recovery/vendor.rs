@@ -30,7 +30,7 @@ pub(crate) fn update_vendor_entry(
         (entry.opened_at > Some(context.view.now), "the vendor's case cannot be opened in the future"),
         (
             before_opening(entry.promised_by) || before_opening(entry.next_at),
-            "a time lies before the opening of the vendor's case",
+            "a time is earlier than the opening of the vendor's case",
         ),
     ];
     let mistakes: Vec<_> = mistakes.into_iter().filter_map(|(wrong, text)| wrong.then_some(text)).collect();

@@ -127,7 +127,7 @@ impl FromStr for Holiday {
         } else {
             text.parse().ok().map(Self::Once).or_else(|| yearly(text, None))
         };
-        read.ok_or_else(|| format!("{text:?} is no day; write 12-24, 2027-05-07, easter+60 or mon>=08-25"))
+        read.ok_or_else(|| format!("{text:?} is not a valid day; write 12-24, 2027-05-07, easter+60 or mon>=08-25"))
     }
 }
 

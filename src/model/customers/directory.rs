@@ -105,7 +105,9 @@ impl FromStr for CustomerId {
         let plain = text.chars().all(|c| c.is_ascii_alphanumeric() || "-_.+".contains(c));
         match plain && text.len() <= ID_MAX && text.starts_with(char::is_alphanumeric) {
             true => Ok(Self(text.to_ascii_lowercase())),
-            false => Err(format!("{text:?} is no customer id; write letters, digits and - _ . +, at most {ID_MAX}")),
+            false => {
+                Err(format!("{text:?} is not a valid customer id; write letters, digits and - _ . +, at most {ID_MAX}"))
+            }
         }
     }
 }

@@ -131,15 +131,15 @@ impl CustomerLedger {
         let alike = self.customers.chunk_by(|a, b| a.standing == b.standing);
         let statuses = format_list(alike.map(|some| format!("{} {}", some.len(), some[0].standing)));
         let mut all = vec![match self.customers.len() {
-            0 => "There are no letters.".to_owned(),
-            n => format!("Letters to {}: {statuses}.", format_count(n, "customer")),
+            0 => "There are no customer notifications.".to_owned(),
+            n => format!("Notifications to {}: {statuses}.", format_count(n, "customer")),
         }];
         if self.undisturbed > 0 {
-            all.push(format!("No letter is needed for {}.", format_count(self.undisturbed, "customer")));
+            all.push(format!("No notification is needed for {}.", format_count(self.undisturbed, "customer")));
         }
         if !self.unowned.is_empty() {
             all.push(format!(
-                "No owner is known of {}, so nobody is told of the interruption.",
+                "No owner is known for {}, so nobody is notified of the interruption.",
                 format_guest_ids(&self.unowned)
             ));
         }

@@ -104,14 +104,14 @@ impl fmt::Display for LastBackup {
         match self {
             Self::Good { found } => write!(f, "{found}"),
             Self::Old { found } => write!(f, "too old: {found}"),
-            Self::AtRisk { found, why } => write!(f, "none that counts: {found}, and {why}"),
-            Self::Broken { found } => write!(f, "none that counts: {found}"),
+            Self::AtRisk { found, why } => write!(f, "none usable: {found}, and {why}"),
+            Self::Broken { found } => write!(f, "none usable: {found}"),
             Self::ForeignKey { found } => {
-                write!(f, "none that counts: {found}, and encrypted with another key")
+                write!(f, "none usable: {found}, and encrypted with another key")
             }
             Self::Doubtful { found, why } => write!(f, "perhaps another guest's: {found}, and {why}"),
             Self::Missing => f.write_str("none"),
-            Self::Unseen { why, .. } => write!(f, "not observable: {why}"),
+            Self::Unseen { why, .. } => write!(f, "cannot be read: {why}"),
         }
     }
 }
@@ -124,7 +124,7 @@ impl fmt::Display for ReplicaSummary {
         }
         let behind = |f: &mut fmt::Formatter<'_>| match self.behind {
             Some(behind) => write!(f, "{behind} behind"),
-            None => f.write_str("never done"),
+            None => f.write_str("never run"),
         };
         match &self.state {
             ReplicaState::Current => behind(f),
@@ -134,8 +134,8 @@ impl fmt::Display for ReplicaSummary {
                 write!(f, ", failed {times} times")?;
                 if error.is_empty() { Ok(()) } else { write!(f, " ({error})") }
             }
-            ReplicaState::Disabled => behind(f).and_then(|()| f.write_str(", switched off")),
-            ReplicaState::Never => f.write_str("never done"),
+            ReplicaState::Disabled => behind(f).and_then(|()| f.write_str(", disabled")),
+            ReplicaState::Never => f.write_str("never run"),
         }
     }
 }
@@ -153,7 +153,7 @@ impl RecoverabilityCard {
     /// Describes the guest's replication in one line.
     pub fn describe_replication(&self) -> String {
         match (&self.replicas_unseen, self.replicas.as_slice()) {
-            (Some(why), _) => format!("not observable: {why}"),
+            (Some(why), _) => format!("cannot be read: {why}"),
             (None, []) => "none".to_owned(),
             (None, all) => all.iter().map(ToString::to_string).collect::<Vec<_>>().join("; "),
         }

@@ -152,7 +152,7 @@ impl Outage {
 
     pub fn headline(&self) -> String {
         match self.guests_still_down().count() {
-            0 => format!("{}: the way home is left", self.describe_cause()),
+            0 => format!("{}: only the failback is left", self.describe_cause()),
             down => format!("{}: {} down", self.describe_cause(), format_count(down, "guest")),
         }
     }
@@ -182,7 +182,7 @@ impl GuestRestore {
 
     /// Discards the restore plan, so that the next turn chooses a new one.
     pub fn reset_restore_plan(&mut self) {
-        self.restore_plan = RestorePlan::unrecoverable("it is planned anew".to_owned());
+        self.restore_plan = RestorePlan::unrecoverable("it is being planned again".to_owned());
     }
 
     pub fn recovered_at(&self) -> Option<Time> {
@@ -219,7 +219,7 @@ impl GuestRestore {
         match self.progress.result() {
             Some(RestoreResult::AtHome) => format!("back on {}", self.recovery_info.node),
             Some(RestoreResult::Skipped) => "left out".to_owned(),
-            _ if self.was_recovered_manually() => "brought back by hand".to_owned(),
+            _ if self.was_recovered_manually() => "recovered manually".to_owned(),
             _ => self.restore_plan.to_string(),
         }
     }
@@ -250,7 +250,7 @@ impl fmt::Display for GuestOutcome {
             let forecast = self.forecast.map(|forecast| format!(" (forecast {forecast})")).unwrap_or_default();
             write!(f, "; down for {down}{forecast}; lost: {}{}", self.lost, self.losses)?;
         }
-        self.red_since.map_or(Ok(()), |since| write!(f, "; red card since {}", format_timestamp(since)))
+        self.red_since.map_or(Ok(()), |since| write!(f, "; recovery status red since {}", format_timestamp(since)))
     }
 }
 

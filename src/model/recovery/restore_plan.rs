@@ -129,7 +129,7 @@ impl fmt::Display for RestorePlan {
             RestoreMethod::Move => f.write_str("use its shared disks"),
             RestoreMethod::Replica { .. } => f.write_str("start its replica"),
             RestoreMethod::Restore { from, to, .. } => write!(f, "restore from {from} to {to}"),
-            RestoreMethod::None { .. } => f.write_str("no way back"),
+            RestoreMethod::None { .. } => f.write_str("cannot be recovered"),
         }?;
         self.target.as_ref().map_or(Ok(()), |target| write!(f, " on {target}"))
     }

@@ -13,20 +13,20 @@ impl fmt::Display for RecoveryPlan {
         let case = self.case.map(|case| format!(" Case {case}.")).unwrap_or_default();
         writeln!(f, "{}.{since}{case} As of {}.", self.headline, format_timestamp(self.at))?;
         if !self.witnesses.is_empty() {
-            writeln!(f, "\nProof that the guests do not run on {}", self.node)?;
+            writeln!(f, "\nEvidence that the guests do not run on {}", self.node)?;
         }
         for one in &self.witnesses {
             writeln!(
                 f,
-                "   {:<9} {:<14} {}",
-                if one.proves { "PROOF" } else { "no proof" },
+                "   {:<10} {:<14} {}",
+                if one.proves { "CONFIRMED" } else { "not enough" },
                 one.witness,
                 join_into_one_line(&one.says)
             )?;
         }
         write_section(f, "First", &self.first)?;
         (1..).zip(&self.lines).try_for_each(|(number, line)| write!(f, "\n{number}. {line}"))?;
-        write_section(f, "The way home", &self.home)
+        write_section(f, "Failback", &self.home)
     }
 }
 
@@ -74,14 +74,14 @@ impl fmt::Display for RecoveryInstruction {
 
 impl fmt::Display for RestoreTestPlan {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        writeln!(f, "Try a restore of {} ({}).", self.guest, self.name)?;
+        writeln!(f, "Restore test of {} ({}).", self.guest, self.name)?;
         self.steps.iter().try_for_each(|step| write!(f, "{step}"))
     }
 }
 
 impl fmt::Display for RestoreTest {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} tried a restore of {} from {} to {}: ", self.by, self.guest, self.from, self.to)?;
+        write!(f, "{} ran a restore test of {} from {} to {}: ", self.by, self.guest, self.from, self.to)?;
         match self.took {
             Some(took) => write!(f, "{} in {took}", format_size(self.bytes)),
             None => f.write_str("it failed"),

@@ -167,8 +167,8 @@ impl RecoveryInstruction {
     /// Names the guests whose owners get no letter about an outage; `None` if there are none.
     pub fn for_unowned_guests(guests: &[GuestId]) -> Option<Self> {
         let text = format!(
-            "No owner is known of {}, so nobody is told. Name the owner in the list of customers; that counts within a \
-             minute.",
+            "No owner is known for {}, so nobody is notified. Add the owner to the customer list; that takes effect \
+             within a minute.",
             format_guest_ids(guests)
         );
         (!guests.is_empty()).then(|| Self::new(text, []))

@@ -234,7 +234,7 @@ pub struct LoopLimits {
     #[schemars(extend("formatMinimum" = "1m", "formatNearest" = true, "formatReason" = "a migration that takes longer is cancelled"))]
     pub migration_max: Period,
     /// An HA guest that stays so long without moving is stuck.
-    #[schemars(extend("formatMinimum" = "10s", "formatNearest" = true, "formatReason" = "HA looks at its guests every ten seconds"))]
+    #[schemars(extend("formatMinimum" = "10s", "formatNearest" = true, "formatReason" = "HA checks its guests every ten seconds"))]
     pub ha_stuck_after: Period,
     /// After maintenance ends, HA has so long to bring its guests home before we do it.
     pub ha_return_within: Period,

@@ -79,7 +79,7 @@ impl DatabaseAddress {
             let mut file = || match value.starts_with('/') {
                 true => Some(PathBuf::from(&value)),
                 false => {
-                    wrong.push(format!("{name}={value} is no whole path; write it from / on"));
+                    wrong.push(format!("{name}={value} is not an absolute path; start it with /"));
                     None
                 }
             };

@@ -14,7 +14,7 @@ use crate::tls::{CertificateFingerprint, NotPinned, TlsSetupError, describe_tls_
 pub enum HttpSetupError {
     #[error(transparent)]
     Trust(#[from] TlsSetupError),
-    #[error("the token is not fit for a header")]
+    #[error("the token is not a valid HTTP header value")]
     Token,
     #[error("no HTTP client can be made: {0}")]
     Client(reqwest::Error),

@@ -130,7 +130,7 @@ impl TlsTrust {
         let verifier = Arc::new(CertificateVerifier { provider, rule });
         let builder = builder.dangerous().with_custom_certificate_verifier(verifier);
         let Some(client_certificate) = client_certificate else { return Ok(builder.with_no_client_auth()) };
-        let wrong = |why: String| TlsSetupError(format!("our own certificate cannot be used: {why}"));
+        let wrong = |why: String| TlsSetupError(format!("the client certificate cannot be used: {why}"));
         let chain: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&client_certificate.chain).collect();
         let chain = chain.map_err(|why| wrong(why.to_string()))?;
         let key =

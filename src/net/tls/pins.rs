@@ -30,7 +30,7 @@ impl fmt::Display for CertificateFingerprint {
 /// The text is not a SHA-256 fingerprint.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "{given:?} is no SHA-256 fingerprint: write 64 hexadecimal digits, in pairs with colons between them or without"
+    "{given:?} is not a SHA-256 fingerprint: write 64 hexadecimal digits, in pairs with colons between them or without"
 )]
 pub struct BadFingerprint {
     given: String,

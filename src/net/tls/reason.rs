@@ -8,7 +8,7 @@ pub fn describe_tls_error(error: &Error) -> String {
         Error::InvalidCertificate(CertificateError::Other(other)) => other.to_string(),
         Error::InvalidMessage(_) => format!("it does not speak TLS on this port ({error})"),
         Error::AlertReceived(AlertDescription::CertificateRequired) => {
-            "it asks for a certificate of ours; name it as cert_file, and its key as key_file".to_owned()
+            "it requires a client certificate; name it as cert_file, and its key as key_file".to_owned()
         }
         Error::AlertReceived(
             alert @ (AlertDescription::BadCertificate
@@ -17,7 +17,7 @@ pub fn describe_tls_error(error: &Error) -> String {
             | AlertDescription::CertificateExpired
             | AlertDescription::CertificateUnknown
             | AlertDescription::UnknownCA),
-        ) => format!("it does not believe the certificate that pitlane shows ({alert:?})"),
+        ) => format!("it does not trust pitlane's client certificate ({alert:?})"),
         other => other.to_string(),
     }
 }

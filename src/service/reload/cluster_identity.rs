@@ -41,7 +41,10 @@ impl ClusterIdentity {
         let disjoint = !new.members.is_empty() && self.members.is_disjoint(&new.members);
         (disjoint && !self.members.is_empty()).then(|| {
             let (old, new) = (format_list(&self.members), format_list(&new.members));
-            format!("proxmox.endpoints: the running configuration asks {old}, this one {new}, and they share nobody")
+            format!(
+                "proxmox.endpoints: the running configuration asks {old}, this one {new}, and they have no node \
+                     in common"
+            )
         })
     }
 }
@@ -54,8 +57,8 @@ pub(crate) fn refusal_message_if_cases_open(difference: &str, open_cases: &[Case
         n => format!(" and {} more", n - 1),
     };
     Some(format!(
-        "{difference}. Case {} of {}{more} is open: its ticket and what it owes belong to the old one. Close it first (pitlane \
-         owed shows what is held), or put the old configuration back",
+        "{difference}. Case {} of {}{more} is open: its ticket and its changes to undo belong to the old one. Close \
+         it first (pitlane owed lists them), or put the old configuration back",
         first.id, first.node
     ))
 }

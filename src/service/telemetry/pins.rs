@@ -13,7 +13,7 @@ pub(crate) struct PinMetrics {
 
 impl PinMetrics {
     pub(crate) fn new(registry: &Registry) -> MetricResult<Self> {
-        let help = "When the member's pinned certificate expires, seconds since 1970; 0 if it shows another one.";
+        let help = "When the node's pinned certificate expires, seconds since 1970; 0 if it shows another one.";
         let options = Opts::new("pitlane_pinned_certificate_expiry_timestamp_seconds", help);
         let expires_at = IntGaugeVec::new(options, &["node"])?;
         registry.register(Box::new(expires_at.clone()))?;

@@ -22,10 +22,10 @@ impl RecoveryMetrics {
             Ok(metric)
         };
         Ok(Self {
-            cards: gauges("pitlane_recovery_cards", "Guests by the colour of their recovery card.", &["colour"])?,
+            cards: gauges("pitlane_recovery_cards", "Guests by recovery status.", &["colour"])?,
             read_at: gauges(
                 "pitlane_recovery_read_timestamp_seconds",
-                "When the cards were renewed, seconds since 1970.",
+                "When the recovery status was last updated, seconds since 1970.",
                 &[],
             )?,
             down: gauges("pitlane_recovery_guests_down", "Guests that wait for their recovery.", &["node"])?,

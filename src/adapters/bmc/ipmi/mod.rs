@@ -157,7 +157,7 @@ impl IpmiClient {
             0 => Ok(output.stdout),
             _ if complete => {
                 let why = last_error_without_program_name(&output.stderr, PROGRAM);
-                tracing::info!("{PROGRAM}: some of the machine's parts do not tell their serials: {why}");
+                tracing::info!("{PROGRAM}: some of the server's parts do not report their serial numbers: {why}");
                 Ok(output.stdout)
             }
             _ => Err(BmcError::ProgramFailed {

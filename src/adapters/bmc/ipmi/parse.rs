@@ -116,7 +116,7 @@ pub(super) fn parse_chassis_status(text: &str) -> Result<BmcView, BmcError> {
         Some("on") => Some(OnOff::On),
         Some("off") => Some(OnOff::Off),
         Some(_) => None,
-        None => return Err(BmcError::BadResponse("it does not tell the chassis' power".to_owned())),
+        None => return Err(BmcError::BadResponse("it does not report the chassis power state".to_owned())),
     };
     let lit = value("Chassis Identify state").map(str::to_ascii_lowercase).and_then(|state| match state.as_str() {
         "off" => Some(OnOff::Off),

@@ -46,13 +46,13 @@ impl SharedBudgetPort for PostgresBudgets {
             tx.execute(query!(LOCK_BUDGET, &slot.budget.0))?;
             budget_slots::claim_slot(tx, &slot, max)
         };
-        Ok(cluster.run_transaction(TransactionMode::Decide, "taking a place in a shared budget", claim).await?)
+        Ok(cluster.run_transaction(TransactionMode::Decide, "taking a slot in a shared budget", claim).await?)
     }
 
     async fn release_slot(&self, slot: &BudgetSlot) -> Result<(), PortError> {
         let (cluster, slot) = (self.cluster_database(&slot.cluster), slot.clone());
         let release = move |tx: &mut dyn SqlTransaction| budget_slots::release_slot(tx, &slot);
-        Ok(cluster.run_transaction(TransactionMode::Decide, "giving a place in a shared budget back", release).await?)
+        Ok(cluster.run_transaction(TransactionMode::Decide, "releasing a slot in a shared budget", release).await?)
     }
 }
 

@@ -79,7 +79,7 @@ impl WakeSignals for PostgresFleet {
     async fn wake_counts_by_cluster(&self, of: &[ClusterName]) -> Result<BTreeMap<ClusterName, u64>, PortError> {
         let pool = &self.leases.pool;
         let mut counts =
-            attempt!(pool, TRANSACTION_DEADLINE, "asking what came in", conn => wakes::read_wake_counters(conn))?;
+            attempt!(pool, TRANSACTION_DEADLINE, "polling for new input", conn => wakes::read_wake_counters(conn))?;
         counts.retain(|cluster, _| of.contains(cluster));
         Ok(counts)
     }

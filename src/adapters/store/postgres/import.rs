@@ -95,7 +95,7 @@ impl PostgresFleet {
         let here = ClusterDatabase { pool: Arc::clone(&self.pool), name: cluster.clone(), lease: Arc::new(NoLease) };
         let (from, name) = (Arc::clone(&export), cluster.clone());
         let work = move |tx: &mut dyn SqlTransaction| import_rows(tx, &from, &name, &destination);
-        match here.run_transaction(TransactionMode::Import, "moving a cluster in", work).await {
+        match here.run_transaction(TransactionMode::Import, "importing a cluster", work).await {
             Ok(holds) => Ok(ImportedCluster { cluster: cluster.clone(), holds }),
             // The commit may have succeeded, so keep the directory marked as moved.
             Err(error @ (StoreError::CommitUnknown { .. } | StoreError::Timeout { .. })) => Err(error),

@@ -141,7 +141,7 @@ impl Lease for HeldLease {
 
     async fn release_lease(&self) -> Result<(), PortError> {
         self.set_deadline(None);
-        let (pool, doing) = (&self.pool, "giving a lease up");
+        let (pool, doing) = (&self.pool, "releasing a lease");
         Ok(attempt!(pool, REQUEST_TIMEOUT, doing, conn => release_lease(conn, &self.cluster, &self.fence))?)
     }
 }

@@ -79,9 +79,11 @@ fn parse_database_url(url: &str) -> Result<(Config, DatabaseAddress), StoreError
     let config: Config = address
         .url_without_tls
         .parse()
-        .map_err(|_| refuse("it is no address of a database; write postgres://USER@HOST:5432/DATABASE"))?;
+        .map_err(|_| refuse("it is not a database URL; write postgres://USER@HOST:5432/DATABASE"))?;
     if config.get_password().is_some() {
-        return Err(refuse("the password does not belong into it; put it into a file and name that as password_file"));
+        return Err(refuse(
+            "the password does not belong in the URL; put it into a file and name that as password_file",
+        ));
     }
     if config.get_hosts().is_empty() {
         return Err(refuse("it names no host; write postgres://USER@HOST:5432/DATABASE"));
@@ -96,7 +98,7 @@ fn parse_database_url(url: &str) -> Result<(Config, DatabaseAddress), StoreError
         _ => None,
     };
     if let Some(word) = clear.filter(|_| config.get_hosts().iter().any(is_remote_host)) {
-        return Err(refuse(&format!("sslmode={word} would carry everything in the clear; leave it out")));
+        return Err(refuse(&format!("sslmode={word} would send everything unencrypted; leave it out")));
     }
     Ok((config, address))
 }
@@ -117,7 +119,7 @@ fn resolve_server_trust(
     );
     let named = match (&settings.trust, &address.root) {
         (Some(_), Some(_)) => {
-            return Err(refuse("sslrootcert and ca_file or fingerprint all say whom to believe; leave one"));
+            return Err(refuse("sslrootcert and ca_file or fingerprint each set which certificate to trust; keep one"));
         }
         (Some(TlsTrust::Authorities(pem)), None) if any_name => Some(TlsTrust::AuthoritiesForAnyName(pem.clone())),
         (Some(trust), None) => Some(trust.clone()),
@@ -127,8 +129,8 @@ fn resolve_server_trust(
         (None, Some(RootCert::File(path))) => Some(TlsTrust::File(path.clone())),
         (None, _) if address.mode == Some(UrlSslMode::VerifyCa) => {
             return Err(refuse(
-                "sslmode=verify-ca says nothing while every authority counts; name yours with sslrootcert or ca_file, or write \
-                 verify-full",
+                "sslmode=verify-ca verifies nothing while every system CA is trusted; name yours with sslrootcert or \
+                 ca_file, or write verify-full",
             ));
         }
         (None, Some(RootCert::System)) => Some(TlsTrust::System),
@@ -211,8 +213,8 @@ mod tests {
             ("postgres://pitlane:secret@db/pitlane", "password_file"),
             ("postgres:///pitlane", "names no host"),
             ("postgres://pitlane@db", "names no database"),
-            ("postgres://pitlane@db/pitlane?sslmode=disable", "sslmode=disable would carry everything in the clear"),
-            ("postgres://pitlane@db/pitlane?sslmode=allow", "sslmode=allow would carry everything in the clear"),
+            ("postgres://pitlane@db/pitlane?sslmode=disable", "sslmode=disable would send everything unencrypted"),
+            ("postgres://pitlane@db/pitlane?sslmode=allow", "sslmode=allow would send everything unencrypted"),
             ("host=db dbname=pitlane sslmode=disable", "in the clear"),
             ("postgres://pitlane@db/pitlane?sslcrl=/crl.pem", "sslcrl cannot be honoured"),
         ] {

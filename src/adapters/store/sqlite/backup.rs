@@ -182,8 +182,8 @@ impl PartialCopy {
         meta.set_next_case_number(next);
         meta.save_changes(copy)?;
         let reason =
-            "restored from a backup; compare what the cluster holds with `pitlane owed`, abort cases that are over, \
-                      then resume"
+            "restored from a backup; compare the cluster's state with `pitlane owed`, abort cases that are over, then \
+             resume"
                 .to_owned();
         let what = JournalEvent::Remark {
             plain: true,

@@ -71,7 +71,7 @@ impl BackupDirectory {
         log.push("-wal");
         let needs = (size(&database) + size(Path::new(&log))).saturating_mul(2).saturating_add(SPARE_BYTES);
         let disk = rustix::fs::statvfs(&self.dir)
-            .map_err(|e| self.directory_error(format!("how much room it has cannot be told: {e}")))?;
+            .map_err(|e| self.directory_error(format!("its free space cannot be determined: {e}")))?;
         let free = disk.f_bavail.saturating_mul(disk.f_frsize);
         if free < needs {
             return Err(self.directory_error(format!(

@@ -64,7 +64,7 @@ pub async fn run_periodic_backups(
         };
         let result = match ended {
             Ok(result) => result.map_err(|error| error.full_message()),
-            Err(RecvError { .. }) => Err("no thread could be had for it, or it ended in the middle".to_owned()),
+            Err(RecvError { .. }) => Err("its thread could not be started, or ended early".to_owned()),
         };
         delay = match &result {
             Ok(copied) => interval

@@ -103,13 +103,13 @@ impl SharedBudgetPort for SqliteFleet {
     async fn claim_slot(&self, place: &BudgetSlot, max: u32) -> Result<SlotClaimResult, PortError> {
         let (cluster, place) = (place.cluster.clone(), place.clone());
         let claim = move |tx: &mut dyn SqlTransaction| budget_slots::claim_slot(tx, &place, max);
-        self.run_transaction("taking a place in a shared budget", cluster, claim).await
+        self.run_transaction("taking a slot in a shared budget", cluster, claim).await
     }
 
     async fn release_slot(&self, place: &BudgetSlot) -> Result<(), PortError> {
         let (cluster, place) = (place.cluster.clone(), place.clone());
         let release = move |tx: &mut dyn SqlTransaction| budget_slots::release_slot(tx, &place);
-        self.run_transaction("giving a place in a shared budget back", cluster, release).await
+        self.run_transaction("releasing a slot in a shared budget", cluster, release).await
     }
 }
 

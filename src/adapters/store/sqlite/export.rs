@@ -90,8 +90,8 @@ pub fn fail_if_unmigrated_sqlite_store_exists(dir: &Path) -> Result<(), StoreErr
         return Ok(());
     }
     let why = format!(
-        "its {} was never moved to PostgreSQL, and what it remembers and owes would be forgotten; run pitlane store migrate, or \
-         take the file away if it does not count any more",
+        "its {} was never moved to PostgreSQL, and its cases and changes to undo would be lost; run pitlane store \
+         migrate, or take the file away if it does not count any more",
         open::DATABASE_FILE
     );
     Err(StoreError::Directory { dir: dir.into(), why })

@@ -17,7 +17,7 @@ pub fn inspect_file(file: &Path) -> Result<InspectionReport, StoreError> {
     let refuse = |why: &str| StoreError::File { file: file.into(), why: why.into() };
     let metadata = std::fs::metadata(file).map_err(|e| refuse(&e.to_string()))?;
     if !metadata.is_file() {
-        return Err(refuse("it is no file; name a backup, or nothing for the store of the configuration"));
+        return Err(refuse("it is not a file; name a backup, or nothing for the store of the configuration"));
     }
     if metadata.len() == 0 {
         return Err(refuse("it is empty; a backup that was interrupted leaves no file at all"));

@@ -35,8 +35,8 @@ fn validate_dir_is_private_and_local(dir: &Path, nearest_existing_dir: &Path) ->
     let mounts = std::fs::read_to_string(MOUNTINFO_PATH).unwrap_or_default();
     match network_file_system_type(&mounts, &canonical) {
         Some(kind) => Err(format!(
-            "it lies on a network file system ({kind}), whose locks cannot be relied on; name a directory on a disk of this \
-             machine"
+            "it is on a network file system ({kind}), whose locks cannot be relied on; name a directory on a local \
+             disk"
         )),
         None => Ok(()),
     }
@@ -49,7 +49,7 @@ fn validate_dir_is_private(dir: &Path) -> Result<(), String> {
     }
     if metadata.permissions().mode() & 0o007 != 0 {
         return Err(format!(
-            "everybody on this machine may look into it, and it tells who is a customer; run: chmod 0700 '{}'",
+            "every user of this host can read it, and it holds customer data; run: chmod 0700 '{}'",
             dir.display()
         ));
     }

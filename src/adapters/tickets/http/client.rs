@@ -142,11 +142,11 @@ impl TemplatedClient {
         headers.insert(ACCEPT, HeaderValue::from_static("application/json"));
         for (name, text) in common_headers.iter().chain(&request.headers) {
             let name: HeaderName =
-                name.parse().map_err(|_| TicketError::Setup(format!("{name:?} is no name of a header")))?;
+                name.parse().map_err(|_| TicketError::Setup(format!("{name:?} is not a valid HTTP header name")))?;
             let mut value: HeaderValue = context
                 .render_text(text)?
                 .parse()
-                .map_err(|_| TicketError::Setup(format!("what {name} holds is not fit for a header")))?;
+                .map_err(|_| TicketError::Setup(format!("what {name} holds is not a valid HTTP header value")))?;
             // Any header of a template may contain a secret, so mark all as sensitive.
             value.set_sensitive(true);
             headers.insert(name, value);
@@ -175,7 +175,7 @@ impl TemplatedClient {
             let why = sanitize_message(&why.unwrap_or_default());
             return Err(TicketError::Refused { system, doing: operation, status, why });
         }
-        answer.json.ok_or_else(|| self.http.bad_response_error(format!("the answer to {operation} is no JSON")))
+        answer.json.ok_or_else(|| self.http.bad_response_error(format!("the answer to {operation} is not JSON")))
     }
 }
 

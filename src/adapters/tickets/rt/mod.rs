@@ -73,7 +73,7 @@ impl RequestTracker {
         let mut headers = HeaderMap::new();
         let mut token: HeaderValue = format!("token {}", config.token)
             .parse()
-            .map_err(|_| TicketError::Setup("the token of Request Tracker is not fit for a header".into()))?;
+            .map_err(|_| TicketError::Setup("the token of Request Tracker is not a valid HTTP header value".into()))?;
         token.set_sensitive(true);
         headers.insert(AUTHORIZATION, token);
         headers.insert(ACCEPT, HeaderValue::from_static("application/json"));
@@ -124,8 +124,8 @@ impl RequestTracker {
         let answer = self.call_api(DOING, RtCall::Queue(queue), &[], None, None).await?;
         if matches!(answer.status, StatusCode::FORBIDDEN | StatusCode::NOT_FOUND) {
             return Err(TicketError::Setup(format!(
-                "Request Tracker shows no queue {queue}: it does not exist (RT spells names with capitals), or the \
-                 robot lacks SeeQueue there"
+                "Request Tracker shows no queue {queue}: it does not exist (RT spells names with capitals), or \
+                 pitlane's account lacks SeeQueue there"
             )));
         }
         self.success_body(answer, DOING)
@@ -140,7 +140,7 @@ impl RequestTracker {
         let have = if fields.is_empty() { "none".to_owned() } else { fields.join(", ") };
         Err(TicketError::Setup(format!(
             "queue {queue} of Request Tracker shows no custom field {field} for tickets (it shows {have}); apply the \
-             field to the queue, and give the robot SeeCustomField"
+             field to the queue, and give pitlane's account SeeCustomField"
         )))
     }
 

@@ -102,7 +102,7 @@ impl TestCluster {
     }
 
     fn node_mut(&mut self, node: &NodeName) -> &mut NodeStatus {
-        self.snapshot_mut().nodes.get_mut(node).expect("a member")
+        self.snapshot_mut().nodes.get_mut(node).expect("a node")
     }
 
     /// Updates the cache, and asserts that its cards equal those made from scratch.

@@ -124,7 +124,8 @@ impl ReturningGuest<'_> {
             runs.then(|| format!("pvesh create {}/status/start", commands::quoted_guest_api_path(recovery_info, home))),
         );
         let text = format!(
-            "{refusal} Its disks are shared, so it can go home with a shutdown when {home} is proved healthy. As root on {node}:"
+            "{refusal} Its disks are shared, so it can move back with a shutdown once {home} has passed its health \
+             checks. As root on {node}:"
         );
         RecoveryInstruction::new(text, commands::wrap_commands_in_shell_block(node, block))
     }
@@ -135,9 +136,12 @@ impl ReturningGuest<'_> {
             (false, true) => {
                 " Their replication jobs do not fit the restored disks, and are removed first; the old copies stay. Create the jobs again afterwards."
             }
-            (false, false) => " That runs their replication, even a held one.",
+            (false, false) => " That runs their replication, even a disabled job.",
         };
-        format!("When {} is proved healthy, these can go home.{warning} As root on {}:", self.home, self.listed.node)
+        format!(
+            "Once {} has passed its health checks, these guests can move back.{warning} As root on {}:",
+            self.home, self.listed.node
+        )
     }
 
     fn migration_commands(&self) -> Vec<String> {

@@ -130,7 +130,7 @@ impl RecoveredGuest<'_> {
         }
         let (node, when) = match self.is_on_shared_storage(volume) {
             true => (&self.current.node, "that storage works"),
-            false => (&old.node, "the guest is home"),
+            false => (&old.node, "the guest is back on its original node"),
         };
         text.push_str(&format!(" When {when}, shut down {} and attach the disk, as root on {node}:", old.guest));
         let attached = format!(
@@ -160,7 +160,8 @@ impl RecoveredGuest<'_> {
             left.map(|volume| format!("{volume}{}", self.on_node_suffix_if_volume_local(volume))).collect();
         let rescan = format!("{} rescan --vmid {}", self.old.kind.cli_command(), self.old.guest);
         let text = format!(
-            "Unused volumes of {}, which are in no backup: {}. When the guest is home, {rescan} lists them in its configuration again.",
+            "Unused volumes of {}, which are in no backup: {}. When the guest is back on its original node, {rescan} \
+             lists them in its configuration again.",
             self.old.id_and_name(),
             left.join("; ")
         );

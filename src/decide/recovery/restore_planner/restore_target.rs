@@ -100,7 +100,7 @@ impl RestorePlanner<'_> {
             return Some(if is_lost {
                 format!("it comes back without {key}, which is newer than the backup")
             } else {
-                format!("its {key} is newer than the backup, but whole: its block attaches {volume} again")
+                format!("its {key} is newer than the backup, but intact: its block attaches {volume} again")
             });
         }
         let is_container = self.recovery_info.kind == GuestKind::Lxc;
@@ -114,10 +114,11 @@ impl RestorePlanner<'_> {
                 format!("the newest data of {key} is still in {volume}, which the restored guest does not use")
             }
             (false, false) if is_container => format!(
-                "its {key} is in no backup, but whole: its block attaches {volume} again, and the empty volume of the restore stays unused"
+                "its {key} is in no backup, but intact: its block attaches {volume} again, and the empty volume of \
+                 the restore stays unused"
             ),
             (false, false) => {
-                format!("its {key} is in no backup, but whole: its block attaches {volume} again")
+                format!("its {key} is in no backup, but intact: its block attaches {volume} again")
             }
         })
     }

@@ -169,7 +169,7 @@ async fn a_restore_that_ends_anywhere_leaves_the_old_store_the_new_one_or_one_th
         seen.push(match store {
             Err(why @ StoreError::CommitsLost { .. }) => {
                 let why = why.full_message();
-                assert!(why.contains("`pitlane store restore` was broken off: then run it again"), "{why}");
+                assert!(why.contains("`pitlane store restore` was interrupted: then run it again"), "{why}");
                 // Restoring again must fix the store, as the error message advises.
                 restore_backup_moving_old_store_aside(moment.path(), &file, test_time_after_secs(60))
                     .expect("restores");
