@@ -34,7 +34,7 @@ const ERROR_STATE: &str = "error";
 pub(crate) fn commands_to_clear_ha_error(guest: GuestId, kind: GuestKind, ha: &HaView) -> Option<String> {
     let service = ha.services.get(&guest)?;
     let set = format!("ha-manager set {} --state", ha_resource_id(guest, kind));
-    (service.state == ERROR_STATE).then(|| format!("{set} disabled, mend it, then {set} started"))
+    (service.state == ERROR_STATE).then(|| format!("{set} disabled, fix it, then {set} started"))
 }
 
 /// HA's name for a guest: `vm:101`, `ct:200`.

@@ -335,7 +335,7 @@ pub(super) fn accept_parts_difference(
     let id = context.case.id;
     if !matches!(context.case.phase, Phase::HandedOver { .. } | Phase::Proving { .. }) {
         let phase = context.case.phase.name();
-        return Err(format!("case {id} is {phase}; parts are explained once the node was handed over"));
+        return Err(format!("case {id} is {phase}; parts can be accepted once the node was handed over"));
     }
     let parts = &mut context.case.parts;
     let (by, reason) = (accepted.by.clone(), accepted.reason.clone());

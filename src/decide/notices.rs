@@ -91,12 +91,9 @@ pub(super) fn add_case_notices(context: &CaseContext, decision: &mut TurnDecisio
             let text = notice_text(
                 Page,
                 &format!("effect/{key}"),
-                format!("{}: {key} fails again and again", case.node),
-                &format!("tries on every five minutes. The last answer: {error}."),
-                format!(
-                    "mend the cause; pitlane owed prints the commands that do it by hand. pitlane show {}",
-                    case.id
-                ),
+                format!("{}: {key} keeps failing", case.node),
+                &format!("retries every five minutes. The last answer: {error}."),
+                format!("fix the cause; pitlane owed prints the commands to do it manually. pitlane show {}", case.id),
             );
             add_notice(draft_case_notice(context, text), false, context.view, decision);
         }
@@ -107,7 +104,7 @@ pub(super) fn add_case_notices(context: &CaseContext, decision: &mut TurnDecisio
         let text = notice_text(
             Page,
             "noout-held",
-            format!("{}: noout on {host} cannot be given back", case.node),
+            format!("{}: noout on {host} cannot be cleared", case.node),
             "keeps noout, because OSDs are down or placement groups are not clean.",
             format!("look at ceph health detail; pitlane heal {} lets Ceph copy without this host", case.id),
         );
@@ -216,7 +213,7 @@ pub(super) fn add_fault_notices(view: &DecisionView, decision: &mut TurnDecision
             if action == FaultResponse::Page { Page } else { Tell },
             "",
             format!("{node}: {class} {component}").trim_end().to_owned(),
-            "moves nothing: the policy calls a person for this.",
+            "moves nothing: the policy pages the on-call person for this.",
             format!("look at {node}; it fires since {since}"),
         );
         let id = NoticeId(format!("fault/{node}/{class}/{component}/{since}"));
@@ -251,8 +248,9 @@ fn add_storm_notice(storm: &AlarmStorm, view: &DecisionView, decision: &mut Turn
         Page,
         "",
         format!("{class} on {} nodes of {place} at once: {}", nodes.len(), format_list(nodes)),
-        "drains none of them: this looks like a room or a feed. What is out already is still given back.",
-        "look at the room, the feed and the alert rule; pitlane drain NODE takes one out all the same".to_owned(),
+        "drains none of them: this is probably a cooling or power problem. Nodes that are already out still return \
+         to service.",
+        "check cooling, power and the alert rule; pitlane drain NODE takes one out all the same".to_owned(),
     );
     let draft = NoticeDraft {
         id: NoticeId(format!("storm/{class}/{place}/{since}")),
@@ -293,9 +291,9 @@ pub(super) fn add_self_health_notices(view: &DecisionView, decision: &mut TurnDe
         let text = notice_text(
             Page,
             "",
-            format!("pitlane has not seen the cluster for {span}"),
-            "touches nothing that it cannot see.",
-            "check that the members answer and that the token is valid; pitlane status says more".to_owned(),
+            format!("pitlane has not reached the cluster for {span}"),
+            "changes nothing while it cannot read the cluster.",
+            "check that the nodes answer and that the token is valid; pitlane status says more".to_owned(),
         );
         let added =
             add_notice(draft(format!("blind/{since}"), text, NoticeRecipients::default()), false, view, decision);
@@ -314,8 +312,8 @@ pub(super) fn add_self_health_notices(view: &DecisionView, decision: &mut TurnDe
             Tell,
             "",
             format!("pitlane's own clock jumped {} by {by}", if secs < 0 { "back" } else { "forward" }),
-            "watches everything anew that it was watching; spans that are told may be wrong by as much.",
-            "see that the machine's clock is kept in step (timedatectl, chronyc tracking)".to_owned(),
+            "restarts all observation periods; reported durations may be wrong by as much.",
+            "check that the host's clock is synchronised (timedatectl, chronyc tracking)".to_owned(),
         );
         add_notice(
             draft(format!("clock/{}/{secs}", view.now), text, NoticeRecipients::default()),
@@ -332,9 +330,10 @@ pub(super) fn add_self_health_notices(view: &DecisionView, decision: &mut TurnDe
             let text = notice_text(
                 Tell,
                 "",
-                format!("the clock of pitlane's machine is {}", pitlane_model::journal::describe_clock_offset(secs)),
-                "keeps the members' time. Work that has a date or a calendar does not begin until the clocks agree.",
-                "set the clock, here or on the members (timedatectl, chronyc tracking)".to_owned(),
+                format!("the clock of pitlane's host is {}", pitlane_model::journal::describe_clock_offset(secs)),
+                "uses the nodes' time. Maintenance that has a date or a calendar does not begin until the clocks \
+                 agree.",
+                "set the clock, here or on the nodes (timedatectl, chronyc tracking)".to_owned(),
             );
             add_notice(
                 draft(format!("clock/{}/{secs}", view.now), text, NoticeRecipients::default()),
@@ -364,9 +363,9 @@ pub(super) fn add_self_health_notices(view: &DecisionView, decision: &mut TurnDe
         let text = notice_text(
             Page,
             "",
-            format!("notices do not reach {channel}"),
-            &format!("tries on every five minutes. The last answer: {}.", silent.trouble),
-            "mend the channel; pitlane config check --send tries it".to_owned(),
+            format!("notifications do not reach {channel}"),
+            &format!("retries every five minutes. The last answer: {}.", silent.trouble),
+            "fix the channel; pitlane config check --send tries it".to_owned(),
         );
         let recipients = NoticeRecipients { page: Some(others), tell: None };
         let added =

@@ -54,7 +54,7 @@ fn combine_readings(readings: impl Iterator<Item = PartReadingResult>) -> PartRe
         (None, Some(reading), _) => Ok(reading),
         (None, None, Some(wait)) => Err(wait),
         (None, None, None) => {
-            let why = "no witness of this part is configured".to_owned();
+            let why = "no sensor or BMC is configured for this part".to_owned();
             Err(Wait::CannotSee {
                 source: ReadingSource::Sensor,
                 why: UnseenReason::Unknown(PortError::NotConfigured(why)),
@@ -88,7 +88,7 @@ fn bmc_reading(fault: &FaultKey, case: &Case, view: &DecisionView) -> Option<Par
     // The BMC's list may be minutes old. It counts only if it was read after the event that is being checked.
     let (since, than) = match &case.phase {
         Phase::Proving { claim, .. } => (Some(claim.at), "the work was said to be done"),
-        _ => (view.find_fault(fault).ok().flatten().and_then(Fault::last_alert_ended_at), "the alarm ended"),
+        _ => (view.find_fault(fault).ok().flatten().and_then(Fault::last_alert_ended_at), "the alert was resolved"),
     };
     if seen.bmc.observed_at() < since {
         return Some(Err(cannot_see(outdated_bmc_list_reason(than))));

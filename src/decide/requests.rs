@@ -139,7 +139,7 @@ fn request_drain<'a>(
     next_case_id: &mut u64,
     view: &'a DecisionView<'a>,
 ) -> Result<Option<CaseId>, String> {
-    let cluster = view.cluster().map_err(|wait| format!("{wait}; try again when the cluster can be seen"))?;
+    let cluster = view.cluster().map_err(|wait| format!("{wait}; try again when the cluster answers"))?;
     if !cluster.nodes.contains_key(node) {
         let members = pitlane_model::text::words::format_list(cluster.nodes.keys());
         return Err(format!("{node} is not a member of the cluster; members are {members}"));
@@ -181,7 +181,7 @@ fn request_drain<'a>(
                 context.case.policy = PolicyName::from(MANUAL_POLICY);
                 context.record_event(JournalEvent::PersonJoined { by: request.by.clone(), reason: reason.to_owned() });
                 context.record_event(JournalEvent::PersonRequiresDrain { by: request.by.clone() });
-                in_place::escalate_to_drain(context, &format!("{} wants the whole node", request.by));
+                in_place::escalate_to_drain(context, &format!("{} needs the whole node", request.by));
                 Ok(Some(id))
             }
             // A report has stopped the return halfway, and the operator wants the guests off the node again.
@@ -222,7 +222,8 @@ fn apply_request_to_case(
         RequestKind::Abort { reason, .. } => abort_case(context, CaseCancellation { by, at, reason: reason.clone() }),
         RequestKind::Done { .. } if let Some(NodeWork { round, .. }) = context.case.active_helper_work() => {
             Err(format!(
-                "case {id} has no technician, it belongs to a round; pitlane round show {round} tells what can be done"
+                "case {id} has no technician, it belongs to a rolling update; pitlane round show {round} tells what \
+                 can be done"
             ))
         }
         RequestKind::Done { hands_off: false, .. } if let Some(hold) = context.case.conversation.hold() => {
@@ -241,15 +242,15 @@ fn apply_request_to_case(
                 Ok(())
             }
             Phase::HandedOver { cancelled: Some(_), .. } => {
-                Err(format!("case {id} was called off; pitlane done {id} --hands-off says that nobody works on it"))
+                Err(format!("case {id} was aborted; pitlane done {id} --hands-off says that nobody works on it"))
             }
             Phase::HandedOver { .. } => {
-                Err(format!("case {id} was not called off; pitlane done {id} without --hands-off"))
+                Err(format!("case {id} was not aborted; pitlane done {id} without --hands-off"))
             }
             phase => Err(format!("case {id} is {}; there is nothing with a technician", phase.name())),
         },
         RequestKind::Note { text, .. } if text.trim().is_empty() => {
-            Err(format!("a note without words tells nobody anything; pitlane note {id} TEXT"))
+            Err(format!("the note is empty; pitlane note {id} TEXT"))
         }
         RequestKind::Note { text, call, .. } => {
             conversation::record_note(context, by, text, *call);
@@ -294,9 +295,7 @@ fn apply_request_to_case(
                 context.record_event(JournalEvent::HealingAllowed { by, host });
                 Ok(())
             }
-            (Some(_), phase) => {
-                Err(format!("case {id} is {}; only a node that is out can be healed around", phase.name()))
-            }
+            (Some(_), phase) => Err(format!("case {id} is {}; heal applies only to a node that is out", phase.name())),
             (None, _) => Err(format!("case {id} holds no noout; Ceph is free to heal")),
         },
         RequestKind::Vendor { entry, .. } => recovery::vendor::update_vendor_entry(context, by, entry, decision),
@@ -414,7 +413,9 @@ pub(super) fn abort_case(context: &mut CaseContext, cancellation: CaseCancellati
         Phase::Stranded { .. } => {
             Err(format!("the node of case {id} died; pitlane retire {id} --reason WHY, or bring it back"))
         }
-        Phase::GivingBack { .. } | Phase::Closed { .. } => Err(format!("case {id} is giving everything back already")),
+        Phase::GivingBack { .. } | Phase::Closed { .. } => {
+            Err(format!("case {id} is already returning the node to service"))
+        }
     }
 }
 

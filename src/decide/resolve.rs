@@ -192,7 +192,9 @@ impl NodeSearch<'_> {
         match find_member(value, self.cluster.members) {
             MemberMatch::One(node, _) if site.is_foreign_host(value) => {
                 self.record_miss("label", || {
-                    format!("label {label} is {value}: a {node} in a domain that is not known as ours")
+                    format!(
+                        "label {label} is {value}: a {node} in a domain that is not known to belong to this cluster"
+                    )
                 });
                 self.in_unknown_domain.get_or_insert_with(|| (node, label.to_owned(), value.to_owned()));
             }
@@ -201,12 +203,12 @@ impl NodeSearch<'_> {
                 self.record_match("label", node, format!("label {label}"), || text);
             }
             MemberMatch::Many => {
-                self.record_miss("label", || format!("label {label} is {value}, which fits more than one member"));
+                self.record_miss("label", || format!("label {label} is {value}, which matches more than one node"));
                 let (label, value) = (label.to_owned(), value.to_owned());
                 self.misfit.get_or_insert(UnmappedReason::Ambiguous { label, value });
             }
             MemberMatch::NoMember => {
-                self.record_miss("label", || format!("label {label} is {value}, which names no member"));
+                self.record_miss("label", || format!("label {label} is {value}, which names no node"));
                 return false;
             }
         }
@@ -230,7 +232,9 @@ impl NodeSearch<'_> {
                 let text = || format!("mapping.map says that {key} is {node}");
                 self.record_match("map", node.clone(), format!("the map's {key}"), text);
             } else {
-                self.record_miss("map", || format!("mapping.map says that {key} is {node}, which is no member"));
+                self.record_miss("map", || {
+                    format!("mapping.map says that {key} is {node}, which is not a cluster node")
+                });
             }
         }
     }
@@ -238,7 +242,7 @@ impl NodeSearch<'_> {
     fn match_instance_label(&mut self, labels: &Labels, site: &AlertSite) {
         let Some(instance) = labels.get("instance").filter(|instance| !instance.is_empty()) else { return };
         if exporters::is_from_cluster_exporter(labels) {
-            return self.record_miss("address", || format!("instance {instance} only tells of the others"));
+            return self.record_miss("address", || format!("instance {instance} only reports on other nodes"));
         }
         let Some(address) = address::parse_ip(instance).map(|address| address.to_string()) else {
             self.match_member_name("instance", address::host_without_port(instance), site);
@@ -250,7 +254,7 @@ impl NodeSearch<'_> {
                 let text = || format!("instance {instance} is the address of {name}");
                 self.record_match("address", name.clone(), "instance".to_owned(), text);
             }
-            None => self.record_miss("address", || format!("instance {instance} is no member's address")),
+            None => self.record_miss("address", || format!("instance {instance} is not the address of a node")),
         }
     }
 
@@ -263,7 +267,7 @@ impl NodeSearch<'_> {
             if setup == CephSetup::Hyperconverged && self.found.is_none() {
                 self.misfit.get_or_insert(UnmappedReason::CephUnseen { daemon: name.to_owned() });
             }
-            return self.record_miss("daemon", || format!("ceph_daemon is {name}, and Ceph cannot be seen"));
+            return self.record_miss("daemon", || format!("ceph_daemon is {name}, and Ceph cannot be read"));
         };
         let host = ceph.osds.get(&osd).map(|osd| &osd.host);
         let node = host.and_then(|host| ceph.hosts.iter().find(|(_, h)| *h == host));
@@ -273,7 +277,7 @@ impl NodeSearch<'_> {
                 self.record_match("daemon", node.clone(), format!("ceph_daemon {name}"), text);
             }
             (Some(host), _) => {
-                self.record_miss("daemon", || format!("ceph_daemon {name} is on host {host}, no member"))
+                self.record_miss("daemon", || format!("ceph_daemon {name} is on host {host}, not a cluster node"))
             }
             (None, _) => self.record_miss("daemon", || format!("Ceph knows no {name}")),
         }
@@ -295,7 +299,7 @@ fn find_member(value: &str, members: &ClusterSnapshot) -> MemberMatch {
         return MemberMatch::One(exact, "the name");
     }
     let short = value.split('.').next().unwrap_or(value);
-    for (spelt, how) in [(value, "the name but for capitals"), (short, "the first part of the name")] {
+    for (spelt, how) in [(value, "the name, ignoring case"), (short, "the first part of the name")] {
         let mut matching = members.nodes.keys().filter(|name| name.as_str().eq_ignore_ascii_case(spelt));
         match (matching.next(), matching.next()) {
             (Some(one), None) => return MemberMatch::One(one.clone(), how),

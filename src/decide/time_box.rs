@@ -213,8 +213,10 @@ pub(super) fn abort_if_late(context: &mut CaseContext) {
         return;
     }
     report_safe_abort_deadline_passed(context, &time_box);
-    let reason =
-        format!("the way back takes {}, and the time box of {} would be overrun", time_box.way_back, time_box.within);
+    let reason = format!(
+        "returning to service takes {}, and the time limit of {} would be exceeded",
+        time_box.way_back, time_box.within
+    );
     let why = CaseEnding::Aborted { by: Person::from("pitlane"), reason };
     context.record_event(JournalEvent::ReturnBegins { why: why.clone() });
     let (since, clean_since, handover, course) = (context.view.now, None, None, Vec::new());

@@ -173,7 +173,7 @@ impl<'a> DecisionView<'a> {
         }
         let mut all: Vec<String> = all.iter().map(|wait| format!("{wait}; {}", wait.remedy())).collect();
         if let Ok(AlarmsView { whole: false, silent, .. }) = self.listed_alarms() {
-            all.push(format!("not every Alertmanager tells all that fires: {}", silent.join("; ")));
+            all.push(format!("not every Alertmanager lists all firing alerts: {}", silent.join("; ")));
         }
         all
     }

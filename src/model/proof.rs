@@ -73,7 +73,7 @@ impl TryFrom<StoredDrained> for DrainedProof {
 
     fn try_from(stored: StoredDrained) -> Result<Self, Self::Error> {
         Self::from_observations(stored.first, stored.second)
-            .ok_or("the stored case claims an emptiness that was not shown")
+            .ok_or("the stored case says that the node is empty, without evidence")
     }
 }
 
@@ -106,7 +106,7 @@ impl TryFrom<StoredSettled> for SettledProof {
     type Error = &'static str;
 
     fn try_from(stored: StoredSettled) -> Result<Self, Self::Error> {
-        Self::from_owed(&stored.owed).ok_or("the stored case is closed and still owes something")
+        Self::from_owed(&stored.owed).ok_or("the stored case is closed and still has changes to undo")
     }
 }
 

@@ -75,9 +75,9 @@ impl fmt::Display for PortError {
         let what = match self {
             Self::Unreachable(_) => "not reachable",
             Self::Refused(_) => "refused",
-            Self::BadResponse(_) => "answered nonsense",
+            Self::BadResponse(_) => "gave an invalid answer",
             Self::TooSlow(_) => "did not answer in time",
-            Self::NotFound(_) => "nothing to be seen",
+            Self::NotFound(_) => "no data",
             Self::NotConfigured(_) => "not configured",
             Self::NotYet(_) => "not yet known",
         };
@@ -111,9 +111,9 @@ impl fmt::Display for UnseenReason {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Unknown(why) => why.fmt(f),
-            Self::Ahead { by } => write!(f, "the last reading is dated {by} ahead of our clock"),
+            Self::Ahead { by } => write!(f, "the last reading is dated {by} ahead of pitlane's clock"),
             Self::Stale { age } => write!(f, "the last reading is {age} old"),
-            Self::NotAsked => f.write_str("not looked at yet"),
+            Self::NotAsked => f.write_str("not polled yet"),
         }
     }
 }

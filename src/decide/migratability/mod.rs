@@ -60,7 +60,7 @@ pub(crate) fn guest_migratability(
         return Ok(match guest.power {
             PowerState::Stopped => Migratability::Stays("stopped, and managed by HA".to_owned()),
             _ => Migratability::Stuck(match ha::commands_to_clear_ha_error(id, guest.kind, view.ha_status()?) {
-                Some(help) => MigrationObstacle::new("HA has given it up", help),
+                Some(help) => MigrationObstacle::new("HA has it in state error", help),
                 None => MigrationObstacle::new("it runs although HA wants it stopped", ""),
             }),
         });

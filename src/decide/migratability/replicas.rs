@@ -18,7 +18,7 @@ pub(crate) fn failed_replication_obstacle(kind: GuestKind, detail: &GuestDetail)
     let why = failing.error.as_ref().map_or_else(String::new, |error| format!(" ({error})"));
     Some(MigrationObstacle::new(
         format!("it is replicated, Proxmox moves it only to its replica, and job {job} fails{why}"),
-        format!("mend the job (pvesr schedule-now {job}), or pvesr delete {job}: then its disks are copied"),
+        format!("fix the job (pvesr schedule-now {job}), or pvesr delete {job}: then its disks are copied"),
     ))
 }
 

@@ -144,6 +144,6 @@ impl<'a> MigrationTargets<'a> {
         // A guest that is moved only to make room must also be able to migrate back.
         let is_one_way =
             work.is_qemu_downgrade(node, source) || (source != leaving && work.is_qemu_downgrade(source, node));
-        is_one_way.then(|| MigrationObstacle::new("it has other packages during the round", ""))
+        is_one_way.then(|| MigrationObstacle::new("it has other packages during the rolling update", ""))
     }
 }

@@ -69,12 +69,13 @@ pub(super) fn notice_for_event(event: &JournalEvent, case: &Case) -> Option<Noti
         JournalEvent::NodeDied { aboard: on_node, .. } => notice_text(
             Page,
             "died",
-            format!("{node} died with {} aboard", format_count(*on_node, "guest")),
+            format!("{node} failed with {} on it", format_count(*on_node, "guest")),
             &match noout_host(case) {
                 Some(host) => format!(
-                    "takes nothing new and waits for HA to recover the guests. noout is set on {host}, so Ceph does not heal."
+                    "starts nothing new and waits for HA to recover the guests. noout is set on {host}, so Ceph does \
+                     not heal."
                 ),
-                None => "takes nothing new and waits for HA to recover the guests. noout is not set, so Ceph heals."
+                None => "starts nothing new and waits for HA to recover the guests. noout is not set, so Ceph heals."
                     .to_owned(),
             },
             match noout_host(case) {
@@ -92,14 +93,15 @@ pub(super) fn notice_for_event(event: &JournalEvent, case: &Case) -> Option<Noti
             if *repeated { Tell } else { Page },
             &format!("calls-{}", short_hash(text)),
             format!("{node}: {by} needs an answer: {text}"),
-            "waits. Somebody stands at the machine.",
+            "waits. A technician is at the server.",
             format!("call the technician, or write back on the work order. {show}"),
         ),
         JournalEvent::GuestUnhealthy { wait: wait @ Wait::GuestFrozen { guest, .. } } => notice_text(
             Page,
             &format!("frozen-{guest}"),
             format!("{node}: {wait}"),
-            "can only wait: Proxmox lets no token unlock a guest. When it is unlocked, pitlane wakes it and goes on.",
+            "can only wait: Proxmox lets no token unlock a guest. When it is unlocked, pitlane resumes it and \
+             continues.",
             wait.remedy_for_case(id),
         ),
         JournalEvent::GuestUnhealthy { wait: wait @ Wait::GuestDown { guest, why, .. } } => notice_text(
@@ -116,20 +118,20 @@ pub(super) fn notice_for_event(event: &JournalEvent, case: &Case) -> Option<Noti
             Page,
             &format!("brought-back-{guest}"),
             format!("{node}: guest {guest} goes back to {to}, it does not start on {from}: {why}"),
-            "starts it there, does not move it again by itself, and holds what it holds.",
-            format!("mend the cause, then pitlane retry {id} {guest}; or pitlane abort {id} --reason WHY"),
+            "starts it there, does not retry automatically, and keeps its changes in place.",
+            format!("fix the cause, then pitlane retry {id} {guest}; or pitlane abort {id} --reason WHY"),
         ),
         JournalEvent::MoveGivenUp { guest, tries, error, .. } => notice_text(
             Page,
             &format!("given-up-{guest}"),
             format!("{node}: guest {guest} did not move in {tries} tries: {error}"),
-            "does not try that guest again by itself, and holds what it holds.",
-            format!("mend the cause, then pitlane retry {id} {guest}; or pitlane abort {id} --reason WHY"),
+            "does not retry that guest automatically, and keeps its changes in place.",
+            format!("fix the cause, then pitlane retry {id} {guest}; or pitlane abort {id} --reason WHY"),
         ),
         JournalEvent::ReturnStopped { fault } => notice_text(
             Page,
             "return-stopped",
-            format!("{node}: the return stops, {fault} fails again"),
+            format!("{node}: the return to service stops, {fault} fails again"),
             "moves no guest back. The node goes to the technician again.",
             format!("send the technician back to {node}. {show}"),
         ),
@@ -144,14 +146,14 @@ pub(super) fn notice_for_event(event: &JournalEvent, case: &Case) -> Option<Noti
             Page,
             "overrun",
             format!("{node} is out for longer than {time_box}"),
-            "holds everything as it is and goes on.",
-            format!("ask the technician for a new time; pitlane abort {id} --reason WHY gives the node back"),
+            "keeps its changes in place and continues.",
+            format!("ask the technician for a new time; pitlane abort {id} --reason WHY returns the node to service"),
         ),
         JournalEvent::LastSafeAbort { within, ends, choose: true, .. } => notice_text(
             Page,
             "late",
-            format!("{node}: from now on the time box of {within} cannot be kept by calling it off later"),
-            "holds everything as it is: the machine is with a technician, so nothing is given back by itself.",
+            format!("{node}: this is the last chance to abort within the time limit of {within}"),
+            "keeps its changes in place: a technician has the server, so nothing is undone automatically.",
             format!(
                 "choose: pitlane abort {id} --reason WHY, and pitlane done {id} --hands-off when nobody works on it; or let \
                  the work go on and tell who must know that it ends after {}",
@@ -161,36 +163,38 @@ pub(super) fn notice_for_event(event: &JournalEvent, case: &Case) -> Option<Noti
         JournalEvent::LastSafeAbort { within, choose: false, .. } => notice_text(
             Tell,
             "late",
-            format!("{node}: the latest safe abort within the time box of {within} is now"),
-            "goes on; called off later, it is home after the box.",
-            format!("ask how long it still takes; pitlane abort {id} --reason WHY gives the node back. {show}"),
+            format!("{node}: the latest safe abort within the time limit of {within} is now"),
+            "continues; after a later abort, the guests are not back within the time limit.",
+            format!("ask how long it still takes; pitlane abort {id} --reason WHY returns the node to service. {show}"),
         ),
         JournalEvent::MaintenanceEndedByOthers { .. } => notice_text(
             Tell,
             "maintenance-taken",
             format!("{node}: somebody ended the HA maintenance that pitlane holds"),
             "asks for it again: the node is out, and HA must not fill it.",
-            format!("whoever it was: pitlane abort {id} --reason WHY gives everything back in order"),
+            format!("whoever it was: pitlane abort {id} --reason WHY undoes all changes in order"),
         ),
         JournalEvent::NooutClearedByOthers { .. } => notice_text(
             Tell,
             "noout-taken",
             format!("{node}: somebody cleared the noout that pitlane holds"),
             "sets it again: the host's OSDs are, or will be, down for the work.",
-            format!("whoever it was: pitlane heal {id} lets Ceph copy, pitlane abort {id} --reason WHY gives all back"),
+            format!(
+                "whoever it was: pitlane heal {id} lets Ceph copy, pitlane abort {id} --reason WHY undoes all changes"
+            ),
         ),
         JournalEvent::CalledOffProving { .. } => notice_text(
             Tell,
             "cancelled",
-            format!("{node}: called off while it is being proved"),
-            "watches the machine's own return for some minutes, then gives everything back.",
+            format!("{node}: aborted during the health checks"),
+            "monitors the node for some minutes, then returns it to service.",
             format!("nothing; {show}"),
         ),
         JournalEvent::WorkOrderLeftOpen { ticket, why } => notice_text(
             Tell,
             "order-left",
             format!("{node}: the work order could not be closed"),
-            &format!("has given everything else back, and closes the case: {why}."),
+            &format!("has undone all other changes, and closes the case: {why}."),
             match ticket {
                 Some(ticket) => format!("close {ticket} in the ticket system"),
                 None => "close it in the ticket system".to_owned(),
@@ -199,7 +203,7 @@ pub(super) fn notice_for_event(event: &JournalEvent, case: &Case) -> Option<Noti
         JournalEvent::StaysAway { guest, name, why } => notice_text(
             Page,
             &format!("stays-away-{guest}"),
-            format!("{node}: guest {guest} ({name}) cannot go home"),
+            format!("{node}: guest {guest} ({name}) cannot be moved back"),
             &format!("leaves it where it is and goes on: {why}."),
             match case.owed.guests.get(guest) {
                 Some(debt) => {
@@ -211,67 +215,67 @@ pub(super) fn notice_for_event(event: &JournalEvent, case: &Case) -> Option<Noti
         JournalEvent::Cancelled { by, .. } => notice_text(
             Page,
             "cancelled",
-            format!("{node}: the work is called off by {by}"),
-            "keeps guests away until nobody works on the machine.",
-            format!("ask at the machine, then: pitlane done {id} --hands-off"),
+            format!("{node}: the work is aborted by {by}"),
+            "keeps guests away until nobody works on the server.",
+            format!("ask the technician, then: pitlane done {id} --hands-off"),
         ),
         JournalEvent::CalledOffHalfway { by, .. } => notice_text(
             Page,
             "cancelled",
-            format!("{node}: called off by {by} while the technician has a work order"),
-            "takes nothing more and gives nothing back until nobody works on the machine.",
-            format!("ask at the machine, then: pitlane done {id} --hands-off"),
+            format!("{node}: aborted by {by} while the technician has a work order"),
+            "changes nothing and undoes nothing until nobody works on the server.",
+            format!("ask the technician, then: pitlane done {id} --hands-off"),
         ),
         JournalEvent::DrainBegins { .. } => notice_text(
             Tell,
             "drain-begins",
-            format!("{node} is being emptied"),
+            format!("{node} is being drained"),
             "moves its guests to the other nodes.",
             format!("nothing; {show}"),
         ),
         JournalEvent::HandedOver { .. } => notice_text(
             Tell,
             "handed-over",
-            format!("{node} is the technician's"),
-            "holds the node out until the work is done and proved.",
+            format!("{node} is handed over to the technician"),
+            "keeps the node out until the work is done and the health checks pass.",
             format!("before switching it off, ask: {show}. When done: pitlane done {id}\n{WHERE_THE_SHEET_IS}"),
         ),
         JournalEvent::HandedOverInPlace { .. } => notice_text(
             Tell,
             "handed-over",
-            format!("{node}: a disk is the technician's, the node works on"),
-            "holds noout until the disk is back and proved.",
+            format!("{node}: a disk is handed over to the technician, the node stays in service"),
+            "keeps noout set until the disk is back and the health checks pass.",
             format!("before pulling the disk, ask: {show}. When done: pitlane done {id}\n{WHERE_THE_SHEET_IS}"),
         ),
         JournalEvent::Proved { soak } => notice_text(
             Tell,
             "proved",
-            format!("{node} is proved: all checks good for {soak}"),
-            "gives everything back.",
+            format!("{node} is verified: all health checks passed for {soak}"),
+            "returns the node to service.",
             "nothing".to_owned(),
         ),
         JournalEvent::Closed { ending, stay, .. } => notice_text(
             Tell,
             "closed",
             format!("{node}: closed, {ending}"),
-            "owes nothing any more.",
+            "has nothing left to undo.",
             match stay {
                 0 => "nothing".to_owned(),
-                n => format!("{n} guests are not at home; {show} names them"),
+                n => format!("{n} guests are not on their original node; {show} names them"),
             },
         ),
         JournalEvent::Waits { wait: Wait::SecondFailure { what: event, .. } } => notice_text(
             Page,
             "second-failure",
             format!("second failure while {node} is out: {event}"),
-            "begins nothing new and holds what it holds.",
-            format!("look at the other failure first; pitlane abort {id} --reason WHY gives everything back"),
+            "starts nothing new and keeps its changes in place.",
+            format!("look at the other failure first; pitlane abort {id} --reason WHY undoes all changes"),
         ),
         JournalEvent::Waits { wait: wait @ Wait::MonQuorumAtRisk { .. } } => notice_text(
             Page,
             "monitors",
             format!("{node} must not be switched off: {wait}"),
-            "begins nothing new and holds what it holds.",
+            "starts nothing new and keeps its changes in place.",
             format!("tell the technician at once, then bring the other monitors back. {show}"),
         ),
         JournalEvent::Waits { wait: wait @ (Wait::QuorumAtRisk { .. } | Wait::NodeServesStorage { .. }) } => {
@@ -279,7 +283,7 @@ pub(super) fn notice_for_event(event: &JournalEvent, case: &Case) -> Option<Noti
                 Page,
                 wait.name(),
                 format!("{node} must not be switched off: {wait}"),
-                "holds what it holds, and goes on when that is fixed.",
+                "keeps its changes in place, and continues when that is fixed.",
                 format!("tell the technician at once, then {}. {show}", wait.remedy()),
             )
         }
@@ -302,8 +306,8 @@ pub(super) fn notice_for_event(event: &JournalEvent, case: &Case) -> Option<Noti
             &format!("move-fails-{guest}"),
             format!("{node}: {wait}"),
             match next {
-                Some(_) => "tries on by itself, each time after a longer pause, ten times in all.",
-                None => "does not try that guest again by itself.",
+                Some(_) => "retries automatically, each time after a longer pause, ten times in all.",
+                None => "does not retry that guest automatically.",
             },
             wait.remedy_for_case(id),
         ),
@@ -315,7 +319,7 @@ pub(super) fn notice_for_event(event: &JournalEvent, case: &Case) -> Option<Noti
                 Page,
                 &format!("unmovable-{guest}"),
                 format!("{node}: {wait}"),
-                "holds what it holds and waits.",
+                "keeps its changes in place and waits.",
                 wait.remedy_for_case(id),
             )
         }
@@ -329,7 +333,7 @@ pub(super) fn notice_for_event(event: &JournalEvent, case: &Case) -> Option<Noti
         JournalEvent::Waits { wait: wait @ Wait::HaFailbackCpuMismatch { guest, why, .. } } => notice_text(
             Page,
             &format!("unlike-{guest}"),
-            format!("{node}: HA would bring guest {guest} home to an unlike processor"),
+            format!("{node}: HA would move guest {guest} back to a different CPU"),
             &format!("keeps the HA maintenance, and with it the node out: {why}."),
             wait.remedy_for_case(id),
         ),
@@ -337,14 +341,14 @@ pub(super) fn notice_for_event(event: &JournalEvent, case: &Case) -> Option<Noti
             Tell,
             "ha-disarmed",
             format!("{node}: {wait}, and the case cannot go on"),
-            "holds what it holds; HA takes nothing in and moves nobody.",
+            "keeps its changes in place; HA accepts no requests and moves no guests.",
             wait.remedy_for_case(id),
         ),
         JournalEvent::Waits { wait: Wait::Approval { hash } } => notice_text(
             Tell,
             &format!("approve-{}", hash.short_form()),
-            format!("{node} wants to leave: approve plan {}?", hash.short_form()),
-            "waits; nothing is touched until a person agrees.",
+            format!("{node} needs a drain: approve plan {}?", hash.short_form()),
+            "waits; nothing is changed until a person agrees.",
             format!(
                 "read and approve the plan on the case's page; or {show}, then pitlane approve {id} --plan {}",
                 hash.short_form()
@@ -353,8 +357,8 @@ pub(super) fn notice_for_event(event: &JournalEvent, case: &Case) -> Option<Noti
         JournalEvent::Waits { wait: wait @ Wait::SecondPerson { hash, .. } } => notice_text(
             Tell,
             &format!("approve-too-{}", hash.short_form()),
-            format!("{node} wants to leave: {wait}"),
-            "waits; nothing is touched until a second person agrees.",
+            format!("{node} needs a drain: {wait}"),
+            "waits; nothing is changed until a second person agrees.",
             wait.remedy_for_case(id),
         ),
         JournalEvent::Waits { wait: wait @ (Wait::Verdict { reasons } | Wait::NotInPlaceNow { reasons }) }
@@ -373,7 +377,7 @@ pub(super) fn notice_for_event(event: &JournalEvent, case: &Case) -> Option<Noti
         } => notice_text(
             Tell,
             "may-not-leave",
-            format!("{node} is sick and may not leave now"),
+            format!("{node} has a fault and cannot be drained now"),
             &format!("waits: {wait}."),
             wait.remedy_for_case(id),
         ),

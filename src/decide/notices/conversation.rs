@@ -18,14 +18,14 @@ pub(super) fn conversation_notice(entry: &ConversationEntry, case: &Case) -> Opt
             Page,
             &subject,
             format!("{node}: the technician reports {problem}: {text}"),
-            "gives nothing back and returns no guest until an operator lets the work go on.",
+            "undoes nothing and moves no guest back until an operator lets the work go on.",
             decide,
         ),
         None if case.conversation.hold().is_some() => notice_text(
             Page,
             &subject,
             format!("{node}: the technician writes: {text}"),
-            "keeps the work stopped. The technician waits at the machine.",
+            "keeps the work stopped. The technician waits at the server.",
             decide,
         ),
         None => notice_text(

@@ -71,8 +71,8 @@ pub(super) fn describe_round(round: &Round) -> Vec<String> {
 
 fn describe_reason(case: &Case) -> String {
     match &case.origin {
-        CaseOrigin::Alarm { fault } if case.faults.is_empty() => format!("an alarm for {fault}"),
-        CaseOrigin::Alarm { .. } => format!("an alarm for {}", format_list(&case.faults)),
+        CaseOrigin::Alarm { fault } if case.faults.is_empty() => format!("an alert for {fault}"),
+        CaseOrigin::Alarm { .. } => format!("an alert for {}", format_list(&case.faults)),
         CaseOrigin::Person { by, reason, .. } if reason.trim().is_empty() => format!("asked by {by}"),
         CaseOrigin::Person { by, reason, .. } => format!("{reason}, asked by {by}"),
     }
@@ -126,7 +126,7 @@ fn describe_effect(plan: &Plan, view: &DecisionView) -> String {
 fn format_warnings(warnings: &[String]) -> Vec<String> {
     let mut lines: Vec<String> = warnings.iter().take(WARNINGS_MAX).map(|text| format_line("Warning", text)).collect();
     if warnings.len() > WARNINGS_MAX {
-        lines.push(format_line("Warning", &format!("{} more on the page", warnings.len() - WARNINGS_MAX)));
+        lines.push(format_line("Warning", &format!("{} more in the web UI", warnings.len() - WARNINGS_MAX)));
     }
     lines
 }

@@ -21,7 +21,7 @@ pub(super) fn planned_work_notice(event: &JournalEvent, case: &Case) -> Option<N
             let (does, todo) = match emergency {
                 true => (
                     "follows the policy of the fault.",
-                    "have the planned work done with the repair, or plan it again afterwards".to_owned(),
+                    "have the planned maintenance done with the repair, or plan it again afterwards".to_owned(),
                 ),
                 false => {
                     ("waits as before.", format!("if it cannot wait: pitlane proceed {id} --emergency --reason WHY"))
@@ -30,14 +30,14 @@ pub(super) fn planned_work_notice(event: &JournalEvent, case: &Case) -> Option<N
             notice_text(Page, &format!("before-the-date/{}/{}", fault.class, fault.component), title(), does, todo)
         }
         JournalEvent::CustomersUnknown { .. } => {
-            let todo = format!("mend the list of customers, or tell them yourself. pitlane show {id} names the guests");
+            let todo = format!("fix the list of customers, or tell them yourself. pitlane show {id} names the guests");
             notice_text(Page, "customers-unknown", title(), "tries again while the guests leave.", todo)
         }
         JournalEvent::Waits { wait: wait @ Wait::HarmNotAnnounced { .. } } => notice_text(
             Page,
             wait.name(),
             format!("{node}: {wait}"),
-            "holds what it holds, and waits.",
+            "keeps its changes in place and waits.",
             wait.remedy_for_case(id),
         ),
         JournalEvent::Waits { wait } => {
@@ -52,7 +52,7 @@ pub(super) fn planned_work_notice(event: &JournalEvent, case: &Case) -> Option<N
             notice_text(
                 Tell,
                 &notice_subject_with_work_date(case, wait.name()),
-                format!("{node}, planned work: {wait}"),
+                format!("{node}, planned maintenance: {wait}"),
                 DOES_NOT_BEGIN,
                 wait.remedy_for_case(id),
             )
@@ -71,11 +71,11 @@ pub(super) fn planned_date_notices(context: &CaseContext) -> Vec<NoticeText> {
     }
     let (id, node, left) = (case.id, &case.node, time_until_scheduled_date(case, view.now));
     let to_call = |about: &str, title: &str| {
-        let todo = format!("pitlane customers calls {id} lists them; write down what they say");
+        let todo = format!("pitlane customers calls {id} lists them; record their answers");
         notice_text(
             Tell,
             &notice_subject_with_work_date(case, about),
-            format!("{node}, planned work: {title}"),
+            format!("{node}, planned maintenance: {title}"),
             DOES_NOT_BEGIN,
             todo,
         )

@@ -289,12 +289,12 @@ fn run_proof_check(check: ProofCheck, context: &CaseContext) -> Result<(), Proof
         ProofCheck::TimeSync => {
             let ahead = view.node_detail(&case.node)?.clock_ahead;
             if ahead.abs() > CLOCK_OFF_MAX_SECS && view.seen.clock_off.abs() > CLOCK_OFF_MAX_SECS {
-                let text = format!("our own clock was set, and differs from the node's by {} s", ahead.abs());
+                let text = format!("pitlane's clock was set, and differs from the node's by {} s", ahead.abs());
                 return Err(ProofFailure::Elsewhere(text));
             }
             if ahead.abs() > CLOCK_OFF_MAX_SECS {
                 let (off, way) = (ahead.abs(), if ahead > 0 { "ahead of" } else { "behind" });
-                return Err(ProofFailure::NotYet(format!("the node's clock is {off} s {way} ours")));
+                return Err(ProofFailure::NotYet(format!("the node's clock is {off} s {way} pitlane's")));
             }
         }
         ProofCheck::OsdsUp => check_host_osds_up(context)?,
@@ -319,7 +319,7 @@ fn check_alerts_clear(context: &CaseContext) -> Result<(), ProofFailure> {
     }
     let failing = view.blocking_faults(&context.case)?;
     let Some(first) = failing.first() else { return Ok(()) };
-    let fires = |fault: &Fault| format!("the alarm fires: {}", fault.key);
+    let fires = |fault: &Fault| format!("the alert fires: {}", fault.key);
     let patience = view.rules.limits.proof_patience.0;
     let in_extra_time = matches!(&context.case.phase, Phase::Proving { since, good_since: None, .. }
         if (patience..patience.saturating_add(MAX_ALARM_AFTER_REPAIR)).contains(&age_at(view.now, *since)));
@@ -369,7 +369,7 @@ fn check_osd_count(context: &CaseContext) -> Result<(), ProofFailure> {
     }
     let gone: Vec<&OsdId> = parts.osds.difference(&now).collect();
     Err(ProofFailure::NotYet(format!(
-        "{} gone from {}, and no other came in place",
+        "{} gone from {}, and no new OSD has replaced it",
         format_osds_with_is_or_are(&gone),
         context.case.node
     )))

@@ -17,7 +17,7 @@ pub(crate) fn find_host_processor_mismatch(guest: &GuestNeeds, node: &NodeOffer)
     }
     let source = guest.source_machine.filter(|source| !source.flags.is_empty());
     let (Some(source), Some(target)) = (source, node.known_processor()) else {
-        let reason = "cannot be shown to have the processor that the guest sees".to_owned();
+        let reason = "is not known to have the CPU that the guest sees".to_owned();
         return Some(UnmetRequirement::new_certain(
             reason,
             "see that both nodes answer, and that the token has Sys.Audit on them",
@@ -27,7 +27,7 @@ pub(crate) fn find_host_processor_mismatch(guest: &GuestNeeds, node: &NodeOffer)
     if differing.is_empty() {
         return None;
     }
-    let remedy = format!("give guest {} a named processor model that both nodes have, and restart it", guest.id);
+    let remedy = format!("give guest {} a named CPU model that both nodes have, and restart it", guest.id);
     Some(match missing_cpu_features(source, target).as_slice() {
         [] => UnmetRequirement::new_possible(
             format!("has the same processor model, but does not list {}", describe_cpu_features(&differing)),

@@ -14,7 +14,7 @@ pub(super) fn find_unsupported_machine_revision(guest: &GuestNeeds, node: &NodeO
         let remedy =
             format!("upgrade {} first, or restart guest {} with an older machine version", node.name, guest.id);
         UnmetRequirement::new_certain(
-            format!("has packages that are too old for the guest's machine, {machine}"),
+            format!("has packages that are too old for the guest's machine version, {machine}"),
             remedy,
         )
     })

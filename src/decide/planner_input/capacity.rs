@@ -165,7 +165,7 @@ fn free_capacity_or_refusal(
 ) -> Result<Result<NodeRoom, String>, Wait> {
     let (cluster, ha) = (view.cluster()?, view.ha_status()?);
     let packing = &view.rules.packing;
-    let Some(row) = cluster.nodes.get(node) else { return Ok(Err("no member".to_owned())) };
+    let Some(row) = cluster.nodes.get(node) else { return Ok(Err("not a cluster node".to_owned())) };
     if !row.online {
         return Ok(Err("offline".to_owned()));
     }

@@ -371,7 +371,7 @@ fn open_and_closed_nodes(request: &PlacementRequest, view: &DecisionView) -> Res
         match if homes.contains(name) {
             return_capacity_or_refusal(name, view)?
         } else {
-            Err("nobody goes there".to_owned())
+            Err("it accepts no guests".to_owned())
         } {
             Ok(room) => drop(open.insert(name.clone(), room)),
             Err(why) => drop(closed.insert(name.clone(), why)),

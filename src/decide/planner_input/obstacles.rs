@@ -69,7 +69,7 @@ impl LivePlanInput {
             UnplacedReason::Apart => "an HA rule keeps them apart".to_owned(),
             UnplacedReason::Together => "HA keeps it together with a guest that cannot leave".to_owned(),
             UnplacedReason::NPlusOne => "the loss of one more node could not be absorbed".to_owned(),
-            UnplacedReason::NodeClosed => "it takes nobody".to_owned(),
+            UnplacedReason::NodeClosed => "it accepts no guests".to_owned(),
             UnplacedReason::Immovable => "it cannot move".to_owned(),
         };
         MigrationObstacle::new(reason, "")

@@ -15,14 +15,14 @@ use crate::faults::count_firings_in_window;
 pub(super) fn check_alarms(context: &CheckContext) -> VerdictCheck {
     let not_applicable = |why: &str| context.not_applicable_check(CheckName::Alarms, why);
     if context.view.rules.alarms == AlarmsSetup::Delivered {
-        return not_applicable("declared: no Alertmanager is asked");
+        return not_applicable("configured: no Alertmanager is asked");
     }
     match context.case {
-        None => not_applicable("no alarm asks for it"),
-        Some(case) if matches!(case.origin, CaseOrigin::Person { .. }) => not_applicable("a person asks for it"),
+        None => not_applicable("not started by an alert"),
+        Some(case) if matches!(case.origin, CaseOrigin::Person { .. }) => not_applicable("requested by an operator"),
         // A case with debts has already passed this check, before it made its first change to the cluster.
-        Some(case) if !case.owed.is_settled() => not_applicable("the node is leaving already"),
-        Some(Case { phase: Phase::GivingBack { .. }, .. }) => not_applicable("the alarm's case is closing"),
+        Some(case) if !case.owed.is_settled() => not_applicable("the node is already being drained"),
+        Some(Case { phase: Phase::GivingBack { .. }, .. }) => not_applicable("the alert's case is closing"),
         Some(case) => {
             context.finish_check(CheckName::Alarms, &context.view.seen.alarms, evaluate_alarms(context, case))
         }

@@ -40,7 +40,7 @@ fn evaluate_budgets(node: &NodeName, case: Option<&Case>, view: &DecisionView) -
     let today = count_drains_in_last_day(case, view);
     let alarming = nodes_with_firing_faults(view)?;
     let mut result = CheckResult::new(format!(
-        "{} out, {} in 24 hours, {} alarming",
+        "{} out, {} in 24 hours, {} with alerts",
         format_count(out.len(), "node"),
         format_count(today as usize, "drain"),
         format_count(alarming.len(), "node")

@@ -14,7 +14,7 @@ fn evaluate_capacity(context: &CheckContext) -> Result<CheckResult, Wait> {
     let planned = context.plan_result()?;
     let targets = planned.plan.target_nodes().len();
     let mut result = CheckResult::new(format!(
-        "{} of ours to place, on {}",
+        "{} for pitlane to place, on {}",
         format_count(planned.plan.moves.len() + planned.unplaced.len(), "guest"),
         format_count(targets, "node")
     ));

@@ -20,7 +20,7 @@ const BLOCKING_OSD_FLAGS: [&str; 2] = ["nodown", "noup"];
 
 pub(super) fn check_ceph_flags(context: &CheckContext) -> VerdictCheck {
     if !context.view.has_ceph() {
-        return context.not_applicable_check(CheckName::CephFlags, "declared: no Ceph on the members");
+        return context.not_applicable_check(CheckName::CephFlags, "configured: no Ceph on the nodes");
     }
     context.finish_check(CheckName::CephFlags, &context.view.seen.ceph, evaluate_ceph_flags(context))
 }

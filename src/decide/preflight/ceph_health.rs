@@ -15,8 +15,8 @@ use crate::view::unknown_daemon_host_wait;
 
 pub(super) fn check_ceph_health(context: &CheckContext) -> VerdictCheck {
     match context.view.rules.ceph {
-        CephSetup::None => context.not_applicable_check(CheckName::CephHealth, "declared: no Ceph"),
-        CephSetup::External => context.not_applicable_check(CheckName::CephHealth, "declared: Ceph on other machines"),
+        CephSetup::None => context.not_applicable_check(CheckName::CephHealth, "configured: no Ceph"),
+        CephSetup::External => context.not_applicable_check(CheckName::CephHealth, "configured: Ceph on other servers"),
         CephSetup::Hyperconverged => {
             context.finish_check(CheckName::CephHealth, &context.view.seen.ceph, evaluate_ceph_health(context))
         }

@@ -15,7 +15,7 @@ use super::context::{CheckContext, CheckResult};
 
 pub(super) fn check_ceph_versions(context: &CheckContext) -> VerdictCheck {
     if !context.view.has_ceph() {
-        return context.not_applicable_check(CheckName::CephVersions, "declared: no Ceph on the members");
+        return context.not_applicable_check(CheckName::CephVersions, "configured: no Ceph on the nodes");
     }
     context.finish_check(CheckName::CephVersions, &context.view.seen.ceph, evaluate_ceph_versions(context))
 }

@@ -20,7 +20,7 @@ fn evaluate_channels(context: &CheckContext) -> Result<CheckResult, Wait> {
     let rules = &context.view.rules.notify;
     let lost = channels_hosted_on_node(context.node, context.view)?;
     if lost.is_empty() {
-        return Ok(CheckResult::new(format!("none of {} lives on it", format_count(rules.homes.len(), "channel"))));
+        return Ok(CheckResult::new(format!("none of {} runs on it", format_count(rules.homes.len(), "channel"))));
     }
     let mut result = CheckResult::new(format!("{} on it", format_list(&lost)));
     let loses_all_pagers = !rules.page.is_empty() && rules.page.iter().all(|name| lost.contains(&name));

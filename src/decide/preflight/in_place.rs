@@ -81,7 +81,7 @@ fn evaluate_disks(disks: &Result<InPlaceRepair, Wait>) -> Result<CheckResult, Wa
 
 fn evaluate_membership(context: &CheckContext) -> Result<CheckResult, Wait> {
     let cluster = context.view.cluster()?;
-    let mut result = CheckResult::new(format!("{} has quorum; {} works on", cluster.member, context.node));
+    let mut result = CheckResult::new(format!("{} has quorum; {} stays in service", cluster.member, context.node));
     match cluster.nodes.get(context.node) {
         None => result.add_blocker(Wait::NotAMember { node: context.node.clone() }),
         Some(row) if !row.online => result.add_blocker(Wait::NodeOffline { node: context.node.clone() }),
@@ -92,7 +92,7 @@ fn evaluate_membership(context: &CheckContext) -> Result<CheckResult, Wait> {
 
 /// HA maintenance or a noout that pitlane did not set means that a person is working on the machine.
 fn evaluate_foreign_maintenance(context: &CheckContext) -> Result<CheckResult, Wait> {
-    let mut result = CheckResult::new("nobody else has marked the machine");
+    let mut result = CheckResult::new("nobody else has marked the node");
     let ours = context.case.is_some_and(|case| case.owed.maintenance.is_some());
     if context.view.ha_status()?.is_maintenance_requested(context.node) && !ours {
         result.add_blocker(Wait::ForeignMaintenance { node: context.node.clone() });

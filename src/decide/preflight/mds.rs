@@ -10,7 +10,7 @@ use crate::view::unknown_daemon_host_wait;
 pub(super) fn check_metadata_servers(context: &CheckContext) -> VerdictCheck {
     let name = CheckName::Mds;
     if !context.view.has_ceph() {
-        return context.not_applicable_check(name, "declared: no Ceph on the members");
+        return context.not_applicable_check(name, "configured: no Ceph on the nodes");
     }
     if context.view.ceph_status().is_ok_and(|ceph| ceph.mds.is_empty()) {
         return context.not_applicable_check(name, "Ceph has no filesystem");

@@ -20,7 +20,7 @@ fn evaluate_n_plus_one(context: &CheckContext) -> Result<CheckResult, Wait> {
     let planned = context.plan_result()?;
     let (open, _) = crate::planner_input::free_capacity_of_targets(context.node, context.view)?;
     let mut result =
-        CheckResult::new(format!("the loss of each of {} looked at", format_count(open.len(), "other node")));
+        CheckResult::new(format!("the loss of each of {} checked", format_count(open.len(), "other node")));
     for (lost, guests) in &planned.fragile {
         let no_spare = Wait::NoSpareCapacity { lost: lost.clone(), guests: guests.clone() };
         match context.view.rules.packing.n_plus_one {

@@ -13,7 +13,7 @@ use super::context::{CheckContext, CheckResult};
 pub(super) fn check_ok_to_stop(context: &CheckContext) -> VerdictCheck {
     let name = CheckName::OkToStop;
     if !context.view.has_ceph() {
-        return context.not_applicable_check(name, "declared: no Ceph on the members");
+        return context.not_applicable_check(name, "configured: no Ceph on the nodes");
     }
     match context.view.crush_host(context.node) {
         Ok(None) => context.not_applicable_check(name, "the node carries no OSD"),

@@ -38,20 +38,20 @@ fn evaluate_pitlane_location(context: &CheckContext, policy: &Policy) -> Result<
     }
     Ok(match declared {
         DeclaredLocation::Node(node) if node == context.node => {
-            let mut result = CheckResult::new("declared: pitlane runs on this node");
+            let mut result = CheckResult::new("configured: pitlane runs on this node");
             result.add_blocker(Wait::PitlaneOnNode { node: context.node.clone(), command: None });
             result
         }
-        DeclaredLocation::Node(node) => CheckResult::new(format!("declared: pitlane runs on {node}")),
-        DeclaredLocation::Outside => CheckResult::new("declared: pitlane runs outside of the cluster"),
+        DeclaredLocation::Node(node) => CheckResult::new(format!("configured: pitlane runs on {node}")),
+        DeclaredLocation::Outside => CheckResult::new("configured: pitlane runs outside of the cluster"),
         DeclaredLocation::Guest(id) => match cluster.guests.get(id) {
             Some(guest) => CheckResult::new(format!("pitlane is guest {id}, on {}", guest.node)),
             None => result_for_unknown_pitlane_location(
                 mode,
-                format!("declared: guest {id}, which the cluster does not have"),
+                format!("configured: guest {id}, which the cluster does not have"),
             ),
         },
-        DeclaredLocation::Unset => result_for_unknown_pitlane_location(mode, "not declared".to_owned()),
+        DeclaredLocation::Unset => result_for_unknown_pitlane_location(mode, "not configured".to_owned()),
     })
 }
 

@@ -23,7 +23,7 @@ fn evaluate_privileges(context: &CheckContext) -> Result<CheckResult, Wait> {
     if context.plan_result().is_ok_and(|p| !p.plan.stops.is_empty()) {
         needed.push(("VM.PowerMgmt", "/vms"));
     }
-    let mut result = CheckResult::new(format!("{} of the token's rights looked at", needed.len()));
+    let mut result = CheckResult::new(format!("{} of the token's privileges checked", needed.len()));
     for (privilege, path) in needed {
         if !privileges.has_privilege(privilege, path) {
             result.add_blocker(Wait::MissingPrivilege { privilege: privilege.to_owned(), path: path.to_owned() });

@@ -12,7 +12,7 @@ use crate::cluster_needs::ceph::{copies_left_without_host, min_copies_for_data};
 pub(super) fn check_redundancy(context: &CheckContext) -> VerdictCheck {
     let name = CheckName::Redundancy;
     if !context.view.has_ceph() {
-        return context.not_applicable_check(name, "declared: no Ceph on the members");
+        return context.not_applicable_check(name, "configured: no Ceph on the nodes");
     }
     if context.view.crush_host(context.node).is_ok_and(|host| host.is_none()) {
         return context.not_applicable_check(name, "the node carries no OSD");

@@ -132,7 +132,7 @@ pub(super) fn proceed_without_waiting(
         }
         context.record_event(JournalEvent::AnswersWaived { by: operator, reason });
     } else {
-        return Err(format!("case {id} waits for no answer to a letter; if the work cannot wait, add --emergency"));
+        return Err(format!("case {id} waits for no answer from a customer; if the work cannot wait, add --emergency"));
     }
     Ok(())
 }

@@ -105,7 +105,7 @@ fn open_next_case<'a>(
 
 fn open_round_case<'a>(turn: &mut RoundContext<'a>, node: &NodeName, work: NodeWork, id: CaseId) -> CaseContext<'a> {
     let (view, round) = (turn.view, &mut turn.round);
-    let (by, reason) = (round.by.clone(), format!("round {}, {}", round.name(), round.file.describe_work()));
+    let (by, reason) = (round.by.clone(), format!("rolling update {}, {}", round.name(), round.file.describe_work()));
     let origin = CaseOrigin::Person { by: by.clone(), reason: reason.clone(), yes: false };
     let mut case =
         CaseContext::new(view, new_case(id, node, MANUAL_POLICY.into(), origin, Phase::new_preparing(view.now), view));

@@ -21,20 +21,20 @@ pub(crate) fn round_notice(event: &JournalEvent) -> Option<NoticeText> {
             ("goes on when that case is closed.", format!("see that it ends: pitlane show {case}"))
         }
         JournalEvent::RoundHalted { round, .. } => (
-            "takes no further node out for this round. A sick node can still be drained.",
+            "takes no further node out for this rolling update. A faulty node can still be drained.",
             format!(
                 "pitlane round show {round}; then pitlane round resume {round}, or pitlane round stop {round} --reason WHY"
             ),
         ),
         JournalEvent::NodeDownAgain { node, .. } => (
-            "halts the round.",
+            "halts the rolling update.",
             format!("look at {node} and its guests; journalctl -b -1 there tells why it went down"),
         ),
         JournalEvent::RoundRefused { round, .. } => {
-            ("has touched nothing.", format!("mend what pitlane round show {round} names, and start it again"))
+            ("has changed nothing.", format!("fix what pitlane round show {round} names, and start it again"))
         }
         JournalEvent::RoundOver { round, .. } => {
-            ("holds nothing for it any more.", format!("nothing; pitlane round report {round}"))
+            ("has nothing left to undo.", format!("nothing; pitlane round report {round}"))
         }
         _ => return None,
     };
@@ -67,7 +67,7 @@ pub(crate) fn round_case_notice(
     let todo = match wait {
         Wait::Verdict { .. } => {
             return default_notice.map(|text| NoticeText {
-                title: format!("round {} waits: {node} may not leave now", work.round),
+                title: format!("rolling update {} waits: {node} cannot be drained now", work.round),
                 ..text
             });
         }
@@ -86,9 +86,10 @@ pub(crate) fn round_case_notice(
     };
     let output: String = work.result.lines.iter().map(|line| format!("\n> {}", join_into_one_line(line))).collect();
     let does = format!(
-        "keeps {node} out of service. Its guests stay where they are, and no other node leaves for the round.{output}"
+        "keeps {node} out of service. Its guests stay where they are, and the rolling update drains no other \
+         node.{output}"
     );
     // The round's page has the helper's output, and the buttons that approve, repeat and skip.
-    let text = notice_text(Page, wait.name(), format!("round {}: {wait}", work.round), &does, todo);
+    let text = notice_text(Page, wait.name(), format!("rolling update {}: {wait}", work.round), &does, todo);
     Some(text.linking_to(ConsolePage::Round(work.round.clone())))
 }

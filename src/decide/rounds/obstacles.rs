@@ -30,16 +30,18 @@ pub(crate) fn obstacle_warnings(round: &Round, view: &DecisionView) -> Vec<Strin
         let (id, node) = (case.id, &case.node);
         let Some(date) = case.schedule.pending_date() else {
             return Some(format!(
-                "{node}: case {id} {}; the round waits until that case is closed",
+                "{node}: case {id} {}; the rolling update waits until that case is closed",
                 describe_held_flags(case)
             ));
         };
         at_work().any(|entry| &entry.node == node).then(|| match case.wait {
             Some(Wait::DateMissed { .. }) => {
-                format!("{node}: case {id} has missed its date; the round stops at this node until it is closed")
+                format!(
+                    "{node}: case {id} has missed its date; the rolling update stops at this node until it is closed"
+                )
             }
             _ => format!(
-                "{node}: case {id} is planned for {}; the round stops at this node until that work is over. \
+                "{node}: case {id} is planned for {}; the rolling update stops at this node until that work is over. \
                  Name the other nodes first in order, or write except: [{node}]",
                 format_timestamp(date.begins)
             ),
@@ -49,8 +51,8 @@ pub(crate) fn obstacle_warnings(round: &Round, view: &DecisionView) -> Vec<Strin
     let unannounced = unannounced.map(|entry| {
         let node = &entry.node;
         format!(
-            "{node}: customers have to be told, so the round stops at this node until its case has a date; \
-             when the round is there: pitlane drain {node} --at TIME"
+            "{node}: customers have to be told, so the rolling update stops at this node until its case has a date; \
+             when the rolling update reaches it: pitlane drain {node} --at TIME"
         )
     });
     view.state.cases.iter().filter_map(of_case).chain(unannounced).collect()

@@ -32,7 +32,7 @@ pub(crate) fn halt_on_cluster_changes(turn: &mut RoundContext, cases: &[CaseCont
         turn.confirmed_firing_faults().map(|fault| fault.key.clone()).filter(|key| !at_work(key)).collect();
     let new = alarms.difference(&turn.round.known_faults).next();
     if let Some(new) = new.filter(|_| turn.round.file.stop_on.contains(&StopOn::Alarm)) {
-        turn.halt_round(format!("a new alarm, {new}"), None);
+        turn.halt_round(format!("a new alert, {new}"), None);
     }
     turn.round.known_faults.extend(alarms);
     turn.round.known_faults.retain(|key| !is_fault_cleared(key, turn.view));

@@ -31,7 +31,7 @@ pub(crate) fn continue_or_withdraw_round_case(
     if faulty || turn.round.status.is_stopping() {
         withdraw_case(
             &mut cases[round_case_index],
-            if faulty { "the node has an alarm, which goes first" } else { "its round was stopped" },
+            if faulty { "the node has an alert, which goes first" } else { "its rolling update was stopped" },
         );
         return Ok(());
     }

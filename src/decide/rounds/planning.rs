@@ -39,12 +39,14 @@ pub fn draft_round(
     rules: &Rules,
 ) -> Result<Round, String> {
     let view = DecisionView::new(state, observed, rules);
-    let cluster = view.cluster().map_err(|wait| format!("{wait}; try again when the cluster can be seen"))?;
+    let cluster = view.cluster().map_err(|wait| format!("{wait}; try again when the cluster answers"))?;
     let mut wrong: Vec<String> =
         file.invalid_keys_with_remedies().into_iter().map(|(key, text)| format!("{key}: {text}")).collect();
     if !rules.rounds.allowed {
-        wrong
-            .push("rounds need a key of their own, hand.work_key (docs/reference/rolling-update-access.md)".to_owned());
+        wrong.push(
+            "rolling updates need their own SSH key, hand.work_key (docs/reference/rolling-update-access.md)"
+                .to_owned(),
+        );
     }
     wrong.extend(rules.rounds.calendar_for(file).err());
     let named = file.listed_nodes().iter().chain(&file.except).chain(&file.order);
@@ -183,7 +185,7 @@ fn plan_node_drain(node: &NodeName, view: &DecisionView) -> Result<RoundNodePlan
         .into_iter()
         .filter(counts)
         .partition(|reason| matches!(reason, Wait::NodeServesStorage { .. } | Wait::GuestServesStorage { .. }));
-    let reasons = reasons.into_iter().map(|reason| format!("could not leave now, {reason}"));
+    let reasons = reasons.into_iter().map(|reason| format!("could not be drained now, {reason}"));
     let refusals = lasting.iter().map(|reason| format!("{reason}; {}; or write except: [{node}]", reason.remedy()));
     let starts = |id: &GuestId| {
         cluster.guests.get(id).is_some_and(|guest| !guest.ha && !guest.template)

@@ -39,7 +39,9 @@ pub(crate) fn apply_round_request<'a>(
         RoundRequest::Resume { round, reason } => {
             let turn = find_running_round(round, current_round)?;
             if !turn.round.status.is_halted() {
-                return Err(format!("round {round} is not halted; pitlane round show tells what it waits for"));
+                return Err(format!(
+                    "rolling update {round} is not halted; pitlane round show tells what it waits for"
+                ));
             }
             turn.round.status.lift_halt();
             turn.record_event(JournalEvent::RoundResumed {
@@ -75,7 +77,9 @@ fn start_round<'a>(
     view: &'a DecisionView<'a>,
 ) -> Result<RoundContext<'a>, String> {
     if let Some(name) = current_round.map(RoundContext::round_name) {
-        return Err(format!("round {name} is not over; wait for it, or pitlane round stop {name} --reason WHY"));
+        return Err(format!(
+            "rolling update {name} is not over; wait for it, or pitlane round stop {name} --reason WHY"
+        ));
     }
     if view
         .rules
@@ -101,11 +105,15 @@ fn approve_round(turn: &mut RoundContext, operator: &Person, hash: &PlanHash) ->
     let offer = round
         .plan
         .pending_offer()
-        .ok_or_else(|| format!("round {name} has no plan to approve; see pitlane round show"))?;
-    offer.plan.approval_hash(&round.file).verify_starts_with(&hash.0).map_err(|why| format!("round {name}: {why}"))?;
+        .ok_or_else(|| format!("rolling update {name} has no plan to approve; see pitlane round show"))?;
+    offer
+        .plan
+        .approval_hash(&round.file)
+        .verify_starts_with(&hash.0)
+        .map_err(|why| format!("rolling update {name}: {why}"))?;
     if let Some(first) = &offer.first_approver {
         ensure_other_person(&turn.view.rules.people, operator, [first, &round.by], "started it or approved first")
-            .map_err(|why| format!("round {name}: {why}"))?;
+            .map_err(|why| format!("rolling update {name}: {why}"))?;
     }
     turn.record_approval(operator.clone());
     Ok(())
@@ -121,7 +129,7 @@ fn skip_node(
         case.as_ref().is_some_and(|case| matches!(case.case.phase, Phase::Proving { .. } | Phase::GivingBack { .. }));
     if (node_state(turn, node)? != RoundNodeState::Waiting && case.is_none()) || ends_by_itself {
         return Err(format!(
-            "the work on {node} is over; pitlane round resume {} lets a halted round go on",
+            "the work on {node} is over; pitlane round resume {} resumes a halted rolling update",
             turn.round_name()
         ));
     }
@@ -176,7 +184,7 @@ fn node_state(turn: &RoundContext, node: &NodeName) -> Result<RoundNodeState, St
     let entry = nodes.iter().find(|entry| &entry.node == node).map(|entry| entry.state.clone());
     entry.ok_or_else(|| {
         format!(
-            "round {} has no node {node}; it has {}",
+            "rolling update {} has no node {node}; it has {}",
             turn.round_name(),
             format_list(nodes.iter().map(|entry| &entry.node))
         )
@@ -187,11 +195,11 @@ fn find_running_round<'t, 'a>(
     name: &str,
     current_round: &'t mut Option<RoundContext<'a>>,
 ) -> Result<&'t mut RoundContext<'a>, String> {
-    let turn = current_round.as_mut().ok_or("no round runs; pitlane round start FILE begins one")?;
+    let turn = current_round.as_mut().ok_or("no rolling update is running; pitlane round start FILE begins one")?;
     if turn.round.has_name_or_key(name) {
         Ok(turn)
     } else {
-        Err(format!("round {name} does not run; round {} does", turn.round_name()))
+        Err(format!("rolling update {name} is not running; {} is", turn.round_name()))
     }
 }
 

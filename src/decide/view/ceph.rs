@@ -210,7 +210,7 @@ impl<'a> DecisionView<'a> {
 
 /// Returns the wait for daemons whose machine is unknown.
 pub(crate) fn unknown_daemon_host_wait<T: std::fmt::Display>(kind: &str, names: &[T]) -> Wait {
-    let why = format!("it does not say on which machine {kind} {} runs", format_list(names));
+    let why = format!("it does not say on which host {kind} {} runs", format_list(names));
     Wait::CannotSee { source: ReadingSource::Ceph, why: UnseenReason::Unknown(PortError::BadResponse(why)) }
 }
 

@@ -49,7 +49,7 @@ impl SensorCoverage {
             let policies = if gap.policies.len() == 1 { "the policy" } else { "the policies" };
             let first = format!("no sample of {nodes} for {policies} {}", format_list(&gap.policies));
             let remedy = match gap.unmapped_targets.len() {
-                0 => "no exporter shows such parts, and without a reading no repair of them is proved".to_owned(),
+                0 => "no exporter shows such parts, and without a reading their repair cannot be verified".to_owned(),
                 n => format!(
                     "{} with such parts name no node ({}): give them the label node, or write their addresses into mapping.map",
                     format_count(n, "target"),

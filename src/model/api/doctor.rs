@@ -21,7 +21,7 @@ crate::impl_to_json!(DoctorFindings);
 /// Describes why a running service cannot work, or does not use the configuration that is on disk.
 pub fn describe_service_problems(status: &ServiceStatus) -> Vec<String> {
     let mut problems = Vec::new();
-    problems.extend(status.blind.iter().map(|why| format!("the service cannot see the cluster: {why}")));
+    problems.extend(status.blind.iter().map(|why| format!("the service cannot read the cluster: {why}")));
     problems.extend(status.failing.iter().map(|why| format!("the service cannot decide: {why}")));
     if let Some(config) = &status.config {
         problems.extend(config.refused.iter().map(|refused| {
@@ -32,7 +32,7 @@ pub fn describe_service_problems(status: &ServiceStatus) -> Vec<String> {
         }));
         if !config.needs_restart.is_empty() {
             problems.push(format!(
-                "{} will count after a restart: systemctl restart pitlane",
+                "{} will take effect after a restart: systemctl restart pitlane",
                 format_list(&config.needs_restart)
             ));
         }

@@ -8,18 +8,18 @@ use crate::observed::TokenPrivileges;
 /// Privileges with which a token could destroy data or escalate its rights, each with an explanation. pitlane needs
 /// none of them, except for the two that are required to list backups.
 pub(crate) const DESTRUCTIVE_PRIVILEGES: [(&str, &str); 12] = [
-    ("Sys.Modify", "stops foreign tasks, changes nodes, and removes parts of Ceph"),
+    ("Sys.Modify", "stops other users' tasks, changes nodes, and removes parts of Ceph"),
     ("Sys.Console", "opens a root shell, and removes resources of HA"),
     ("Sys.AccessNetwork", "makes nodes fetch from addresses of its choice"),
     ("Datastore.Allocate", "removes storages, volumes and backups"),
-    ("Datastore.AllocateSpace", "fills storages, and with VM.Backup removes backups; wanted only to list them"),
+    ("Datastore.AllocateSpace", "fills storages, and with VM.Backup removes backups; needed only to list them"),
     ("VM.Allocate", "destroys guests"),
     ("VM.Config.Disk", "destroys disks of guests"),
-    ("VM.Snapshot.Rollback", "throws away what a guest wrote since a snapshot"),
-    ("VM.Backup", "with Datastore.AllocateSpace removes backups; wanted only to list them"),
+    ("VM.Snapshot.Rollback", "discards what a guest wrote since a snapshot"),
+    ("VM.Backup", "with Datastore.AllocateSpace removes backups; needed only to list them"),
     ("VM.GuestAgent.Unrestricted", "runs commands inside guests"),
     ("Permissions.Modify", "gives itself every other privilege"),
-    ("User.Modify", "takes over accounts that may more"),
+    ("User.Modify", "takes over accounts with more privileges"),
 ];
 
 /// The destructive privileges that Proxmox requires for listing backups.
@@ -31,7 +31,7 @@ pub(crate) const OPTIONAL_PRIVILEGES: [(&[&str], &str, &str); 3] = [
     (
         &["Datastore.Audit", "Datastore.AllocateSpace"],
         "/storage",
-        "storages are not seen, so a shared one counts as local",
+        "storages are not listed, so a shared one counts as local",
     ),
     (&["SDN.Audit", "SDN.Use"], "/sdn", "bridges are not compared, so a guest may be sent where its bridge is missing"),
     (&["VM.PowerMgmt"], "/vms", "a guest that is off or frozen after its move stays so"),
@@ -102,12 +102,12 @@ impl TokenRights {
     }
 
     pub fn describe_missing(&self) -> impl Iterator<Item = String> {
-        let line = |right| format!("the token of Proxmox lacks {right}; see docs/reference/permissions.md#proxmox");
+        let line = |right| format!("the Proxmox API token lacks {right}; see docs/reference/permissions.md#proxmox");
         self.lacks.iter().map(line)
     }
 
     pub fn describe_excessive(&self) -> impl Iterator<Item = String> {
-        let line = |right| format!("the token of Proxmox could destroy, by {right}; take it away if you can");
+        let line = |right| format!("the Proxmox API token has a dangerous privilege, {right}; remove it if you can");
         self.too_much.iter().map(line)
     }
 }
@@ -143,8 +143,10 @@ impl CephRights {
     pub fn describe_problems(&self) -> Vec<String> {
         let key = &self.key;
         let lacks = self.lacks.iter().map(|capability| format!("Ceph's key {key} lacks {capability}"));
-        let unclear =
-            self.unclear.iter().map(|capability| format!("whether Ceph's key {key} has it is unknown: {capability}"));
+        let unclear = self
+            .unclear
+            .iter()
+            .map(|capability| format!("a capability of Ceph's key {key} could not be tested: {capability}"));
         lacks.chain(unclear).collect()
     }
 

@@ -430,10 +430,10 @@ impl fmt::Display for CaseEnding {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Returned => f.write_str("the node is back in service"),
-            Self::RepairedInPlace => f.write_str("the disks are served"),
+            Self::RepairedInPlace => f.write_str("the disks are replaced"),
             Self::FalseAlarm => f.write_str("a false alarm"),
-            Self::Aborted { by, reason } if reason.is_empty() => write!(f, "called off by {by}"),
-            Self::Aborted { by, reason } => write!(f, "called off by {by}: {reason}"),
+            Self::Aborted { by, reason } if reason.is_empty() => write!(f, "aborted by {by}"),
+            Self::Aborted { by, reason } => write!(f, "aborted by {by}: {reason}"),
             Self::Retired { by, reason } => write!(f, "retired by {by}: {reason}"),
         }
     }

@@ -46,7 +46,7 @@ impl fmt::Display for TimeBox {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { within, ends, way_back, abort_by, .. } = self;
         let (ends, abort_by) = (format_timestamp(*ends), format_timestamp(*abort_by));
-        write!(f, "{within} until {ends}; the way back takes about {way_back}: latest safe abort {abort_by}")?;
+        write!(f, "{within} until {ends}; returning to service takes about {way_back}: latest safe abort {abort_by}")?;
         if let Some(at) = self.done_by {
             write!(f, ", latest \"done\" {}", format_timestamp(at))?;
         }
@@ -54,7 +54,7 @@ impl fmt::Display for TimeBox {
             write!(f, "; empty about {}", format_timestamp(at))?;
         }
         if let Some(at) = self.home {
-            write!(f, "; everything home about {}", format_timestamp(at))?;
+            write!(f, "; all guests back about {}", format_timestamp(at))?;
         }
         Ok(())
     }

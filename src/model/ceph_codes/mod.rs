@@ -44,8 +44,8 @@ impl HealthImpact {
             Self::Nothing => "nothing",
             Self::Warning => "a warning",
             Self::Elsewhere => "another check decides",
-            Self::No => "a no; muted: a warning",
-            Self::Danger => "a no, also muted",
+            Self::No => "blocks; only warns if muted",
+            Self::Danger => "blocks, even if muted",
         }
     }
 }
@@ -90,7 +90,7 @@ pub(crate) fn health_code_advice(code_name: &str) -> String {
             format!("{remedy}; if it does not matter to you, {accept}")
         }
         Some(code) => code.remedy.to_owned(),
-        None => format!("ceph health detail says more; mend it, or, if it does not matter to you, {accept}"),
+        None => format!("ceph health detail says more; fix it, or, if it does not matter to you, {accept}"),
     }
 }
 

@@ -72,9 +72,9 @@ impl ConversationEntry {
             }
             Self::Read { up_to, .. } => write!(f, "{by} has read the messages up to number {up_to}."),
             Self::StepTicked { step } => write!(f, "{by} ticks a step: {step}"),
-            Self::SerialChecked { right: true, .. } => write!(f, "{by} confirms that it is the right machine."),
+            Self::SerialChecked { right: true, .. } => write!(f, "{by} confirms that it is the right server."),
             Self::SerialChecked { typed, .. } => {
-                write!(f, "{by} is at another machine: its serial ends with {typed:?}.")
+                write!(f, "{by} is at another server: its serial ends with {typed:?}.")
             }
             Self::LinkReplaced => write!(f, "{by} makes a new link for the job sheet; the old one ends."),
             Self::DoneWithdrawn => f.write_str("The work no longer counts as done: the technician has the node."),

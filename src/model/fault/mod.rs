@@ -101,7 +101,7 @@ impl UnmappedAlert {
 impl fmt::Display for UnmappedAlert {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let is_temporary = matches!(self.why, UnmappedReason::ClusterUnseen | UnmappedReason::CephUnseen { .. });
-        let outcome = if is_temporary { "cannot be placed yet" } else { "leads nowhere" };
+        let outcome = if is_temporary { "cannot be matched to a node yet" } else { "matches no node or policy" };
         write!(f, "Alert {} {outcome}: {}", self.name, self.why)
     }
 }
@@ -162,23 +162,27 @@ impl fmt::Display for UnmappedReason {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::NoPolicy => f.write_str("no policy matches it"),
-            Self::NoNode => f.write_str("no label names a member of the cluster; add a node label to the target"),
+            Self::NoNode => f.write_str("no label names a node of the cluster; add a node label to the target"),
             Self::NotAMember { label, value } => {
-                write!(f, "label {label} says {value}, which is no member; correct it, or add it to mapping.map")
+                write!(
+                    f,
+                    "label {label} says {value}, which is not a cluster node; correct it, or add it to mapping.map"
+                )
             }
             Self::OtherSite { label, value } => {
                 let key = if label == super::alert::site::CLUSTER_LABEL { "clusters" } else { "domains" };
                 write!(
                     f,
-                    "label {label} says {value}, which may be another site's; if it is ours, add it to mapping.{key}"
+                    "label {label} says {value}, which may be another site's; if it is this cluster's, add it to \
+                     mapping.{key}"
                 )
             }
             Self::Ambiguous { label, value } => {
-                write!(f, "label {label} says {value}, which fits more than one member")
+                write!(f, "label {label} says {value}, which matches more than one node")
             }
-            Self::ClusterUnseen => f.write_str("the cluster cannot be seen"),
+            Self::ClusterUnseen => f.write_str("the cluster cannot be read"),
             Self::CephUnseen { daemon } => {
-                write!(f, "only {daemon} is named, and Ceph cannot be seen; nobody can tell whose it is")
+                write!(f, "only {daemon} is named, and Ceph cannot be read, so its node is unknown")
             }
             Self::CephWide { check } => {
                 write!(f, "Ceph reports {check} for the whole cluster; ceph health detail names the hosts")

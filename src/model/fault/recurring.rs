@@ -26,7 +26,7 @@ impl RecurringFault {
         let part = if fault.component.is_empty() { &fault.class } else { &fault.component };
         let before = format_list(cases.iter().map(|case| format!("case {case}")));
         format!(
-            "Replace {part}: {} time in {} that it fails, serving it in {before} did not last",
+            "Replace {part}: {} time in {} that it fails, the repair in {before} did not last",
             ordinal_word(*times),
             format_in_days(*within)
         )

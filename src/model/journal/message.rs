@@ -17,22 +17,24 @@ impl fmt::Display for JournalEvent {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             // Sentences about opening a case.
-            Self::AlarmOpened { node, fault } => write!(f, "An alarm opens a case for {node}: {fault}."),
+            Self::AlarmOpened { node, fault } => write!(f, "An alert opens a case for {node}: {fault}."),
             Self::PersonOpened { node, by, reason } => {
                 write!(f, "{by} opens a case for {node}{}.", format_reason_as_suffix(reason))
             }
             Self::PersonJoined { by, reason } => {
                 write!(f, "{by} asks for the drain too{}.", format_reason_as_suffix(reason))
             }
-            Self::FaultJoined { fault } => write!(f, "Another alarm joins the case: {fault}."),
-            Self::ConfirmedSteady { fault, spell } => write!(f, "Believed: {fault} has been failing for {spell}."),
+            Self::FaultJoined { fault } => write!(f, "Another alert joins the case: {fault}."),
+            Self::ConfirmedSteady { fault, spell } => write!(f, "Confirmed: {fault} has been failing for {spell}."),
             Self::ConfirmedFlapping { fault, episodes, within } => {
-                write!(f, "Believed: {fault} failed {episodes} times within {within}.")
+                write!(f, "Confirmed: {fault} failed {episodes} times within {within}.")
             }
-            Self::FalseAlarm { reading } => write!(f, "A false alarm: quiet, and the sensor reads good ({reading})."),
+            Self::FalseAlarm { reading } => {
+                write!(f, "A false alarm: the alert is resolved, and the sensor reads good ({reading}).")
+            }
             Self::FaultRecurred { fault, times, within, cases, enough } => write!(
                 f,
-                "{fault} fails again: {times} times within {}, and was served in {}{}.",
+                "{fault} fails again: {times} times within {}, and was repaired in {}{}.",
                 format_in_days(*within),
                 format_list(cases.iter().map(|case| format!("case {case}"))),
                 if *enough { "; the work order asks for replacement" } else { "" }
@@ -41,7 +43,7 @@ impl fmt::Display for JournalEvent {
             // Sentences about plans, approvals and replacing disks while the node stays in service.
             Self::Planned { moves, ha, stays, stops, hash } => write!(
                 f,
-                "Plan {}: {} to move, {} that HA moves, {}{} left aboard stopped.",
+                "Plan {}: {} to move, {} that HA moves, {}{} left stopped on the node.",
                 hash.short_form(),
                 format_count(*moves, "guest"),
                 format_count(*ha, "guest"),
@@ -52,7 +54,7 @@ impl fmt::Display for JournalEvent {
             ),
             Self::WouldDrain { moves, ha } => write!(
                 f,
-                "Would drain the node now ({} to move, {} that HA moves); mode observe touches nothing.",
+                "Would drain the node now ({} to move, {} that HA moves); observe mode changes nothing.",
                 format_count(*moves, "guest"),
                 format_count(*ha, "guest")
             ),
@@ -62,106 +64,130 @@ impl fmt::Display for JournalEvent {
                 write!(f, "{by} approves plan {} as the second person, after {first}.", hash.short_form())
             }
             Self::ApprovalVoid { hash } => {
-                write!(f, "The world changed; the approval of plan {} no longer holds.", hash.short_form())
+                write!(f, "The cluster has changed; the approval of plan {} is no longer valid.", hash.short_form())
             }
             Self::Waits { wait } => write!(f, "Waits: {wait}."),
             Self::PhaseChanged { to } => write!(f, "Now {to}."),
             Self::PlannedInPlace { node, osds, hash } => write!(
                 f,
-                "Plan {}: {} to be served in place, noout held on {node}; no guest moves.",
+                "Plan {}: {} to be replaced in place, noout set on {node}; no guest moves.",
                 hash.short_form(),
                 format_osd_ids(osds)
             ),
             Self::WouldServe { osds } => {
-                write!(f, "Would have {} served in place now; mode observe touches nothing.", format_osd_ids(osds))
+                write!(f, "Would have {} replaced in place now; observe mode changes nothing.", format_osd_ids(osds))
             }
             Self::ServiceBegins { node, osds } => {
-                write!(f, "{node} works on while {} is served; the service begins.", format_osd_ids(osds))
+                write!(
+                    f,
+                    "{node} stays in service while {} is replaced; the disk replacement begins.",
+                    format_osd_ids(osds)
+                )
             }
             Self::HandedOverInPlace { node, osds } => write!(
                 f,
-                "{} of {node}: the disk is the technician's now. The node works on and must not be switched off.",
+                "{} of {node}: the disk is handed over to the technician. The node stays in service and must not be \
+                 switched off.",
                 format_osd_ids(osds)
             ),
-            Self::DisksAdded { disks } => write!(f, "To be served as well: {}.", format_list(disks)),
+            Self::DisksAdded { disks } => write!(f, "Also to be replaced: {}.", format_list(disks)),
             Self::CalledOffInPlace { by, reason } => {
                 write!(
                     f,
-                    "{by} calls it off{}; noout stays until nobody works on the machine.",
+                    "{by} aborts the case{}; noout stays set until nobody works on the server.",
                     format_reason_as_suffix(reason)
                 )
             }
             Self::FaultRequiresDrain { fault } => {
-                write!(f, "{fault} wants the whole node: the service in place becomes a drain, judged anew.")
+                write!(
+                    f,
+                    "{fault} needs the whole node: the disk replacement becomes a drain, and the preflight checks \
+                     run again."
+                )
             }
             Self::PersonRequiresDrain { by } => {
-                write!(f, "{by} wants the whole node: the service in place becomes a drain, judged anew.")
+                write!(
+                    f,
+                    "{by} needs the whole node: the disk replacement becomes a drain, and the preflight checks run \
+                     again."
+                )
             }
             Self::OsdReplaced { gone, new } => {
-                write!(f, "{} came in place of {}.", format_osd_ids(new), format_osd_ids(gone))
+                write!(f, "{} replaced {}.", format_osd_ids(new), format_osd_ids(gone))
             }
 
             // Sentences about scheduled work and customers.
             Self::Scheduled { by, begins, ends, reason } => write!(
                 f,
-                "{by} plans the work from {} to {}{}.",
+                "{by} schedules the maintenance from {} to {}{}.",
                 format_timestamp(*begins),
                 format_timestamp(*ends),
                 format_reason_as_suffix(reason)
             ),
             Self::ApprovalCarried { by, from, to } => write!(
                 f,
-                "Planned anew: plan {} does no more harm than plan {}, which {by} approved.",
+                "Replanned: plan {} has no more impact than plan {}, which {by} approved.",
                 to.short_form(),
                 from.short_form()
             ),
             Self::LettersWritten { occasion, customers } => write!(
                 f,
-                "A letter is written to {}: {}.",
+                "A customer email is queued for {}: {}.",
                 format_count(*customers, "customer"),
                 describe_occasion(*occasion)
             ),
             Self::AnswersWaived { by, reason } => {
-                write!(f, "{by} lets the work go on without the missing answers{}.", format_reason_as_suffix(reason))
+                write!(
+                    f,
+                    "{by} lets the maintenance proceed without the missing answers{}.",
+                    format_reason_as_suffix(reason)
+                )
             }
             Self::Emergency { by, reason } => write!(
                 f,
-                "{by} declares an emergency{}. The work waits for no date and no customer.",
+                "{by} declares an emergency{}. The maintenance does not wait for its date or for customers.",
                 format_reason_as_suffix(reason)
             ),
             Self::FaultBeforeTheDate { fault, emergency } => write!(
                 f,
-                "{fault} fails before the planned work. {}",
+                "{fault} fails before the planned maintenance. {}",
                 if *emergency {
-                    "This is an emergency: it waits for no date and no customer."
+                    "This is an emergency: it does not wait for its date or for customers."
                 } else {
                     "A person decides whether it can wait."
                 }
             ),
-            Self::CustomersUnknown { why } => write!(f, "The work begins, and no new letter can be written: {why}."),
+            Self::CustomersUnknown { why } => {
+                write!(f, "The maintenance begins, but no new customer email can be created: {why}.")
+            }
 
             // Sentences about draining a node.
             Self::PartsListed { sources, blind } => write!(
                 f,
-                "On record before the work: {}{}.",
+                "Inventory before the work: {}{}.",
                 format_list(sources.iter().map(|(source, n)| format!("{} from {source}", format_count(*n, "part")))),
                 describe_unread_sources(blind, sources)
             ),
             Self::BeginsSooner { policy } => {
-                write!(f, "The policy {policy} believes an alarm of this case, too, and lets it begin at this hour.")
+                write!(
+                    f,
+                    "The policy {policy} also confirms an alert of this case, and allows it to begin at this hour."
+                )
             }
-            Self::DrainBegins { node } => write!(f, "{node} may leave; the drain begins."),
-            Self::MgrFailover { mgr } => write!(f, "Ceph's manager {mgr} hands over to another node."),
-            Self::MaintenanceAsked { node } => write!(f, "HA is asked to empty {node}."),
-            Self::NooutAsked { host } => write!(f, "Ceph is asked for noout on {host}, to wait instead of copying."),
-            Self::GuestLeaves { guest, name, to, how } => write!(f, "Guest {guest} ({name}) leaves for {to}, {how}."),
+            Self::DrainBegins { node } => write!(f, "{node} passed the preflight checks; the drain begins."),
+            Self::MgrFailover { mgr } => write!(f, "Ceph manager {mgr} fails over to another node."),
+            Self::MaintenanceAsked { node } => write!(f, "HA maintenance mode is requested for {node}."),
+            Self::NooutAsked { host } => {
+                write!(f, "Ceph is asked to set noout on {host}, so that it does not rebalance.")
+            }
+            Self::GuestLeaves { guest, name, to, how } => write!(f, "Guest {guest} ({name}) migrates to {to}, {how}."),
             Self::MakesRoom { guest, name, from, to } => {
-                write!(f, "Guest {guest} ({name}) leaves {from} for {to}, live, to make room.")
+                write!(f, "Guest {guest} ({name}) migrates from {from} to {to}, live, to make room.")
             }
             Self::Replanned { guest, name, from, to, why } => write!(
                 f,
                 "Guest {guest} ({name}) will go to {to} instead of {from}{}.",
-                why.as_ref().map_or_else(|| ", for the sake of another".to_owned(), |why| format!(": {why}"))
+                why.as_ref().map_or_else(|| ", to make room for another guest".to_owned(), |why| format!(": {why}"))
             ),
             Self::HaMoves { guest, name, to } => write!(
                 f,
@@ -177,18 +203,18 @@ impl fmt::Display for JournalEvent {
             }
             Self::MoveFailed { guest, error } => write!(f, "Guest {guest} did not move: {error}."),
             Self::MoveGivenUp { guest, name, tries, error } => {
-                write!(f, "Guest {guest} ({name}) is not moved again by itself after {tries} tries: {error}.")
+                write!(f, "Guest {guest} ({name}) is not retried automatically after {tries} tries: {error}.")
             }
             Self::GuestUnhealthy { wait } => write!(f, "{}.", capitalize_first(&wait.to_string())),
             Self::GuestResumed { guest, name, node } => {
-                write!(f, "Guest {guest} ({name}) stands still on {node} and is not locked; it is woken.")
+                write!(f, "Guest {guest} ({name}) is paused on {node} and not locked; it is resumed.")
             }
             Self::RunsAgain { guest, name } => write!(f, "Guest {guest} ({name}) runs again."),
             Self::BroughtBack { guest, name, from, to, why } => {
                 write!(f, "Guest {guest} ({name}) does not start on {from} and goes back to {to}: {why}.")
             }
             Self::Retried { by, guests } => {
-                write!(f, "{by} has {} tried again now.", format_list(guests.iter().map(|id| format!("guest {id}"))))
+                write!(f, "{by} retries {} now.", format_list(guests.iter().map(|id| format!("guest {id}"))))
             }
             Self::MoveCancelled { guest, after } => write!(f, "The move of guest {guest} is cancelled after {after}."),
             Self::GuestBackOnNode { guest, name } => {
@@ -196,92 +222,107 @@ impl fmt::Display for JournalEvent {
             }
             Self::MovedByOthers { guest, name, node } => write!(
                 f,
-                "Guest {guest} ({name}) was moved to {node} by somebody else; at the end it goes home with the others."
+                "Guest {guest} ({name}) was moved to {node} by somebody else; it is moved back with the others at \
+                 the end."
             ),
             Self::GuestGone { guest, name } => {
-                write!(f, "Guest {guest} ({name}) no longer exists; nobody waits for it.")
+                write!(f, "Guest {guest} ({name}) no longer exists and is skipped.")
             }
             Self::MaintenanceEndedByOthers { node } => {
-                write!(f, "Somebody ended our HA maintenance of {node}; it is asked for again.")
+                write!(f, "Somebody ended pitlane's HA maintenance of {node}; it is requested again.")
             }
-            Self::NooutClearedByOthers { host } => write!(f, "Somebody cleared our noout on {host}; it is set again."),
+            Self::NooutClearedByOthers { host } => {
+                write!(f, "Somebody cleared pitlane's noout on {host}; it is set again.")
+            }
             Self::MaintenanceSetByOthers { node } => {
-                write!(f, "Somebody else put {node} under HA maintenance, which was refused to us; it stays theirs.")
+                write!(
+                    f,
+                    "Somebody else put {node} under HA maintenance after pitlane's request was refused; pitlane will \
+                     not undo it."
+                )
             }
             Self::NooutSetByOthers { host } => {
-                write!(f, "Somebody else set noout on {host}, which was refused to us; it stays theirs.")
+                write!(
+                    f,
+                    "Somebody else set noout on {host} after pitlane's request was refused; pitlane will not undo it."
+                )
             }
             Self::NooutSetAgain { host } => {
-                write!(f, "Somebody else set noout on {host} after ours was cleared; it stays theirs.")
+                write!(f, "Somebody else set noout on {host} after pitlane's was cleared; pitlane will not undo it.")
             }
             Self::PlanOutdated { guest } => {
-                write!(f, "The plan does not hold for guest {guest}; the node is judged anew.")
+                write!(f, "The plan no longer works for guest {guest}; the preflight checks run again.")
             }
-            Self::NodeEmpty { node } => write!(f, "{node} is empty, seen twice."),
+            Self::NodeEmpty { node } => write!(f, "{node} is empty, confirmed by two polls."),
             Self::DrainTimed { node, took } => write!(f, "The drain of {node} {took}."),
 
             // Sentences about the repair and the health checks after it.
-            Self::HandedOver { node } => write!(f, "{node} is the technician's now."),
+            Self::HandedOver { node } => write!(f, "{node} is handed over to the technician."),
             Self::WorkOrderAsked { title } => write!(f, "A work order is written: {title}."),
             Self::WorkOrderWritten { ticket } => write!(f, "Work order {ticket} is open."),
-            Self::WorkOrderReopened { round, why } => write!(f, "The work order is reopened (round {round}): {why}."),
+            Self::WorkOrderReopened { round, why } => write!(f, "The work order is reopened (attempt {round}): {why}."),
             Self::WorkOrderExtended { fault } => write!(f, "The work order also names {fault} now."),
-            Self::WorkOrderWarned { what } => write!(f, "The work order says so, too: stop, {what}."),
+            Self::WorkOrderWarned { what } => write!(f, "A warning is added to the work order: stop, {what}."),
             Self::LocateAsked { node, target } => {
                 write!(f, "The BMC is asked to light the locate LED of {node} ({target}).")
             }
             Self::SilenceAsked { node, alertnames, lease } => {
-                write!(f, "Alertmanager is to hold back {} of {node}, for {lease} at a time.", format_list(alertnames))
+                write!(
+                    f,
+                    "Alertmanager is asked to silence {} of {node}, for {lease} at a time.",
+                    format_list(alertnames)
+                )
             }
             Self::SilenceNotSet { node, error } => write!(
                 f,
-                "The silence for {node} in Alertmanager cannot be set: {error}. Nothing waits for it; it is tried \
-                 again."
+                "The silence for {node} in Alertmanager cannot be set: {error}. The case continues, and pitlane \
+                 retries."
             ),
             Self::SilenceTakenOver { node, changed } => write!(
                 f,
                 "Somebody {} the silence for {node} in Alertmanager; {}.",
                 if *changed { "changed" } else { "ended" },
-                if *changed { "it is theirs now" } else { "it is not set again" }
+                if *changed { "pitlane no longer manages it" } else { "it is not set again" }
             ),
-            Self::SilenceLapsed { node } => write!(f, "The silence for {node} in Alertmanager has run out by itself."),
+            Self::SilenceLapsed { node } => write!(f, "The silence for {node} in Alertmanager has expired."),
             Self::SilenceCannotBeEnded { node, until } => write!(
                 f,
-                "The silence for {node} cannot be ended, and somebody lengthened it to {}. Nothing waits for it any \
-                 more; it is ended when Alertmanager answers again.",
+                "The silence for {node} cannot be ended, and somebody extended it to {}. The case continues; it is \
+                 ended when Alertmanager answers again.",
                 format_timestamp(*until)
             ),
             Self::ClaimedDone { by, note } => {
                 write!(f, "{by} says that the work is done{}.", format_reason_as_suffix(note))
             }
-            Self::HandsOff { by } => write!(f, "{by} says that nobody works on the machine any more."),
+            Self::HandsOff { by } => write!(f, "{by} says that nobody works on the server any more."),
             Self::WorkResumed => {
                 f.write_str("The work order was opened again in the ticket system: the technician has the node.")
             }
             Self::Cancelled { by, reason } => {
                 write!(
                     f,
-                    "{by} calls it off{}; guests wait until nobody works on the machine.",
+                    "{by} aborts the case{}; guests are moved back once nobody works on the server.",
                     format_reason_as_suffix(reason)
                 )
             }
             Self::CalledOffHalfway { by, reason } => write!(
                 f,
-                "{by} calls it off{}; the technician has a work order, so everything stays as it is until nobody \
-                 works on the machine.",
+                "{by} aborts the case{}; the technician has a work order, so nothing is undone until nobody works on \
+                 the server.",
                 format_reason_as_suffix(reason)
             ),
             Self::CalledOffProving { by, reason } => write!(
                 f,
-                "{by} calls it off{}; the machine's own return is watched for a moment, then everything goes back.",
+                "{by} aborts the case{}; the node is monitored briefly, then it returns to service.",
                 format_reason_as_suffix(reason)
             ),
             Self::TimeBoxOverrun { time_box } => {
-                write!(f, "The time box of {time_box} is over and the case is still open.")
+                write!(f, "The time limit of {time_box} has passed and the case is still open.")
             }
             Self::LastSafeAbort { within, ends, way_back, .. } => write!(
                 f,
-                "The latest safe abort: the way back takes about {way_back}, and the time box of {within} ends at {}.",
+                "Last chance to abort in time: returning to service takes about {way_back}, and the time limit of \
+                 {within} ends at {}.",
                 format_timestamp(*ends)
             ),
             Self::NodeBack { node } => write!(f, "{node} is online again."),
@@ -289,43 +330,49 @@ impl fmt::Display for JournalEvent {
                 write!(f, "{} {}.", capitalize_first(&part.to_string()), describe_replacement(old, new))
             }
             Self::PartAccepted { part, by, reason } => {
-                write!(f, "{by} explains {part}{}; the proof goes on without it.", format_reason_as_suffix(reason))
+                write!(
+                    f,
+                    "{by} accepts the state of {part}{}; the health checks continue without it.",
+                    format_reason_as_suffix(reason)
+                )
             }
             Self::SourceGivenUp { source, by, reason } => {
                 write!(f, "{by} goes on without {source}'s list of parts{}.", format_reason_as_suffix(reason))
             }
             Self::OsdsGivenUp { osds, by, reason } => write!(
                 f,
-                "{by} explains that not all of {} come back{}; the proof goes on without them.",
+                "{by} accepts that not all of {} come back{}; the health checks continue without them.",
                 format_osd_ids(osds),
                 format_reason_as_suffix(reason)
             ),
-            Self::ProofBegins { soak } => write!(f, "All checks are good; they have to stay so for {soak}."),
-            Self::ProofBroken { why, .. } => write!(f, "Not proved: {why}."),
-            Self::Proved { soak } => write!(f, "Proved: all checks stayed good for {soak}."),
+            Self::ProofBegins { soak } => write!(f, "All health checks pass; they must keep passing for {soak}."),
+            Self::ProofBroken { why, .. } => write!(f, "Health checks failed: {why}."),
+            Self::Proved { soak } => write!(f, "Verified: all health checks passed for {soak}."),
 
             // Sentences about undoing changes and closing the case.
-            Self::ReturnBegins { why } => write!(f, "Everything goes back: {why}."),
-            Self::ReturnStopped { fault } => write!(f, "The return stops: {fault} fails again."),
+            Self::ReturnBegins { why } => write!(f, "Undoing all changes: {why}."),
+            Self::ReturnStopped { fault } => write!(f, "The return to service stops: {fault} fails again."),
             Self::HealingAllowed { by, host } => {
-                write!(f, "{by} lets Ceph heal: noout on {host} goes back although OSDs are down.")
+                write!(f, "{by} lets Ceph heal: noout on {host} is cleared although OSDs are down.")
             }
             Self::NooutReturned { host } => write!(f, "Ceph is asked to clear noout on {host}."),
-            Self::NooutGone { host } => write!(f, "noout on {host} is gone."),
-            Self::MaintenanceReturned { node } => write!(f, "HA is asked to take {node} back."),
+            Self::NooutGone { host } => write!(f, "noout on {host} is cleared."),
+            Self::MaintenanceReturned { node } => write!(f, "HA is asked to end the maintenance of {node}."),
             Self::MaintenanceGone { node } => write!(f, "HA maintenance of {node} is over."),
-            Self::SilenceReturned { node } => write!(f, "The silence for {node} in Alertmanager is to end now."),
+            Self::SilenceReturned { node } => write!(f, "The silence for {node} in Alertmanager is being ended."),
             Self::SilenceGone { node } => write!(f, "The silence for {node} in Alertmanager is over."),
-            Self::LocateReturned { node, target } => write!(f, "The locate LED of {node} is put out ({target})."),
-            Self::LocateGone { node, target } => write!(f, "The locate LED of {node} is dark ({target})."),
+            Self::LocateReturned { node, target } => {
+                write!(f, "The locate LED of {node} is being switched off ({target}).")
+            }
+            Self::LocateGone { node, target } => write!(f, "The locate LED of {node} is off ({target})."),
             Self::LocateLeftAsIs { node, target, why } => {
                 write!(f, "The locate LED of {node} stays as it is ({target}): {why}.")
             }
-            Self::GoesHome { guest, name, how } => write!(f, "Guest {guest} ({name}) goes home, {how}."),
-            Self::HaBringsHome { guest, name } => write!(f, "HA brings guest {guest} ({name}) home."),
+            Self::GoesHome { guest, name, how } => write!(f, "Guest {guest} ({name}) migrates back, {how}."),
+            Self::HaBringsHome { guest, name } => write!(f, "HA moves guest {guest} ({name}) back."),
             Self::GuestHome { guest, name, took } => write!(
                 f,
-                "Guest {guest} ({name}) is home{}.",
+                "Guest {guest} ({name}) is back on its original node{}.",
                 took.map_or_else(|| ", as it was".to_owned(), |took| format!(" within {took}"))
             ),
             Self::StartedAgain { guest, name } => {
@@ -334,97 +381,115 @@ impl fmt::Display for JournalEvent {
             Self::StaysAway { guest, name, why } => write!(f, "Guest {guest} ({name}) stays where it is: {why}."),
             Self::LeftThere { guest, name, why } => write!(f, "Guest {guest} ({name}) is left where it is: {why}."),
             Self::StoppedByOwner { guest, name, node } => {
-                write!(f, "Guest {guest} ({name}) was stopped on {node} by somebody else; it goes home stopped.")
+                write!(
+                    f,
+                    "Guest {guest} ({name}) was stopped on {node} by somebody else; it is moved back and stays \
+                     stopped."
+                )
             }
-            Self::StaysDown { guest, name, why } => write!(f, "Guest {guest} ({name}) is home and stays down: {why}."),
+            Self::StaysDown { guest, name, why } => {
+                write!(f, "Guest {guest} ({name}) is back on its original node and stays down: {why}.")
+            }
             Self::WorkOrderClosed => f.write_str("The work order is closed."),
             Self::WorkOrderLeftOpen { ticket, why } => write!(
                 f,
                 "{} stays open in its ticket system: {why}.",
                 ticket.as_ref().map_or_else(|| "The work order".to_owned(), |ticket| format!("Work order {ticket}"))
             ),
-            Self::NodeDied { node, aboard } => write!(f, "{node} died with {} aboard.", format_count(*aboard, "guest")),
+            Self::NodeDied { node, aboard } => {
+                write!(f, "{node} failed with {} on it.", format_count(*aboard, "guest"))
+            }
             Self::Closed { ending, took, stay } => {
                 write!(f, "Closed after {took}: {ending}. {}", describe_remaining_debt(*stay))
             }
 
             // Sentences about notices, operators' requests and pitlane itself.
             Self::Paged { fault, nobody } => write!(f, "{}: {fault}.", describe_whether_operator_is_paged(*nobody)),
-            Self::FaultRecorded { fault } => write!(f, "Recorded: {fault}. Nothing is done about it."),
+            Self::FaultRecorded { fault } => write!(f, "Recorded: {fault}. No action is taken."),
             Self::CorrelatedAlarms { class, nodes, nobody } => write!(
                 f,
-                "{}: {class} on {} at once looks like a room or a feed; none is drained for it.",
+                "{}: {class} on {} at once suggests a cooling or power problem; no node is drained for it.",
                 describe_whether_operator_is_paged(*nobody),
                 format_list(nodes)
             ),
             Self::ClusterUnseen { span, nobody } => {
-                write!(f, "{}: the cluster has not been seen for {span}.", describe_whether_operator_is_paged(*nobody))
+                write!(
+                    f,
+                    "{}: the cluster has been unreachable for {span}.",
+                    describe_whether_operator_is_paged(*nobody)
+                )
             }
             Self::ChannelFails { channel, error } => {
-                write!(f, "Notices do not reach {channel}: {error}. It is tried on and on.")
+                write!(f, "Notifications do not reach {channel}: {error}. pitlane keeps retrying.")
             }
             Self::StoreBackupFails { error } => {
-                write!(f, "Our own store could not be copied: {error}. It is tried on and on.")
+                write!(f, "pitlane's store could not be backed up: {error}. pitlane keeps retrying.")
             }
             Self::WouldNotify { urgency, title } => write!(
                 f,
-                "Would {}: {title}; mode observe sends nothing.",
-                if *urgency == NoticeUrgency::Page { "call a person" } else { "tell people" }
+                "Would {}: {title}; observe mode sends nothing.",
+                if *urgency == NoticeUrgency::Page { "page the on-call person" } else { "notify" }
             ),
             Self::Remark { by, text, .. } => write!(f, "{by} notes: {text}"),
             Self::Conversation { by, entry } => entry.write_sentence(by, f),
-            Self::HelpRequested { by, text, .. } => write!(f, "{by} calls for a person: {text}"),
+            Self::HelpRequested { by, text, .. } => write!(f, "{by} asks for an operator: {text}"),
             Self::Refused { by, why } => write!(f, "A request by {by} is refused: {why}."),
             Self::Paused { by, reason } => {
-                write!(f, "{by} pulls the kill switch{}. Nothing new is begun.", format_reason_as_suffix(reason))
+                write!(f, "{by} pauses pitlane{}. Nothing new is started.", format_reason_as_suffix(reason))
             }
-            Self::Resumed { by } => write!(f, "{by} releases the kill switch."),
+            Self::Resumed { by } => write!(f, "{by} resumes pitlane."),
             Self::ClockJumped { secs } => write!(
                 f,
-                "Our own clock jumped {} by {}: what was watched until now is watched anew.",
+                "pitlane's clock jumped {} by {}: all observation periods start again.",
                 if *secs < 0 { "back" } else { "forward" },
                 Period::secs(secs.unsigned_abs())
             ),
             Self::MachineClockWrong { secs } => write!(
                 f,
-                "This machine's clock is {}. pitlane keeps the members' time, and begins no work that has a date or \
-                 a calendar.",
+                "The clock of pitlane's host is {}. pitlane uses the nodes' time, and starts no maintenance that has \
+                 a date or a calendar.",
                 describe_clock_offset(*secs)
             ),
-            Self::MachineClockRight => f.write_str("This machine's clock agrees with the members' again."),
+            Self::MachineClockRight => f.write_str("The clock of pitlane's host agrees with the nodes again."),
 
             // Sentences about rolling updates (rounds).
             Self::RoundStarted { round, by, work, nodes } => {
-                write!(f, "{by} starts round {round}: {work} on {}.", format_count(*nodes, "node"))
+                write!(f, "{by} starts rolling update {round}: {work} on {}.", format_count(*nodes, "node"))
             }
-            Self::RoundRefused { round, why } => write!(f, "Round {round} is refused: {why}."),
+            Self::RoundRefused { round, why } => write!(f, "Rolling update {round} is refused: {why}."),
             Self::RoundApproved { round, by, hash } => {
-                write!(f, "{by} approves plan {} of round {round}.", hash.short_form())
+                write!(f, "{by} approves plan {} of rolling update {round}.", hash.short_form())
             }
-            Self::RoundTakesPackages { round, news } => write!(f, "Round {round} goes on with other packages: {news}."),
-            Self::RoundWaits { round, wait } => write!(f, "Round {round} waits: {wait}."),
-            Self::RoundHalted { round, why } => write!(f, "Round {round} halts: {why}."),
+            Self::RoundTakesPackages { round, news } => {
+                write!(f, "Rolling update {round} continues with other packages: {news}.")
+            }
+            Self::RoundWaits { round, wait } => write!(f, "Rolling update {round} waits: {wait}."),
+            Self::RoundHalted { round, why } => write!(f, "Rolling update {round} halts: {why}."),
             Self::RoundResumed { round, by, reason } => {
-                write!(f, "{by} lets round {round} go on{}.", format_reason_as_suffix(reason))
+                write!(f, "{by} resumes rolling update {round}{}.", format_reason_as_suffix(reason))
             }
             Self::RoundStops { round, by, reason } => {
-                write!(f, "{by} stops round {round}{}.", format_reason_as_suffix(reason))
+                write!(f, "{by} stops rolling update {round}{}.", format_reason_as_suffix(reason))
             }
-            Self::NodeSkipped { round, node, why } => write!(f, "Round {round} skips {node}: {why}."),
-            Self::NodeRetried { round, node, by } => write!(f, "{by} has round {round} try {node} again."),
-            Self::NodeDone { round, node, result } => write!(f, "Round {round} is done with {node}: {result}."),
-            Self::NodeDownAgain { round, node } => write!(f, "{node} went down after its work in round {round}."),
+            Self::NodeSkipped { round, node, why } => write!(f, "Rolling update {round} skips {node}: {why}."),
+            Self::NodeRetried { round, node, by } => write!(f, "{by} has rolling update {round} retry {node}."),
+            Self::NodeDone { round, node, result } => {
+                write!(f, "Rolling update {round} is done with {node}: {result}.")
+            }
+            Self::NodeDownAgain { round, node } => {
+                write!(f, "{node} went down after its work in rolling update {round}.")
+            }
             Self::RoundOver { round, done, nodes } => {
-                write!(f, "Round {round} is over: {done} of {} done.", format_count(*nodes, "node"))
+                write!(f, "Rolling update {round} is over: {done} of {} done.", format_count(*nodes, "node"))
             }
             Self::HandedToHelper { node } => write!(f, "The work on {node} can begin."),
             Self::JobAsked { node, doing, why } => write!(f, "{node} {doing}{}.", format_reason_as_suffix(why)),
             Self::WorkCalledOff { by, reason } => write!(
                 f,
-                "{by} calls it off{}. A job that runs is waited for, and no other one begins.",
+                "{by} aborts the case{}. A running job may finish, and no other one starts.",
                 format_reason_as_suffix(reason)
             ),
-            Self::JobEnded { job } => write!(f, "The {job} ended well."),
+            Self::JobEnded { job } => write!(f, "The {job} succeeded."),
             Self::Rebooted { node, kernel, took } => {
                 write!(f, "{node} is up again after {took}, with kernel {kernel}.")
             }
@@ -433,7 +498,9 @@ impl fmt::Display for JournalEvent {
             }
 
             // Sentences about red cards, outages and vendors.
-            Self::RedCard { guests, finding } => write!(f, "Red card for {}: {finding}.", format_guest_ids(guests)),
+            Self::RedCard { guests, finding } => {
+                write!(f, "Recovery status red for {}: {finding}.", format_guest_ids(guests))
+            }
             Self::RestoreTried { trial } => write!(f, "{trial}."),
             Self::OutageSeen { headline, .. } => write!(f, "{headline}."),
             Self::RecoveryBegun { by, cause, .. } => write!(f, "{by} begins the recovery: {cause}."),
@@ -441,10 +508,10 @@ impl fmt::Display for JournalEvent {
                 write!(f, "{by} has seen that {node} is off, with serial number {serial}.")
             }
             Self::GuestsProvedOff { node, witness } => {
-                write!(f, "The guests do not run on {node}. Witness: {witness}.")
+                write!(f, "The guests do not run on {node}. Evidence: {witness}.")
             }
             Self::OffProofLost { node } => {
-                write!(f, "There is no proof any more that the guests do not run on {node}.")
+                write!(f, "There is no longer any evidence that the guests do not run on {node}.")
             }
             Self::GuestRecovered { guest, name, node, down } => {
                 write!(f, "{guest} ({name}) is back on {node} after {down}.")

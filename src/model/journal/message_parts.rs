@@ -9,13 +9,13 @@ pub(super) fn describe_occasion(occasion: LetterOccasion) -> &'static str {
     match occasion {
         LetterOccasion::Announced => "the announcement",
         LetterOccasion::Reminder => "a reminder",
-        LetterOccasion::Moved => "the work has another date",
+        LetterOccasion::Moved => "the maintenance has a new date",
         LetterOccasion::Changed => "the effect on their guests has changed",
-        LetterOccasion::Postponed => "the work is postponed",
-        LetterOccasion::Cancelled => "the work is cancelled",
+        LetterOccasion::Postponed => "the maintenance is postponed",
+        LetterOccasion::Cancelled => "the maintenance is cancelled",
         LetterOccasion::Begun => "the work has begun",
-        LetterOccasion::Late => "the work takes longer",
-        LetterOccasion::Finished => "the work is over",
+        LetterOccasion::Late => "the maintenance takes longer",
+        LetterOccasion::Finished => "the maintenance is over",
         LetterOccasion::Outage => "their guests are down",
         LetterOccasion::OutageUpdate => "news of the outage",
         LetterOccasion::Recovered => "the recovery is over",
@@ -37,7 +37,7 @@ pub(super) fn describe_unread_sources(
 }
 
 pub(super) fn describe_whether_operator_is_paged(has_no_channel: bool) -> &'static str {
-    if has_no_channel { "Nobody is called, for notify.page is empty" } else { "A person is called" }
+    if has_no_channel { "Nobody is paged, because notify.page is empty" } else { "The on-call person is paged" }
 }
 
 /// Describes a clock's offset, such as `2h ahead`. From an hour on, it is rounded to minutes, because the seconds are
@@ -50,8 +50,8 @@ pub fn describe_clock_offset(secs_ahead: i64) -> String {
 
 pub(super) fn describe_remaining_debt(guests_away: usize) -> String {
     match guests_away {
-        0 => "Nothing is owed.".to_owned(),
-        guests_away => format!("{} away from home; nothing else is owed.", format_count(guests_away, "guest")),
+        0 => "Nothing is left to undo.".to_owned(),
+        guests_away => format!("{} not moved back; nothing else is left to undo.", format_count(guests_away, "guest")),
     }
 }
 

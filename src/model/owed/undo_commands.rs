@@ -44,16 +44,16 @@ pub fn commands_to_undo(node: &NodeName, owed: &Owed) -> Vec<String> {
     }
     lines.extend(others.into_iter().map(|(guest, debt)| command_to_return_guest(guest, debt)));
     for target in owed.locate.keys() {
-        lines.push(format!("# put out the locate LED of {name} ({target}) at its BMC"));
+        lines.push(format!("# switch off the locate LED of {name} ({target}) at its BMC"));
     }
     if let Some(silence) = owed.silence.as_ref().filter(|silence| !silence.left) {
         let until = format_timestamp(silence.until);
         lines.push(match &silence.id {
             Some(id) => {
                 let id = quote_for_shell(&id.to_string());
-                format!("amtool silence expire {id}    # alarms of {name}; it ends by itself at {until}")
+                format!("amtool silence expire {id}    # alerts of {name}; it expires at {until}")
             }
-            None => format!("# a silence for {name} in Alertmanager ends by itself at {until}"),
+            None => format!("# a silence for {name} in Alertmanager expires at {until}"),
         });
     }
     if let Some(order) = &owed.work_order {

@@ -46,8 +46,8 @@ pub struct CaseSummary {
 
 impl CaseSummary {
     /// Explains the difference between the columns "took" and "held for". It is shown wherever both appear.
-    pub const DURATIONS_LEGEND: &str = "“Took” is the whole case, with confirming the alarm and waiting for approval. \
-        “Held for” is the part of it in which pitlane held something: HA maintenance, noout or a work order.";
+    pub const DURATIONS_LEGEND: &str = "“Took” is the whole case, including confirming the alert and waiting for approval. “Held for” is the part \
+         of it in which pitlane held something: HA maintenance, noout or a work order.";
 
     /// The time from the opening of the case to its closing, or to `now`.
     pub fn total_duration(&self, now: Time) -> Period {
@@ -86,13 +86,18 @@ impl fmt::Display for CaseReportList {
         writeln!(f, "# Maintenance from {since} to {until}\n")?;
         writeln!(
             f,
-            "- cases: {}, of these open still: {}",
+            "- cases: {}, of these still open: {}",
             self.cases.len(),
             sum(|c| usize::from(c.closed_at.is_none()))
         )?;
         writeln!(f, "- promises: {}, kept: {}", sum(|c| c.promised), sum(|c| c.kept))?;
         writeln!(f, "- guests moved: {}, of these with a restart: {}", sum(|c| c.moved), sum(|c| c.restarted))?;
-        writeln!(f, "- guests shut down for the work: {}, not at home: {}\n", sum(|c| c.shut_down), sum(|c| c.stay))?;
+        writeln!(
+            f,
+            "- guests shut down for the work: {}, not moved back: {}\n",
+            sum(|c| c.shut_down),
+            sum(|c| c.stay)
+        )?;
         if self.cases.is_empty() {
             return Ok(());
         }
@@ -100,7 +105,7 @@ impl fmt::Display for CaseReportList {
         writeln!(f, "|---|---|---|---|---|---|---|---|")?;
         for one in &self.cases {
             let opened = one.opened_at.map_or_else(|| "-".to_owned(), format_timestamp);
-            let ending = if one.closed_at.is_none() { "open still" } else { &one.ending };
+            let ending = if one.closed_at.is_none() { "still open" } else { &one.ending };
             // The text that describes how the case ended is escaped, because a person may have written part of it.
             let ending = escape_markdown(ending).replace('|', "\\|");
             let took = one.total_duration(self.until);

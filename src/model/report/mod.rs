@@ -219,12 +219,12 @@ fn collect_promised_durations(entries: &[JournalEntry], end: Time, is_case_close
                 if let Some((since, promised)) = soaking.take() {
                     // The actual soak time is longer than promised if the soak was interrupted and restarted.
                     let took = period_between(since, entry.at);
-                    all.push(compare_promised_with_actual_duration("watching the repair", promised, took));
+                    all.push(compare_promised_with_actual_duration("verifying the repair", promised, took));
                 }
             }
             JournalEvent::ProofBroken { .. } => {
                 if let Some((_, promised)) = soaking.take() {
-                    let what = "watching the repair".to_owned();
+                    let what = "verifying the repair".to_owned();
                     all.push(PromisedDuration { what, promised, by: None, took: None, kept: Some(false) });
                 }
             }
@@ -239,7 +239,7 @@ fn collect_promised_durations(entries: &[JournalEntry], end: Time, is_case_close
         (within, held_items::collect_held_items(entries).iter().map(|held| held.since).min())
     {
         let took = period_between(since, end);
-        let what = "the time box".to_owned();
+        let what = "the time limit".to_owned();
         let by = entries.iter().rev().find_map(|entry| match &entry.what {
             JournalEvent::LastSafeAbort { ends, .. } => Some(*ends),
             _ => None,

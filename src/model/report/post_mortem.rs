@@ -32,7 +32,7 @@ impl fmt::Display for PostMortem<'_> {
         ask(f, "What happened, in two sentences, for somebody who was not there?")?;
         report.write_promises(f)?;
         ask(f, "What were customers told: when, by which way, and which time was named?")?;
-        writeln!(f, "## When it was known to be late, and which way back there was\n")?;
+        writeln!(f, "## When it was known to be late, and what the options to abort were\n")?;
         if report.late.is_empty() {
             writeln!(f, "The journal has nothing of the kind.\n")?;
         } else {

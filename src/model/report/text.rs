@@ -12,7 +12,7 @@ impl fmt::Display for CaseReport {
         let at = |at: Option<crate::time::Time>| at.map_or_else(|| "-".to_owned(), format_timestamp);
         writeln!(f, "Opened {}, closed {}.", at(self.opened_at), at(self.closed_at))?;
         match self.ending.as_str() {
-            "" => writeln!(f, "It is open still.\n")?,
+            "" => writeln!(f, "It is still open.\n")?,
             ending => writeln!(f, "How it ended: {}.\n", escape_markdown(ending))?,
         }
         self.write_customer_impact(f)?;
@@ -77,9 +77,9 @@ impl CaseReport {
         writeln!(f, "- shut down for the work: {}", guests.shut_down)?;
         writeln!(f, "- moves that failed and were tried again: {}", guests.moves_failed)?;
         if guests.aboard_when_it_died > 0 {
-            writeln!(f, "- aboard when the node died: {}", guests.aboard_when_it_died)?;
+            writeln!(f, "- on the node when it failed: {}", guests.aboard_when_it_died)?;
         }
-        writeln!(f, "- home again: {}, not at home: {}", guests.home, guests.stay)?;
+        writeln!(f, "- moved back: {}, not moved back: {}", guests.home, guests.stay)?;
         if !self.recovered.is_empty() {
             writeln!(f, "\n### The outage\n")?;
         }
@@ -87,7 +87,7 @@ impl CaseReport {
             writeln!(f, "- {}", escape_markdown(&one.to_string()))?;
         }
         if !self.touched.is_empty() {
-            writeln!(f, "\n### Each guest, the longest break first\n")?;
+            writeln!(f, "\n### Each guest, the longest interruption first\n")?;
         }
         for one in &self.touched {
             writeln!(f, "- {}", escape_markdown(&one.to_string()))?;
@@ -107,7 +107,7 @@ impl CaseReport {
     }
 
     pub(super) fn write_waits(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        writeln!(f, "## What stood in the way, the longest first\n")?;
+        writeln!(f, "## What blocked the case, the longest first\n")?;
         if self.waits.is_empty() {
             return writeln!(f, "Nothing.\n");
         }
@@ -140,9 +140,9 @@ impl CaseReport {
     }
 
     fn write_held_items(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        writeln!(f, "## What was held and given back\n")?;
+        writeln!(f, "## What was changed and undone\n")?;
         if self.held.is_empty() {
-            return writeln!(f, "Nothing was held.\n");
+            return writeln!(f, "Nothing was changed.\n");
         }
         for item in &self.held {
             let since = format_timestamp(item.since);
@@ -150,7 +150,7 @@ impl CaseReport {
                 Some(until) => {
                     writeln!(f, "- {}: {since} to {}", escape_markdown(&item.what), format_timestamp(until))?
                 }
-                None => writeln!(f, "- {}: since {since}, HELD STILL", escape_markdown(&item.what))?,
+                None => writeln!(f, "- {}: since {since}, NOT YET UNDONE", escape_markdown(&item.what))?,
             }
         }
         writeln!(f)

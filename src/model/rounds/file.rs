@@ -163,7 +163,7 @@ impl RoundFile {
             (
                 self.work == RoundWork::Reboot && self.reboot_mode() == RebootMode::Never,
                 "reboot",
-                "this round would do nothing; write always or if-needed",
+                "this rolling update would do nothing; write always or if-needed",
             ),
             (self.nodes == NodeSelection::Listed(Vec::new()), "nodes", "name at least one, or write all"),
             (self.order.iter().any(|node| !self.includes_node(node)), "order", "name only nodes that take part"),
@@ -174,7 +174,11 @@ impl RoundFile {
                 "each node is empty for so long; write 24h or less, and use first.soak",
             ),
             (self.first.soak > Period::hours(30 * 24), "first", "write a soak of 30d or less"),
-            (!self.stop_on.contains(&StopOn::Failure), "stop_on", "a failure always halts a round; add failure"),
+            (
+                !self.stop_on.contains(&StopOn::Failure),
+                "stop_on",
+                "a failure always halts a rolling update; add failure",
+            ),
             (self.at_once != 1, "at_once", "updates restart corosync, which is safe on one node at a time; write 1"),
         ];
         rules.into_iter().filter(|(broken, ..)| *broken).map(|(_, key, text)| (key, text)).collect()
@@ -189,7 +193,7 @@ pub fn validate_round_name(text: &str) -> Result<(), String> {
     if is_valid_name(text, 2 * NAME_MAX) {
         Ok(())
     } else {
-        Err("that is no name of a round; pitlane round show lists them".to_owned())
+        Err("that is not the name of a rolling update; pitlane round show lists them".to_owned())
     }
 }
 

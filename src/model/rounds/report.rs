@@ -63,7 +63,7 @@ fn sum_guest_impacts(cases: &[CaseReport]) -> Vec<GuestImpact> {
 /// Renders the report as Markdown.
 impl fmt::Display for RoundReport {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        writeln!(f, "# Round {}", self.round.line)?;
+        writeln!(f, "# Rolling update {}", self.round.line)?;
         let nodes = self.round.nodes.iter().map(|line| {
             let out = self.out.get(&line.node).map(|took| format!("; out for {took}")).unwrap_or_default();
             format!("{} {}: {}{out}", line.node, line.state, line.text)

@@ -126,7 +126,7 @@ fn summary_line(round: &Round, needs_a_person: bool, expected_end: Option<Time>)
     let (done, all) = (round.completion_times().len(), round.nodes.len());
     let skipped = all - done - round.remaining_nodes().count();
     let state = match (round.status.round_end().map(|end| end.how), &round.wait) {
-        (Some(RoundEnding::Refused), _) => return format!("{}: refused, nothing was touched", round.name()),
+        (Some(RoundEnding::Refused), _) => return format!("{}: refused, nothing was changed", round.name()),
         (Some(RoundEnding::Finished), _) => Some("finished".to_owned()),
         (Some(RoundEnding::Stopped), _) => Some("stopped".to_owned()),
         _ if round.status.is_stopping() => Some("stops after this node".to_owned()),

@@ -34,17 +34,17 @@ impl BackupProblem {
     /// privileges.
     pub fn unlisted_backups_remedy(is_storage_unresponsive: bool) -> &'static str {
         if is_storage_unresponsive {
-            "see why the storage is too slow or does not answer: pvesm list STORAGE on a member"
+            "see why the storage is too slow or does not answer: pvesm list STORAGE on a node"
         } else {
-            "look at the backups by hand; a role with VM.Backup on /vms and Datastore.AllocateSpace on the backup \
-             storage lets pitlane list them, and whoever holds the token remove them"
+            "check the backups manually; a role with VM.Backup on /vms and Datastore.AllocateSpace on the backup \
+             storage lets pitlane list them, but also allows the token to delete them"
         }
     }
 
     pub(super) fn remedy(self) -> &'static str {
         match self {
-            Self::Missing | Self::Old => "back them up now (vzdump), or know the risk",
-            Self::AtRisk => "back them up to a storage elsewhere (vzdump --storage), or know the risk",
+            Self::Missing | Self::Old => "back them up now (vzdump), or accept the risk",
+            Self::AtRisk => "back them up to a storage elsewhere (vzdump --storage), or accept the risk",
             Self::ForeignKey => "give the storage that key, or back them up again",
             Self::Doubtful => "back them up now (vzdump); give each cluster its own namespace or directory",
             Self::Broken => "back them up again, and look at the backup server's disks",
@@ -57,10 +57,10 @@ impl fmt::Display for BackupProblem {
         f.write_str(match self {
             Self::Missing => "without any backup",
             Self::AtRisk => "with backups only on what would be lost with the guest",
-            Self::Old => "with no backup that is young enough",
+            Self::Old => "with no recent backup",
             Self::ForeignKey => "with backups that are encrypted with a key that the storage lacks",
             Self::Doubtful => "with a backup that may be another guest's",
-            Self::Broken => "with a newest backup that was verified and found broken",
+            Self::Broken => "whose latest backup failed verification",
         })
     }
 }

@@ -18,35 +18,41 @@ impl fmt::Display for Wait {
         match self {
             // The reasons below concern alarms.
             Self::AlarmNotListed { fault } => {
-                write!(f, "Alertmanager does not list {fault}, so the alarm that was delivered may be an old one")
+                write!(f, "Alertmanager does not list {fault}, so the delivered alert may be stale")
             }
             Self::UnknownDomain { domain } => write!(
                 f,
-                "the alert comes from the domain {domain}, which is not known as ours, so it drains no node without \
-                 approval"
+                "the alert comes from the domain {domain}, which is not known to belong to this cluster, so a drain \
+                 needs approval"
             ),
             Self::Unconfirmed { episodes, needed, steady_for } => {
                 write!(f, "{episodes} of {needed} episodes seen, not yet steady for {steady_for}")
             }
-            Self::QuietButUnproved { why } => write!(f, "quiet, but nobody has seen that it is good: {why}"),
+            Self::QuietButUnproved { why } => {
+                write!(f, "the alert is resolved, but nothing confirms that the part is healthy: {why}")
+            }
             Self::TooManyAlarms { nodes, max } => {
-                write!(f, "{} alarm at once (more than {max}): looks like a room, a feed or a rule", format_list(nodes))
+                write!(
+                    f,
+                    "{} have alerts at once (more than {max}): probably cooling, power or a faulty alert rule",
+                    format_list(nodes)
+                )
             }
             Self::CorrelatedAlarms { class, nodes } => {
-                write!(f, "{class} on {} at once: looks like a room or a feed, so none is drained", format_list(nodes))
+                write!(f, "{class} on {} at once: probably cooling or power, so no node is drained", format_list(nodes))
             }
             Self::SecondFailure { what, .. } => write!(f, "a second failure while the node is out: {what}"),
 
             // The reasons below concern verdicts, privileges and approvals.
-            Self::Verdict { reasons } => write!(f, "may not leave now: {}", summarize_reasons(reasons)),
+            Self::Verdict { reasons } => write!(f, "cannot be drained now: {}", summarize_reasons(reasons)),
             Self::NotInPlaceNow { reasons } => {
                 write!(f, "no disk may be taken out now: {}", summarize_reasons(reasons))
             }
-            Self::MissingPrivilege { privilege, path } => write!(f, "our token lacks {privilege} on {path}"),
+            Self::MissingPrivilege { privilege, path } => write!(f, "the API token lacks {privilege} on {path}"),
             Self::ChannelOnNode { channel, node } => {
-                write!(f, "the channel {channel} depends on {node} and falls silent with it")
+                write!(f, "the channel {channel} depends on {node} and would go down with it")
             }
-            Self::ObserveOnly => f.write_str("mode observe: nothing is touched"),
+            Self::ObserveOnly => f.write_str("observe mode: nothing is changed"),
             Self::Paused { by } => write!(f, "paused by {by}"),
             Self::PolicyGone { policy } => write!(f, "the policy {policy} is no longer there"),
             Self::Approval { hash } => write!(f, "a person has to approve plan {}", hash.short_form()),
@@ -66,27 +72,27 @@ impl fmt::Display for Wait {
                 format_list(out.iter().map(|(cluster, node)| format!("{node} of {cluster}")))
             ),
             Self::DomainOut { domain, out } => write!(f, "{out} of the same failure domain {domain} is out"),
-            Self::OtherDrainFirst { first } => write!(f, "{first} begins in this turn, and one begins after the other"),
+            Self::OtherDrainFirst { first } => write!(f, "{first} starts first; drains start one at a time"),
             Self::Queued { before } => write!(f, "{} before it", format_count(*before, "case")),
             Self::DailyDrainLimit { count, max } => {
                 write!(f, "{} in the last 24 hours (at most {max})", format_count(*count as usize, "drain"))
             }
             Self::NodeDrainLimit { node, count, max, within } => write!(
                 f,
-                "alarms took {node} out {count} times within {} (at most {max}), and it fails again",
+                "alerts took {node} out {count} times within {} (at most {max}), and it fails again",
                 format_in_days(*within)
             ),
             Self::TimeBoxTooShort { needs, within } => {
-                write!(f, "going and coming back take about {needs}, and the time box is {within}")
+                write!(f, "the drain and the failback take about {needs}, and the time limit is {within}")
             }
             Self::OutsideWindow { shut } => write!(f, "{shut}"),
             Self::ClocksDisagree => {
-                f.write_str("our clock and the members' do not agree, so nobody can say whether the calendar is open")
+                f.write_str("pitlane's clock differs from the nodes', so it is unknown whether the calendar is open")
             }
 
             // The reasons below concern Ceph.
             Self::CephNoQuorum { have, monitors } => write!(f, "Ceph has {have} of {monitors} monitors in quorum"),
-            Self::CephUnexpected { presence } => write!(f, "Ceph is not as declared: {presence}"),
+            Self::CephUnexpected { presence } => write!(f, "Ceph does not match the configuration: {presence}"),
             Self::CephHealth { code, summary } => write!(f, "Ceph reports {code}: {summary}"),
             Self::CephMixedVersions { versions } => {
                 write!(f, "Ceph's OSDs run {}: an upgrade is under way", format_list(versions))
@@ -98,11 +104,11 @@ impl fmt::Display for Wait {
             Self::NoStandbyMgr => f.write_str("Ceph has no standby manager on another node"),
             Self::MgrOnNode { mgr } => write!(f, "Ceph's active manager {mgr} is still on the node"),
             Self::NoStandbyMds { filesystems } => {
-                write!(f, "no metadata server stands by on another node for {}", format_list(filesystems))
+                write!(f, "no standby metadata server is on another node for {}", format_list(filesystems))
             }
             Self::HostUnknown { node } => write!(f, "no CRUSH host can be matched to {node}"),
             Self::HostSplit { node, hosts } => {
-                write!(f, "the OSDs of {node} stand in several CRUSH hosts ({})", format_list(hosts))
+                write!(f, "the OSDs of {node} are in several CRUSH hosts ({})", format_list(hosts))
             }
             Self::OsdsDown { osds } => write!(f, "{} down or out", format_osds_with_is_or_are(osds)),
             Self::OsdsDead { osds } => write!(
@@ -114,14 +120,16 @@ impl fmt::Display for Wait {
             Self::NotOkToStop { host, bad_pgs } => {
                 write!(f, "stopping all OSDs of {host} together would stop {bad_pgs} placement groups")
             }
-            Self::NoPgsCounted { host } => write!(f, "Ceph says yes for {host} but counted no placement group"),
+            Self::NoPgsCounted { host } => {
+                write!(f, "Ceph's ok-to-stop passed for {host} but counted no placement group")
+            }
             Self::TooFewCopies { pool, have, need } => {
                 write!(f, "pool {pool} would have {have} copies while it needs {need}")
             }
             Self::NoSpareCopy { pool, have } => write!(f, "pool {pool} would have {have} copies and none to spare"),
-            Self::ForeignFlag { flag } => write!(f, "Ceph's flag {flag} is set, not by us"),
+            Self::ForeignFlag { flag } => write!(f, "Ceph's flag {flag} is set, not by pitlane"),
             Self::ForeignNoout { host } => {
-                write!(f, "noout is already set on {host}, not by us; it stays when we are done")
+                write!(f, "noout is already set on {host}, not by pitlane; it stays set afterwards")
             }
             Self::NooutForgotten { host, node } => {
                 write!(f, "noout is set on {host} although {node} runs, and no case of pitlane holds it")
@@ -133,11 +141,9 @@ impl fmt::Display for Wait {
                 "{flag} is set on {place}: its OSDs could not {}",
                 if flag == "noup" { "come up again" } else { "be marked down, and their data would hang" }
             ),
-            Self::DiskUnknown { node, disk } => write!(
-                f,
-                "no disk of {node} is known as {disk}, so nobody can tell which OSDs it carries; a person has to \
-                 decide"
-            ),
+            Self::DiskUnknown { node, disk } => {
+                write!(f, "no disk of {node} is known as {disk}, so its OSDs are unknown; a person has to decide")
+            }
             Self::NoOsdOn { node, disk } => write!(
                 f,
                 "disk {disk} of {node} carries no OSD (a boot mirror, or local storage); a person has to decide"
@@ -147,21 +153,20 @@ impl fmt::Display for Wait {
                 write!(f, "taking out {} would stop {bad_pgs} placement groups", format_osd_ids(osds))
             }
             Self::OsdMissing { osds } => {
-                write!(f, "{} not up and in, and no new one has come in its place", format_osds_with_is_or_are(osds))
+                write!(f, "{} not up and in, and no new OSD has replaced it", format_osds_with_is_or_are(osds))
             }
-            Self::ServedInPlace { node } => write!(
-                f,
-                "only disks are being served; {node} works on with its guests aboard and must not be switched off"
-            ),
+            Self::ServedInPlace { node } => {
+                write!(f, "only disks are being replaced; {node} still runs its guests and must not be switched off")
+            }
 
             // The reasons below concern planned work and customers.
-            Self::Scheduled { begins } => write!(f, "the work is planned for {}", format_timestamp(*begins)),
+            Self::Scheduled { begins } => write!(f, "the maintenance is planned for {}", format_timestamp(*begins)),
             Self::DateMissed { begins, .. } => {
-                write!(f, "the work could not begin at {}, and has no new date", format_timestamp(*begins))
+                write!(f, "the maintenance could not begin at {}, and has no new date", format_timestamp(*begins))
             }
             Self::WorkNotAnnounced { customers, unowned, .. } => write!(
                 f,
-                "the work is not announced, and concerns {}",
+                "the maintenance is not announced, and affects {}",
                 describe_affected_customers(*customers, unowned)
             ),
             Self::CustomersObject { objections, calls, .. } => {
@@ -170,14 +175,14 @@ impl fmt::Display for Wait {
             Self::CustomersSilent { customers, due, .. } => write!(
                 f,
                 "{}no answer from {}",
-                if *due { "the work cannot begin: " } else { "" },
+                if *due { "the maintenance cannot begin: " } else { "" },
                 format_count(*customers, "customer")
             ),
             Self::HarmNotAnnounced { guests } => {
                 write!(f, "the new plan interrupts {}, which was not announced", format_guest_ids(guests))
             }
             Self::OwnerUnknown { guests } => {
-                write!(f, "no owner is known of {}, which the work interrupts", format_guest_ids(guests))
+                write!(f, "no owner is known for {}, which the maintenance interrupts", format_guest_ids(guests))
             }
 
             // The reasons below concern guests that cannot leave their node, or cannot run on their target.
@@ -196,7 +201,7 @@ impl fmt::Display for Wait {
                 since.map_or_else(String::new, |since| format!(" (the last one ended {})", format_timestamp(since)))
             ),
             Self::GuestFrozen { guest, node } => {
-                write!(f, "guest {guest} stands still on {node}: its migration broke off at the last moment")
+                write!(f, "guest {guest} is paused on {node}: its migration failed in the final step")
             }
             Self::GuestDown { guest, node, why, .. } => {
                 write!(f, "guest {guest} ran before and is off on {node}: {why}")
@@ -209,7 +214,7 @@ impl fmt::Display for Wait {
             Self::MovedHere { guest, node } => write!(f, "guest {guest} is on its way to {node}"),
             Self::ContainerRestarts { guest } => write!(f, "container {guest} has to restart to move"),
             Self::ShutsDown { guest } => {
-                write!(f, "guest {guest} cannot move and will be shut down for the time of the work")
+                write!(f, "guest {guest} cannot move and will be shut down during the maintenance")
             }
             Self::HookscriptNeeded { script, guests } => write!(
                 f,
@@ -218,12 +223,11 @@ impl fmt::Display for Wait {
             ),
             Self::HaTargetCpuDiffers { guest, node, why } => write!(
                 f,
-                "guest {guest} sees its node's own processor, and HA may move it to {node}, which is another one \
-                 ({why})"
+                "guest {guest} has cpu: host, and HA may move it to {node}, which has a different CPU ({why})"
             ),
             Self::TargetCpuDiffers { guests } => write!(
                 f,
-                "{} with cpu: host will run on another model of processor, which has all features of this one",
+                "{} with cpu: host will run on another CPU model, which has all features of this one",
                 format_guest_ids(guests)
             ),
             Self::HomeIsOlder { node, guests } => write!(
@@ -233,8 +237,8 @@ impl fmt::Display for Wait {
             ),
             Self::FailbackCpuMismatch { guests } => write!(
                 f,
-                "{} with cpu: host may not come home while running: a processor elsewhere has more features than \
-                 this one",
+                "{} with cpu: host may not be able to migrate back live: a CPU elsewhere has more features than this \
+                 one",
                 format_guest_ids(guests)
             ),
 
@@ -260,16 +264,14 @@ impl fmt::Display for Wait {
                 if guests.len() == 1 { "its" } else { "their" }
             ),
             Self::HaRuleBroken { rule, text } => write!(f, "HA does not apply rule {rule}: {text}"),
-            Self::HiddenGuests { guests } => write!(
-                f,
-                "HA manages {}, and the list that our token gets does not show it: there may be more",
-                format_guest_ids(guests)
-            ),
-            Self::ForeignMaintenance { node } => {
-                write!(f, "{node} is in HA maintenance already, not by us; it stays when we are done")
+            Self::HiddenGuests { guests } => {
+                write!(f, "HA manages {}, which the API token cannot list: there may be more", format_guest_ids(guests))
             }
-            Self::AutoRebalance => f.write_str("HA moves guests by itself to even the load (ha-auto-rebalance)"),
-            Self::MaintenancePending => f.write_str("HA maintenance is asked for and not yet in effect"),
+            Self::ForeignMaintenance { node } => {
+                write!(f, "{node} is in HA maintenance already, not by pitlane; it stays set afterwards")
+            }
+            Self::AutoRebalance => f.write_str("HA rebalances guests automatically (ha-auto-rebalance)"),
+            Self::MaintenancePending => f.write_str("HA maintenance is requested and not yet active"),
             Self::MaintenanceStillOn => f.write_str("HA maintenance is not yet off"),
             Self::HaStuck { guest, why } => {
                 write!(
@@ -280,8 +282,7 @@ impl fmt::Display for Wait {
             }
             Self::HaFailbackCpuMismatch { guest, node, why } => write!(
                 f,
-                "without maintenance HA would bring guest {guest} to {node} at once, live; it sees its node's own \
-                 processor, and {why}"
+                "without maintenance HA would bring guest {guest} to {node} at once, live; it has cpu: host, and {why}"
             ),
             Self::NoHelper { what } => write!(f, "the root helper is not installed, so pitlane cannot {what}"),
             Self::HelperLimit { out, max } => write!(
@@ -292,7 +293,7 @@ impl fmt::Display for Wait {
             ),
 
             // The reasons below concern cluster members and quorum.
-            Self::CannotSee { source, why } => write!(f, "cannot see {source}: {why}"),
+            Self::CannotSee { source, why } => write!(f, "cannot read {source}: {why}"),
             Self::NoQuorum { member } => write!(f, "{member} has no quorum; what it shows may be old"),
             Self::QuorumAtRisk { votes_left, votes_total } => {
                 write!(f, "without the node {votes_left} of {votes_total} votes stay, which is no majority")
@@ -306,16 +307,18 @@ impl fmt::Display for Wait {
                 "the quorum device is configured and not connected; {} expected of it",
                 format_votes_with_is_or_are(*votes)
             ),
-            Self::TwoNodesOnly => f.write_str("only one other member is online; nobody can confirm what it says"),
+            Self::TwoNodesOnly => {
+                f.write_str("only one other node is online; there is no second source to confirm what it reports")
+            }
             Self::NotAMember { node } => write!(f, "{node} is not a member of this cluster"),
             Self::NodeOffline { node } => write!(f, "{node} is offline"),
             Self::NodeNotBack => f.write_str("the node has to come back online"),
             Self::NoMemberAnyMore { node } => {
-                write!(f, "{node} is no member of the cluster any more: removed, or installed anew under another name")
+                write!(f, "{node} is no longer a cluster member: removed, or reinstalled under another name")
             }
-            Self::OtherNodeHasFault { node, class } => write!(f, "{node} is sick, too ({class})"),
+            Self::OtherNodeHasFault { node, class } => write!(f, "{node} has a fault, too ({class})"),
             Self::OwnLocationUnset => {
-                f.write_str("nobody has said where pitlane itself runs, so it may be on this node")
+                f.write_str("the configuration does not say where pitlane itself runs, so it may be on this node")
             }
             Self::PitlaneOnNode { node, command } => {
                 f.write_str(&describe_risk_of_draining_own_node(node, command.is_some()))
@@ -325,10 +328,12 @@ impl fmt::Display for Wait {
             Self::NoSpareCapacity { lost, guests } => {
                 write!(f, "afterwards a loss of {lost} would leave {} without a place", format_guest_ids(guests))
             }
-            Self::NoPlan { why } => write!(f, "there is no plan that keeps all rules: {why}"),
+            Self::NoPlan { why } => write!(f, "no plan satisfies all rules: {why}"),
             Self::NoCanary => f.write_str("there is no canary: no running guest outside of HA moves live"),
-            Self::GuestsStillOnNode { guests } => write!(f, "still aboard: {}", format_guest_ids(guests)),
-            Self::FirstMoves { guests } => write!(f, "before anything else goes: {}", format_guest_ids(guests)),
+            Self::GuestsStillOnNode { guests } => write!(f, "still on the node: {}", format_guest_ids(guests)),
+            Self::FirstMoves { guests } => {
+                write!(f, "must finish before other guests move: {}", format_guest_ids(guests))
+            }
             Self::MoveFails { guest, tries, error, next } => write!(
                 f,
                 "guest {guest} did not move in {}: {error}{}",
@@ -336,14 +341,14 @@ impl fmt::Display for Wait {
                 next.map_or_else(String::new, |next| format!("; the next one is at {}", format_timestamp(next)))
             ),
             Self::EmptyNotConfirmed { since } => {
-                write!(f, "seen empty at {}; a second look follows", format_timestamp(*since))
+                write!(f, "seen empty at {}; waiting for a second poll to confirm it", format_timestamp(*since))
             }
             Self::GuestsStartedOnNode { guests } => write!(
                 f,
                 "{} began to run on the node after the hand-over; the machine must not be switched off",
                 format_guest_ids(guests)
             ),
-            Self::StrandedGuests { guests } => write!(f, "the node died with {} aboard", format_guest_ids(guests)),
+            Self::StrandedGuests { guests } => write!(f, "the node failed with {} on it", format_guest_ids(guests)),
             Self::StorageLost { node } => write!(f, "guests of {node} are down, because their storage is lost"),
             Self::RecoveryOpen { node } => write!(f, "guests are being brought back to {node}, so no drain is planned"),
             Self::OldCloudinitDrive { guest, node, volume } => write!(
@@ -351,16 +356,16 @@ impl fmt::Display for Wait {
                 "guest {guest} left its cloud-init drive {volume} on {node} in a recovery, and cannot migrate there \
                  until it is freed"
             ),
-            Self::GuestsNotHome { guests } => write!(f, "not yet home: {}", format_guest_ids(guests)),
+            Self::GuestsNotHome { guests } => write!(f, "not yet moved back: {}", format_guest_ids(guests)),
             Self::GuestMoving { guest } => write!(f, "guest {guest} is changing nodes"),
             Self::GuestMissing { guest } => {
-                write!(f, "guest {guest} is in no list; it is looked for again before it is given up")
+                write!(f, "guest {guest} is not listed on any node; pitlane checks again before skipping it")
             }
 
             // The reasons below concern backups and replication.
-            Self::BackupsUnseen { why, .. } => write!(f, "backups are not observable: {why}"),
+            Self::BackupsUnseen { why, .. } => write!(f, "backups cannot be checked: {why}"),
             Self::NoGoodBackup { guests, lack } => write!(f, "{} {lack}", format_guest_ids(guests)),
-            Self::ReplicationUnseen { why } => write!(f, "replication is not observable: {why}"),
+            Self::ReplicationUnseen { why } => write!(f, "replication cannot be checked: {why}"),
             Self::ReplicationUnhealthy { guests, ill } => {
                 write!(f, "replication of {} {ill}", format_guest_ids(guests))
             }
@@ -375,7 +380,7 @@ impl fmt::Display for Wait {
             ),
             Self::RoundHalted { why, .. } => write!(f, "the rolling update is halted: {why}"),
             Self::FirstSoak { until } => {
-                write!(f, "the first nodes are watched with their guests until {}", format_timestamp(*until))
+                write!(f, "the first nodes are monitored with their guests until {}", format_timestamp(*until))
             }
             Self::OtherCaseFirst { case, node } => write!(f, "case {case} of {node} goes first"),
             Self::PlannedWorkFirst { case, node, begins, .. } => {
@@ -419,7 +424,7 @@ impl fmt::Display for Wait {
             ),
             Self::StorageCopiesUnknown { storage, kind } => write!(
                 f,
-                "storage {storage} ({kind}) may keep its data on the members, and pitlane cannot see whether the \
+                "storage {storage} ({kind}) may keep its data on the nodes, and pitlane cannot check whether the \
                  other copies are complete"
             ),
             Self::StorageServersHidden => {
@@ -433,9 +438,9 @@ impl fmt::Display for Wait {
             // The reasons below concern the repair and the health checks after it.
             Self::Technician => f.write_str("the technician has the node"),
             Self::DisksWithTechnician { osds } => {
-                write!(f, "the technician has {}; the node works on", format_osd_ids(osds))
+                write!(f, "the technician has {}; the node stays in service", format_osd_ids(osds))
             }
-            Self::HandsOffPending => f.write_str("called off; the technician has to leave the machine first"),
+            Self::HandsOffPending => f.write_str("aborted; the technician has to stop working on the server first"),
             Self::ProblemReported { problem, text, .. } => {
                 write!(f, "the technician reports {problem}{}", format_reason_as_suffix(text))
             }
@@ -443,14 +448,17 @@ impl fmt::Display for Wait {
             Self::WorkOrderPending => f.write_str("the work order is not yet written"),
             Self::WorkOrderCancelled { ticket } => write!(
                 f,
-                "work order {ticket} was cancelled in the ticket system; nobody said that the machine is left alone"
+                "work order {ticket} was cancelled in the ticket system; nobody has confirmed that work on the \
+                 server has stopped"
             ),
-            Self::Unproved { why, .. } => write!(f, "not proved yet: {why}"),
-            Self::Soaking { until } => write!(f, "all checks good; watched until {}", format_timestamp(*until)),
-            Self::LocateStillOn { node } => write!(f, "the locate LED of {node} is not yet dark"),
+            Self::Unproved { why, .. } => write!(f, "health checks not passed yet: {why}"),
+            Self::Soaking { until } => {
+                write!(f, "all health checks pass; monitored until {}", format_timestamp(*until))
+            }
+            Self::LocateStillOn { node } => write!(f, "the locate LED of {node} is not yet off"),
             Self::SilenceStillSet { node, until } => write!(
                 f,
-                "the silence for {node} in Alertmanager is not yet over; it ends by itself at {}",
+                "the silence for {node} in Alertmanager has not ended yet; it expires at {}",
                 format_timestamp(*until)
             ),
             Self::StepFails { effect, error } => write!(f, "{effect} failed: {error}"),

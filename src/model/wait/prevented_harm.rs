@@ -27,13 +27,13 @@ impl Wait {
                 "somebody else's work on a guest would have been broken off, or the move would have failed at its lock"
             }
             CephNoQuorum { .. } | MonQuorumAtRisk { .. } => {
-                "Ceph's monitors would have lost their majority, and every disk would have stood still"
+                "Ceph's monitors would have lost their majority, and all disk I/O would have stalled"
             }
             CephHealth { .. } | PgsUnclean { .. } | OsdsDown { .. } => {
-                "copies that were missing already would have been joined by those of this node"
+                "data that was already degraded would have lost this node's copies too"
             }
             NotOkToStop { .. } | TooFewCopies { .. } | DisksNeeded { .. } | NoSpareCopy { .. } => {
-                "data would have had too few copies, and the guests that use it would have stood still"
+                "data would have had too few copies, and the guests that use it would have stalled"
             }
             NodeServesStorage { .. } | GuestServesStorage { .. } => "running guests would have lost their storage",
             NodesOut { .. }
@@ -45,16 +45,18 @@ impl Wait {
                 "two nodes would have been out at once, and a third failure would have found no room"
             }
             TooManyAlarms { .. } | CorrelatedAlarms { .. } => {
-                "guests would have been moved from one warm node to the next, away from nothing"
+                "guests would have been moved between nodes that all have the same problem"
             }
             DailyDrainLimit { .. } | NodeDrainLimit { .. } => {
-                "guests would have been moved again and again for something that moving them does not mend"
+                "guests would have been moved again and again for something that moving them does not fix"
             }
             OutsideWindow { .. } => {
                 "guests would have been moved at an hour at which nobody is there to look after them"
             }
-            ChannelOnNode { .. } => "nobody could have been told of anything while the node was out",
-            MissingPrivilege { .. } => "guests that our token may not see would have been switched off with the node",
+            ChannelOnNode { .. } => "no notification could have been delivered while the node was out",
+            MissingPrivilege { .. } => {
+                "guests that the API token cannot list would have been switched off with the node"
+            }
             ForeignMaintenance { .. } | ForeignNoout { .. } | ForeignFlag { .. } => {
                 "two people's work would have met on one node, and the first to end would have undone the other's"
             }

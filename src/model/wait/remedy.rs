@@ -24,23 +24,23 @@ impl Wait {
         match self {
             // The reasons below concern alarms.
             Self::AlarmNotListed { fault } => format!(
-                "see whether it still fires, and alertmanager.receiver; pitlane drain {} --when-clear goes without it",
+                "see whether it still fires, and alertmanager.receiver; pitlane drain {} --when-clear does not need it",
                 fault.node
             ),
             Self::UnknownDomain { .. } => {
-                "check that the alert is about this machine; if the domain is yours, add it to mapping.domains"
+                "check that the alert is about this server; if the domain is yours, add it to mapping.domains"
                     .to_owned()
             }
             Self::QuietButUnproved { .. } => {
-                format!("look at the part; pitlane abort {case} --reason WHY if it is well")
+                format!("check the part; pitlane abort {case} --reason WHY if it is healthy")
             }
-            Self::TooManyAlarms { .. } => "look at the room, the feed and the alert rule".to_owned(),
+            Self::TooManyAlarms { .. } => "check cooling, power and the alert rule".to_owned(),
             Self::CorrelatedAlarms { .. } => {
-                "look at the room, the feed and the alert rule; a person may still drain".to_owned()
+                "check cooling, power and the alert rule; a person may still drain".to_owned()
             }
             Self::SecondFailure { .. } => format!(
                 "look at the other node first; if it was switched off by mistake, switch it on again; pitlane abort \
-                 {case} --reason WHY gives everything back"
+                 {case} --reason WHY undoes all changes"
             ),
 
             // The reasons below concern verdicts, privileges and approvals.
@@ -48,7 +48,7 @@ impl Wait {
                 reasons.first().map(|first| first.format_remedy(case)).unwrap_or_default()
             }
             Self::MissingPrivilege { privilege, path } => format!("give the token a role with {privilege} on {path}"),
-            Self::ChannelOnNode { .. } => "add a page channel that does not live on this cluster".to_owned(),
+            Self::ChannelOnNode { .. } => "add a page channel that does not run on this cluster".to_owned(),
             Self::ObserveOnly => "set mode: approve or mode: act when you trust it".to_owned(),
             Self::Paused { .. } => "pitlane resume".to_owned(),
             Self::PolicyGone { policy } => format!("put policies/{policy}.yaml back"),
@@ -62,16 +62,16 @@ impl Wait {
 
             // The reasons below concern budgets and calendars.
             Self::NodesOut { .. } => {
-                "wait until it is back, or raise the budget; members that are meant to be off go into \
+                "wait until it is back, or raise the budget; list nodes that are meant to be off in \
                  budgets.spare_nodes"
                     .to_owned()
             }
             Self::SharedBudgetSpent { .. } | Self::DomainOut { .. } => {
                 "wait until it is back, or raise the budget".to_owned()
             }
-            Self::OtherDrainFirst { .. } => "nothing, the next turn decides".to_owned(),
+            Self::OtherDrainFirst { .. } => "nothing; it is decided at the next poll".to_owned(),
             Self::Queued { .. } => {
-                "nothing, it is judged when a node may leave; pitlane check NODE judges it now".to_owned()
+                "nothing; it is checked when it is next in the queue; pitlane check NODE checks it now".to_owned()
             }
             Self::DailyDrainLimit { .. } => "wait, or raise budgets.drains_per_day_max".to_owned(),
             Self::NodeDrainLimit { node, .. } => format!(
@@ -79,13 +79,15 @@ impl Wait {
             ),
             Self::TimeBoxTooShort { .. } => "raise respond.time_box, or set on_overrun: tell in the policy".to_owned(),
             Self::OutsideWindow { shut } => calendar_remedy(shut),
-            Self::ClocksDisagree => "mend the clock: chronyc tracking, here and on the members".to_owned(),
+            Self::ClocksDisagree => "fix the clock: chronyc tracking, here and on the nodes".to_owned(),
 
             // The reasons below concern Ceph.
             Self::CephNoQuorum { .. } | Self::MonQuorumAtRisk { .. } => {
                 "bring the missing monitors back first".to_owned()
             }
-            Self::CephUnexpected { .. } => "write ceph: {setup: none}, external or hyperconverged, as it is".to_owned(),
+            Self::CephUnexpected { .. } => {
+                "write ceph: {setup: none}, external or hyperconverged, to match the cluster".to_owned()
+            }
             Self::CephHealth { code, .. } => health_code_advice(code),
             Self::CephMixedVersions { .. } => "finish the upgrade first: ceph versions".to_owned(),
             Self::PgsUnclean { .. } => "wait until Ceph is clean".to_owned(),
@@ -104,7 +106,7 @@ impl Wait {
                 "wait for recovery, or give the pool more copies".to_owned()
             }
             Self::NoPgsCounted { .. } => "look at ceph osd tree: are the host's OSDs up?".to_owned(),
-            Self::NoSpareCopy { .. } => "know the risk: one more failure stops or loses data".to_owned(),
+            Self::NoSpareCopy { .. } => "accept the risk: one more failure stops or loses data".to_owned(),
             Self::ForeignFlag { flag } => format!("ask who set it; ceph osd unset {flag}"),
             Self::ForeignNoout { host } => format!("ask who set it; ceph osd unset-group noout {host}"),
             Self::NooutForgotten { host, .. } => format!("if nobody works on it: ceph osd unset-group noout {host}"),
@@ -112,8 +114,8 @@ impl Wait {
                 format!("ask who set it; ceph osd unset-group {flag} {}", place.bucket_or_device_class_name())
             }
             Self::DiskUnknown { node, .. } | Self::NoOsdOn { node, .. } => format!(
-                "serve it by hand and pitlane abort {case} --reason WHY, or pitlane drain {node} to empty the node \
-                 first"
+                "replace it manually and pitlane abort {case} --reason WHY, or pitlane drain {node} to empty the \
+                 node first"
             ),
             Self::DiskElsewhere { .. } => "correct the alert's node label, or the OSD's host in CRUSH".to_owned(),
             Self::OsdMissing { .. } => "bring it up, or make a new OSD on the new disk; ceph osd tree".to_owned(),
@@ -128,15 +130,15 @@ impl Wait {
                  --reason WHY"
             ),
             Self::CustomersObject { node, .. } => format!(
-                "pitlane customers calls {case} lists them; write down what they say, or move it: pitlane drain \
-                 {node} --at TIME"
+                "pitlane customers calls {case} lists them; record their answers, or move it: pitlane drain {node} \
+                 --at TIME"
             ),
             Self::CustomersSilent { needed: 0, .. } => format!(
-                "pitlane customers calls {case} lists them; write down what they say, or go on without: pitlane \
-                 proceed {case} --reason WHY"
+                "pitlane customers calls {case} lists them; record their answers, or go on without: pitlane proceed \
+                 {case} --reason WHY"
             ),
             Self::CustomersSilent { .. } => {
-                format!("pitlane customers calls {case} lists them; write down what they say")
+                format!("pitlane customers calls {case} lists them; record their answers")
             }
             Self::HarmNotAnnounced { .. } => {
                 format!("pitlane proceed {case} --emergency --reason WHY, or pitlane abort {case} --reason WHY")
@@ -155,14 +157,14 @@ impl Wait {
             Self::Unmovable { guest, help, .. } => unmovable_guest_remedy(*guest, help.as_deref(), case),
             Self::GuestLocked { guest, lock, kind, node } => guest_lock_remedy(*guest, lock, *kind, node.as_ref()),
             Self::LockLeftBehind { guest, kind, node, .. } => format!(
-                "when nobody works on it: {} unlock {guest}, as root on {node}; then pitlane goes on",
+                "when nobody works on it: {} unlock {guest}, as root on {node}; then pitlane continues",
                 kind.cli_command()
             ),
             Self::GuestFrozen { guest, node } => {
-                format!("qm unlock {guest}, as root on {node}; pitlane then wakes it and goes on")
+                format!("qm unlock {guest}, as root on {node}; pitlane then resumes it and continues")
             }
             Self::GuestDown { guest, kind, node, .. } => format!(
-                "mend the cause, then {} start {guest}, as root on {node}; or pitlane retry {case} {guest}",
+                "fix the cause, then {} start {guest}, as root on {node}; or pitlane retry {case} {guest}",
                 kind.cli_command()
             ),
             Self::BackupRunning { .. } | Self::ForeignMove { .. } => "wait until it is done".to_owned(),
@@ -173,10 +175,10 @@ impl Wait {
                 "wait until it has arrived, and ask whoever moves it to leave this node alone".to_owned()
             }
             Self::ContainerRestarts { .. } => {
-                "know this before you approve a drain, or set containers: restart in the policy".to_owned()
+                "accept this when you approve the drain, or set containers: restart in the policy".to_owned()
             }
             Self::ShutsDown { .. } => {
-                "know this before you approve a drain, or set immovable: block in the policy".to_owned()
+                "accept this when you approve the drain, or set immovable: block in the policy".to_owned()
             }
             Self::HookscriptNeeded { .. } => {
                 "see that each node has it, or put it on shared storage; hookscripts_everywhere: true in the policy \
@@ -184,16 +186,16 @@ impl Wait {
                     .to_owned()
             }
             Self::HaTargetCpuDiffers { guest, node, .. } => {
-                format!("give guest {guest} a named processor model that both have, or an HA rule without {node}")
+                format!("give guest {guest} a named CPU model that both have, or an HA rule without {node}")
             }
             Self::TargetCpuDiffers { .. } => {
-                "know the risk, or give them a named processor model (qm set ID --cpu)".to_owned()
+                "accept the risk, or give them a named CPU model (qm set ID --cpu)".to_owned()
             }
             Self::HomeIsOlder { node, .. } => {
-                format!("upgrade {node} during the work, or know that they stay where they are")
+                format!("upgrade {node} during the work, or accept that they stay where they are")
             }
             Self::FailbackCpuMismatch { .. } => {
-                "know that they stay there until they are shut down, or give them a named processor model".to_owned()
+                "accept that they stay there until they are shut down, or give them a named CPU model".to_owned()
             }
 
             // The reasons below concern HA and the root helper.
@@ -208,14 +210,15 @@ impl Wait {
                 help.as_ref().map_or_else(String::new, |help| format!("; or {help}"))
             ),
             Self::HaGuestInError { guest, .. } => {
-                format!("ha-manager set {guest} --state disabled, mend it, then --state started")
+                format!("ha-manager set {guest} --state disabled, fix it, then --state started")
             }
             Self::HaFailbackOff { .. } => {
-                "nothing, if that is meant; else ha-manager set vm:ID --failback 1, or migrate them home afterwards"
+                "nothing, if that is meant; else ha-manager set vm:ID --failback 1, or migrate them back afterwards"
                     .to_owned()
             }
             Self::HaLocalDisks { .. } => {
-                "move the disks to shared storage, or replicate them and know that HA starts the last copy".to_owned()
+                "move the disks to shared storage, or replicate them and accept that HA starts the last replica"
+                    .to_owned()
             }
             Self::HaRuleBroken { .. } => "change the HA rule, or make room on an allowed node".to_owned(),
             Self::HiddenGuests { .. } => {
@@ -223,23 +226,22 @@ impl Wait {
                     .to_owned()
             }
             Self::ForeignMaintenance { node } => {
-                format!("ask who asked for it; ha-manager crm-command node-maintenance disable {node}")
+                format!("ask who requested it; ha-manager crm-command node-maintenance disable {node}")
             }
             Self::AutoRebalance => {
-                "know that guests move meanwhile; the datacenter's option crs has ha-auto-rebalance".to_owned()
+                "expect guests to move meanwhile; the datacenter's option crs has ha-auto-rebalance".to_owned()
             }
             Self::HaStuck { guest, .. } => {
-                format!("mend the cause, and HA goes on by itself; the task log of guest {guest} says more")
+                format!("fix the cause, and HA continues automatically; the task log of guest {guest} says more")
             }
             Self::HaFailbackCpuMismatch { guest, node, .. } => format!(
                 "ha-manager set vm:{guest} --state stopped, and when the case is closed ha-manager migrate \
                  vm:{guest} {node}, then --state started; or end the maintenance by hand: ha-manager crm-command \
                  node-maintenance disable {node}"
             ),
-            Self::NoHelper { .. } => "install pitlane-hand on the members and configure hand:".to_owned(),
+            Self::NoHelper { .. } => "install pitlane-hand on the nodes and configure hand:".to_owned(),
             Self::HelperLimit { out, .. } => format!(
-                "wait until it is back, or allow one more, as root on a member: echo {} \
-                 >/etc/pve/priv/pitlane-nodes-max",
+                "wait until it is back, or allow one more, as root on a node: echo {} >/etc/pve/priv/pitlane-nodes-max",
                 out.len() + 1
             ),
 
@@ -252,26 +254,26 @@ impl Wait {
                 }
             }
             Self::NoQuorum { .. } | Self::QuorumAtRisk { .. } => {
-                "bring the missing members or the quorum device back first".to_owned()
+                "bring the missing nodes or the quorum device back first".to_owned()
             }
             Self::NoSpareQuorum { .. } | Self::NoSpareCapacity { .. } => {
-                "know the risk, or add capacity or a member first".to_owned()
+                "accept the risk, or add capacity or a node first".to_owned()
             }
             Self::QdeviceDisconnected { .. } => {
                 "connect it again (pvecm status, systemctl status corosync-qdevice), or remove it: pvecm qdevice \
                  remove"
                     .to_owned()
             }
-            Self::TwoNodesOnly => "bring another member online".to_owned(),
+            Self::TwoNodesOnly => "bring another node online".to_owned(),
             Self::NotAMember { .. } => "write the name as /cluster/status spells it".to_owned(),
-            Self::NodeOffline { .. } => "a node that is down cannot be drained; see to its guests with HA".to_owned(),
+            Self::NodeOffline { .. } => "a node that is down cannot be drained; recover its guests with HA".to_owned(),
             Self::NodeNotBack => "switch the node on".to_owned(),
             Self::NoMemberAnyMore { node } => format!(
-                "join it to the cluster again as {node}; or pitlane retire {case} --reason WHY gives back what is \
-                 held and closes"
+                "join it to the cluster again as {node}; or pitlane retire {case} --reason WHY undoes pitlane's \
+                 changes and closes the case"
             ),
             Self::OtherNodeHasFault { .. } => {
-                "know the risk: two nodes that fail are more than most clusters carry".to_owned()
+                "accept the risk: most clusters cannot absorb the loss of two nodes".to_owned()
             }
             Self::OwnLocationUnset => {
                 "write self: {vmid: N}, {node: NAME} or {outside: true} into the configuration".to_owned()
@@ -282,8 +284,8 @@ impl Wait {
             Self::NoPlan { .. } => {
                 "report it, with the file of `pitlane explain`; move guests by hand meanwhile".to_owned()
             }
-            Self::NoCanary => "know this before you approve a drain, or set canary: false in the policy".to_owned(),
-            Self::MoveFails { guest, .. } => format!("mend the cause; pitlane retry {case} {guest} tries at once"),
+            Self::NoCanary => "accept this when you approve the drain, or set canary: false in the policy".to_owned(),
+            Self::MoveFails { guest, .. } => format!("fix the cause; pitlane retry {case} {guest} tries at once"),
             Self::GuestsStartedOnNode { .. } => {
                 "move them away or shut them down; pitlane moves only what was planned".to_owned()
             }
@@ -302,7 +304,7 @@ impl Wait {
             // The reasons below concern backups and replication.
             Self::BackupsUnseen { unanswered, .. } => BackupProblem::unlisted_backups_remedy(*unanswered).to_owned(),
             Self::NoGoodBackup { lack, .. } => lack.remedy().to_owned(),
-            Self::ReplicationUnseen { .. } => "look with pvesr status on the node".to_owned(),
+            Self::ReplicationUnseen { .. } => "check pvesr status on the node".to_owned(),
             Self::ReplicationUnhealthy { .. } => {
                 "see pvesr status on the node; pvesr schedule-now JOB runs it at once".to_owned()
             }
@@ -320,12 +322,12 @@ impl Wait {
                  {node} --at TIME"
             ),
             Self::NodeUnfit { round, node, .. } => {
-                format!("mend that, and the round goes on; or pitlane round skip {round} {node}")
+                format!("fix that, and the rolling update continues; or pitlane round skip {round} {node}")
             }
-            Self::WorkHangs { .. } => "look at the node; pitlane ends no job, and goes on when it can".to_owned(),
+            Self::WorkHangs { .. } => "check the node; pitlane never kills a job, and continues when it can".to_owned(),
             Self::WorkFailed { round, node, .. } => format!(
-                "mend it on the node, then pitlane round again {round} {node}; pitlane round skip {round} {node} \
-                 gives it its guests back as it is"
+                "fix it on the node, then pitlane round again {round} {node}; pitlane round skip {round} {node} \
+                 moves its guests back without the fix"
             ),
             Self::NotBackAfterReboot { old_kernel, .. } => format!(
                 "look at its console; to start the old kernel, choose {old_kernel} in the boot menu (in GRUB under \
@@ -351,8 +353,8 @@ impl Wait {
             }
             Self::StorageGoesOffline { .. } => "do the work at a time when nothing needs that storage".to_owned(),
             Self::StorageCopiesUnknown { .. } => {
-                "check it with its own tools before each node leaves, and give a round a soak that lasts until it \
-                 has caught up; if no member holds its data, list it in recovery.served_outside"
+                "check it with its own tools before each node leaves, and give a rolling update a soak long enough \
+                 for it to resync; if no node holds its data, list it in recovery.served_outside"
                     .to_owned()
             }
             Self::StorageServersHidden => "give the token Datastore.Audit on /storage".to_owned(),
@@ -360,8 +362,8 @@ impl Wait {
 
             // The reasons below concern the repair and the health checks after it.
             Self::Technician => format!("pitlane done {case} when the work is done"),
-            Self::DisksWithTechnician { .. } => format!("pitlane done {case} when the disk is served"),
-            Self::HandsOffPending => format!("pitlane done {case} --hands-off when nobody works on the machine"),
+            Self::DisksWithTechnician { .. } => format!("pitlane done {case} when the disk is replaced"),
+            Self::HandsOffPending => format!("pitlane done {case} --hands-off when nobody works on the server"),
             Self::ProblemReported { .. } => format!("pitlane answer {case} TEXT with --stop or --go-on"),
             Self::WorkStopped { .. } => format!("pitlane answer {case} TEXT --go-on when the work may go on"),
             Self::WorkOrderCancelled { .. } => format!(

@@ -9,7 +9,7 @@ use crate::rules::ProofCheck;
 use crate::step::OnOff;
 use crate::step_key::StepKey;
 
-pub(super) const NOTHING_TO_DO: &str = "nothing; pitlane goes on by itself";
+pub(super) const NOTHING_TO_DO: &str = "nothing; pitlane continues automatically";
 
 /// The case argument of a command in a remedy: a case number or a placeholder.
 #[derive(Clone, Copy)]
@@ -51,7 +51,7 @@ pub(super) fn unmovable_guest_remedy(guest: GuestId, stored_remedy: Option<&str>
 
 pub(super) fn calendar_remedy(closure: &CalendarClosure) -> String {
     if closure.opens.is_some() {
-        return "nothing, it begins by itself then; to begin sooner, add also_open to the calendar, and pitlane reload"
+        return "nothing; it starts automatically then; to begin sooner, add also_open to the calendar, and pitlane reload"
             .to_owned();
     }
     let which = if closure.needs.is_some() { "a longer window" } else { "a window" };
@@ -72,8 +72,8 @@ pub(super) fn guest_lock_remedy(
     let place = node.map_or_else(|| "its node".to_owned(), NodeName::to_string);
     let program = kind.unwrap_or(GuestKind::Qemu).cli_command();
     format!(
-        "only when neither {place} nor another member runs a migration of guest {guest} (task lists): \
-         {program} unlock {guest}, as root on {place}; then pitlane goes on"
+        "only when neither {place} nor another node runs a migration of guest {guest} (task lists): {program} unlock \
+         {guest}, as root on {place}; then pitlane continues"
     )
 }
 
@@ -97,15 +97,16 @@ pub(super) fn remedy_for_storage_in_use(
 
 pub(super) fn unproved_check_remedy(check: ProofCheck, case: CaseArgument) -> String {
     match check {
-        ProofCheck::AlertsClear => "see that Alertmanager answers, and that no alarm of the node fires".to_owned(),
-        ProofCheck::SensorsOk => format!(
-            "see to the part, and to whoever reads it; pitlane accept {case} bmc --reason … goes on without a BMC"
-        ),
+        ProofCheck::AlertsClear => "check that Alertmanager answers, and that no alert of the node fires".to_owned(),
+        ProofCheck::SensorsOk => {
+            format!("check the part and its sensor; pitlane accept {case} bmc --reason … continues without a BMC")
+        }
         ProofCheck::OsdsUp => format!(
             "ceph osd tree; bring them up, or make new ones; if fewer are meant: pitlane accept {case} osds --reason …"
         ),
         ProofCheck::Inventory => format!(
-            "put the part back, or mend what lists it; if it is meant: pitlane accept {case} PART (or bmc) --reason …"
+            "put the part back, or fix the source that lists it; if it is intended: pitlane accept {case} PART (or \
+             bmc) --reason …"
         ),
         ProofCheck::NodeServices | ProofCheck::TimeSync | ProofCheck::PgsClean => NOTHING_TO_DO.to_owned(),
     }
@@ -113,12 +114,12 @@ pub(super) fn unproved_check_remedy(check: ProofCheck, case: CaseArgument) -> St
 
 pub(super) fn failed_step_remedy(step: &StepKey, case: CaseArgument) -> String {
     match step {
-        StepKey::Silence(OnOff::Off) => "see to Alertmanager, or wait: the silence ends by itself".to_owned(),
+        StepKey::Silence(OnOff::Off) => "check Alertmanager, or wait until the silence expires".to_owned(),
         StepKey::WorkOrder(_) => {
-            "look at the ticket system; the board has the work order, and pitlane tries again".to_owned()
+            "check the ticket system; the web UI has the work order, and pitlane retries".to_owned()
         }
         StepKey::Locate(_, OnOff::Off) => {
-            format!("see the log; pitlane accept {case} led --reason … leaves the lamp as it is")
+            format!("see the log; pitlane accept {case} led --reason … leaves the LED as it is")
         }
         _ => "see the log; pitlane tries again".to_owned(),
     }

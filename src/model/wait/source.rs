@@ -47,18 +47,18 @@ impl ReadingSource {
     pub(super) fn remedy(self, case: CaseArgument) -> String {
         match self {
             Self::Ceph | Self::OkToStop => "check Ceph's monitors and pitlane's key".to_owned(),
-            Self::Helper => "check the SSH key and that pitlane-hand is installed on the members".to_owned(),
+            Self::Helper => "check the SSH key and that pitlane-hand is installed on the nodes".to_owned(),
             Self::Alarms => {
-                "check that every Alertmanager answers; pitlane drain NODE --when-clear goes without it".to_owned()
+                "check that every Alertmanager answers; pitlane drain NODE --when-clear does not need it".to_owned()
             }
             Self::Sensor => "check the sensor's source and the policy's sensor query".to_owned(),
             Self::Bmc => {
                 format!(
-                    "check the BMC and its account; pitlane accept {case} bmc (or led) --reason … goes on without it"
+                    "check the BMC and its account; pitlane accept {case} bmc (or led) --reason … continues without it"
                 )
             }
             Self::WorkOrder => format!("check the ticket system; a technician can say pitlane done {case} meanwhile"),
-            Self::Survey => "check that the members and the backup storage answer".to_owned(),
+            Self::Survey => "check that the nodes and the backup storage answer".to_owned(),
             Self::Customers => "check customers.file or customers.url; pitlane doctor tries it".to_owned(),
             Self::Software => {
                 "check hand.work_key, and that pitlane-work is installed on the node (docs/reference/rolling-update-access.md)".to_owned()
@@ -73,7 +73,7 @@ impl ReadingSource {
             | Self::Guest
             | Self::Inventory
             | Self::Storages
-            | Self::Places => "check that the members answer and that the token is valid".to_owned(),
+            | Self::Places => "check that the nodes answer and that the token is valid".to_owned(),
         }
     }
 }
@@ -82,11 +82,11 @@ impl fmt::Display for ReadingSource {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.pad(match self {
             Self::Cluster => "the cluster",
-            Self::SecondMember => "a second member",
+            Self::SecondMember => "a second node",
             Self::Ha => "HA",
             Self::HaRules => "HA's rules",
             Self::Votes => "the votes",
-            Self::Privileges => "our token's privileges",
+            Self::Privileges => "the API token's privileges",
             Self::Node => "the node",
             Self::Guest => "the guest",
             Self::Ceph => "Ceph",

@@ -104,7 +104,7 @@ impl DrainProgress {
     pub(crate) fn target_refusal(&self, target_node: &NodeName, need: &ResourceNeed) -> Option<MoveRefusal> {
         let why = match self.rooms.get(target_node) {
             Some(room) => room.refusal_reason(need)?,
-            None => self.closed.get(target_node).cloned().unwrap_or_else(|| "no member".to_owned()),
+            None => self.closed.get(target_node).cloned().unwrap_or_else(|| "not a cluster node".to_owned()),
         };
         let busy = self.moves_under_way.values().any(|target| target == target_node)
             || self.slots.has_new_move_to(target_node);

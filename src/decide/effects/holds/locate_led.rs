@@ -44,7 +44,7 @@ pub(crate) fn light_locate_leds(context: &mut CaseContext) -> Result<(), Wait> {
                 let fresh = owed.is_none();
                 context.ensure_not_observe_only()?;
                 if fresh {
-                    let debt = new_debt(context, "the technician finds the machine by it");
+                    let debt = new_debt(context, "it shows the technician which server it is");
                     context.case.owed.locate.insert(target.clone(), debt);
                     context.record_event(JournalEvent::LocateAsked { node: node.clone(), target: target.clone() });
                 }

@@ -123,7 +123,7 @@ fn record_silence_debt(context: &mut CaseContext, rules: &SilenceRules, until: T
     let SilenceRules { cluster_label, label, alertnames, .. } = rules.clone();
     context.record_event(JournalEvent::SilenceAsked { node, alertnames: alertnames.clone(), lease: rules.lease });
     let owed = Box::new(SilenceDebt {
-        debt: new_debt(context, "our own work raises these alarms"),
+        debt: new_debt(context, "the maintenance itself causes these alerts"),
         silence: DesiredSilence { mark, cluster_label, label, alertnames },
         until,
         id: None,

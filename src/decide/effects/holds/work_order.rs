@@ -106,7 +106,7 @@ pub(crate) fn note_cancellation_on_work_order(context: &mut CaseContext) -> Resu
         return Ok(());
     }
     let text = format!(
-        "Called off by {}: {}. When nobody works on the machine any more: pitlane done {} --hands-off",
+        "Aborted by {}: {}. When nobody works on the server any more: pitlane done {} --hands-off",
         cancelled.by, cancelled.reason, context.case.id
     );
     context.plan_step_if_due(&key, StepAction::Comment { text }, NEVER_AGAIN);
@@ -198,9 +198,8 @@ fn compose_work_order(context: &CaseContext) -> Result<WorkOrder, Wait> {
     // The text never calls it "safe" to switch the machine off. That answer is valid only at the moment when the
     // technician asks pitlane.
     let body = format!(
-        "{why}\n{again}\n{state}: pitlane show {case}\n\
-         When you are done: pitlane done {case}\n\n\
-         If pitlane is gone, this gives everything back:\n{shell}",
+        "{why}\n{again}\n{state}: pitlane show {case}\nWhen you are done: pitlane done {case}\n\nIf pitlane is \
+         unavailable, these commands undo its changes:\n{shell}",
         again = replace.iter().map(|line| format!("{line}\n")).collect::<String>(),
         state = match &case.phase {
             Phase::Stranded { .. } if context.view.cluster()?.is_online(&case.node) => format!(
@@ -208,7 +207,7 @@ fn compose_work_order(context: &CaseContext) -> Result<WorkOrder, Wait> {
                 case.node
             ),
             Phase::Stranded { .. } => format!(
-                "{} died with guests aboard; they are being recovered. Before you switch it off, ask",
+                "{} failed with guests on it; they are being recovered. Before you switch it off, ask",
                 case.node
             ),
             Phase::HandedOver { handover: Handover::InPlace { osds, .. }, .. } =>
@@ -256,8 +255,8 @@ fn disk_replacement_instructions(case: &Case, osds: &BTreeSet<OsdId>) -> String 
     let disks = case.in_place.iter().flat_map(|parts| &parts.disks);
     let osds = osds.iter().map(|osd| format!("OSD {osd}"));
     format!(
-        "{node} works on with its guests aboard: do NOT switch it off.\n\
-         To be served: {disks}, with {osds}. Before you take a disk out, ask",
+        "{node} still runs its guests: do NOT switch it off.\nTo be replaced: {disks}, with {osds}. Before you take \
+         a disk out, ask",
         node = case.node,
         disks = format_list(disks),
         osds = format_list(osds),

@@ -40,9 +40,9 @@ pub(crate) fn warn_on_work_order(context: &mut CaseContext, danger: Option<&Wait
     let key = StepKey::WorkOrder(WorkOrderStep::Warning(number));
     if context.completed_outcome(&key).is_none() {
         let text = format!(
-            "STOP: {what}. This order is about {node} and no other machine: if you have just switched off or unplugged \
-             another one, switch it on again and say so. Do not switch {node} off, and take nothing out of it, before \
-             you have asked: pitlane show {id}"
+            "STOP: {what}. This order is about {node} and no other server: if you have just switched off or \
+             unplugged another one, switch it on again and say so. Do not switch {node} off, and take nothing out of \
+             it, before you have asked: pitlane show {id}"
         );
         context.plan_step_if_due(&key, StepAction::Comment { text }, NEVER_AGAIN);
         return;

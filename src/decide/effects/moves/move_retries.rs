@@ -95,7 +95,7 @@ pub(crate) fn may_start_move(context: &mut CaseContext, id: GuestId, stops_guest
     let last = if stops_guest { report_after } else { TRIES_MAX.max(report_after) };
     let fails = |next| Wait::MoveFails { guest: id, tries: tries.failed, error: tries.why.clone(), next };
     if tries.given_up && tries.failed == 0 {
-        let help = format!("mend the cause; {} tries at once", retry_command_with_case_placeholder(id));
+        let help = format!("fix the cause; {} tries at once", retry_command_with_case_placeholder(id));
         return Err(Wait::Unmovable { guest: id, why: tries.why, help: Some(help) });
     }
     if tries.given_up || tries.failed >= last {

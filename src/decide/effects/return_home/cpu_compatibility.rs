@@ -94,9 +94,9 @@ fn why_live_return_is_incompatible(
         None if age_at(view.now, context.case.phase.since()) < HOME_NODE_TIMEOUT => {
             return Err(unknown_processor_wait(context, debt));
         }
-        None => "its processor cannot be seen".to_owned(),
+        None => "its CPU cannot be read".to_owned(),
     };
-    Ok(Some(format!("{home} is unlike the node where it runs: {why}")))
+    Ok(Some(format!("{home} differs from the node where it runs: {why}")))
 }
 
 fn unknown_processor_wait(context: &CaseContext, debt: &GuestDebt) -> Wait {
@@ -106,7 +106,7 @@ fn unknown_processor_wait(context: &CaseContext, debt: &GuestDebt) -> Wait {
     };
     let why = match survey.machines.get(&debt.home) {
         Some(Seen::Unknown { why }) => why.clone(),
-        _ => PortError::NotFound(format!("nobody shows the processor of {}", debt.home)),
+        _ => PortError::NotFound(format!("the CPU is unknown for {}", debt.home)),
     };
     Wait::CannotSee { source: ReadingSource::Survey, why: UnseenReason::Unknown(why) }
 }

@@ -37,7 +37,7 @@ pub(super) fn why_ha_refuses_to_move_guest(
     Ok(match requested {
         Some(requested) if requested != "started" => Some(format!("HA has it as {requested}")),
         _ => commands_to_clear_ha_error(id, guest.kind, context.view.ha_status()?)
-            .map(|how| format!("HA has it in state error, which only a person ends: {how}")),
+            .map(|how| format!("HA has it in state error, which an operator has to clear: {how}")),
     })
 }
 
@@ -87,7 +87,7 @@ pub(super) fn return_ha_guest(
         return Ok(());
     }
     if context.attempt_count(&StepKey::Return(id)) >= context.view.rules.limits.migration_tries_max {
-        give_up_return(context, id, debt, &guest.node, "HA does not bring it home");
+        give_up_return(context, id, debt, &guest.node, "HA does not move it back");
         return Ok(());
     }
     wait_for_storages(context, id, guest, debt)?;

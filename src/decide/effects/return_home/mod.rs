@@ -72,13 +72,13 @@ pub(crate) fn return_guests(context: &mut CaseContext) -> Result<(), Wait> {
         cpu_compatibility::record_return_conditions(context, id);
         let gone = [&debt.home, &guest.node].into_iter().find(|node| is_node_lost(context, node));
         let done = if let Some(gone) = gone.filter(|_| !debt.ha) {
-            let why = format!("{gone} is no member that answers");
+            let why = format!("{gone} is not a cluster node that answers");
             give_up_return(context, id, &debt, &guest.node, &why);
             Ok(())
         } else if guest.node == debt.home {
             Ok(())
         } else if let Some(case) = first_home::other_case_returning_guest(context, id, &debt) {
-            leave_guest_on_node(context, id, &debt, &guest.node, &format!("case {case} brings it home"));
+            leave_guest_on_node(context, id, &debt, &guest.node, &format!("case {case} moves it back"));
             Ok(())
         } else if !is_guest_recorded_away_on(&debt, &guest.node) {
             // Recording the new node makes the next turn read it in detail.

@@ -37,20 +37,20 @@ impl ClusterSummary {
         let turn_at = (snapshot.turn_at != Time::MIN).then_some(snapshot.turn_at);
         let text = match (turn_at, &snapshot.failing, snapshot.cluster_read_error()) {
             (Some(_), None, _) if snapshot.led_by.is_some() && snapshot.is_loop_alive(now) => {
-                format!("instance {} looks after it", snapshot.led_by.as_deref().unwrap_or_default())
+                format!("instance {} manages it", snapshot.led_by.as_deref().unwrap_or_default())
             }
-            (_, Some(why), _) if snapshot.led_by.is_some() => format!("who looks after it is not known: {why}"),
-            (None, Some(why), _) => format!("no turn has ended yet: {why}"),
-            (Some(_), Some(why), _) => format!("the last turn failed: {why}"),
-            (None, None, _) => "no turn has ended yet".to_owned(),
+            (_, Some(why), _) if snapshot.led_by.is_some() => format!("it is unknown which instance manages it: {why}"),
+            (None, Some(why), _) => format!("no poll has finished yet: {why}"),
+            (Some(_), Some(why), _) => format!("the last poll failed: {why}"),
+            (None, None, _) => "no poll has finished yet".to_owned(),
             (Some(at), None, _) if !snapshot.is_loop_alive(now) => {
-                format!("the loop does not turn; the last one ended {} ago", Period::secs(age_at(now, at).as_secs()))
+                format!("polling has stalled; the last poll ended {} ago", Period::secs(age_at(now, at).as_secs()))
             }
-            (Some(_), None, Some(why)) => format!("cannot be seen: {why}"),
+            (Some(_), None, Some(why)) => format!("cannot be read: {why}"),
             (Some(_), None, None) => match &snapshot.state.paused {
                 Some(pause) => format!("paused by {}: {}", pause.by, pause.reason),
-                None if snapshot.observed.kill_file => "the kill file is there: nothing new is begun".to_owned(),
-                None => "looked after".to_owned(),
+                None if snapshot.observed.kill_file => "the kill file exists: nothing new is started".to_owned(),
+                None => "managed".to_owned(),
             },
         };
         let waiting = snapshot.node_situations().into_iter().filter(NodeSituation::needs_operator);

@@ -133,11 +133,11 @@ impl TurnSnapshot {
     pub fn power_off_clearance_time_or_refusal(&self, case: CaseId, now: Time) -> Result<Time, String> {
         match self.display.safe_to_power_off.get(&case) {
             Some(Ok(at)) if age_at(now, *at) <= SAFE_FOR && *at <= now => Ok(*at),
-            Some(Ok(at)) => Err(format!("the last judgement is {} old", Period(age_at(now, *at)))),
+            Some(Ok(at)) => Err(format!("the last safety check is {} old", Period(age_at(now, *at)))),
             Some(Err(why)) => Err(why.clone()),
             None => Err(match &self.led_by {
-                Some(holder) => format!("not judged here: instance {holder} looks after the cluster; ask it"),
-                None => "not judged: the node is not handed over".to_owned(),
+                Some(holder) => format!("not checked here: instance {holder} manages the cluster; ask it"),
+                None => "not checked: the node is not handed over".to_owned(),
             }),
         }
     }
@@ -149,7 +149,7 @@ impl TurnSnapshot {
     pub fn disk_pull_clearance_time_or_refusal(&self, case: CaseId, now: Time) -> Option<Result<Time, String>> {
         Some(match self.display.safe_to_pull.get(&case)? {
             Ok(at) if age_at(now, *at) <= SAFE_FOR && *at <= now => Ok(*at),
-            Ok(at) => Err(format!("the last judgement is {} old", Period(age_at(now, *at)))),
+            Ok(at) => Err(format!("the last safety check is {} old", Period(age_at(now, *at)))),
             Err(why) => Err(why.clone()),
         })
     }
