@@ -1,12 +1,13 @@
 //! The command line's arguments and their help texts.
 
+mod drain;
 mod setup;
 
-use std::ffi::OsString;
 use std::path::PathBuf;
 
 use clap::{Args, Parser, Subcommand};
 use clap_complete::{ArgValueCandidates, Shell};
+pub use drain::{DrainArgs, WaitArgs, expand_drain_flag};
 use pitlane_config::LogFormat;
 use pitlane_model::time::Period;
 use pitlane_model::typed_time::read_duration;
@@ -21,20 +22,20 @@ use super::files::FilesArgs;
 use super::recovery::RecoveryArgs;
 use super::recovery::vendor::VendorArgs;
 use super::rounds::RoundCommand;
-use super::schedule::{DateArgs, ProceedArgs};
+use super::schedule::ProceedArgs;
 
 #[derive(Debug, Parser)]
 #[command(
     name = "pitlane",
     version,
-    about = "Takes a sick Proxmox VE node off the track, gets it serviced, and puts it back",
+    about = "Node maintenance for Proxmox VE and Ceph: drain, repair, return to service",
     after_help = HELP_FOOTER,
     arg_required_else_help = true
 )]
 pub struct CliArgs {
     #[command(flatten)]
     pub global: GlobalArgs,
-    /// The same as `drain NODE --wait`; takes the options of `drain`.
+    /// The same as `pitlane drain NODE --wait`.
     #[arg(long = "drain", value_name = "NODE", add = ArgValueCandidates::new(complete::node_completion_candidates))]
     pub flag_drain: Option<String>,
     #[command(subcommand)]
@@ -44,28 +45,28 @@ pub struct CliArgs {
 /// Where pitlane is, and how it answers.
 #[derive(Clone, Debug, Default, Args)]
 pub struct GlobalArgs {
-    /// Answer in JSON.
+    /// Print the result as JSON.
     #[arg(long, global = true)]
     pub json: bool,
-    /// The service's address; read from the configuration if not given.
+    /// The service's address, if not the configured one.
     #[arg(long, global = true, env = "PITLANE_URL", value_name = "URL")]
     pub url: Option<String>,
-    /// Which cluster of a fleet.
+    /// The cluster, if the service manages several.
     #[arg(long, global = true, env = "PITLANE_CLUSTER", value_name = "NAME")]
     pub cluster: Option<String>,
-    /// A file that holds your token and nothing else.
+    /// The file with your token, if not ~/.pitlane-token.
     #[arg(long, global = true, env = "PITLANE_TOKEN_FILE", value_name = "FILE")]
     pub token_file: Option<PathBuf>,
     /// The token itself: only from within, for a service of our own.
     #[arg(skip)]
     pub token: Option<String>,
-    /// A certificate (PEM) to trust beside the system's.
+    /// An additional certificate (PEM) to trust.
     #[arg(long, global = true, env = "PITLANE_CA_FILE", value_name = "FILE")]
     pub ca_file: Option<PathBuf>,
     /// The configuration file.
     #[arg(long, global = true, env = "PITLANE_CONFIG", value_name = "FILE", default_value = DEFAULT_CONFIG)]
     pub config: PathBuf,
-    /// How the log of `run` looks; over what the configuration says.
+    /// The format of the service's log.
     #[arg(long, global = true, env = "PITLANE_LOG_FORMAT", value_name = "FORMAT")]
     pub log_format: Option<LogFormat>,
 }
@@ -74,202 +75,280 @@ pub(crate) const DEFAULT_CONFIG: &str = "/etc/pitlane/pitlane.yaml";
 
 #[derive(Debug, Subcommand)]
 pub enum CliCommand {
-    /// Run the service: look, decide, write down, act.
+    /// Run the service in the foreground.
     Run,
-    /// From nothing to a verdict for each node: make pitlane known to a cluster, and write the configuration.
+    /// Give pitlane access to a cluster, and write the configuration.
+    ///
+    /// It creates roles, a user and a token in Proxmox and a key in Ceph, installs the helper, and ends with a verdict
+    /// for each node. See docs/start/quick-start.md.
     Init(InitArgs),
-    /// Is everything there that pitlane needs? What is missing, what may be taken away, and what could be added.
+    /// Check that everything pitlane needs is in place.
+    ///
+    /// It asks every system that the configuration names, and says what works, what is missing, which pinned
+    /// certificates will expire, which privileges can be removed, and what could be added, also after an upgrade. Exits
+    /// with 1 if something is missing.
     Doctor,
-    /// Watch a whole maintenance of a simulated cluster. Needs nothing, touches nothing.
+    /// Try pitlane on a simulated cluster; it needs and touches nothing.
     Demo(DemoArgs),
-    /// May this node leave now, yes or no, and why?
+    /// Run the pre-flight checks: can a node be drained now?
+    ///
+    /// It polls the cluster again, and says what stands in the way. Exits with 0 for yes, 3 for no and 4 for unknown.
     Check {
-        /// Its name, as Proxmox shows it. Without it every node is judged.
+        /// The node's name, as Proxmox shows it. Default: one line for each node.
         #[arg(add = ArgValueCandidates::new(complete::node_completion_candidates))]
         node: Option<String>,
-        /// Every check with its reading, and what could be restored of each guest.
+        /// Show every check with its reading, and what could be restored of each guest.
         #[arg(long)]
         all: bool,
-        /// Look at the cluster from here, without a running service. Reads, and changes nothing.
+        /// Poll the cluster from here, without a running service. It changes nothing.
         #[arg(long)]
         standalone: bool,
     },
-    /// What would be done to drain this node?
+    /// Show where a drain would move each guest.
+    ///
+    /// If the node has a case, it shows the plan of that case. The plan has its hash and the expected duration, from
+    /// the migrations of the last 30 days or from a default speed. While the verdict is no, it ends with the reasons.
     Plan {
-        /// Its name, as Proxmox shows it.
+        /// The node's name, as Proxmox shows it.
         #[arg(add = ArgValueCandidates::new(complete::node_completion_candidates))]
         node: String,
     },
-    /// Take a node out of service.
+    /// Move all guests off a node, for maintenance.
+    ///
+    /// The drain opens a case, waits for approval of its plan, puts the node into maintenance mode and migrates its
+    /// guests. After the work, `pitlane done NODE` returns the node to service. In mode observe a drain touches
+    /// nothing, even with --yes; with --wait it then exits with 5.
+    #[command(visible_alias = "evacuate")]
     Drain(DrainArgs),
-    /// What pitlane is doing.
+    /// Show what pitlane is doing, and whether it needs you.
+    ///
+    /// It shows the mode, open cases, faults, alerts that match no node, whether pitlane can read the cluster, and
+    /// which configuration is in force. Exits with 4 while pitlane does not work or cannot read the cluster.
     Status,
-    /// List the nodes: state, guests, open case, and who has to act.
+    /// List the nodes with their state, guests and open case.
     Nodes,
-    /// The clusters of a fleet, and how each of them stands.
+    /// List the clusters that the service manages, with their state.
+    ///
+    /// If there are several, every other command takes --cluster NAME.
     Clusters,
-    /// What fails now, and alerts that lead nowhere.
+    /// List the current faults, and alerts that match no node or policy.
+    ///
+    /// It also says why the list may be incomplete.
     Alerts {
-        /// Deliveries that nobody could read: when, why, and how they begin.
+        /// List the newest 20 webhook deliveries that could not be read: when, why, and how they begin.
         #[arg(long)]
         unreadable: bool,
     },
-    /// Let the service read its configuration and policies again; wrong ones change nothing.
+    /// Make the service read its configuration and policies again.
+    ///
+    /// If they have a mistake, nothing changes, and the command exits with 2.
     Reload,
-    /// All cases, open ones first.
+    /// List the cases, open ones first.
+    ///
+    /// A case is the record of one maintenance of one node. At most 1000 are listed.
     Cases,
-    /// One case and its story.
+    /// Show a case: its state, work order and log.
+    ///
+    /// At most 1000 lines of the log are shown.
     Show {
+        /// The case's number, or its node's name.
         #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_completion_candidates))]
         case: CaseRef,
     },
-    /// What happened in a case, what was promised and kept, and what stood in the way: in Markdown.
+    /// Print a report on a case or a period, in Markdown.
+    ///
+    /// It says what happened, how long each guest was down (from when it was seen down until it was seen running), what
+    /// was promised and kept, who wrote what, and what the work prevented.
     Report {
+        /// The case's number, or its node's name.
         #[arg(
             value_name = "CASE|NODE",
             required_unless_present = "since",
             add = ArgValueCandidates::new(complete::case_completion_candidates)
         )]
         case: Option<CaseRef>,
-        /// Instead of one case: all of so long until now, a line each with the promises that were kept.
+        /// Report on this period instead, such as 30d: one line for each case, and the promises that were not kept.
         #[arg(long, value_name = "SPAN", value_parser = read_duration, conflicts_with = "case")]
         since: Option<Period>,
-        /// With the questions to ask after something went wrong.
+        /// Add the questions to ask after something went wrong.
         #[arg(long, requires = "case")]
         post_mortem: bool,
     },
-    /// Agree to a plan, named by its hash or the hash's beginning (12 characters or more).
+    /// Approve the plan of a drain, so that it starts.
     Approve {
+        /// The case's number, or its node's name.
         #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_completion_candidates))]
         case: CaseRef,
-        /// The hash that `pitlane plan NODE` shows. Without it nothing is approved, and the answer names the hash.
+        /// The hash that `pitlane plan NODE` shows; its first 12 characters are enough. Without it nothing is approved,
+        /// and the answer names the hash.
         #[arg(long, value_name = "HASH")]
         plan: Option<String>,
         #[command(flatten)]
         wait: WaitArgs,
     },
-    /// Call a case off. Everything goes back; after the hand-over only when `done --hands-off` says that nobody works on the machine.
+    /// Cancel a case, and undo its changes.
+    ///
+    /// After the hand-over nothing is undone until `pitlane done NODE --hands-off` says that nobody works on the
+    /// server.
     Abort {
+        /// The case's number, or its node's name.
         #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_completion_candidates))]
         case: CaseRef,
+        /// Why; it is recorded in the journal.
         #[arg(long)]
         reason: String,
         #[command(flatten)]
         wait: WaitArgs,
     },
-    /// End a drain that nobody works on yet; everything goes back.
+    /// Cancel a drain that nobody works on yet, and move the guests back.
+    ///
+    /// It is `abort` with a default reason, and is refused while a technician has the node.
     Undrain {
+        /// The case's number, or its node's name.
         #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_completion_candidates))]
         case: CaseRef,
+        /// Why; it is recorded in the journal.
         #[arg(long, default_value = "the drain is not wanted any more")]
         reason: String,
         #[command(flatten)]
         wait: WaitArgs,
     },
-    /// The work is done. That is a claim: the checks have to stay good for the soak time.
+    /// Say that the work is done, to return the node to service.
+    ///
+    /// The guests move back after the health checks have passed for the soak time.
     Done {
+        /// The case's number, or its node's name.
         #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_completion_candidates))]
         case: CaseRef,
+        /// What was done; it is added to the case log.
         #[arg(long, default_value = "")]
         note: String,
-        /// Nobody works on the machine any more (after a case was called off).
+        /// After an abort: confirm that nobody works on the server.
         #[arg(long)]
         hands_off: bool,
         #[command(flatten)]
         wait: WaitArgs,
     },
-    /// Add a remark to the story. The technician's sheet does not show it; `answer` writes there.
+    /// Add a remark to the case log.
+    ///
+    /// The technician's job sheet does not show it; `pitlane answer` writes there.
     Note {
+        /// The case's number, or its node's name.
         #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_completion_candidates))]
         case: CaseRef,
+        /// The remark.
         text: String,
-        /// A person has to hear of it now: notices go to those who are called.
+        /// Also alert the on-call person.
         #[arg(long)]
         call: bool,
     },
     #[command(flatten)]
     Conversation(super::conversation::ConversationCommand),
     /// Close a case whose node does not come back.
+    ///
+    /// Its guests stay where they are.
     Retire {
+        /// The case's number, or its node's name.
         #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_completion_candidates))]
         case: CaseRef,
+        /// Why; it is recorded in the journal.
         #[arg(long)]
         reason: String,
     },
-    /// Explain a difference in the machine's parts: a part by its name, `bmc` for a controller that cannot be read any
-    /// more, `led` for a lamp that cannot be put out.
+    /// Accept a difference in the server's hardware after the work.
     Accept {
+        /// The case's number, or its node's name.
         #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_completion_candidates))]
         case: CaseRef,
+        /// A missing part by its name; `bmc` for a BMC that cannot be read; `osds` if fewer OSDs than before are
+        /// intended; `led` for an LED that cannot be switched off.
         part: String,
+        /// Why; it is recorded in the journal.
         #[arg(long)]
         reason: String,
     },
-    /// Let planned work go on without the customers' missing answers.
+    /// Start planned maintenance without the customers' missing answers.
     Proceed(ProceedArgs),
-    /// Update or reboot every node, one after the other.
+    /// Rolling update: upgrade or reboot the nodes one by one.
+    ///
+    /// See docs/how-to/rolling-updates.md.
+    #[command(visible_aliases = ["update", "upgrade"])]
     #[command(subcommand)]
     Round(RoundCommand),
-    /// How each guest comes back when its node does not: cards, plans, restore tests.
+    /// Disaster recovery: readiness, plans and restore tests.
+    ///
+    /// Without a subcommand it shows the recovery status of each guest, the worst first. None of these commands changes
+    /// the cluster. See docs/how-to/disaster-recovery.md.
     Recovery(RecoveryArgs),
-    /// Note what a vendor has promised for a case, and who is asked next.
+    /// Record what a vendor has promised for a case, and by when.
     Vendor(VendorArgs),
-    /// Letters to customers, their answers, and their data.
+    /// Customer emails about planned maintenance, and the answers.
+    ///
+    /// See docs/how-to/maintenance-windows.md.
     #[command(subcommand)]
     Customers(CustomersCommand),
-    /// Give noout back although OSDs are down, so that Ceph heals.
+    /// Clear noout although OSDs are down, so that Ceph makes new copies.
     Heal {
+        /// The case's number, or its node's name.
         #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_completion_candidates))]
         case: CaseRef,
     },
-    /// Try moves and starts that failed again now: of one guest, or of all.
+    /// Retry the failed migrations and starts of a case at once.
+    ///
+    /// This includes those that were given up, and guests that did not move back to their original node.
     Retry {
+        /// The case's number, or its node's name.
         #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_completion_candidates))]
         case: CaseRef,
-        /// Its number; all guests of the case if not given.
+        /// The guest's ID. Default: all guests of the case.
         #[arg(value_parser = parse_guest_id)]
         guest: Option<u32>,
     },
-    /// Pull the kill switch: nothing new is begun.
+    /// Pause pitlane: it starts nothing new, and moves no guests back.
     Pause {
+        /// Why; it is recorded in the journal.
         #[arg(long, default_value = "")]
         reason: String,
     },
-    /// Release the kill switch.
+    /// Let pitlane work again after a pause.
     Resume,
     #[command(flatten)]
     News(super::status_page::NewsCommand),
-    /// What is taken from the cluster, and the plain shell that gives it back without pitlane.
+    /// List the changes to undo, with shell commands that undo them.
     Owed {
-        /// Read the database of the configuration instead of asking the service.
+        /// Read the store that the configuration names, instead of asking the service.
         #[arg(long)]
         offline: bool,
     },
-    /// Policies: test them, list them, their schema.
+    /// Test and list the policies, or print their schema.
+    ///
+    /// See docs/reference/policies.md.
     #[command(subcommand)]
     Policy(PolicyCommand),
-    /// Which node each alert of a file means, and why.
+    /// Show which node, fault class and part each alert of a file means.
     Resolve {
         /// A webhook's body, a listing of Alertmanager's API, or a recording. `-` reads from standard input.
         file: PathBuf,
-        /// The members: `pve1,pve2=10.0.0.2` (with or without an address) or a file of them; if not given, the
-        /// service is asked.
+        /// The nodes: `pve1,pve2=10.0.0.2` (with or without an address), or a file with one in each line. Default: ask
+        /// the service.
         #[arg(long, value_name = "LIST")]
         members: Option<String>,
     },
-    /// The configuration: check it, its schema.
+    /// Check or generate the configuration, or print its schema.
     #[command(subcommand)]
     Config(ConfigCommand),
-    /// Decide a recorded turn again: the file of a bug report.
+    /// Replay the decisions of a recorded poll, for a bug report.
     Explain {
         /// {"state": …, "observed": …, "rules": …}, as `GET /api/v1/observed` gives it. `-` reads from standard input.
         #[arg(long, value_name = "FILE")]
         observed: PathBuf,
-        /// Judge this node, too.
+        /// Also show the verdict for this node.
         #[arg(long, value_name = "NODE")]
         node: Option<String>,
     },
-    /// Plan a drain or a return offline: a cluster as a file in, a plan out. Touches nothing.
+    /// Plan a drain or a return offline, from a cluster given as a file.
+    ///
+    /// It touches nothing. See docs/development/benchmarks.md.
     Planner {
         /// A `pitlane-plan-instance/1`. `-` reads from standard input.
         #[arg(value_name = "INSTANCE.json", default_value = "-")]
@@ -277,70 +356,46 @@ pub enum CliCommand {
         /// Where the plan (`pitlane-plan/1`) goes; standard output if not given.
         #[arg(long, short, value_name = "PLAN.json")]
         output: Option<PathBuf>,
-        /// The smallest live guest that HA does not manage goes first and alone.
+        /// Migrate the smallest running guest that HA does not manage first and alone.
         #[arg(long)]
         canary: bool,
     },
-    /// The tokens of people and programs: add, list, remove.
+    /// Add, list and remove the tokens of people and programs.
     #[command(subcommand)]
     Token(super::tokens::TokenCommand),
-    /// Who is signed in to the pages; end their sessions.
+    /// List or end the sessions of the web UI.
     #[command(subcommand)]
     Session(super::sessions::SessionCommand),
-    /// The journal.
+    /// Verify or export the journal.
     #[command(subcommand)]
     Audit(AuditCommand),
-    /// Every call that pitlane can make to other systems: method, path, effect, and the right that it needs.
+    /// List every call that pitlane can make to other systems.
+    ///
+    /// Each has its method, path, effect and the privilege that it needs.
     Calls,
-    /// Where pitlane remembers: copy it, look whether it is whole, put a copy back, move it into a database.
+    /// Back up, verify, restore or migrate pitlane's own data.
     #[command(subcommand)]
     Store(StoreCommand),
-    /// Completions for a shell, to standard output.
-    Completions { shell: Shell },
-    /// Manual pages, into a directory.
-    Man { dir: PathBuf },
-    /// What the program carries: policies, helper, unit, rules, templates, schemas. Lists them, or writes them to DIR.
+    /// Print the completion script for a shell.
+    Completions {
+        /// The shell.
+        shell: Shell,
+    },
+    /// Write the manual pages into a directory.
+    Man {
+        /// The directory; it is created if it is missing.
+        dir: PathBuf,
+    },
+    /// List, print or write out the files that come with pitlane.
+    ///
+    /// They are an example configuration, the systemd unit, the helper, policies with their tests, Prometheus rules,
+    /// templates and JSON schemas. A file in the directory that differs is left alone, and the command then exits with
+    /// 3.
     Files(FilesArgs),
 }
 
 fn parse_guest_id(text: &str) -> Result<u32, String> {
     text.parse().map_err(|_| "write the guest's number, such as 101".to_owned())
-}
-
-#[derive(Clone, Debug, Args)]
-pub struct DrainArgs {
-    /// Its name, as Proxmox shows it.
-    #[arg(add = ArgValueCandidates::new(complete::node_completion_candidates))]
-    pub node: String,
-    /// Why; it stands in the journal and on the work order.
-    #[arg(long, default_value = "")]
-    pub reason: String,
-    /// Agree to the plan beforehand, whatever it turns out to be.
-    #[arg(long)]
-    pub yes: bool,
-    /// Only show what would be done.
-    #[arg(long, short = 'n', conflicts_with = "standalone")]
-    pub dry_run: bool,
-    /// Open the case even while the verdict is no; it waits until it is yes.
-    #[arg(long)]
-    pub when_clear: bool,
-    /// Run the loop here instead of asking a service. Refuses while another instance holds the state.
-    #[arg(long)]
-    pub standalone: bool,
-    #[command(flatten)]
-    pub date: DateArgs,
-    #[command(flatten)]
-    pub wait: WaitArgs,
-}
-
-#[derive(Clone, Debug, Args)]
-pub struct WaitArgs {
-    /// Stay and show how it goes, to the end.
-    #[arg(long)]
-    pub wait: bool,
-    /// Wait no longer than this.
-    #[arg(long, value_name = "TIME", value_parser = read_duration, default_value = "4h")]
-    pub timeout: Period,
 }
 
 #[derive(Clone, Debug, Args)]
@@ -354,60 +409,4 @@ pub struct DemoArgs {
     /// Keep the state here, to go on after being killed.
     #[arg(long, value_name = "DIR")]
     pub dir: Option<PathBuf>,
-}
-
-/// Rewrites the flag form `--drain NODE` to `drain NODE --wait`.
-pub fn expand_drain_flag(args: impl IntoIterator<Item = OsString>) -> Vec<OsString> {
-    let mut args: Vec<OsString> = args.into_iter().collect();
-    let Some(i) = args.iter().position(|a| a == "--drain" || a.to_string_lossy().starts_with("--drain=")) else {
-        return args;
-    };
-    let node = args[i].to_string_lossy().strip_prefix("--drain=").map(OsString::from);
-    args[i] = "drain".into();
-    if let Some(node) = node {
-        args.insert(i + 1, node);
-    }
-    if !args.iter().any(|a| a == "--wait") {
-        args.push("--wait".into());
-    }
-    args
-}
-
-#[cfg(test)]
-mod tests {
-    use clap::CommandFactory;
-
-    use super::*;
-
-    fn parse_command_line(line: &str) -> Result<CliArgs, clap::Error> {
-        CliArgs::try_parse_from(expand_drain_flag(line.split(' ').map(OsString::from)))
-    }
-
-    #[test]
-    fn the_command_line_is_consistent() {
-        CliArgs::command().debug_assert();
-    }
-
-    #[test]
-    fn the_flag_form_is_a_drain_that_waits() {
-        for line in [
-            "pitlane --drain pve2 --reason fan --yes",
-            "pitlane --json --drain=pve2 --reason fan --yes --wait",
-            "pitlane drain pve2 --reason fan --yes --wait",
-        ] {
-            match parse_command_line(line).expect(line).command {
-                Some(CliCommand::Drain(drain)) => {
-                    assert_eq!((drain.node.as_str(), drain.reason.as_str()), ("pve2", "fan"), "{line}");
-                    assert!(drain.yes && drain.wait.wait, "{line}");
-                }
-                other => panic!("{line} became {other:?}"),
-            }
-        }
-    }
-
-    #[test]
-    fn a_wrong_duration_says_what_to_write() {
-        let said = parse_command_line("pitlane drain pve2 --timeout 90").expect_err("no unit").to_string();
-        assert!(said.contains("such as 30d, 90min"), "{said}");
-    }
 }

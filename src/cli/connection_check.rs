@@ -14,7 +14,6 @@ use super::{
     CliError, CliExit, CliResult, ConnectionTestResults, GlobalArgs, LocalBackend, Printer, SystemChecks,
     TicketCheckResult, local,
 };
-use crate::ConfigCommand;
 
 type ChannelTestResult = (ChannelName, Result<(), PortError>);
 type HelperTestResult = (NodeName, Result<HelperVersion, PortError>);
@@ -22,7 +21,7 @@ type HelperTestResult = (NodeName, Result<HelperVersion, PortError>);
 /// Checks the configuration, then tests every channel and outside system that it names.
 pub(crate) async fn check_connections(global: &GlobalArgs, backend: &dyn LocalBackend, printer: Printer) -> CliResult {
     let Ok(service) = pitlane_config::load_service_config(&global.config) else {
-        return local::run_config_command(&ConfigCommand::Check { send: false }, global, printer);
+        return local::check_config(global, false, printer);
     };
     let cluster_config =
         service.find_cluster(global.cluster.as_deref()).map_err(|text| CliError::new(CliExit::Usage, text))?;

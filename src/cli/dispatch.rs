@@ -164,7 +164,7 @@ pub(crate) async fn dispatch_command(
             discover::print_discovered_config(&found, args, printer);
             Ok(CliExit::Done)
         }
-        CliCommand::Config(ConfigCommand::Check { send: true }) => {
+        CliCommand::Config(ConfigCommand::Check { send: true, .. }) => {
             connection_check::check_connections(global, backend, printer).await
         }
         CliCommand::Config(command) => local::run_config_command(command, global, printer),

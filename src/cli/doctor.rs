@@ -16,14 +16,13 @@ use pitlane_model::time::Time;
 use super::client::ServiceClient;
 use super::exit::{CliError, CliExit, CliResult};
 use super::{Diagnosis, GlobalArgs, LocalBackend, Printer, SystemChecks, local, systemd_unit};
-use crate::ConfigCommand;
 
 pub(crate) async fn run_doctor(global: &GlobalArgs, backend: &dyn LocalBackend, printer: Printer) -> CliResult {
     let Ok(service) = pitlane_config::load_service_config(&global.config) else {
         if let Some(text) = super::check::missing_setup_hint(global) {
             printer.print_hint(&text);
         }
-        return local::run_config_command(&ConfigCommand::Check { send: false }, global, printer);
+        return local::check_config(global, false, printer);
     };
     let config = service.find_cluster(global.cluster.as_deref()).map_err(|text| CliError::new(CliExit::Usage, text))?;
     let status = async { ServiceClient::new(global)?.get_json::<ServiceStatus>("/api/v1/status").await };

@@ -18,7 +18,7 @@ use serde_json::json;
 use super::Printer;
 use super::args::{CliArgs, ConfigCommand, DEFAULT_CONFIG, GlobalArgs, PolicyCommand};
 use super::exit::{CliError, CliExit, CliResult};
-use super::{calendar_status, holiday_files, policy_test};
+use super::{calendar_status, holiday_files, policy_test, screen};
 
 /// Prints all mistakes, as JSON or as lines that editors can jump to.
 fn report_mistakes(mistakes: &Mistakes, printer: Printer) -> CliResult {
@@ -56,15 +56,7 @@ pub(crate) fn run_policy_command(command: &PolicyCommand, config_path: &Path, pr
             if !mistakes.is_empty() {
                 return report_mistakes(&mistakes, printer);
             }
-            printer.print_result(&policies, || {
-                let line = |p: &Policy| {
-                    let matchers: Vec<String> = p.matchers.iter().map(ToString::to_string).collect();
-                    let matchers = if matchers.is_empty() { "no alert".to_owned() } else { matchers.join(", ") };
-                    let when = p.respond.when.as_ref().map_or_else(String::new, |c| format!("  when {}", c.name));
-                    format!("{:12} mode {:8} {matchers}{when}\n", p.name, p.respond.mode)
-                };
-                policies.iter().map(line).collect::<String>() + &format_notes(mistakes.notes())
-            });
+            printer.print_result(&policies, || format_policy_list(&policies) + &format_notes(mistakes.notes()));
             Ok(CliExit::Done)
         }
         PolicyCommand::Test { paths, .. } => {
@@ -77,6 +69,20 @@ pub(crate) fn run_policy_command(command: &PolicyCommand, config_path: &Path, pr
             }
         }
     }
+}
+
+fn format_policy_list(policies: &[Policy]) -> String {
+    let mut table = screen::table_with_header(["POLICY", "MODE", "CALENDAR", "ALERTS"]);
+    for policy in policies {
+        let matchers: Vec<String> = policy.matchers.iter().map(ToString::to_string).collect();
+        table.add_row([
+            policy.name.to_string(),
+            policy.respond.mode.to_string(),
+            policy.respond.when.as_ref().map_or_else(|| "-".to_owned(), |calendar| calendar.name.to_string()),
+            if matchers.is_empty() { "no alert".to_owned() } else { matchers.join(", ") },
+        ]);
+    }
+    screen::render_table(table)
 }
 
 /// Reads the settings for policies and for the alert mapping. Returns default settings if `config_path` is the default
@@ -131,13 +137,18 @@ pub(crate) fn run_config_command(command: &ConfigCommand, global: &GlobalArgs, p
             Ok(CliExit::Done)
         }
         ConfigCommand::Discover(_) => Err(CliError::new(CliExit::Usage, "this command is asked of a cluster")),
-        ConfigCommand::Check { .. } => match pitlane_config::load_service_config(&global.config) {
-            Err(mistakes) => report_mistakes(&mistakes, printer),
-            Ok(service) => {
-                report_valid_config(&service, &global.config, printer);
-                Ok(if has_unreadable_table(&service) { CliExit::Failed } else { CliExit::Done })
-            }
-        },
+        ConfigCommand::Check { health_codes, .. } => check_config(global, *health_codes, printer),
+    }
+}
+
+/// Reports the configuration's mistakes, or summarises it if it has none.
+pub(crate) fn check_config(global: &GlobalArgs, with_health_codes: bool, printer: Printer) -> CliResult {
+    match pitlane_config::load_service_config(&global.config) {
+        Err(mistakes) => report_mistakes(&mistakes, printer),
+        Ok(service) => {
+            report_valid_config(&service, &global.config, with_health_codes, printer);
+            Ok(if has_unreadable_table(&service) { CliExit::Failed } else { CliExit::Done })
+        }
     }
 }
 
@@ -146,7 +157,7 @@ fn has_unreadable_table(service: &ServiceConfig) -> bool {
 }
 
 /// Prints a summary of a valid configuration, with its hints.
-fn report_valid_config(service: &ServiceConfig, path: &Path, printer: Printer) {
+fn report_valid_config(service: &ServiceConfig, path: &Path, with_health_codes: bool, printer: Printer) {
     let hints = pitlane_config::config_hints_for_all_clusters(service);
     let all = service.clusters().iter();
     let clusters: Vec<_> = all
@@ -175,7 +186,9 @@ fn report_valid_config(service: &ServiceConfig, path: &Path, printer: Printer) {
             one.tables.reports.iter().for_each(|table| out.push_str(&format!("{table}.\n")));
             holiday_files::describe_holiday_files(one).iter().for_each(|line| out.push_str(&format!("{line}.\n")));
             hours.iter().for_each(|calendar| out.push_str(&format!("{calendar}\n")));
-            out.push_str(&format_health_codes(&group_health_codes(&one.rules)));
+            if with_health_codes {
+                out.push_str(&format_health_codes(&group_health_codes(&one.rules)));
+            }
         }
         hints.iter().for_each(|hint| out.push_str(&format!("Note: {hint}.\n")));
         out
@@ -199,11 +212,14 @@ fn group_health_codes(rules: &Rules) -> BTreeMap<HealthImpact, Vec<&str>> {
 
 fn format_health_codes(groups: &BTreeMap<HealthImpact, Vec<&str>>) -> String {
     const WIDTH: usize = 110;
+    if groups.is_empty() {
+        return "No health code affects a drain, because no hyperconverged Ceph is configured.\n".to_owned();
+    }
     let mut out = String::new();
     for (counts, codes) in groups {
         if out.is_empty() {
             out.push_str(
-                "Ceph's health codes, when a node is to leave; one that is not named is a no (docs/reference/ceph.md):\n",
+                "How Ceph's health codes affect a drain; a code that is not listed blocks it (docs/reference/ceph.md):\n",
             );
         }
         let mut line = format!("  {}:", counts.description());

@@ -12,11 +12,13 @@ use super::{Printer, screen};
 
 #[derive(Debug, Subcommand)]
 pub enum SessionCommand {
-    /// Who is signed in. Without the role operate: your own sessions.
+    /// List who is signed in.
+    ///
+    /// Without the role operate you see only your own sessions.
     List,
     /// End a session at once, or all sessions of a person.
     Revoke {
-        /// As `session list` shows it.
+        /// The session's ID, as `session list` shows it.
         #[arg(required_unless_present = "person")]
         id: Option<String>,
         /// The person's name, or one of their logins.

@@ -6,28 +6,28 @@ use clap::{Args, Subcommand};
 
 #[derive(Debug, Subcommand)]
 pub enum PolicyCommand {
-    /// Feed recorded alerts to the policies and compare the decisions.
+    /// Run the policies' tests: feed recorded alerts, compare the decisions.
     Test {
         /// Test files or directories; if none is given, those beside the configured policies, or the shipped ones.
         paths: Vec<PathBuf>,
-        /// Instead: what each alert of this file means (as `pitlane resolve`).
+        /// Show what each alert of this file means instead, as `pitlane resolve` does.
         #[arg(long, value_name = "FILE", conflicts_with = "paths")]
         alert: Option<PathBuf>,
-        /// The members that the alerts may mean; if not given, the service is asked.
+        /// The nodes that the alerts may mean. Default: ask the service.
         #[arg(long, value_name = "LIST", requires = "alert")]
         members: Option<String>,
     },
-    /// The policies in the order in which they are asked.
+    /// List the policies in the order in which they are matched.
     List {
         /// A directory of policies; if not given, the configured or the shipped ones.
         dir: Option<PathBuf>,
     },
-    /// The JSON Schema of a policy file.
+    /// Print the JSON Schema of a policy file.
     Schema {
-        /// That of a policy's test file instead; with --calendar of a calendar's.
+        /// Print the schema of a policy's test file; with --calendar, of a calendar's.
         #[arg(long)]
         tests: bool,
-        /// That of a calendar's file instead.
+        /// Print the schema of a calendar file.
         #[arg(long)]
         calendar: bool,
     },
@@ -35,17 +35,26 @@ pub enum PolicyCommand {
 
 #[derive(Debug, Subcommand)]
 pub enum ConfigCommand {
-    /// Read the configuration and everything it names; all mistakes at once.
+    /// Check the configuration and all files that it names.
+    ///
+    /// It reports all mistakes at once, says what was read of each CSV table, and shows when each calendar next opens
+    /// or closes. Exits with 2 for a mistake, and with 1 if a table cannot be read.
     Check {
-        /// Also send a test notice to each channel, and ask every other system whether it lets pitlane do its work.
+        /// Also send a test notification to each channel, and test the ticket system (without writing), the Proxmox
+        /// token, the Ceph key, each node's helper, Alertmanager and Prometheus. Nothing in the cluster changes.
         #[arg(long)]
         send: bool,
+        /// Also list how each of Ceph's health codes affects a drain.
+        #[arg(long, conflicts_with = "send")]
+        health_codes: bool,
     },
-    /// Ask a cluster through one member what there is, and print a whole configuration for it. Changes nothing.
+    /// Ask a cluster what it has, and print a configuration for it.
+    ///
+    /// It changes nothing.
     Discover(DiscoverArgs),
-    /// The JSON Schema of the configuration file.
+    /// Print the JSON Schema of the configuration file.
     Schema {
-        /// That of the tokens file instead.
+        /// Print the schema of the tokens file.
         #[arg(long)]
         tokens: bool,
     },
@@ -53,51 +62,53 @@ pub enum ConfigCommand {
 
 #[derive(Clone, Debug, Args)]
 pub struct InitArgs {
-    /// A member with a login as root, such as root@192.0.2.11.
+    /// A node on which you can sign in as root by SSH, such as root@192.0.2.11.
     pub member: Option<String>,
-    /// Only print the script that runs there.
+    /// Only print the script that would run on the node.
     #[arg(long, conflicts_with_all = ["member", "answer"])]
     pub print: bool,
-    /// What the printed script answered, if it was run by hand; `-` reads from standard input.
+    /// The output of the printed script, if you ran it yourself; `-` reads from standard input.
     #[arg(long, value_name = "FILE")]
     pub answer: Option<PathBuf>,
-    /// The address of its API, where it is not port 8006 of the member.
+    /// The address of the Proxmox API, if it is not port 8006 of the node.
     #[arg(long, value_name = "URL")]
     pub endpoint: Option<String>,
-    /// Where pitlane itself runs: outside, the ID of a guest, or the name of a member. Asked if not given.
+    /// Where pitlane itself runs: outside, the ID of a guest, or the name of a node. Asked if not given.
     #[arg(long, value_name = "PLACE", conflicts_with_all = ["print", "undo"])]
     pub runs_on: Option<String>,
-    /// Ask nothing.
+    /// Do not ask for confirmation.
     #[arg(long)]
     pub yes: bool,
-    /// Take back what `init` made on the members. Configuration and state stay.
+    /// Remove what `init` created on the nodes. The configuration and the store stay.
     #[arg(long, conflicts_with = "endpoint")]
     pub undo: bool,
 }
 
 #[derive(Clone, Debug, Args)]
 pub struct DiscoverArgs {
-    /// Any member's API, such as https://192.0.2.11:8006.
+    /// The API of any node, such as https://192.0.2.11:8006.
     #[arg(long, value_name = "URL")]
     pub endpoint: String,
     /// A file with the API token: USER@REALM!NAME=UUID.
     #[arg(long, value_name = "FILE")]
     pub api_token_file: PathBuf,
-    /// The cluster's own authority (a copy of /etc/pve/pve-root-ca.pem). Else --fingerprint, else the system's.
+    /// The cluster's certificate authority, a copy of /etc/pve/pve-root-ca.pem. Default: the system's authorities.
     #[arg(long, value_name = "FILE", conflicts_with = "fingerprint")]
     pub api_ca_file: Option<PathBuf>,
-    /// SHA-256 of the certificate that the member shows.
+    /// Trust the certificate with this SHA-256 fingerprint.
     #[arg(long, value_name = "SHA256")]
     pub fingerprint: Option<String>,
 }
 
 #[derive(Debug, Subcommand)]
 pub enum AuditCommand {
-    /// Walk the journal's chain and say whether anything was changed.
+    /// Check the journal's chain of hashes for changed entries.
     Verify,
-    /// Write the journal to standard output, a line of JSON for each entry, with the hashes of its chain.
+    /// Print the journal as JSON lines, with its chain of hashes.
+    ///
+    /// Each entry has `seq`, `before` and `hash` (the chain), `case`, `at` and `note`.
     Export {
-        /// Of this case alone.
+        /// Only the entries of the case with this number.
         #[arg(long, value_name = "CASE")]
         case: Option<u64>,
     },
@@ -105,19 +116,32 @@ pub enum AuditCommand {
 
 #[derive(Debug, Subcommand)]
 pub enum StoreCommand {
-    /// Copy the store to a new file, beside a running service or without one. The copy is verified; nothing is overwritten.
+    /// Copy the store to a new file, with or without a running service.
+    ///
+    /// The copy is verified, and nothing is overwritten.
     Backup {
-        /// Must not be there yet.
+        /// The file to create.
         file: PathBuf,
     },
-    /// Read everything that is stored and say whether it is whole: pages, indexes, seals, the journal's chain, every row.
+    /// Check that the store or a backup is intact.
+    ///
+    /// It reads every row and the journal's chain, and counts each kind of record, so that you can compare before and
+    /// after an upgrade or a move.
     Verify {
-        /// A backup; the store of the configuration if not given.
+        /// A backup. Default: the store that the configuration names.
         file: Option<PathBuf>,
     },
-    /// Put a backup in the store's place. The service must be stopped, and begins paused; what was there is kept.
-    Restore { file: PathBuf },
-    /// Move the state from its directory into the database that the configuration names as store.postgres. The service must be
-    /// stopped. Everything is read back before it stays, and the directory is marked, so that nobody believes it any more.
+    /// Replace the store by a backup.
+    ///
+    /// Stop the service first. It then starts paused, and with new case numbers. The previous store is kept. See
+    /// docs/how-to/troubleshooting.md#the-store-is-damaged.
+    Restore {
+        /// The backup.
+        file: PathBuf,
+    },
+    /// Move the store from its directory into PostgreSQL.
+    ///
+    /// Stop the service first. The database is the one in store.postgres. Everything is read back and compared, and the
+    /// directory is marked so that it is not used again.
     Migrate,
 }

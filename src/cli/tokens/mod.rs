@@ -26,24 +26,29 @@ const NAME_CHARS_MAX: usize = 100;
 
 #[derive(Debug, Subcommand)]
 pub enum TokenCommand {
-    /// Make a token for a person or a program. It is printed once; only its hash is kept.
+    /// Create a token for a person or a program.
+    ///
+    /// It is printed once; only its hash is kept. The service is reloaded.
     Add {
-        /// What the journal shows. Give all tokens of one person the same name.
+        /// The name that the journal shows. Give all tokens of one person the same name.
         #[arg(value_parser = parse_token_name)]
         name: String,
         /// What the token may do.
         #[arg(long, value_parser = PossibleValuesParser::new(Role::ALL.map(Role::name)).try_map(parse_role))]
         role: Role,
-        /// In a fleet: the only clusters for which it is valid.
+        /// The only clusters for which it is valid, if the service manages several.
         #[arg(long, value_name = "CLUSTER,…", value_delimiter = ',')]
         only: Vec<String>,
     },
-    /// The names and roles of all tokens.
+    /// List the names and roles of all tokens.
     List,
-    /// Remove the tokens with this name, which also ends their sessions.
+    /// Remove the tokens with this name, and end their sessions.
+    ///
+    /// The service is reloaded. You are warned if no token with the role operate is left.
     Remove {
+        /// The name, as `token list` shows it.
         name: String,
-        /// Only this one of them, as `token list` shows it.
+        /// Only the token with this ID, as `token list` shows it.
         #[arg(long)]
         id: Option<String>,
     },
