@@ -95,7 +95,7 @@ struct NoSensorSamples;
 #[async_trait]
 impl SensorPort for NoSensorSamples {
     async fn read_sensor(&self, _: &FaultKey, _: &SensorQuery) -> Seen<SensorReading> {
-        PortError::BadResponse("no sample: nobody sees it".to_owned()).into()
+        PortError::BadResponse("no sample: the query returns no data".to_owned()).into()
     }
 }
 

@@ -116,7 +116,7 @@ fn a_certificate_with_the_key_of_another_is_refused() {
     let certificate = Some(ClientCertificate { chain: cert.into(), key: key.into() });
     let refused = HttpClient::new(HttpClientSettings { certificate, ..HttpClientSettings::default() });
     let why = refused.err().expect("the key is not the certificate's").to_string();
-    assert!(why.starts_with("our own certificate cannot be used: "), "{why}");
+    assert!(why.starts_with("the client certificate cannot be used: "), "{why}");
 }
 
 #[test]

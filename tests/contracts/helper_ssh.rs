@@ -136,7 +136,7 @@ async fn each_helper_failure_maps_to_its_error_kind() {
             "unreachable",
             "does not accept our key",
         ),
-        ("echo 'Host key verification failed.' >&2; exit 255", "unreachable", "pve3 shows another host key"),
+        ("echo 'Host key verification failed.' >&2; exit 255", "unreachable", "pve3 presents a host key that differs"),
     ];
     for (body, kind, words) in table {
         let dir = temp_dir();

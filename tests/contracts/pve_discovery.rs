@@ -92,7 +92,7 @@ async fn an_untrusted_member_is_reported_and_never_called() {
     assert_eq!(poll_avoiding_pve1(&pve).await, None);
     assert!(two.received_requests().is_empty());
     let skipped = pve.skip_reasons_by_member();
-    assert!(skipped[&NodeName::from("pve2")].contains("whom to believe"), "{skipped:?}");
+    assert!(skipped[&NodeName::from("pve2")].contains("cannot be verified"), "{skipped:?}");
 }
 
 #[tokio::test(flavor = "multi_thread")]

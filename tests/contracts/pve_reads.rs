@@ -231,10 +231,7 @@ async fn one_unhealthy_member_does_not_prevent_a_poll() {
 async fn if_no_member_responds_each_reason_is_reported_once() {
     let silent = healthy_cluster().with_reply("GET *", ScriptedReply::NoConnection);
     let (_, view) = poll_scripted(silent, []).await;
-    assert_eq!(
-        expect_unknown(&view.first).message(),
-        "no member answers (pve1, pve2 and pve3: no connection: refused)"
-    );
+    assert_eq!(expect_unknown(&view.first).message(), "no node answers (pve1, pve2 and pve3: no connection: refused)");
 
     let mixed = healthy_cluster().with_reply("GET *", ScriptedReply::NoConnection).with_member_reply(
         "pve2",
@@ -244,7 +241,7 @@ async fn if_no_member_responds_each_reason_is_reported_once() {
     let (script, view) = poll_scripted(mixed, ["pve3"]).await;
     assert_eq!(
         expect_unknown(&view.first).message(),
-        "no member answers (pve1: no connection: refused; pve2: it closed the connection before it had answered: reset)"
+        "no node answers (pve1: no connection: refused; pve2: it closed the connection before it had answered: reset)"
     );
     assert!(
         script.count_requests("GET /cluster/status") <= 3,

@@ -83,7 +83,7 @@ const TICKET_SYSTEMS: [TicketSystemSetup; 9] = [
         done: "Done",
         cancelled: Some("Cancelled"),
         create_error: "Summary must be less than 255 characters",
-        auth_error: "Jira does not know our token (401 Unauthorized)",
+        auth_error: "Jira does not accept the token (401 Unauthorized)",
     },
     TicketSystemSetup {
         name: "servicenow",
@@ -93,7 +93,7 @@ const TICKET_SYSTEMS: [TicketSystemSetup; 9] = [
         done: "6",
         cancelled: Some("8"),
         create_error: "Operation against file 'incident' was aborted by Business Rule",
-        auth_error: "ServiceNow does not know our token (401 Unauthorized)",
+        auth_error: "ServiceNow does not accept the token (401 Unauthorized)",
     },
     TicketSystemSetup {
         name: "zammad",
@@ -103,7 +103,7 @@ const TICKET_SYSTEMS: [TicketSystemSetup; 9] = [
         done: "closed",
         cancelled: Some("merged"),
         create_error: "No lookup value found for 'group'",
-        auth_error: "Zammad does not know our token (401 Unauthorized)",
+        auth_error: "Zammad does not accept the token (401 Unauthorized)",
     },
     TicketSystemSetup {
         name: "glpi",
@@ -113,7 +113,7 @@ const TICKET_SYSTEMS: [TicketSystemSetup; 9] = [
         done: "5",
         cancelled: None,
         create_error: "You don't have permission to perform this action.",
-        auth_error: "GLPI does not know our token (401 Unauthorized)",
+        auth_error: "GLPI does not accept the token (401 Unauthorized)",
     },
     TicketSystemSetup {
         name: "gitlab",
@@ -123,7 +123,7 @@ const TICKET_SYSTEMS: [TicketSystemSetup; 9] = [
         done: "closed",
         cancelled: None,
         create_error: "is too long (maximum is 255 characters)",
-        auth_error: "GitLab does not know our token (401 Unauthorized)",
+        auth_error: "GitLab does not accept the token (401 Unauthorized)",
     },
     TicketSystemSetup {
         name: "redmine",
@@ -133,7 +133,7 @@ const TICKET_SYSTEMS: [TicketSystemSetup; 9] = [
         done: "Resolved",
         cancelled: Some("Rejected"),
         create_error: "Subject is too long",
-        auth_error: "Redmine does not know our token (401 Unauthorized)",
+        auth_error: "Redmine does not accept the token (401 Unauthorized)",
     },
     TicketSystemSetup {
         name: "znuny",
@@ -163,7 +163,7 @@ const TICKET_SYSTEMS: [TicketSystemSetup; 9] = [
         done: "4",
         cancelled: None,
         create_error: "It should be a/an Integer",
-        auth_error: "Freshservice does not know our token (401 Unauthorized)",
+        auth_error: "Freshservice does not accept the token (401 Unauthorized)",
     },
 ];
 

@@ -92,7 +92,11 @@ async fn forty_customers_are_asked_before_their_guests_restart() {
     site.start_service().await;
 
     run_as_operator(&site, "drain pve1 --at +20h --for 1h --reason firmware").await;
-    wait_for_ledger_text(&site, "Letters to 40 customers: 40 not sent yet.\nNo letter is needed for 1 customer.").await;
+    wait_for_ledger_text(
+        &site,
+        "Notifications to 40 customers: 40 not sent yet.\nNo notification is needed for 1 customer.",
+    )
+    .await;
     assert!(run_as_operator(&site, "customers preview 1 firm4").await.contains("shop-firm4: Startet zweimal neu"));
     run_as_operator(&site, "customers test 1 firm4").await;
     let letters = async || std::fs::read_dir(relay.get_fact("mail")).expect("the mailboxes").count();

@@ -84,7 +84,7 @@ async fn a_database_outage_loses_nothing_and_is_reported_once() {
         let heard = heard.clone();
         move || heard.lock().expect("unhurt").iter().filter(|page| page.to_string().contains(words)).count()
     };
-    let stands = told("stands still");
+    let stands = told("is stalled");
     both[0].wait_until("both tell that they stand still", LONG_TIMEOUT, async || stands(), |told| *told == 2).await;
     tokio::time::sleep(EXTRA_OUTAGE).await;
     assert_no_new_actions(&both[0], "begun without a lease").await;

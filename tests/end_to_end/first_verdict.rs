@@ -20,7 +20,7 @@ async fn four_lines_of_configuration_are_enough_for_a_verdict() {
     assert!(one.out.contains("pitlane check pve1 --all --standalone"), "{}", one.out);
     assert!(!site.path("state").exists(), "it leaves nothing behind");
     let none = site.run_cli("nobody", &["check", "PVE1", "--standalone"]).await;
-    assert!(none.code == 2 && none.err.contains("members are pve1, pve2 and pve3"), "{}{}", none.out, none.err);
+    assert!(none.code == 2 && none.err.contains("the nodes are pve1, pve2 and pve3"), "{}{}", none.out, none.err);
 
     // A refusal is reported in standalone mode too.
     site.world.lock().expect("no panic").guests.get_mut(&GuestId(101)).expect("it is there").lock =

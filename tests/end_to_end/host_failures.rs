@@ -145,11 +145,11 @@ async fn a_full_disk_stalls_the_drain_and_pages_until_space_is_freed() {
             std::future::ready(so)
         }
     };
-    site.wait_until("somebody is woken", Duration::from_secs(150), told("stands still"), |so| *so).await;
+    site.wait_until("somebody is woken", Duration::from_secs(150), told("is stalled"), |so| *so).await;
 
     disk.make_room();
     wait_until_ready(&site).await;
-    site.wait_until("and told that it goes on", EVENT_TIMEOUT, told("goes on"), |so| *so).await;
+    site.wait_until("and told that it goes on", EVENT_TIMEOUT, told("has resumed"), |so| *so).await;
     finish_case_and_verify(&site).await;
     let output = site.run_cli("bob", &["store", "verify"]).await;
     assert!(output.code == 0 && output.out.contains("whole"), "{output:?}");
@@ -195,7 +195,7 @@ async fn a_broken_disk_stalls_the_drain_and_loses_no_debt() {
     disk.trigger_fs_error();
     wait_until_not_ready(&site, "store cannot be read or written").await;
     let output = site.run_cli("bob", &["status"]).await;
-    let plain = ["does not let us write", "does not do what it is asked"];
+    let plain = ["is not writable", "reports I/O errors"];
     assert!(output.code != 0 && plain.iter().any(|words| output.out.contains(words)), "{output:?}");
     assert_no_new_actions(&site, "begun with a disk that is read-only").await;
 

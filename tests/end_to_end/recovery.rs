@@ -31,7 +31,7 @@ async fn the_plan_of_a_node_that_died_while_pitlane_was_down() {
     site.start_service().await;
     wait_for_output(&site, "recovery pve2", "pve2 is offline: 3 guests down").await;
     let wrong = site.run_cli("alice", &["recovery", "off", "pve2", "--serial", "5N81-4D3W"]).await;
-    assert!(wrong.code == 3 && wrong.err.contains("wrong machine"), "{}", wrong.err);
+    assert!(wrong.code == 3 && wrong.err.contains("wrong server"), "{}", wrong.err);
     wait_for_output(&site, "recovery begin pve2", "case 1").await;
     wait_for_output(&site, "vendor pve2 --number SR-4711 --promised board --by +4h", "case 1").await;
     run_browser_step("on-the-day", &site).await;
@@ -40,7 +40,7 @@ async fn the_plan_of_a_node_that_died_while_pitlane_was_down() {
     for command in ["recovery done 101", "recovery done 102"] {
         wait_for_output(&site, command, "Accepted").await;
     }
-    wait_for_output(&site, "recovery pve2", "Park it, or it may run twice").await;
+    wait_for_output(&site, "recovery pve2", "Park the file (rename it), or the guest may run twice").await;
     wait_for_output(&site, "report 1", "SR-4711").await;
     run_browser_step("after", &site).await;
 }

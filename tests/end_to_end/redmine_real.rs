@@ -113,7 +113,7 @@ async fn a_real_redmine_holds_the_contract() {
     let mut expired_key = config.clone();
     expired_key.secrets.insert("key".into(), "ended".into());
     let said = open(&expired_key).await.expect_err("nobody knows us");
-    assert!(said.message().contains("does not know our token"), "{said}");
+    assert!(said.message().contains("does not accept the token"), "{said}");
     let close = step_id("work-order/close-1");
     assert!(new_ticket_adapter(&expired_key).close_work_order(&close, CASE, "Closed: returned.").await.is_err());
     assert_eq!(work_order_status(&new_ticket_adapter(&config)).await, WorkOrderStatus::InProgress);

@@ -236,8 +236,8 @@ async fn check_ticket_lifecycle(rt: &RtFixture, wakes: &AtomicUsize) {
 async fn check_misconfiguration_is_reported(rt: &RtFixture) {
     for (config, expected) in [
         (RtConfig { queue: "Bare".into(), ..rt.rt_config() }, "shows no custom field CorrelationId"),
-        (RtConfig { queue: "hardwear".into(), ..rt.rt_config() }, "or the robot lacks SeeQueue"),
-        (RtConfig { token: "1-2-3".into(), ..rt.rt_config() }, "does not know our token"),
+        (RtConfig { queue: "hardwear".into(), ..rt.rt_config() }, "or pitlane's account lacks SeeQueue"),
+        (RtConfig { token: "1-2-3".into(), ..rt.rt_config() }, "does not accept the token"),
     ] {
         let said = open_work_order(&adapter_with_config(config.clone()), 4).await.expect_err(expected);
         assert!(said.message().contains(expected), "{said}");

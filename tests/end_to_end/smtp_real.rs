@@ -120,7 +120,7 @@ async fn an_unknown_mailbox_blocks_no_other_and_a_test_notice_reports_it() {
     let error = some.send_test_notice(&sample_notice()).await.expect_err("one of them is gone").to_string();
     assert!(error.contains("gone@lab.example: ") && error.contains("nobody of that name"), "{error}");
     let nobody = new_mail_channel(&lab, &["gone"]).send_notice(&sample_notice()).await;
-    assert!(matches!(&nobody, Err(PortError::Refused(why)) if why.contains("no mailbox takes it")), "{nobody:?}");
+    assert!(matches!(&nobody, Err(PortError::Refused(why)) if why.contains("no recipient accepts it")), "{nobody:?}");
     assert_eq!(received_mails(&lab).len(), 2);
 }
 

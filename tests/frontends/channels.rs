@@ -34,8 +34,8 @@ async fn a_test_notice_uses_the_template_and_having_no_channel_is_valid() {
     assert_eq!(code, 0, "{text}");
     assert!(text.contains("phone: a test notice was taken"), "{text}");
     let sent = arrived.lock().expect("unhurt")[0].body["text"].to_string();
-    assert!(sent.contains("a test notice") && sent.contains("https://pitlane.example/"), "{sent}");
+    assert!(sent.contains("a test notification") && sent.contains("https://pitlane.example/"), "{sent}");
     let (code, text) = check(&channel("ended"));
     assert_eq!(code, 1, "{text}");
-    assert!(text.contains("Telegram did not take it (200 OK): Unauthorized"), "{text}");
+    assert!(text.contains("Telegram rejected it (200 OK): Unauthorized"), "{text}");
 }

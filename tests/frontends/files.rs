@@ -176,7 +176,7 @@ fn mismatched_node_names_and_world_readable_secrets_are_reported() {
         "did you mean pve1?",
         "budgets.domains names pve9",
         "hand.members lacks pve2",
-        "proxmox.token_file: everybody on this machine may use",
+        "proxmox.token_file: every user of this host can access",
         "kill_file: there is no directory",
         "c.yaml:1:7: mode act needs to know where pitlane itself runs",
     ] {

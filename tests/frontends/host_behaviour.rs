@@ -29,7 +29,7 @@ fn the_service_manager_is_told_when_it_is_ready_alive_reading_and_stopping() {
     };
     hear("READY=1");
     hear("WATCHDOG=1");
-    assert!(hear("STATUS=").contains("blind, the cluster cannot be seen"), "it says that it is blind");
+    assert!(hear("STATUS=").contains("the cluster cannot be read"), "it says that it is blind");
     // The idle loop sends the second watchdog message without any request.
     hear("WATCHDOG=1");
     service.send_signal("HUP");
@@ -47,7 +47,7 @@ fn without_any_peer_it_lives_is_not_ready_and_says_why() {
         service.get_without_token("/readyz").contains("the cluster cannot be seen (unreachable)")
     });
     assert!(service.get_without_token("/readyz").starts_with("HTTP/1.1 503"));
-    wait_until("it says so once in the log", || service.log_text().contains("the cluster cannot be seen"));
+    wait_until("it says so once in the log", || service.log_text().contains("the cluster cannot be read"));
 }
 
 #[test]
@@ -83,7 +83,7 @@ fn a_full_disk_is_reported_and_survived() {
         !said.starts_with("HTTP/1.1 202")
     });
     assert!(
-        said.starts_with("HTTP/1.1 503") && said.contains("Nothing is begun that cannot be written down"),
+        said.starts_with("HTTP/1.1 503") && said.contains("Nothing is started that cannot be recorded"),
         "nothing is lost in silence: {said}"
     );
     assert!(service.get_without_token("/livez").starts_with("HTTP/1.1 200"), "it lives");

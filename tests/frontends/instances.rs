@@ -100,7 +100,7 @@ fn one_of_two_instances_leads_and_the_other_takes_over() {
 
     // A leader that shuts down releases its lease, so the standby need not wait for it to expire.
     assert_eq!(third.terminate(), 0);
-    assert!(third.log_text().contains("is given up"), "{}", third.log_text());
+    assert!(third.log_text().contains("is released"), "{}", third.log_text());
     wait_until("the second one goes on again", || is_leader(&second));
     let (code, out, err) = second.run_cli("operate", &["resume"]);
     assert_eq!(code, 0, "{out}{err}");
@@ -240,7 +240,7 @@ fn a_reload_takes_no_lease_and_counts_for_whoever_leads_later() {
     let since = Instant::now();
     wait_until("a lease and more", || since.elapsed() > Duration::from_secs(8));
     assert_eq!(fetch_status(&second)["led_by"], holder);
-    assert_eq!(first.log_text().matches("looks after cluster").count(), 1, "{}", first.log_text());
+    assert_eq!(first.log_text().matches("is the leader for cluster").count(), 1, "{}", first.log_text());
 
     // The standby reloads too, and applies the new configuration once it leads.
     observes(&second);

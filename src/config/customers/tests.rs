@@ -60,9 +60,9 @@ fn all_mistakes_in_the_list_are_noted_with_their_line() {
     for expected in [
         "list.csv:1:1: the column \"langauge\" is not read; did you mean language?",
         "list.csv:2:1: mail: \"nobody\" is not a valid email address",
-        "list.csv:2:1: zone: \"Mars\" is no time zone",
-        "list.csv:3:1: \"b/c\" is no customer id",
-        "list.csv:4:1: guests: \"x\" is no guest",
+        "list.csv:2:1: zone: \"Mars\" is not a time zone",
+        "list.csv:3:1: \"b/c\" is not a valid customer id",
+        "list.csv:4:1: guests: \"x\" is not a guest id",
         "list.csv:4:1: guest 101 belongs to another customer",
         "list.csv:5:1: this row has more cells",
     ] {
@@ -74,9 +74,9 @@ fn all_mistakes_in_the_list_are_noted_with_their_line() {
 fn mistakes_in_the_section_are_reported() {
     let changes = [
         ("public:", "#", "add the section public"),
-        ("[relay]", "[sms]", "sms is no mail server"),
+        ("[relay]", "[sms]", "sms is not a mail channel"),
         ("file: list.csv", "url: 'http://billing.example'", "would be sent unencrypted"),
-        ("06-02", "06-31", "\"06-31\" is no day"),
+        ("06-02", "06-31", "\"06-31\" is not a valid day"),
         ("holidays", "holydays", "did you mean holidays"),
         ("go_on", "goon", "go_on"),
     ];

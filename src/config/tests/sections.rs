@@ -241,7 +241,11 @@ prometheus: {url: 'http://127.0.0.1:9090'}
                 "alertmanager.token_file: http://192.0.2.5:9093 would send it unencrypted; write https://",
             ),
             ("  urls: ['http://127.0.0.1:9093']\n", "", "3:3: alertmanager.urls is missing"),
-            ("name: lab\n", "", "alertmanager.silences: name is missing, by which ours are found again"),
+            (
+                "name: lab\n",
+                "",
+                "alertmanager.silences: name is missing, and pitlane finds its tickets and silences by it",
+            ),
             ("name: lab", "name: a b", "1:7: name: \"a b\" cannot be used in a ticket or a silence; write letters"),
             ("20m", "1d", "4:19: alertmanager.silences.for: 1d is out of range; write 10m to 4h"),
             ("[NodeDown]", "[]", "alertmanager.silences.alertnames needs at least 1 entry"),
@@ -312,7 +316,7 @@ fn mistakes_in_the_bmc_section_are_reported() {
                 "tokens.yaml must hold one line, the secret alone",
             ),
             ("file: word}\n    pve2", "file: nowhere}\n    pve2", "3:73: bmc.nodes.pve1.password_file: cannot read "),
-            ("22, user", "22, fingerprint: '00', user", "bmc.nodes.pve2.fingerprint: this is no SHA-256"),
+            ("22, user", "22, fingerprint: '00', user", "bmc.nodes.pve2.fingerprint: this is not a SHA-256"),
             ("22, user", "22, system: '1', user", "4:38: bmc.nodes.pve2.system: it belongs to redfish; take it out"),
         ],
         |text| load_config_and_format_mistakes(text, &FILES),
@@ -363,14 +367,14 @@ fn mistakes_in_notify_channels_are_reported() {
             (
                 "        user: pitlane\n",
                 "        user: pitlane\n        fingerprint: AB:CD\n",
-                "notify.channels.ops.smtp.fingerprint: this is no SHA-256",
+                "notify.channels.ops.smtp.fingerprint: this is not a SHA-256",
             ),
             (
                 "        user: pitlane\n        password_file: word\n",
                 "        tls: unencrypted\n        fingerprint: 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08\n",
                 "notify.channels.ops.smtp.fingerprint: without TLS the server shows no certificate",
             ),
-            ("node: pve1", "fingerprint: AB:CD", "notify.channels.oncall.fingerprint: this is no SHA-256"),
+            ("node: pve1", "fingerprint: AB:CD", "notify.channels.oncall.fingerprint: this is not a SHA-256"),
             (
                 "      smtp:\n",
                 "      token_file: token\n      smtp:\n",

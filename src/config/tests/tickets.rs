@@ -87,7 +87,7 @@ fn every_mistake_has_its_place_and_its_remedy() {
     assert_each_edit_causes_one_mistake(
         REQUEST_TRACKER_CONFIG,
         &[
-            ("name: lab\n", "", "2:3: tickets: name is missing, by which ours are found again"),
+            ("name: lab\n", "", "2:3: tickets: name is missing, and pitlane finds its tickets and silences by it"),
             (
                 "name: lab",
                 "name: my lab",
@@ -105,7 +105,7 @@ fn every_mistake_has_its_place_and_its_remedy() {
                 "  template: desk.yaml\n  queue",
                 "tickets.template: it has no effect for kind rt; take it out, or write kind: http",
             ),
-            ("  queue", "  fingerprint: AB:CD\n  queue", "tickets.fingerprint: this is no SHA-256"),
+            ("  queue", "  fingerprint: AB:CD\n  queue", "tickets.fingerprint: this is not a SHA-256"),
             ("  queue", "  hook_secret_file: bell\n  queue", "the secret stands in a URL; write 16 or more letters"),
             (
                 "  queue",

@@ -169,9 +169,13 @@ mod tests {
     fn what_cannot_be_honoured_is_named_all_at_once() {
         let url = "postgres://a@db/p?sslmode=full&sslcrl=/x&sslrootcert=ca.pem&channel_binding=require";
         let message = DatabaseAddress::parse(url).expect_err("four mistakes");
-        for part in
-            ["sslmode=full is not known", "verify-full", "sslcrl cannot", "ca.pem is no whole path", "channel_binding"]
-        {
+        for part in [
+            "sslmode=full is not known",
+            "verify-full",
+            "sslcrl cannot",
+            "ca.pem is not an absolute path",
+            "channel_binding",
+        ] {
             assert!(message.contains(part), "{part} is not in {message}");
         }
         let message = DatabaseAddress::parse("postgres://a@db/p?sslcert=/c.pem").expect_err("no key");

@@ -215,14 +215,14 @@ mod tests {
             ("postgres://pitlane@db", "names no database"),
             ("postgres://pitlane@db/pitlane?sslmode=disable", "sslmode=disable would send everything unencrypted"),
             ("postgres://pitlane@db/pitlane?sslmode=allow", "sslmode=allow would send everything unencrypted"),
-            ("host=db dbname=pitlane sslmode=disable", "in the clear"),
+            ("host=db dbname=pitlane sslmode=disable", "unencrypted"),
             ("postgres://pitlane@db/pitlane?sslcrl=/crl.pem", "sslcrl cannot be honoured"),
         ] {
             let error = parse_database_url(url).map(drop).expect_err(url).to_string();
             assert!(error.contains(want) && !error.contains("secret"), "{url}: {error}");
         }
         for (url, want) in [
-            ("postgres://pitlane@db/pitlane?sslmode=verify-ca", "every authority counts"),
+            ("postgres://pitlane@db/pitlane?sslmode=verify-ca", "every system CA is trusted"),
             ("postgres://pitlane@db/pitlane?sslrootcert=/nowhere/ca.pem", "/nowhere/ca.pem cannot be read"),
             ("postgres://pitlane@db/pitlane?sslcert=/nowhere/c.pem&sslkey=/nowhere/k.pem", "sslcert: cannot read"),
         ] {

@@ -267,7 +267,7 @@ async fn a_ticket_that_was_opened_and_is_not_found_is_neither_closed_nor_opened_
     restarted.register_known_ticket(CASE, &ticket).await;
     // The first two ports know that the ticket was opened. The third does not, as if that had never been recorded.
     for (tickets, why) in
-        [(first, "T1 was opened"), (restarted, "T1 was opened"), (new_ticket_port(&system), "our token")]
+        [(first, "T1 was opened"), (restarted, "T1 was opened"), (new_ticket_port(&system), "accept the token")]
     {
         let close = step_id("work-order/close-1");
         let closed =

@@ -119,9 +119,9 @@ async fn a_corrupt_backup_is_not_restored_and_nothing_is_changed() {
         (torn, "damaged"),
         (empty, "empty"),
         (backup_dir.path().join("missing.db"), "No such file"),
-        (corrupt_copy("a.db", "UPDATE cases SET node = 'pve2'"), "seal is broken"),
-        (corrupt_copy("b.db", "UPDATE steps SET tries = 7"), "seal is broken"),
-        (corrupt_copy("c.db", "DELETE FROM meta WHERE key = 'next_case'"), "seal is broken"),
+        (corrupt_copy("a.db", "UPDATE cases SET node = 'pve2'"), "checksum does not match"),
+        (corrupt_copy("b.db", "UPDATE steps SET tries = 7"), "checksum does not match"),
+        (corrupt_copy("c.db", "DELETE FROM meta WHERE key = 'next_case'"), "checksum does not match"),
         (
             corrupt_copy("d.db", &format!("{trigger} UPDATE journal SET doc = replace(doc, 'first', 'other')")),
             "journal",
