@@ -1,7 +1,7 @@
 apiVersion: v2
 name: pitlane
-description: Takes a sick Proxmox VE node off the track, gets it serviced, and puts it back
+description: Node maintenance controller for Proxmox VE and Ceph clusters
 type: application
-version: 0.1.0
-appVersion: "0.1.0"
+version: 0.2.0
+appVersion: "0.2.0"
 keywords: [proxmox, ceph, maintenance]

@@ -1,16 +1,16 @@
 //! How sessions with PostgreSQL begin: the server must be able to drop the session of a dead client from its first moment,
 //! and a connection pooler must still let pitlane in.
 
-use std::os::unix::fs::PermissionsExt as _;
 use std::time::Duration;
 
 use pitlane::adapters::store::{PostgresFleet, PostgresOptions};
 use pitlane::ports::LeasePort as _;
 use tokio::io::AsyncReadExt as _;
-use tokio::net::{TcpListener, UnixStream};
+use tokio::net::{TcpListener, TcpStream};
 use tokio::process::Command;
 use tokio_postgres::config::Host;
 
+use crate::end_to_end::site::free_port;
 use crate::postgres::{LONG_LEASE, shared_database, unique_cluster_name};
 
 fn settings_with_url(url: String) -> PostgresOptions {
@@ -53,23 +53,21 @@ async fn a_lease_is_taken_through_pgbouncer() {
     let (port, user, name) =
         (server.get_ports()[0], server.get_user().expect("a user"), server.get_dbname().expect("a name"));
     let dir = tempfile::tempdir().expect("a directory");
-    // PgBouncer does not run as root, so another user makes the socket.
-    std::fs::set_permissions(dir.path(), std::fs::Permissions::from_mode(0o777)).expect("our own directory");
-    let (sockets, config) = (dir.path().display(), dir.path().join("pgbouncer.ini"));
+    let (pooler_port, config) = (free_port(), dir.path().join("pgbouncer.ini"));
     let text = format!(
         "[databases]\npooled = host={host} port={port} user={user} dbname={name}\n\
-         [pgbouncer]\nuser = nobody\nauth_type = any\nunix_socket_dir = {sockets}\nlisten_port = 6432\n"
+         [pgbouncer]\nuser = nobody\nauth_type = any\nunix_socket_dir =\nlisten_addr = 127.0.0.1\nlisten_port = {pooler_port}\n"
     );
     std::fs::write(&config, text).expect("our own directory");
     let _pooler = Command::new("pgbouncer").arg("--quiet").arg(&config).kill_on_drop(true).spawn().expect("pgbouncer");
     let listening = async {
-        while UnixStream::connect(dir.path().join(".s.PGSQL.6432")).await.is_err() {
+        while TcpStream::connect(("127.0.0.1", pooler_port)).await.is_err() {
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
     };
     tokio::time::timeout(Duration::from_secs(60), listening).await.expect("pgbouncer listens");
 
-    let settings = settings_with_url(format!("host={sockets} port=6432 user={user} dbname=pooled"));
+    let settings = settings_with_url(format!("postgres://{user}@127.0.0.1:{pooler_port}/pooled"));
     let fleet = PostgresFleet::connect(&settings).await.expect("pgbouncer lets pitlane in");
     assert!(fleet.leases().try_acquire_lease(&unique_cluster_name()).await.expect("it answers").is_some());
 }
