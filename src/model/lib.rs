@@ -15,6 +15,7 @@ pub mod ids;
 pub mod job_note;
 pub mod journal;
 pub mod json;
+pub mod local_time;
 pub mod locks;
 pub mod machines;
 pub mod node_state;

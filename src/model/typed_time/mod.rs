@@ -52,8 +52,8 @@ fn offset_hint(as_offset: Option<&str>) -> String {
     as_offset.map(|text| format!(", or {text} if you mean an offset from UTC")).unwrap_or_default()
 }
 
-/// Reads a time: `2027-01-12 22:00`, `tomorrow 9:00`, `16:00`, `+4h`, `2h ago` or `now`. Clock times are in
-/// `default_zone` unless a zone or an offset follows. The caller checks whether the result may lie in the past.
+/// Reads a time: `2027-01-12 22:00`, `12.01.2027 22:00`, `tomorrow at 9:00`, `friday 10pm`, `16:00`, `+4h`, `2h ago` or
+/// `now`. Clock times are in `default_zone` unless a zone or an offset follows. The caller checks whether the result may lie in the past.
 ///
 /// # Errors
 /// The text is no time, or does not name exactly one instant.
@@ -69,11 +69,13 @@ pub fn read_time(
     }
     let written = WrittenTime::parse(text)?;
     let zone = WrittenZone::parse(&written, default_zone)?;
-    let today = zone.calendar_zone().to_datetime(now).date();
+    let local_now = zone.calendar_zone().to_datetime(now);
+    let today = local_now.date();
     let date = match written.day {
         None => return nearest_occurrence(&written, &zone, now, direction),
         Some(WrittenDay::Date(date)) => date,
         Some(WrittenDay::DaysFromToday(days)) => today.saturating_add(jiff::Span::new().days(days)),
+        Some(WrittenDay::Weekday(weekday)) => nearest_weekday(weekday, written.clock, local_now, direction),
     };
     let local = date.to_datetime(written.clock);
     match zone.instants_of(local)?[..] {
@@ -123,6 +125,24 @@ fn read_relative_time(text: &str, now: Time, direction: TimeDirection) -> Option
     };
     let at = if is_ahead { time_after(now, distance) } else { now.checked_sub(distance).unwrap_or(Time::MIN) };
     Some(Ok(Time::from_second(at.as_second()).unwrap_or(at)))
+}
+
+/// The date of the next or the last time that it is `clock` on a weekday, which is counted from 0 for Monday.
+fn nearest_weekday(
+    weekday: i8,
+    clock: civil::Time,
+    local_now: civil::DateTime,
+    direction: TimeDirection,
+) -> civil::Date {
+    let days_ahead = (weekday - local_now.weekday().to_monday_zero_offset()).rem_euclid(7);
+    let has_passed_today = days_ahead == 0 && clock <= local_now.time();
+    let days = match (direction, has_passed_today) {
+        (TimeDirection::Future, true) => 7,
+        (TimeDirection::Future, false) => days_ahead,
+        (TimeDirection::Past, true) => 0,
+        (TimeDirection::Past, false) => days_ahead - 7,
+    };
+    local_now.date().saturating_add(jiff::Span::new().days(days))
 }
 
 /// The next or the last moment at which clocks show a time of day.

@@ -16,6 +16,8 @@ const SECONDS_PER_DAY: i64 = 24 * 3600;
 pub(super) enum WrittenDay {
     Date(civil::Date),
     DaysFromToday(i8),
+    /// A weekday without a date, counted from 0 for Monday.
+    Weekday(i8),
 }
 
 /// The parts of a text that has a clock time.
@@ -35,9 +37,14 @@ impl<'a> WrittenTime<'a> {
         let (day, after_day) = parse_day(plain, text)?;
         let (is_iso, from_clock) = match after_day.strip_prefix(['T', 't']) {
             Some(rest) => (true, rest),
-            None => (false, after_day.trim_start()),
+            None => (false, skip_word_at(after_day)),
         };
         let (digits, after_clock) = split_while(from_clock, is_clock_char);
+        if let Some((is_afternoon, suffix)) = split_am_or_pm(after_clock) {
+            // A second time after it, as in `9am-11am`, is a window and no offset.
+            let clock = parse_twelve_hour_clock(digits, is_afternoon).filter(|_| parse_window_end(suffix).is_none());
+            return Ok(Self { text, day, clock: clock.ok_or_else(|| no_time_error(text))?, suffix, bracketed_zone });
+        }
         let suffix = after_clock.trim();
         // ISO 8601 may leave the colons out. In any other text, `22` or `22.30` is too unclear to be a clock time.
         let has_offset = suffix.eq_ignore_ascii_case("Z") || suffix.starts_with(['+', '-']);
@@ -72,7 +79,7 @@ impl<'a> WrittenTime<'a> {
 
 fn no_time_error(text: &str) -> TypedTimeError {
     TypedTimeError::Invalid(format!(
-        "{text:?} is no time; write 2027-01-12 22:00, 2027-01-12T21:00Z, 16:00, or +4h for four hours from now"
+        "{text:?} is no time; write 2027-01-12 22:00, 2027-01-12T21:00Z, 16:00, friday 10pm, or +4h for four hours from now"
     ))
 }
 
@@ -93,17 +100,23 @@ fn parse_day<'a>(plain: &'a str, text: &str) -> Result<(Option<WrittenDay>, &'a 
     }
     let from_date = if word.is_empty() { plain } else { after_word.trim_start_matches(',').trim_start() };
     let (digits, rest) = split_while(from_date, |c| c.is_ascii_digit() || matches!(c, '-' | '+'));
-    if word.is_empty() && rest.starts_with(':') {
-        return Ok((None, plain));
+    let is_written = |weekday: &str| word.len() >= 3 && weekday.starts_with(&word.to_ascii_lowercase());
+    let weekday = (0_i8..).zip(WEEKDAYS).find(|(_, name)| is_written(name)).map(|(index, _)| index);
+    if rest.starts_with(':') || split_am_or_pm(rest).is_some() || skip_word_at(from_date) != from_date {
+        return match weekday {
+            Some(index) => Ok((Some(WrittenDay::Weekday(index)), from_date)),
+            None if word.is_empty() || word.eq_ignore_ascii_case("at") => Ok((None, from_date)),
+            None => Err(no_time_error(text)),
+        };
     }
-    let date: civil::Date = digits.parse().map_err(|_| match digits.parse::<CalendarDate>() {
-        Err(why) if digits.len() == "2027-01-12".len() => TypedTimeError::Invalid(why),
+    let (iso_date, rest) = split_dotted_date(from_date).unwrap_or_else(|| (digits.to_owned(), rest));
+    let date: civil::Date = iso_date.parse().map_err(|_| match iso_date.parse::<CalendarDate>() {
+        Err(why) if iso_date.len() == "2027-01-12".len() => TypedTimeError::Invalid(why),
         _ => no_time_error(text),
     })?;
-    let is_written = |weekday: &str| word.len() >= 3 && weekday.starts_with(&word.to_ascii_lowercase());
-    match WEEKDAYS.into_iter().position(is_written) {
+    match weekday {
         _ if word.is_empty() => {}
-        Some(index) if i8::try_from(index) == Ok(date.weekday().to_monday_zero_offset()) => {}
+        Some(index) if index == date.weekday().to_monday_zero_offset() => {}
         Some(_) => {
             let weekday = date.strftime("%A");
             return Err(TypedTimeError::Invalid(format!("{date} is a {weekday}; correct the date or the weekday")));
@@ -111,6 +124,37 @@ fn parse_day<'a>(plain: &'a str, text: &str) -> Result<(Option<WrittenDay>, &'a 
         None => return Err(no_time_error(text)),
     }
     Ok((Some(WrittenDay::Date(date)), rest))
+}
+
+/// Splits `12.01.2027` off the start, and returns it as `2027-01-12`. With dots the day always comes first. Slashes are
+/// not read, because with them the order differs by country.
+fn split_dotted_date(text: &str) -> Option<(String, &str)> {
+    let (date, rest) = split_while(text, |c| c.is_ascii_digit() || c == '.');
+    let [day, month, year] = date.split('.').collect::<Vec<_>>()[..] else { return None };
+    let is_whole = year.len() == 4 && [day, month].iter().all(|part| matches!(part.len(), 1 | 2));
+    is_whole.then(|| (format!("{year}-{month:0>2}-{day:0>2}"), rest.trim_start_matches(',')))
+}
+
+/// Skips spaces, and the `at` of `tomorrow at 22:00`.
+fn skip_word_at(text: &str) -> &str {
+    let text = text.trim_start();
+    text.split_at_checked(3)
+        .filter(|(word, _)| word.eq_ignore_ascii_case("at "))
+        .map_or(text, |(_, rest)| rest.trim_start())
+}
+
+/// If `am` or `pm` follows a clock time, returns whether it is `pm`, and what comes after it.
+fn split_am_or_pm(after_clock: &str) -> Option<(bool, &str)> {
+    let (word, rest) = split_while(after_clock.trim_start(), |c| c.is_ascii_alphabetic());
+    let is_afternoon = word.eq_ignore_ascii_case("pm");
+    (is_afternoon || word.eq_ignore_ascii_case("am")).then(|| (is_afternoon, rest.trim()))
+}
+
+/// Reads the `9` of `9am` or the `10:30` of `10:30pm`. `12am` is the midnight that begins the day.
+fn parse_twelve_hour_clock(digits: &str, is_afternoon: bool) -> Option<civil::Time> {
+    let clock = parse_clock(digits).filter(|clock| (1..=12).contains(&clock.hour()))?;
+    let hour = clock.hour() % 12 + if is_afternoon { 12 } else { 0 };
+    (digits.len() <= 2 || digits.contains(':')).then(|| clock.with().hour(hour).build().ok()).flatten()
 }
 
 fn is_clock_char(c: char) -> bool {

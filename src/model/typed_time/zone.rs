@@ -80,7 +80,7 @@ impl<'a> WrittenZone<'a> {
                 format!("offset and zone disagree: at {local}, {name} has {offset}; write only one of them")
             }
             (Some(ZoneClaim::Abbreviation(word)), Some(at)) => format!(
-                "{word:?} is no time zone here: at {local}, {name} has {}; write 24-hour time with UTC, an offset like \
+                "{word:?} is no time zone here: at {local}, {name} has {}; write UTC, an offset like \
                  +01:00, or a zone like Europe/Berlin",
                 self.format_in_zone(*at, "%Z")
             ),
