@@ -205,7 +205,7 @@ mod tests {
         assert_eq!(
             lines,
             [
-                "NO, pve3 may not leave now: 2 of the checks cannot see, and unknown is no.",
+                "NO, pve3 cannot be drained now: 2 of the checks cannot see, and unknown is no.",
                 "block    container 101 has to restart to move (guests)",
                 "block    container 102 has to restart to move (guests)",
                 "block    container 103 has to restart to move (guests)",

@@ -223,11 +223,11 @@ mod tests {
             let left: Vec<String> = show.unplaced.iter().map(ToString::to_string).collect();
             (show.faults.len(), left, show.alerts_unseen.len())
         };
-        let osd = "Alert Broken cannot be placed yet: only osd.4 is named, and Ceph cannot be seen; nobody can tell \
-                   whose it is";
+        let osd = "Alert Broken cannot be matched to a node yet: only osd.4 is named, and Ceph cannot be read, so its node \
+             is unknown";
         assert_eq!(summary(&seen), (1, vec![osd.to_owned()], 1));
         seen.pve.first = Seen::Unknown { why: PortError::Unreachable("no member".into()) };
-        let unseen = "Alert Broken cannot be placed yet: the cluster cannot be seen".to_owned();
+        let unseen = "Alert Broken cannot be matched to a node yet: the cluster cannot be read".to_owned();
         assert_eq!(summary(&seen), (0, vec![unseen.clone(), unseen], 1));
     }
 }

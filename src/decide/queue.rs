@@ -95,7 +95,7 @@ mod tests {
     #[test]
     fn the_ninth_is_not_planned_while_no_node_may_leave() {
         let ninth = || alarm_case(9, "pve2", None);
-        let behind = "may not leave now: already out: pve3 (at most 1 at once); 8 cases before it".to_owned();
+        let behind = "cannot be drained now: already out: pve3 (at most 1 at once); 8 cases before it".to_owned();
         assert_eq!(queue_wait_message(ninth(), &["pve3"], ALWAYS_PLANNED_CASES, None), Some(behind));
         assert_eq!(
             queue_wait_message(ninth(), &["pve3"], ALWAYS_PLANNED_CASES - 1, None),

@@ -190,7 +190,7 @@ async fn safe_to_power_off_expires_after_15_seconds() {
     fixture.clock.set_time(time_after_noon(15));
     assert_eq!(safe().await, json!({"Ok": NOON}));
     fixture.clock.set_time(time_after_noon(16));
-    assert_eq!(safe().await, json!({"Err": "the last judgement is 16s old"}));
+    assert_eq!(safe().await, json!({"Err": "the last safety check is 16s old"}));
     let page = body_text(send_request(&fixture, console_get_request("/cases/7", "technician")).await).await;
     assert!(page.contains("Do not power it off") && !page.contains("Safe to power off"), "{page}");
 }

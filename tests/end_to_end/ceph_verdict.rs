@@ -252,7 +252,7 @@ impl CephVerdictFixture {
         let verdict = self.wait_for_verdict("pve3", "a yes about nothing is none", predicate).await;
         assert_eq!(down_osds_in_verdict(&verdict), [4, 5].map(OsdId), "{verdict:?}");
         let said = describe_reasons(&verdict);
-        assert!(said.contains("Ceph says yes for pve3 but counted no placement group"), "{said}");
+        assert!(said.contains("Ceph's ok-to-stop passed for pve3 but counted no placement group"), "{said}");
         assert!(said.contains("OSD_HOST_DOWN: 1 host (2 osds) down (muted)"), "{said}");
         let codes = health_codes(&verdict);
         assert!(codes.contains(&"OSD_HOST_DOWN") && codes.contains(&"MON_DOWN"), "{codes:?}");

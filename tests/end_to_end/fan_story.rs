@@ -157,18 +157,18 @@ async fn assert_back_in_service(site: &TestSite, ceph: &LabEnvironment) {
     assert!(output.code == 0 && output.out.contains("whole"), "{output:?}");
     let mut rest = journal.as_str();
     for expected in [
-        "An alarm opens a case for pve1",
+        "An alert opens a case for pve1",
         "alice approves plan",
         "HA is asked to empty pve1",
         "Ceph is asked for noout on pve1",
-        "pve1 is empty, seen twice",
+        "pve1 is empty, confirmed by two polls",
         "Work order",
         "tom says that the work is done",
-        "Proved: all checks stayed good for 15s",
+        "Verified: all health checks passed for 15s",
         "noout on pve1 is gone",
         "HA maintenance of pve1 is over",
         "The work order is closed",
-        "Nothing is owed",
+        "Nothing is left to undo",
     ] {
         let at = rest.find(expected).unwrap_or_else(|| panic!("not told in its place: {expected}\n{journal}"));
         rest = &rest[at..];

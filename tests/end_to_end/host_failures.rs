@@ -249,7 +249,7 @@ async fn a_deleted_token_stalls_the_drain_until_it_is_restored() {
     let mut site = TestSite::new(twelve_guest_cluster(), 8.0).await;
     start_drain(&mut site, "").await;
     site.api.set_token_revoked("pitlane@pve!ctl", true);
-    wait_until_not_ready(&site, "the cluster cannot be seen").await;
+    wait_until_not_ready(&site, "the cluster cannot be read").await;
     let output = site.run_cli("bob", &["status"]).await;
     assert!(output.code == 4 && output.out.contains("BLIND"), "{output:?}");
     assert!(output.out.contains("401") || output.out.contains("token"), "it says why: {output:?}");

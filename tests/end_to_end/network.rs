@@ -38,7 +38,7 @@ async fn no_network_fault_makes_pitlane_act_unobserved() {
     start_drain(&mut site, "").await;
     for fault in FAULTY_MODES {
         proxies.iter().for_each(|proxy| proxy.set_mode(fault));
-        wait_until_not_ready(&site, "the cluster cannot be seen").await;
+        wait_until_not_ready(&site, "the cluster cannot be read").await;
         let output = site.run_cli("bob", &["status"]).await;
         assert!(output.code == 4 && output.out.contains("BLIND"), "{fault:?}: {output:?}");
         assert_no_new_actions(&site, &format!("begun while the network {fault:?}")).await;
@@ -152,7 +152,7 @@ async fn expired_certificates_are_reported_and_renewed_ones_accepted() {
     // Expiry affects only new connections, so restart pitlane to drop the open ones.
     site.kill_service().await;
     site.spawn_service();
-    wait_until_not_ready(&site, "the cluster cannot be seen").await;
+    wait_until_not_ready(&site, "the cluster cannot be read").await;
     let output = site.run_cli("bob", &["status"]).await;
     assert!(output.code == 4 && output.out.to_lowercase().contains("expired"), "{output:?}");
     assert_no_new_actions(&site, "begun with members whose certificate has expired").await;

@@ -54,7 +54,7 @@ fn sample_notice() -> Notice {
         id: NoticeId("case-7/died".into()),
         at: "2026-01-01T12:00:00Z".parse().expect("a valid instant"),
         urgency: NoticeUrgency::Page,
-        title: "pve2 died with guests aboard".into(),
+        title: "pve2 failed with guests on it".into(),
         body: "What to do:\n.\nlook at the Lüfter.\n".into(),
         node: Some("pve2".into()),
         case: Some(CASE),
@@ -105,7 +105,7 @@ async fn a_deferred_recipient_is_retried_and_the_others_get_it_once() {
     let letters = received_mails(&lab);
     assert_eq!(letters.iter().map(recipients_of).collect::<Vec<_>>(), ["ann bob", "later"]);
     assert_eq!(mail_header(&letters[0], "Message-ID"), mail_header(&letters[1], "Message-ID"));
-    assert_eq!(mail_header(&letters[0], "Subject"), "[pitlane lab] pve2 died with guests aboard");
+    assert_eq!(mail_header(&letters[0], "Subject"), "[pitlane lab] pve2 failed with guests on it");
     assert_eq!(mail_header(&letters[0], "Auto-Submitted"), "auto-generated");
     assert_eq!(mail_header(&letters[0], "Importance"), "high");
     assert_eq!(mail_header(&letters[0], "References"), mail_header(&letters[0], "In-Reply-To"));

@@ -44,7 +44,7 @@ fn without_any_peer_it_lives_is_not_ready_and_says_why() {
     let service = TestService::start("");
     assert!(service.get_without_token("/livez").starts_with("HTTP/1.1 200"));
     wait_until("it has looked", || {
-        service.get_without_token("/readyz").contains("the cluster cannot be seen (unreachable)")
+        service.get_without_token("/readyz").contains("the cluster cannot be read (unreachable)")
     });
     assert!(service.get_without_token("/readyz").starts_with("HTTP/1.1 503"));
     wait_until("it says so once in the log", || service.log_text().contains("the cluster cannot be read"));
@@ -143,7 +143,7 @@ fn the_demo_runs_without_authorities_and_past_a_proxy() {
     }
     let ended = demo.output().expect("it starts");
     let (out, err) = (String::from_utf8_lossy(&ended.stdout), String::from_utf8_lossy(&ended.stderr));
-    assert!(ended.status.success() && out.contains("Nothing is owed"), "{out}{err}");
+    assert!(ended.status.success() && out.contains("Nothing is left to undo"), "{out}{err}");
 }
 
 #[test]

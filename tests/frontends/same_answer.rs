@@ -24,9 +24,8 @@ async fn a_node_that_is_handed_over_counts_everywhere_until_hands_are_off() {
     assert!(plan.out.contains("It cannot begin now") && plan.out.contains("- already out: pve1"), "{}", plan.out);
 
     let aborted = site.run_cli("alice", &["abort", "pve1", "--reason", "not today"]).await;
-    let expected = "Accepted: case 1.\n\
-        Not everything goes back yet: called off; the technician has to leave the machine first.\n\
-        To do: pitlane done 1 --hands-off when nobody works on the machine.\n";
+    let expected = "Accepted: case 1.\nNot everything goes back yet: aborted; the technician has to stop working on the server \
+         first.\nTo do: pitlane done 1 --hands-off when nobody works on the server.\n";
     assert_eq!((aborted.code, aborted.out.as_str()), (0, expected), "{}", aborted.err);
     let left = site.run_cli("alice", &["done", "1", "--hands-off"]).await;
     assert_eq!((left.code, left.out.as_str()), (0, "Accepted: case 1.\n"), "{}", left.err);

@@ -49,7 +49,7 @@ fn an_alert_for_an_unreachable_cluster_is_listed_as_unplaced() {
     let (code, out, _) = last;
     assert_eq!(code, 4, "{out}");
     assert!(out.contains("Not all alerts are known: cannot see the cluster"), "{out}");
-    assert!(out.contains("Alert FanFailed of 192.0.2.1:9290 cannot be placed yet"), "{out}");
+    assert!(out.contains("Alert FanFailed of 192.0.2.1:9290 cannot be matched to a node yet"), "{out}");
     let (code, out, _) = service.run_cli("read", &["--json", "alerts"]);
     let json: serde_json::Value = serde_json::from_str(&out).expect("JSON");
     assert_eq!((code, json["unplaced"][0]["why"]["misfit"].as_str()), (4, Some("cluster-unseen")), "{out}");
@@ -65,7 +65,7 @@ fn requests_are_answered_and_debts_are_listed_without_the_service() {
     assert_eq!(service.run_cli("operate", &["pause", "--reason", "storm"]).0, 0);
     let (code, out, _) = service.run_cli("read", &["status"]);
     assert!(out.contains("Paused by alice") && out.contains("storm"), "{code} {out}");
-    assert!(code == 4 && out.contains("BLIND, the cluster cannot be seen"), "{code} {out}");
+    assert!(code == 4 && out.contains("BLIND, the cluster cannot be read"), "{code} {out}");
     assert_eq!(service.run_cli("operate", &["resume"]).0, 0);
     let (code, _, err) = service.run_cli("operate", &["abort", "99", "--reason", "x"]);
     assert!(code == 3 && err.contains("refused"), "{code} {err}");
@@ -77,7 +77,7 @@ fn requests_are_answered_and_debts_are_listed_without_the_service() {
 
     assert_eq!(service.terminate(), 0, "a graceful end");
     let (code, out, err) = service.run_cli("read", &["owed"]);
-    assert!(code == 0 && out.contains("Nothing is owed"), "{code} {out} {err}");
+    assert!(code == 0 && out.contains("Nothing is left to undo"), "{code} {out} {err}");
     let (code, out, _) = service.run_cli("read", &["audit", "verify"]);
     assert!(code == 0 && out.contains("whole"), "{code} {out}");
 }

@@ -53,7 +53,7 @@ fn a_backup_of_a_running_service_brings_back_what_the_disk_lost() {
     // The status shows the pause only after the first turn has ended.
     let told = (0..300).map(|_| service.run_cli("read", &["status"]).1);
     let told = told.inspect(|_| std::thread::sleep(std::time::Duration::from_millis(100)));
-    let out = told.into_iter().find(|out| !out.contains("no turn has ended yet")).unwrap_or_default();
+    let out = told.into_iter().find(|out| !out.contains("no poll has finished yet")).unwrap_or_default();
     assert!(out.contains("Paused by store restore"), "{out}");
 }
 

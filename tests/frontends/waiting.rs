@@ -72,7 +72,7 @@ async fn a_drain_with_a_stuck_guest_says_which_one_why_and_what_helps() {
         "case 1 of pve1 is draining.",
         "Waits: guest 101 did not move in ",
         MIGRATION_ERROR,
-        "What helps: mend the cause; pitlane retry 1 101 tries at once.",
+        "What helps: fix the cause; pitlane retry 1 101 tries at once.",
         "It goes on by itself. Look: pitlane show 1; call it off: pitlane undrain 1",
     ] {
         assert!(after.replace('\n', "").contains(words), "{words}: not in\n{text}");

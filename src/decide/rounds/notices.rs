@@ -7,6 +7,7 @@ use pitlane_model::journal::JournalEvent;
 use pitlane_model::notice::NoticeUrgency::{Page, Tell};
 use pitlane_model::rounds::NodeWork;
 use pitlane_model::text::sanitize::join_into_one_line;
+use pitlane_model::text::words::format_count;
 use pitlane_model::wait::Wait;
 
 use crate::notices::case_texts::{NoticeText, notice_text, short_hash};
@@ -39,10 +40,25 @@ pub(crate) fn round_notice(event: &JournalEvent) -> Option<NoticeText> {
         _ => return None,
     };
     let title = event.to_string().trim_end_matches('.').to_owned();
-    let subject =
-        if let JournalEvent::RoundWaits { wait, .. } = event { wait.deduplication_key() } else { title.clone() };
+    let subject = notification_subject(event)?;
     let urgency = if matches!(event, JournalEvent::NodeDownAgain { .. }) { Page } else { Tell };
     Some(notice_text(urgency, &short_hash(&subject), title, does, todo))
+}
+
+/// The text whose hash is part of a notification's id. Nobody reads it. Ids are stored and sent as idempotency keys, so
+/// this text must not change when the title is reworded.
+fn notification_subject(event: &JournalEvent) -> Option<String> {
+    let sentence = match event {
+        JournalEvent::RoundWaits { wait, .. } => return Some(wait.deduplication_key()),
+        JournalEvent::RoundHalted { round, why } => format!("Round {round} halts: {why}"),
+        JournalEvent::RoundRefused { round, why } => format!("Round {round} is refused: {why}"),
+        JournalEvent::NodeDownAgain { round, node } => format!("{node} went down after its work in round {round}"),
+        JournalEvent::RoundOver { round, done, nodes } => {
+            format!("Round {round} is over: {done} of {} done", format_count(*nodes, "node"))
+        }
+        _ => return None,
+    };
+    Some(sentence.trim_end_matches('.').to_owned())
 }
 
 /// The notice for a case that belongs to a round. `default_notice` is the one that any other case would send.
@@ -92,4 +108,17 @@ pub(crate) fn round_case_notice(
     // The round's page has the helper's output, and the buttons that approve, repeat and skip.
     let text = notice_text(Page, wait.name(), format!("rolling update {}: {wait}", work.round), &does, todo);
     Some(text.linking_to(ConsolePage::Round(work.round.clone())))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_id_of_a_notification_does_not_follow_its_title() {
+        let halted = JournalEvent::RoundHalted { round: "may".into(), why: "pve2 went down".into() };
+        let text = round_notice(&halted).expect("a halt is notified");
+        assert_eq!(text.title, "Rolling update may halts: pve2 went down");
+        assert_eq!(text.subject, short_hash("Round may halts: pve2 went down"));
+    }
 }

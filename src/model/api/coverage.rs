@@ -86,7 +86,8 @@ mod tests {
             coverage.describe_gaps(),
             [
                 "no sample of pve2 for the policies fan and psu; 1 target with such parts name no node (10.0.0.22:9290): give them the label node, or write their addresses into mapping.map",
-                "no sample of any node for the policy raid; no exporter shows such parts, and without a reading no repair of them is proved",
+                "no sample of any node for the policy raid; no exporter shows such parts, and without a reading \
+                 their repair cannot be verified",
             ]
         );
     }

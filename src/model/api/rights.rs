@@ -25,6 +25,9 @@ pub(crate) const DESTRUCTIVE_PRIVILEGES: [(&str, &str); 12] = [
 /// The destructive privileges that Proxmox requires for listing backups.
 const BACKUP_PRIVILEGES: [&str; 2] = ["VM.Backup", "Datastore.AllocateSpace"];
 
+const CAN_DELETE_BACKUPS: &str = "the Proxmox API token can delete backups, because listing them needs VM.Backup and \
+                                  Datastore.AllocateSpace; keep both if you use the recovery status";
+
 /// Optional privileges: a drain works without them, but less well. Each entry lists the privileges of which one is
 /// enough, their path, and what happens without them.
 pub(crate) const OPTIONAL_PRIVILEGES: [(&[&str], &str, &str); 3] = [
@@ -57,7 +60,7 @@ pub struct TokenRights {
     /// Destructive privileges that the token has, such as `Sys.Modify on /: changes nodes …`.
     pub too_much: Vec<String>,
     /// The dangerous privileges in `too_much` without which Proxmox does not list backups.
-    #[serde(skip)]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     needed_for_backups: Vec<String>,
 }
 
@@ -89,6 +92,7 @@ impl TokenRights {
     /// Accepts the two destructive privileges that are needed to list backups, by removing them from `too_much`.
     pub fn allow_backup_privileges(&mut self) {
         self.too_much.retain(|line| !self.needed_for_backups.contains(line));
+        self.needed_for_backups.clear();
     }
 
     /// Whether the token suffices for a drain and could not destroy anything if it were stolen.
@@ -106,9 +110,13 @@ impl TokenRights {
         self.lacks.iter().map(line)
     }
 
+    /// One line per dangerous privilege. The two that are needed to list backups share one line.
     pub fn describe_excessive(&self) -> impl Iterator<Item = String> {
+        let can_list_backups = self.needed_for_backups.len() == BACKUP_PRIVILEGES.len();
+        let others =
+            self.too_much.iter().filter(move |right| !(can_list_backups && self.needed_for_backups.contains(right)));
         let line = |right| format!("the Proxmox API token has a dangerous privilege, {right}; remove it if you can");
-        self.too_much.iter().map(line)
+        others.map(line).chain(can_list_backups.then(|| CAN_DELETE_BACKUPS.to_owned()))
     }
 }
 
@@ -183,7 +191,13 @@ mod tests {
         let granted = token_privileges(&[("/", &["VM.Backup", "Datastore.AllocateSpace", "Datastore.Allocate"])]);
         let mut found = TokenRights::from_privileges(&granted, &[]);
         assert_eq!(found.too_much.len(), 3);
+        let as_received: TokenRights =
+            serde_json::from_value(serde_json::to_value(&found).expect("it is JSON")).expect("it reads back");
+        let lines = as_received.describe_problems();
+        assert!(lines.len() == 2 && lines[0].contains("Datastore.Allocate on /"), "{lines:?}");
+        assert_eq!(lines[1], CAN_DELETE_BACKUPS);
         found.allow_backup_privileges();
+        assert_eq!(found.describe_problems(), lines[..1]);
         assert_eq!(found.too_much, ["Datastore.Allocate on /: removes storages, volumes and backups"]);
     }
 

@@ -152,8 +152,8 @@ fn guests_that_stayed_away_and_moves_that_failed_are_counted_one_by_one() {
 fn unpaid_debts_stand_out_in_the_report() {
     let entries = &simple_case_journal()[..9];
     let text = CaseReport::from_journal(CaseId(1), "pve2".into(), entries, test_time_at_second(1_000)).to_string();
-    assert!(text.contains("noout on pve2: since 2026-03-01T10:01:50Z, HELD STILL"), "{text}");
-    assert!(text.contains("It is open still."), "{text}");
+    assert!(text.contains("noout on pve2: since 2026-03-01T10:01:50Z, NOT YET UNDONE"), "{text}");
+    assert!(text.contains("It is still open."), "{text}");
 }
 
 /// The deadline named in the notice applies, even if the maintenance's time limit would give a later one.
@@ -188,12 +188,12 @@ fn a_months_cases_are_summed() {
     let all = CaseReportList { since: test_time_at_second(0), until: now, cases: vec![open, closed], cut: false };
     let text = all.to_string();
     for line in [
-        "- cases: 2, of these open still: 1",
+        "- cases: 2, of these still open: 1",
         "- promises: 1, kept: 0",
         "- guests moved: 2, of these with a restart: 2",
         "| 1 | pve2 | 2026-03-01T10:00:00Z | the node is back in service | 7m40s | 5m30s | 0 of 1 | 1 |",
         "| 2 | pve3 | 2026-03-01T10:00:00Z | open still | 2h46m39s | 2h44m49s | 0 of 0 | 1 |",
-        "- case 1 (pve2): watching the repair: promised 1m, took 2m: NOT kept",
+        "- case 1 (pve2): verifying the repair: promised 1m, took 2m: NOT kept",
     ] {
         assert!(text.lines().any(|shown| shown == line), "{line} in:\n{text}");
     }

@@ -478,7 +478,7 @@ mod tests {
         let late = time_after(test_noon(), SAFE_FOR + Duration::from_secs(1));
         assert_eq!(
             snapshot.power_off_clearance_time_or_refusal(case, late),
-            Err("the last judgement is 16s old".into())
+            Err("the last safety check is 16s old".into())
         );
         let before = test_noon() - jiff::SignedDuration::from_secs(5);
         assert!(
