@@ -16,10 +16,11 @@ use super::files::Pem;
 use super::formats::{AlertmanagerUrl, Sha256};
 use super::section::SectionChecker;
 
-/// Where sensors are read.
+/// The Prometheus server from which pitlane reads hardware sensors.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[schemars(deny_unknown_fields)]
 pub struct PrometheusSettings {
+    /// The base URL of Prometheus, or of a compatible server such as Thanos or Mimir.
     #[schemars(extend(
         "format" = "url",
         "examples" = ["http://127.0.0.1:9090"],
@@ -31,31 +32,31 @@ pub struct PrometheusSettings {
     /// Headers to send with each query, for example `X-Scope-OrgID: lab` to Mimir.
     #[serde(default)]
     pub headers: HashMap<String, String>,
-    /// Certificate authorities (PEM) to believe, in place of the system's.
+    /// A PEM file with the CA certificates to trust instead of the system's.
     #[serde(rename = "ca_file")]
     pub ca_pem: Option<Pem>,
-    /// The SHA-256 of the one certificate that the server may show, in place of authorities.
+    /// The SHA-256 fingerprint of the only server certificate to accept, instead of a CA.
     #[schemars(with = "Option<Sha256>")]
     pub fingerprint: Option<String>,
     #[serde(flatten)]
     pub client_certificate: ClientCertificateSettings,
 }
 
-/// Alertmanager, asked what fires at this moment. Without it only what is delivered is known, and a delivered alarm
-/// is believed without asking back.
+/// The Alertmanager that pitlane polls for firing alerts. Without it, pitlane knows only what the webhook delivers, and
+/// cannot cross-check an alert.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[schemars(deny_unknown_fields)]
 pub struct AlertmanagerSettings {
-    /// Every member of the pair: alerts are not gossiped between them.
+    /// The URL of every Alertmanager instance. List all of them, because instances do not share alerts.
     #[schemars(with = "Vec<AlertmanagerUrl>", length(min = 1, max = 8), extend("uniqueItems" = true))]
     pub urls: Vec<String>,
-    /// The receiver that delivers to pitlane, as Alertmanager's configuration names it. Without it every alert that it knows
-    /// is read.
+    /// The name of the receiver that delivers to pitlane, as in Alertmanager's configuration. Without it, all alerts
+    /// are read.
     pub receiver: Option<String>,
-    /// Certificate authorities (PEM) to believe, in place of the system's.
+    /// A PEM file with the CA certificates to trust instead of the system's.
     #[serde(rename = "ca_file")]
     pub ca_pem: Option<Pem>,
-    /// The SHA-256 of the certificates that they may show, in place of authorities.
+    /// The SHA-256 fingerprints of the certificates to accept, instead of a CA.
     #[serde(default)]
     #[schemars(with = "Vec<Sha256>")]
     pub fingerprints: Vec<String>,
@@ -63,23 +64,24 @@ pub struct AlertmanagerSettings {
     pub client_certificate: ClientCertificateSettings,
     #[serde(flatten)]
     pub login: LoginSettings,
-    /// Silences while a node is drained and serviced. Without it none is ever set.
+    /// Silences the listed alerts of a node during its maintenance. Without this section, pitlane creates no silences.
+    /// Needs `name`.
     pub silences: Option<SilenceSettings>,
 }
 
-/// A short silence for a node that is out, renewed while it is, ended before its repair is proved. Needs `name`, by
-/// which ours are told from those of other clusters.
+/// A short silence that is renewed while a node is out of service, and expired before the health checks run. Needs
+/// `name`, which tells this cluster's silences from those of others.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SilenceSettings {
-    /// How long one lasts when nobody renews it, 10m to 4h: long enough to be renewed in time, and soon over by itself.
+    /// How long a silence lasts if pitlane stops renewing it; 10m to 4h.
     #[serde(default = "default_silence_lease", rename = "for")]
     #[schemars(extend("formatMinimum" = LEASE_MIN.to_string(), "formatMaximum" = LEASE_MAX.to_string()))]
     lease: Period,
-    /// What the work itself raises, by its whole name: no patterns. Alerts of other names are never silenced.
+    /// The exact names of the alerts that maintenance itself causes; no patterns. Other alerts are never silenced.
     #[schemars(length(min = 1, max = ALERTNAMES_MAX), extend("examples" = [["NodeDown", "TargetDown"]], "uniqueItems" = true))]
     alertnames: Vec<String>,
-    /// The label that holds the member's name. Without it the first of `mapping.node_labels`.
+    /// The label that holds the node's name. Default: the first of `mapping.node_labels`.
     #[schemars(with = "Option<LabelName>")]
     label: Option<String>,
 }

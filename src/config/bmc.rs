@@ -10,38 +10,40 @@ use super::files::{Pem, Secret};
 use super::formats::Sha256;
 use super::section::SectionChecker;
 
-/// The machines' management controllers. A node that is not here has none that pitlane may ask.
+/// The servers' management controllers (BMCs), used for part lists, sensors, power state and the locator LED.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct BmcSettings {
+    /// The BMC of each node, by node name. pitlane contacts no other BMC.
     pub nodes: BTreeMap<NodeName, BmcNode>,
 }
 
-/// One controller: `redfish` with its address, or `ipmi` with its address. One account of its own for pitlane; it needs
-/// to read, and an operator's right if `respond.locate` is to light the LED.
+/// One BMC: set `redfish` or `ipmi`.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct BmcNode {
+    /// The BMC's Redfish URL. Set this or `ipmi`.
     #[schemars(extend("format" = "https-url", "examples" = ["https://192.0.2.21"], "pages" = ["/redfish", "/redfish/v1"]))]
     pub redfish: Option<String>,
-    /// `192.0.2.21`, with a port if it is not 623.
+    /// The BMC's IPMI address, such as `192.0.2.21`; add a port if it is not 623.
     #[schemars(extend("examples" = ["192.0.2.21"]))]
     pub ipmi: Option<String>,
+    /// pitlane's account on the BMC. It needs read access, and the operator role if a policy sets `respond.locate`.
     pub user: String,
-    /// A file with the password and nothing else.
+    /// A file that contains only the account's password.
     #[serde(rename = "password_file")]
     #[schemars(extend("format" = "password-file"))]
     pub password: Secret,
-    /// Redfish: a certificate (PEM) to trust, instead of the system's.
+    /// Redfish: a PEM file with the CA certificates to trust instead of the system's.
     #[serde(rename = "ca_file")]
     #[schemars(extend("format" = "authorities-file"))]
     pub ca_pem: Option<Pem>,
-    /// Redfish: the SHA-256 of the one certificate that it may show. Most controllers sign their own.
+    /// Redfish: the SHA-256 fingerprint of the only certificate to accept. Most BMCs have a self-signed one.
     #[schemars(with = "Option<Sha256>")]
     pub fingerprint: Option<String>,
-    /// Redfish: the id of the system, where the controller shows several.
+    /// Redfish: the id of the system, if the BMC has several.
     pub system: Option<String>,
-    /// IPMI: the cipher suite of the session, 3 if not written. New controllers take 17 alone.
+    /// IPMI: the session's cipher suite. Default: 3. Recent BMCs accept only 17.
     #[schemars(extend("enum" = [1, 2, 3, 6, 7, 8, 11, 12, 15, 16, 17]))]
     pub cipher_suite: Option<u8>,
     /// IPMI: FreeIPMI's workaround flags for this controller, such as `opensesspriv`.

@@ -12,24 +12,25 @@ use super::files::Secret;
 use super::formats::Sha256;
 use super::section::SectionChecker;
 
-/// How Proxmox's API is reached. One of `token_file` and `token_env`; `ca_file`, `fingerprints` or neither (then the
-/// system's certificate authorities count).
+/// Access to the Proxmox VE API. Set `token_file` or `token_env`. Without `ca_file` or `fingerprints`, the system's CAs
+/// are trusted.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ProxmoxSettings {
-    /// Members to ask, in order. One is enough: the others are found through it, and asked as far as they can be
-    /// trusted (by `ca_file`, or by a fingerprint of their own).
+    /// The nodes to query, in order. One is enough: the others are discovered, and used if `ca_file` or a fingerprint
+    /// verifies their certificate.
     #[schemars(length(min = 1))]
     pub endpoints: Vec<ProxmoxEndpoint>,
-    /// A file with one line: USER@REALM!NAME=UUID.
+    /// A file with the API token on one line: `USER@REALM!NAME=UUID`.
     #[schemars(extend("format" = "api-token-file"))]
     token_file: Option<Secret>,
-    /// Or the environment variable that holds it.
+    /// The name of an environment variable that holds the API token, instead of `token_file`.
     #[schemars(extend("format" = "api-token-variable"))]
     token_env: Option<Secret>,
+    /// A PEM file with the cluster's CA certificate, usually a copy of `/etc/pve/pve-root-ca.pem`.
     #[schemars(extend("format" = "certificate-path"))]
     pub ca_file: Option<PathBuf>,
-    /// Node → SHA-256 of the certificates that it may show.
+    /// The SHA-256 fingerprints of the certificates to accept, by node name.
     #[serde(default)]
     #[schemars(with = "BTreeMap<NodeName, Vec<Sha256>>")]
     pub fingerprints: BTreeMap<NodeName, Vec<String>>,
@@ -46,24 +47,31 @@ impl ProxmoxSettings {
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "Endpoint")]
 pub struct ProxmoxEndpoint {
+    /// The node's name in the cluster.
     pub node: NodeName,
+    /// The node's API URL, with port.
     #[schemars(extend("format" = "https-url", "examples" = ["https://192.0.2.11:8006"], "pages" = ["/api2", "/api2/json"]))]
     pub url: String,
 }
 
-/// The root helper on the members, over SSH with a forced command.
+/// SSH access to the helper, a restricted script that runs as root on the nodes. It sets HA maintenance mode, which the
+/// API cannot do.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct HelperSettings {
+    /// The nodes on which the helper is installed, in the order in which they are tried.
     #[schemars(length(min = 1))]
     pub members: Vec<HelperMemberSettings>,
+    /// The SSH user.
     #[serde(default = "default_helper_user")]
     pub user: String,
+    /// The private SSH key whose forced command is `pitlane-hand`. It must have no passphrase.
     #[schemars(extend("format" = "ssh-key-path"))]
     pub key: PathBuf,
-    /// A second key, whose forced command is `pitlane-work`. Without it there are no rounds.
+    /// A second private key, whose forced command is `pitlane-work`. Rolling updates need it.
     #[schemars(extend("format" = "ssh-key-path"))]
     pub work_key: Option<PathBuf>,
+    /// A `known_hosts` file with the nodes' SSH host keys.
     #[schemars(extend("format" = "known-hosts-path"))]
     pub known_hosts: PathBuf,
 }
@@ -76,8 +84,11 @@ fn default_helper_user() -> String {
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "HelperMember")]
 pub struct HelperMemberSettings {
+    /// The node's name in the cluster.
     pub node: NodeName,
+    /// The node's host name or IP address for SSH.
     pub address: String,
+    /// The SSH port.
     #[serde(default = "default_ssh_port")]
     #[schemars(range(min = 1))]
     pub port: u16,
@@ -87,13 +98,14 @@ fn default_ssh_port() -> u16 {
     22
 }
 
-/// What Ceph there is, and how it is asked.
+/// Whether the cluster uses Ceph, and how pitlane reaches it.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct CephSettings {
+    /// `hyperconverged`: the nodes run OSDs. `external`: Ceph runs on other servers. `none`: there is no Ceph.
     #[serde(default)]
     pub setup: CephSetup,
-    /// Ceph's own client. Without it Ceph cannot be seen, and unknown is no.
+    /// The `ceph` command line client. If the nodes run OSDs, no drain is allowed without it.
     pub client: Option<CephClientSettings>,
 }
 
@@ -101,13 +113,17 @@ pub struct CephSettings {
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "CephClient")]
 pub struct CephClientSettings {
+    /// The `ceph` program: a name in `PATH`, or a path.
     #[serde(default = "default_ceph_program")]
     pub program: PathBuf,
+    /// The Ceph configuration file that names the monitors.
     #[serde(default = "default_ceph_conf")]
     #[schemars(extend("format" = "path"))]
     pub conf: PathBuf,
+    /// The Ceph user of pitlane.
     #[serde(default = "default_ceph_client_name")]
     pub name: String,
+    /// The keyring file of that user.
     #[schemars(extend("format" = "private-file"))]
     pub keyring: PathBuf,
 }

@@ -14,12 +14,12 @@ use super::section::SectionChecker;
 /// A bearer token, or a user with a password.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 pub struct LoginSettings {
-    /// A file with one line: the bearer token to show. Over HTTPS only, except on loopback.
+    /// A file with a bearer token on one line. Needs HTTPS, except on loopback.
     #[serde(rename = "token_file")]
     pub token: Option<Secret>,
-    /// Or a user's name …
+    /// The user name for basic authentication, instead of `token_file`.
     pub user: Option<String>,
-    /// … and a file with one line: the password.
+    /// A file with the password of `user` on one line.
     #[serde(rename = "password_file")]
     pub password: Option<Secret>,
 }
@@ -27,10 +27,10 @@ pub struct LoginSettings {
 /// The client certificate, for a server that requires one.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 pub struct ClientCertificateSettings {
-    /// The certificate (PEM) by which the server knows pitlane, where it asks for one …
+    /// A PEM file with pitlane's client certificate, if the server requires one.
     #[serde(rename = "cert_file")]
     pub cert: Option<Pem>,
-    /// … and its key (PEM).
+    /// A PEM file with the private key of `cert_file`.
     #[serde(rename = "key_file")]
     #[schemars(extend("format" = "key-file"))]
     pub key: Option<Secret>,

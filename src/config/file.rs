@@ -28,33 +28,34 @@ use super::store::{StoreSettings, default_state_dir};
 use super::tickets::TicketSettings;
 use super::{alarms, bmc, cluster, http, notify, own_location, store, tickets};
 
-/// The service's one configuration file.
+/// The service's configuration file.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(title = "pitlane configuration")]
 pub struct ConfigFile {
-    /// The cluster's name, as `pvecm status` shows it. Stands in tickets: once written, it stays.
+    /// The cluster's name, as `pvecm status` shows it. Tickets and silences are found by it, so do not change it later.
     #[serde(rename = "name")]
     #[schemars(extend("examples" = ["lab"]))]
     pub cluster: Option<String>,
-    /// How freely pitlane acts at most. `observe` touches nothing.
+    /// The most that pitlane may do. A policy can be stricter.
     #[serde(default)]
     pub mode: AutomationMode,
-    /// Where the database lives. Only this program writes there.
+    /// The state directory, which holds the database. No other program may write to it.
     #[serde(default = "default_state_dir")]
     #[schemars(extend("format" = "path"))]
     pub state: PathBuf,
-    /// Where pitlane itself runs: one of the three. A node is not drained from under it. In mode act no node is
-    /// drained while this is not said.
+    /// Where pitlane itself runs, so that a drain does not stop it. Set one of the three keys. Mode `act` drains no
+    /// node without it.
     #[serde(rename = "self")]
     pub own: Option<OwnLocationSettings>,
-    /// A directory of policy files; the shipped policies if not given.
+    /// A directory of policy and calendar files. Default: the shipped policies.
     #[schemars(extend("format" = "path"))]
     pub policies: Option<PathBuf>,
-    /// While this file exists nothing new is begun.
+    /// The kill switch: while this file exists, pitlane starts nothing new.
     #[serde(default = "default_kill_file")]
     #[schemars(extend("format" = "path"))]
     pub kill_file: PathBuf,
+    /// The log format. `--log-format` and `PITLANE_LOG_FORMAT` override it.
     #[serde(default)]
     pub log: LogFormat,
     pub proxmox: Option<ProxmoxSettings>,
@@ -64,7 +65,7 @@ pub struct ConfigFile {
     pub ceph: CephSettings,
     pub prometheus: Option<PrometheusSettings>,
     pub alertmanager: Option<AlertmanagerSettings>,
-    /// Where work orders go beside the built-in board.
+    /// The ticket system that receives work orders, in addition to the built-in board.
     pub tickets: Option<TicketSettings>,
     #[serde(default)]
     pub bmc: BmcSettings,
@@ -73,6 +74,7 @@ pub struct ConfigFile {
     #[serde(default)]
     pub sign_in: SignInSettings,
     pub public: Option<PublicSettings>,
+    /// What technicians see on the job sheet.
     #[serde(default)]
     pub jobs: JobSettings,
     #[serde(default)]
@@ -83,7 +85,7 @@ pub struct ConfigFile {
     pub limits: LoopLimits,
     #[serde(default)]
     pub packing: PackingRules,
-    /// How guests come back when their node does not.
+    /// Recovery readiness, and the recovery of guests after a node has failed.
     #[serde(default)]
     pub recovery: RecoveryRules,
     #[serde(default)]
@@ -91,15 +93,15 @@ pub struct ConfigFile {
     pub customers: Option<CustomerSettings>,
     #[serde(default)]
     pub store: StoreSettings,
-    /// Many clusters: a directory with a file for each, `NAME.yaml`, of this same format. Then this file says only what they
-    /// share: `state`, `log`, `http`, `sign_in`, `store`, `kill_file`, `cluster_labels`, `shared_budgets`.
+    /// For several clusters: a directory with one `NAME.yaml` per cluster, in this same format. This file then holds
+    /// only `state`, `log`, `http`, `sign_in`, `store`, `kill_file`, `cluster_labels` and `shared_budgets`.
     #[schemars(extend("format" = "path"))]
     pub clusters: Option<PathBuf>,
-    /// Labels of an alert that name its cluster; the first that it carries counts. Where an alert names none, the cluster is
-    /// the only one that has its node.
+    /// For several clusters: the alert labels that name a cluster; the first one present is used. An alert without any
+    /// goes to the only cluster that has its node.
     #[serde(default = "default_cluster_labels")]
     pub cluster_labels: Vec<String>,
-    /// Budgets that count over several clusters, beside each cluster's own.
+    /// For several clusters: limits that apply across clusters, in addition to each cluster's `budgets`.
     #[serde(default)]
     pub shared_budgets: Vec<SharedBudgetSettings>,
 }
@@ -112,7 +114,7 @@ fn default_kill_file() -> PathBuf {
     "/run/pitlane/stop".into()
 }
 
-/// How log lines look. `--log-format` and `PITLANE_LOG_FORMAT` come before it.
+/// The format of log lines.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema, clap::ValueEnum)]
 #[serde(rename_all = "kebab-case")]
 pub enum LogFormat {
@@ -121,20 +123,20 @@ pub enum LogFormat {
     Json,
 }
 
-/// A budget that counts over several clusters, such as one row of racks, or one technician.
+/// A limit across several clusters, such as for one row of racks or one technician.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "BudgetOfClusters")]
 pub struct SharedBudgetSettings {
-    /// Stands in the reasons that a verdict gives.
+    /// The budget's name, shown in verdicts.
     pub name: BudgetName,
-    /// Nodes that may be out at once, of all these clusters together.
+    /// How many of these nodes may be out of service at once.
     #[schemars(range(min = 1))]
     pub nodes_out_max: u32,
-    /// Clusters all of whose nodes count.
+    /// Clusters whose nodes all count.
     #[serde(default)]
     pub clusters: Vec<ClusterName>,
-    /// Cluster → those of its nodes that count.
+    /// Individual nodes that count, by cluster name.
     #[serde(default)]
     pub nodes: std::collections::BTreeMap<ClusterName, Vec<NodeName>>,
 }

@@ -44,7 +44,7 @@ pub(crate) const REFERENCE_FORMATS: [&str; 16] = [
 pub(crate) const PRIVATE_FORMATS: [&str; 7] =
     ["private-file", "secret-file", "password-file", "api-token-file", "key-file", "key-path", "ssh-key-path"];
 
-/// A secret, which never shows itself in a log.
+/// A secret. It is never logged.
 #[derive(Clone, Default, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(transparent)]
 #[schemars(inline, extend("format" = "secret-file"))]

@@ -13,19 +13,20 @@ use super::formats::ClientName;
 use super::section::SectionChecker;
 use super::{files, pem};
 
-/// Our own surface for operators.
+/// The listener for the web UI, the API, metrics and Alertmanager's webhook.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct HttpSettings {
+    /// The address and port to listen on. Any address other than loopback needs `tls`.
     #[serde(default = "default_listen_address")]
     #[schemars(with = "String", extend("format" = "socket-address", "examples" = ["127.0.0.1:9690"]))]
     pub listen: SocketAddr,
-    /// The address at which people open these pages, for the links in notices. Without it notices have no links.
+    /// The URL at which people open the web UI. Without it, notifications and work orders have no links.
     #[schemars(extend("format" = "url", "examples" = ["https://pitlane.example.org:9690"]))]
     pub public_url: Option<String>,
-    /// Certificate and key, PEM. Needed unless it listens on loopback.
+    /// The listener's certificate and key. Required unless it listens on loopback.
     pub tls: Option<TlsSettings>,
-    /// Who may ask what. Without it nobody may.
+    /// The file of access tokens, which `pitlane token add` writes. Without it, no token is accepted.
     #[schemars(extend("format" = "private-file"))]
     pub tokens_file: Option<PathBuf>,
     /// Which logins belong to one person, for the journal and the two-person rule.
@@ -53,32 +54,35 @@ impl Default for HttpSettings {
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct TlsSettings {
+    /// A PEM file with the server certificate and its chain.
     #[schemars(extend("format" = "chain-path"))]
     pub cert: PathBuf,
+    /// A PEM file with the certificate's private key.
     #[schemars(extend("format" = "key-path"))]
     pub key: PathBuf,
-    /// The authority (PEM) of clients that show a certificate.
+    /// A PEM file with the CA that signs client certificates.
     #[schemars(extend("format" = "certificate-path"))]
     pub client_ca: Option<PathBuf>,
-    /// Names in such certificates (DNS names or addresses) that may deliver alerts without a token.
+    /// The names (DNS names or addresses) in client certificates that may deliver alerts without a token.
     #[serde(default)]
     #[schemars(with = "Vec<ClientName>")]
     alert_clients: Vec<String>,
-    /// People and programs that come with such a certificate in place of a token.
+    /// People and programs that authenticate with a client certificate instead of a token.
     #[serde(default)]
     clients: Vec<TlsClient>,
 }
 
-/// Somebody who comes with a certificate in place of a token.
+/// A person or program that authenticates with a client certificate.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct TlsClient {
     /// A name in the certificate (DNS name or address).
     #[schemars(with = "ClientName")]
     certificate: String,
-    /// Shown in the journal as the person who asked. Whoever has a token, too, has the same name there.
+    /// The name recorded in the journal. If the person also has a token, use the same name.
     #[schemars(length(min = 1, max = 100))]
     name: String,
+    /// What the client may do.
     role: Role,
 }
 

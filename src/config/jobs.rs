@@ -13,16 +13,16 @@ use super::ClusterConfig;
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct JobSettings {
-    /// Whom a technician calls who stands at a machine.
+    /// The phone number that a technician at the server can call.
     #[schemars(length(max = 40), extend("examples" = ["+44 1632 960123"]))]
     pub phone: Option<String>,
-    /// Node → its place and serial number.
+    /// The location and serial number of each server, by node name.
     pub machines: BTreeMap<NodeName, MachineDetails>,
-    /// The same as a table (CSV), as spreadsheets and inventories save it. What stands in `machines` comes first.
+    /// The same data as a CSV file, exported from a spreadsheet or an inventory. Entries in `machines` take precedence.
     #[schemars(extend("format" = "path"))]
     pub machines_file: Option<PathBuf>,
-    /// Where photos are kept that technicians take: `photos` in the state directory if not given. Several instances need one
-    /// that all of them see.
+    /// The directory for technicians' photos. Default: `photos` in the state directory. Several instances need a shared
+    /// one.
     #[schemars(extend("format" = "path"))]
     pub photos: Option<PathBuf>,
     /// Lets a technician confirm on the job sheet that a failed node is off, which releases its guests for recovery.

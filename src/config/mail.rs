@@ -11,45 +11,47 @@ use super::files::{Pem, Secret};
 use super::formats::{MailAddress, Sha256};
 use super::section::SectionChecker;
 
-/// A mail server and the mailboxes behind it.
+/// An SMTP server and the recipients.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct MailSettings {
+    /// The mail server's host name or IP address.
     #[schemars(extend("format" = "host", "examples" = ["mail.example.org"]))]
     pub host: String,
-    /// 587 for starttls, 465 for tls, 25 for none, if not given.
+    /// The SMTP port. Default: 587 for `starttls`, 465 for `tls`, otherwise 25.
     port: Option<u16>,
-    /// How the way there is kept private.
+    /// How the connection is encrypted.
     #[serde(default)]
     pub tls: MailTls,
-    /// Whom to log in as. Nobody logs in if not given.
+    /// The user name. Without it, pitlane does not log in.
     user: Option<String>,
-    /// A file with the password, in one line.
+    /// A file with the password on one line.
     #[serde(rename = "password_file")]
     #[schemars(extend("format" = "password-file"))]
     password: Option<Secret>,
-    /// In place of a password: a file with an access token (OAuth 2.0), in one line. It is read anew for each letter, because
-    /// another program renews it.
+    /// A file with an OAuth 2.0 access token on one line, instead of a password. It is read for each email, so another
+    /// program can renew it.
     #[schemars(extend("format" = "private-file"))]
     oauth_token_file: Option<PathBuf>,
-    /// Certificates (PEM) to believe, instead of those of the machine.
+    /// A PEM file with the CA certificates to trust instead of the system's.
     #[serde(rename = "ca_file")]
     #[schemars(extend("format" = "authorities-file"))]
     pub ca_pem: Option<Pem>,
-    /// The SHA-256 of the one certificate that the server may show, in place of authorities.
+    /// The SHA-256 fingerprint of the only server certificate to accept, instead of a CA.
     #[schemars(with = "Option<Sha256>")]
     pub fingerprint: Option<String>,
-    /// The sender. Its domain stands in every Message-ID.
+    /// The sender address. Its domain is used in every Message-ID.
     #[schemars(with = "MailAddress")]
     pub from: String,
-    /// The sender's name. Not given: `public.provider` in letters to customers, otherwise pitlane and its cluster.
+    /// The sender's display name. Default: `public.provider` in customer emails, otherwise pitlane and the cluster's
+    /// name.
     #[schemars(length(min = 1, max = 80), extend("examples" = ["Example Hosting"]))]
     pub from_name: Option<String>,
-    /// The name or IP address with which pitlane greets the server (EHLO). Not given: the machine's name if that has a
-    /// domain, otherwise the machine's address.
+    /// The name or IP address that pitlane sends in EHLO. Default: the host name if it is fully qualified, otherwise
+    /// the host's address.
     #[schemars(extend("format" = "helo-name", "examples" = ["pitlane.example.org"]))]
     pub helo_name: Option<String>,
-    /// The mailboxes. More people than these belong behind one address.
+    /// The recipients. For more people, use a mailing list.
     #[schemars(with = "Vec<MailAddress>", length(min = 1, max = 50))]
     pub to: Vec<String>,
 }

@@ -14,18 +14,20 @@ use serde::Deserialize;
 
 use super::cluster::ProxmoxEndpoint;
 
-/// How an alert names a node.
+/// How pitlane finds the node that an alert is about.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct MappingSettings {
-    /// Labels whose value may be a member's name, in order.
+    /// The labels that may hold a node's name, in order. Default: `node`, `nodename`, `hostname`, `pve_node`.
     #[schemars(with = "Option<Vec<LabelName>>")]
     node_labels: Option<Vec<String>>,
-    /// BMC address or chassis serial → node.
+    /// The node for each BMC address or chassis serial number that appears in alerts.
     map: BTreeMap<String, NodeName>,
-    /// What the label `cluster` says of this cluster's alerts, beside `name`. An alert with another value is another site's.
+    /// Values of the label `cluster` that mean this cluster, in addition to `name`. Alerts with another value belong to
+    /// another site.
     clusters: Vec<String>,
-    /// Domains of the members, beside those of `proxmox.endpoints`: `pve1.paris.example.org` is no `pve1` of berlin.example.org.
+    /// The nodes' DNS domains, in addition to those in `proxmox.endpoints`. A host of the same name in another domain
+    /// is not taken for a node.
     domains: Vec<String>,
 }
 

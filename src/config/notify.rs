@@ -21,15 +21,15 @@ use super::reader::{CheckedDocument, parse_document};
 use super::section::SectionChecker;
 use super::template_text::{find_shipped_template, unknown_template_message};
 
-/// Who is told what, and over which channels.
+/// Where notifications to operators are sent.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct NotifySettings {
-    /// Name → how it is reached.
+    /// The notification channels, by a name of your choice. Each has `webhook`, `webhook_file` or `smtp`.
     pub channels: BTreeMap<ChannelName, ChannelSettings>,
-    /// Channels that wake somebody.
+    /// The channels that page the on-call person.
     page: Vec<ChannelName>,
-    /// Channels for what can wait until the morning.
+    /// The channels for notifications that can wait until the morning.
     tell: Vec<ChannelName>,
 }
 
@@ -37,36 +37,36 @@ pub struct NotifySettings {
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[schemars(deny_unknown_fields)]
 pub struct ChannelSettings {
-    /// Every notice is posted here as JSON, with the header Idempotency-Key.
+    /// The URL to which each notification is posted as JSON, with an `Idempotency-Key` header.
     #[schemars(extend("format" = "url", "examples" = ["https://oncall.example/pitlane"]))]
     pub webhook: Option<String>,
-    /// In place of `webhook`: a file with the address, for services whose address is the secret.
+    /// A file with the webhook URL, instead of `webhook`, for services whose URL is the secret.
     #[serde(rename = "webhook_file")]
     pub secret_webhook: Option<Secret>,
-    /// Every notice is one letter to these mailboxes.
+    /// Sends each notification as one email.
     pub smtp: Option<MailSettings>,
-    /// Of a webhook: how the service behind it takes notices. One of gotify, matrix, mattermost, ntfy, opsgenie, pagerduty,
-    /// slack, teams, telegram, or a file of your own. Not given: pitlane's own JSON.
+    /// The request format of a webhook: gotify, matrix, mattermost, ntfy, opsgenie, pagerduty, slack, teams, telegram,
+    /// or a template file of your own. Default: pitlane's own JSON.
     #[schemars(with = "Option<PathBuf>", extend("format" = "path", "examples" = ["slack", "./gateway.yaml"]))]
     pub template: Option<Box<NoticeTemplate>>,
-    /// What the template calls `values`.
+    /// Settings that the template needs, such as a chat id or a topic.
     #[serde(default)]
     pub values: BTreeMap<String, String>,
-    /// Of a webhook: a file with one line, sent as bearer token, or where the template puts it.
+    /// A file with the webhook's token on one line. It is sent as a bearer token, or where the template puts it.
     #[serde(rename = "token_file")]
     pub token: Option<Secret>,
-    /// Of a webhook: certificates (PEM) to believe, instead of those of the machine.
+    /// A PEM file with the CA certificates to trust instead of the system's.
     #[serde(rename = "ca_file")]
     #[schemars(extend("format" = "authorities-file"))]
     pub ca_pem: Option<Pem>,
-    /// The SHA-256 of the one certificate that the server may show, in place of authorities.
+    /// The SHA-256 fingerprint of the only server certificate to accept, instead of a CA.
     #[schemars(with = "Option<Sha256>")]
     pub fingerprint: Option<String>,
     #[serde(flatten)]
     pub client_certificate: ClientCertificateSettings,
-    /// The member of this cluster that the channel runs on, if it does.
+    /// The node of this cluster on which the receiving service runs, if any.
     node: Option<NodeName>,
-    /// The guest of this cluster that the channel runs in, if it does.
+    /// The guest of this cluster in which the receiving service runs, if any.
     guest: Option<u32>,
 }
 

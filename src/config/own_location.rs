@@ -22,12 +22,12 @@ const INTERFACES_MAX: usize = 64;
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "OwnPlace")]
 pub struct OwnLocationSettings {
-    /// In this guest of the cluster.
+    /// The id of the guest of this cluster in which pitlane runs.
     #[schemars(range(min = 100, max = 999_999_999))]
     vmid: Option<u32>,
-    /// On this node itself.
+    /// The node on which pitlane runs directly.
     node: Option<NodeName>,
-    /// On a machine that is no part of the cluster.
+    /// `true` if pitlane runs outside of this cluster.
     outside: Option<bool>,
 }
 

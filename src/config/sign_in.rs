@@ -13,7 +13,7 @@ use super::formats::is_unencrypted_remote;
 use super::mistakes::closest_match;
 use super::section::SectionChecker;
 
-/// Ways of signing in to the console besides tokens and certificates. Each is off until it is configured.
+/// Ways to sign in to the web UI besides tokens and certificates. Each is off until it is configured.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SignInSettings {
@@ -25,9 +25,9 @@ pub struct SignInSettings {
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ProxmoxSignInSettings {
-    /// In a fleet: the cluster whose accounts are used.
+    /// With several clusters: the cluster whose accounts are used.
     pub cluster: Option<ClusterName>,
-    /// The first entry that applies to a person gives their role. Without one they cannot sign in.
+    /// Who gets which role. The first matching entry applies; a person who matches none cannot sign in.
     #[schemars(length(min = 1))]
     roles: Vec<ProxmoxRoleSettings>,
 }
@@ -40,8 +40,9 @@ struct ProxmoxRoleSettings {
     group: Option<String>,
     /// A privilege on the path `/`, such as `Sys.Audit`.
     privilege: Option<String>,
+    /// The role that these people get.
     role: Role,
-    /// In a fleet: the clusters for which the role is valid. All if not given.
+    /// With several clusters: those for which the role is valid. Default: all.
     #[schemars(length(min = 1))]
     clusters: Option<Vec<ClusterName>>,
 }
@@ -53,12 +54,13 @@ pub struct OidcSettings {
     /// The issuer, exactly as the provider's metadata names it.
     #[schemars(extend("format" = "url", "examples" = ["https://login.example.org/realms/staff"]))]
     pub issuer: String,
+    /// The client id under which pitlane is registered at the provider.
     #[schemars(length(min = 1))]
     pub client_id: String,
     /// A file with one line: the client's secret. Leave it out for a public client.
     #[serde(rename = "client_secret_file")]
     pub client_secret: Option<Secret>,
-    /// Certificate authorities (PEM) to trust in place of the system's.
+    /// A PEM file with the CA certificates to trust instead of the system's.
     #[serde(rename = "ca_file")]
     pub ca_pem: Option<Pem>,
     /// The provider's name on the button, after "Continue with".
@@ -74,7 +76,7 @@ pub struct OidcSettings {
     /// The claim that lists the person's groups. A dot leads into a nested claim, as in `realm_access.roles`.
     #[serde(default = "default_groups_claim")]
     pub groups_claim: String,
-    /// The first entry that applies to a person gives their role. Without one they cannot sign in.
+    /// Who gets which role. The first matching entry applies; a person who matches none cannot sign in.
     #[schemars(length(min = 1))]
     roles: Vec<OidcRoleSettings>,
 }
@@ -86,8 +88,9 @@ struct OidcRoleSettings {
     /// The group's name, exactly as the claim has it.
     #[schemars(length(min = 1))]
     group: String,
+    /// The role that the group's members get.
     role: Role,
-    /// In a fleet: the clusters for which the role is valid. All if not given.
+    /// With several clusters: those for which the role is valid. Default: all.
     #[schemars(length(min = 1))]
     clusters: Option<Vec<ClusterName>>,
 }

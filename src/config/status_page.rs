@@ -15,29 +15,30 @@ use super::formats::{MailAddress, is_unencrypted_remote};
 use super::section::SectionChecker;
 use super::{http, texts};
 
-/// The status page and the customers' pages, on a listener of their own.
+/// The public status page and the customers' answer pages, on a separate listener. Off without this section.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PublicSettings {
-    /// The company's name.
+    /// Your company's name.
     #[schemars(extend("examples" = ["Example Hosting"]))]
     pub provider: String,
-    /// The address at which customers reach this listener. It is part of the ids in feeds and calendars.
+    /// The URL at which customers reach this listener. It is part of the ids in feeds and calendars.
     #[schemars(extend("format" = "url", "examples" = ["https://status.example.org"]))]
     pub url: String,
-    /// Where customers write to.
+    /// Your contact email address for customers.
     #[schemars(with = "MailAddress")]
     pub mail: String,
-    /// The number that customers call.
+    /// Your contact phone number for customers.
     pub phone: Option<String>,
     /// A PNG or SVG file of at most 128 KiB, shown beside the company's name.
     #[serde(rename = "logo_file")]
     #[schemars(extend("format" = "logo-file", "examples" = ["logo.svg"]))]
     logo: Option<String>,
+    /// The address and port to listen on.
     #[serde(default = "default_public_address")]
     #[schemars(with = "String", extend("format" = "socket-address", "examples" = ["127.0.0.1:9691"]))]
     pub listen: SocketAddr,
-    /// Certificate and key, PEM. Not needed behind a proxy that speaks TLS.
+    /// The listener's certificate and key. Not needed behind a proxy that terminates TLS.
     pub tls: Option<PublicTls>,
     /// The time zone of the page, and of customers who have none of their own.
     #[serde(default = "NamedTimeZone::utc")]
@@ -45,14 +46,14 @@ pub struct PublicSettings {
     /// The language of the page, and of customers who have none of their own: en, fr, de, or one of `texts`.
     #[serde(default = "default_language")]
     pub language: String,
-    /// A directory of files such as `status.de.yaml`, which change texts or add a language.
+    /// A directory of files such as `status.de.yaml` that override texts or add a language.
     #[schemars(extend("format" = "path"))]
     pub texts: Option<PathBuf>,
-    /// The status page is also shown in these, below `/fr/` and the like.
+    /// Further languages of the status page, served under `/fr/` and so on.
     #[serde(default)]
     #[schemars(extend("uniqueItems" = true))]
     pub other_languages: Vec<String>,
-    /// What customers buy. Maintenances count for the first one. Default: "Virtual servers".
+    /// The services listed on the status page. Maintenance is shown for the first one. Default: "Virtual servers".
     #[serde(default)]
     #[schemars(length(max = 30), extend("uniqueItems" = true))]
     pub services: Vec<String>,
@@ -63,7 +64,7 @@ pub struct PublicSettings {
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct CopySettings {
-    /// Where visitors find it. The page and its feeds link to it.
+    /// The URL of the copy. The status page and its feeds link to it.
     #[schemars(extend("format" = "url", "examples" = ["https://status.example.net"]))]
     pub url: Option<String>,
     /// A shell command that fetches the copy into its working directory. It runs before each push, and once a minute.
@@ -72,7 +73,7 @@ pub struct CopySettings {
     /// A shell command that sends its working directory to the copy. It must not delete files there.
     #[schemars(extend("examples" = ["rsync -rc --delay-updates . status.example.net:/srv/status/"]))]
     pub push: String,
-    /// A command that takes longer is ended.
+    /// The time limit for each of the two commands.
     #[serde(default = "default_copy_timeout")]
     #[schemars(extend("formatMinimum" = "1s", "formatMaximum" = "10m"))]
     pub timeout: Period,
@@ -81,8 +82,10 @@ pub struct CopySettings {
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PublicTls {
+    /// A PEM file with the server certificate and its chain.
     #[schemars(extend("format" = "chain-path"))]
     pub cert: PathBuf,
+    /// A PEM file with the certificate's private key.
     #[schemars(extend("format" = "key-path"))]
     pub key: PathBuf,
 }

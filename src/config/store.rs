@@ -16,45 +16,47 @@ pub(crate) fn default_state_dir() -> PathBuf {
     "/var/lib/pitlane".into()
 }
 
-/// The file that everything is remembered in.
+/// pitlane's own database: by default a SQLite file in the state directory.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct StoreSettings {
-    /// A database that several instances share, instead of a file. State that is there already: `pitlane store migrate`.
+    /// A PostgreSQL database that several instances share, instead of the file. `pitlane store migrate` moves existing
+    /// state into it.
     pub postgres: Option<PostgresSettings>,
-    /// Copies that the service makes by itself.
+    /// Automatic backups of the SQLite file. Off without this section.
     pub backup: Option<StoreBackupSettings>,
-    /// How long what is over is kept. Take it out before it goes: `pitlane audit export`.
+    /// How long history is kept. `pitlane audit export` saves it before it is pruned.
     #[serde(default)]
     pub keep: RetentionSettings,
 }
 
-/// For ever, where nothing is said. At least 400 days: so far back decisions look.
+/// Retention periods. Each is at least 400d, because decisions look back that far.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "Keep")]
 pub struct RetentionSettings {
-    /// Since a case was closed, with its steps and work orders.
+    /// How long a closed case is kept, with its steps and work orders; at least 400d. Default: forever.
     #[schemars(extend("formatMinimum" = "400d", "examples" = ["400d"]))]
     pub closed_cases: Option<Period>,
-    /// Entries of the journal, but for those of open cases.
+    /// How long journal entries are kept, except those of open cases; at least 400d. Default: forever.
     #[schemars(extend("formatMinimum" = "400d", "examples" = ["400d"]))]
     pub journal: Option<Period>,
 }
 
-/// Each copy is inspected before it gets its name, `pitlane-20260101T120000Z.db`; only such files are ever removed.
+/// Each backup is verified before it gets its name, such as `pitlane-20260101T120000Z.db`. Only files with such names
+/// are ever removed.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "Backup")]
 pub struct StoreBackupSettings {
-    /// Where copies go: best another disk. Made for its owner alone if it is not there and its parent is.
+    /// The backup directory, preferably on another disk. It is created, for its owner only, if its parent exists.
     #[schemars(extend("format" = "path"))]
     pub dir: PathBuf,
-    /// How far apart; from ten minutes to 31 days.
+    /// The time between backups; 10m to 31d.
     #[serde(default = "default_backup_interval")]
     #[schemars(extend("formatMinimum" = "10m", "formatMaximum" = "31d"))]
     pub every: Period,
-    /// So many are kept, the newest.
+    /// How many backups are kept.
     #[serde(default = "default_backups_kept")]
     #[schemars(range(min = 1, max = 1000))]
     pub keep: u16,
@@ -68,33 +70,33 @@ fn default_backups_kept() -> u16 {
     14
 }
 
-/// Several instances look after the same clusters, and each cluster has one of them at a time that decides.
+/// A database for several instances. Each cluster has one leader at a time.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "Database")]
 pub struct PostgresSettings {
-    /// Where it is, without a password; several hosts with commas between them. Beyond this machine always with TLS. `sslmode`,
-    /// `sslrootcert`, `sslcert` and `sslkey` mean what they mean to libpq.
+    /// The database URL, without a password; separate several hosts with commas. Remote connections always use TLS.
+    /// `sslmode`, `sslrootcert`, `sslcert` and `sslkey` work as in libpq.
     #[schemars(extend("examples" = ["postgres://pitlane@db.example.org:5432/pitlane"]))]
     pub url: String,
-    /// A file with one line.
+    /// A file with the password on one line.
     #[serde(rename = "password_file")]
     pub password: Option<Secret>,
-    /// Whom to believe, instead of the system's certificate authorities.
+    /// A PEM file with the CA certificates to trust instead of the system's.
     #[serde(rename = "ca_file")]
     pub ca_pem: Option<Pem>,
-    /// The SHA-256 of the one certificate that the server may show, in place of authorities.
+    /// The SHA-256 fingerprint of the only server certificate to accept, instead of a CA.
     #[schemars(with = "Option<Sha256>")]
     pub fingerprint: Option<String>,
-    /// The certificate (PEM) by which the database knows pitlane, where it asks for one …
+    /// A PEM file with pitlane's client certificate, if the server requires one.
     #[serde(rename = "cert_file")]
     pub cert: Option<Pem>,
-    /// … and its key (PEM).
+    /// A PEM file with the private key of `cert_file`.
     #[serde(rename = "key_file")]
     #[schemars(extend("format" = "key-file"))]
     pub key: Option<Secret>,
-    /// An instance that dies is replaced after a lease and a quarter at most; from six seconds (a shorter one is lost to a short
-    /// pause of the database) to five minutes.
+    /// The duration of the leader's lease; 6s to 5m. A failed leader is replaced within 1.25 times this. A short lease
+    /// can be lost when the database pauses.
     #[serde(default = "default_instance_lease")]
     #[schemars(extend("formatMinimum" = "6s", "formatMaximum" = "5m"))]
     pub lease: Period,

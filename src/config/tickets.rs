@@ -20,55 +20,59 @@ use super::section::SectionChecker;
 use super::template_text::{find_shipped_template, unknown_template_message, used_variables};
 use super::ticket_template::{self, SHIPPED_TICKET_TEMPLATES};
 
-/// Where work orders go beside the built-in board, which always has them.
+/// The ticket system that receives work orders. The built-in board always has them too.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[schemars(deny_unknown_fields)]
 pub struct TicketSettings {
+    /// The type of ticket system.
     #[serde(default)]
     pub kind: TicketKind,
+    /// Kinds `rt` and `http`: the ticket system's base URL.
     #[serde(default)]
     #[schemars(extend("format" = "url", "examples" = ["https://rt.example.org/"]))]
     pub url: String,
-    /// Certificates (PEM) to believe instead of the machine's.
+    /// A PEM file with the CA certificates to trust instead of the system's.
     #[serde(rename = "ca_file")]
     #[schemars(extend("format" = "authorities-file"))]
     pub ca_pem: Option<Pem>,
-    /// The SHA-256 of the one certificate that the server may show, in place of authorities.
+    /// The SHA-256 fingerprint of the only server certificate to accept, instead of a CA.
     #[schemars(with = "Option<Sha256>")]
     pub fingerprint: Option<String>,
     #[serde(flatten)]
     pub client_certificate: ClientCertificateSettings,
-    /// kind rt: a file with the robot's token.
+    /// Kind `rt`: a file with the token of pitlane's account.
     #[serde(default, rename = "token_file")]
     pub token: Secret,
-    /// kind rt: the queue that gets the tickets.
+    /// Kind `rt`: the queue in which tickets are created.
     #[serde(default)]
     #[schemars(extend("examples" = ["Hardware"]))]
     pub queue: String,
-    /// kind rt: the custom field that holds the correlation id.
+    /// Kind `rt`: the custom field that holds the correlation id, by which pitlane finds its tickets.
     #[serde(default = "default_correlation_field")]
     pub field: String,
-    /// kind rt: whom the system mails as requestor. Nobody if not given.
+    /// Kind `rt`: the tickets' requestor, whom Request Tracker emails. Default: nobody.
     pub requestor: Option<String>,
-    /// kind rt: what the words of its lifecycle mean.
+    /// Kind `rt`: the status names of the queue's lifecycle. pitlane sets the first name of `open`, `done` and
+    /// `cancelled`.
     #[serde(default = "TicketStatusNames::request_tracker_defaults")]
     pub statuses: TicketStatusNames,
-    /// kind http: how the system is asked. One of freshservice, gitlab, glpi, jira, otobo, redmine, servicenow, zammad, znuny, or a
-    /// file of your own.
+    /// Kind `http`: the system's API: freshservice, gitlab, glpi, jira, otobo, redmine, servicenow, zammad, znuny, or a
+    /// template file of your own.
     #[schemars(with = "Option<PathBuf>", extend("format" = "path", "examples" = ["jira", "./desk.yaml"]))]
     pub template: Option<Box<TicketTemplate>>,
-    /// kind http: what the template calls `values`.
+    /// Kind `http`: settings that the template needs, such as the project.
     #[serde(default)]
     pub values: BTreeMap<String, String>,
-    /// kind http: what the template calls `secrets`, each in a file of its own.
+    /// Kind `http`: a file for each secret that the template needs.
     #[serde(default, rename = "secret_files")]
     pub secrets: BTreeMap<String, Secret>,
-    /// kind mail: the server, and the mailboxes that get the work orders.
+    /// Kind `mail`: the mail server and the recipients of work orders.
     pub smtp: Option<MailSettings>,
-    /// How long an answer is good; a hook makes it sooner.
+    /// How often a ticket's status is read. The hook reports changes sooner.
     #[serde(default = "default_poll_interval")]
     pub poll: Period,
-    /// A file with the secret of `/tickets/hook/SECRET`. Without it there is no hook.
+    /// A file with the secret in `/tickets/hook/SECRET`, the URL that the ticket system calls on a change. Without it,
+    /// the hook is off.
     #[serde(rename = "hook_secret_file")]
     pub hook_secret: Option<Secret>,
 }
@@ -84,14 +88,14 @@ fn default_poll_interval() -> Period {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum TicketKind {
-    /// The built-in board alone.
+    /// Only the built-in board.
     #[default]
     Board,
     /// Request Tracker 5.
     Rt,
-    /// Any other system, told by a template.
+    /// Any other system, described by a template.
     Http,
-    /// Mailboxes; the built-in board carries what becomes of the work.
+    /// Email; progress is tracked on the built-in board.
     Mail,
 }
 

@@ -13,11 +13,12 @@ use super::mistakes::Mistakes;
 use super::reader::parse_document;
 use super::section::SectionChecker;
 
-/// Who may ask what: a file of its own, readable by the service alone.
+/// The access tokens. Only the service's user should be able to read this file.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(title = "pitlane tokens")]
 pub struct TokensFile {
+    /// One entry per token.
     tokens: Vec<TokenEntry>,
 }
 
@@ -25,13 +26,14 @@ pub struct TokensFile {
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "Token")]
 struct TokenEntry {
-    /// Shown in the journal as the person who asked.
+    /// The name recorded in the journal for requests with this token.
     name: String,
+    /// What the token may do.
     role: Role,
-    /// SHA-256 (hex) of the token. `pitlane token add` makes a token and writes its entry.
+    /// The token's SHA-256 hash in hexadecimal. `pitlane token add` creates a token and writes its entry.
     #[schemars(with = "formats::Sha256")]
     sha256: String,
-    /// Where there are many clusters: the only ones that it is good for. All if not given.
+    /// With several clusters: those for which the token is valid. Default: all.
     #[schemars(length(min = 1))]
     clusters: Option<Vec<ClusterName>>,
 }

@@ -159,12 +159,14 @@ pub enum ChannelHost {
     Guest(GuestId),
 }
 
-/// Channels of the configuration's `notify.channels`. A list that is not given is the configuration's own.
+/// Channels of `notify.channels`. A list that is left out is taken from the configuration.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 #[schemars(deny_unknown_fields)]
 #[schemars(rename = "Recipients")]
 pub struct NoticeRecipients {
+    /// The channels that page the on-call person. Default: the configuration's `notify.page`.
     pub page: Option<Vec<ChannelName>>,
+    /// The channels for notifications that can wait. Default: the configuration's `notify.tell`.
     pub tell: Option<Vec<ChannelName>>,
 }
 

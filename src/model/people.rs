@@ -43,10 +43,11 @@ impl AccountProvider {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ListedPerson {
-    /// Shown in the journal. Tokens and certificates with this name belong to the person, too.
+    /// The person's name in the journal. Tokens and certificates with this name belong to the person, too.
     #[schemars(length(min = 1, max = 100))]
     pub name: String,
-    /// Such as `proxmox:alice@pve`, `oidc:alice@example.org`, or another name of a token or a certificate.
+    /// The person's logins, such as `proxmox:alice@pve`, `oidc:alice@example.org`, or the name of another token or
+    /// certificate.
     #[schemars(length(min = 1))]
     pub logins: Vec<String>,
 }

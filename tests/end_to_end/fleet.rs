@@ -166,7 +166,7 @@ async fn two_clusters_share_a_process_and_a_technician_and_nothing_else() {
         let owed = fleet.berlin.run_cli("bob", &["--cluster", cluster, "--json", "owed"]).await;
         assert_eq!((owed.code, owed.out.trim()), (0, "[]"), "{owed:?}");
         let whole = fleet.berlin.run_cli("bob", &["--cluster", cluster, "audit", "verify"]).await;
-        assert!(whole.code == 0 && whole.out.contains("whole"), "{whole:?}");
+        assert!(whole.code == 0 && whole.out.contains("intact"), "{whole:?}");
     }
     let output = fleet.berlin.run_cli("bob", &["status"]).await;
     assert!(output.code != 0 && output.err.contains("--cluster NAME"), "{output:?}");

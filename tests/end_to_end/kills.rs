@@ -88,7 +88,7 @@ async fn kills_change_nothing() {
     let output = site.run_cli("bob", &["--json", "owed"]).await;
     assert_eq!((output.code, output.out.trim()), (0, "[]"), "{output:?}");
     let output = site.run_cli("bob", &["audit", "verify"]).await;
-    assert!(output.code == 0 && output.out.contains("whole"), "{output:?}");
+    assert!(output.code == 0 && output.out.contains("intact"), "{output:?}");
 }
 
 /// Drains and returns a node while repeatedly killing pitlane. Returns the last phase seen before each kill.

@@ -22,7 +22,7 @@ fn a_backup_of_a_running_service_brings_back_what_the_disk_lost() {
     let (code, _, err) = run_store_command(&dir, &["backup", "monday.db"]);
     assert!(code == 2 && err.contains("not overwritten"), "{code} {err}");
     let (code, out, _) = run_store_command(&dir, &["verify"]);
-    assert!(code == 0 && out.contains("whole"), "{code} {out}");
+    assert!(code == 0 && out.contains("intact"), "{code} {out}");
     let (code, out, _) = run_pitlane(&dir, &["--json", "store", "verify", "monday.db"]);
     let told: serde_json::Value = serde_json::from_str(&out).expect("JSON");
     assert_eq!((code, told["holds"]["requests"].as_u64()), (0, Some(1)), "a file needs no configuration");
@@ -47,7 +47,7 @@ fn a_backup_of_a_running_service_brings_back_what_the_disk_lost() {
     let (code, out, err) = run_store_command(&dir, &["restore", "monday.db"]);
     assert!(code == 0 && out.contains("PAUSED") && out.contains("before-restore"), "{code} {out} {err}");
     let (code, out, _) = run_store_command(&dir, &["verify"]);
-    assert!(code == 0 && out.contains("whole"), "{code} {out}");
+    assert!(code == 0 && out.contains("intact"), "{code} {out}");
 
     let service = service.kill_and_restart();
     // The status shows the pause only after the first turn has ended.
@@ -72,7 +72,7 @@ fn a_service_copies_its_store_by_itself_and_says_when_it_cannot() {
     wait_until("it is copied", || !made().is_empty());
     let file = format!("copies/{}", made()[0]);
     let (code, out, err) = run_store_command(service.dir.path(), &["verify", &file]);
-    assert!(code == 0 && out.contains("whole"), "{code} {out} {err}");
+    assert!(code == 0 && out.contains("intact"), "{code} {out} {err}");
     let counted = |what: &str| {
         let metrics = service.http_get("/metrics", "read");
         metrics.lines().any(|line| line == format!("pitlane_store_backups_total{{outcome=\"{what}\"}} 1"))

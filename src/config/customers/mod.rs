@@ -22,30 +22,30 @@ use super::formats::{MailAddress, Sha256, is_unencrypted_remote};
 use super::icalendar::{is_icalendar_file, load_events};
 use super::section::SectionChecker;
 
-/// Who owns the guests, and how they learn of work. It needs the section `public`.
+/// Who owns the guests, and how customers are notified of planned maintenance. Needs the section `public`.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[schemars(deny_unknown_fields)]
 pub struct CustomerSettings {
-    /// The list of customers, as CSV or JSON. Changes count within a minute.
+    /// The customer list, as a CSV or JSON file. Changes take effect within a minute.
     #[schemars(extend("format" = "path"))]
     pub file: Option<PathBuf>,
-    /// Or the address at which another system serves it.
+    /// A URL that serves the customer list, instead of `file`.
     #[schemars(extend("format" = "url", "examples" = ["https://billing.example.org/customers.json"]))]
     pub url: Option<String>,
-    /// Of `url`: a file with one line, sent as bearer token.
+    /// A file with the bearer token for `url` on one line.
     #[serde(rename = "token_file")]
     pub token: Option<Secret>,
-    /// Of `url`: certificates (PEM) to believe, instead of those of the machine.
+    /// A PEM file with the CA certificates to trust instead of the system's.
     #[serde(rename = "ca_file")]
     #[schemars(extend("format" = "authorities-file"))]
     pub ca_pem: Option<Pem>,
-    /// The SHA-256 of the one certificate that the server may show, in place of authorities.
+    /// The SHA-256 fingerprint of the only server certificate to accept, instead of a CA.
     #[schemars(with = "Option<Sha256>")]
     pub fingerprint: Option<String>,
-    /// Channels of `notify.channels` whose mail servers carry the letters, in order.
+    /// The SMTP channels of `notify.channels` that send customer emails, in the order in which they are tried.
     #[schemars(length(min = 1))]
     pub mail: Vec<ChannelName>,
-    /// Who gets a letter that is sent as a test. Not given: the first mailbox of the first of `mail`.
+    /// The recipient of test emails. Default: the first recipient of the first channel in `mail`.
     #[schemars(with = "Option<MailAddress>")]
     pub test_to: Option<String>,
     #[serde(flatten)]

@@ -8,19 +8,19 @@ use crate::ids::ClusterName;
 use crate::request::RequestKind;
 use crate::rounds::RoundRequest;
 
-/// What a token or a certificate stands for.
+/// What a token, a certificate or an account may do.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum Role {
     /// Deliver alerts, nothing else.
     Alerts,
-    /// See everything, change nothing.
+    /// View everything, change nothing.
     Read,
-    /// See everything, say done and add notes.
+    /// View everything, report work as done and add notes.
     Technician,
-    /// See everything and approve plans: for the second person.
+    /// View everything and approve plans, as the second person.
     Approve,
-    /// Everything but delivering alerts.
+    /// Everything except delivering alerts.
     Operate,
 }
 

@@ -17,16 +17,17 @@ const CODE_LEN: usize = 32;
 /// How many trailing characters of the serial number the technician must type.
 const SERIAL_TYPED: usize = 4;
 
-/// Where a machine stands, and what its label says.
+/// A server's location and serial number.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "Machine")]
 pub struct MachineDetails {
-    /// `hall B, rack 14, unit 22`.
+    /// Where the server is, such as `hall B, rack 14, unit 22`.
     #[serde(default)]
     #[schemars(length(max = 200))]
     pub place: String,
-    /// As it stands on the machine. The technician types its end, so that no other machine is opened.
+    /// The serial number printed on the server. The technician types its last characters, so that the wrong server is
+    /// not opened.
     #[serde(default)]
     #[schemars(length(max = 100))]
     pub serial: Option<String>,

@@ -27,22 +27,22 @@ const NEAR_DAYS: u32 = 9;
 /// calendar that opens later than that counts as never opening.
 pub const FAR_DAYS: u32 = 400;
 
-/// One `NAME.calendar.yaml`.
+/// A calendar file, `NAME.calendar.yaml`: the hours in which work may start.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(title = "pitlane calendar", deny_unknown_fields)]
 pub struct Calendar {
-    /// The calendar's name, as `respond.when` of a policy names it; the file is named after it.
+    /// The calendar's name, as used in a policy's `respond.when`. The file is named after it.
     #[serde(alias = "calendar")]
     #[schemars(rename = "calendar")]
     pub name: CalendarName,
-    /// Whose clocks count, as the IANA database names them: `Europe/Berlin`.
+    /// The time zone of all times in this file, as an IANA name such as `Europe/Berlin`.
     pub zone: NamedTimeZone,
-    /// Windows that come back each week. One that ends before it begins reaches over midnight, and belongs to the day on
-    /// which it begins.
+    /// Weekly windows. One whose `to` is earlier than its `from` crosses midnight, and belongs to the day on which it
+    /// starts.
     #[serde(default)]
     #[schemars(length(max = 200))]
     pub open: Vec<WeeklyWindow>,
-    /// Whole days on which no window of `open` begins; one that reaches into them ends at midnight.
+    /// Days on which no weekly window starts. A window that runs into such a day ends at midnight.
     #[serde(default)]
     #[schemars(with = "Vec<ClosedEntry>", length(max = 200))]
     pub closed: Vec<ClosedDays>,
@@ -50,7 +50,7 @@ pub struct Calendar {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(skip)]
     pub closed_events: Vec<AllDayEvent>,
-    /// Windows of single days, open whatever else is said.
+    /// One-off windows, which are open even on closed days.
     #[serde(default)]
     #[schemars(length(max = 200))]
     pub also_open: Vec<ExtraWindow>,
@@ -61,18 +61,20 @@ pub struct Calendar {
 #[schemars(deny_unknown_fields)]
 #[schemars(rename = "Weekly")]
 pub struct WeeklyWindow {
+    /// The days on which the window starts.
     #[schemars(length(min = 1))]
     pub days: BTreeSet<Day>,
     #[serde(flatten)]
     pub hours: OpeningHours,
 }
 
-/// From one time of the clock to the next time that it shows the other: over midnight, if that is the next day.
+/// A span of local time, which may cross midnight.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "Hours")]
 pub struct OpeningHours {
+    /// When the window opens.
     pub from: ClockTime,
-    /// `24:00` is the end of the day.
+    /// When the window closes. `24:00` is the end of the day.
     pub to: ClockTime,
 }
 
@@ -89,12 +91,13 @@ pub struct ClosedDays {
 #[derive(JsonSchema)]
 #[schemars(rename = "Closed", deny_unknown_fields)]
 pub struct ClosedEntry {
+    /// The closed day, or the first of several.
     pub day: Option<CalendarDate>,
-    /// The last of several days; `day` alone if not given.
+    /// The last of several closed days.
     pub until: Option<CalendarDate>,
-    /// In place of `day`: an iCalendar file (`.ics`) whose all-day events are closed days.
+    /// An iCalendar file (`.ics`) whose all-day events are closed days, instead of `day`.
     pub file: Option<String>,
-    /// Stands beside the reason: Christmas, change freeze. For a file, each event's title if not given.
+    /// The reason shown to operators, such as Christmas or change freeze. Default for a file: each event's title.
     pub why: Option<String>,
 }
 
@@ -103,9 +106,11 @@ pub struct ClosedEntry {
 #[schemars(deny_unknown_fields)]
 #[schemars(rename = "Extra")]
 pub struct ExtraWindow {
+    /// The day on which the window starts.
     pub day: CalendarDate,
     #[serde(flatten)]
     pub hours: OpeningHours,
+    /// A note on why the window exists.
     #[serde(default)]
     pub why: Option<String>,
 }

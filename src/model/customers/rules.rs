@@ -12,25 +12,25 @@ use crate::time::Period;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct CustomerRules {
-    /// Where the owner of a guest is named. The first that names one counts.
+    /// Where to look up a guest's owner, in order.
     #[schemars(length(min = 1))]
     pub owners: Vec<OwnerSource>,
-    /// With `customer-`, the tag `customer-acme` names the customer `acme`.
+    /// The prefix of tags that name an owner: with `customer-`, the tag `customer-acme` means the customer `acme`.
     #[schemars(length(min = 1))]
     pub tag_prefix: String,
     /// What happens if a guest without a known owner would be interrupted.
     pub unowned: NoAnswerRule,
-    /// By what the work does to a customer's guests. A policy may have its own.
+    /// When customers are notified, depending on how the maintenance affects their guests. A policy can override it.
     pub effects: EffectRules,
-    /// So long before the date the operator gets the list of customers to call.
+    /// How long before the maintenance the operator gets the list of customers to call.
     pub call_before: Period,
-    /// A channel that fails for so long gives way to the customer's next one.
+    /// How long a customer's channel may fail before their next one is used.
     pub give_way_after: Period,
-    /// No more letters than these leave in a minute.
+    /// The most customer notifications sent per minute.
     #[schemars(range(min = 1))]
     pub letters_per_minute: u32,
-    /// Country → further days without reminders: `12-24`, `2027-05-07`, `easter+60`, `mon>=08-25`, or an
-    /// iCalendar file: `holidays.ics`.
+    /// Further days without reminders, by country code: `12-24`, `2027-05-07`, `easter+60`, `mon>=08-25`, or an
+    /// iCalendar file such as `holidays.ics`.
     pub holidays: BTreeMap<String, Vec<String>>,
     /// The events of the iCalendar files that `holidays` names, by country code in upper case.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
@@ -41,13 +41,13 @@ pub struct CustomerRules {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum OwnerSource {
-    /// The column `guests` of the list of customers.
+    /// The column `guests` of the customer list.
     List,
     /// A tag that begins with `tag_prefix`.
     Tag,
     /// A line `customer: ID` in the guest's notes.
     Notes,
-    /// The name of the guest's pool. The token needs Pool.Audit to see it.
+    /// The name of the guest's pool; the API token needs Pool.Audit.
     Pool,
 }
 
@@ -55,19 +55,22 @@ pub enum OwnerSource {
 #[schemars(deny_unknown_fields)]
 #[schemars(rename = "ByEffect")]
 pub struct EffectRules {
-    /// Their guests move live, or are off anyway. Not given: they get no letter.
+    /// For customers whose guests migrate live or are off anyway. Default: no notification.
     pub nothing: Option<EffectRule>,
-    /// A guest restarts. Not given: letters 7d, 2d and 2h before, and the operator is asked.
+    /// For customers with a guest that restarts. Default: `announce: [7d, 2d, 2h]` and `silence: ask`.
     pub restart: Option<EffectRule>,
-    /// A guest is off during the work. Not given: letters 7d, 2d and 2h before, and the work waits.
+    /// For customers with a guest that is off during the maintenance. Default: `announce: [7d, 2d, 2h]` and `silence:
+    /// wait`.
     pub outage: Option<EffectRule>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(deny_unknown_fields)]
 pub struct EffectRule {
-    /// The first letter leaves with the approval; reminders follow so long before the date. Empty: no letters at all.
+    /// How long before the maintenance reminders are sent. The first notification is sent on approval. An empty list
+    /// turns all of them off.
     pub announce: Vec<Period>,
+    /// What happens if the customer does not answer.
     pub silence: NoAnswerRule,
 }
 
@@ -76,11 +79,11 @@ pub struct EffectRule {
 #[serde(rename_all = "snake_case")]
 #[schemars(rename = "OnSilence")]
 pub enum NoAnswerRule {
-    /// The work begins.
+    /// The maintenance starts.
     GoOn,
-    /// The work begins if an operator says so.
+    /// The maintenance starts if an operator agrees.
     Ask,
-    /// The work does not begin, except in an emergency.
+    /// The maintenance does not start, except in an emergency.
     Wait,
 }
 

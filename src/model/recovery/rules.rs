@@ -15,30 +15,36 @@ use crate::time::Period;
 #[serde(default)]
 #[schemars(deny_unknown_fields)]
 pub struct RecoveryRules {
-    /// `false`: no wills, no red cards, and no plan when a node dies.
+    /// `false` turns off saved configurations, the recovery status of guests, and recovery plans.
     pub enabled: bool,
-    /// How fast restores are, until one was measured. `limits.restore_rate` counts for other pairs.
+    /// Accepts that the API token has VM.Backup and Datastore.AllocateSpace, and turns off the warning about them.
+    /// Proxmox requires both to list backups, but they also allow deleting backups. `limits.require_backup` implies
+    /// this.
+    pub accept_backup_privileges: bool,
+    /// Restore rates to assume until one is measured. `limits.restore_rate` applies to other pairs of storages.
     pub rates: Vec<DeclaredRate>,
-    /// Guests that the recovery itself needs, in their order: firewall, name server.
+    /// The ids of guests that the recovery itself depends on, such as a firewall or DNS server, in the order in which
+    /// to recover them.
     #[schemars(with = "Vec<u32>")]
     pub first: Vec<GuestId>,
-    /// Storage → the guest that serves it. Needed only where the storage's `server` is neither the guest's name nor an address
-    /// in its configuration.
+    /// The id of the guest that serves a storage, by storage name. Needed only if the storage's `server` is neither the
+    /// guest's name nor an address in its configuration.
     #[schemars(with = "BTreeMap<String, u32>")]
     pub served_by: BTreeMap<String, GuestId>,
-    /// Storage → the member that serves it. Needed only where the storage's `server` is neither the member's name nor an address
-    /// of its network interfaces.
+    /// The node that serves a storage, by storage name. Needed only if the storage's `server` is neither the node's
+    /// name nor one of its addresses.
     pub served_by_node: BTreeMap<String, NodeName>,
-    /// Storages that no member or guest serves or holds copies of, whatever their type or their server's name suggests.
+    /// Storages that depend on no node or guest of this cluster, whatever their type or server name suggests.
     pub served_outside: BTreeSet<String>,
-    /// A guest that needs longer has a red card.
+    /// The recovery time objective (RTO). A guest that would take longer to recover has a red recovery status.
     pub back_within: Option<Period>,
-    /// Customer → the same for their guests. The shortest promise comes first in a plan.
+    /// The recovery time objective for a customer's guests, by customer id. The shortest comes first in a recovery
+    /// plan.
     pub promised: BTreeMap<String, Period>,
-    /// Guests whose loss you accept: their cards are never red.
+    /// The ids of guests whose loss you accept. Their recovery status is never red.
     #[schemars(with = "Vec<u32>")]
     pub accept: BTreeSet<GuestId>,
-    /// How often you are reminded to try a restore; 0s: never.
+    /// How often you are reminded to run a restore test; `0s` for never.
     pub trial_every: Period,
     /// From `jobs.machines`.
     #[schemars(skip)]
@@ -53,9 +59,9 @@ pub struct RecoveryRules {
 pub struct DeclaredRate {
     /// The storage that holds the backup.
     pub from: String,
-    /// The storage that gets the disks; any if not given.
+    /// The storage to which the disks are restored. Default: any.
     pub to: Option<String>,
-    /// Of whole disks, each second.
+    /// Bytes restored per second, measured against the disks' full size.
     #[schemars(with = "SizeText")]
     pub rate: u64,
 }
@@ -74,6 +80,7 @@ impl Default for RecoveryRules {
     fn default() -> Self {
         Self {
             enabled: true,
+            accept_backup_privileges: false,
             rates: Vec::new(),
             first: Vec::new(),
             served_by: BTreeMap::new(),

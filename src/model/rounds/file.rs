@@ -10,41 +10,46 @@ use crate::time::Period;
 
 const NAME_MAX: usize = 40;
 
-/// A round: the same work on many nodes, one after the other.
+/// A rolling update: the same work on several nodes, one at a time.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(title = "pitlane round")]
 pub struct RoundFile {
-    /// Its name, for commands and messages. It may be used again when the round is over.
+    /// The rolling update's name in commands and messages. It can be reused once the update has ended.
     pub round: String,
+    /// What is done on each node: upgrade its packages, only reboot it, or run a script.
     pub work: RoundWork,
-    /// For `work: script`: the name of a script that lies on every node.
+    /// For `work: script`: the name of a script that is installed on every node.
     #[serde(default)]
     pub script: Option<String>,
+    /// The nodes to update: `all`, or a list.
     #[serde(default)]
     pub nodes: NodeSelection,
+    /// Nodes to leave out.
     #[serde(default)]
     pub except: Vec<NodeName>,
-    /// These go first. Then the emptiest, and last the node that pitlane runs on.
+    /// Nodes to update first, in this order. The others follow, emptiest first; the node that runs pitlane is last.
     #[serde(default)]
     pub order: Vec<NodeName>,
+    /// The canary nodes, which run with their guests for a while before the others follow.
     #[serde(default)]
     pub first: FirstNodes,
-    /// Without it: `always` for `work: reboot`, else `if-needed`.
+    /// When a node is rebooted. Default: `always` for `work: reboot`, otherwise `if-needed`.
     #[serde(default)]
     pub reboot: Option<RebootMode>,
-    /// A calendar. A node leaves only if the window is open for long enough.
+    /// The name of a calendar. A node is drained only if the window stays open long enough.
     #[serde(default)]
     pub when: Option<CalendarName>,
-    /// How long the checks of each node stay good before its guests come home.
+    /// How long a node's health checks must pass before its guests move back.
     #[serde(default = "default_soak")]
     pub soak: Period,
-    /// A person is called when a node is not back from its reboot after this time.
+    /// How long a reboot may take before the on-call person is paged.
     #[serde(default = "default_reboot_timeout")]
     pub back_within: Period,
+    /// What halts the rolling update until an operator resumes it.
     #[serde(default = "default_stop_conditions")]
     pub stop_on: BTreeSet<StopOn>,
-    /// Nodes at a time. Only 1 is possible.
+    /// How many nodes are updated at a time. Only 1 is supported.
     #[serde(default = "default_parallel_node_count")]
     pub at_once: usize,
 }
@@ -79,7 +84,9 @@ pub enum AllNodes {
 #[serde(default, deny_unknown_fields)]
 #[schemars(rename = "First")]
 pub struct FirstNodes {
+    /// How many nodes are canaries.
     pub nodes: usize,
+    /// How long the canaries run with their guests before the next node starts.
     pub soak: Period,
 }
 
@@ -93,17 +100,17 @@ pub enum RebootMode {
     Never,
 }
 
-/// What halts the round until a person lets it go on.
+/// What halts the rolling update until an operator resumes it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum StopOn {
-    /// The work or the proof of a node failed. It cannot be left out.
+    /// A node's work or health checks failed; this cannot be left out.
     Failure,
-    /// A new confirmed alarm.
+    /// A new alert is confirmed.
     Alarm,
     /// A node would get other packages than were approved.
     OtherPackages,
-    /// A guest does not run after its move.
+    /// A guest does not run after its migration.
     StoppedGuest,
 }
 

@@ -87,17 +87,17 @@ impl Rules {
     }
 }
 
-/// How freely pitlane acts.
+/// How much pitlane may do on its own.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 #[schemars(rename = "Mode")]
 pub enum AutomationMode {
-    /// Journal what it would do; touch nothing, send nothing.
+    /// Only record what pitlane would do; change nothing and send nothing.
     #[default]
     Observe,
     /// A person approves each plan.
     Approve,
-    /// Go ahead when the verdict is clear.
+    /// Proceed without approval when the verdict allows it.
     Act,
 }
 
@@ -130,12 +130,12 @@ impl Default for NodeMapping {
     }
 }
 
-/// Absent is known: what the operator declares, and the looks confirm.
+/// The Ceph setup that the operator declares. pitlane checks it against the cluster.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum CephSetup {
     None,
-    /// Storage lives on machines that are no members; our nodes carry no OSD.
+    /// Ceph runs on other servers; the nodes have no OSDs.
     External,
     #[default]
     Hyperconverged,
@@ -159,33 +159,39 @@ pub enum AlarmsSetup {
     Polled,
 }
 
-/// Limits on the observed state, whatever its cause. They stop new drains; they never stop giving back.
+/// Safety limits on how much of the cluster may be out of service, for whatever reason. They block new drains, never a
+/// return to service.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 #[schemars(deny_unknown_fields)]
 pub struct Budgets {
+    /// How many nodes may be out of service at once, for any reason.
     #[schemars(range(min = 1))]
     pub nodes_out_max: u32,
+    /// How many drains may start within 24 hours.
     pub drains_per_day_max: u32,
-    /// So many nodes alarming at once is not hardware: a feed, a room, a bad rule.
+    /// With this many nodes alerting at once, pitlane suspects a shared cause (power, cooling, a bad alert rule) and
+    /// does not drain for alerts.
     #[schemars(range(min = 1))]
     pub nodes_alarming_max: u32,
-    /// Node → failure domain (rack, feed); at most one node out of each.
+    /// The failure domain (rack, power feed) of each node, by node name. At most one node per domain may be out of
+    /// service.
     pub domains: BTreeMap<NodeName, String>,
-    /// Members that are meant to be off: they do not count as out. Their votes and OSDs are missing all the same.
+    /// Nodes that are meant to be off, and do not count as out of service. Their votes and OSDs still count as missing.
     pub spare_nodes: BTreeSet<NodeName>,
-    /// How often alarms may take one and the same node out; then a person decides.
+    /// How often alerts may drain the same node before a person has to decide.
     pub attempts_per_node: Option<AttemptLimit>,
 }
 
-/// So many times within so long.
+/// A number of drains within a period.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(deny_unknown_fields)]
 #[schemars(rename = "Attempts")]
 pub struct AttemptLimit {
+    /// The number of drains.
     #[schemars(range(min = 1))]
     pub max: u32,
-    /// Not more than 400d: what is older is forgotten.
+    /// The period in which they are counted; at most 400d.
     #[schemars(extend("formatMaximum" = "400d"))]
     pub within: Period,
 }
@@ -211,13 +217,13 @@ impl Default for Budgets {
     }
 }
 
-/// Spans that the loop works with.
+/// Time limits, poll intervals and backup requirements.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 #[schemars(deny_unknown_fields)]
 #[schemars(rename = "Limits")]
 pub struct LoopLimits {
-    /// A fact older than this is not acted on.
+    /// The maximum age of a reading that pitlane acts on.
     #[schemars(extend(
         "formatMinimum" = "1s",
         "formatMaximum" = "2m",
@@ -225,34 +231,34 @@ pub struct LoopLimits {
         "formatReason" = "older facts are not acted on, and within two minutes HA may have started the guests elsewhere"
     ))]
     pub fresh_for: Period,
-    /// Two sightings of an empty node lie at least so far apart.
+    /// The minimum time between the two polls that must both find a node empty before its hand-over.
     #[schemars(extend("formatMinimum" = "12s"))]
     pub empty_apart: Period,
-    /// Placement groups stay clean at least so long before noout goes.
+    /// How long all placement groups must be clean before noout is cleared.
     pub clean_for: Period,
     /// A migration that takes longer is cancelled.
     #[schemars(extend("formatMinimum" = "1m", "formatNearest" = true, "formatReason" = "a migration that takes longer is cancelled"))]
     pub migration_max: Period,
-    /// An HA guest that stays so long without moving is stuck.
+    /// How long an HA guest may stay on a draining node without moving before it is reported as stuck.
     #[schemars(extend("formatMinimum" = "10s", "formatNearest" = true, "formatReason" = "HA checks its guests every ten seconds"))]
     pub ha_stuck_after: Period,
-    /// After maintenance ends, HA has so long to bring its guests home before we do it.
+    /// How long HA has to move its guests back after maintenance mode ends, before pitlane requests the migrations.
     pub ha_return_within: Period,
-    /// A step that is not begun by then is not begun at all.
+    /// How long a planned step stays valid. One that has not started by then is dropped.
     #[schemars(extend("formatMinimum" = "1s"))]
     pub step_for: Period,
-    /// Tries of one guest's migration before a person is asked.
+    /// How often a guest's migration is attempted before a person is asked.
     #[schemars(range(min = 1))]
     pub migration_tries_max: u32,
-    /// So long after "done" the checks may still be bad before the work order is reopened.
+    /// How long health checks may keep failing after the work is reported done, before the work order is reopened.
     pub proof_patience: Period,
-    /// The time from one turn to the next while a case is open …
+    /// The poll interval while a case is open.
     #[schemars(extend("formatMinimum" = "1s"))]
     pub turn_busy: Period,
-    /// … and while none is.
+    /// The poll interval while no case is open.
     #[schemars(extend("formatMinimum" = "1s"))]
     pub turn_quiet: Period,
-    /// Further health codes of Ceph that do not stop a drain, beside those that are built in: docs/reference/ceph.md.
+    /// Ceph health codes that do not block a drain, in addition to the built-in ones; see docs/reference/ceph.md.
     #[schemars(with = "Vec<String>")]
     pub ceph_benign: BTreeSet<String>,
     /// In the configuration these stand among the others.
@@ -286,19 +292,19 @@ pub enum DeclaredLocation {
     Node(NodeName),
 }
 
-/// What a guest must have, to be called recoverable.
+/// What a guest needs to count as recoverable.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct RecoveryLimits {
-    /// A guest whose last good backup is older is warned of.
+    /// A guest whose last good backup is older than this gets a warning.
     pub backup_max_age: Period,
-    /// A guest whose replication is further behind is warned of.
+    /// A guest whose replication is further behind than this gets a warning.
     pub replication_max_lag: Period,
-    /// Bytes of whole disks that a restore brings back each second, where no trial and none of `recovery.rates` tells it.
+    /// Bytes restored per second, used where neither a restore test nor `recovery.rates` gives a rate.
     #[schemars(with = "Option<SizeText>")]
     pub restore_rate: Option<u64>,
-    /// Without a good backup of every guest, away from what would be lost with it, a node does not leave. A warning
-    /// if not.
+    /// `true`: a node is drained only if each of its guests has a good backup that would survive the node. `false`: a
+    /// missing backup is only a warning.
     #[schemars(rename = "require_backup", with = "bool", default = "bool::default")]
     pub required: BackupRequired,
 }
@@ -342,7 +348,7 @@ impl Default for LoopLimits {
     }
 }
 
-/// How full the others may become, and how many guests move at once.
+/// How full the other nodes may become during a drain, and how many guests migrate at once.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 #[schemars(deny_unknown_fields)]
@@ -351,34 +357,37 @@ pub struct PackingRules {
     /// vCPUs allowed per core.
     #[schemars(range(min = 0.1, max = 100))]
     pub cpu_overcommit: f64,
-    /// How many times a node's memory its guests' configured sizes may add up to. What is really in use always has to fit.
+    /// The allowed ratio of the guests' configured memory to a node's memory. The memory that is really in use must
+    /// always fit.
     #[schemars(range(min = 1, max = 20))]
     pub memory_overcommit: f64,
-    /// Memory of each node that is listed as in use and is given up when guests need it, such as a part of ZFS's cache.
+    /// Memory per node that is reported as used but is freed when guests need it, such as part of the ZFS cache.
     #[schemars(with = "SizeText")]
     pub reclaimable_memory: u64,
     /// Memory that each node keeps for itself.
     #[schemars(with = "SizeText")]
     pub node_reserve: u64,
-    /// What a virtual machine costs beyond its memory: a fixed part, and …
+    /// Memory that each VM uses beyond its configured size: the fixed part.
     #[schemars(with = "SizeText")]
     pub guest_overhead: u64,
-    /// … a share in percent.
+    /// Memory that each VM uses beyond its configured size: the part in percent of that size.
     #[schemars(range(max = 100))]
     pub guest_overhead_percent: u8,
-    /// Guests that leave one node at once.
+    /// Parallel migrations from one node.
     #[schemars(range(min = 1))]
     pub slots_out: u32,
-    /// Guests that come to one node at once.
+    /// Parallel migrations to one node.
     #[schemars(range(min = 1))]
     pub slots_in: u32,
+    /// Whether the cluster must survive the loss of one more node after the drain. `required` blocks the drain,
+    /// `preferred` warns, `off` skips the check.
     pub n_plus_one: NPlusOne,
-    /// The network that migrations use, each way: Mbit/s in the configuration, bytes per second here. Without it, what was
-    /// measured counts, or else 1 Gbit/s. It changes forecasts and the order of moves, never what is safe.
+    /// The speed of the migration network (written in Mbit/s, held as bytes per second). Default: as measured,
+    /// otherwise 1000. It affects forecasts and the order of migrations, never safety checks.
     #[serde(alias = "nic_mbps")]
     #[schemars(rename = "nic_mbps", with = "Option<Mbps>", range(min = 10, max = 1_000_000))]
     pub nic: Option<u64>,
-    /// Nodes whose network is another one.
+    /// The migration network's speed in Mbit/s for nodes that differ from `nic_mbps`, by node name.
     #[serde(alias = "nics_mbps")]
     #[schemars(rename = "nics_mbps", with = "BTreeMap<NodeName, Mbps>")]
     pub nics: BTreeMap<NodeName, u64>,

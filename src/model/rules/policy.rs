@@ -15,7 +15,7 @@ use crate::ids::{CalendarName, PolicyName};
 use crate::notice::NoticeRecipients;
 use crate::time::Period;
 
-/// One file in `policies/`: which alerts, how sure, what then, and what counts as repaired.
+/// A policy file: which alerts it matches, when they are confirmed, what pitlane does, and how the repair is verified.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[schemars(title = "pitlane policy", deny_unknown_fields)]
 pub struct Policy {
@@ -23,41 +23,45 @@ pub struct Policy {
     #[serde(alias = "policy")]
     #[schemars(rename = "policy")]
     pub name: PolicyName,
-    /// Matchers in Alertmanager's syntax, all must fit. An empty list: no alert ever fits.
+    /// Matchers in Alertmanager's syntax, all of which must match. An empty list matches no alert.
     #[serde(alias = "match")]
     #[schemars(rename = "match")]
     pub matchers: Vec<LabelMatcher>,
-    /// Further lists of matchers: an alert is taken if all of `match` fit, or all of one of these.
+    /// Alternative lists of matchers. An alert matches if it satisfies `match` or any one of these lists.
     #[serde(default, alias = "or_match")]
     #[schemars(rename = "or_match")]
     pub or_matchers: Vec<Vec<LabelMatcher>>,
-    /// The alarm class of the faults it makes; the policy's name if not given.
+    /// The class of the faults that this policy creates. Default: the policy's name.
     #[schemars(with = "Option<PolicyName>")]
     pub class: String,
-    /// Labels that may name the broken part; the first that is there wins.
+    /// The labels that may name the broken part; the first one present is used.
     #[serde(default = "default_component_labels")]
     #[schemars(with = "Vec<LabelName>")]
     pub component_labels: Vec<String>,
     pub confirm: ConfirmRule,
     pub respond: ResponseRule,
-    /// Needed where the answer is a drain or a service in place.
+    /// The text of the work order. Required for a drain or a repair in place. `{{ node }}`, `{{ component }}` and `{{
+    /// returns }}` (the part's failures within `memory.within`) are filled in.
     #[schemars(with = "Option<WorkOrderText>")]
     pub work_order: WorkOrderText,
-    /// Needed where the answer is a drain or a service in place.
+    /// The health checks after the repair. Required for a drain or a repair in place.
     #[schemars(with = "Option<ProofRule>")]
     pub prove: ProofRule,
-    /// Where the truth about the part can be read, whatever the alerts say.
+    /// Where the part's real state is read, independently of alerts. It is good if at least one source reports it and
+    /// none reports it as bad.
     pub sensor: Option<SensorQuery>,
-    /// When a part that comes back is to be replaced instead of served.
+    /// When a part that keeps failing is to be replaced instead of repaired again.
     #[serde(default)]
     pub memory: RecurrenceRule,
-    /// Who is told, where that differs from the configuration's `notify`.
+    /// Who is notified, if that differs from the configuration's `notify`.
     #[serde(default)]
     pub notify: NoticeRecipients,
-    /// So many nodes with this class at once are a room or a feed: one page, and none is drained for it.
+    /// Treats the same fault on several nodes as one shared cause, such as cooling or a power feed: pitlane pages once
+    /// and drains none of them.
     #[serde(default)]
     pub correlate: Option<CorrelationRule>,
-    /// When customers get letters and what their silence means, where that differs from the configuration's `customers.effects`.
+    /// When customers are notified and what a missing answer means, if that differs from the configuration's
+    /// `customers.effects`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub customers: Option<EffectRules>,
 }
@@ -66,15 +70,15 @@ fn default_component_labels() -> Vec<String> {
     ["component", "name", "sensor"].map(str::to_owned).to_vec()
 }
 
-/// A part that fails so many times within the window, and was served in between, is not served again but replaced.
+/// A part that fails this often within the period, despite repairs, is to be replaced.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(deny_unknown_fields)]
 #[schemars(rename = "Memory")]
 pub struct RecurrenceRule {
-    /// This time included.
+    /// The number of failures, including the current one.
     #[schemars(range(min = 2))]
     pub returns: u32,
-    /// Not more than 400d: what is older is forgotten.
+    /// The period in which failures are counted; at most 400d.
     #[schemars(extend("formatMaximum" = "400d"))]
     pub within: Period,
 }
@@ -86,17 +90,17 @@ impl Default for RecurrenceRule {
     }
 }
 
-/// So many nodes with this class within so short a time are a room or a feed, not so many broken parts.
+/// The same fault class on several nodes within a short time points to a shared cause.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(deny_unknown_fields)]
 #[schemars(rename = "Correlate")]
 pub struct CorrelationRule {
-    /// So many nodes …
+    /// The number of affected nodes.
     #[schemars(range(min = 2))]
     pub nodes: u32,
-    /// … each of them within so short a time of the one before.
+    /// The longest gap between one node's fault and the next.
     pub within: Period,
-    /// `cluster`: one room. `domain`: one failure domain of `budgets.domains`, such as one feed.
+    /// Which nodes are counted together.
     #[serde(default)]
     pub scope: CorrelationScope,
 }
@@ -106,10 +110,10 @@ pub struct CorrelationRule {
 #[serde(rename_all = "kebab-case")]
 #[schemars(rename = "Scope")]
 pub enum CorrelationScope {
-    /// All of the cluster: one room.
+    /// All nodes of the cluster.
     #[default]
     Cluster,
-    /// Those of one failure domain of `budgets.domains`: one rack, one feed.
+    /// The nodes of one failure domain in `budgets.domains`.
     Domain,
 }
 
@@ -130,64 +134,65 @@ pub fn is_datasource_error(labels: &Labels) -> bool {
     matches!(labels.get("alertname"), Some("DatasourceError" | "DatasourceNoData"))
 }
 
-/// When an alert is believed.
+/// When an alert counts as a confirmed fault.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(deny_unknown_fields)]
 #[schemars(rename = "Confirm")]
 pub struct ConfirmRule {
-    /// Firing without a break for so long …
+    /// The fault is confirmed when the alert has fired this long without a break.
     pub steady_for: Period,
-    /// … or that many episodes …
+    /// The fault is also confirmed when the alert has fired this many times within `within`.
     #[schemars(range(min = 1))]
     pub or_episodes: u32,
-    /// … within this window.
+    /// The period in which `or_episodes` are counted.
     pub within: Period,
-    /// Quiet for so long, with a good sensor reading: a false alarm.
+    /// The alert counts as a false alarm once it has been resolved this long and the sensor reads good.
     pub clears_after: Period,
 }
 
-/// What a confirmed fault leads to, and how.
+/// What pitlane does about a confirmed fault.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(deny_unknown_fields)]
 #[schemars(rename = "Respond")]
 pub struct ResponseRule {
+    /// The response to the fault.
     pub action: FaultResponse,
+    /// How much pitlane may do for this policy. The stricter of this and the configuration's `mode` applies.
     #[serde(default)]
     pub mode: AutomationMode,
-    /// The calendar in whose windows work may begin; at any hour if not given. What has begun goes on outside of them, and
-    /// nothing that gives back waits for them.
+    /// The calendar in whose windows work may start. Default: any time. Work in progress and the return to service
+    /// continue outside the windows.
     #[serde(default)]
     #[schemars(with = "Option<CalendarName>")]
     pub when: Option<Calendar>,
-    /// How long the node may be out before people are told.
+    /// The time limit: how long the node may be out of service before operators are notified.
     #[serde(default = "default_time_box")]
     pub time_box: Period,
-    /// What happens at the latest moment from which everything is home within the time box: `tell` (people are told), or
-    /// `back_out` (before the hand-over the drain is called off; after it a person is called and chooses).
+    /// What happens at the last moment at which the guests could still be moved back within `time_box`.
     #[serde(default)]
     pub on_overrun: OnOverrun,
-    /// Light the machine's locate LED while the technician has it. Needs its BMC in the configuration.
+    /// Turns on the server's locator LED during the hand-over. Needs the node in `bmc.nodes`.
     #[serde(default)]
     pub locate: bool,
-    /// Two people have to agree to each plan: neither who asked for the drain nor who approved first can be the second. What
-    /// changes the plan forgets both. Not with `mode: act`, which asks nobody.
+    /// Requires two people to agree to each plan. The second must be neither the requester nor the first approver, and
+    /// a changed plan needs both again. Not allowed with `mode: act`.
     #[serde(default)]
     pub second_person: bool,
-    /// The smallest running guest that HA does not manage moves first and alone, before HA maintenance is asked for: if the
-    /// way between the nodes is broken, it shows on the one that matters least.
+    /// Migrates the smallest running non-HA guest first and alone, so that a broken migration network affects the least
+    /// important guest.
     #[serde(default)]
     pub canary: bool,
-    /// A migration that takes longer is cancelled and tried again. Without it, the limit follows from the guest's size.
+    /// A migration that takes longer is cancelled and retried. Default: a limit based on the guest's size.
     #[serde(default)]
     pub move_within: Option<Period>,
-    /// Running containers restart to move: who decides?
+    /// What happens to running containers, which must restart to migrate.
     #[serde(default)]
     pub containers: ContainerPolicy,
-    /// Running guests that cannot move at all: what becomes of them?
+    /// What happens to running guests that cannot migrate, such as those with a passed-through device.
     #[serde(default)]
     pub immovable: ImmovablePolicy,
-    /// Hook scripts on storage that the nodes do not share (`local:snippets/…`) lie on every node. Otherwise the plan warns
-    /// of them and a person approves (in `act` they block): where one is missing its guest does not start.
+    /// Declares that hook scripts on local storage (`local:snippets/…`) exist on every node; a guest does not start
+    /// where its script is missing. Otherwise such guests need an approval, and block the drain in mode `act`.
     #[serde(default)]
     pub hookscripts_everywhere: bool,
 }
@@ -201,13 +206,13 @@ fn default_time_box() -> Period {
 #[serde(rename_all = "snake_case")]
 #[schemars(rename = "Response")]
 pub enum FaultResponse {
-    /// Take the node off the track.
+    /// Move the guests away and hand the node over.
     Drain,
-    /// Serve the part while the node works on: its guests stay, Ceph is told to wait.
+    /// Repair the part while the node keeps running; guests stay, and noout is set.
     InPlace,
-    /// Call a person. Nothing is touched.
+    /// Page the on-call person and change nothing.
     Page,
-    /// Write it down.
+    /// Only record the fault.
     Record,
 }
 
@@ -229,15 +234,14 @@ impl fmt::Display for FaultResponse {
     }
 }
 
-/// What happens when a case can no longer be called off within its time box.
+/// What happens when a case can no longer be undone within its time limit.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum OnOverrun {
-    /// People are told.
+    /// Notify operators.
     #[default]
     Tell,
-    /// Before the hand-over the drain is called off, so that everything is home in time. After it, a person is called
-    /// and chooses.
+    /// Before the hand-over, cancel the drain so that the guests are back in time; after it, page a person to decide.
     BackOut,
 }
 
@@ -245,7 +249,7 @@ pub enum OnOverrun {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum ContainerPolicy {
-    /// The plan says that they restart, and a person approves the plan (in mode act: they block).
+    /// A person approves the restarts with the plan; in mode `act` they block the drain.
     #[default]
     Ask,
     /// They may restart.
@@ -254,7 +258,7 @@ pub enum ContainerPolicy {
     Stay,
 }
 
-/// Running guests bound to their machine (a passed-through device, a local CD image).
+/// Running guests that are bound to their node (a passed-through device, a local CD image).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum ImmovablePolicy {
@@ -270,18 +274,22 @@ pub enum ImmovablePolicy {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(deny_unknown_fields)]
 pub struct WorkOrderText {
+    /// The work order's title.
     pub title: String,
+    /// The steps for the technician.
     #[serde(default)]
     pub checklist: Vec<String>,
 }
 
-/// What must be good, and for how long, before the node is believed to be repaired.
+/// The health checks that must pass, and for how long, before the node counts as repaired.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(deny_unknown_fields)]
 #[schemars(rename = "Prove")]
 pub struct ProofRule {
-    /// Not shorter than `confirm.within`: what flaps must have had time to flap.
+    /// How long the checks must keep passing. At least `confirm.within`, so that a flapping part has time to fail
+    /// again.
     pub soak: Period,
+    /// The health checks to run.
     #[schemars(length(min = 1))]
     pub checks: Vec<ProofCheck>,
 }
@@ -289,15 +297,15 @@ pub struct ProofRule {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum ProofCheck {
-    /// No alert of the case's faults fires. Necessary, never sufficient.
+    /// No alert of the case's faults is firing, which is never enough by itself.
     AlertsClear,
-    /// Every part of the machine that was there before the drain is there again, or a person said why not.
+    /// Every part that was in the server before the drain is there again, or a person has explained why not.
     Inventory,
     /// The policy's sensor reads good for every fault of the case.
     SensorsOk,
     /// Proxmox's services run on the node, and every storage is active that was so before.
     NodeServices,
-    /// The node's clock agrees with ours.
+    /// The node's clock agrees with pitlane's.
     TimeSync,
     /// Every OSD of the host is up and in.
     OsdsUp,
@@ -319,16 +327,16 @@ impl fmt::Display for ProofCheck {
     }
 }
 
-/// The witnesses of a part. Its reading is good if at least one of them sees it and none says bad.
+/// The sources for a part's state. It is good if at least one source reports it and none reports it as bad.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(deny_unknown_fields)]
 pub struct SensorQuery {
-    /// Prometheus expressions, one or a list; each sample 1 (good) or 0 (bad), and none where this witness does not see the
-    /// part. `{{ node }}` and `{{ component }}` are filled in. Not given: the usual ones of the policy's class.
+    /// One PromQL expression or a list. Each sample must be 1 (good) or 0 (bad); no sample means unknown. `{{ node }}`
+    /// and `{{ component }}` are filled in. Default: the built-in queries for the policy's class.
     #[serde(deserialize_with = "deserialize_one_or_many_queries")]
     #[schemars(with = "Option<OneOrManyQueries>")]
     pub promql: Vec<String>,
-    /// Ask the machine's own controller, too, where one is configured for the node.
+    /// Also reads the node's BMC, if one is configured.
     #[serde(default)]
     #[schemars(default = "default_true")]
     pub bmc: bool,

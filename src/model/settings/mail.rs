@@ -5,18 +5,19 @@ use std::path::PathBuf;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// How the way to a mail server is kept private.
+/// How the connection to a mail server is encrypted.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum MailTls {
-    /// Begun in the clear, and nothing is said before it is encrypted. Port 587.
+    /// Upgraded with STARTTLS before anything is sent.
     #[default]
     Starttls,
-    /// Encrypted from the first byte. Port 465.
+    /// Encrypted from the first byte.
     Tls,
-    /// Not at all: to a server on this machine only. Port 25.
+    /// Unencrypted, to a server on this host only.
     None,
-    /// Not at all, to a relay on another machine: everybody on the way can read and change the mail. Never with a login. Port 25.
+    /// Unencrypted, to a relay on another host, and never with a login; anyone on the network path can read and change
+    /// the mail.
     Unencrypted,
 }
 

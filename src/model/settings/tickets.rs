@@ -7,22 +7,22 @@ use serde::{Deserialize, Serialize};
 use crate::ids::CaseId;
 use crate::observed::WorkOrderStatus;
 
-/// The system's own words for what a work order can be. The first word of `open`, `done` and `cancelled` is the one
-/// that pitlane sets.
+/// The ticket system's names for the states of a work order. pitlane sets the first name of `open`, `done` and
+/// `cancelled`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "StatusWords")]
 pub struct TicketStatusNames {
-    /// Nobody says that it is done.
+    /// Statuses that mean that the work has not started.
     #[schemars(length(min = 1))]
     pub open: Vec<String>,
-    /// A person has taken it.
+    /// Statuses that mean that a person has taken the ticket.
     #[serde(default)]
     pub in_progress: Vec<String>,
-    /// The technician's claim.
+    /// Statuses that mean that the technician reports the work as done.
     #[schemars(length(min = 1))]
     pub done: Vec<String>,
-    /// Refused or called off by a person.
+    /// Statuses that mean that a person has refused or cancelled the work.
     #[serde(default)]
     pub cancelled: Vec<String>,
 }

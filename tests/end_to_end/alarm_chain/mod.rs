@@ -151,7 +151,7 @@ impl AlarmChain {
         let said = self.site.run_cli("bob", &["--json", "owed"]).await;
         assert_eq!((said.code, said.out.trim()), (0, "[]"), "{said:?}");
         let said = self.site.run_cli("bob", &["audit", "verify"]).await;
-        assert!(said.code == 0 && said.out.contains("whole"), "{said:?}");
+        assert!(said.code == 0 && said.out.contains("intact"), "{said:?}");
     }
 }
 
