@@ -1,4 +1,4 @@
-# What may be set. Every key is checked against values.schema.json; README.md tells what has to exist beforehand.
+# Every key is checked against values.schema.json. README.md says what has to exist beforehand.
 
 image:
   # There is no published image: README.md tells how to build one.
@@ -13,12 +13,14 @@ imagePullSecrets: []
 nameOverride: ""
 fullnameOverride: ""
 
-# pitlane.yaml, as docs/reference/configuration.md describes it, without the keys that the chart sets itself: state, policies, kill_file, log
-# and http. Secrets are files below /etc/pitlane/secrets, other files below /etc/pitlane/files.
+# pitlane.yaml, as docs/reference/configuration.md describes it, without the keys that the chart sets itself: state, policies, kill_file, log,
+# and listen, tls and tokens_file of http. Secrets are files below /etc/pitlane/secrets, other files below /etc/pitlane/files.
 config:
   mode: observe
   # Where pitlane itself runs; mode act needs it. Outside of the cluster that it maintains, or a guest or node of it.
   # self: {outside: true}           # or {vmid: 105}, or {node: pve1}
+  # The address in links to the web UI and the job sheets; https://INGRESS.HOST if the ingress is enabled.
+  # http: {public_url: "https://pitlane.example.org"}
   # proxmox:
   #   endpoints: [{node: pve1, url: "https://192.0.2.11:8006"}]
   #   token_file: /etc/pitlane/secrets/proxmox
@@ -78,7 +80,7 @@ networkPolicy:
   # Alertmanager, if config names them as services of this Kubernetes (NAME.NAMESPACE.svc).
   from: []
   # Where pitlane may go: egress rules as Kubernetes writes them. Empty: anywhere. Otherwise also DNS and whatever config names;
-  # add the members that it does not name.
+  # add the nodes that it does not name.
   egress: []
 
 serviceMonitor:
@@ -106,5 +108,8 @@ nodeSelector: {}
 tolerations: []
 affinity: {}
 priorityClassName: ""
+# More volumes and their mounts, as Kubernetes writes them; for example a second disk for config.store.backup.dir.
+extraVolumes: []
+extraVolumeMounts: []
 # More variables for the process, as Kubernetes writes them. Never secrets in plain.
 extraEnv: []

@@ -63,7 +63,7 @@ def promises(path):
     }
     assert mounts.keys() == volumes.keys(), (mounts.keys(), volumes.keys())
     writable = {name for name, mount in mounts.items() if not mount.get("readOnly")}
-    assert writable == {"state", "tmp"}, writable
+    assert writable - {"backups"} == {"state", "tmp"}, writable
     for volume in pod["volumes"]:
         if "secret" in volume:
             # PyYAML reads 0440 as YAML 1.1 does: octal.
@@ -98,7 +98,7 @@ def configuration(path, schema):
         elif isinstance(value, list):
             for inner in value:
                 walk(inner)
-        elif isinstance(value, str) and value.startswith(("/etc/pitlane", "/var/lib/pitlane")):
+        elif isinstance(value, str) and value.startswith(("/etc/", "/var/")):
             assert any(value == at or value.startswith(at + "/") for at in mounted), f"{value} is not mounted"
 
     walk(config)

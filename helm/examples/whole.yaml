@@ -31,6 +31,7 @@ config:
     page: [oncall]
     tell: [ops]
   budgets: {nodes_out_max: 1}
+  store: {backup: {dir: /var/backups/pitlane}}
 policies:
   fan.yaml: |
     policy: fan
@@ -63,7 +64,7 @@ ingress:
 networkPolicy:
   enabled: true
   from: [{ipBlock: {cidr: 198.51.100.0/24}}]
-  # Members that config does not name.
+  # Nodes that config does not name.
   egress:
     - to: [{ipBlock: {cidr: 192.0.2.0/24}}]
       ports: [{port: 8006, protocol: TCP}]
@@ -81,4 +82,6 @@ affinity:
     requiredDuringSchedulingIgnoredDuringExecution:
       nodeSelectorTerms: [{matchExpressions: [{key: metal, operator: Exists}]}]
 priorityClassName: system-cluster-critical
+extraVolumes: [{name: backups, persistentVolumeClaim: {claimName: pitlane-backups}}]
+extraVolumeMounts: [{name: backups, mountPath: /var/backups/pitlane}]
 extraEnv: [{name: RUST_BACKTRACE, value: "1"}]

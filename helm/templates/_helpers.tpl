@@ -32,13 +32,21 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- end }}
 {{- end }}
 
+{{- /* The address in links to the web UI and the job sheets; empty if none is known. */ -}}
+{{- define "pitlane.publicUrl" -}}
+{{- $fromIngress := ternary (printf "https://%s" .Values.ingress.host) "" .Values.ingress.enabled -}}
+{{- dig "http" "public_url" "" .Values.config | default $fromIngress -}}
+{{- end }}
+
 {{- /* pitlane.yaml: what people write, and what only the chart can know. */ -}}
 {{- define "pitlane.configuration" -}}
 {{- $own := dict "state" "/var/lib/pitlane/state" "kill_file" "/var/lib/pitlane/stop" "log" .Values.log.format -}}
 {{- if .Values.policies }}{{ $_ := set $own "policies" "/etc/pitlane/policies" }}{{ end -}}
 {{- $tls := dict "cert" "/etc/pitlane/tls/tls.crt" "key" "/etc/pitlane/tls/tls.key" -}}
 {{- $tokens := printf "/etc/pitlane/secrets/%s" .Values.secrets.tokensKey -}}
-{{- $_ := set $own "http" (dict "listen" "0.0.0.0:9690" "tls" $tls "tokens_file" $tokens) -}}
+{{- $http := dict "listen" "0.0.0.0:9690" "tls" $tls "tokens_file" $tokens -}}
+{{- with include "pitlane.publicUrl" . }}{{ $_ := set $http "public_url" . }}{{ end -}}
+{{- $_ := set $own "http" $http -}}
 {{- if .Values.config.public }}{{ $_ := set $own "public" (dict "listen" "0.0.0.0:9691") }}{{ end -}}
 {{ toYaml (merge $own .Values.config) }}
 {{- end }}

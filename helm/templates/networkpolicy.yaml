@@ -33,6 +33,6 @@ spec:
   {{- with .Values.networkPolicy.egress }}
   egress:
     {{- toYaml . | nindent 4 }}
-    {{- include "pitlane.egress" (omit $.Values.config "public") | nindent 4 }}
+    {{- include "pitlane.egress" (omit $.Values.config "public" "http") | nindent 4 }}
   {{- end }}
 {{- end }}

@@ -8,7 +8,7 @@ metadata:
 spec:
   replicas: 1
   serviceName: {{ include "pitlane.fullname" . }}
-  # What is owed is remembered there: it outlives the release.
+  # The volume records the changes that pitlane has to undo, so it outlives the release.
   persistentVolumeClaimRetentionPolicy:
     whenDeleted: Retain
     whenScaled: Retain
@@ -80,7 +80,7 @@ spec:
             httpGet: {path: /livez, port: https, scheme: HTTPS}
             periodSeconds: 2
             failureThreshold: 60
-          # Alive, not seeing: nobody is helped by restarting a pitlane whose cluster is out of reach.
+          # This probe ignores the cluster: a restart does not help when the cluster is out of reach.
           livenessProbe:
             httpGet: {path: /livez, port: https, scheme: HTTPS}
             periodSeconds: 10
@@ -105,6 +105,9 @@ spec:
             {{- end }}
             {{- if .Values.files }}
             - {name: files, mountPath: /etc/pitlane/files, readOnly: true}
+            {{- end }}
+            {{- with .Values.extraVolumeMounts }}
+            {{- toYaml . | nindent 12 }}
             {{- end }}
       volumes:
         - name: config
@@ -132,6 +135,9 @@ spec:
           emptyDir:
             medium: Memory
             sizeLimit: 16Mi
+        {{- with .Values.extraVolumes }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
       {{- with .Values.nodeSelector }}
       nodeSelector:
         {{- toYaml . | nindent 8 }}
