@@ -24,9 +24,10 @@ use crate::end_to_end::pages::blocks::{DocBlock, DocBlockKind, read_doc_blocks};
 /// Programs that a demo cannot serve, each with the beginnings of the arguments that its stand-in accepts.
 /// `printed_commands` checks the `pvesh create` lines against Proxmox's schema.
 const STAND_INS: &[(&str, &[&str])] = &[
-    ("ceph", &["osd dump --format json", "osd safe-to-destroy osd.", "osd tree"]),
+    ("ceph", &["osd dump --format json", "osd out ", "osd safe-to-destroy osd."]),
     ("pveceph", &["osd create /dev/", "osd destroy "]),
     ("pvesh", &["get /nodes/", "create /nodes/"]),
+    ("systemctl", &["stop ceph-osd@"]),
     ("zpool", &["status ", "replace "]),
 ];
 /// How long a read-only command is repeated. Generous, because simulated time slows down on a busy machine.
