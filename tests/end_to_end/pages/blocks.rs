@@ -24,7 +24,7 @@ pub struct DocBlock {
 /// Reads the blocks of a page in `docs`, in order. With `PAGE#HEADING`, returns only those under that heading.
 ///
 /// # Panics
-/// If a block has an unknown label or none, because its commands would go untested.
+/// If a block has an unknown label or none, or no block is under the heading, because commands would go untested.
 pub fn read_doc_blocks(place: &str) -> Vec<DocBlock> {
     let (page, wanted) = place.split_once('#').map_or((place, None), |(page, heading)| (page, Some(heading)));
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs").join(page);
@@ -56,7 +56,9 @@ pub fn read_doc_blocks(place: &str) -> Vec<DocBlock> {
             (None, None) => heading = line.strip_prefix("## ").or(heading),
         }
     }
-    blocks.into_iter().filter(|(under, _)| wanted.is_none() || *under == wanted).map(|(_, block)| block).collect()
+    blocks.retain(|(under, _)| wanted.is_none() || *under == wanted);
+    assert!(wanted.is_none() || !blocks.is_empty(), "docs/{place} has no code block");
+    blocks.into_iter().map(|(_, block)| block).collect()
 }
 
 impl DocBlock {

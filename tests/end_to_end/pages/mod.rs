@@ -28,25 +28,57 @@ const IN_SANDBOX_ENV: &str = "PITLANE_TEST_PAGES";
 const BLOCK_TIMEOUT: Duration = Duration::from_secs(180);
 /// How long a read-only command is repeated until it prints the documented output; alarms and migrations take time.
 const OUTPUT_TIMEOUT: Duration = Duration::from_secs(90);
+/// The privileges of Proxmox's built-in role `PVEAuditor` that pitlane asks about.
+const AUDITOR_PRIVILEGES: [&str; 6] =
+    ["Sys.Audit", "VM.Audit", "Datastore.Audit", "SDN.Audit", "Pool.Audit", "Mapping.Audit"];
 /// Configuration that shortens pitlane's intervals for tests.
 const QUICK_LIMITS: &str = "limits: {clean_for: 2s, turn_busy: 1s, turn_quiet: 2s, step_for: 30s, fresh_for: 30s}\n";
 
+/// The usual way: the Debian package, `pitlane init`, the service, and at last its removal.
+const WITH_THE_PACKAGE: &[&str] = &[
+    "start/install.md#Build the release files",
+    "start/install.md#Install the Debian package",
+    "start/quick-start.md",
+    "start/put-into-service.md",
+    "start/install.md#Back up",
+    "start/install.md#Upgrade",
+    "start/install.md#Uninstall",
+];
+/// The other way: no package for the program, and access to the cluster set up without `pitlane init`.
+const BY_HAND: &[&str] = &[
+    "start/install.md#Build the release files",
+    "start/install.md#Install from source",
+    "start/install.md#Install the tarball",
+    "start/install.md#Create the user and the unit",
+    "reference/permissions.md",
+    "reference/configuration.md",
+    "integrations/bmc.md",
+    "integrations/alertmanager.md",
+    "start/install.md#Uninstall without the package",
+];
+
 #[test]
 fn from_nothing_to_the_service_and_back() {
-    follow_guides_in_sandbox(&[
-        "start/quick-start.md",
-        "reference/permissions.md#The program",
-        "start/put-into-service.md",
-    ]);
+    follow_guides_in_sandbox(WITH_THE_PACKAGE);
 }
 
 #[test]
 fn access_by_hand() {
-    follow_guides_in_sandbox(&[
-        "reference/permissions.md",
-        "reference/configuration.md",
-        "integrations/alertmanager.md",
-    ]);
+    follow_guides_in_sandbox(BY_HAND);
+}
+
+#[test]
+fn every_command_block_of_the_start_pages_is_run() {
+    let followed = WITH_THE_PACKAGE.iter().chain(BY_HAND).flat_map(|place| blocks::read_doc_blocks(place));
+    let followed: BTreeSet<String> = followed.map(|block| block.location).collect();
+    let pages = fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/start")).expect("the start pages");
+    let not_run: Vec<String> = pages
+        .map(|page| format!("start/{}", page.expect("an entry").file_name().to_string_lossy()))
+        .flat_map(|page| blocks::read_doc_blocks(&page))
+        .filter(|block| block.kind != DocBlockKind::File && !followed.contains(&block.location))
+        .map(|block| block.location)
+        .collect();
+    assert!(not_run.is_empty(), "add the sections of these blocks to WITH_THE_PACKAGE or BY_HAND: {not_run:?}");
 }
 
 /// Re-executes the calling test inside the sandbox, where it follows these guides.
@@ -61,6 +93,7 @@ fn follow_guides_in_sandbox(pages: &[&str]) {
     inside.arg(dir.path()).arg(std::env::current_exe().expect("this test"));
     inside.args(["--nocapture", "--exact", &current_test_name()]).env(IN_SANDBOX_ENV, "yes");
     inside.env("PITLANE_PROGRAM", env!("CARGO_BIN_EXE_pitlane")).env("PITLANE_SOURCE", env!("CARGO_MANIFEST_DIR"));
+    inside.env("PITLANE_VERSION", env!("CARGO_PKG_VERSION"));
     inside.env("CARGO", std::env::var_os("CARGO").unwrap_or_else(|| env!("CARGO").into()));
     let out = inside.stdin(Stdio::null()).output().expect("it starts");
     assert_child_passed(&out);
@@ -103,7 +136,7 @@ async fn follow_guides(pages: &[&str]) {
 /// The last command, if it is read-only and may therefore be repeated until its output matches.
 fn last_read_only_command(commands: &str) -> Option<&str> {
     let last = commands.lines().last()?;
-    let looks = ["alerts", "cases", "check", "owed", "plan", "show", "status"];
+    let looks = ["alerts", "cases", "check", "nodes", "owed", "plan", "show", "status"];
     let command = last.strip_prefix("pitlane ")?.split_whitespace().next()?;
     looks.contains(&command).then_some(last)
 }
@@ -149,8 +182,11 @@ impl GuideCluster {
                 tokio::time::sleep(Duration::from_millis(50)).await;
             }
         });
-        let options =
-            SimApiOptions { speed: 10.0, tokens: vec![SimApiToken::for_pitlane("secret")], ..SimApiOptions::default() };
+        // The quick start deletes its trial user before pitlane's own is made, so the two can share their privileges.
+        let mut trial_token = SimApiToken::for_pitlane("SECRET");
+        "verdict@pve!check".clone_into(&mut trial_token.id);
+        let tokens = vec![SimApiToken::for_pitlane("secret"), trial_token];
+        let options = SimApiOptions { speed: 10.0, tokens, ..SimApiOptions::default() };
         let api = serve_sim_api(Arc::clone(&world), options).await.expect("loopback has free ports");
         let mut members = Vec::new();
         for ((node, url), host) in api.endpoints.iter().zip(11..) {
@@ -201,7 +237,7 @@ impl GuideCluster {
     /// Performs the steps that the guides describe only in prose, and adds the settings that the test needs.
     fn apply_manual_steps(&self) {
         let secret = Path::new("/etc/pitlane/secrets/proxmox");
-        if logged_pveum_calls().contains("token add") && !secret.exists() {
+        if logged_pveum_calls().contains("token add pitlane@pve") && !secret.exists() {
             let _ = fs::write(secret, "pitlane@pve!ctl=secret\n");
         }
         let config = Path::new("/etc/pitlane/pitlane.yaml");
@@ -220,7 +256,7 @@ fn logged_pveum_calls() -> String {
 
 /// The privileges that the logged `pveum` calls grant, by ACL path.
 fn granted_privileges(asked: &str) -> BTreeMap<String, BTreeSet<String>> {
-    let mut roles = BTreeMap::<&str, BTreeSet<String>>::new();
+    let mut roles = BTreeMap::from([("PVEAuditor", BTreeSet::from(AUDITOR_PRIVILEGES.map(str::to_owned)))]);
     let mut rights = BTreeMap::<String, BTreeSet<String>>::new();
     for line in asked.lines() {
         match line.split(' ').collect::<Vec<_>>()[..] {
@@ -230,11 +266,11 @@ fn granted_privileges(asked: &str) -> BTreeMap<String, BTreeSet<String>> {
             ["role", "modify", role, "--privs", privileges, "--append", "1"] => {
                 roles.entry(role).or_default().extend(privileges.split(',').map(str::to_owned));
             }
-            ["acl", "modify", path, "--users", "pitlane@pve", "--roles", role] => {
+            ["acl", "modify", path, "--users", "pitlane@pve" | "verdict@pve", "--roles", role] => {
                 let privileges = roles.get(role).expect("a role that was added").clone();
                 rights.entry(path.to_owned()).or_default().extend(privileges);
             }
-            ["user", "delete", "pitlane@pve"] => rights.clear(),
+            ["user", "delete", "pitlane@pve" | "verdict@pve"] => rights.clear(),
             _ => {}
         }
     }
