@@ -307,7 +307,7 @@ mod tests {
         let said = format_resolutions(&[named], 0, 0);
         assert!(said.contains("by      label hostname for the node, label name for the part"), "{said}");
         let bmc = of(&[&fan[..], &[("instance", "10.20.30.40:623")]].concat());
-        assert!(bmc.lost && bmc.tried[0].text.contains("no member's address"), "{bmc:?}");
+        assert!(bmc.lost && bmc.tried[0].text.contains("not the address of a node"), "{bmc:?}");
         let two = of(&[&fan[..], &[("node", "pve1"), ("instance", "10.0.0.2:9100")]].concat());
         assert!(two.lost && two.why.as_deref().is_some_and(|why| why.contains("says pve2")), "{two:?}");
         let other = of(&[("alertname", "DiskAlmostFull"), ("node", "pve1")]);

@@ -131,7 +131,7 @@ pub(crate) fn format_status(status: &ServiceStatus) -> String {
         }
     }
     if let Some(why) = &status.blind {
-        out.push_str(&format!("BLIND, the cluster cannot be seen: {why}.\n"));
+        out.push_str(&format!("BLIND, the cluster cannot be read: {why}.\n"));
     }
     for (node, why) in &status.not_asked {
         out.push_str(&format!("{node} is not asked: {why}.\n"));

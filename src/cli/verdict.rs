@@ -91,7 +91,7 @@ impl MergedCause {
     fn to_text(&self) -> String {
         let what = match self.sources.as_slice() {
             [] => String::new(),
-            sources => format!("cannot see {}: ", format_list(sources)),
+            sources => format!("cannot read {}: ", format_list(sources)),
         };
         format!("{what}{} ({})\n→ {}", self.text, format_list(&self.checks), self.remedies.join("; "))
     }
@@ -205,12 +205,12 @@ mod tests {
         assert_eq!(
             lines,
             [
-                "NO, pve3 cannot be drained now: 2 of the checks cannot see, and unknown is no.",
+                "NO, pve3 may not leave now: 2 of the checks cannot see, and unknown is no.",
                 "block    container 101 has to restart to move (guests)",
                 "block    container 102 has to restart to move (guests)",
                 "block    container 103 has to restart to move (guests)",
                 "block    2 more of the kind container-restarts",
-                "unknown  cannot see the cluster and HA: not reachable: no member answers (quorum and ha)",
+                "unknown  cannot read the cluster and HA: not reachable: no member answers (quorum and ha)",
                 "The other checks: 1 pass. Each of them: pitlane check pve3 --all",
             ]
         );

@@ -105,7 +105,7 @@ mod tests {
         assert_eq!(queue_wait_message(ninth(), &[], ALWAYS_PLANNED_CASES, None), None, "a node may leave");
         let ahead =
             queue_wait_message(ninth(), &[], ALWAYS_PLANNED_CASES, Some("pve4")).expect("one begins after the other");
-        assert!(ahead.contains("pve4 begins in this turn"), "{ahead}");
+        assert!(ahead.contains("pve4 starts first"), "{ahead}");
         let requested = Case { origin: case_in_phase(Phase::new_preparing(secs_after_noon(0))).origin, ..ninth() };
         assert_eq!(queue_wait_message(requested, &["pve3"], ALWAYS_PLANNED_CASES, Some("pve4")), None, "a person asks");
     }

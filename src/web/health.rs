@@ -32,7 +32,7 @@ pub(crate) async fn get_readiness(State(web_state): State<WebState>) -> (StatusC
         return (StatusCode::OK, "ok; another instance looks after the cluster\n".to_owned());
     }
     match snapshot.cluster_read_error() {
-        Some(why) => no(format!("the cluster cannot be seen ({}); see `pitlane status`", why.metric_label())),
+        Some(why) => no(format!("the cluster cannot be read ({}); see `pitlane status`", why.metric_label())),
         // The service is ready even if its Proxmox token has missing or excessive privileges. The details appear only
         // in the authenticated status.
         None => match snapshot.token_rights(web_state.needed_rights).is_none_or(|found| found.is_acceptable()) {

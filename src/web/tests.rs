@@ -213,7 +213,7 @@ async fn a_service_that_cannot_see_the_cluster_reports_it_and_is_not_ready() {
     let response = send_request(&fixture, ask("/readyz")).await;
     assert_eq!(response.status(), StatusCode::SERVICE_UNAVAILABLE);
     let said = body_text(response).await;
-    assert!(said.contains("cannot be seen (unreachable)") && !said.contains("no member"), "{said}");
+    assert!(said.contains("cannot be read (unreachable)") && !said.contains("no member"), "{said}");
     assert_eq!(send_request(&fixture, ask("/livez")).await.status(), StatusCode::OK);
     let status = body_json(send_request(&fixture, api_get_request("/api/v1/status", "read")).await).await;
     assert_eq!((&status["ready"], &status["turns"]), (&json!(false), &json!(true)), "{status}");

@@ -284,7 +284,7 @@ async fn after_an_unsafe_call_every_member_responds_with_an_error() {
         lab.send_request("POST", "pve1", "/nodes/pve1/status", &[("command", "shutdown")], Some(&token)).await;
     assert_eq!(response.status, 500);
     let violation = lab.api.safety_violation().expect("it stopped");
-    assert!(violation.contains("with guests aboard"), "{violation}");
+    assert!(violation.contains("with guests on it"), "{violation}");
     assert_eq!(lab.get("pve2", "/version").await.status, 500, "and it stays stopped");
 }
 

@@ -269,7 +269,7 @@ impl CephVerdictFixture {
         let all_unknown =
             |v: &Verdict| CEPH_CHECKS.iter().all(|name| find_check(v, *name).answer == CheckAnswer::Unknown);
         let verdict = self.wait_for_verdict("pve1", "all of Ceph unknown", all_unknown).await;
-        assert!(describe_reasons(&verdict).contains("cannot see Ceph: "), "{}", describe_reasons(&verdict));
+        assert!(describe_reasons(&verdict).contains("cannot read Ceph: "), "{}", describe_reasons(&verdict));
         for name in CEPH_CHECKS {
             let cannot_see = |why: &Wait| matches!(why, Wait::CannotSee { source: ReadingSource::Ceph, .. });
             assert!(reasons_of_check(&verdict, name).iter().all(cannot_see), "{verdict:?}");

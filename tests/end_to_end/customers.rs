@@ -129,7 +129,7 @@ async fn forty_customers_are_asked_before_their_guests_restart() {
         "the date has come",
         2 * EVENT_TIMEOUT,
         async || site.case_journal(1).await,
-        |journal| journal.contains("the work cannot begin"),
+        |journal| journal.contains("the maintenance cannot begin"),
     )
     .await;
     assert_eq!(site.displaced_guests(), [].into(), "one customer has not answered");

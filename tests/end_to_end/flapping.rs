@@ -57,7 +57,7 @@ async fn a_flapping_fan_opens_one_case_and_a_hanging_bmc_closes_none() {
     flaps.await.expect("it flaps to its end");
     let ordered = async || site.work_orders();
     site.wait_until("a work order is written", EVENT_TIMEOUT, ordered, |orders| !orders.is_empty()).await;
-    assert!(site.case_journal(1).await.contains("Believed"), "{}", site.case_journal(1).await);
+    assert!(site.case_journal(1).await.contains("Confirmed"), "{}", site.case_journal(1).await);
     assert_eq!(site.work_orders(), [(1, "open".to_owned())]);
     assert_eq!(count_cases(&site).await, 1);
 

@@ -256,7 +256,10 @@ async fn a_deleted_token_stalls_the_drain_until_it_is_restored() {
     assert_no_new_actions(&site, "begun without a token").await;
     let output = site.run_cli("bob", &["check", "pve2"]).await;
     // Ceph is still observed, so the exit code is 3 instead of 4 if a check also blocks for a known reason.
-    assert!(matches!(output.code, 3 | 4) && output.out.contains("cannot see the cluster"), "unknown is no: {output:?}");
+    assert!(
+        matches!(output.code, 3 | 4) && output.out.contains("cannot read the cluster"),
+        "unknown is no: {output:?}"
+    );
     site.api.set_token_revoked("pitlane@pve!ctl", false);
     wait_until_ready(&site).await;
     finish_case_and_verify(&site).await;

@@ -68,7 +68,7 @@ fn wait_until(what: &str, mut holds: impl FnMut() -> bool) {
 fn one_of_two_instances_leads_and_the_other_takes_over() {
     let (database, name) = (shared_database(), unique_cluster_name().0);
     let first = start_instance(&database, &name);
-    wait_until("the first one looks after it", || is_leader(&first));
+    wait_until("the first one manages it", || is_leader(&first));
     let mut second = start_instance(&database, &name);
     wait_until("the second one waits", || is_standby(&second));
     assert!(is_leader(&first), "nothing was taken from it");
@@ -188,9 +188,9 @@ fn every_cluster_of_a_fleet_has_one_leader_and_fails_over() {
     let program = || Command::new(assert_cmd::cargo::cargo_bin("pitlane"));
     let text = |line: &Value| line["text"].as_str().unwrap_or_default().to_owned();
     let turns =
-        |service: &TestService| fetch_cluster_list(service).iter().all(|line| text(line).contains("cannot be seen"));
+        |service: &TestService| fetch_cluster_list(service).iter().all(|line| text(line).contains("cannot be read"));
     let waits =
-        |service: &TestService| fetch_cluster_list(service).iter().all(|line| text(line).contains("looks after it"));
+        |service: &TestService| fetch_cluster_list(service).iter().all(|line| text(line).contains("manages it"));
     let first = TestService::start_with_command(dir(), program());
     wait_until("the first one turns for both", || turns(&first));
     let second = TestService::start_with_command(dir(), program());
@@ -201,9 +201,7 @@ fn every_cluster_of_a_fleet_has_one_leader_and_fails_over() {
     assert_eq!(code, 0, "{out}{err}");
     first.send_signal("KILL");
     wait_until("the second one goes on with both", || {
-        fetch_cluster_list(&second)
-            .iter()
-            .all(|line| !text(line).contains("looks after it") && !line["turn_at"].is_null())
+        fetch_cluster_list(&second).iter().all(|line| !text(line).contains("manages it") && !line["turn_at"].is_null())
     });
     let paused = |name: &str| {
         let answer = second.http_get(&format!("/clusters/{name}/api/v1/status"), "read");
@@ -220,7 +218,7 @@ fn every_cluster_of_a_fleet_has_one_leader_and_fails_over() {
 fn a_reload_takes_no_lease_and_counts_for_whoever_leads_later() {
     let (database, name) = (shared_database(), unique_cluster_name().0);
     let first = start_instance(&database, &name);
-    wait_until("the first one looks after it", || is_leader(&first));
+    wait_until("the first one manages it", || is_leader(&first));
     let second = start_instance(&database, &name);
     wait_until("the second one waits", || is_standby(&second));
     let holder = fetch_status(&second)["led_by"].clone();

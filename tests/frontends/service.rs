@@ -14,7 +14,7 @@ fn an_unreachable_cluster_is_refused_within_fifteen_seconds() {
     assert_eq!(code, 4, "{out}");
     assert!(out.contains("quorum") && out.contains("unknown is no") && out.contains("n/a"), "{out}");
     assert!(out.starts_with("NO, pve1 may not leave now"), "the answer comes first: {out}");
-    assert!(out.contains("cannot see the cluster") && out.matches("no member").count() == 1, "{out}");
+    assert!(out.contains("cannot read the cluster") && out.matches("no member").count() == 1, "{out}");
     let (_, all, _) = service.run_cli("read", &["check", "pve1", "--all"]);
     assert!(all.starts_with("NO, ") && all.matches("no member").count() > 5, "each check is there: {all}");
     let (code, out, _) = service.run_cli("read", &["--json", "check", "pve1"]);
@@ -48,7 +48,7 @@ fn an_alert_for_an_unreachable_cluster_is_listed_as_unplaced() {
     });
     let (code, out, _) = last;
     assert_eq!(code, 4, "{out}");
-    assert!(out.contains("Not all alerts are known: cannot see the cluster"), "{out}");
+    assert!(out.contains("Not all alerts are known: cannot read the cluster"), "{out}");
     assert!(out.contains("Alert FanFailed of 192.0.2.1:9290 cannot be matched to a node yet"), "{out}");
     let (code, out, _) = service.run_cli("read", &["--json", "alerts"]);
     let json: serde_json::Value = serde_json::from_str(&out).expect("JSON");

@@ -260,7 +260,7 @@ impl StoryRunner {
                     self.store.read_journal(Some(CaseId(1)), 0, 10_000).await.map_err(|why| why.to_string())?;
                 let entries: Vec<_> = entries.into_iter().map(|(_, entry)| entry).collect();
                 let report = CaseReport::from_journal(CaseId(1), "pve2".into(), &entries, self.now()).to_string();
-                report.split("## What stood in the way").next().unwrap_or_default().to_owned()
+                report.split("## What blocked the case").next().unwrap_or_default().to_owned()
             }
             _ => return Err("recovery cannot show that".to_owned()),
         })

@@ -1,6 +1,8 @@
 //! Enforces the project's conventions: layering, purity, file sizes, and that documents refer only to things that
 //! exist.
 
+mod wording;
+
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};

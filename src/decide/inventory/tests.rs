@@ -174,7 +174,7 @@ fn a_kind_that_cannot_be_read_is_unknown_and_the_rest_is_compared() {
     assert_eq!(compared(inventory_of(&[disk, fan.clone()])), Ok(()));
     let without = |parts: &[_]| PartInventory { unseen: licence(), ..inventory_of(parts) };
     let unseen = compared(without(std::slice::from_ref(&fan))).expect_err("nobody sees the disk");
-    assert_eq!(unseen, "cannot see the BMC: refused: disk: the BMC wants a licence");
+    assert_eq!(unseen, "cannot read the BMC: refused: disk: the BMC wants a licence");
     assert_eq!(compared(without(&[])), Err("fan FAN1 is gone, says the BMC".to_owned()));
     // A kind of part that was never readable is not reported as missing later. Once it has been read, it is in the
     // baseline.

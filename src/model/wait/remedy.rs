@@ -266,7 +266,7 @@ impl Wait {
             }
             Self::TwoNodesOnly => "bring another node online".to_owned(),
             Self::NotAMember { .. } => "write the name as /cluster/status spells it".to_owned(),
-            Self::NodeOffline { .. } => "a node that is down cannot be drained; recover its guests with HA".to_owned(),
+            Self::NodeOffline { node } => format!("a node that is down cannot be drained; see pitlane recovery {node}"),
             Self::NodeNotBack => "switch the node on".to_owned(),
             Self::NoMemberAnyMore { node } => format!(
                 "join it to the cluster again as {node}; or pitlane retire {case} --reason WHY undoes pitlane's \

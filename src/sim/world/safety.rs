@@ -334,7 +334,7 @@ impl SimCluster {
         self.assert_storage_provider_is_unused(&SimStorageProvider::Node(node.clone()), action_text);
         let on_node: Vec<GuestId> = self.guests_running_on(node).map(|(id, _)| *id).collect();
         self.panic_if_safety_violated(!on_node.is_empty(), || {
-            format!("{node} {action_text} with guests aboard: {on_node:?}")
+            format!("{node} {action_text} with guests on it: {on_node:?}")
         });
         let coming: Vec<GuestId> = self
             .tasks

@@ -53,13 +53,13 @@ async fn a_lost_resolved_webhook_is_replaced_by_polling_all_members() {
     chain.site.wait_until("the first one lists nothing", EVENT_TIMEOUT, firing, |alerts| *alerts == Some(0)).await;
 
     // The second member is still down and might list the alert, so the alarm counts as firing until it answers.
-    chain.await_wait_reason(case, "the alarm fires").await;
+    chain.await_wait_reason(case, "the alert fires").await;
     let open = async || {
         let seen = chain.fetch_case(case).await.expect("an answer");
         assert_eq!((&seen["phase"]["phase"], &seen["phase"]["good_since"]), (&json!("proving"), &json!(null)));
     };
     chain.assert_throughout(STAYS_OPEN_FOR, open).await;
-    chain.await_wait_reason(case, "the alarm fires").await;
+    chain.await_wait_reason(case, "the alert fires").await;
 
     chain.run_lab_command("alertmanager", &["start", "2"]);
     chain.site.wait_for_phase(case, "closed", RESOLVE_BY_POLL_TIMEOUT).await;

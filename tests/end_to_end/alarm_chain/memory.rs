@@ -39,7 +39,7 @@ async fn lost_data_drains_and_corrected_errors_count_by_their_rate() {
     // The work is reported done, but the error counter was not reset: the machine was never switched off, so no memory
     // was replaced.
     chain.report_done(one, "reseated").await;
-    let case = chain.await_wait_reason(one, "the alarm fires").await;
+    let case = chain.await_wait_reason(one, "the alert fires").await;
     assert_eq!(case["phase"]["phase"], "proving", "{case}");
     chain.run_lab_command("ecc", &["pve1", "ok"]);
     chain.site.wait_for_phase(one, "closed", EVENT_TIMEOUT * 2).await;

@@ -41,7 +41,7 @@ async fn a_dead_prometheus_closes_nothing() {
 
     // Prometheus returns while the fan is still stopped. The alarm fires again, although the work was reported done.
     chain.run_lab_command("prometheus", &["start"]);
-    let case = chain.await_wait_reason(one, "the alarm fires").await;
+    let case = chain.await_wait_reason(one, "the alert fires").await;
     assert_eq!(case["phase"]["good_since"], json!(null), "{case}");
     chain.run_lab_command("fan", &["pve1", "2", "8000"]);
     chain.site.wait_for_phase(one, "closed", EVENT_TIMEOUT * 2).await;

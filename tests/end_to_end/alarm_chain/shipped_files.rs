@@ -134,7 +134,7 @@ async fn a_node_that_is_off_for_maintenance_pages_nobody_and_a_second_one_does()
     let said = site
         .wait_until("pitlane has the fault", EVENT_TIMEOUT, alerts, |said| said.contains("node-down of pve3"))
         .await;
-    assert!(!said.contains("leads nowhere"), "{said}");
+    assert!(!said.contains("matches no node or policy"), "{said}");
 
     let rules = fetch_json(&format!("{}/api/v1/rules", lab.get_fact("prometheus"))).await.expect("it answers");
     let groups = rules["data"]["groups"].as_array().expect("groups");

@@ -54,7 +54,7 @@ async fn a_silence_is_set_once_and_ended_before_the_soak() {
     let suppressed = async || is_fan_alert_suppressed(&both[0]).await;
     chain.site.wait_until("the fan's alert is held back", EVENT_TIMEOUT, suppressed, |held| *held).await;
     chain.report_done(case, "it still stands").await;
-    chain.await_wait_reason(case, "the alarm fires").await;
+    chain.await_wait_reason(case, "the alert fires").await;
     let none = |seen: &Vec<Value>| seen.is_empty();
     chain
         .site
@@ -66,8 +66,8 @@ async fn a_silence_is_set_once_and_ended_before_the_soak() {
     chain.run_lab_command("fan", &["pve1", "3", "8000"]);
     chain.site.wait_for_phase(case, "closed", EVENT_TIMEOUT * 2).await;
     let journal = chain.site.case_journal(case).await;
-    assert_eq!(journal.matches("is to hold back").count(), 1, "{journal}");
-    let (over, proved) = (journal.find("is over."), journal.find("Proved:"));
+    assert_eq!(journal.matches("is asked to silence").count(), 1, "{journal}");
+    let (over, proved) = (journal.find("is over."), journal.find("Verified:"));
     assert!(over.is_some() && over < proved, "{journal}");
     for member in &both {
         assert_eq!(active_pitlane_silences(member).await, Vec::<Value>::new());

@@ -218,7 +218,7 @@ impl InstanceGroup {
             let reply = site.api_get(&format!("/api/v1/requests/{}", receipt["request"].as_str()?)).await?;
             // A leader that is cut off from the cluster refuses the request. Retry with a new key, because the same key
             // gets the same reply.
-            if reply["reply"]["why"].as_str().is_some_and(|why| why.starts_with("cannot see the cluster")) {
+            if reply["reply"]["why"].as_str().is_some_and(|why| why.starts_with("cannot read the cluster")) {
                 tries.fetch_add(1, Ordering::SeqCst);
             }
             site.api_get("/api/v1/cases/1").await.map(drop)
