@@ -112,6 +112,8 @@ status.incident.monitoring: Wird beobachtet
 status.incident.resolved: Behoben
 status.incident.postmortem: Abschlussbericht
 status.incident.corrected: korrigiert
+status.incident.withdrawn: Zurückgezogen
+status.incident.mistake: Diese Meldung wurde irrtümlich veröffentlicht. Wir haben sie zurückgezogen.
 status.incident.delayed: Es dauert länger als erwartet.
 
 # Prepared sentences, for `pitlane post --say NAME`

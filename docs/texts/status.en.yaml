@@ -112,6 +112,8 @@ status.incident.monitoring: Watching
 status.incident.resolved: Resolved
 status.incident.postmortem: Post-mortem
 status.incident.corrected: corrected
+status.incident.withdrawn: Withdrawn
+status.incident.mistake: This notice was published by mistake. We have withdrawn it.
 status.incident.delayed: It takes longer than we expected.
 
 # Prepared sentences, for `pitlane post --say NAME`

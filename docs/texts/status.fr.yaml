@@ -112,6 +112,8 @@ status.incident.monitoring: Sous surveillance
 status.incident.resolved: Résolu
 status.incident.postmortem: Bilan
 status.incident.corrected: corrigé
+status.incident.withdrawn: Avis retiré
+status.incident.mistake: Cet avis a été publié par erreur. Nous l’avons retiré.
 status.incident.delayed: Cela prend plus de temps que prévu.
 
 # Prepared sentences, for `pitlane post --say NAME`

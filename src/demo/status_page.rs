@@ -33,7 +33,10 @@ pub(crate) async fn serve_status_page(app: WebContext, stop: &CancellationToken)
     let publisher = Arc::new(publisher);
     let recording = ObservedDayRecorder::new(publisher.clone()).run_record_loop(app.last_turn.clone());
     tokio::spawn(stop.clone().run_until_cancelled_owned(recording));
-    tokio::spawn(stop.clone().run_until_cancelled_owned(async move { publisher.run_publish_loop().await }));
+    let store = app.store.clone();
+    tokio::spawn(stop.clone().run_until_cancelled_owned(async move {
+        tokio::join!(publisher.run_publish_loop(), publisher.run_withdrawal_journal_loop(move || Some(store.clone())))
+    }));
     public::spawn_public_listener(
         listening,
         public::public_router(PublicWebState { app, provider, texts }),

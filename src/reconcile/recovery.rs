@@ -217,7 +217,7 @@ pub(super) async fn add_recovery_catalog(
         let public = rules.public
             && state.outages.iter().any(|outage| !outage.posted.is_empty() && !outage.only_failback_remains());
         let posts: Vec<StatusPost> =
-            if public { ports.records.read_records(RecordFilter::All).await? } else { Vec::new() };
+            if public { ports.records.read_published_status_posts().await? } else { Vec::new() };
         let has_last_reading = previous
             .recovery_catalog
             .last_value()

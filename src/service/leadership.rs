@@ -138,6 +138,11 @@ impl Leadership {
         })
     }
 
+    /// The store through which the journal may be written; `None` without the lease.
+    pub(crate) fn leader_store(&self) -> Option<Arc<dyn pitlane_ports::StorePort>> {
+        self.lock_setup().term.as_ref().map(|term| term.stored.store.clone())
+    }
+
     /// The channels that page people; none in observe mode.
     pub(crate) fn paging_channels(&self) -> Vec<ChannelName> {
         let rules = &self.lock_setup().rules;

@@ -169,6 +169,8 @@ fn cluster_routes() -> Routes<WebState> {
         .get("/api/v1/alerts/unreadable", Api(View), api::get_unreadable_deliveries)
         .get("/api/v1/news", Api(View), status_page::api::get_status_page)
         .post("/api/v1/news/posts", Api(Operate), status_page::api::post_status_update)
+        .post("/api/v1/news/preview", Api(Operate), status_page::api::preview_status_update)
+        .post("/api/v1/news/withdrawals", Api(Operate), status_page::api::post_withdrawal)
         .post("/api/v1/news/shifts", Api(Operate), status_page::api::post_shift_change)
         .post("/api/v1/news/merge", Api(Operate), status_page::api::import_posts_from_static_copy)
         .post("/api/v1/reload", Api(Operate), requests::post_reload)

@@ -275,7 +275,7 @@ fn an_overdue_maintenance_does_not_hide_an_incidents_next_update() {
 fn the_end_is_on_time_late_or_unknown() {
     let mut site = empty_site();
     for (eta, sign) in [("unknown", EtaStatus::Unknown), ("1h", EtaStatus::OnTime), ("02:00", EtaStatus::Late)] {
-        add_post(&mut site, json!({"text": "a", "eta": eta}), at_minute(0));
+        add_post(&mut site, json!({"say": "found", "text": "a", "eta": eta}), at_minute(0));
         assert_eq!(site.incidents()[0].eta_status(at_minute(1)), sign, "{eta}");
     }
     assert_eq!(site.incidents()[0].eta_status(at_minute(121)), EtaStatus::Unknown, "the estimate has passed");

@@ -22,7 +22,10 @@ pub struct StatusPageCopyContents {
 
 pub fn read_status_page_copy(dir: &Path) -> StatusPageCopyContents {
     let site = read_validated_json(&dir.join(STATE_FILE), STATE_BYTES_MAX, state_file_validation_errors);
-    let (mut posts, mut skipped) = (site.as_ref().map(|site| site.posts.clone()).unwrap_or_default(), Vec::new());
+    let (mut posts, mut skipped) = (
+        site.as_ref().map(|site| site.posts_and_tombstones().cloned().collect::<Vec<_>>()).unwrap_or_default(),
+        Vec::new(),
+    );
     let dir = dir.join(POSTS_DIR);
     let paths = match fs::read_dir(&dir) {
         Ok(entries) => entries.flatten().map(|entry| entry.path()).collect(),
@@ -43,7 +46,7 @@ pub fn read_status_page_copy(dir: &Path) -> StatusPageCopyContents {
 fn state_file_validation_errors(page_data: &StatusPageData) -> Vec<String> {
     let codes = page_data.settings.other_languages.iter().map(|language| &language.code);
     let codes = codes.filter(|code| !is_language_code(code)).map(|code| format!("{code:?} is no language"));
-    codes.chain(page_data.posts.iter().flat_map(StatusPost::validation_errors)).collect()
+    codes.chain(page_data.posts_and_tombstones().flat_map(StatusPost::validation_errors)).collect()
 }
 
 fn read_validated_json<T: FromJson>(path: &Path, max_bytes: u64, mistakes: fn(&T) -> Vec<String>) -> Result<T, String> {

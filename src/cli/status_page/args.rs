@@ -16,8 +16,10 @@ pub enum NewsCommand {
         /// What the next shift has to know. It is not published.
         #[arg(long, default_value = "")]
         note: String,
+        #[command(flatten)]
+        options: PublishOptions,
     },
-    /// Show, export or merge the status page.
+    /// Show the status page, withdraw a mistake, export or merge.
     ///
     /// It shows the incidents, the next promised update, the shift and the state of the copy.
     News {
@@ -25,12 +27,28 @@ pub enum NewsCommand {
         #[arg(long, value_name = "DIR")]
         copy: Option<PathBuf>,
         #[command(subcommand)]
-        transfer: Option<NewsTransfer>,
+        subcommand: Option<NewsSubcommand>,
     },
 }
 
 #[derive(Debug, Subcommand)]
-pub enum NewsTransfer {
+pub enum NewsSubcommand {
+    /// Withdraw an incident or a post that was published by mistake.
+    ///
+    /// It disappears from the status page, its history, its feeds and its copy. Operators and the journal keep who
+    /// withdrew it and why. This cannot be undone.
+    Withdraw {
+        /// The incident or the post, as `pitlane news` shows it.
+        id: String,
+        /// Why, for operators and the journal. It is not published.
+        #[arg(long, value_name = "TEXT")]
+        reason: String,
+        /// Write into this copy of the page instead of asking the service.
+        #[arg(long, value_name = "DIR")]
+        copy: Option<PathBuf>,
+        #[command(flatten)]
+        options: PublishOptions,
+    },
     /// Write the whole status page as static files. Posts that are in the directory already stay.
     Export {
         /// The directory to write to.
@@ -40,12 +58,25 @@ pub enum NewsTransfer {
     Merge {
         /// The directory of the copy.
         dir: PathBuf,
+        /// Show the posts that would be merged, and change nothing.
+        #[arg(long, short = 'n')]
+        dry_run: bool,
     },
+}
+
+#[derive(Clone, Copy, Debug, Args)]
+pub struct PublishOptions {
+    /// Show what customers would read, and change nothing.
+    #[arg(long, short = 'n')]
+    pub dry_run: bool,
+    /// Do not ask first. Only a terminal is asked.
+    #[arg(long, short = 'y')]
+    pub yes: bool,
 }
 
 #[derive(Clone, Debug, Args)]
 pub struct PostArgs {
-    /// Your own words. Everybody can read them.
+    /// Your own words. Everybody can read them. Alone they open no incident.
     #[arg(required_unless_present = "say")]
     text: Option<String>,
     /// A prepared sentence, which also says how far the incident is: known, found, no-news, watching, resolved, post-mortem.
@@ -66,7 +97,7 @@ pub struct PostArgs {
     /// An affected service; may be repeated. Default: as before, or all.
     #[arg(long = "service", value_name = "NAME")]
     services: Vec<String>,
-    /// Which incident. Default: the only open one, or a new one if none is open.
+    /// Which incident to update; `new` opens one. Default: the only open one.
     #[arg(long, value_name = "ID|new")]
     incident: Option<String>,
     /// Replace the text of this post.
@@ -81,6 +112,8 @@ pub struct PostArgs {
     /// Write into this copy of the page. Needs no service, configuration or network.
     #[arg(long, value_name = "DIR")]
     pub copy: Option<PathBuf>,
+    #[command(flatten)]
+    pub options: PublishOptions,
 }
 
 impl PostArgs {

@@ -1,18 +1,17 @@
 //! `post`, `shift` and `news`: read and update the status page, through the service or in a copy of its files.
 
 mod args;
+mod publish;
 
 use std::path::Path;
 
 pub(crate) use args::NewsCommand;
-use args::NewsTransfer;
+use args::NewsSubcommand;
 use pitlane_model::json::ToJson;
-use pitlane_model::status_page::{
-    ID_BYTES, OperatorShift, PostDraft, STATE_FILE, ShiftDraft, StatusPageData, StatusPageView, StatusPost,
-};
+use pitlane_model::status_page::{STATE_FILE, ShiftDraft, StatusPageData, StatusPageView, StatusPost, WithdrawalDraft};
+use pitlane_model::text::sanitize::quote_for_shell;
 use pitlane_model::text::words::format_count;
 use pitlane_model::time::Time;
-use pitlane_ports::random_hex;
 use serde_json::{Value, json};
 
 use super::client::ServiceClient;
@@ -42,21 +41,37 @@ pub(crate) async fn run_news_command(
     let client = || ServiceClient::new(global);
     match command {
         NewsCommand::Post(args) => match &args.copy {
-            Some(dir) => post_into_static_copy(&*backend.open_status_page_copy(dir), &args.to_draft(), printer)?,
-            None => post_via_service(global, &args.to_draft(), printer).await?,
+            Some(dir) => {
+                let (copy, option) = (backend.open_status_page_copy(dir), format_copy_option(dir));
+                publish::post_into_static_copy(&*copy, &option, &args.to_draft(), args.options, printer)?
+            }
+            None => publish::post_via_service(global, &args.to_draft(), args.options, printer).await?,
         },
-        NewsCommand::Shift { lead, note } => {
+        NewsCommand::Shift { lead, note, options } => {
             let draft = ShiftDraft { lead: lead.clone(), note: note.clone() };
-            let shift: OperatorShift = client()?.post_json("/api/v1/news/shifts", &draft, &random_hex::<16>()).await?;
-            printer.print_result(&shift, || format!("{} leads the shift.\n", shift.lead));
+            publish::hand_over_shift(global, &draft, *options, printer).await?
         }
-        NewsCommand::News { copy, transfer: None } => {
+        NewsCommand::News {
+            copy: outer_copy,
+            subcommand: Some(NewsSubcommand::Withdraw { id, reason, copy, options }),
+        } => {
+            let draft = WithdrawalDraft { id: id.clone(), reason: reason.clone() };
+            match copy.as_ref().or(outer_copy.as_ref()) {
+                Some(dir) => {
+                    let (copy, option) = (backend.open_status_page_copy(dir), format_copy_option(dir));
+                    publish::withdraw_in_static_copy(&*copy, &option, &draft, *options, printer)?
+                }
+                None => publish::withdraw_via_service(global, &draft, *options, printer).await?,
+            }
+        }
+        NewsCommand::News { copy, subcommand: None } => {
             let view = match copy {
                 Some(dir) => StatusPageView {
                     now: Time::now(),
                     site: read_static_copy(&*backend.open_status_page_copy(dir), printer)?,
                     shifts: Vec::new(),
                     copy: None,
+                    withdrawals: Vec::new(),
                 },
                 None => client()?.get_json(NEWS_PATH).await?,
             };
@@ -65,49 +80,19 @@ pub(crate) async fn run_news_command(
         NewsCommand::News { copy: Some(_), .. } => {
             return Err(CliError::new(CliExit::Usage, "export and merge need the service; leave --copy out"));
         }
-        NewsCommand::News { transfer: Some(NewsTransfer::Export { dir }), .. } => {
+        NewsCommand::News { subcommand: Some(NewsSubcommand::Export { dir }), .. } => {
             export_site(&client()?, &*backend.open_status_page_copy(dir), dir, printer).await?
         }
-        NewsCommand::News { transfer: Some(NewsTransfer::Merge { dir }), .. } => {
-            merge_static_copy_posts(&client()?, &*backend.open_status_page_copy(dir), printer).await?
+        NewsCommand::News { subcommand: Some(NewsSubcommand::Merge { dir, dry_run }), .. } => {
+            merge_static_copy_posts(&client()?, &*backend.open_status_page_copy(dir), *dry_run, printer).await?
         }
     }
     Ok(CliExit::Done)
 }
 
-async fn post_via_service(global: &GlobalArgs, draft: &PostDraft, printer: Printer) -> Result<(), CliError> {
-    let suggest_copy = |stop: CliError| match stop.exit {
-        CliExit::Unseen | CliExit::Usage => {
-            CliError::new(stop.exit, format!("{stop}. Without the service, post into a copy: --copy DIR"))
-        }
-        _ => stop,
-    };
-    let client = ServiceClient::new(global).map_err(suggest_copy)?;
-    let view: StatusPageView = client.get_json(NEWS_PATH).await.map_err(suggest_copy)?;
-    let post: StatusPost = client.post_json("/api/v1/news/posts", draft, &random_hex::<16>()).await?;
-    printer.print_result(&post, || describe_post(&view.site, &post));
-    if let Some(error) = view.copy.and_then(|copy| copy.error) {
-        printer.print_hint(&format!("The copy at the other site cannot be updated: {error}"));
-    }
-    Ok(())
-}
-
-fn post_into_static_copy(
-    static_copy: &dyn StatusPageCopy,
-    draft: &PostDraft,
-    printer: Printer,
-) -> Result<(), CliError> {
-    let (mut site, now) = (read_static_copy(static_copy, printer)?, Time::now());
-    // Round the time to milliseconds, because some feed readers reject more digits.
-    let now = now.round(jiff::Unit::Millisecond).unwrap_or(now);
-    let post = draft
-        .validate_into_post(&site, random_hex::<ID_BYTES>(), now)
-        .map_err(|all| CliError::new(CliExit::Usage, all.join("\n")))?;
-    site.merge_posts(vec![post.clone()]);
-    static_copy.write_static_site(&site, now)?;
-    printer.print_result(&post, || describe_post(&site, &post));
-    printer.print_hint("It is only in this directory: push it to the web server now.");
-    Ok(())
+/// The option that makes a suggested command work in the same copy.
+fn format_copy_option(dir: &Path) -> String {
+    format!(" --copy {}", quote_for_shell(&dir.to_string_lossy()))
 }
 
 fn read_static_copy(static_copy: &dyn StatusPageCopy, printer: Printer) -> Result<StatusPageData, CliError> {
@@ -116,7 +101,7 @@ fn read_static_copy(static_copy: &dyn StatusPageCopy, printer: Printer) -> Resul
     Ok(site)
 }
 
-/// The status updates in the status page's static copy that the service does not have.
+/// The posts and tombstones in the static copy that the service does not have.
 fn unmerged_posts(
     static_copy: &dyn StatusPageCopy,
     served_page: &StatusPageData,
@@ -128,7 +113,12 @@ fn unmerged_posts(
         let text = format!("this is a copy of {theirs}, and the service has {ours}; name another directory or cluster");
         return Err(CliError::new(CliExit::Usage, text));
     }
-    Ok(site.posts.into_iter().filter(|post| !served_page.posts.iter().any(|known| known.id == post.id)).collect())
+    let is_known = |post: &StatusPost| {
+        served_page
+            .posts_and_tombstones()
+            .any(|known| known.id == post.id && (known.is_tombstone() || !post.is_tombstone()))
+    };
+    Ok(site.posts_and_tombstones().filter(|post| !is_known(post)).cloned().collect())
 }
 
 async fn export_site(
@@ -147,36 +137,48 @@ async fn export_site(
         ));
     }
     static_copy.write_static_site(&site, now)?;
-    printer
-        .print_result(&json!({"dir": dir.to_string_lossy()}), || format!("The status page is in {}.\n", dir.display()));
+    printer.print_result(&json!({"dir": dir.to_string_lossy()}), || {
+        format!("The status page is in {}. To publish it, copy these files to a web server.\n", dir.display())
+    });
     Ok(())
 }
 
 async fn merge_static_copy_posts(
     client: &ServiceClient,
     static_copy: &dyn StatusPageCopy,
+    dry_run: bool,
     printer: Printer,
 ) -> Result<(), CliError> {
-    let StatusPageView { site, .. } = client.get_json(NEWS_PATH).await?;
+    let StatusPageView { mut site, .. } = client.get_json(NEWS_PATH).await?;
     let posts = unmerged_posts(static_copy, &site, printer)?;
+    site.merge_posts(posts.clone());
+    let words = site.settings.default_wording();
+    let headline = words.headline(site.service_status_level(None));
+    if dry_run {
+        let describe = |post: &StatusPost| {
+            let text =
+                if post.is_tombstone() { "(withdrawn)".to_owned() } else { words.post_paragraphs(post).join(" ") };
+            format!("  {}  {text}\n", post.id)
+        };
+        let (count, list) = (format_count(posts.len(), "new post"), posts.iter().map(describe).collect::<String>());
+        printer.print_result(&json!({"added": 0, "posts": posts}), || {
+            format!("This would merge {count}.\n{list}The status page would say: {headline}\nNothing was changed.\n")
+        });
+        return Ok(());
+    }
     let largest = posts.iter().map(|post| post.to_json().unwrap_or_default().len()).max().unwrap_or(1);
     let mut added = 0;
     for some in posts.chunks((MERGE_MAX / largest).max(1)) {
         let answer: Value = client.post_json("/api/v1/news/merge", some, "merge").await?;
         added += answer["added"].as_u64().unwrap_or_default() as usize;
     }
-    printer.print_result(&json!({"added": added}), || format!("Merged {}.\n", format_count(added, "new post")));
+    printer.print_result(&json!({"added": added}), || {
+        format!("Merged {}.\nThe status page says: {headline}\nNext: pitlane news\n", format_count(added, "new post"))
+    });
     Ok(())
 }
 
-fn describe_post(site: &StatusPageData, post: &StatusPost) -> String {
-    let words = site.settings.default_wording();
-    let what = if post.id == post.incident { "opens" } else { "updates" };
-    let text = words.full_post_text(post).replace('\n', "\n  ");
-    format!("Post {} {what} incident {}: {}\n  {text}\n", post.id, post.incident, words.post_title(post))
-}
-
-fn format_status_page_overview(StatusPageView { now, site, shifts, copy }: &StatusPageView) -> String {
+fn format_status_page_overview(StatusPageView { now, site, shifts, copy, withdrawals }: &StatusPageView) -> String {
     let (words, now) = (site.settings.default_wording(), *now);
     let mut lines =
         vec![format!("{}: {}", site.settings.provider.url, words.headline(site.service_status_level(None)))];
@@ -203,6 +205,11 @@ fn format_status_page_overview(StatusPageView { now, site, shifts, copy }: &Stat
         lines.extend(posts.map(|post| {
             format!("  {}  {}  {}", post.id, words.format_time(post.at, now), words.post_paragraphs(post).join(" "))
         }));
+    }
+    for withdrawal in withdrawals.iter().take(RESOLVED_SHOWN) {
+        let by = withdrawal.by.as_ref().map(|by| format!(" by {by}")).unwrap_or_default();
+        let (subject, at) = (withdrawal.describe_subject(), words.format_time(withdrawal.at, now));
+        lines.push(format!("\nWithdrawn{by}, {at}: {subject}\n  Reason (not public): {}", withdrawal.reason));
     }
     for work in site.running_maintenances().chain(site.planned_maintenances()) {
         lines.push(format!("\nCase {}: {}", work.case, words.full_update_text(&work.latest).replace('\n', " ")));

@@ -8,7 +8,9 @@ use old_volumes::cloudinit_volume_left_at_home;
 pub(crate) use old_volumes::old_cloudinit_warnings;
 use pitlane_model::fault::Fault;
 use pitlane_model::observed::{ClusterSnapshot, Guest};
-use pitlane_model::recovery::{DataState, GuestRestore, Outage, RecoveryInstruction, RestoreMethod, RestoreResult};
+use pitlane_model::recovery::{
+    DataState, GuestRestore, Outage, RecoveryAction, RecoveryInstruction, RestoreMethod, RestoreResult,
+};
 use pitlane_model::text::sanitize::quote_for_shell;
 use pitlane_model::text::words::format_list;
 
@@ -98,10 +100,13 @@ pub(crate) fn failback_advice(
             None => all.extend(migration::migration_advice(&outage.node, &away, facts)),
         }
         if (!all.is_empty() || outage.lines.iter().any(has_left_data_behind)) && outage.over_at.is_some() {
-            all.push(RecoveryInstruction::new(
-                "When you are done with this list:",
-                [format!("pitlane recovery close {}", outage.node)],
-            ));
+            all.push(
+                RecoveryInstruction::new(
+                    "When you are done with this list:",
+                    [format!("pitlane recovery close {}", outage.node)],
+                )
+                .with_action(RecoveryAction::Close { node: outage.node.clone() }),
+            );
         }
     }
     all

@@ -3,8 +3,8 @@
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::Guest;
 use pitlane_model::recovery::{
-    DataState, GuestRestore, GuestRestoreState, GuestRestoreView, Outage, RecoveryInstruction, RecoveryPlan,
-    RestoreMethod, RestoreResult,
+    DataState, GuestRestore, GuestRestoreState, GuestRestoreView, Outage, RecoveryAction, RecoveryInstruction,
+    RecoveryPlan, RestoreMethod, RestoreResult,
 };
 use pitlane_model::text::words::{capitalize_first, format_count, format_list};
 use pitlane_model::time::{age_at, format_timestamp};
@@ -131,10 +131,13 @@ impl InstructionBuilder<'_> {
             } else {
                 "If the storage will not be back soon"
             };
-            all.push(RecoveryInstruction::new(
-                format!("{when}, begin. That opens the case, notifies customers and updates the status page:"),
-                [format!("pitlane recovery begin {node}")],
-            ));
+            all.push(
+                RecoveryInstruction::new(
+                    format!("{when}, begin. That opens the case, notifies customers and updates the status page:"),
+                    [format!("pitlane recovery begin {node}")],
+                )
+                .with_action(RecoveryAction::Begin { node: node.clone() }),
+            );
         }
         all.extend(RecoveryInstruction::for_unowned_guests(&owners::unowned_guests(outage, self.facts.view)));
         if outage.is_node_offline() && !self.may_run_commands {
@@ -142,7 +145,10 @@ impl InstructionBuilder<'_> {
                 "The commands are commented out until {node} is confirmed off. Power it off, read the serial number \
                  on it, and confirm:"
             );
-            all.push(RecoveryInstruction::new(text, [format!("pitlane recovery off {node} --serial SERIAL")]));
+            all.push(
+                RecoveryInstruction::new(text, [format!("pitlane recovery off {node} --serial SERIAL")])
+                    .with_action(RecoveryAction::ConfirmPowerOff { node: node.clone() }),
+            );
         }
         if self.may_run_commands {
             let hangs = if outage.is_node_offline() {
@@ -250,7 +256,8 @@ impl InstructionBuilder<'_> {
             let text = format!("{why}. Fix that, or repair {node}. To go on without it:");
             return (
                 GuestRestoreState::NoWay,
-                RecoveryInstruction::new(text, [format!("pitlane recovery skip {id} --reason WHY")]),
+                RecoveryInstruction::new(text, [format!("pitlane recovery skip {id} --reason WHY")])
+                    .with_action(RecoveryAction::SkipGuest),
             );
         };
         let lock = row.and_then(|row| row.lock.as_deref());

@@ -6,7 +6,7 @@
 
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::ClusterSnapshot;
-use pitlane_model::recovery::{Outage, RecoveryInstruction};
+use pitlane_model::recovery::{Outage, RecoveryAction, RecoveryInstruction};
 use pitlane_model::step::OnOff;
 use pitlane_model::text::words::format_list;
 use pitlane_model::time::age_at;
@@ -91,10 +91,12 @@ pub(crate) fn lost_quorum_advice(facts: &RecoveryFacts) -> Option<RecoveryInstru
              confirm it; then this plan shows the next step:",
             format_list(&unconfirmed)
         );
-        RecoveryInstruction::new(
-            text,
-            unconfirmed.iter().map(|node| format!("pitlane recovery off {node} --serial SERIAL")),
-        )
+        let commands = unconfirmed.iter().map(|node| format!("pitlane recovery off {node} --serial SERIAL"));
+        let instruction = RecoveryInstruction::new(text, commands);
+        match unconfirmed[..] {
+            [node] => instruction.with_action(RecoveryAction::ConfirmPowerOff { node: NodeName::clone(node) }),
+            _ => instruction,
+        }
     })
 }
 

@@ -4,7 +4,7 @@
 use pitlane_model::ids::GuestId;
 use pitlane_model::observed::GuestKind;
 use pitlane_model::recovery::{
-    GuestRecoveryInfo, RecoveryCatalog, RecoveryInstruction, RestoreMethod, RestoreTestPlan,
+    GuestRecoveryInfo, RecoveryAction, RecoveryCatalog, RecoveryInstruction, RestoreMethod, RestoreTestPlan,
 };
 use pitlane_model::state::TurnDecision;
 use pitlane_model::text::sanitize::quote_for_shell;
@@ -93,7 +93,8 @@ fn plan_restore_test(
         RecoveryInstruction::new(
             "See in its console that it boots. Then note the \"real\" time, such as 12m30s, or write --failed:",
             [tried],
-        ),
+        )
+        .with_action(RecoveryAction::RecordRestoreTest),
         RecoveryInstruction::new(
             format!("Remove the copy, on {node}:"),
             [format!("{program} stop {copy}; {program} destroy {copy}")],

@@ -412,4 +412,7 @@ pub enum JournalEvent {
     OutageClosed { node: NodeName, by: Person },
     #[serde(rename = "vendor-noted")]
     VendorNoted { by: Person, entry: VendorEntry },
+    /// A post was withdrawn from the status page, or a whole incident if `id` equals `incident`.
+    #[serde(rename = "status-withdrawn")]
+    StatusWithdrawn { id: String, incident: String, by: Option<Person>, reason: String },
 }

@@ -527,6 +527,11 @@ impl fmt::Display for JournalEvent {
                 format_count(guests.len(), "guest")
             ),
             Self::OutageClosed { node, by } => write!(f, "{by} closes the recovery of {node}."),
+            Self::StatusWithdrawn { id, incident, by, reason } => {
+                let who = by.as_ref().map_or("Somebody", |by| by.as_str());
+                let what = if id == incident { "incident" } else { "post" };
+                write!(f, "{who} withdraws {what} {id} from the status page: {reason}")
+            }
             Self::VendorNoted { by, entry } => write!(f, "{by} notes the {entry}."),
         }
     }

@@ -28,6 +28,7 @@ use crate::state::{OperatorPause, TurnDecision};
 use crate::status_page::maintenance::PublicMaintenance;
 use crate::status_page::{
     ObservedDays, OperatorShift, PostDraft, SentReminder, ShiftDraft, StatusPageData, StatusPageView, StatusPost,
+    StatusWithdrawal, WithdrawalDraft,
 };
 use crate::step::{StepOutcome, WorkOrder};
 use crate::verdict::Verdict;
@@ -73,6 +74,7 @@ impl_from_and_to_json!(
     Round,
     SentReminder,
     StatusPost,
+    StatusWithdrawal,
     VendorCase,
 );
 
@@ -80,7 +82,7 @@ impl_from_and_to_json!(
 impl_from_and_to_json!(StatusPageData);
 
 // Bodies of API requests.
-impl_from_and_to_json!(PostDraft, RecordedAnswer, RequestKind, RoundFile, ShiftDraft);
+impl_from_and_to_json!(PostDraft, RecordedAnswer, RequestKind, RoundFile, ShiftDraft, WithdrawalDraft);
 
 // Bodies of API responses.
 impl_from_and_to_json!(

@@ -30,6 +30,6 @@ pub use restore_progress::RestoreProgress;
 pub use rules::{DeclaredRate, RecoveryRules};
 pub use vendor::{VendorCase, VendorEntry};
 pub use view::{
-    GuestCard, GuestRestoreState, GuestRestoreView, NodeOffEvidence, RecoveryInstruction, RecoveryPlan, RecoveryQuery,
-    RecoveryView, RestoreTestPlan, group_guests_by_finding,
+    GuestCard, GuestRestoreState, GuestRestoreView, NodeOffEvidence, RecoveryAction, RecoveryInstruction, RecoveryPlan,
+    RecoveryQuery, RecoveryView, RestoreTestPlan, group_guests_by_finding,
 };

@@ -117,6 +117,19 @@ pub enum GuestRestoreState {
 pub struct RecoveryInstruction {
     pub text: String,
     pub commands: Vec<String>,
+    /// Set if the commands only ask pitlane for this, so that the web UI can offer a form in their place.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub action: Option<RecoveryAction>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(tag = "kind", rename_all = "kebab-case")]
+pub enum RecoveryAction {
+    Begin { node: NodeName },
+    ConfirmPowerOff { node: NodeName },
+    Close { node: NodeName },
+    SkipGuest,
+    RecordRestoreTest,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -175,7 +188,12 @@ impl RecoveryInstruction {
     }
 
     pub fn new(text: impl Into<String>, commands: impl IntoIterator<Item = String>) -> Self {
-        Self { text: text.into(), commands: commands.into_iter().collect() }
+        Self { text: text.into(), commands: commands.into_iter().collect(), action: None }
+    }
+
+    #[must_use]
+    pub fn with_action(self, action: RecoveryAction) -> Self {
+        Self { action: Some(action), ..self }
     }
 }
 

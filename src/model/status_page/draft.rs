@@ -1,4 +1,4 @@
-//! Turns what a person writes into a post. The console, the API and the offline command line all use this.
+//! Turns what a person writes into a post. The web UI, the API and the offline command line all use this.
 
 use std::time::Duration;
 
@@ -19,7 +19,8 @@ const NEXT_WITHIN: Duration = Duration::from_secs(15 * 60);
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct PostDraft {
-    /// An incident's ID, or `new`. The default is the only open incident, or a new one if none is open.
+    /// An incident's ID, or `new`. The default is the only open incident, or a new one if none is open and the
+    /// draft describes one.
     pub incident: Option<String>,
     pub corrects: Option<String>,
     pub say: Option<Sentence>,
@@ -117,14 +118,28 @@ impl PostDraft {
                 let incident = incidents.iter().find(|incident| incident.id() == id);
                 incident.map(|incident| Some(incident.latest)).ok_or_else(|| unknown("incident", id))
             }
-            (None, []) if matches!(self.say, None | Some(Sentence::Known | Sentence::Found)) => Ok(None),
-            (None, []) => Err("incident: none is open; name one by its id, or write new".to_owned()),
+            (None, []) if self.describes_new_incident() => Ok(None),
+            (None, []) => Err("incident: none is open, and this post does not open one. To open an incident, write \
+                 --say known or --incident new (API: \"say\": \"known\"). To add to a resolved one, write \
+                 --incident ID; `pitlane news` shows the ids"
+                .to_owned()),
             (None, [only]) => Ok(Some(only.latest)),
             (None, several) => {
                 let wording = status_page.settings.default_wording();
                 let named = several.iter().map(|one| format!("{} ({})", one.id(), wording.post_title(one.latest)));
-                Err(format!("incident: {} are open; name one, or write new", format_list(named)))
+                Err(format!(
+                    "incident: {} are open; name one with --incident ID, or open another with --incident new",
+                    format_list(named)
+                ))
             }
+        }
+    }
+
+    /// Free text alone does not count: it may be a mistyped command, or be meant for an incident that is resolved.
+    fn describes_new_incident(&self) -> bool {
+        match self.say {
+            Some(sentence) => matches!(sentence, Sentence::Known | Sentence::Found),
+            None => self.title.is_some() || self.impact.is_some() || !self.services.is_empty(),
         }
     }
 

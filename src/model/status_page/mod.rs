@@ -7,6 +7,7 @@ mod names;
 mod observed_days;
 mod post;
 mod reminder;
+mod withdrawal;
 mod wording;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -19,6 +20,7 @@ pub use observed_days::{DayObservation, HISTORY_DAYS, ObservedDays};
 pub use post::{ID_BYTES, Impact, Level, NAME_MAX, OperatorShift, Progress, Sentence, StatusPost, TEXT_MAX};
 pub use reminder::{SentReminder, StaticCopyStatus, decide_reminders};
 use serde::{Deserialize, Serialize};
+pub use withdrawal::{StatusWithdrawal, WithdrawalDraft};
 pub use wording::StatusWording;
 
 use super::settings::provider::HostingProvider;
@@ -49,6 +51,9 @@ pub struct StatusPageData {
     pub maintenances: Vec<PublicMaintenance>,
     /// The messages that people wrote about incidents, oldest first.
     pub posts: Vec<StatusPost>,
+    /// The tombstones of withdrawn posts. They have IDs and times, and no content.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub withdrawn: Vec<StatusPost>,
     /// The start of the latest operator shift, and the name of the operator in charge.
     pub shift: Option<(Time, String)>,
     #[serde(default)]
@@ -76,6 +81,9 @@ pub struct StatusPageView {
     pub shifts: Vec<OperatorShift>,
     /// The state of the status page's static copy, or `None` if none is configured.
     pub copy: Option<StaticCopyStatus>,
+    /// The latest withdrawals, newest first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub withdrawals: Vec<StatusWithdrawal>,
 }
 
 impl StatusPageSettings {
@@ -111,7 +119,8 @@ impl StatusPageData {
         now: Time,
     ) -> Self {
         let shift = shifts.iter().map(|shift| (shift.at, shift.lead.clone())).max();
-        let mut site = Self { settings, maintenances, posts: Vec::new(), shift, observed: ObservedDays::default() };
+        let observed = ObservedDays::default();
+        let mut site = Self { settings, maintenances, posts: Vec::new(), withdrawn: Vec::new(), shift, observed };
         site.maintenances.sort_by_key(|work| (work.latest.begins, work.case));
         site.merge_posts(posts);
         let recent =
@@ -119,14 +128,18 @@ impl StatusPageData {
         let shown: BTreeSet<String> =
             site.incidents().into_iter().filter(recent).map(|one| one.id().to_owned()).collect();
         site.posts.retain(|post| shown.contains(&post.incident));
+        site.withdrawn
+            .retain(|tombstone| shown.contains(&tombstone.incident) || age_at(now, tombstone.order) < SHOWN_FOR);
         site
     }
 
-    /// Adds the status messages that are not yet present. Also removes what must not be public: authors, texts that
-    /// were corrected, and former titles.
+    /// Adds the status messages that are not yet present. Also removes what must not be public: withdrawn posts,
+    /// authors, texts that were corrected, and former titles.
     pub fn merge_posts(&mut self, posts: Vec<StatusPost>) {
+        let (tombstones, posts): (Vec<_>, Vec<_>) = posts.into_iter().partition(StatusPost::is_tombstone);
         let mut known: BTreeSet<String> = self.posts.iter().map(|post| post.id.clone()).collect();
         self.posts.extend(posts.into_iter().filter(|post| known.insert(post.id.clone())));
+        self.apply_tombstones(tombstones);
         self.posts.sort_by(|a, b| (a.order, &a.id).cmp(&(b.order, &b.id)));
         let corrected = self.corrected_post_ids();
         let titles: BTreeMap<_, _> =

@@ -136,6 +136,10 @@ impl StatusPost {
         self.progress < Progress::Resolved
     }
 
+    pub fn opens_incident(&self) -> bool {
+        self.id == self.incident
+    }
+
     pub fn service_level(&self) -> Level {
         match (self.progress, self.impact) {
             (Progress::Resolved | Progress::PostMortem, _) => Level::Works,

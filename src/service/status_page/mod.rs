@@ -4,6 +4,7 @@ mod copier;
 mod day_recorder;
 mod local_copy;
 mod publisher;
+mod withdrawal_journal;
 
 use std::sync::Arc;
 
@@ -130,8 +131,15 @@ fn spawn_status_page_publisher(
         Arc::new(StatusPagePublisher::new(page, records, context.clock.clone(), move || leadership.leader_handles()));
     let copier = StatusPageCopier::new(publisher.clone(), &config.state);
     let recording = ObservedDayRecorder::new(publisher.clone()).run_record_loop(turns);
+    let leadership = cluster_service.leadership.clone();
     let tasks = async move {
-        tokio::join!(publisher.run_publish_loop(), copier.run_sync_loop(copy_settings, last_success), recording)
+        let journal = publisher.run_withdrawal_journal_loop(move || leadership.leader_store());
+        tokio::join!(
+            publisher.run_publish_loop(),
+            copier.run_sync_loop(copy_settings, last_success),
+            recording,
+            journal
+        )
     };
     tokio::spawn(stop.clone().run_until_cancelled_owned(tasks).instrument(context.tracing_span()));
     Ok(())

@@ -87,6 +87,8 @@ pub(crate) fn console_routes() -> Routes<WebState> {
         .post("/reload", Page(Operate), forms::submit_reload_form)
         .get("/news", Page(View), crate::status_page::pages::show_status_page_editor)
         .post("/news/post", Page(Operate), crate::status_page::pages::submit_post_form)
+        .post("/news/preview", Page(Operate), crate::status_page::pages::show_post_preview)
+        .post("/news/withdraw", Page(Operate), crate::status_page::pages::submit_withdrawal_form)
         .post("/news/shift", Page(Operate), crate::status_page::pages::submit_shift_form)
         // Job sheets are protected by the code in their path, which the handlers check.
         .get("/job/{code}", Open, job::show_job_sheet)

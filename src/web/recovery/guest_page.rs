@@ -4,7 +4,7 @@ use axum::extract::State;
 use maud::{Markup, html};
 use pitlane_model::api::access::AccessRight;
 use pitlane_model::ids::GuestId;
-use pitlane_model::recovery::{CardColour, RecoveryQuery, RestoreTestPlan};
+use pitlane_model::recovery::{CardColour, RecoveryAction, RecoveryQuery, RestoreTestPlan};
 use pitlane_model::text::words::{capitalize_first, format_size};
 
 use super::causes::describe_finding_remedy;
@@ -63,7 +63,7 @@ pub(super) async fn show_guest_page(
 /// Renders the commands of a restore test. The form takes the place of the command that notes the result.
 fn render_restore_test_steps(base_path: &str, caller: &Caller, test_plan: &RestoreTestPlan) -> Markup {
     html! { @for step in &test_plan.steps {
-        @if step.commands.first().is_some_and(|command| command.starts_with("pitlane recovery tried ")) {
+        @if step.action == Some(RecoveryAction::RecordRestoreTest) {
             div.advice { p { "See in its console that it boots. Then note the “real” time that the shell printed." }
                 @if caller.role.has_right(AccessRight::Operate) { (forms::render_restore_test_form(base_path, test_plan)) }
                 (render_who_must_act(caller, AccessRight::Operate)) }

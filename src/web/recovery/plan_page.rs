@@ -6,7 +6,9 @@ use axum::extract::State;
 use maud::{Markup, html};
 use pitlane_model::api::access::AccessRight;
 use pitlane_model::ids::NodeName;
-use pitlane_model::recovery::{GuestRestoreState, GuestRestoreView, RecoveryInstruction, RecoveryPlan, RecoveryQuery};
+use pitlane_model::recovery::{
+    GuestRestoreState, GuestRestoreView, RecoveryAction, RecoveryInstruction, RecoveryPlan, RecoveryQuery,
+};
 use pitlane_model::text::words::capitalize_first;
 use pitlane_model::time::Time;
 
@@ -36,13 +38,17 @@ pub(crate) async fn show_restore_plan(
     let forms = (in_outage && caller.role.has_right(AccessRight::Operate)).then(|| format!("{base}/recovery/{node}"));
     let urgent = (in_outage || plan.offline) && plan.lines.iter().any(|line| line.state.is_open());
     let state = if urgent { StatusMark::ActionNeeded } else { StatusMark::Idle };
+    let begin = RecoveryAction::Begin { node: node.clone() };
+    let power_off = RecoveryAction::ConfirmPowerOff { node: node.clone() };
     // Where the page has a form for one of pitlane's own commands, the form stands in the command's place.
     let form_for = |step: &RecoveryInstruction| {
         let address = forms.as_deref()?;
-        match own_command_of(step, &node)? {
-            "begin" => Some(forms::render_begin_recovery_form(address)),
-            "off" => Some(forms::render_confirm_power_off_form(address)),
-            "close" => Some(forms::render_close_recovery_form(address)),
+        match step.action.as_ref()? {
+            action if *action == begin => Some(forms::render_begin_recovery_form(address)),
+            action if *action == power_off => Some(forms::render_confirm_power_off_form(address)),
+            RecoveryAction::Close { node: closed } if *closed == node => {
+                Some(forms::render_close_recovery_form(address))
+            }
             _ => None,
         }
     };
@@ -50,7 +56,7 @@ pub(crate) async fn show_restore_plan(
         Some(form) => html! { div.advice { p.whole { (step.text) } (form) } },
         None => render_command_block(&step.text, &step.commands),
     };
-    let has_step = |command: &str| plan.first.iter().any(|step| own_command_of(step, &node) == Some(command));
+    let has_step = |action: &RecoveryAction| plan.first.iter().any(|step| step.action.as_ref() == Some(action));
     let main = html! {
         p { a href={ (base) "/recovery" } { "Recovery" } " " span.dim { "/ " (node) } }
         (render_request_result(&web_state, query.request).await?)
@@ -64,10 +70,10 @@ pub(crate) async fn show_restore_plan(
         @if !in_outage { (causes::render_causes(&base, &view)) }
         @if !plan.first.is_empty() { section.card { h2 { "First" }
             @for step in &plan.first { (render_step(step)) }
-            @if let Some(address) = forms.as_ref().filter(|_| !plan.begun && !has_step("begin")) { (forms::render_begin_recovery_form(address)) }
+            @if let Some(address) = forms.as_ref().filter(|_| !plan.begun && !has_step(&begin)) { (forms::render_begin_recovery_form(address)) }
         } }
         @if !plan.witnesses.is_empty() { section.card { div data-live="proof" { (render_power_off_evidence(plan)) }
-            @if let Some(address) = forms.as_ref().filter(|_| plan.witnesses.iter().all(|one| !one.proves) && !has_step("off")) { (forms::render_confirm_power_off_form(address)) }
+            @if let Some(address) = forms.as_ref().filter(|_| plan.witnesses.iter().all(|one| !one.proves) && !has_step(&power_off)) { (forms::render_confirm_power_off_form(address)) }
         } }
         @if !plan.lines.is_empty() { section.card { h2 { "The guests, in their order" } ol.list.why { @for one in &plan.lines { (render_guest_restore(one, forms.as_deref(), now)) } } } }
         @if !plan.home.is_empty() { section.card { h2 { "The way home" } @for step in &plan.home { (render_step(step)) } } }
@@ -98,20 +104,6 @@ fn hash_restore_plan_commands(plan: &RecoveryPlan) -> String {
     format!("recovery {:x}", hasher.finish())
 }
 
-/// If the step is the single command `pitlane recovery SUBCOMMAND NODE`, returns the subcommand. A command with
-/// `--storage` does something else than the page's button, so it does not count.
-fn own_command_of<'a>(step: &'a RecoveryInstruction, node: &NodeName) -> Option<&'a str> {
-    let [command] = step.commands.as_slice() else { return None };
-    match command.split(' ').collect::<Vec<_>>()[..] {
-        ["pitlane", "recovery", subcommand, named] | ["pitlane", "recovery", subcommand, named, "--serial", _]
-            if named == node.as_str() =>
-        {
-            Some(subcommand)
-        }
-        _ => None,
-    }
-}
-
 fn render_power_off_evidence(plan: &RecoveryPlan) -> Markup {
     html! {
         h2 { "Proof that the guests do not run on " (plan.node) }
@@ -139,7 +131,7 @@ fn render_guest_restore(restore: &GuestRestoreView, form_path: Option<&str>, now
             @for note in &restore.notes { p { (capitalize_first(note)) "." } }
         }
         @if let Some(todo) = &restore.todo {
-            @let has_button = form_path.is_some() && todo.commands.iter().all(|command| command.starts_with("pitlane recovery skip "));
+            @let has_button = form_path.is_some() && todo.action == Some(RecoveryAction::SkipGuest);
             (render_command_block(&todo.text, if has_button { &todo.commands[..0] } else { &todo.commands[..] }))
         }
         @if let Some(address) = form_path.filter(|_| restore.state.is_open()) { (forms::render_guest_restore_outcome_form(address, restore)) }

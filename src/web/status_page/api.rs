@@ -1,4 +1,4 @@
-//! The operators' API for publishing posts on the status page and for handing over the operators' shift. Both are
+//! The operators' API for publishing and withdrawing posts on the status page, and for handing over the shift. All are
 //! stored immediately without a turn, so they also work while the cluster cannot be observed.
 
 use axum::body::Bytes;
@@ -8,7 +8,8 @@ use axum::http::HeaderMap;
 use pitlane_model::json::FromJson;
 use pitlane_model::record::{Record, RecordFilter};
 use pitlane_model::status_page::{
-    ID_BYTES, OperatorShift, PostDraft, ShiftDraft, StatusPageSettings, StatusPageView, StatusPost, find_names_in_text,
+    ID_BYTES, OperatorShift, PostDraft, ShiftDraft, StatusPageSettings, StatusPageView, StatusPost, StatusWithdrawal,
+    WithdrawalDraft, find_names_in_text,
 };
 use pitlane_model::text::hex;
 use pitlane_model::text::words::format_list;
@@ -24,6 +25,7 @@ use crate::json::Json;
 use crate::requests::parse_idempotency_key;
 
 const SHIFTS_SHOWN: usize = 10;
+const WITHDRAWALS_SHOWN: usize = 10;
 
 type RequestBody = Result<Bytes, BytesRejection>;
 
@@ -39,6 +41,25 @@ pub(crate) async fn post_status_update(
 ) -> Result<Json<StatusPost>, HttpRefusal> {
     let draft = parse_json_body(body, r#"{"say": "known", "next": "15m"}"#)?;
     publish_post(&web_state, &caller, &draft, parse_idempotency_key(&headers)?).await.map(Json)
+}
+
+/// Answers with the post that the draft would become. It has a route of its own: a version that did not know a parameter
+/// for it would publish the post.
+pub(crate) async fn preview_status_update(
+    State(web_state): State<WebState>,
+    body: RequestBody,
+) -> Result<Json<StatusPost>, HttpRefusal> {
+    let draft = parse_json_body(body, r#"{"say": "known", "next": "15m"}"#)?;
+    validate_post(&web_state, &draft, random_hex::<ID_BYTES>()).await.map(Json)
+}
+
+pub(crate) async fn post_withdrawal(
+    State(web_state): State<WebState>,
+    caller: Caller,
+    body: RequestBody,
+) -> Result<Json<StatusWithdrawal>, HttpRefusal> {
+    let draft = parse_json_body(body, r#"{"id": "ID", "reason": "TEXT"}"#)?;
+    withdraw_posts(&web_state, &caller, &draft).await.map(Json)
 }
 
 pub(crate) async fn post_shift_change(
@@ -85,7 +106,11 @@ pub(crate) async fn load_status_page_view(web_state: &WebState) -> Result<Status
     let mut shifts: Vec<OperatorShift> = web_state.records.read_records(RecordFilter::All).await?;
     shifts.sort_by_key(|shift| std::cmp::Reverse(shift.at));
     shifts.truncate(SHIFTS_SHOWN);
-    Ok(StatusPageView { now: web_state.clock.now(), site, shifts, copy: web_state.status_page.copy.borrow().clone() })
+    let mut withdrawals: Vec<StatusWithdrawal> = web_state.records.read_records(RecordFilter::All).await?;
+    withdrawals.sort_by_key(|withdrawal| std::cmp::Reverse(withdrawal.at));
+    withdrawals.truncate(WITHDRAWALS_SHOWN);
+    let copy = web_state.status_page.copy.borrow().clone();
+    Ok(StatusPageView { now: web_state.clock.now(), site, shifts, copy, withdrawals })
 }
 
 pub(crate) async fn publish_post(
@@ -94,20 +119,50 @@ pub(crate) async fn publish_post(
     draft: &PostDraft,
     idempotency_key: Option<&str>,
 ) -> Result<StatusPost, HttpRefusal> {
-    let (id, now) = (idempotent_record_id(caller, draft, idempotency_key), web_state.clock.now());
-    let site = web_state.records.load_status_page(require_page_settings(web_state)?, now).await?;
+    require_page_settings(web_state)?;
+    let id = idempotent_record_id(caller, draft, idempotency_key);
     if let Some(stored) = web_state.records.find_record(id.clone()).await? {
         return Ok(stored);
     }
+    let post = validate_post(web_state, draft, id).await?;
+    store_status_record(web_state, caller, StatusPost { by: Some(caller.name.clone()), ..post }).await
+}
+
+/// Turns the draft into a post, and stores nothing.
+pub(super) async fn validate_post(
+    web_state: &WebState,
+    draft: &PostDraft,
+    id: String,
+) -> Result<StatusPost, HttpRefusal> {
+    let now = web_state.clock.now();
+    let site = web_state.records.load_status_page(require_page_settings(web_state)?, now).await?;
     let title = draft.title.as_ref().filter(|title| !site.posts.iter().any(|post| post.title.as_ref() == Some(title)));
     let written = format!("{} {}", title.map_or("", String::as_str), draft.text);
     let names = if draft.allow_names { None } else { error_message_if_text_leaks_names(web_state, &written).await };
     match (draft.validate_into_post(&site, id, now), names) {
-        (Ok(post), None) => {
-            store_status_record(web_state, caller, StatusPost { by: Some(caller.name.clone()), ..post }).await
-        }
+        (Ok(post), None) => Ok(post),
         (post, names) => Err(malformed_error(post.err().into_iter().flatten().chain(names).collect())),
     }
+}
+
+/// Withdraws an incident or a post. A repeated request answers with the first withdrawal.
+pub(super) async fn withdraw_posts(
+    web_state: &WebState,
+    caller: &Caller,
+    draft: &WithdrawalDraft,
+) -> Result<StatusWithdrawal, HttpRefusal> {
+    let now = web_state.clock.now();
+    let site = web_state.records.load_status_page(require_page_settings(web_state)?, now).await?;
+    let withdrawal = draft.to_withdrawal(&site, Some(caller.name.clone()), now);
+    if let Ok(new) = &withdrawal
+        && web_state.records.compare_and_write_record(None, new.to_write()).await?
+    {
+        web_state.status_page.changed.notify_one();
+        tracing::info!(person = %caller.name, "{} withdraws {}: {}", caller.name, new.describe_subject(), new.reason);
+    }
+    let stored: Vec<StatusWithdrawal> = web_state.records.read_records(RecordFilter::All).await?;
+    let stored = stored.into_iter().find(|stored| stored.id == draft.id);
+    stored.map_or(withdrawal, Ok).map_err(malformed_error)
 }
 
 pub(crate) async fn hand_over_shift(

@@ -1,4 +1,4 @@
-//! Renders and parses the forms for status page posts and shifts.
+//! Renders and parses the forms for status page posts, withdrawals and shifts.
 
 use maud::{Markup, html};
 use pitlane_model::status_page::{Impact, NAME_MAX, PostDraft, Sentence, StatusPageData, StatusPost, TEXT_MAX};
@@ -76,7 +76,8 @@ fn render_extended_post_form(
 ) -> Markup {
     let (words, new) = (site.settings.default_wording(), draft.incident.as_deref() == Some("new"));
     let sentences = if new { &[Sentence::Known, Sentence::Found] } else { Sentence::ALL };
-    html! { form method="post" action={ (base_path) "/news/post" } {
+    // A new incident is published only from its preview.
+    html! { form method="post" action={ (base_path) (if new { "/news/preview" } else { "/news/post" }) } {
         input type="hidden" name="key" value=(random_hex::<16>());
         input type="hidden" name="incident" value=[&draft.incident];
         input type="hidden" name="corrects" value=[&draft.corrects];
@@ -89,7 +90,31 @@ fn render_extended_post_form(
         label { "Expected end " small { "2h, 16:30 or unknown." @if !new { " Empty: as before." } } input name="eta" value=[&draft.eta]; }
         @if draft.corrects.is_none() { details.fold open[new] { summary { "Title, impact and services" } (render_title_impact_and_service_fields(site, draft)) } }
         (extra_fields)
-        button.btn.main { @if new { "Publish the incident" } @else { "Publish the update" } }
+        @if new { button.btn.main { "Preview the incident" } } @else { div.row {
+            button.btn.main { "Publish the update" }
+            button.btn formaction={ (base_path) "/news/preview" } { "Preview" }
+        } }
+    } }
+}
+
+/// The button of a preview. It sends the previewed fields unchanged.
+pub(crate) fn render_publish_form(base_path: &str, fields: &PostFormFields, label: &str) -> Markup {
+    html! { form method="post" action={ (base_path) "/news/post" } {
+        @for (name, value) in &fields.0 { input type="hidden" name=(name) value=(value); }
+        button.btn.main { (label) }
+    } }
+}
+
+/// `subject` is "incident" or "post".
+pub(crate) fn render_withdrawal_form(base_path: &str, id: &str, subject: &str) -> Markup {
+    html! { details.fold { summary { small { "Withdraw this " (subject) } }
+        form method="post" action={ (base_path) "/news/withdraw" } {
+            input type="hidden" name="id" value=(id);
+            p { "Only for a mistake: the " (subject) " disappears from the status page, its history and its feeds. This cannot be undone. "
+                "Emails that were sent, and entries that feed readers have fetched, are not recalled." }
+            label { "Reason " small { "For operators and the journal. It is not published." } input name="text" required maxlength=(TEXT_MAX); }
+            button.btn { "Withdraw the " (subject) }
+        }
     } }
 }
 
@@ -120,7 +145,7 @@ pub(crate) fn render_correction_form(base_path: &str, post: &StatusPost) -> Mark
 pub(crate) fn render_shift_form(base_path: &str) -> Markup {
     html! { form method="post" action={ (base_path) "/news/shift" } {
         input type="hidden" name="key" value=(random_hex::<16>());
-        label { "Next lead " small { "Customers see this name." } input name="lead" required maxlength=(NAME_MAX); }
+        label { "Next shift lead " small { "Customers see this name." } input name="lead" required maxlength=(NAME_MAX); }
         label { "Hand-over note " small { "It is not published." } textarea name="note" rows="3" maxlength=(TEXT_MAX) {} }
         button.btn { "Hand the shift over" }
     } }

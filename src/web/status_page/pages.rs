@@ -1,4 +1,4 @@
-//! The console page for managing the status page: the next promised update, the incidents, the operators' shift, and
+//! The web UI's page for managing the status page: the next promised update, the incidents, the operators' shift, and
 //! the static copy of the status page at another site.
 
 use axum::Form;
@@ -7,8 +7,12 @@ use axum::http::StatusCode;
 use axum::response::{IntoResponse, Redirect, Response};
 use maud::{Markup, html};
 use pitlane_model::api::access::AccessRight;
-use pitlane_model::status_page::{PostDraft, ShiftDraft, StatusIncident, StatusPageData, StatusPageView};
+use pitlane_model::status_page::{
+    ID_BYTES, PostDraft, ShiftDraft, StatusIncident, StatusPageData, StatusPageView, WithdrawalDraft,
+};
+use pitlane_model::text::words::capitalize_first;
 use pitlane_model::time::Time;
+use pitlane_ports::random_hex;
 
 use super::api;
 use super::banner::render_status_banner;
@@ -47,11 +51,16 @@ pub(crate) async fn show_status_page_editor(
                     summary.whole { "Resolved: " (title(one)) } (render_incident(site, one, base, now))
                 } }
             }
-            div { (render_shift_card(&view, base, now)) (render_static_copy_card(&view, now))
+            div { (render_shift_card(&view, base, now)) (render_static_copy_card(&view, now)) (render_withdrawals_card(&view))
                 (super::transfer::render_transfer_card(&web_state.base_path(), base.is_some())) }
         }
     };
-    let shape = format!("news-{}-{}", site.posts.len(), view.shifts.first().map_or("", |shift| &shift.id));
+    let shape = format!(
+        "news-{}-{}-{}",
+        site.posts.len(),
+        site.withdrawn.len(),
+        view.shifts.first().map_or("", |shift| &shift.id)
+    );
     Ok(render_page(
         &web_state,
         &caller,
@@ -70,6 +79,52 @@ pub(crate) async fn submit_post_form(
         Err(HttpRefusal::Malformed(mistakes)) => show_rejected_post(&web_state, &caller, &draft, &mistakes).await,
         done => done.map(|_| redirect_to_editor(&web_state)),
     }
+}
+
+/// Shows what a post would publish, with a button that publishes it and the form to change it.
+pub(crate) async fn show_post_preview(
+    State(web_state): State<WebState>,
+    FormSender(caller): FormSender,
+    Form(fields): Form<PostFormFields>,
+) -> Result<Response, HttpRefusal> {
+    let draft = fields.to_draft().map_err(HttpRefusal::Malformed)?;
+    let post = match api::validate_post(&web_state, &draft, random_hex::<ID_BYTES>()).await {
+        Err(HttpRefusal::Malformed(mistakes)) => {
+            return show_rejected_post(&web_state, &caller, &draft, &mistakes).await;
+        }
+        validated => validated?,
+    };
+    let (mut site, base) = (api::load_status_page_view(&web_state).await?.site, web_state.base_path());
+    site.merge_posts(vec![post.clone()]);
+    let (words, title) = (site.settings.default_wording(), "Preview: nothing is published yet");
+    let button = if post.opens_incident() { "Publish the incident" } else { "Publish the update" };
+    let render_form = if draft.allow_names { forms::render_rejected_post_form } else { forms::render_post_form };
+    let main = html! {
+        section.call.you { (StatusMark::ActionNeeded.render_icon()) div {
+            h1 { (title) }
+            p { "The status page will say: " (words.headline(site.service_status_level(None))) }
+        } }
+        section.card.whole {
+            h2 { (words.post_title(&post)) }
+            @for paragraph in words.full_post_text(&post).lines() { p { (paragraph) } }
+            p.dim { "Affected: " (words.format_affected_services(&post)) }
+            (forms::render_publish_form(&base, &fields, button))
+        }
+        details.fold.card { summary { "Change it" } (render_form(&base, &site, &draft)) }
+        p { a href={ (base) "/news" } { "Back, without publishing it" } }
+    };
+    Ok(render_page(&web_state, &caller, &PageMeta { title, tab: NavTab::StatusPage, shape: None }, main)
+        .into_response())
+}
+
+pub(crate) async fn submit_withdrawal_form(
+    State(web_state): State<WebState>,
+    FormSender(caller): FormSender,
+    Form(fields): Form<PostFormFields>,
+) -> Result<Response, HttpRefusal> {
+    let [id, reason] = ["id", "text"].map(|name| fields.get(name).unwrap_or_default());
+    api::withdraw_posts(&web_state, &caller, &WithdrawalDraft { id, reason }).await?;
+    Ok(redirect_to_editor(&web_state))
 }
 
 pub(crate) async fn submit_shift_form(
@@ -124,15 +179,33 @@ fn render_incident(
         ol.list.whole { @for post in incident.posts.iter().rev().take(POSTS_SHOWN) { li {
             small { (words.format_time(post.at, now)) @if let Some(lead) = &post.lead { " · " (lead) } }
             @for paragraph in words.post_paragraphs(post) { p { (paragraph) } }
-            @if let Some(form_base_path) = form_base_path { details.fold { summary { small { "Correct this post" } } (forms::render_correction_form(form_base_path, post)) } }
+            @if let Some(form_base_path) = form_base_path { details.fold { summary { small { "Correct this post" } } (forms::render_correction_form(form_base_path, post)) }
+                @if incident.posts.first() != Some(post) { (forms::render_withdrawal_form(form_base_path, &post.id, "post")) }
+            }
         } } }
+        @if let Some(form_base_path) = form_base_path { (forms::render_withdrawal_form(form_base_path, incident.id(), "incident")) }
     }
+}
+
+fn render_withdrawals_card(view: &StatusPageView) -> Markup {
+    let words = view.site.settings.default_wording();
+    html! { @if !view.withdrawals.is_empty() { section.card.whole {
+        h2 { "Withdrawn" }
+        p.dim { "Customers do not see this list." }
+        ol.list { @for withdrawal in &view.withdrawals { li {
+            small { (words.format_time(withdrawal.at, view.now)) @if let Some(by) = &withdrawal.by { " · by " (by) } }
+            p { b { (capitalize_first(&withdrawal.describe_subject())) } ": " (withdrawal.reason) }
+            @if let Some(post) = withdrawal.posts.last().filter(|post| !post.is_tombstone()) {
+                p.dim { "It said: " (words.post_paragraphs(post).join(" ")) }
+            }
+        } } }
+    } } }
 }
 
 fn render_shift_card(view: &StatusPageView, form_base_path: Option<&str>, now: Time) -> Markup {
     html! { section.card.whole {
         h2 { "Shift" }
-        p { @match view.site.shift_lead_name(now) { Some(lead) => { b { (lead) } " leads it." } None => { "No lead is named." } } }
+        p { @match view.site.shift_lead_name(now) { Some(lead) => { b { (lead) } " is the shift lead." } None => { "No shift lead is named." } } }
         @if !view.shifts.is_empty() { ol.list { @for shift in &view.shifts { li {
             small { (view.site.settings.default_wording().format_time(shift.at, now)) " · to " (shift.lead) ", by " (shift.by) }
             @for line in shift.note.lines() { p { (line) } }
@@ -146,8 +219,8 @@ fn render_static_copy_card(view: &StatusPageView, now: Time) -> Markup {
         @match view.copy.as_ref().map(|copy| (&copy.error, copy.good_at)) {
             Some((Some(error), _)) => { p { (StatusMark::Warning.render_inline("It cannot be updated")) } p { (error) } }
             Some((None, Some(at))) => { p { (StatusMark::Good.render_inline("Up to date")) ", checked " (formatting::format_time_ago(now, at)) } }
-            Some((None, None)) => { p { "This instance has pushed nothing yet. Only the leading one pushes, and not in mode observe." } }
-            None => { p.dim { "There is none, so the page is gone when pitlane is. Add " code { "public.copy" } " to the configuration." } }
+            Some((None, None)) => { p { "This instance has pushed nothing yet. Only the leader pushes, and not in mode observe." } }
+            None => { p.dim { "There is no copy, so the status page is down whenever pitlane is. Add " code { "public.copy" } " to the configuration." } }
         }
     } } }
 }

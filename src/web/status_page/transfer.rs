@@ -1,4 +1,4 @@
-//! The console's counterparts of `pitlane news export` and `pitlane news merge`.
+//! The web UI's counterparts of `pitlane news export` and `pitlane news merge`.
 
 use std::time::Duration;
 
@@ -112,7 +112,7 @@ fn parse_posts_of_file(bytes: &[u8], own_url: &str) -> Result<Vec<StatusPost>, S
             let other_url = truncate_line(&site.settings.provider.url, 200);
             return Err(format!("it is a copy of {other_url}, and this is {own_url}; choose another file or cluster"));
         }
-        (Ok(site), _) => site.posts,
+        (Ok(site), _) => [site.posts, site.withdrawn].concat(),
         (_, Ok(post)) => vec![post],
         _ => return Err(format!("it is neither the {STATE_FILE} of a copy nor a file of its folder {POSTS_DIR}")),
     };

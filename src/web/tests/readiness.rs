@@ -8,8 +8,8 @@ use pitlane_model::api::access::Role;
 use pitlane_model::api::views::VerdictWithPlan;
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::recovery::{
-    CardColour, DataState, FindingKind, GuestCard, LastBackup, RecoveryFinding, RecoveryInstruction, RecoveryPlan,
-    RecoveryQuery, RecoveryView, RestoreMethod, RestorePlan, RestoreTest, RestoreTestPlan,
+    CardColour, DataState, FindingKind, GuestCard, LastBackup, RecoveryAction, RecoveryFinding, RecoveryInstruction,
+    RecoveryPlan, RecoveryQuery, RecoveryView, RestoreMethod, RestorePlan, RestoreTest, RestoreTestPlan,
 };
 use pitlane_model::rounds::{Round, RoundFile};
 use pitlane_model::seen::PortError;
@@ -27,7 +27,8 @@ impl LiveQueries for FixedRecovery {
         let trial = query.trial.filter(|guest| self.0.cards.iter().any(|card| card.guest == *guest)).map(|guest| {
             let steps = vec![
                 RecoveryInstruction::new("As root:", [format!("qmrestore backup-of-{guest}")]),
-                RecoveryInstruction::new("Note it:", [format!("pitlane recovery tried {guest} --took TIME")]),
+                RecoveryInstruction::new("Note it:", [format!("pitlane recovery tried {guest} --took TIME")])
+                    .with_action(RecoveryAction::RecordRestoreTest),
             ];
             RestoreTestPlan { guest, name: format!("vm{guest}"), from: "pbs".into(), to: "tank".into(), steps }
         });
@@ -169,7 +170,9 @@ async fn any_guest_can_be_chosen_for_a_restore_test() {
 
 #[tokio::test]
 async fn a_command_does_not_stand_beside_its_button() {
-    let step = |command: &str| RecoveryInstruction::new("Do this:", [format!("pitlane recovery {command}")]);
+    let step = |command: &str, action| {
+        RecoveryInstruction::new("Do this:", [format!("pitlane recovery {command}")]).with_action(action)
+    };
     let plan = RecoveryPlan {
         node: "pve3".into(),
         at: time_after_noon(0),
@@ -178,7 +181,11 @@ async fn a_command_does_not_stand_beside_its_button() {
         offline: true,
         case: None,
         begun: false,
-        first: vec![step("begin pve3"), step("off pve3 --serial SERIAL"), step("off pve4 --serial SERIAL")],
+        first: vec![
+            step("begin pve3", RecoveryAction::Begin { node: "pve3".into() }),
+            step("off pve3 --serial SERIAL", RecoveryAction::ConfirmPowerOff { node: "pve3".into() }),
+            step("off pve4 --serial SERIAL", RecoveryAction::ConfirmPowerOff { node: "pve4".into() }),
+        ],
         witnesses: Vec::new(),
         lines: Vec::new(),
         home: Vec::new(),

@@ -50,6 +50,13 @@ pub(crate) fn render_incident_page(renderer: &SiteRenderer, incident: &StatusInc
     renderer.render_page_file(&incident_path(incident), &title, main)
 }
 
+/// Takes the place of the incident's page, which old links still reach and which cannot be deleted from the static copy.
+pub(crate) fn render_withdrawn_incident_page(renderer: &SiteRenderer, incident_id: &str) -> SiteFile {
+    let title = renderer.translate_key("status.incident.withdrawn");
+    let main = html! { h1 { (title) } section.card { p { (renderer.translate_key("status.incident.mistake")) } } };
+    renderer.render_page_file(&format!("i/{incident_id}.html"), title, main)
+}
+
 fn render_time_range(renderer: &SiteRenderer, begins: Time, ends: Option<Time>) -> Markup {
     html! {
         dt { (renderer.translate_key("status.when")) }

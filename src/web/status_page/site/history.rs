@@ -1,5 +1,7 @@
 //! The history of finished incidents and maintenance, with one page per month.
 
+use std::collections::BTreeSet;
+
 use jiff::civil::Date;
 use maud::{Markup, html};
 use pitlane_model::status_page::maintenance::MaintenanceStage;
@@ -73,5 +75,22 @@ pub(crate) fn render_history_pages(renderer: &SiteRenderer) -> Vec<SiteFile> {
     let pages = months
         .iter()
         .map(|events| renderer.render_page_file(&format!("history/{}", file(events)), &name(events), month(events)));
-    pages.chain([renderer.render_page_file("history/index.html", title, first)]).collect()
+    pages
+        .chain(render_emptied_months(renderer, &past))
+        .chain([renderer.render_page_file("history/index.html", title, first)])
+        .collect()
+}
+
+/// Renders an empty page for each month that had only withdrawn incidents. Nothing links to it, but it overwrites the
+/// month's old page in the static copy.
+fn render_emptied_months(renderer: &SiteRenderer, past: &[PastEvent]) -> Vec<SiteFile> {
+    let month_of = |at: Time| renderer.words.time_zone().to_datetime(at).date().first_of_month();
+    let mut months: BTreeSet<Date> = renderer.site.withdrawn.iter().map(|tombstone| month_of(tombstone.at)).collect();
+    months.retain(|month| past.iter().all(|event| event.month != *month));
+    let render_month = |month: Date| {
+        let name = renderer.words.language.format_month(month);
+        let main = html! { h1 { (name) } section.card { p { (renderer.translate_key("status.none_before")) } } };
+        renderer.render_page_file(&month.strftime("history/%Y-%m.html").to_string(), &name, main)
+    };
+    months.into_iter().map(render_month).collect()
 }

@@ -29,7 +29,8 @@ pub fn render_site_files(site: &StatusPageData, now: Time) -> StatusPageFiles {
         ("badge.svg".to_owned(), feeds::render_status_badge(&renderer)),
     ]);
     files.extend(
-        site.posts.iter().map(|post| (format!("{POSTS_DIR}/{}.json", post.id), post.to_json().unwrap_or_default())),
+        site.posts_and_tombstones()
+            .map(|post| (format!("{POSTS_DIR}/{}.json", post.id), post.to_json().unwrap_or_default())),
     );
     files.extend(statuspage::render_statuspage_files(&renderer));
     for language in renderer.all_languages() {
@@ -70,6 +71,9 @@ impl<'a> SiteRenderer<'a> {
             ));
         }
         files.extend(self.incidents.iter().map(|incident| details::render_incident_page(self, incident)));
+        files.extend(
+            self.site.withdrawn_incident_ids().into_iter().map(|id| details::render_withdrawn_incident_page(self, id)),
+        );
         files.extend(history::render_history_pages(self));
         files
     }
