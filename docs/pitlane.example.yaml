@@ -1,8 +1,8 @@
-# The configuration of pitlane: every key. The pages that it names are those of the manual, which begins with docs/start/quick-start.md.
+# An example configuration of pitlane with the most common keys. docs/reference/configuration-keys.md lists all keys and their defaults.
 mode: observe                       # observe, approve or act; a policy may be stricter
 state: /var/lib/pitlane             # the database; only this program writes here
 policies: policies                  # a directory; without this key: the shipped policies
-# kill_file: /run/pitlane/stop      # while this file exists, nothing new begins
+# kill_file: /run/pitlane/stop      # while this file exists, nothing new is started
 self: {outside: true}               # where pitlane runs: {vmid: N}, {node: NAME} or {outside: true}; mode act needs it
 # log: text                         # or json; the level comes from PITLANE_LOG
 
@@ -14,18 +14,18 @@ proxmox:
   token_file: secrets/proxmox       # or token_env: NAME
   ca_file: pve-root-ca.pem          # or fingerprints: {pve1: ["AB:CD:…"], …}, one entry for each endpoint
 
-hand:                               # the helper; asked in this order, and never on the node that leaves
+hand:                               # the helper; asked in this order, and never on the node being drained
   members:
     - {node: pve1, address: 192.0.2.11}
     - {node: pve2, address: 192.0.2.12}
     - {node: pve3, address: 192.0.2.13}   # port: 22
   key: secrets/hand
-  # work_key: secrets/work          # a second key, for rounds: docs/reference/rolling-update-access.md
+  # work_key: secrets/work          # a second key, for rolling updates: docs/reference/rolling-update-access.md
   known_hosts: known_hosts
   # user: root
 
 ceph:
-  setup: hyperconverged             # none: no Ceph; external: no OSD on the members
+  setup: hyperconverged             # none: no Ceph; external: no OSD on the nodes
   client:
     keyring: secrets/ceph.client.pitlane.keyring
     # conf: /etc/ceph/ceph.conf
@@ -42,7 +42,7 @@ prometheus:
   # key_file: secrets/pitlane.key   # … and its key
 
 alertmanager:                       # asked which alerts fire; without this section only deliveries count
-  urls: ["http://127.0.0.1:9093"]   # every member of a pair
+  urls: ["http://127.0.0.1:9093"]   # every Alertmanager instance
   receiver: pitlane                 # as in docs/integrations/alertmanager.md; without it all alerts are read
   # token_file: secrets/alertmanager  # or user: NAME and password_file: FILE
   # ca_file, cert_file, key_file as above; fingerprints: ["AB:CD:…"]
@@ -56,7 +56,7 @@ alertmanager:                       # asked which alerts fire; without this sect
 #     pve1: {redfish: "https://192.0.2.21", user: pitlane, password_file: secrets/bmc, fingerprint: "AB:CD:…"}
 #     pve2: {ipmi: 192.0.2.22, user: pitlane, password_file: secrets/bmc, workarounds: [opensesspriv]}
 
-notify:                             # who is called, and who is informed: docs/integrations/notifications.md
+notify:                             # who is paged, and who is informed: docs/integrations/notifications.md
   channels:
     oncall: {webhook: "https://oncall.example.org/pitlane"}   # token_file, ca_file, … as above
   page: [oncall]
@@ -70,7 +70,7 @@ http:
   listen: 127.0.0.1:9690            # another address needs tls: {cert: …, key: …}
   tokens_file: tokens.yaml          # pitlane token add writes it
   # people: [{name: alice, logins: ["proxmox:alice@pve"]}]   # which logins are one person: docs/integrations/sign-in.md
-  public_url: https://pitlane.example.org:9690     # for links in notices and work orders
+  public_url: https://pitlane.example.org:9690     # for links in notifications and work orders
 
 # sign_in:                          # signing in besides tokens: docs/integrations/sign-in.md
 #   proxmox:                        # with a Proxmox account; in a fleet, add cluster: NAME
@@ -99,7 +99,7 @@ mapping:                            # from an alert's labels to a node
   # node_labels: [node, nodename, hostname, pve_node]
   map: {"198.51.100.11": pve1}      # BMC address or chassis serial → node
   # clusters: [lab]                 # further values of the label `cluster` that mean this cluster, beside `name`
-  # domains: [example.org]          # further domains of the members, beside those of proxmox.endpoints
+  # domains: [example.org]          # further domains of the nodes, beside those of proxmox.endpoints
 
 # public:                           # the status page and the customers' pages; off without this section
 #   provider: Example Hosting
@@ -118,48 +118,49 @@ mapping:                            # from an alert's labels to a node
 #     url: https://status.example.net
 #     pull: rsync -rc status.example.net:/srv/status/ .
 #     push: rsync -rc --delay-updates . status.example.net:/srv/status/
-
-# customers:                        # who owns the guests, and is asked before work: docs/how-to/maintenance-windows.md; needs public
-#   file: customers.csv
-#   mail: [relay]                   # channels of notify that have smtp
 #     timeout: 1m
 
-budgets:                            # they stop new drains, never the way back
+# customers:                        # who owns the guests, and is notified of maintenance: docs/how-to/maintenance-windows.md; needs public
+#   file: customers.csv
+#   mail: [relay]                   # channels of notify that have smtp
+
+budgets:                            # they stop new drains, never a return to service
   nodes_out_max: 1                  # nodes out at once, for any reason; more than 1 with HA: see docs/reference/permissions.md#helper
   drains_per_day_max: 2
-  attempts_per_node: {max: 3, within: 30d}   # drains of one node by alarms; after that a person decides
+  attempts_per_node: {max: 3, within: 30d}   # drains of one node by alerts; after that a person decides
   nodes_alarming_max: 3             # more at once is the room or the power, not a broken part
-  # spare_nodes: [pve5, pve6]       # members that are meant to be off do not count as out
+  # spare_nodes: [pve5, pve6]       # nodes that are meant to be off do not count as out
   # domains: {pve1: feed-a, pve2: feed-b}   # at most one node of each may be out
 
 limits:
   # fresh_for: 15s                  # older readings do not count; 2m at most
-  # empty_apart: 12s                # between the two looks at an empty node; not less
+  # empty_apart: 12s                # between the two polls that confirm an empty node; not less
   # clean_for: 10s                  # placement groups must be clean for so long before noout is cleared
   # migration_max: 1h               # a longer migration is cancelled; 1m or more
   # migration_tries_max: 3
-  # ha_stuck_after: 90s             # a guest of HA that has not moved by then is reported
-  # ha_return_within: 3m            # after HA maintenance; then pitlane asks HA for the guests that are not home
+  # ha_stuck_after: 90s             # an HA guest that has not moved by then is reported
+  # ha_return_within: 3m            # after HA maintenance; then pitlane asks HA for the guests that are not back
   # step_for: 1m                    # a step that has not begun by then is dropped
   # proof_patience: 30m             # how long a check may fail after "done" before the work order is reopened
-  # turn_busy: 10s                  # from one turn to the next while a case is open
+  # turn_busy: 10s                  # the poll interval while a case is open
   # turn_quiet: 1m                  # … while none is open
   # ceph_benign: [OSD_BACKFILLFULL] # further health codes that do not stop a drain; see docs/reference/ceph.md
   # backup_max_age: 36h             # an older backup gives a warning
   # replication_max_lag: 1h         # a replication that is further behind gives a warning
-  # restore_rate: 100MiB            # bytes per second of a restore, where neither a trial nor recovery.rates tells it
+  # restore_rate: 100MiB            # bytes per second of a restore, where neither a restore test nor recovery.rates gives one
   # require_backup: false           # true: every guest needs a good backup before the node may leave
 
 recovery:                           # see docs/how-to/recovery-readiness.md
-  trial_every: 7d                   # how often you are reminded to try a restore
+  trial_every: 7d                   # how often you are reminded to run a restore test
   # rates: [{from: pbs, to: tank, rate: 200MiB}]
   # first: [100, 102]               # guests that the recovery itself needs
   # served_by: {pbs: 105}           # the guest that serves a storage
-  # served_by_node: {tank: pve1}    # the member that serves a storage; see docs/reference/preflight-checks.md
-  # served_outside: [san]           # storages that no member or guest has a part in
-  # back_within: 4h                 # a guest that needs longer has a red card
+  # served_by_node: {tank: pve1}    # the node that serves a storage; see docs/reference/preflight-checks.md
+  # served_outside: [san]           # storages that depend on no node or guest
+  # back_within: 4h                 # a guest that needs longer has a red recovery status
   # promised: {acme: 30m}           # the same for one customer's guests
-  # accept: [900]                   # guests whose cards are never red
+  # accept: [900]                   # guests whose recovery status is never red
+  # accept_backup_privileges: true  # no warning about the two privileges that listing backups takes
   # enabled: true
 
 packing:
@@ -167,7 +168,7 @@ packing:
   # memory_overcommit: 1            # configured memory of guests for each byte of a node; real use always has to fit
   # reclaimable_memory: 0           # of each node: listed as in use, but given up for guests (ZFS's cache)
   # node_reserve: 2GiB              # memory that each node keeps
-  # guest_overhead: 256MiB          # for each virtual machine, in addition to its memory,
+  # guest_overhead: 256MiB          # for each VM, in addition to its memory,
   # guest_overhead_percent: 2       # and this part of its memory
   # slots_out: 3                    # migrations at once from one node
   # slots_in: 2                     # migrations at once to one node
@@ -179,6 +180,6 @@ store:
   backup:                           # off without this section
     dir: /var/lib/pitlane/backups   # better on another disk: see docs/reference/configuration.md
     # every: 24h
-    # keep: 14                      # copies that stay
-  # keep: {closed_cases: 400d, journal: 400d}  # default: for ever; at least 400d
+    # keep: 14                      # backups to keep
+  # keep: {closed_cases: 400d, journal: 400d}  # default: forever; at least 400d
   # postgres: …                     # several instances, one database: docs/reference/multi-cluster.md

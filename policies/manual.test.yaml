@@ -1,4 +1,4 @@
-# No alert ever fits this policy: only a person opens its cases.
+# No alert ever matches this policy: only a person opens its cases.
 policy: manual
 members: [pve1, pve2, pve3]
 tests:

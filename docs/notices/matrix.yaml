@@ -9,7 +9,7 @@ headers:
   Authorization: "Bearer {{ token }}"
 taken: [{at: /event_id}]
 why: [/error]
-# m.text is shown as it is. A page calls the whole room, if the user may do that; no name in a text calls anybody.
+# m.text is shown as it is. A page mentions the whole room, if the user may do that; names in a text mention nobody.
 body: |
   {"msgtype": "m.text",
    "body": {{ (title ~ "\n\n" ~ body)|cut(20000) ~ ("\n\n" ~ link if link else "") }},

@@ -10,7 +10,7 @@ headers:
 ok: [202]
 taken: [{at: /requestId}]
 why: [/message]
-# A description may hold HTML, so no text from an alarm brings a < there.
+# A description may hold HTML, so no text from an alert brings a < there.
 body: |
   {"message": {{ title|cut(130) }},
    "alias": {{ key }},

@@ -7,7 +7,7 @@ headers:
   Authorization: "{% if token is defined %}Bearer {{ token }}{% endif %}"
 taken: [{at: "", is: ok}, {at: /ok, is: "true"}]
 why: [/error]
-# Text from alarms stands in plain_text alone; `text` is what a phone shows, and there &, < and > are Slack's own.
+# Text from alerts appears only in plain_text; `text` is what a phone shows, and there &, < and > are Slack's own.
 body: |
   {
     {% if values.channel is defined %}"channel": {{ values.channel }},{% endif %}

@@ -1,4 +1,4 @@
-# Alertmanager beside pitlane: pitlane gets the alarms about machines, people get everything as before, and nobody is
+# Alertmanager beside pitlane: pitlane gets the hardware alerts, people get everything as before, and nobody is
 # notified of what a maintenance raises by itself. Replace the receiver "people" by yours.
 route:
   receiver: people

@@ -1,5 +1,5 @@
-# Alert rules that fit the shipped policies. Copy what your exporters have. Each target carries the label `node` with the
-# member's name (static_configs labels, or relabelling): `instance` of an IPMI or Redfish target is a BMC.
+# Alert rules that match the shipped policies. Copy what your exporters have. Each target carries the label `node` with the
+# node's name (static_configs labels, or relabelling): `instance` of an IPMI or Redfish target is a BMC.
 #
 # keep_firing_for (Prometheus 2.42 and later) makes one steady alert of a part that comes and goes; the flap rules count
 # what Alertmanager hides between two of its deliveries.
@@ -89,7 +89,7 @@ groups:
         annotations: {summary: "the BMC of {{ $labels.node }} does not answer"}
 
       - alert: NodeDown
-        # prometheus-pve-exporter reports every member. The target's own label `node` is the member that was asked.
+        # prometheus-pve-exporter reports every node. The target's own label `node` is the node that was queried.
         expr: label_replace(max without (node) (pve_up{id=~"node/.+"} == 0), "node", "$1", "id", "node/(.+)")
         for: 2m
         labels: {alarm_class: node-down, severity: critical}

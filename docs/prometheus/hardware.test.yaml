@@ -67,7 +67,7 @@ tests:
           - exp_labels: {alarm_class: node-down, severity: critical, node: pve2, id: node/pve2}
             exp_annotations: {summary: "node/pve2 is gone"}
 
-  # A fan that flapped until it was replaced: 40 minutes later the alert is over.
+  # A fan that flapped until it was replaced: 40 minutes later the alert is resolved.
   - interval: 1m
     input_series:
       - {series: 'ipmi_fan_speed_state{node="pve2", name="FAN3"}', values: '0 2 0 2 0 2 0 2 0 2 0x60'}

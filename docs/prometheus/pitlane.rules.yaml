@@ -1,5 +1,5 @@
 # Alert rules about pitlane itself. `pitlane` has to be in the name of the job that reads its metrics. These alerts are for
-# people and carry no alarm_class: pitlane cannot repair itself.
+# people and carry no alarm_class: pitlane cannot repair itself. The annotation `manual` names the page to read.
 groups:
   - name: pitlane
     rules:
@@ -9,29 +9,32 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "pitlane{{ with $labels.instance }} at {{ . }}{{ end }} does not answer Prometheus"
+          manual: docs/how-to/troubleshooting.md#pitlane-is-gone
           action: >-
-            Look at systemctl status pitlane and journalctl -u pitlane, and start it again. If it cannot start, pitlane owed on its machine
-            prints the commands that give back what it holds.
+            Check systemctl status pitlane and journalctl -u pitlane, and start it again. If it cannot start, pitlane owed on its host
+            prints the commands that undo its changes.
 
       - alert: PitlaneStandsStill
-        # An instance that waits for another one has no turns.
+        # A standby instance does not poll.
         expr: time() - pitlane_last_turn_timestamp_seconds > 300 and pitlane_leads == 1
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "pitlane{{ with $labels.cluster }} of {{ . }}{{ end }} has not finished a turn for five minutes"
-          action: "pitlane status says why the last turn failed. Most often the disk of its state directory is full."
+          summary: "pitlane{{ with $labels.cluster }} of {{ . }}{{ end }} has not finished a poll cycle for five minutes"
+          manual: docs/how-to/troubleshooting.md#the-disk-is-full-or-cannot-be-written
+          action: "pitlane status says why the last one failed. Most often the disk of its state directory is full."
 
       - alert: PitlaneBlind
         expr: pitlane_blind == 1
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: "pitlane cannot see the cluster{{ with $labels.cluster }} {{ . }}{{ end }}, and touches nothing"
-          action: "See that the members answer on port 8006 and that the token is valid. pitlane status names the reason."
+          summary: "pitlane cannot read the cluster{{ with $labels.cluster }} {{ . }}{{ end }}, and changes nothing"
+          manual: docs/how-to/troubleshooting.md
+          action: "Check that the nodes answer on port 8006 and that the token is valid. pitlane status names the reason."
 
       - alert: PitlaneSourceFails
-        # Asked for, and without one good answer in all that time.
+        # The source was polled, and never answered in that time.
         expr: >-
           sum without (outcome) (increase(pitlane_looks_total{source!="cluster",outcome!~"ok|not_configured|not_yet"}[15m])) > 0
           unless sum without (outcome) (increase(pitlane_looks_total{outcome="ok"}[15m])) > 0
@@ -39,46 +42,51 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "pitlane gets no answer about {{ $labels.source }}; no drain begins that needs it"
+          manual: docs/how-to/troubleshooting.md
           action: >-
-            ceph: look at the monitors and pitlane's key. hand: look at the SSH key and the helper on the members. alarms: look at
-            Alertmanager. ha: look at the members. pitlane check NODE names the reason.
+            ceph: check the monitors and pitlane's key. hand: check the SSH key and the helper on the nodes. alarms: check
+            Alertmanager. ha: check the nodes. pitlane check NODE names the reason.
 
       - alert: PitlaneNobodyLeads
-        # The name of the instance and of its pod is all in which several instances differ.
+        # Instances differ only in the labels instance and pod.
         expr: max without (instance, pod) (pitlane_leads) == 0
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: "no instance of pitlane looks after the cluster{{ with $labels.cluster }} {{ . }}{{ end }}"
+          summary: "no instance of pitlane is the leader for the cluster{{ with $labels.cluster }} {{ . }}{{ end }}"
+          manual: docs/how-to/troubleshooting.md
           action: >-
-            pitlane status says why, in a fleet pitlane clusters. With several instances look at their database first.
+            pitlane status says why, in a fleet pitlane clusters. With several instances check their database first.
 
       - alert: PitlaneOwedTooLong
         expr: pitlane_owed_overdue > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "pitlane holds noout or HA maintenance for longer than the policy's time box"
+          summary: "pitlane holds noout or HA maintenance for longer than the policy's time limit"
+          manual: docs/how-to/troubleshooting.md#noout-is-left-behind
           action: >-
-            pitlane owed names the node, and the commands that give everything back. Ask the technician; if the work is over, pitlane done
+            pitlane owed names the node, and the commands that undo the changes. Ask the technician; if the work is over, pitlane done
             CASE, and if it does not happen, pitlane abort CASE.
 
       - alert: PitlaneWaitsForPerson
-        # A turn in which something else was in the way, or another instance took over, does not begin the time anew.
+        # A brief other blocker, or a failover, does not restart the four hours.
         expr: max_over_time(pitlane_person_needed[15m]) == 1
         for: 4h
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.node }} has waited for a person for four hours"
+          manual: docs/how-to/troubleshooting.md
           action: "pitlane status says what is missing, and the command for it: most often an approval."
 
       - alert: PitlaneAlertsUnplaced
-        # Those that are unseen are placed when the cluster can be seen.
+        # Alerts with why="unseen" are assigned once the cluster can be read.
         expr: pitlane_unplaced_alerts{why!="unseen"} > 0
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} alerts reach pitlane and lead to nothing ({{ $labels.why }})"
+          summary: "{{ $value }} alerts reach pitlane but match no node or policy ({{ $labels.why }})"
+          manual: docs/how-to/troubleshooting.md
           action: >-
             pitlane status lists them. no_node: give the target the label node, or fill mapping in pitlane.yaml. no_policy: set alarm_class
             in the alert's rule, or do not route the alert to pitlane. conflict: its labels name two nodes.
@@ -88,7 +96,8 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "pitlane refused its changed configuration, and goes on with the earlier one"
+          summary: "pitlane refused its changed configuration, and keeps using the previous one"
+          manual: docs/how-to/troubleshooting.md
           action: "pitlane config check names every mistake with its line. Correct them, then pitlane reload."
 
       - alert: PitlaneBackupOld
@@ -97,9 +106,10 @@ groups:
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: "pitlane's store was not copied for two days"
+          summary: "pitlane's store was not backed up for two days"
+          manual: docs/how-to/troubleshooting.md#the-store-is-not-backed-up
           action: >-
-            See that the directory in store.backup can be written and has room; the log names the error. pitlane store backup FILE makes
+            Check that the directory in store.backup can be written and has room; the log names the error. pitlane store backup FILE makes
             a copy at once.
 
       - alert: PitlaneCertificatePinEnds
@@ -108,7 +118,8 @@ groups:
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: "the pinned certificate of {{ $labels.node }} is renewed soon, or was; pitlane cannot ask that member afterwards"
+          summary: "the pinned certificate of {{ $labels.node }} is renewed soon, or was; pitlane cannot query that node afterwards"
+          manual: docs/how-to/troubleshooting.md
           action: "pitlane status has the date, or the new fingerprint. Trust the certificate's authority, or pin the new one."
 
       - alert: PitlaneCannotNotify
@@ -116,16 +127,18 @@ groups:
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: "pitlane cannot deliver its notices through {{ $value }} of its channels"
+          summary: "pitlane cannot deliver its notifications through {{ $value }} of its channels"
+          manual: docs/how-to/troubleshooting.md
           action: "pitlane config check --send tries every channel and says what is wrong with it."
 
-      # pitlane pages a new red card itself. This is for those that stay.
+      # pitlane itself pages when a recovery status turns red. This rule is for those that stay red.
       - alert: PitlaneRedCards
         expr: max_over_time(pitlane_recovery_cards{colour="red"}[15m]) > 0
         for: 1d
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} guests would come back late, or not at all, if their node died"
+          summary: "{{ $value }} guests would come back late, or not at all, if their node failed"
+          manual: docs/how-to/recovery-readiness.md
           action: "pitlane recovery names each guest and what to do."
 
       - alert: PitlaneCardsOld
@@ -134,4 +147,5 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "pitlane has not read backups and replication for two hours"
+          manual: docs/how-to/troubleshooting.md
           action: "pitlane status and the log say what cannot be read."

@@ -3,7 +3,7 @@ rule_files: [pitlane.rules.yaml]
 evaluation_interval: 1m
 tests:
   # Two instances share a cluster; the second one waits, and takes over after two hours. A person is asked for an approval now and then,
-  # the members are away for three minutes, and an alert arrives in that time.
+  # the nodes are unreachable for three minutes, and an alert arrives in that time.
   - name: nothing is wrong
     interval: 1m
     input_series:
@@ -30,7 +30,7 @@ tests:
         eval_time: 10h
         exp_samples: []
 
-  # Every cluster of a fleet has another trouble, and is called by it.
+  # Every cluster of a fleet has a different problem, and is named after it.
   - name: everything is wrong
     interval: 1m
     input_series:
@@ -54,7 +54,7 @@ tests:
       - {series: 'pitlane_recovery_read_timestamp_seconds{job="pitlane", instance="a", cluster="unread"}', values: '60x3000'}
       - {series: 'pitlane_recovery_cards{job="pitlane", instance="a", cluster="unread", colour="yellow"}', values: '2x3000'}
     promql_expr_test:
-      # Nobody is called for the first minute.
+      # Nothing fires in the first minute.
       - expr: ALERTS{alertstate="firing"}
         eval_time: 1m
         exp_samples: []
@@ -90,6 +90,7 @@ tests:
           - exp_labels: {severity: critical}
             exp_annotations:
               summary: pitlane does not answer Prometheus
+              manual: docs/how-to/troubleshooting.md#pitlane-is-gone
               action: >-
-                Look at systemctl status pitlane and journalctl -u pitlane, and start it again. If it cannot start, pitlane owed on its
-                machine prints the commands that give back what it holds.
+                Check systemctl status pitlane and journalctl -u pitlane, and start it again. If it cannot start, pitlane owed on its
+                host prints the commands that undo its changes.

@@ -1,4 +1,4 @@
-# Letters to customers in English. To change a text, put its line into a file of this name in the directory `public.texts`.
+# Emails to customers in English. To change a text, put its line into a file of this name in the directory `public.texts`.
 
 # The subject of a mail about work that lies ahead, and the short date in it
 letter.subject: "{title}: {when}"
@@ -17,18 +17,18 @@ letter.title.late: The work takes longer
 letter.title.finished: The work is over
 
 # First sentences
-letter.intro.announced: We plan work on a machine that carries servers of yours.
-letter.intro.reminder: We will soon work on a machine that carries servers of yours.
-letter.intro.moved: We have moved the work that we announced. Only this new date counts.
-letter.intro.changed: We have planned the work anew. It affects your servers differently than we wrote.
+letter.intro.announced: We are planning maintenance on a host that runs some of your servers.
+letter.intro.reminder: We will soon do maintenance on a host that runs some of your servers.
+letter.intro.moved: We have moved the work that we announced. This date replaces the earlier one.
+letter.intro.changed: We have changed our plan. It affects your servers differently than we announced.
 letter.intro.postponed: The work did not begin at the announced time. We will write to you with a new date.
 letter.intro.cancelled: The work that we announced will not take place.
 letter.intro.begun: We have begun the work. We will write to you when it is over.
-letter.intro.emergency: A machine that carries servers of yours needs work that cannot wait. We are sorry that we could not ask you first.
+letter.intro.emergency: A host that runs some of your servers needs maintenance that cannot wait. We are sorry that we could not ask you first.
 letter.intro.late: The work takes longer than we told you. We are sorry.
 letter.intro.finished: The work is over. Thank you for your patience! Tell us if something does not work as before.
 
-# The rest of a letter
+# The rest of an email
 letter.greeting: "Hello {name},"
 letter.when: "When: {when}"
 letter.open_end: "since {begins}; the end is not known, next message by {next}"
@@ -69,8 +69,8 @@ answer.expired: This link is not valid, or has expired
 letter.title.outage: Servers of yours are down
 letter.title.outage_update: News about your servers
 letter.title.recovered: The recovery is over
-letter.intro.outage: A machine that carries servers of yours has failed. We are bringing them back, and we are sorry.
-letter.intro.outage_update: We are still bringing your servers back. This is how it stands.
+letter.intro.outage: A host that runs some of your servers has failed. We are bringing them back, and we are sorry.
+letter.intro.outage_update: We are still bringing your servers back. This is the current status.
 letter.intro.recovered: We have finished the recovery. Please check your servers and their newest data.
 letter.outage.down: Down.
 letter.outage.back: Runs again.

@@ -1,6 +1,6 @@
-# Freshservice, API v2. The correlation id is a tag, by which it is searched, and stands in the title.
-#   values:        email (the requester: the robot's own address)
-#   secret_files:  key (the robot's API key)
+# Freshservice, API v2. The correlation id is a tag, by which it is searched, and is in the title.
+#   values:        email (the requester: the service account's address)
+#   secret_files:  key (the service account's API key)
 # If your tickets need a group, a department or a field of your own, write it into the body of create: "group_id": 123.
 # Tickets must be in the primary workspace: others are not searched.
 # Never run against the product: checked against a local server that answers in the documented shapes.

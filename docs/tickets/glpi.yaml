@@ -1,5 +1,5 @@
-# GLPI 9.5 to 10, REST API (apirest.php). The correlation id stands in the title.
-#   values:        entity (its number; 0 is the root). It must be the robot's default entity, or below it with a recursive profile:
+# GLPI 9.5 to 10, REST API (apirest.php). The correlation id is in the title.
+#   values:        entity (its number; 0 is the root). It must be the service account's default entity, or below it with a recursive profile:
 #                  GLPI searches nowhere else
 #   secret_files:  app_token, user_token
 # Never run against the product: checked against a local server that answers in the documented shapes.

@@ -1,5 +1,5 @@
 # Jira Cloud, REST API 3. The correlation id is a label, so no custom field has to be made.
-#   values:        user (the robot's mail address), project (its key), type (for example Task), and how the project's
+#   values:        user (the service account's mail address), project (its key), type (for example Task), and how the project's
 #                  workflow calls the statuses: open_status, done_status, cancelled_status
 #   secret_files:  token
 # Never run against the product: checked against a local server that answers in the documented shapes.

@@ -1,14 +1,14 @@
 # OTOBO 10 and 11. Import the web service first: Admin, Web Services, Add web service, Import web service, with the
 # file development/webservices/GenericTicketConnectorREST.yml of OTOBO's sources. url is the address of this web service:
 # https://tickets.example.org/otobo/nph-genericinterface.pl/Webservice/GenericTicketConnectorREST
-#   values:        user (an agent with "rw" on the queue), queue, customer (the robot's mail address)
+#   values:        user (an agent with "rw" on the queue), queue, customer (the service account's mail address)
 #   secret_files:  password
-# If your system wants a ticket type, write "Type": "…" beside "Queue". The correlation id stands in the title.
-# OTOBO reads the login of a request in its address alone, so the password stands in the log of OTOBO's web server: give it to no other
+# If your system wants a ticket type, write "Type": "…" beside "Queue". The correlation id is in the title.
+# OTOBO reads the login of a request in its address alone, so the password appears in the log of OTOBO's web server: give it to no other
 # account, and let nobody else read that log.
 # Never run against the product: checked against a local server that answers as its sources do.
 system: OTOBO
-# The search tells the numbers alone, so each ticket is read.
+# The search returns only numbers, so each ticket is read.
 find:
   request: {path: "/Ticket?Title=*%5B{{ id }}%5D*&SearchInArchive=AllTickets&UserLogin={{ values.user }}&Password={{ secrets.password }}"}
   list: /TicketID

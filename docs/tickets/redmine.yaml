@@ -1,8 +1,8 @@
-# Redmine 4 and later. Switch the REST API on first: Administration, Settings, API. The correlation id stands in the title.
+# Redmine 4 and later. Switch the REST API on first: Administration, Settings, API. The correlation id is in the title.
 #   values:        project (its identifier), tracker (its name), and how your workflow calls the statuses: open_status, done_status,
 #                  cancelled_status
-#   secret_files:  key (the robot's API access key)
-# The robot's role needs: view, add and edit issues; add notes; set notes as private; view private notes. Its workflow must allow the
+#   secret_files:  key (the service account's API access key)
+# The service account's role needs: view, add and edit issues; add notes; set notes as private; view private notes. Its workflow must allow the
 # changes between the three statuses.
 system: Redmine
 headers:
@@ -37,7 +37,7 @@ comments:
   request: {path: "/issues/{{ ticket }}.json?include=journals"}
   list: /issue/journals
   text: /notes
-# Statuses have numbers that differ from house to house: looked up by their names.
+# Statuses have numbers that differ between installations: looked up by their names.
 reopen:
   first:
     path: /issue_statuses.json
@@ -68,7 +68,7 @@ cancel:
   method: PUT
   path: "/issues/{{ ticket }}.json"
   body: '{"issue": {"status_id": {{ found }}}}'
-# Redmine takes a wrong key for a stranger, whose searches find nothing.
+# Redmine treats a wrong key as an anonymous user, whose searches find nothing.
 check:
   - {path: /users/current.json}
   - {path: "/projects/{{ values.project }}.json"}

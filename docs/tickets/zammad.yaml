@@ -1,5 +1,5 @@
 # Zammad. Make an object attribute of tickets first: name pitlane_id, format text, then "update database".
-#   values:        group, customer (the robot's mail address)
+#   values:        group, customer (the service account's mail address)
 #   secret_files:  token (with ticket.agent)
 # Never run against the product: checked against a local server that answers in the documented shapes.
 system: Zammad

@@ -1,15 +1,15 @@
 # Znuny 6 and 7. Import the web service first: Admin, Web Services, Add web service, Import web service, with the
 # file development/webservices/GenericTicketConnectorREST.yml of Znuny's sources. url is the address of this web service:
 # https://tickets.example.org/znuny/nph-genericinterface.pl/Webservice/GenericTicketConnectorREST (Znuny 6: /otrs/ in place of /znuny/)
-#   values:        user (an agent with "rw" on the queue), queue, customer (the robot's mail address)
+#   values:        user (an agent with "rw" on the queue), queue, customer (the service account's mail address)
 #   secret_files:  password
-# If your system wants a ticket type, write "Type": "…" beside "Queue". The correlation id stands in the title.
-# Its requests were tried by hand with a real Znuny 6.5.1; the tests use a local server that answers in the same way.
+# If your system wants a ticket type, write "Type": "…" beside "Queue". The correlation id is in the title.
+# Its requests were tried with a real Znuny 6.5.1; the tests use a local server that answers in the same way.
 system: Znuny
 headers:
   X-OTRS-Header-UserLogin: "{{ values.user }}"
   X-OTRS-Header-Password: "{{ secrets.password }}"
-# The search tells the numbers alone, so each ticket is read.
+# The search returns only numbers, so each ticket is read.
 find:
   request: {path: "/Ticket?Title=*%5B{{ id }}%5D*&SearchInArchive=AllTickets"}
   list: /TicketID

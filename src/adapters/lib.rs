@@ -6,6 +6,7 @@ pub mod ceph;
 mod child;
 pub mod customers;
 pub mod helper;
+pub mod local_times;
 pub mod notify;
 pub mod oidc;
 pub mod pve;

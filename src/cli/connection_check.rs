@@ -100,7 +100,7 @@ fn format_token_result(result: Option<&Result<TokenRights, PortError>>) -> Strin
         None => String::new(),
         Some(Err(why)) => format!("token: what it may do at Proxmox cannot be seen: {why}.\n"),
         Some(Ok(found)) => {
-            let cluster_config = "token: it may do at Proxmox what pitlane needs, and could destroy nothing.\n";
+            let cluster_config = "token: it may do at Proxmox what pitlane needs, and has no dangerous privilege that the configuration does not accept.\n";
             let bad = found.describe_problems().into_iter().map(|line| format!("token: NOT GOOD: {line}.\n"));
             let hints = found.also_lacks.iter().map(|right| format!("token: it lacks {right}.\n"));
             found.is_acceptable().then(|| cluster_config.to_owned()).into_iter().chain(bad).chain(hints).collect()

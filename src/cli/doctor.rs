@@ -92,7 +92,7 @@ async fn add_external_system_findings(
     let SystemChecks { token_rights: rights, ceph_rights: ceph, helpers, sensors, tickets } = systems;
     let DoctorFindings { works, missing, expiring, too_much, could_be_added } = findings;
     match rights {
-        Some(Ok(mut found)) => {
+        Some(Ok(found)) => {
             let lacking = granted.map(|granted| privileges::find_lacking_privileges(config, &granted));
             if found.lacks.is_empty() && lacking.as_ref().is_some_and(|all| !all.iter().any(|one| one.needed)) {
                 works.push("Proxmox answers, and the token may do all that is needed".to_owned());
@@ -100,9 +100,6 @@ async fn add_external_system_findings(
             missing.extend(found.describe_missing());
             for privilege in lacking.into_iter().flatten() {
                 if privilege.needed { &mut *missing } else { &mut *could_be_added }.push(privilege.text);
-            }
-            if privileges::requires_backups(config) {
-                found.allow_backup_privileges();
             }
             too_much.extend(found.describe_excessive());
         }

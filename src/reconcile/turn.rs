@@ -46,7 +46,7 @@ impl Reconciler {
 
         let turn_interval = decision.pace;
         let state = self.store_cache.load_state(ports).await.unwrap_or(state);
-        self.publish_snapshot(ports, new_snapshot(ports, state, observed, decision, &previous), began).await;
+        self.publish_snapshot(ports, new_snapshot(&inputs, state, observed, decision, &previous), began).await;
         Ok(turn_interval)
     }
 
@@ -123,7 +123,7 @@ fn has_nothing_to_write(decision: &TurnDecision) -> bool {
 }
 
 fn new_snapshot(
-    ports: &Ports,
+    TurnInputs { ports, rules }: &TurnInputs,
     state: Arc<StoredState>,
     observed: Observed,
     decision: TurnDecision,
@@ -140,6 +140,7 @@ fn new_snapshot(
         observed,
         failing: None,
         led_by: None,
+        backup_privileges_accepted: rules.are_backup_privileges_accepted(),
     }
 }
 

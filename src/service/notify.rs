@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use async_trait::async_trait;
+use jiff::tz::TimeZone;
+use pitlane_adapters::local_times::WithLocalTimes;
 use pitlane_adapters::notify::{MailChannel, ServiceChannel, ServiceChannelConfig, WebhookChannel, WebhookConfig};
 use pitlane_adapters::smtp::SmtpConfig;
 use pitlane_cli::CliError;
@@ -102,7 +104,8 @@ fn build_notifier(
     config: &ClusterConfig,
     cluster: Option<&ClusterName>,
 ) -> Result<Arc<dyn Notifier>, CliError> {
-    let inner: Arc<dyn Notifier> = build_channel_adapter(name, channel, config, cluster)?;
+    let adapter: Arc<dyn Notifier> = build_channel_adapter(name, channel, config, cluster)?;
+    let inner: Arc<dyn Notifier> = Arc::new(WithLocalTimes { inner: adapter, zone: TimeZone::system() });
     Ok(match cluster.filter(|_| channel.smtp.is_none()) {
         Some(cluster) => Arc::new(ClusterNotifier { cluster: cluster.clone(), inner }),
         None => inner,

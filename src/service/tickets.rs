@@ -4,6 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use axum::Router;
+use jiff::tz::TimeZone;
+use pitlane_adapters::local_times::WithLocalTimes;
 use pitlane_adapters::tickets::hook::{self, TicketWebhook};
 use pitlane_adapters::tickets::{
     CachedTickets, HttpTicketConfig, HttpTickets, MailTickets, MirroredTickets, RequestTracker, RtConfig, TeamTickets,
@@ -44,8 +46,11 @@ impl TicketSetup {
     pub(crate) fn build_ticket_port(&self, board: Arc<dyn TicketPort>) -> Arc<dyn TicketPort> {
         match &self.team {
             TeamBackend::BoardOnly => board,
-            TeamBackend::System(team) => Arc::new(MirroredTickets { board, team: team.clone() }),
-            TeamBackend::Mail(mailed) => Arc::new(mailed.with_board(board)),
+            TeamBackend::System(team) => {
+                let team = Arc::new(WithLocalTimes { inner: team.clone(), zone: TimeZone::system() });
+                Arc::new(MirroredTickets { board, team })
+            }
+            TeamBackend::Mail(mailed) => Arc::new(mailed.with_board(board).with_time_zone(TimeZone::system())),
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::site::{MANUAL_POLICY, TestSite, small_cluster};
+use super::site::{EVENT_TIMEOUT, MANUAL_POLICY, TestSite, small_cluster};
 
 const CUSTOMERS_CONFIG: &str = "\
 public: {provider: Example Hosting, url: 'http://127.0.0.1:9691', listen: '127.0.0.1:9691', mail: help@example.org}
@@ -68,5 +68,28 @@ async fn a_privilege_is_missing_where_a_configured_feature_needs_it() {
         }
         let is_content = found["works"].to_string().contains("may do all that is needed");
         assert_eq!(is_content, list != "missing", "{without:?}: {found}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn accepting_the_backup_privileges_silences_only_their_warning() {
+    let mut site = TestSite::new(small_cluster(1), 1.0).await;
+    let granted = "Sys.Audit VM.Audit Datastore.Audit VM.Migrate VM.Backup Datastore.AllocateSpace Sys.Modify";
+    site.world.lock().expect("unhurt").token =
+        [("/".to_owned(), granted.split(' ').map(str::to_owned).collect())].into();
+    let config = "mode: observe\nceph: {setup: none}\n";
+    site.write_config(config);
+    site.start_service().await;
+    for is_accepted in [false, true] {
+        site.write_config(&format!("{config}recovery: {{accept_backup_privileges: {is_accepted}}}\n"));
+        let reloaded = site.run_cli("alice", &["reload"]).await;
+        assert_eq!(reloaded.code, 0, "{reloaded:?}");
+        for command in ["status", "doctor"] {
+            let run = || async { site.run_cli("alice", &[command]).await.out };
+            let is_expected = |out: &String| {
+                out.contains("Sys.Modify on /") && out.contains("recovery.accept_backup_privileges") != is_accepted
+            };
+            site.wait_until("only what is not accepted is warned of", EVENT_TIMEOUT, run, is_expected).await;
+        }
     }
 }

@@ -154,7 +154,7 @@ async fn assert_back_in_service(site: &TestSite, ceph: &LabEnvironment) {
     let output = site.run_cli("bob", &["--json", "owed"]).await;
     assert_eq!((output.code, output.out.trim()), (0, "[]"), "{output:?}");
     let output = site.run_cli("bob", &["audit", "verify"]).await;
-    assert!(output.code == 0 && output.out.contains("whole"), "{output:?}");
+    assert!(output.code == 0 && output.out.contains("intact"), "{output:?}");
     let mut rest = journal.as_str();
     for expected in [
         "An alert opens a case for pve1",

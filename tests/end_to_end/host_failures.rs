@@ -152,7 +152,7 @@ async fn a_full_disk_stalls_the_drain_and_pages_until_space_is_freed() {
     site.wait_until("and told that it goes on", EVENT_TIMEOUT, told("has resumed"), |so| *so).await;
     finish_case_and_verify(&site).await;
     let output = site.run_cli("bob", &["store", "verify"]).await;
-    assert!(output.code == 0 && output.out.contains("whole"), "{output:?}");
+    assert!(output.code == 0 && output.out.contains("intact"), "{output:?}");
     site.kill_service().await;
 }
 

@@ -1,6 +1,7 @@
 //! Tests the real program from outside: its commands, exit codes and messages.
 
 mod channels;
+mod configuration_keys;
 mod documents;
 mod embedded_files;
 mod files;

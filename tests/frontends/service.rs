@@ -14,9 +14,9 @@ fn an_unreachable_cluster_is_refused_within_fifteen_seconds() {
     assert_eq!(code, 4, "{out}");
     assert!(out.contains("quorum") && out.contains("unknown is no") && out.contains("n/a"), "{out}");
     assert!(out.starts_with("NO, pve1 may not leave now"), "the answer comes first: {out}");
-    assert!(out.contains("cannot read the cluster") && out.matches("no member").count() == 1, "{out}");
+    assert!(out.contains("cannot read the cluster") && out.matches("no node").count() == 1, "{out}");
     let (_, all, _) = service.run_cli("read", &["check", "pve1", "--all"]);
-    assert!(all.starts_with("NO, ") && all.matches("no member").count() > 5, "each check is there: {all}");
+    assert!(all.starts_with("NO, ") && all.matches("no node").count() > 5, "each check is there: {all}");
     let (code, out, _) = service.run_cli("read", &["--json", "check", "pve1"]);
     let judged: serde_json::Value = serde_json::from_str(&out).expect("JSON");
     assert_eq!((code, &judged["verdict"]["node"]), (4, &serde_json::json!("pve1")));
@@ -79,7 +79,7 @@ fn requests_are_answered_and_debts_are_listed_without_the_service() {
     let (code, out, err) = service.run_cli("read", &["owed"]);
     assert!(code == 0 && out.contains("Nothing is left to undo"), "{code} {out} {err}");
     let (code, out, _) = service.run_cli("read", &["audit", "verify"]);
-    assert!(code == 0 && out.contains("whole"), "{code} {out}");
+    assert!(code == 0 && out.contains("intact"), "{code} {out}");
 }
 
 #[test]

@@ -7,7 +7,9 @@
 use std::sync::Arc;
 
 use async_trait::async_trait;
+use jiff::tz::TimeZone;
 use pitlane_model::ids::{CaseId, TicketRef};
+use pitlane_model::local_time::localize_timestamps;
 use pitlane_model::observed::WorkOrderView;
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::settings::tickets::ticket_correlation_id;
@@ -24,6 +26,8 @@ pub struct MailTickets {
     smtp: Arc<SmtpClient>,
     cluster: String,
     clock: Arc<dyn Clock>,
+    /// The zone of the times in mails. The board keeps UTC.
+    zone: TimeZone,
 }
 
 impl MailTickets {
@@ -37,12 +41,28 @@ impl MailTickets {
         cluster: &str,
         clock: Arc<dyn Clock>,
     ) -> Result<Self, SmtpError> {
-        Ok(Self { board, smtp: Arc::new(SmtpClient::new(config)?), cluster: cluster.to_owned(), clock })
+        Ok(Self {
+            board,
+            smtp: Arc::new(SmtpClient::new(config)?),
+            cluster: cluster.to_owned(),
+            clock,
+            zone: TimeZone::UTC,
+        })
     }
 
     /// Returns a clone of this port that writes its work orders to `board`.
     pub fn with_board(&self, board: Arc<dyn TicketPort>) -> Self {
-        Self { board, smtp: self.smtp.clone(), cluster: self.cluster.clone(), clock: self.clock.clone() }
+        Self {
+            board,
+            smtp: self.smtp.clone(),
+            cluster: self.cluster.clone(),
+            clock: self.clock.clone(),
+            zone: self.zone.clone(),
+        }
+    }
+
+    pub fn with_time_zone(self, zone: TimeZone) -> Self {
+        Self { zone, ..self }
     }
 
     async fn send_mail(&self, key: &StepId, case: CaseId, title: &str, text: &str) -> Result<(), PortError> {
@@ -51,6 +71,7 @@ impl MailTickets {
         // The id is never cut, because help desks find their ticket by it. A title that is cut stands whole in the text.
         let short_title = shorten_line(title, SHORT_SUBJECT_MAX);
         let text = if short_title == title { text.to_owned() } else { format!("{title}\n\n{text}") };
+        let text = localize_timestamps(&text, &self.zone);
         let sender = format!("pitlane {}", self.cluster);
         let mail = OutgoingMail {
             key: &key_of(key),

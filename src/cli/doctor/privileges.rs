@@ -53,7 +53,7 @@ pub(crate) fn find_lacking_privileges(config: &ClusterConfig, privileges: &Token
 }
 
 /// Whether the configuration requires checking backups before a drain.
-pub(crate) fn requires_backups(config: &ClusterConfig) -> bool {
+fn requires_backups(config: &ClusterConfig) -> bool {
     config.rules.limits.recovery.required == BackupRequired::Yes
 }
 

@@ -66,7 +66,7 @@ pub(crate) fn bundled_files() -> Vec<BundledFile> {
     };
 
     let mut all = vec![
-        file("pitlane.example.yaml", "A configuration with every key, its default and what it means", EXAMPLE),
+        file("pitlane.example.yaml", "An example configuration with the most common keys", EXAMPLE),
         file("pitlane.service", "The systemd unit", SYSTEMD_UNIT),
         BundledFile {
             program: true,

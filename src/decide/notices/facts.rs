@@ -9,6 +9,7 @@ use pitlane_model::plan::{GuestFate, Plan, PlanEffect, RestartPause};
 use pitlane_model::rounds::Round;
 use pitlane_model::text::sanitize::{join_into_one_line, sanitize_name};
 use pitlane_model::text::words::{format_count, format_list};
+use pitlane_model::time::format_timestamp;
 use pitlane_model::wait::Wait;
 
 use crate::customers::count_letter_recipients;
@@ -78,11 +79,9 @@ fn describe_reason(case: &Case) -> String {
     }
 }
 
-/// Formats `Tue 2027-01-12 21:00 to 22:00 UTC`.
+/// The timestamps become local times when the notice is sent.
 fn describe_date(WorkDate { begins, ends }: WorkDate) -> String {
-    let [first_day, last_day] = [begins, ends].map(|at| at.strftime("%a %Y-%m-%d ").to_string());
-    let last_day = if last_day == first_day { "" } else { last_day.as_str() };
-    format!("{first_day}{} to {last_day}{} UTC", begins.strftime("%H:%M"), ends.strftime("%H:%M"))
+    format!("{} to {}", format_timestamp(begins), format_timestamp(ends))
 }
 
 /// Names the guests that are interrupted, the worst first, and counts those that keep running.
@@ -157,7 +156,7 @@ mod tests {
         case.schedule.date = Some(WorkDate { begins: at("2027-01-12T23:30:00Z"), ends: at("2027-01-13T00:30:00Z") });
         assert_eq!(
             describe_case(&CaseContext::new(&view, case)),
-            ["Reason: fan Effect: none, asked by alice", "Date: Tue 2027-01-12 23:30 to Wed 2027-01-13 00:30 UTC"]
+            ["Reason: fan Effect: none, asked by alice", "Date: 2027-01-12T23:30:00Z to 2027-01-13T00:30:00Z"]
         );
     }
 }

@@ -26,7 +26,8 @@ pub(crate) const DESTRUCTIVE_PRIVILEGES: [(&str, &str); 12] = [
 const BACKUP_PRIVILEGES: [&str; 2] = ["VM.Backup", "Datastore.AllocateSpace"];
 
 const CAN_DELETE_BACKUPS: &str = "the Proxmox API token can delete backups, because listing them needs VM.Backup and \
-                                  Datastore.AllocateSpace; keep both if you use the recovery status";
+                                  Datastore.AllocateSpace; to accept that, set \
+                                  recovery.accept_backup_privileges: true";
 
 /// Optional privileges: a drain works without them, but less well. Each entry lists the privileges of which one is
 /// enough, their path, and what happens without them.

@@ -68,6 +68,11 @@ pub struct Rules {
 }
 
 impl Rules {
+    /// Whether the operator wants the API token to list backups, although the same privileges can delete them.
+    pub fn are_backup_privileges_accepted(&self) -> bool {
+        self.recovery.accept_backup_privileges || self.limits.recovery.required == BackupRequired::Yes
+    }
+
     pub fn find_policy(&self, name: &PolicyName) -> Option<&Policy> {
         self.policies.iter().find(|p| &p.name == name)
     }
@@ -170,8 +175,8 @@ pub struct Budgets {
     pub nodes_out_max: u32,
     /// How many drains may start within 24 hours.
     pub drains_per_day_max: u32,
-    /// With this many nodes alerting at once, pitlane suspects a shared cause (power, cooling, a bad alert rule) and
-    /// does not drain for alerts.
+    /// How many nodes may have alerts at once. More point to a shared cause (power, cooling, a bad alert rule), and
+    /// block drains.
     #[schemars(range(min = 1))]
     pub nodes_alarming_max: u32,
     /// The failure domain (rack, power feed) of each node, by node name. At most one node per domain may be out of

@@ -64,7 +64,11 @@ async fn fetch_proxmox_token_rights(
         let unfit = |why: String| PortError::NotConfigured(why);
         let settings = wiring::proxmox_settings(proxmox).map_err(|stop| unfit(stop.to_string()))?;
         let pve = ProxmoxAdapter::with_https(settings, clock).map_err(|e| unfit(e.to_string()))?;
-        Ok(TokenRights::from_privileges(&pve.fetch_privileges().await?, &REQUIRED_PRIVILEGES))
+        let mut rights = TokenRights::from_privileges(&pve.fetch_privileges().await?, &REQUIRED_PRIVILEGES);
+        if config.rules.are_backup_privileges_accepted() {
+            rights.allow_backup_privileges();
+        }
+        Ok(rights)
     };
     Some(request.await)
 }

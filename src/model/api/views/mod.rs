@@ -68,6 +68,8 @@ pub struct TurnSnapshot {
     pub led_by: Option<String>,
     /// The last known state of the cluster, set while it cannot be observed.
     pub last_seen: Option<Arc<LastKnownCluster>>,
+    /// Whether the configuration accepts the privileges that listing backups takes.
+    pub backup_privileges_accepted: bool,
 }
 
 impl TurnSnapshot {
@@ -83,11 +85,11 @@ impl TurnSnapshot {
 
     /// Checks the Proxmox token's privileges. Returns `None` if they have not been read yet.
     pub fn token_rights(&self, needed_privileges: &[(&str, &str)]) -> Option<TokenRights> {
-        self.observed
-            .pve
-            .privileges
-            .last_value()
-            .map(|privileges| TokenRights::from_privileges(privileges, needed_privileges))
+        let mut rights = TokenRights::from_privileges(self.observed.pve.privileges.last_value()?, needed_privileges);
+        if self.backup_privileges_accepted {
+            rights.allow_backup_privileges();
+        }
+        Some(rights)
     }
 
     /// A warning for each member whose pinned certificate was replaced or will be soon.
@@ -109,6 +111,7 @@ impl TurnSnapshot {
             pins: BTreeMap::new(),
             led_by: None,
             last_seen: None,
+            backup_privileges_accepted: false,
         }
     }
 
