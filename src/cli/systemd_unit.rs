@@ -15,7 +15,7 @@ pub(crate) fn instructions_for_starting_service() -> &'static str {
     if UNIT_PATHS.iter().any(|place| Path::new(place).exists()) {
         "systemctl enable pitlane && systemctl restart pitlane"
     } else {
-        "there is no unit yet; docs/reference/permissions.md#the-program makes it and its user. Then: systemctl enable --now pitlane"
+        "there is no unit yet; see docs/start/install.md#create-the-user-and-the-unit. Then: systemctl enable --now pitlane"
     }
 }
 
@@ -24,6 +24,6 @@ pub(crate) fn instructions_for_uninstalling() -> &'static str {
     if Path::new(DPKG_FILE_LIST).exists() {
         "apt purge pitlane"
     } else {
-        "see the end of docs/reference/permissions.md#the-program"
+        "see docs/start/install.md#uninstall-without-the-package"
     }
 }

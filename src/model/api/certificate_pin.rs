@@ -39,7 +39,7 @@ impl PinState {
 
     /// Describes the problem and its remedy. `server` is a member's name or a configuration key.
     pub fn describe(&self, server: &str) -> String {
-        let see = "see docs/reference/permissions.md#certificates-of-the-members";
+        let see = "see docs/reference/permissions.md#certificates-of-the-nodes";
         match self {
             Self::Matches { expires_at, .. } => format!(
                 "the pinned certificate of {server} expires on {}, and pitlane loses access when it is renewed (with ACME 30 days \
