@@ -86,10 +86,16 @@ fn describe_config_mistakes(global: &GlobalArgs, mistakes: &pitlane_config::Mist
 /// Advises running `pitlane init` if the configuration file or the Proxmox secret is missing.
 pub(crate) fn missing_setup_hint(global: &GlobalArgs) -> Option<String> {
     let secrets = global.config.with_file_name("secrets");
-    if !global.config.exists() {
-        Some("pitlane is not set up here yet: pitlane init root@MEMBER".to_owned())
+    let is_forbidden = |file: &&std::path::PathBuf| {
+        std::fs::File::open(file).is_err_and(|why| why.kind() == std::io::ErrorKind::PermissionDenied)
+    };
+    let needed = [global.config.clone(), secrets.join("proxmox"), global.config.with_file_name("tokens.yaml")];
+    if let Some(file) = needed.iter().find(is_forbidden) {
+        Some(format!("you may not read {}; run this command as root or as the user pitlane", file.display()))
+    } else if !global.config.exists() {
+        Some("pitlane is not set up here yet: pitlane init root@NODE".to_owned())
     } else if secrets.is_dir() && !secrets.join("proxmox").exists() {
-        Some("pitlane has no access to the cluster; pitlane init root@MEMBER gives it".to_owned())
+        Some("pitlane has no access to the cluster; pitlane init root@NODE gives it".to_owned())
     } else {
         None
     }

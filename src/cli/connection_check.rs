@@ -86,11 +86,11 @@ fn helper_result_to_json((node, result): &HelperTestResult) -> Value {
 
 fn format_channel_results(channels: &[ChannelTestResult]) -> String {
     let line = |(name, sent): &ChannelTestResult| match sent {
-        Ok(()) => format!("{name}: a test notice was taken.\n"),
+        Ok(()) => format!("{name}: a test notification was accepted.\n"),
         Err(why) => format!("{name}: {why}.\n"),
     };
     match channels.is_empty() {
-        true => "There is no channel; add notify.channels to be channels of anything.\n".to_owned(),
+        true => "There is no channel; add notify.channels to get notifications.\n".to_owned(),
         false => channels.iter().map(line).collect(),
     }
 }
@@ -98,7 +98,7 @@ fn format_channel_results(channels: &[ChannelTestResult]) -> String {
 fn format_token_result(result: Option<&Result<TokenRights, PortError>>) -> String {
     match result {
         None => String::new(),
-        Some(Err(why)) => format!("token: what it may do at Proxmox cannot be seen: {why}.\n"),
+        Some(Err(why)) => format!("token: its privileges in Proxmox cannot be read: {why}.\n"),
         Some(Ok(found)) => {
             let cluster_config = "token: it may do at Proxmox what pitlane needs, and has no dangerous privilege that the configuration does not accept.\n";
             let bad = found.describe_problems().into_iter().map(|line| format!("token: NOT GOOD: {line}.\n"));
@@ -119,13 +119,13 @@ fn format_alertmanager_result(result: Option<&Result<(), PortError>>) -> String 
 fn format_ceph_result(result: Option<&Result<CephRights, PortError>>) -> String {
     match result {
         None => String::new(),
-        Some(Err(why)) => format!("ceph: what the key may do cannot be seen: {why}.\n"),
+        Some(Err(why)) => format!("ceph: the key's capabilities cannot be read: {why}.\n"),
         Some(Ok(found)) if found.is_acceptable() => {
             format!("ceph: the key {} may do what pitlane needs.\n", found.key)
         }
         Some(Ok(found)) => {
             let lines = found.describe_problems().into_iter().map(|line| format!("ceph: NOT GOOD: {line}.\n"));
-            let remedy = found.grant_command().map(|command| format!("ceph: to mend it, on a member: {command}\n"));
+            let remedy = found.grant_command().map(|command| format!("ceph: to fix it, run on a node: {command}\n"));
             lines.chain(remedy).collect()
         }
     }
@@ -135,7 +135,7 @@ fn format_ceph_result(result: Option<&Result<CephRights, PortError>>) -> String 
 /// on one member is enough to drain another member.
 fn format_helper_results(result: &[HelperTestResult]) -> String {
     let line = |(node, result): &HelperTestResult| match result {
-        Err(why) => format!("helper: {}; to mend it, see docs/reference/permissions.md#helper\n", why.message()),
+        Err(why) => format!("helper: {}; to fix it, see docs/reference/permissions.md#helper\n", why.message()),
         Ok(version) if version.is_outdated() => format!(
             "helper: {node}: version {} is older than this pitlane's, {}; install the new one: docs/reference/permissions.md#helper\n",
             version.installed, version.brought
@@ -160,7 +160,7 @@ fn format_sensor_result(result: Option<&Result<SensorCoverage, PortError>>) -> S
 
 fn format_ticket_result(result: Option<&TicketCheckResult>) -> String {
     let Some(TicketCheckResult { saw, lacks }) = result else {
-        return "tickets: the built-in board alone, which needs nobody.\n".to_owned();
+        return "tickets: only the built-in board is used; there is nothing to test.\n".to_owned();
     };
     let lines = saw.iter().map(|line| format!("tickets: {line}.\n"));
     lines.chain(lacks.iter().map(|line| format!("tickets: NOT GOOD: {line}.\n"))).collect()

@@ -103,20 +103,20 @@ pub(crate) fn render_config_yaml(
         out.push_str(text);
         out.push('\n');
     };
-    let version = discovered.version.as_deref().unwrap_or("(version not told)");
+    let version = discovered.version.as_deref().unwrap_or("(version unknown)");
     line(&format!(
-        "# Found through {}: Proxmox VE {version}, {} members, {} guests.",
+        "# Found through {}: Proxmox VE {version}, {} nodes, {} guests.",
         discovered.member,
         discovered.nodes.len(),
         discovered.guests
     ));
     if !discovered.quorate {
-        line("# WARNING: this member has no quorum; what it says may be old. Ask another one.");
+        line("# WARNING: this node has no quorum; what it says may be old. Ask another one.");
     }
     line(&match discovered.ha_guests {
         Some(0) => "# HA manages no guest.".to_owned(),
         Some(n) => format!("# HA manages {n} of the guests: HA maintenance needs the helper below."),
-        None => "# HA could not be seen.".to_owned(),
+        None => "# HA could not be read.".to_owned(),
     });
     for (privilege, path) in &discovered.lacking {
         line(&format!("# WARNING: the token lacks {privilege} on {path}; see docs/reference/permissions.md#proxmox"));
@@ -131,13 +131,13 @@ pub(crate) fn render_config_yaml(
         DeclaredLocation::Node(node) => format!("self: {{node: {node}}}"),
     });
     if existing.policies {
-        line("policies: policies            # which alarms count, and what happens then");
+        line("policies: policies            # which alerts count, and what happens then");
     }
     line("");
     line("proxmox:");
     line(match args.api_ca_file.is_none() && args.fingerprint.is_none() {
-        true => "  endpoints:                  # every member that may be asked",
-        false => "  endpoints:                  # one is enough: the other members are found through it",
+        true => "  endpoints:                  # every node that may be asked",
+        false => "  endpoints:                  # one is enough: the other nodes are found through it",
     });
     line(&format!("    - {{node: {}, url: {:?}}}", discovered.member, args.endpoint));
     for (node, url) in fallback_members_with_urls(discovered, args, existing) {
@@ -147,7 +147,7 @@ pub(crate) fn render_config_yaml(
     match (&args.api_ca_file, &args.fingerprint) {
         (Some(file), _) => line(&format!("  ca_file: {:?}", file.display().to_string())),
         (None, Some(pin)) => {
-            line("  fingerprints:               # a member without one is not asked:");
+            line("  fingerprints:               # a node without one is not asked:");
             line("  # openssl x509 -in /etc/pve/local/pveproxy-ssl.pem -noout -fingerprint -sha256");
             line(
                 "  # (pve-ssl.pem where that file is missing). A pin ends when its certificate is renewed; pitlane doctor says when.",
@@ -166,7 +166,7 @@ pub(crate) fn render_config_yaml(
         (None, None) => line("  # ca_file: pve-root-ca.pem  # without it only named endpoints are asked"),
     }
     line("");
-    line("# Alerts may name a member with these domains. One from another domain drains no node without approval.");
+    line("# Alerts may name a node with these domains. One from another domain drains no node without approval.");
     line(&match existing.domains.is_empty() {
         true => "# mapping: {domains: [example.org]}".to_owned(),
         false => format!("mapping: {{domains: {}}}", json!(existing.domains)),
@@ -237,18 +237,18 @@ fn render_ceph_section(discovered: &DiscoveredCeph, existing: &ExistingSetup) ->
         }
         DiscoveredCeph::Hyperconverged { osds } if existing.ceph_key => writeln!(
             out,
-            "# Ceph runs on the members: {osds} OSDs.\nceph:\n  setup: hyperconverged\n  client: {{keyring: \
+            "# Ceph runs on the nodes: {osds} OSDs.\nceph:\n  setup: hyperconverged\n  client: {{keyring: \
              secrets/ceph.client.pitlane.keyring, conf: ceph.conf}}"
         ),
         DiscoveredCeph::Hyperconverged { osds } => writeln!(
             out,
-            "# Ceph runs on the members: {osds} OSDs. Until its key is there Ceph cannot be seen, and unknown is no.\n\
+            "# Ceph runs on the nodes: {osds} OSDs. Until its key is there Ceph cannot be read, and no node can be drained.\n\
              ceph:\n  setup: hyperconverged\n  # client: {{keyring: secrets/ceph.client.pitlane.keyring}}   # \
              docs/reference/permissions.md#ceph"
         ),
         DiscoveredCeph::Unclear { why } => writeln!(
             out,
-            "# Whether there is Ceph could not be told ({}). Write none, external or hyperconverged.\n# ceph: {{setup: \
+            "# Whether there is Ceph is unknown ({}). Write none, external or hyperconverged.\n# ceph: {{setup: \
              none}}",
             why.replace('\n', " ")
         ),

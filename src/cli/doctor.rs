@@ -103,7 +103,7 @@ async fn add_external_system_findings(
             }
             too_much.extend(found.describe_excessive());
         }
-        Some(Err(why)) => missing.push(format!("proxmox: what the token may do cannot be seen: {why}")),
+        Some(Err(why)) => missing.push(format!("proxmox: the token's privileges cannot be read: {why}")),
         None => {}
     }
     match ceph {
@@ -112,9 +112,9 @@ async fn add_external_system_findings(
                 works.push("Ceph answers, and the key may do all that is needed".to_owned());
             }
             missing.extend(found.describe_problems());
-            missing.extend(found.grant_command().map(|command| format!("to mend Ceph's key, on a member: {command}")));
+            missing.extend(found.grant_command().map(|command| format!("to fix Ceph's key, run on a node: {command}")));
         }
-        Some(Err(why)) => missing.push(format!("ceph: what the key may do cannot be seen: {why}")),
+        Some(Err(why)) => missing.push(format!("ceph: the key's capabilities cannot be read: {why}")),
         None => {}
     }
     let helped: Vec<_> = helpers.iter().filter(|(_, helper)| helper.is_ok()).map(|(node, _)| node.clone()).collect();
@@ -143,7 +143,7 @@ async fn add_external_system_findings(
     could_be_added.extend(customer_list.iter().flat_map(|(_, notes)| notes).map(ToString::to_string));
     if !unrouted.is_empty() {
         missing.push(format!(
-            "alertmanager: alerts about the members fire ({}), and none is routed to the receiver in alertmanager.receiver; \
+            "alertmanager: alerts about the nodes fire ({}), and none is routed to the receiver in alertmanager.receiver; \
              correct that name, or add the route of docs/prometheus/alertmanager.yaml",
             format_list(unrouted.iter().take(5))
         ));
@@ -203,6 +203,8 @@ fn format_findings(findings: &DoctorFindings) -> String {
     }
     if findings.missing.is_empty() {
         out.push_str("Nothing is missing.\n");
+    } else {
+        out.push_str("Fix what is missing, then run `pitlane doctor` again.\n");
     }
     out
 }

@@ -36,7 +36,7 @@ pub(crate) fn run_explain_command(recorded_turn_file: &Path, node: Option<&str>,
         // The recording has no details of this node, so some checks say "unknown". Explain that, or it would look like
         // a problem of the cluster.
         printer.print_hint(&format!(
-            "The recording holds no look at {node} itself, so the checks that need one cannot see; ask for a verdict of \
+            "The recording holds no poll of {node} itself, so the checks that need one are unknown; ask for a verdict of \
              it, or record while a case of it is open."
         ));
     }

@@ -1,8 +1,8 @@
-//! `pitlane files`: lists the files that are bundled with the program, or writes them to a directory.
+//! `pitlane files`: lists the files that are bundled with the program, prints one, or writes all to a directory.
 
 mod bundled;
 
-use std::io::ErrorKind;
+use std::io::{ErrorKind, Write as _};
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
@@ -11,13 +11,15 @@ pub(crate) use bundled::HELPER_SCRIPT;
 use clap::Args;
 use pitlane_model::impl_to_json;
 use serde::Serialize;
+use serde_json::json;
 
-use super::exit::{CliExit, CliResult};
+use super::exit::{CliError, CliExit, CliResult};
 use super::{Printer, atomic_file};
 
 #[derive(Clone, Debug, Args)]
 pub struct FilesArgs {
-    /// Where to write them; it is made if it is missing. Without it they are only listed.
+    /// A name from the list, to print that file; or a directory, to write all files there. Without it they are listed.
+    #[arg(value_name = "NAME|DIR")]
     pub dir: Option<PathBuf>,
     /// Replace files that differ.
     #[arg(long, requires = "dir")]
@@ -49,6 +51,15 @@ pub(crate) fn run_files_command(args: &FilesArgs, printer: Printer) -> CliResult
         printer.print_result(&all, || render_file_list(&all));
         return Ok(CliExit::Done);
     };
+    if let Some(file) = find_named_file(&all, dir)? {
+        if printer.json {
+            printer.print_result(&json!({"path": file.path, "about": file.about, "text": file.text}), String::new);
+        } else {
+            // Byte for byte, because the output is saved as that file. The reader may have closed the pipe.
+            let _ = io::stdout().write_all(file.text.as_bytes());
+        }
+        return Ok(CliExit::Done);
+    }
     let mut outcome = FilesReport::default();
     for file in &all {
         let path = dir.join(&file.path);
@@ -65,6 +76,35 @@ pub(crate) fn run_files_command(args: &FilesArgs, printer: Printer) -> CliResult
         ([], _) => CliExit::Refused,
         _ => CliExit::Failed,
     })
+}
+
+/// The bundled file that `name` means, by its path or its file name. `None` if `name` is a directory to write to.
+///
+/// # Errors
+/// The name fits several files, or looks like a file's and fits none.
+fn find_named_file<'a>(all: &'a [BundledFile], name: &Path) -> Result<Option<&'a BundledFile>, CliError> {
+    if let Some(file) = all.iter().find(|file| name.as_os_str() == file.path.as_str()) {
+        return Ok(Some(file));
+    }
+    if name.is_dir() || name.to_string_lossy().ends_with('/') {
+        return Ok(None);
+    }
+    let matching: Vec<&BundledFile> = all.iter().filter(|file| Path::new(&file.path).ends_with(name)).collect();
+    let has_bundled_extension =
+        name.extension().is_some_and(|ending| ["yaml", "yml", "json", "service"].iter().any(|known| ending == *known));
+    let shown = name.display();
+    let problem = match matching[..] {
+        [file] => return Ok(Some(file)),
+        [] if !has_bundled_extension => return Ok(None),
+        [] => {
+            format!("no file {shown} comes with pitlane; `pitlane files` lists them. For a directory, write {shown}/")
+        }
+        _ => {
+            let paths: Vec<&str> = matching.iter().map(|file| file.path.as_str()).collect();
+            format!("several files are named {shown}; write one of {}", paths.join(", "))
+        }
+    };
+    Err(CliError::new(CliExit::Usage, problem))
 }
 
 enum FileWriteOutcome {
@@ -97,7 +137,7 @@ fn describe_write_error(error: &io::Error) -> String {
         }
         ErrorKind::StorageFull | ErrorKind::QuotaExceeded => "make room, then run this again",
         ErrorKind::ReadOnlyFilesystem => "name a directory on a file system that can be written",
-        _ => "mend this, or name another directory",
+        _ => "fix this, or name another directory",
     };
     format!("{error}; {remedy}")
 }
@@ -105,7 +145,7 @@ fn describe_write_error(error: &io::Error) -> String {
 fn render_file_list(files: &[BundledFile]) -> String {
     let width = files.iter().map(|file| file.path.len()).max().unwrap_or_default();
     let mut out: String = files.iter().map(|file| format!("{:width$}  {}\n", file.path, file.about)).collect();
-    out.push_str("`pitlane files DIR` writes them there.\n");
+    out.push_str("`pitlane files NAME` prints one, and `pitlane files DIR` writes all of them there.\n");
     out
 }
 

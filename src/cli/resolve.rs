@@ -157,10 +157,10 @@ fn format_resolutions(resolutions: &[AlertResolution], nodeless_alert_count: usi
         }
     }
     if resolutions.len() > LISTED_MAX {
-        out.push_str(&format!("… and {} more; --json tells all.\n", resolutions.len() - LISTED_MAX));
+        out.push_str(&format!("… and {} more; --json lists all.\n", resolutions.len() - LISTED_MAX));
     }
     out.push_str(&format!(
-        "{} different alerts; {nodeless_alert_count} that a policy wants and that name no single member.\n",
+        "{} different alerts; {nodeless_alert_count} that a policy wants and that name no single node.\n",
         resolutions.len()
     ));
     if unreadable_count > 0 {
@@ -257,7 +257,7 @@ pub(crate) fn parse_members(text: &str) -> Result<ClusterSnapshot, CliError> {
     }
     let first: BTreeSet<&NodeName> = nodes.keys().collect();
     let Some(member) = first.first().map(|name| (*name).clone()) else {
-        return Err(CliError::new(CliExit::Usage, "--members names nobody; write pve1,pve2 or a file's name"));
+        return Err(CliError::new(CliExit::Usage, "--members names no node; write pve1,pve2 or a file's name"));
     };
     Ok(ClusterSnapshot { member, cluster: None, quorate: true, nodes, guests: BTreeMap::new() })
 }

@@ -17,22 +17,24 @@ use super::{DrainArgs, Printer, request};
 
 #[derive(Clone, Debug, Default, Args)]
 pub struct DateArgs {
-    /// Plan it for this time, or move it there: "2027-01-12 22:00" in this machine's zone, 2027-01-12T21:00Z, or +7d.
+    /// Plan a maintenance window for this time, or move it there: "2027-01-12 22:00" in the local time zone,
+    /// 2027-01-12T21:00Z, or +7d.
     #[arg(long, value_name = "TIME", value_parser = parse_start_time, conflicts_with = "standalone")]
     pub at: Option<TimeArg>,
-    /// How long it lasts until the guests are home. The policy's time box if not given.
+    /// The length of the window, until the guests are back. Default: the policy's time limit.
     #[arg(long = "for", value_name = "DURATION", value_parser = read_duration, requires = "at")]
     pub lasts: Option<Period>,
 }
 
 #[derive(Clone, Debug, Args)]
 pub struct ProceedArgs {
+    /// The case's number, or its node's name.
     #[arg(value_name = "CASE|NODE")]
     pub case: CaseRef,
-    /// Why; it stands in the journal.
+    /// Why; it is recorded in the journal.
     #[arg(long)]
     pub reason: String,
-    /// Begin now: before the date, and against objections. Checks and approval still count.
+    /// Begin at once: before the date, and against objections. Checks and approval still apply.
     #[arg(long)]
     pub emergency: bool,
 }

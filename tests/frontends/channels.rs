@@ -32,7 +32,7 @@ async fn a_test_notice_uses_the_template_and_having_no_channel_is_valid() {
     };
     let (code, text) = check(&channel("good"));
     assert_eq!(code, 0, "{text}");
-    assert!(text.contains("phone: a test notice was taken"), "{text}");
+    assert!(text.contains("phone: a test notification was accepted"), "{text}");
     let sent = arrived.lock().expect("unhurt")[0].body["text"].to_string();
     assert!(sent.contains("a test notification") && sent.contains("https://pitlane.example/"), "{sent}");
     let (code, text) = check(&channel("ended"));

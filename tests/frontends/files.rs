@@ -36,7 +36,7 @@ fn help_tells_the_exit_codes() {
     let dir = tempfile::tempdir().expect("a directory");
     let (code, out, _) = run_pitlane(dir.path(), &["--help"]);
     assert_eq!(code, 0);
-    for words in ["Exit codes:", "4  cannot see", "--drain <NODE>"] {
+    for words in ["Exit codes:", "4 unknown", "--drain <NODE>"] {
         assert!(out.contains(words), "{words} is not in\n{out}");
     }
 }
@@ -187,4 +187,24 @@ fn mismatched_node_names_and_world_readable_secrets_are_reported() {
     put("c.yaml", &format!("{text}self: {{node: pve1}}\n"), 0o644);
     let (code, out, _) = run_pitlane(dir.path(), &["config", "check", "--config", "c.yaml"]);
     assert!(code == 0 && !out.contains("mode act needs"), "{out}");
+}
+
+#[test]
+fn doctor_says_who_may_read_a_protected_configuration() {
+    let dir = tempfile::tempdir().expect("a directory");
+    let (config, secrets) = (dir.path().join("pitlane.yaml"), dir.path().join("secrets"));
+    fs::write(&config, "proxmox: {token_file: secrets/proxmox}\n").expect("writable");
+    fs::create_dir(&secrets).expect("writable");
+    for protected in [&secrets, &config] {
+        fs::set_permissions(protected, fs::Permissions::from_mode(0o000)).expect("ours");
+        // Root reads everything unless it gives up its capabilities.
+        let is_root = fs::File::open(protected).is_ok();
+        let mut command = std::process::Command::new("setpriv");
+        command.args(is_root.then_some("--bounding-set=-dac_override,-dac_read_search"));
+        command.arg(assert_cmd::cargo::cargo_bin("pitlane")).arg("doctor").arg("--config").arg(&config);
+        let output = command.output().expect("setpriv");
+        fs::set_permissions(protected, fs::Permissions::from_mode(0o700)).expect("ours");
+        let err = String::from_utf8_lossy(&output.stderr);
+        assert!(err.contains("as root or as the user pitlane") && !err.contains("pitlane init"), "{err}");
+    }
 }

@@ -120,7 +120,7 @@ async fn a_channel_is_trusted_by_its_fingerprint_until_its_certificate_changes()
     let (code, text) = send();
     assert_eq!(code, 0, "{text}");
     for channel in ["chat", "mail", "relay"] {
-        assert!(text.contains(&format!("{channel}: a test notice was taken")), "{text}");
+        assert!(text.contains(&format!("{channel}: a test notification was accepted")), "{text}");
     }
     let heard = std::mem::take(&mut *server.received_lines.lock().expect("unhurt"));
     assert_eq!(heard.iter().filter(|line| line.starts_with("AUTH PLAIN ")).count(), 2, "{heard:?}");

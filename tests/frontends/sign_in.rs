@@ -84,6 +84,9 @@ fn a_session_behind_an_https_proxy_is_secure_survives_a_restart_and_is_revoked()
     assert_eq!((code, out.as_str()), (0, "Revoked 1 session.\n"), "{hints}");
     assert!(get_session_page(address_of(&service), &cookie).contains("ended=revoked"));
     assert_eq!(service.run_cli("operate", &["session", "revoke", "--person", "bob"]).0, 1);
+    assert_eq!(service.run_cli("read", &["session", "revoke", "--person", "alice"]).0, 3);
+    let (code, _, hints) = service.run_cli("read", &["clusters"]);
+    assert!(code == 1 && hints.contains("manages a single cluster"), "{hints}");
 }
 
 #[test]

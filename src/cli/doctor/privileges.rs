@@ -7,7 +7,7 @@ use pitlane_model::customers::OwnerSource;
 use pitlane_model::observed::TokenPrivileges;
 use pitlane_model::rules::{BackupRequired, ImmovablePolicy};
 
-const INIT_REMEDY: &str = "pitlane init MEMBER gives it";
+const INIT_REMEDY: &str = "pitlane init root@NODE grants it";
 const BACKUPS_REMEDY: &str = "the commands are in docs/reference/permissions.md#backups";
 
 /// A privilege that the token lacks.
@@ -34,7 +34,7 @@ pub(crate) fn find_lacking_privileges(config: &ClusterConfig, privileges: &Token
     if !has("Pool.Audit", "/pool") {
         let owners = rules.customers.as_ref().is_some_and(|rules| rules.owners.contains(&OwnerSource::Pool));
         let without = match owners {
-            true => "customers who own guests by their pool are unknown, and get no letter",
+            true => "customers who own guests by their pool are unknown, and get no email",
             false => "a backup job for a pool counts for every guest",
         };
         add(owners, &format!("Pool.Audit on /pool: {without}"), INIT_REMEDY);

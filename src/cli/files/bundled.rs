@@ -68,13 +68,10 @@ pub(crate) fn bundled_files() -> Vec<BundledFile> {
     let mut all = vec![
         file("pitlane.example.yaml", "An example configuration with the most common keys", EXAMPLE),
         file("pitlane.service", "The systemd unit", SYSTEMD_UNIT),
+        BundledFile { program: true, ..file("pitlane-hand", "The helper for the nodes of the cluster", HELPER_SCRIPT) },
         BundledFile {
             program: true,
-            ..file("pitlane-hand", "The helper for the members of the cluster", HELPER_SCRIPT)
-        },
-        BundledFile {
-            program: true,
-            ..file("pitlane-work", "The helper that updates and reboots a member in a round", WORK_SCRIPT)
+            ..file("pitlane-work", "The helper that updates and reboots a node in a rolling update", WORK_SCRIPT)
         },
         explained(("round.example.yaml", ROUND_EXAMPLE)),
     ];
@@ -92,7 +89,7 @@ pub(crate) fn bundled_files() -> Vec<BundledFile> {
         json_schema_file::<TokensFile>("tokens", "the tokens' file"),
         json_schema_file::<Policy>("policy", "a policy"),
         json_schema_file::<PolicyTestFile>("policy.test", "a policy's tests"),
-        json_schema_file::<RoundFile>("round", "a round"),
+        json_schema_file::<RoundFile>("round", "a rolling update"),
         json_schema_file::<Calendar>("calendar", "a calendar"),
         json_schema_file::<CalendarTests>("calendar.test", "a calendar's tests"),
     ]);

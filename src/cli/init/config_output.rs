@@ -32,7 +32,7 @@ pub(crate) fn write_discovered_config(
     let existing = std::fs::read_to_string(&file).unwrap_or_default();
     let changed_keys = config_diff::differing_config_keys(&existing, text);
     if existing == text || changed_keys.is_empty() && pitlane_config::load_service_config(&global.config).is_ok() {
-        let text = format!("{shown} says all this already, and is unchanged.");
+        let text = format!("{shown} already matches the cluster, and is unchanged.");
         return Ok(WrittenConfig { file, text });
     }
     let differs =
@@ -40,7 +40,7 @@ pub(crate) fn write_discovered_config(
     let new_name = format!("{name}.new");
     config_dir.write_file(&new_name, text, false)?;
     let text = format!(
-        "{shown} is unchanged, and counts{}. What was found now lies beside it, in {new_name}: take over what you want.{differs}",
+        "{shown} is unchanged and stays in force{}. The discovered configuration is in {new_name} beside it; copy what you need.{differs}",
         describe_existing_config(global)
     );
     Ok(WrittenConfig { file: config_dir.path(&new_name), text })
@@ -48,7 +48,7 @@ pub(crate) fn write_discovered_config(
 
 fn describe_existing_config(global: &GlobalArgs) -> String {
     match pitlane_config::load_service_config(&global.config) {
-        Err(_) => "; but it has mistakes, which pitlane config check tells".to_owned(),
+        Err(_) => "; but it has mistakes, which pitlane config check lists".to_owned(),
         Ok(service) => match service.find_cluster(global.cluster.as_deref()) {
             Ok(config) => format!(", in mode {}", config.mode),
             Err(_) => String::new(),

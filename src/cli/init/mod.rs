@@ -40,9 +40,9 @@ const CONFIRMATION_TEXT: &str = "as root, pitlane will make:
     switch them off and on
   a Ceph key: it can read, set noout for single hosts, and have another manager take over. Before Ceph 19.2.6 and 20.2.4 a
     thief can do much more with any key: docs/reference/permissions.md#ceph
-  /usr/local/sbin/pitlane-hand on every member, and an SSH key that can run this alone: it sets HA maintenance and takes it back
+  /usr/local/sbin/pitlane-hand on every node, and an SSH key that can run only this helper: it switches HA maintenance mode on and off
 It begins in mode observe, in which pitlane uses these to read, and changes nothing.
-Every command of it: pitlane init --print";
+To read every command first: pitlane init --print";
 /// The API token's name; its user is `pitlane@pve`.
 const TOKEN_NAME: &str = "ctl";
 
@@ -70,14 +70,14 @@ pub(crate) async fn run_init(
         (Some(member), None) => ask_for_confirmation(member, CONFIRMATION_TEXT, args.yes)?,
         (None, None) if !args.print => {
             return Err(usage_error(
-                "which cluster? Write one of its members: pitlane init root@192.0.2.11\nWithout a root login from here: pitlane init \
+                "which cluster? Name one of its nodes: pitlane init root@192.0.2.11\nWithout a root login from here: pitlane init \
                  --print > setup.sh, run it as root on a member, and bring its output back: pitlane init --answer FILE",
             ));
         }
         _ => {}
     }
     let config_dir = ConfigDir::open(dir)?;
-    let again = "The same command goes on where it was; pitlane init --undo MEMBER takes back what was made";
+    let again = "The same command goes on where it was; pitlane init --undo root@NODE removes what was created";
     run_until_interrupted(perform_setup(global, args, &config_dir, backend, printer), again).await
 }
 
@@ -109,10 +109,10 @@ async fn perform_setup(
     };
     let sections = script_output::parse_script_output_sections(&text).ok_or_else(|| {
         let again = match args.answer {
-            Some(_) => "Copy the file again, or run the script again on the member",
+            Some(_) => "Copy the file again, or run the script again on the node",
             None => "Run the same command again",
         };
-        usage_error(format!("the member's answer is not whole: it has to end with `--- end`. {again}"))
+        usage_error(format!("the script's output is incomplete: it has to end with `--- end`. {again}"))
     })?;
     save_setup_files(config_dir, &sections)?;
     let token = first_operator::ensure_first_operator_token_file(config_dir)?;
@@ -128,8 +128,9 @@ async fn perform_setup(
         // The token was deleted on the cluster, so the stored secret is useless.
         Err(DiscoveryError::NotAuthenticated(error)) if !sections.contains_key("proxmox") => {
             config_dir.remove_file("secrets/proxmox")?;
-            let text =
-                format!("{error}\nThe API token here counts no more, and was removed. The same again makes a new one");
+            let text = format!(
+                "{error}\nThe stored API token is no longer valid, and was removed. Run the same command again to create a new one"
+            );
             return Err(CliError::new(error.exit, text));
         }
         found => found?,
@@ -163,10 +164,10 @@ async fn perform_setup(
         ));
     }
     if args.answer.is_some() {
-        printer.print_hint("\nThe member's answer holds secrets: delete it here, and on the member.");
+        printer.print_hint("\nThe script's output holds secrets: delete it here and on the node.");
     }
     printer.print_hint(&format!(
-        "\nStart the service: {}\nThen connect your alarms: docs/start/put-into-service.md#2-connect-your-alarms",
+        "\nStart the service: {}\nThen connect your alerts: docs/start/put-into-service.md#2-connect-your-alarms",
         systemd_unit::instructions_for_starting_service()
     ));
     Ok(CliExit::Done)
@@ -199,7 +200,7 @@ fn validate_root_ssh_destination(member: &str) -> Result<(), CliError> {
         return Err(usage_error(format!("it needs a login as root: pitlane init {meant}")));
     }
     if member != meant && member != bare {
-        return Err(usage_error(format!("write the member as ssh knows it: pitlane init {meant}")));
+        return Err(usage_error(format!("write the node as ssh knows it: pitlane init {meant}")));
     }
     Ok(())
 }
@@ -253,7 +254,9 @@ fn ask_for_confirmation(member: &str, question: &str, skip_prompt: bool) -> Resu
         return Ok(());
     }
     if !std::io::stdin().is_terminal() {
-        return Err(usage_error(format!("nobody is here to agree; write pitlane init {member} --yes")));
+        return Err(usage_error(format!(
+            "there is no terminal on which to confirm; write pitlane init {member} --yes"
+        )));
     }
     let mut err = std::io::stderr();
     let _ = write!(err, "On {member}, {question}\nGo on? [y/N] ");
@@ -280,10 +283,10 @@ async fn run_script_on_member(member: &str, script: &str) -> Result<String, CliE
     let output = child.wait_with_output().await.map_err(|why| failed(&why))?;
     if !output.status.success() {
         let what = match output.status.code() {
-            Some(255) => "there was no login".to_owned(),
+            Some(255) => "the login failed".to_owned(),
             _ => format!("the script ended with {}", output.status),
         };
-        return Err(failed(&format!("{what}; mend what it says above, and run the same command again")));
+        return Err(failed(&format!("{what}; fix the error above, and run the same command again")));
     }
     Ok(String::from_utf8_lossy(&output.stdout).into_owned())
 }
@@ -323,7 +326,7 @@ fn choose_discovery_endpoint(
         .iter()
         .find(|(node, address)| Some(node.as_str()) == host || Some(address.as_str()) == host)
         .or_else(|| members.iter().next())
-        .ok_or_else(|| usage_error("the member's answer names no members; is it a cluster?"))?;
+        .ok_or_else(|| usage_error("the script's output names no nodes; is this node in a cluster?"))?;
     let pins = parse_section_key_values(script_output_sections, "fingerprints");
     let fingerprint = pins.get(node).cloned();
     let shown = if address.contains(':') { format!("[{address}]") } else { address.clone() };

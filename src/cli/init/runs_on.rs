@@ -10,8 +10,8 @@ use pitlane_model::text::words::format_list;
 use super::{GlobalArgs, InitArgs, usage_error};
 use crate::exit::CliError;
 
-const QUESTION: &str = "pitlane must not drain the node that it runs on. Is this machine outside of the cluster?
-Write y; or its ID if it is a guest of the cluster; or its name if it is a member. Enter leaves it open: ";
+const QUESTION: &str = "pitlane must not drain the node that it runs on. Is this host outside of the cluster?
+Write y; or its ID if it is a guest of the cluster; or its name if it is a node. Enter leaves it open: ";
 
 pub(crate) async fn determine_own_location(
     global: &GlobalArgs,
@@ -58,7 +58,7 @@ fn parse_own_location(text: &str, members: &[&NodeName]) -> Result<DeclaredLocat
         ("", _) => Ok(DeclaredLocation::Unset),
         ("outside" | "y" | "yes", _) => Ok(DeclaredLocation::Outside),
         (_, Ok(id @ 100..=999_999_999)) => Ok(DeclaredLocation::Guest(GuestId(id))),
-        _ => Err(format!("write outside, a guest's ID such as 105, or a member's name ({})", format_list(members))),
+        _ => Err(format!("write outside, a guest's ID such as 105, or a node's name ({})", format_list(members))),
     }
 }
 

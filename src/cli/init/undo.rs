@@ -20,7 +20,7 @@ const SECRETS: [&str; 4] =
 const QUESTION: &str = "as root, pitlane will remove:
   the user pitlane@pve with its API tokens, and its roles
   the Ceph key client.pitlane
-  the SSH keys of the helper, and /usr/local/sbin/pitlane-hand on every member
+  the SSH keys of the helper, and /usr/local/sbin/pitlane-hand on every node
 If pitlane also runs on another machine, it loses its access, too.
 Every command of it: pitlane init --undo --print";
 
@@ -50,17 +50,17 @@ pub(crate) async fn run_init_undo(
             run_script_on_member(member, &script).await?
         }
         (None, None) => {
-            return Err(usage_error("which cluster? Write one of its members: pitlane init --undo root@192.0.2.11"));
+            return Err(usage_error("which cluster? Name one of its nodes: pitlane init --undo root@192.0.2.11"));
         }
     };
     if !text.lines().any(|line| line.trim_end() == "--- end") {
-        return Err(usage_error("the member did not come to the end; run the same command again"));
+        return Err(usage_error("the script did not finish on the node; run the same command again"));
     }
     for secret in SECRETS {
         config_dir.remove_file(secret)?;
     }
     printer.print_hint(&format!(
-        "pitlane has no access to the cluster any more; pitlane init MEMBER gives it back. The secrets that opened it are removed here; \
+        "pitlane has no access to the cluster any more; pitlane init root@NODE restores it. Its secrets are removed here; \
          configuration and state are not. \
          To remove them too: {}",
         systemd_unit::instructions_for_uninstalling()
@@ -82,7 +82,7 @@ async fn fail_if_debts_remain(global: &GlobalArgs, backend: &dyn LocalBackend) -
     let unknown_error = |error: pitlane_model::seen::PortError| {
         CliError::new(
             CliExit::Unseen,
-            format!("{error}; so it is unknown whether something is still taken from the cluster"),
+            format!("{error}; so it is unknown whether there are changes to undo in the cluster"),
         )
     };
     let archive = backend.open_archive(&state).await.map_err(unknown_error)?;
@@ -90,7 +90,7 @@ async fn fail_if_debts_remain(global: &GlobalArgs, backend: &dyn LocalBackend) -
     if cases.iter().any(|case| OwedView::from_case(case).is_some()) {
         return Err(CliError::new(
             CliExit::Refused,
-            "pitlane still holds something in the cluster, and needs its rights to give it back. See: pitlane owed",
+            "pitlane still has changes to undo in the cluster, and needs its privileges for that. See: pitlane owed",
         ));
     }
     Ok(())

@@ -14,6 +14,7 @@ use crate::{Printer, request};
 #[derive(Clone, Debug, Args)]
 #[command(group(ArgGroup::new("news").required(true).multiple(true)))]
 pub struct VendorArgs {
+    /// The case's number, or its node's name.
     #[arg(value_name = "CASE|NODE")]
     case: CaseRef,
     /// The vendor's own case number.
@@ -28,13 +29,13 @@ pub struct VendorArgs {
     /// By when: "2027-01-12 22:00", 16:00 or 4h.
     #[arg(long, value_name = "TIME", value_parser = |text: &str| TimeArg::parse_typed(text, TimeDirection::Future), group = "news")]
     by: Option<TimeArg>,
-    /// Who is asked next.
+    /// Whom to ask next.
     #[arg(long, value_name = "WHO", group = "news")]
     ask: Option<String>,
-    /// When; you get a notice then.
+    /// When to ask; you are notified then.
     #[arg(long, value_name = "TIME", value_parser = |text: &str| TimeArg::parse_typed(text, TimeDirection::Future), group = "news")]
     at: Option<TimeArg>,
-    /// Stop the clock.
+    /// The vendor has delivered; stop tracking the deadline.
     #[arg(long, group = "news")]
     delivered: bool,
 }

@@ -98,7 +98,9 @@ async fn add_token(
     for cluster in only_clusters {
         let cluster_file = find_cluster_file(&global.config, Some(cluster.as_str())).map_err(usage_error)?;
         if cluster_file == global.config {
-            return Err(usage_error("--only is for a fleet, and here is one cluster; leave it out"));
+            return Err(usage_error(
+                "--only is for a service with several clusters, and this one has a single cluster; leave it out",
+            ));
         }
     }
     let secret = random_hex::<32>();

@@ -66,6 +66,10 @@ async fn revoke_sessions(
         }
     });
     if selected.is_empty() {
+        // The refusal is the same whether or not the session exists, so it tells nothing about other people.
+        if !caller.role.has_right(Operate) {
+            return Err(HttpRefusal::NotAllowed { role: caller.role.name(), needs: Operate.lowest_role().name() });
+        }
         return Err(HttpRefusal::Missing(
             "such running session that you may revoke; pitlane session list shows those that you may".to_owned(),
         ));

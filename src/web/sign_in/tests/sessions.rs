@@ -57,7 +57,7 @@ async fn people_manage_their_own_sessions_and_operators_all() {
     assert!(page.contains(&own[0].id) && page.matches("this browser").count() == 1, "{page}");
 
     let refused = fixture.post("/sessions/revoke", &reader, &format!("id={}", of_alice.id)).await;
-    assert_eq!(refused.status(), StatusCode::NOT_FOUND);
+    assert_eq!(refused.status(), StatusCode::FORBIDDEN);
     fixture.post("/sessions/revoke", &alice, &format!("id={}", own[0].id)).await;
     assert_eq!(listed_sessions(&fixture, "operate").await, std::slice::from_ref(of_alice));
     assert_eq!(fixture.get("/", &reader).await.status(), StatusCode::SEE_OTHER);

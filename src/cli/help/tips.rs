@@ -1,0 +1,167 @@
+//! Answers a word that is no command. Words that people know from other tools get the commands that do what they mean;
+//! any other word gets a suggestion only if it is one slip of a finger away from a command.
+
+use clap::Command;
+
+use super::TypedCommand;
+use super::layout::{HelpLayout, plain_text, visible_subcommands, wrap_text};
+
+pub(super) struct Tip {
+    /// The command after which the word is typed; empty for `pitlane` itself.
+    pub after: &'static str,
+    /// The words, separated by spaces.
+    pub words: &'static str,
+    /// Whole commands, with what they do.
+    pub commands: &'static [(&'static str, &'static str)],
+}
+
+const DRAIN: (&str, &str) = ("pitlane drain NODE", "Move its guests away and enter maintenance mode");
+const SCHEDULE: (&str, &str) = ("pitlane drain NODE --at TIME", "Plan a maintenance window");
+const DONE: (&str, &str) = ("pitlane done NODE", "After the work: return it to service");
+const UNDRAIN: (&str, &str) = ("pitlane undrain NODE", "Cancel a drain that nobody works on yet");
+const ABORT: (&str, &str) = ("pitlane abort NODE --reason TEXT", "Cancel a drain or a maintenance window");
+const START_UPDATE: (&str, &str) = ("pitlane round start FILE", "Upgrade or reboot the nodes one by one");
+const UPDATE_FILE: (&str, &str) = ("pitlane files round.example.yaml", "Print an example of that file");
+const STOP_UPDATE: (&str, &str) = ("pitlane round stop NAME --reason TEXT", "End a rolling update");
+const NODES: (&str, &str) = ("pitlane nodes", "List the nodes");
+const CASES: (&str, &str) = ("pitlane cases", "List the cases");
+const SHOW: (&str, &str) = ("pitlane show NODE", "Show a case and its log");
+const CHECK: (&str, &str) = ("pitlane check NODE", "Can this node be drained now?");
+const PLAN: (&str, &str) = ("pitlane plan NODE", "Show where each guest would go");
+const STATUS: (&str, &str) = ("pitlane status", "Show what pitlane is doing");
+const DOCTOR: (&str, &str) = ("pitlane doctor", "Check that all that pitlane needs is there");
+const CHECK_CONFIG: (&str, &str) = ("pitlane config check", "Check the configuration");
+const READINESS: (&str, &str) = ("pitlane recovery", "Show whether each guest can be recovered");
+
+const fn top_level_tip(words: &'static str, commands: &'static [(&'static str, &'static str)]) -> Tip {
+    Tip { after: "", words, commands }
+}
+
+pub(super) const TIPS: &[Tip] = &[
+    top_level_tip("maintenance maint maintenance-mode node-maintenance", &[DRAIN, DONE, UNDRAIN, SCHEDULE]),
+    top_level_tip("cordon migrate move empty evict", &[DRAIN, PLAN]),
+    top_level_tip("uncordon return finish complete close", &[DONE, UNDRAIN]),
+    top_level_tip("schedule window", &[SCHEDULE, CASES]),
+    top_level_tip(
+        "reboot restart shutdown poweroff",
+        &[("pitlane drain NODE --wait", "Empty one node; then reboot it yourself"), DONE, START_UPDATE, UPDATE_FILE],
+    ),
+    top_level_tip("patch rolling rolling-update rollout", &[START_UPDATE, UPDATE_FILE]),
+    top_level_tip("cancel undo rollback revert reject deny", &[ABORT, STOP_UPDATE]),
+    top_level_tip("stop halt freeze", &[("pitlane pause", "Start nothing new"), ABORT, STOP_UPDATE]),
+    top_level_tip("unpause continue", &[("pitlane resume", "Let pitlane work again after a pause")]),
+    top_level_tip("start serve daemon", &[("pitlane run", "Run the service"), DRAIN, START_UPDATE]),
+    top_level_tip(
+        "incident incidents outage announce status-page statuspage",
+        &[
+            ("pitlane news", "Show the incidents on the status page"),
+            ("pitlane post --say known --dry-run", "Preview a new public incident"),
+            ("pitlane recovery NODE", "Show the plan for a failed node"),
+        ],
+    ),
+    top_level_tip("list ls get", &[NODES, CASES, ("pitlane alerts", "List the current faults")]),
+    top_level_tip("node host hosts members", &[NODES, CHECK, DRAIN]),
+    top_level_tip("guests vms", &[NODES, PLAN, READINESS]),
+    top_level_tip("describe inspect info watch", &[STATUS, SHOW]),
+    top_level_tip(
+        "log logs history events journal",
+        &[
+            SHOW,
+            ("pitlane audit export", "Print the whole journal"),
+            ("journalctl -u pitlane", "Read the service's log"),
+        ],
+    ),
+    top_level_tip("health preflight pre-flight", &[CHECK, STATUS, DOCTOR]),
+    top_level_tip("validate verify lint test", &[CHECK_CONFIG, ("pitlane policy test", "Test the policies"), DOCTOR]),
+    top_level_tip(
+        "dr failover failback recover disaster-recovery",
+        &[READINESS, ("pitlane recovery plan NODE", "Print the recovery plan of a node")],
+    ),
+    top_level_tip(
+        "backup backups restore",
+        &[
+            READINESS,
+            ("pitlane store backup FILE", "Back up pitlane's own data"),
+            ("pitlane store restore FILE", "Restore pitlane's own data"),
+        ],
+    ),
+    top_level_tip("setup install configure", &[("pitlane init root@NODE", "Connect a cluster"), DOCTOR]),
+    top_level_tip("uninstall", &[("pitlane init root@NODE --undo", "Remove pitlane's access from a cluster")]),
+    top_level_tip(
+        "login auth user users",
+        &[
+            ("pitlane token add NAME --role operate", "Create a token"),
+            ("pitlane status --token-file FILE", "Use a token"),
+        ],
+    ),
+    top_level_tip("ticket tickets", &[SHOW, ("pitlane sheet NODE", "Print the link of the job sheet")]),
+    Tip { after: "round", words: "cancel abort", commands: &[STOP_UPDATE] },
+    Tip { after: "round", words: "run begin create new all", commands: &[START_UPDATE, UPDATE_FILE] },
+    Tip { after: "round", words: "retry", commands: &[("pitlane round again NAME NODE", "Update a node again")] },
+    Tip { after: "round", words: "continue", commands: &[("pitlane round resume NAME", "Continue after a pause")] },
+    Tip { after: "config", words: "validate test verify show", commands: &[CHECK_CONFIG] },
+    Tip { after: "config", words: "reload", commands: &[("pitlane reload", "Make the service read it again")] },
+    Tip {
+        after: "token",
+        words: "create new generate",
+        commands: &[("pitlane token add NAME --role operate", "Create a token")],
+    },
+    Tip { after: "token", words: "delete revoke rm", commands: &[("pitlane token remove NAME", "Remove a token")] },
+];
+
+/// Words between a verb and the node, as in `maintenance enable pve1` or `list nodes`.
+const FILLER_WORDS: &str = "enable disable on off enter exit start stop begin end mode node nodes cases alerts list \
+                            status show all drain maintenance cluster";
+
+pub(super) fn explain_unknown_command(typed: &TypedCommand<'_>, width: usize) -> String {
+    let word = typed.operands.first().map(String::as_str).unwrap_or_default();
+    let parent = [&["pitlane"][..], &typed.path[..]].concat().join(" ");
+    let lowercase = word.to_lowercase();
+    let tip = TIPS
+        .iter()
+        .find(|tip| tip.after == typed.path.join(" ") && tip.words.split(' ').any(|known| known == lowercase));
+    let rows: Vec<(String, String)> = match tip {
+        Some(tip) => {
+            let node = find_node_operand(&typed.operands).unwrap_or("NODE");
+            tip.commands.iter().map(|(line, purpose)| (line.replace("NODE", node), (*purpose).to_owned())).collect()
+        }
+        None => visible_subcommands(typed.command)
+            .filter(|command| is_misspelling_of(&lowercase, command))
+            .map(|command| (format!("{parent} {}", command.get_name()), plain_text(command.get_about())))
+            .collect(),
+    };
+    let list = if typed.path.is_empty() { "pitlane help --all".to_owned() } else { format!("{parent} --help") };
+    let sections = [
+        wrap_text("error: ", &format!("`{parent}` has no command {word:?}"), width),
+        HelpLayout { width, is_complete: false }.render_section("You may want", rows),
+        wrap_text("", &format!("`{list}` lists all commands."), width),
+    ];
+    sections.into_iter().filter(|section| !section.is_empty()).collect::<Vec<_>>().join("\n")
+}
+
+/// The node that the line names, if exactly one word can be it.
+fn find_node_operand(operands: &[String]) -> Option<&str> {
+    let mut candidates = operands.iter().skip(1).filter(|word| !FILLER_WORDS.split(' ').any(|filler| filler == *word));
+    let node = candidates.next().filter(|word| crate::parse_node_name(word).is_ok())?;
+    candidates.next().is_none().then_some(node.as_str())
+}
+
+fn is_misspelling_of(word: &str, command: &Command) -> bool {
+    std::iter::once(command.get_name()).chain(command.get_visible_aliases()).any(|name| {
+        // Among short words, one other letter makes another word: `map` is no slip for `man`.
+        word == name || (word.len() >= 4 && (name.starts_with(word) || differs_by_one_slip(word, name)))
+    })
+}
+
+/// Whether one letter is missing, added or wrong, or two neighbours are swapped.
+fn differs_by_one_slip(word: &str, name: &str) -> bool {
+    let common = word.bytes().zip(name.bytes()).take_while(|(typed, meant)| typed == meant).count();
+    match (&word.as_bytes()[common..], &name.as_bytes()[common..]) {
+        ([_, rest @ ..], other) | (other, [_, rest @ ..]) if rest == other => true,
+        ([_, typed @ ..], [_, meant @ ..]) if typed == meant => true,
+        ([first, second, typed @ ..], [third, fourth, meant @ ..]) => {
+            (first, second) == (fourth, third) && typed == meant
+        }
+        _ => false,
+    }
+}
