@@ -9,7 +9,7 @@ use clap::{Args, Parser, Subcommand};
 use clap_complete::{ArgValueCandidates, Shell};
 pub use drain::{DrainArgs, WaitArgs, expand_drain_flag};
 use pitlane_config::LogFormat;
-use pitlane_model::time::Period;
+use pitlane_model::time::{Period, Time};
 use pitlane_model::typed_time::read_duration;
 pub(crate) use setup::InitArgs;
 pub use setup::{AuditCommand, ConfigCommand, DiscoverArgs, PolicyCommand, StoreCommand};
@@ -17,6 +17,7 @@ pub use setup::{AuditCommand, ConfigCommand, DiscoverArgs, PolicyCommand, StoreC
 use super::case_ref::CaseRef;
 use super::complete;
 use super::customers::CustomersCommand;
+use super::demo::DemoCommand;
 use super::exit::HELP_FOOTER;
 use super::files::FilesArgs;
 use super::recovery::RecoveryArgs;
@@ -400,6 +401,13 @@ fn parse_guest_id(text: &str) -> Result<u32, String> {
 
 #[derive(Clone, Debug, Args)]
 pub struct DemoArgs {
+    #[command(subcommand)]
+    pub command: Option<DemoCommand>,
+    /// When the clock of a new demo starts, as 2026-03-02T08:00:00Z.
+    ///
+    /// With --serve, the present if not given.
+    #[arg(long, value_name = "TIME")]
+    pub start: Option<Time>,
     /// How many times faster than real time, from 0.1 to 60; 20 if not given.
     #[arg(long)]
     pub speed: Option<f64>,

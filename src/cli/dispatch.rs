@@ -204,6 +204,9 @@ pub(crate) async fn dispatch_command(
         CliCommand::Completions { shell } => complete::print_completion_script(*shell),
         CliCommand::Man { dir } => local::write_man_pages(dir),
         CliCommand::Files(args) => files::run_files_command(args, printer),
+        CliCommand::Demo(crate::DemoArgs { command: Some(command), .. }) => {
+            crate::demo::run_demo_command(global, command, printer).await
+        }
         CliCommand::Run | CliCommand::Demo(_) => {
             Err(CliError::new(CliExit::Usage, "this command is not asked of a service"))
         }

@@ -9,11 +9,27 @@ use pitlane_model::api::views::{MoveProgress, TurnSnapshot};
 use pitlane_model::case::{Case, PhaseName};
 use pitlane_model::journal::{JournalEntry, JournalEvent};
 use pitlane_model::json::ToJson;
+use pitlane_model::text::sanitize::quote_for_shell;
 use pitlane_model::time::{Time, age_at};
 use pitlane_model::verdict::Verdict;
 use pitlane_sim::SimCluster;
 use pitlane_sim::world::SimActor;
 use serde_json::json;
+
+use super::files::{ALERTS_TOKEN, CONFIG_FILE, OPERATOR_TOKEN, TECHNICIAN_TOKEN};
+
+const SCENARIOS_HELP: &str = "\
+Then try these, or press the buttons on the page Demo:
+
+  pitlane demo break-fan          a fan fails, and its node is drained
+  pitlane demo break-disk         a disk is replaced while its node runs
+  pitlane demo kill-node          a node dies; follow its recovery plan
+  pitlane demo plan-maintenance   customers are notified; read: demo mails
+  pitlane demo rolling-update     one node after the other gets a new kernel
+  pitlane demo skip 2d            move the demo's clock forward
+  pitlane drain pve4 --reason 'new firmware' --yes --wait
+
+Ctrl-C ends the demo.";
 
 /// Like `println!`, but does not panic if the reader has closed the pipe.
 macro_rules! out {
@@ -68,22 +84,22 @@ impl DemoNarrator {
             world.guests.len()
         );
         match case {
-            Some(case) => {
-                self.print_event("cluster", &format!("{text} It goes on with case {}, {}.", case.id, case.phase.name()))
-            }
+            Some(case) => self
+                .print_event("cluster", &format!("{text} It continues with case {}, {}.", case.id, case.phase.name())),
             None => self.print_event("cluster", &text),
         }
     }
 
-    /// Reports that the scripted case is over and that a case opened by the user is still open.
-    pub(crate) fn report_open_user_case(&mut self, case: &Case) {
-        self.print_event(
-            "cluster",
-            &format!(
-                "The story was told. Case {} of {} is somebody's own, and goes on with --serve.",
-                case.id, case.node
-            ),
-        );
+    /// Reports that an earlier run has finished the scripted case, and which of the user's cases are still open.
+    pub(crate) fn print_resumed_after_showcase(&mut self, world: &SimCluster, cases: &[Case]) {
+        self.now = world.now;
+        self.print_event("cluster", "The demo in this directory has already repaired its fan.");
+        for case in cases.iter().filter(|case| case.is_open()) {
+            self.print_event(
+                "cluster",
+                &format!("Case {} of {} is open, and continues with --serve.", case.id, case.node),
+            );
+        }
     }
 
     /// Prints an action of the simulated people.
@@ -158,51 +174,48 @@ impl DemoNarrator {
             );
             return;
         }
-        out!(self, "\nThe invisible work: {out} minutes from the first alarm to the last guest home,");
-        out!(
-            self,
-            "{} moves by pitlane, {by_ha} guests moved and brought back by HA, {} guest shut down with its device and started again,",
-            times("migrate"),
-            times("shutdown")
-        );
-        out!(self, "noout held once and given back, one work order.");
+        out!(self, "\nSummary: {out} minutes from the first alert until the last guest was back.");
+        out!(self, "  Migrations by pitlane: {}", times("migrate"));
+        out!(self, "  Guests that HA moved away and back: {by_ha}");
+        out!(self, "  Guests with a passed-through device, shut down and started again: {}", times("shutdown"));
+        out!(self, "  Ceph's noout flag was set and cleared, and one work order was written.");
         if leftovers.is_empty() {
-            out!(self, "Nothing is owed.");
+            out!(self, "No changes are left to undo.");
         }
         for line in leftovers {
             out!(self, "LEFT BEHIND: {line}");
         }
     }
 
+    pub(crate) fn print_how_to_serve(&self) {
+        if !self.json {
+            out!(self, "\nTo try the web UI, a dead node, planned maintenance with customers and a");
+            out!(self, "rolling update: pitlane demo --serve");
+        }
+    }
+
     /// Prints the addresses and commands for exploring the running demo.
-    pub(crate) fn print_serving_help(
-        &self,
-        address: SocketAddr,
-        status_page: SocketAddr,
-        secret: &str,
-        token_file: &Path,
-    ) {
+    pub(crate) fn print_serving_help(&self, address: SocketAddr, status_page: SocketAddr, dir: &Path) {
+        let [token_file, config] = ["operator.token", CONFIG_FILE].map(|file| dir.join(file).display().to_string());
+        let (url, status_page, dir) =
+            (format!("http://{address}"), format!("http://{status_page}"), dir.display().to_string());
         if self.json {
-            out!(
-                self,
-                "{}",
-                json!({
-                    "who": "serving", "url": format!("http://{address}"), "token_file": token_file,
-                    "status_page": format!("http://{status_page}"),
-                })
-            );
+            let line = json!({
+                "who": "serving", "url": url, "token_file": token_file, "status_page": status_page, "dir": dir,
+                "config": config,
+            });
+            out!(self, "{line}");
             return;
         }
-        let token_file = token_file.display();
-        out!(self, "\nThe cluster lives on. The pages are at http://{address}/ (log in with: {secret})");
-        out!(self, "The status page for customers is at http://{status_page}/");
-        out!(self, "From another shell:\n");
-        out!(self, "  export PITLANE_URL=http://{address} PITLANE_TOKEN_FILE={token_file}");
-        out!(self, "  pitlane check pve4");
-        out!(self, "  pitlane drain pve4 --reason 'new firmware' --yes --wait");
-        out!(self, "  pitlane post --say known --service Network --next 2h");
-        out!(self, "  pitlane cases; pitlane show CASE; pitlane done CASE; pitlane owed\n");
-        out!(self, "Ctrl-C ends it.");
+        out!(self, "\nThe simulated cluster keeps running, and its clock runs fast.");
+        out!(self, "The web UI is at {url}/ (sign in with the token {OPERATOR_TOKEN}).");
+        out!(self, "The status page for customers is at {status_page}/");
+        out!(self, "The technician's token is {TECHNICIAN_TOKEN}, and Alertmanager's is {ALERTS_TOKEN}.");
+        out!(self, "The configuration, policies and tokens are in {dir}");
+        out!(self, "\nIn another shell:\n");
+        let [token_file, config] = [token_file, config].map(|path| quote_for_shell(&path));
+        out!(self, "  export PITLANE_URL={url} PITLANE_TOKEN_FILE={token_file} PITLANE_CONFIG={config}");
+        out!(self, "\n{SCENARIOS_HELP}");
     }
 
     fn print_event(&self, speaker: &str, text: &str) {

@@ -3,12 +3,11 @@
 //! They use only what a person could see: the web pages and the machine. Their next action follows from the current
 //! state, so a killed demo resumes where it stopped.
 
-use std::collections::BTreeMap;
-
 use anyhow::{Context, ensure};
 use http::Method;
 use pitlane_model::api::views::TurnSnapshot;
 use pitlane_model::case::{Case, Phase};
+use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::NodeName;
 use pitlane_model::time::{Time, age_at};
 use pitlane_net::http::{HttpClient, HttpClientSettings};
@@ -18,6 +17,7 @@ use pitlane_sim::world::sensor::fan_fault;
 use pitlane_sim::{SimCluster, SimulatedPorts};
 use serde_json::json;
 
+use super::files::{ALERTS_TOKEN, OPERATOR_TOKEN, TECHNICIAN_TOKEN};
 use super::narration::DemoNarrator;
 use super::scene::FAULTY_NODE;
 
@@ -33,35 +33,40 @@ const BOOT_SECS: u64 = 150;
 pub(crate) struct DemoActors {
     http: HttpClient,
     url: String,
-    alerts: String,
-    operator: String,
-    technician: String,
 }
 
 impl DemoActors {
-    pub(crate) fn new(
-        url: String,
-        alerts_token: &str,
-        operator_token: &str,
-        technician_token: &str,
-    ) -> anyhow::Result<Self> {
-        let (alerts_token, operator_token, technician_token) =
-            (alerts_token.to_owned(), operator_token.to_owned(), technician_token.to_owned());
+    pub(crate) fn new(url: String) -> anyhow::Result<Self> {
         // Plain HTTP on loopback needs no certificates, and a machine may have none.
         let settings = HttpClientSettings { trust: TlsTrust::Authorities(Vec::new()), ..HttpClientSettings::default() };
-        Ok(Self {
-            http: HttpClient::new(settings)?,
-            url,
-            alerts: alerts_token,
-            operator: operator_token,
-            technician: technician_token,
-        })
+        Ok(Self { http: HttpClient::new(settings)?, url })
+    }
+
+    /// Replaces the broken parts of each node whose work a user has reported as done, and resolves their alerts.
+    pub(crate) async fn replace_parts_reported_as_done(
+        &self,
+        ports: &SimulatedPorts,
+        snapshot: &TurnSnapshot,
+    ) -> anyhow::Result<()> {
+        let is_done =
+            |case: &&Case| matches!(case.phase, Phase::HandedOver { claim: Some(_), .. } | Phase::Proving { .. });
+        for case in snapshot.state.cases.iter().filter(is_done) {
+            for (fault, starts_at) in firing_faults_with_start_times(snapshot, &case.node) {
+                // A part without a simulated sensor is one whose alert the user sends and resolves.
+                if ports.lock_cluster().sensors.contains_key(&fault) {
+                    ports.lock_cluster().set_sensor(&fault, SimSensorState::Good);
+                    let now = ports.lock_cluster().now;
+                    self.send_alert(&fault, starts_at, Some(now)).await?;
+                }
+            }
+        }
+        Ok(())
     }
 
     /// Performs the actors' next action. Returns how many simulated seconds may be skipped, if nothing will happen for
     /// a while.
     pub(crate) async fn act_and_return_skippable_secs(
-        &mut self,
+        &self,
         case: Option<&Case>,
         ports: &SimulatedPorts,
         snapshot: &TurnSnapshot,
@@ -75,11 +80,11 @@ impl DemoActors {
         match &case.phase {
             Phase::Preparing { shown: Some(hash), approval: None, .. } => {
                 narrator.print_actor_event("The operator reads the plan and approves it.");
-                self.submit_request(&self.operator, json!({"ask": "approve", "case": case.id, "hash": hash})).await?;
+                self.submit_request(OPERATOR_TOKEN, json!({"ask": "approve", "case": case.id, "hash": hash})).await?;
                 Ok(None)
             }
             Phase::Draining { .. } if case.faults.len() < 2 && count_evacuated_guests(case) > 3 => {
-                narrator.print_actor_event("A second fan of the same node alarms.");
+                narrator.print_actor_event("An alert fires for a second fan of the same node.");
                 self.send_fan_alert(ports, "FAN4", now, None).await?;
                 Ok(None)
             }
@@ -93,7 +98,7 @@ impl DemoActors {
 
     /// Sends three fan alerts from the last five minutes, each already resolved.
     async fn simulate_flapping_fan(&self, ports: &SimulatedPorts, narrator: &mut DemoNarrator) -> anyhow::Result<()> {
-        narrator.print_actor_event("A fan of pve2 comes and goes.");
+        narrator.print_actor_event("A fan of pve2 fails intermittently: its alert fires three times in five minutes.");
         let now = ports.lock_cluster().now;
         for minutes in [5_u64, 3, 1] {
             let starts = seconds_before(now, minutes * 60);
@@ -120,7 +125,7 @@ impl DemoActors {
             RepairStage::Faulty => match snapshot.power_off_clearance_time_or_refusal(case.id, now) {
                 Ok(_) => {
                     narrator.print_actor_event(
-                        "The technician sees on the page that the machine may be switched off, and opens it.",
+                        "The job sheet says that the server is safe to power off. The technician opens it.",
                     );
                     ports.lock_cluster().technician_opens_node(&node);
                     Ok(Some(CLEAN_SECS))
@@ -129,7 +134,7 @@ impl DemoActors {
             },
             RepairStage::Open => {
                 narrator
-                    .print_actor_event("Both fans are cleaned. The technician closes the machine and switches it on.");
+                    .print_actor_event("Both fans are cleaned. The technician closes the server and switches it on.");
                 for part in ["FAN3", "FAN4"] {
                     ports.lock_cluster().set_sensor(&fan_fault(FAULTY_NODE, part), SimSensorState::Good);
                 }
@@ -137,13 +142,13 @@ impl DemoActors {
                 Ok(Some(BOOT_SECS))
             }
             RepairStage::Repaired => {
-                for (part, starts) in firing_components_with_start_times(snapshot) {
-                    self.send_fan_alert(ports, &part, starts, Some(now)).await?;
+                for (fault, starts) in firing_faults_with_start_times(snapshot, &node) {
+                    self.send_alert(&fault, starts, Some(now)).await?;
                 }
-                narrator.print_actor_event("The technician says that it is done.");
+                narrator.print_actor_event("The technician reports the work as done.");
                 let note = "cleaned FAN3 and FAN4, connector of FAN4 reseated";
                 self.submit_request(
-                    &self.technician,
+                    TECHNICIAN_TOKEN,
                     json!({"ask": "done", "case": case.id, "note": note, "hands_off": false}),
                 )
                 .await?;
@@ -152,7 +157,7 @@ impl DemoActors {
         }
     }
 
-    /// Sends a fan alert to the webhook as Alertmanager would, and updates the simulated sensor.
+    /// Sends an alert for a fan of the faulty node, and updates the simulated sensor.
     async fn send_fan_alert(
         &self,
         ports: &SimulatedPorts,
@@ -164,21 +169,28 @@ impl DemoActors {
         if ends_at.is_none() || !self.is_repaired(ports) {
             ports.lock_cluster().set_sensor(&fan_fault(FAULTY_NODE, fan_name), SimSensorState::Bad);
         }
-        let labels: BTreeMap<&str, &str> = [
-            ("alertname", "IpmiFanState"),
-            ("alarm_class", "fan"),
-            ("component", fan_name),
-            ("node", FAULTY_NODE),
-            ("severity", "warning"),
-        ]
-        .into();
+        self.send_alert(&fan_fault(FAULTY_NODE, fan_name), starts_at, ends_at).await
+    }
+
+    /// Sends a part's alert to the webhook as Alertmanager would.
+    pub(crate) async fn send_alert(
+        &self,
+        fault: &FaultKey,
+        starts_at: Time,
+        ends_at: Option<Time>,
+    ) -> anyhow::Result<()> {
+        let name = if fault.class == "disk" { "SmartUnhealthy" } else { "IpmiFanState" };
+        let labels = json!({
+            "alertname": name, "alarm_class": fault.class, "component": fault.component, "node": fault.node,
+            "severity": "warning",
+        });
         let status = if ends_at.is_some() { "resolved" } else { "firing" };
         let ends_at = ends_at.map_or_else(|| "0001-01-01T00:00:00Z".to_owned(), |at| at.to_string());
         let body = json!({
             "version": "4", "status": status, "receiver": "pitlane",
             "alerts": [{"status": status, "labels": labels, "annotations": {}, "startsAt": starts_at.to_string(), "endsAt": ends_at}],
         });
-        self.post_json("/alerts/alertmanager", &self.alerts, &body).await
+        self.post_json("/alerts/alertmanager", ALERTS_TOKEN, &body).await
     }
 
     fn is_repaired(&self, ports: &SimulatedPorts) -> bool {
@@ -230,13 +242,11 @@ fn seconds_before(now: Time, secs: u64) -> Time {
     now.saturating_sub(span).unwrap_or(Time::MIN)
 }
 
-/// The component and start time of each alert of the faulty node that is still firing. The start time is needed to
-/// resolve that alert.
-fn firing_components_with_start_times(snapshot: &TurnSnapshot) -> Vec<(String, Time)> {
-    let of_node = snapshot.display.faults.iter().filter(|fault| fault.key.node.as_str() == FAULTY_NODE);
+/// The fault and start time of each alert of the node that is still firing. The start time is needed to resolve that
+/// alert.
+fn firing_faults_with_start_times(snapshot: &TurnSnapshot, node: &NodeName) -> Vec<(FaultKey, Time)> {
+    let of_node = snapshot.display.faults.iter().filter(|fault| &fault.key.node == node);
     of_node
-        .flat_map(|fault| {
-            fault.episodes.iter().filter(|e| e.is_firing()).map(|e| (fault.key.component.clone(), e.starts_at))
-        })
+        .flat_map(|fault| fault.episodes.iter().filter(|e| e.is_firing()).map(|e| (fault.key.clone(), e.starts_at)))
         .collect()
 }

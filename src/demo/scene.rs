@@ -1,35 +1,39 @@
 //! The demo's cluster and rules: five nodes, forty guests, and a fan that will fail intermittently.
 
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
-use anyhow::Context;
-use pitlane_config::{Mistakes, policy};
 use pitlane_model::api::job_sheet::{JobSheetSettings, MachineDetails};
+use pitlane_model::customers::{CustomerRules, NoAnswerRule};
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::observed::GuestKind;
-use pitlane_model::recovery::RecoveryRules;
-use pitlane_model::rounds::RoundRules;
-use pitlane_model::rules::{AutomationMode, Budgets, CephSetup, ContainerPolicy, HelperSetup, ImmovablePolicy, Rules};
-use pitlane_model::time::Period;
+use pitlane_model::observed::{GuestKind, JobGuests};
+use pitlane_model::rules::{AutomationMode, CephSetup, ContainerPolicy, HelperSetup, ImmovablePolicy, Rules};
+use pitlane_model::time::{Period, Time};
 use pitlane_sim::SimCluster;
-use pitlane_sim::world::audit::AuditExpectations;
 use pitlane_sim::world::hardware::cpu_flags_of_x86_64_level;
 use pitlane_sim::world::{GIB, SimRunState};
 
 /// The node whose fan fails.
 pub(crate) const FAULTY_NODE: &str = "pve2";
 /// The eight guests of each node: three managed by HA, two containers and one stopped. On the faulty node, one also has
-/// a local disk and one a passed-through device.
+/// a local disk and one a passed-through device. On pve3, two have a local disk, and one of those has no backup.
 const GUEST_NAMES: [&str; 8] = ["shop", "mail", "db", "web", "wiki", "cache", "build", "archive"];
+
+/// It has a local disk, so it cannot be recovered if its node dies.
+const GUEST_WITHOUT_BACKUP: u32 = 307;
 
 /// Made-up rack locations and serial numbers for the simulated nodes.
 fn machine_locations() -> BTreeMap<NodeName, MachineDetails> {
-    let machine = |n: usize| MachineDetails {
-        place: format!("hall B, rack 14, unit {}", 18 + 2 * n),
-        serial: Some(format!("5N81-4D{n}W")),
+    let machine = |n: usize| {
+        let node = NodeName::from(format!("pve{n}"));
+        let place = format!("hall B, rack 14, unit {}", 18 + 2 * n);
+        (node.clone(), MachineDetails { place, serial: Some(serial_number(&node)) })
     };
-    (1..=5).map(|n| (format!("pve{n}").as_str().into(), machine(n))).collect()
+    (1..=5).map(machine).collect()
+}
+
+pub(crate) fn serial_number(node: &NodeName) -> String {
+    format!("5N81-4D{}W", node.as_str().trim_start_matches("pve"))
 }
 
 pub(crate) fn job_sheet_settings(secret: &str, pages_url: String, photo_dir: PathBuf) -> JobSheetSettings {
@@ -40,8 +44,13 @@ pub(crate) fn job_sheet_settings(secret: &str, pages_url: String, photo_dir: Pat
     jobs
 }
 
-pub(crate) fn build_demo_cluster() -> SimCluster {
-    let mut builder = SimCluster::builder(5).with_ceph(2);
+/// Builds the cluster, with its clock at `start` or else at the simulation's fixed Monday morning.
+pub(crate) fn build_demo_cluster(start: Option<Time>) -> SimCluster {
+    let mut builder = SimCluster::builder(5);
+    if let Some(start) = start {
+        builder = builder.starting_at(start);
+    }
+    builder = builder.with_ceph(2);
     let mut ha = Vec::new();
     for node in 1..=5_u32 {
         for (n, name) in (1..).zip(GUEST_NAMES) {
@@ -52,11 +61,13 @@ pub(crate) fn build_demo_cluster() -> SimCluster {
                 guest.memory_used = guest.memory / 2;
                 match n {
                     5 | 6 => guest.kind = GuestKind::Lxc,
-                    4 if node == 2 => {
+                    _ if [204, 304, GUEST_WITHOUT_BACKUP].contains(&id) => {
                         guest.local_disks.insert(format!("local-lvm:vm-{id}-disk-0"), 20 * GIB);
                     }
-                    7 if node == 2 => guest.devices.push("hostpci0".to_owned()),
-                    8 => guest.run = SimRunState::Stopped,
+                    // With `onboot`, Proxmox would start it when the technician switches the node on, before the
+                    // work is reported as done, and pitlane would rightly page about that.
+                    7 if node == 2 => (guest.devices, guest.onboot) = (vec!["hostpci0".to_owned()], false),
+                    8 => (guest.run, guest.onboot) = (SimRunState::Stopped, false),
                     _ => {}
                 }
             });
@@ -70,6 +81,14 @@ pub(crate) fn build_demo_cluster() -> SimCluster {
         for node in world.nodes.values_mut() {
             node.system.offer_kernel("7.0.14-2-pve");
             node.system.offer_package("openssl", "3.5.4-1");
+        }
+        for job in &mut world.backups.schedule {
+            job.guests = JobGuests::AllBut([GuestId(GUEST_WITHOUT_BACKUP)].into());
+        }
+        world.backups.custom_backups.insert(GuestId(GUEST_WITHOUT_BACKUP), Vec::new());
+        // Like the token that `pitlane init` creates, this one cannot remove backups, and so cannot list them.
+        for privileges in world.token.values_mut() {
+            privileges.retain(|privilege| !["VM.Backup", "Datastore.AllocateSpace"].contains(&privilege.as_str()));
         }
     });
     // Guest 207 has the passed-through device; the operator's approval of the plan allows shutting it down.
@@ -86,37 +105,19 @@ pub(crate) fn read_saved_cluster(json: &[u8]) -> serde_json::Result<SimCluster> 
     Ok(cluster)
 }
 
-/// The shipped policies, adjusted for the demo: an operator approves the plan, and the soak is shortened to 20 minutes.
-pub(crate) fn demo_rules() -> Rules {
-    let mut mistakes = Mistakes::default();
-    let mut policies = policy::load_policies(None, &mut mistakes);
-    for policy in &mut policies {
+/// Adds what the demo simulates itself to the rules of its configuration. An operator approves every plan, and no soak
+/// is longer than 20 minutes.
+pub(crate) fn demo_rules(mut rules: Rules) -> Rules {
+    for policy in &mut rules.policies {
         policy.respond.mode = AutomationMode::Approve;
         policy.respond.containers = ContainerPolicy::Ask;
         policy.respond.immovable = ImmovablePolicy::ShutDown;
-        policy.prove.soak = Period::mins(20);
+        policy.prove.soak.0 = policy.prove.soak.0.min(Period::mins(20).0);
     }
-    Rules {
-        mode: AutomationMode::Approve,
-        ceph: CephSetup::Hyperconverged,
-        helper: HelperSetup::Installed,
-        public: true,
-        recovery: RecoveryRules { machines: machine_locations().into(), ..RecoveryRules::default() },
-        rounds: RoundRules { allowed: true, calendars: Vec::new() },
-        budgets: Budgets { drains_per_day_max: 20, ..Budgets::default() },
-        ..policy::minimal_rules(policies)
-    }
-}
-
-/// The expected end state: every guest is on its home node and nothing is owed. No work order is expected in the
-/// simulation, because the demo uses the built-in board.
-pub(crate) fn expected_end_state() -> AuditExpectations {
-    AuditExpectations::default()
-}
-
-/// Writes the operator's token to a file, for use from another shell, and returns its path.
-pub(crate) fn write_operator_token(dir: &Path, secret: &str) -> anyhow::Result<PathBuf> {
-    let token = dir.join("operator.token");
-    std::fs::write(&token, format!("{secret}\n")).context("writing the operator's token")?;
-    Ok(token)
+    (rules.ceph, rules.helper) = (CephSetup::Hyperconverged, HelperSetup::Installed);
+    (rules.public, rules.rounds.allowed) = (true, true);
+    rules.recovery.machines = machine_locations().into();
+    // The guests without an owner are the company's own.
+    rules.customers = Some(CustomerRules { unowned: NoAnswerRule::GoOn, ..CustomerRules::default() });
+    rules
 }

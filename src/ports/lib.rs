@@ -8,6 +8,7 @@ mod alerts;
 mod ceph;
 mod clock;
 mod customers;
+mod demo;
 mod hardware;
 mod helper;
 mod leases;
@@ -27,6 +28,7 @@ pub use alerts::{AlarmPort, AlertInbox, IngestCounts, SilenceSelector};
 pub use ceph::CephPort;
 pub use clock::{Clock, CorrectedClock};
 pub use customers::{CustomerChannel, CustomerSource, LetterPorts};
+pub use demo::DemoPort;
 pub use hardware::{BmcPort, SensorPort};
 pub use helper::HelperPort;
 pub use leases::{

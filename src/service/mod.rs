@@ -40,6 +40,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
 use cluster_service::ClusterService;
+pub(crate) use doctor::ConfiguredDoctor;
 use fleet::build_service_router;
 use leadership::Leadership;
 use local_backend::InProcessBackend;
@@ -65,7 +66,7 @@ use tracing::level_filters::LevelFilter;
 use wiring::{Adapters, build_adapters};
 
 /// The system's wall clock.
-struct SystemClock;
+pub(crate) struct SystemClock;
 
 impl Clock for SystemClock {
     fn now(&self) -> Time {
@@ -240,7 +241,7 @@ impl ClusterContext {
             last_turn: leadership.subscribe_snapshot(),
             mailing: leadership.mailing.subscribe(),
             live_queries: leadership.clone(),
-            doctor: Some(Arc::new(doctor::ConfiguredDoctor(config.clone()))),
+            doctor: Some(Arc::new(ConfiguredDoctor(config.clone()))),
             clock: self.clock.clone(),
             rules: Arc::new(config.rules.clone()),
             wake: self.wake.clone(),

@@ -7,7 +7,7 @@ use clap::Parser;
 use pitlane_cli::{CliArgs, CliCommand, CliError, CliExit};
 use tracing::level_filters::LevelFilter;
 
-use crate::demo::{self, DemoOptions};
+use crate::demo;
 use crate::service::telemetry::{self, LogLineFormat};
 
 /// How long exit waits for tasks that are still running, such as a read from an unresponsive member.
@@ -37,11 +37,9 @@ async fn dispatch_command(cli: &CliArgs) -> CliExit {
     let ended = match &cli.command {
         None => Err(CliError::new(CliExit::Usage, "no command given; see `pitlane --help`")),
         Some(CliCommand::Run) => super::run_service(global).await,
-        Some(CliCommand::Demo(args)) => {
-            let options =
-                DemoOptions { speed: args.speed, serve: args.serve, dir: args.dir.clone(), json: global.json };
+        Some(CliCommand::Demo(args)) if args.command.is_none() => {
             telemetry::init_logging(LogLineFormat::Text, LevelFilter::ERROR);
-            demo::run_demo(options)
+            demo::run_demo(args, global.json)
                 .await
                 .map(|()| CliExit::Done)
                 .map_err(|e| CliError::new(CliExit::Failed, format!("{e:#}")))

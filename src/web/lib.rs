@@ -11,6 +11,7 @@ mod client_certificates;
 mod console;
 mod conversation;
 mod customers;
+mod demo;
 mod error;
 mod events;
 mod extract;
@@ -51,7 +52,9 @@ use pitlane_model::api::job_sheet::JobSheetSettings;
 use pitlane_model::api::views::TurnSnapshot;
 use pitlane_model::ids::ClusterName;
 use pitlane_model::rules::Rules;
-use pitlane_ports::{ArchivePort, Clock, ConfigPort, DoctorPort, LetterPorts, LiveQueries, RecordPort, StorePort};
+use pitlane_ports::{
+    ArchivePort, Clock, ConfigPort, DemoPort, DoctorPort, LetterPorts, LiveQueries, RecordPort, StorePort,
+};
 pub use rate_limit::RateLimiter;
 pub use replaceable_router::{RouterReplacer, replaceable_router};
 use routes::Routes;
@@ -104,6 +107,8 @@ pub struct WebContext {
 pub(crate) struct WebState {
     app: WebContext,
     recent_verdicts: Arc<recent_verdicts::RecentVerdicts>,
+    /// Set only in `pitlane demo`.
+    demo: Option<Arc<dyn DemoPort>>,
 }
 
 impl FromRef<WebState> for AccessGate {
@@ -140,9 +145,18 @@ impl std::ops::Deref for WebState {
 /// Builds the router of one cluster. `extra_routes` (the alert receiver and the ticket system's callback) read their
 /// own bodies with their own limits. One access table governs all routes, including these.
 pub fn cluster_router(app: WebContext, extra_routes: Router) -> Router {
-    let web_state = WebState { app, recent_verdicts: Arc::default() };
+    build_router(WebState { app, recent_verdicts: Arc::default(), demo: None }, cluster_routes(), extra_routes)
+}
+
+/// Builds the router of `pitlane demo`: that of a cluster, and the routes that start scenarios.
+pub fn demo_router(app: WebContext, extra_routes: Router, demo: Arc<dyn DemoPort>) -> Router {
+    let web_state = WebState { app, recent_verdicts: Arc::default(), demo: Some(demo) };
+    build_router(web_state, cluster_routes().merge(demo::demo_routes()), extra_routes)
+}
+
+fn build_router(web_state: WebState, routes: Routes<WebState>, extra_routes: Router) -> Router {
     let explain_refusals = from_fn_with_state(web_state.clone(), console::kept_form::explain_refusals);
-    cluster_routes()
+    routes
         .map_router(|router| router.layer(explain_refusals))
         .into_guarded_router(web_state.clone(), web_state.access_gate(), extra_routes)
         .layer(from_fn_with_state(web_state.access_gate(), console::refusals_to_html))

@@ -2,6 +2,7 @@
 
 mod channels;
 mod configuration_keys;
+mod demo;
 mod documents;
 mod embedded_files;
 mod files;

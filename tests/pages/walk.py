@@ -121,12 +121,12 @@ class Walk:
 def demo(program: str) -> Iterator[tuple[str, str]]:
     """The demo's cluster after its story, with its pages: their address, and the operator's token."""
     with tempfile.TemporaryDirectory(prefix="pages") as state:
-        command = [program, "demo", "--speed", "30", "--serve", "--dir", state]
+        command = [program, "demo", "--speed", "30", "--serve", "--start", "2026-03-02T08:00:00Z", "--dir", state]
         with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as running:
             try:
                 assert running.stdout
                 for line in running.stdout:
-                    if found := re.search(r"The pages are at (http://[^/ ]+)", line):
+                    if found := re.search(r"The web UI is at (http://[^/ ]+)", line):
                         yield (
                             found[1],
                             Path(state, "operator.token").read_text().strip(),

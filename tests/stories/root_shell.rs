@@ -6,12 +6,10 @@
 //! - `recovery paste 101 [ends-at WORD] [keeps]`: the shell exits before that command; `keeps` leaves the block in the
 //!   clipboard.
 
-use pitlane::model::ids::{GuestId, NodeName};
+use pitlane::model::ids::GuestId;
 use pitlane::model::time::{Period, age_at};
-use pitlane::sim::SimCluster;
-use pitlane::sim::world::{SimGuest, SimRunState};
+use pitlane::sim::world::root_shell::run_shell_command;
 
-use crate::stories::guest_programs;
 use crate::stories::harness::StoryRunner;
 use crate::stories::recovery::parse_guest_id;
 use crate::stories::script::{EventTime, ScriptEvent};
@@ -92,73 +90,4 @@ impl StoryRunner {
         }
         Ok(())
     }
-}
-
-/// Simulates one command and returns whether it succeeds. Returns an error if the command is unknown or would do harm.
-fn run_shell_command(line: &str, guest: GuestId, host: &mut NodeName, world: &mut SimCluster) -> Result<bool, String> {
-    if let Some(accepted) = guest_programs::run_guest_command(line, guest, host, world) {
-        return Ok(accepted);
-    }
-    let words: Vec<&str> = line.split(' ').collect();
-    let node_in = |path: &str| {
-        NodeName::from(path.split("/nodes/").nth(1).and_then(|rest| rest.split('/').next()).unwrap_or_default())
-    };
-    let at = |path: &str| world.guests.get(&guest).filter(|row| row.node == node_in(path));
-    match words[..] {
-        ["test", "\"$(hostname", .., node] => *host = node.into(),
-        ["grep", "-q", node, ..] => {
-            return Ok(!world.is_seen_online(host, &node.trim_matches(['\'', '"', ':']).into()));
-        }
-        ["grep", "-m1", _, file, .., volume] => {
-            return Ok(at(file)
-                .is_some_and(|row| world.guest_setup(guest, row).disks.iter().any(|disk| disk.volume == volume)));
-        }
-        ["pvesh", "get", path, ..] => return Ok(at(path).is_some_and(|row| !row.is_active())),
-        ["pvesh", "create", path] if path.ends_with("/start") => world.human_starts_guest(guest),
-        ["test", "-e", file] => return Ok(at(file).is_some()),
-        [_, "shutdown", ..] => world.guests.get_mut(&guest).ok_or("no such guest")?.run = SimRunState::Stopped,
-        ["pvesh", "create", path, ..] if at(path).is_some() => {
-            world.guests.get_mut(&guest).expect("found").run = SimRunState::Stopped
-        }
-        ["test" | "copied()" | "backup=$(pvesm" | "pvesh" | "settings()" | "diff", ..] => {}
-        ["pvesr", "delete", name, "--force"] => world.backups.jobs.retain(|job| job.job != name),
-        [first, ..] if first.starts_with("backup") || first == "echo" => {}
-        ["pvesr", "disable", name] => {
-            world.backups.jobs.iter_mut().filter(|job| job.job == name).for_each(|job| job.disabled = true)
-        }
-        ["mv", from, _] if from.contains(".parked") => return Ok(unpark_guest(guest, &node_in(from), world)),
-        ["mv", from, _] if at(from).is_none() || !world.has_quorum(host) => return Ok(false),
-        ["mv", from, _] if at(from).is_some_and(SimGuest::is_active) => {
-            return Err(format!("{guest} still runs: {line}"));
-        }
-        ["mv", ..] if world.cluster_snapshot(host).guests[&guest].ha => {
-            return Err(format!("{guest} is HA's: {line}"));
-        }
-        ["mv", _, to] if to.contains(".parked") => guest_programs::park_guest(world, guest),
-        ["mv", _, to] => guest_programs::move_config_file(world, guest, &node_in(to)),
-        ["qmrestore", .., "--storage", to] | ["pct", "restore", .., "--storage", to] => {
-            return Ok(guest_programs::restore_guest(world, guest, host, to));
-        }
-        [_, "unlock", _] => world.set_lock(guest, None),
-        [_, "start", _] if !guest_programs::can_start(world, guest) => return Ok(false),
-        [_, "start", _] => {
-            world.human_starts_guest(guest);
-            return Ok(world.guests[&guest].is_active());
-        }
-        ["ha-manager", "set", _, "--state", state, ..] => {
-            world.ha.resources.get_mut(&guest).ok_or("not HA's")?.requested = state.into()
-        }
-        _ => return Err(format!("the simulated shell does not know: {line}")),
-    }
-    Ok(true)
-}
-
-/// Puts a parked guest's configuration back on this node. Fails if its ID is in use.
-fn unpark_guest(id: GuestId, node: &NodeName, world: &mut SimCluster) -> bool {
-    let Some(mut guest) = world.parked.get(&id).cloned().filter(|_| !world.guests.contains_key(&id)) else {
-        return false;
-    };
-    guest.node = node.clone();
-    world.guests.insert(id, guest);
-    true
 }

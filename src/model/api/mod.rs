@@ -4,6 +4,7 @@ pub mod access;
 pub mod call_catalog;
 pub mod certificate_pin;
 pub mod coverage;
+pub mod demo;
 pub mod doctor;
 pub mod job_sheet;
 pub mod rights;

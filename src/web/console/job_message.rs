@@ -152,7 +152,7 @@ mod tests {
     #[tokio::test]
     async fn a_report_outlasts_a_photo_that_never_arrives() {
         let (fixture, _) = fixture_with_job_code();
-        let web_state = WebState { app: fixture.app.clone(), recent_verdicts: Arc::default() };
+        let web_state = WebState { app: fixture.app.clone(), recent_verdicts: Arc::default(), demo: None };
         let part = |(name, value): (&str, &str)| {
             format!("--x\r\ncontent-disposition: form-data; name=\"{name}\"\r\n\r\n{value}\r\n")
         };

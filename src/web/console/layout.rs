@@ -23,6 +23,7 @@ pub(crate) enum NavTab {
     Recovery,
     StatusPage,
     System,
+    Demo,
     None,
 }
 
@@ -47,6 +48,7 @@ pub(crate) fn render_page(web_state: &WebState, caller: &Caller, page: &PageMeta
         @if web_state.rules.rounds.allowed { (tab(NavTab::Rounds, "/rounds", "Rolling updates")) }
         @if web_state.status_page.settings.borrow().is_some() { (tab(NavTab::StatusPage, "/news", "Status page")) }
         (tab(NavTab::System, "/alerts", "System"))
+        @if web_state.demo.is_some() { (tab(NavTab::Demo, "/demo", "Demo")) }
     } };
     let mut states = vec![describe_service_state(&snapshot, now)];
     if page.tab != NavTab::StatusPage {

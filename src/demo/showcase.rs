@@ -1,0 +1,62 @@
+//! The scripted maintenance that every demo begins with: a failing fan, from its first alert to the closed case.
+
+use std::time::Duration;
+
+use anyhow::bail;
+use pitlane_model::case::Case;
+use pitlane_ports::ArchivePort;
+use pitlane_sim::world::{AuditExpectations, audit_final_state};
+
+use super::environment::DemoEnvironment;
+use super::narration::DemoNarrator;
+use super::to_anyhow;
+
+/// The maximum number of cases that the demo lists. Nobody opens that many in a demo.
+const CASES_MAX: usize = 1_000;
+const JOURNAL_PAGE: usize = 1_000;
+
+impl DemoEnvironment {
+    /// Runs turns and the simulated people until the scripted case is closed.
+    pub(super) async fn play_showcase(&self, narrator: &mut DemoNarrator) -> anyhow::Result<()> {
+        let cases = self.store.list_cases(CASES_MAX).await.map_err(to_anyhow)?;
+        // From then on the cluster is the user's, who may have left a node dead or a guest elsewhere.
+        if scripted_case(&cases).is_some_and(|case| !case.is_open()) {
+            narrator.print_resumed_after_showcase(&self.ports.lock_cluster(), &cases);
+            return Ok(());
+        }
+        narrator.print_intro(&self.ports.lock_cluster(), cases.first());
+        loop {
+            let interval = self.run_turn().await?;
+            let entries = self.store.read_journal(None, narrator.last_printed_seq(), JOURNAL_PAGE).await;
+            narrator.print_journal_entries(&entries.map_err(to_anyhow)?);
+            let snapshot = self.last_turn();
+            narrator.print_verdict_and_progress(&snapshot);
+            if narrator.is_output_closed() {
+                return self.save_sim_cluster();
+            }
+            let case = scripted_case(&self.store.list_cases(CASES_MAX).await.map_err(to_anyhow)?).cloned();
+            if let Some(case) = case.as_ref().filter(|case| !case.is_open()) {
+                return self.audit_and_summarize(narrator, case);
+            }
+            match self.actors.act_and_return_skippable_secs(case.as_ref(), &self.ports, &snapshot, narrator).await? {
+                Some(secs) => self.advance_time(secs)?,
+                None => self.sleep_and_advance_time(interval.max(Duration::from_secs(2)).div_f64(self.speed)).await?,
+            }
+        }
+    }
+
+    /// Checks that every guest is on its original node, and that every change is undone.
+    fn audit_and_summarize(&self, narrator: &mut DemoNarrator, case: &Case) -> anyhow::Result<()> {
+        self.save_sim_cluster()?;
+        let world = self.ports.lock_cluster();
+        // The demo's work order is on the built-in board, so none is expected in the simulation.
+        let leftovers = audit_final_state(&world, &AuditExpectations::default());
+        narrator.print_summary(case, &world, &leftovers);
+        if leftovers.is_empty() && case.owed.is_settled() { Ok(()) } else { bail!("a change was not undone") }
+    }
+}
+
+/// The scripted case, which is the first one. Later cases were opened by the user.
+fn scripted_case(cases: &[Case]) -> Option<&Case> {
+    cases.iter().min_by_key(|case| case.id)
+}

@@ -1,0 +1,181 @@
+//! Simulates `qm`, `pct` and `pvesm` for the root shell. They refuse what Proxmox's programs refuse.
+
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::{GuestDisk, GuestKind, storage_name_of_volume};
+
+use super::volumes::CLOUDINIT_DRIVE;
+use super::{GIB, SimActor, SimCluster, SimGuest, SimMigrateCall};
+
+const SHARED_STORAGE: &str = "ceph-vm";
+
+/// Runs the command as root on `host` and returns whether it succeeds, or `None` if it is not one of these programs'
+/// commands.
+pub(super) fn run_guest_command(line: &str, id: GuestId, host: &NodeName, world: &mut SimCluster) -> Option<bool> {
+    let words: Vec<&str> = line.split(' ').map(|word| word.trim_matches(['\'', ';'])).collect();
+    let guest = world.guests.get(&id).filter(|guest| &guest.node == host).cloned();
+    Some(match words[..] {
+        ["test", "-z", "\"$(find", ..] => !world.guests.contains_key(&id),
+        ["for", "volume", "in", _, "list", storage, ..] => {
+            free_cloudinit(world, id, host, storage);
+            true
+        }
+        ["test", "-e", _, "||", "pvesm", "free", volume] => {
+            if guest.is_none() {
+                free_cloudinit(world, id, host, storage_name_of_volume(volume));
+            }
+            true
+        }
+        ["for", "key", ..] => {
+            let row = world.guests.get_mut(&id)?;
+            row.local_cdrom.take_if(|image| !words.contains(&image.as_str()));
+            true
+        }
+        ["if", .., "--protection", "0", "fi"] => set_guest_option(world, id, "--protection", "0"),
+        ["if", .., key, value, "fi"] => set_guest_option(world, id, key, value),
+        ["qm" | "pct", "set", _, key, value] => guest.is_some() && set_guest_option(world, id, key, value),
+        ["sed", "-i", _, volume, _] => {
+            let (volumes, volume) = (&mut world.guests.get_mut(&id)?.volumes, volume.strip_suffix("$|d")?);
+            if volumes.unused.remove(volume) {
+                volumes.missing.remove(volume);
+            }
+            true
+        }
+        ["qm" | "pct", "migrate", _, target, ..] => guest.is_some_and(|guest| {
+            let call = SimMigrateCall {
+                guest: id,
+                kind: guest.kind,
+                node: host.clone(),
+                target: target.into(),
+                online: words.contains(&"--online"),
+                restart: words.contains(&"--restart"),
+                with_local_disks: words.contains(&"--with-local-disks"),
+            };
+            world.request_migration(SimActor::Human, host, &call).is_ok()
+        }),
+        _ => return None,
+    })
+}
+
+/// Simulates `qm set` and `pct set`. A removed or replaced disk stays in the configuration as unused.
+fn set_guest_option(world: &mut SimCluster, id: GuestId, option: &str, value: &str) -> bool {
+    let key = if option == "--delete" { value } else { option.trim_start_matches('-') };
+    let old = guest_disks(world, id).into_iter().find(|disk| disk.key == key);
+    let Some(guest) = world.guests.get_mut(&id).filter(|guest| guest.lock.is_none()) else { return false };
+    let is_forbidden = guest.volumes.protected && (option == "--delete" || guest.kind == GuestKind::Lxc);
+    let volume = value.split(',').next().unwrap_or(value);
+    match (key, volume) {
+        ("protection", _) => guest.volumes.protected = value == "1",
+        (_, "none") => guest.local_cdrom = None,
+        (CLOUDINIT_DRIVE, _) => {
+            let new = format!("{}:vm-{id}-cloudinit", storage_name_of_volume(volume));
+            (guest.cloudinit, guest.volumes.shared_cloudinit) =
+                if storage_name_of_volume(volume) == SHARED_STORAGE { (None, Some(new)) } else { (Some(new), None) };
+        }
+        _ if is_forbidden || key == "rootfs" => return false,
+        _ => {
+            if let Some(old) = old {
+                guest.local_disks.remove(&old.volume);
+                guest.volumes.unused.insert(old.volume);
+            }
+            if option != "--delete" && storage_name_of_volume(volume) != SHARED_STORAGE {
+                guest.local_disks.insert(volume.to_owned(), GIB);
+                guest.volumes.keys.insert(volume.to_owned(), key.to_owned());
+                guest.volumes.unused.remove(volume);
+            }
+        }
+    }
+    true
+}
+
+fn guest_disks(world: &SimCluster, id: GuestId) -> Vec<GuestDisk> {
+    world.guests.get(&id).map(|guest| world.guest_setup(id, guest).disks).unwrap_or_default()
+}
+
+fn free_cloudinit(world: &mut SimCluster, id: GuestId, host: &NodeName, storage: &str) {
+    for guest in [world.guests.get_mut(&id), world.parked.get_mut(&id)].into_iter().flatten() {
+        let is_freed = |node: &NodeName, volume: &str| {
+            storage_name_of_volume(volume) == storage && (storage == SHARED_STORAGE || node == host)
+        };
+        guest.volumes.old_cloudinit.retain(|(node, volume)| !is_freed(node, volume));
+    }
+}
+
+/// Moves the guest's configuration file out of the cluster. Its cloud-init drive is orphaned until the file is put
+/// back.
+pub(super) fn park_guest(world: &mut SimCluster, id: GuestId) {
+    if let Some(mut guest) = world.guests.remove(&id) {
+        orphan_cloudinit_drive(&mut guest);
+        world.parked.insert(id, guest);
+    }
+}
+
+fn orphan_cloudinit_drive(guest: &mut SimGuest) {
+    let drive = guest.cloudinit_key_and_volume().map(|(_, volume)| (guest.node.clone(), volume));
+    guest.volumes.old_cloudinit.extend(drive);
+}
+
+/// Moves the guest's configuration file to another node. Local volumes go missing, unless they are replicated to that
+/// node.
+pub(super) fn move_config_file(world: &mut SimCluster, id: GuestId, to: &NodeName) {
+    let has_replica = world.backups.jobs.iter().any(|job| job.guest == id && job.target.as_ref() == Some(to));
+    let Some(guest) = world.guests.get_mut(&id) else { return };
+    let local = guest.local_disks.keys().chain(&guest.volumes.unused);
+    guest.volumes.missing =
+        local.filter(|volume| !has_replica || guest.unreplicated.contains(*volume)).cloned().collect();
+    if guest.cloudinit.is_some() {
+        orphan_cloudinit_drive(guest);
+    }
+    guest.node = to.clone();
+}
+
+/// Restores a parked guest from backup. Fails if its ID is in use, or if the storage already has a cloud-init drive for
+/// that ID.
+pub(super) fn restore_guest(world: &mut SimCluster, id: GuestId, node: &NodeName, storage: &str) -> bool {
+    let Some(mut guest) = world.parked.get(&id).cloned().filter(|_| !world.guests.contains_key(&id)) else {
+        return false;
+    };
+    let is_in_the_way = |(at, volume): &(NodeName, String)| {
+        storage_name_of_volume(volume) == storage && (storage == SHARED_STORAGE || at == node)
+    };
+    if guest.cloudinit_key_and_volume().is_some() && guest.volumes.old_cloudinit.iter().any(is_in_the_way) {
+        return false;
+    }
+    for disk in world.guest_setup(id, &guest).disks.iter().filter(|disk| !disk.backed_up) {
+        if guest.kind == GuestKind::Qemu {
+            guest.local_disks.remove(&disk.volume);
+        }
+    }
+    put_disks_on(world, id, &mut guest, node, storage);
+    guest.local_cdrom = guest.volumes.image_in_backups.clone().or(guest.local_cdrom);
+    guest.snapshots.clear();
+    guest.volumes.unused.clear();
+    guest.volumes.missing.clear();
+    guest.node = node.clone();
+    world.guests.insert(id, guest);
+    true
+}
+
+/// Places a restored guest's disks. A simulated guest has at most one shared disk, so its local disks stay local if the
+/// node can hold them.
+fn put_disks_on(world: &SimCluster, id: GuestId, guest: &mut SimGuest, node: &NodeName, storage: &str) {
+    let row = |name: &str| world.nodes.get(node).and_then(|node| node.storages.get(name));
+    let had_shared_disk = guest.storage_on.is_some() || guest.local_disks.is_empty();
+    if row(storage).is_some_and(|row| row.shared) {
+        guest.local_disks.retain(|volume, _| row(storage_name_of_volume(volume)).is_some_and(|row| !row.inactive));
+        if had_shared_disk || guest.local_disks.is_empty() {
+            let nodes = world.nodes.iter().filter(|(_, node)| node.storages.contains_key(storage));
+            guest.storage_on = Some((storage.to_owned(), nodes.map(|(name, _)| name.clone()).collect()));
+        }
+    } else if had_shared_disk {
+        guest.storage_on = None;
+        guest.local_disks.insert(format!("{storage}:vm-{id}-disk-{}", guest.local_disks.len()), 32 * GIB);
+    }
+}
+
+/// Whether the guest is unlocked and has all its local volumes. The simulated cluster may still refuse the start for
+/// other reasons.
+pub(super) fn can_start(world: &SimCluster, id: GuestId) -> bool {
+    world.guests.get(&id).is_some_and(|guest| {
+        guest.lock.is_none() && guest.local_disks.keys().all(|volume| !guest.volumes.missing.contains(volume))
+    })
+}

@@ -1,0 +1,169 @@
+//! The page and the API with which a user makes things happen in `pitlane demo --serve`. Only the demo has these routes.
+
+use std::time::Duration;
+
+use axum::Form;
+use axum::body::Bytes;
+use axum::extract::State;
+use axum::extract::rejection::BytesRejection;
+use maud::{Markup, html};
+use pitlane_model::api::access::AccessRight::{Operate, View};
+use pitlane_model::api::demo::{
+    BROKEN_DISK_NODE, BROKEN_FAN_NODE, DemoMails, DemoOutcome, DemoScenario, KILLED_NODE, MAINTENANCE_NODE,
+};
+use pitlane_model::json::FromJson;
+use pitlane_ports::DemoPort;
+use serde::Deserialize;
+
+use crate::access_table::RouteAccess::{Api, Page};
+use crate::auth::Caller;
+use crate::console::formatting::render_time;
+use crate::console::layout::{NavTab, PageMeta, render_page};
+use crate::console::login::{ConsoleUser, FormSender};
+use crate::console::marks::StatusMark;
+use crate::console::roles::render_who_must_act;
+use crate::error::HttpRefusal;
+use crate::json::Json;
+use crate::routes::Routes;
+use crate::{BODY_MAX, WebState};
+
+/// A scenario answers only after the turns in which pitlane reacts to it.
+const SCENARIO_TIMEOUT: Duration = Duration::from_secs(120);
+
+pub(crate) fn demo_routes() -> Routes<WebState> {
+    Routes::new()
+        .get("/demo", Page(View), show_demo_page)
+        .post("/demo", Page(Operate), submit_scenario_form)
+        .get("/demo/mails", Page(View), show_mail_page)
+        .post("/api/v1/demo/scenarios", Api(Operate), post_scenario)
+        .get("/api/v1/demo/mails", Api(View), get_mails)
+        .with_limits(BODY_MAX, SCENARIO_TIMEOUT)
+}
+
+fn demo_port(web_state: &WebState) -> Result<&dyn DemoPort, HttpRefusal> {
+    web_state.demo.as_deref().ok_or_else(|| HttpRefusal::Missing("demo here".to_owned()))
+}
+
+async fn post_scenario(
+    State(web_state): State<WebState>,
+    caller: Caller,
+    body: Result<Bytes, BytesRejection>,
+) -> Result<Json<DemoOutcome>, HttpRefusal> {
+    let scenario = DemoScenario::from_json(&body?).map_err(|why| {
+        let example = r#"{"scenario": "break-fan", "node": "pve2"}"#;
+        HttpRefusal::Malformed(format!("this is not a scenario ({why}); write for example {example}"))
+    })?;
+    demo_port(&web_state)?.play_scenario(scenario, caller.name).await.map(Json).map_err(HttpRefusal::Malformed)
+}
+
+async fn get_mails(State(web_state): State<WebState>) -> Result<Json<DemoMails>, HttpRefusal> {
+    Ok(Json(demo_port(&web_state)?.received_mails()))
+}
+
+async fn show_demo_page(State(web_state): State<WebState>, ConsoleUser(caller): ConsoleUser) -> Markup {
+    render_demo_page(&web_state, &caller, None)
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct ScenarioForm {
+    scenario: String,
+    node: String,
+    time: String,
+}
+
+async fn submit_scenario_form(
+    State(web_state): State<WebState>,
+    FormSender(caller): FormSender,
+    Form(ScenarioForm { scenario, node, time }): Form<ScenarioForm>,
+) -> Result<Markup, HttpRefusal> {
+    let fields = serde_json::json!({"scenario": scenario, "node": node, "time": time}).to_string();
+    let scenario = DemoScenario::from_json(fields.as_bytes())
+        .map_err(|_| HttpRefusal::Missing(format!("scenario {scenario:?}")))?;
+    let played = demo_port(&web_state)?.play_scenario(scenario, caller.name.clone()).await;
+    Ok(render_demo_page(&web_state, &caller, Some(played)))
+}
+
+fn render_demo_page(web_state: &WebState, caller: &Caller, played: Option<Result<DemoOutcome, String>>) -> Markup {
+    let snapshot = web_state.last_turn.borrow().clone();
+    let cluster = snapshot.observed.pve.first.last_value();
+    let form = |scenario: &str, button: &str, field: Markup| {
+        html! { @if caller.role.has_right(Operate) { form.row method="post" action="/demo" {
+            input type="hidden" name="scenario" value=(scenario); (field) button.btn { (button) }
+        } } }
+    };
+    let node_form = |scenario: &str, button: &str, usual: &str| {
+        let select = html! { label { "Node" select name="node" {
+            @for node in cluster.iter().flat_map(|cluster| cluster.nodes.keys()) {
+                option selected[node.as_str() == usual] { (node) }
+            }
+        } } };
+        form(scenario, button, select)
+    };
+    let now = web_state.clock.now();
+    let main = html! {
+        (render_demo_banner(caller, played))
+        section.card { h2 { "A part fails" }
+            p { "An alert fires and opens a case. When you report the work as done, the part has been replaced." }
+            (node_form("break-fan", "Break a fan", BROKEN_FAN_NODE))
+            (node_form("break-disk", "Break a disk", BROKEN_DISK_NODE))
+        }
+        section.card { h2 { "A node dies" }
+            p { "HA restarts its own guests. For the others, the recovery plan has commands that you would paste into a \
+                 root shell. Here a simulated operator does that." }
+            (node_form("kill-node", "Kill the node", KILLED_NODE))
+            (form("restore-guest", "Run the recovery commands", html! {}))
+            (node_form("revive-node", "Switch the node on", KILLED_NODE))
+        }
+        section.card { h2 { "Planned maintenance" }
+            p { "A drain of " (MAINTENANCE_NODE) " restarts the containers of two customers, so they get an email and can answer it. "
+                a href="/demo/mails" { "Read the customers' emails" } "." }
+            (node_form("plan-maintenance", "Plan maintenance", MAINTENANCE_NODE))
+        }
+        section.card { h2 { "Rolling update" }
+            p { "A new kernel is waiting. One node after the other is drained, updated, rebooted and checked." }
+            (form("rolling-update", "Start a rolling update", html! {}))
+        }
+        section.card { h2 { "The clock" }
+            p { "The demo's clock runs fast, and shows " (render_time(now, now)) ". Skipping stops where planned maintenance begins." }
+            (form("skip", "Skip ahead", html! { label { "Time" input name="time" value="1d" required maxlength="40"; } }))
+        }
+    };
+    render_page(web_state, caller, &PageMeta { title: "Demo", tab: NavTab::Demo, shape: None }, main)
+}
+
+fn render_demo_banner(caller: &Caller, played: Option<Result<DemoOutcome, String>>) -> Markup {
+    let (mark, title, text) = match played {
+        None => (
+            StatusMark::Idle,
+            "Make something happen",
+            html! { p { "This cluster is simulated, so nothing can be harmed." } (render_who_must_act(caller, Operate)) },
+        ),
+        Some(Ok(outcome)) => (
+            StatusMark::Good,
+            "Done",
+            html! { p { (outcome.text) " " a href=(outcome.page) { "See the result" } "." } },
+        ),
+        Some(Err(why)) => (StatusMark::Warning, "That is not possible now", html! { p { (why) } }),
+    };
+    html! { section class={ "call calm " (mark.css_class()) } { (mark.render_icon()) div { h1 { (title) } (text) } } }
+}
+
+async fn show_mail_page(
+    State(web_state): State<WebState>,
+    ConsoleUser(caller): ConsoleUser,
+) -> Result<Markup, HttpRefusal> {
+    let (mails, now) = (demo_port(&web_state)?.received_mails().mails, web_state.clock.now());
+    let main = html! {
+        h1 { "The customers' emails" }
+        @if mails.is_empty() { p { "No email has been sent yet. " a href="/demo" { "Plan maintenance" } " to send some." } }
+        @for mail in mails.iter().rev() { section.card {
+            h2 { (mail.subject) }
+            p { "To " (mail.to) ", " (render_time(mail.at, now)) }
+            pre tabindex="0" { (mail.body) }
+            p { a.btn href=(mail.link) { "Open the link as the customer" } }
+        } }
+    };
+    let about = PageMeta { title: "Customers' emails", tab: NavTab::Demo, shape: None };
+    Ok(render_page(&web_state, &caller, &about, main))
+}

@@ -1,0 +1,140 @@
+//! Plays every scenario of `pitlane demo --serve` through the real program.
+
+use std::io::{BufRead, BufReader};
+use std::path::Path;
+use std::process::{Child, Stdio};
+
+use serde_json::{Value, json};
+
+use super::test_service::{TestService, wait_until};
+use super::{interactive_command, run_pitlane};
+
+struct ServedDemo<'a> {
+    process: Child,
+    dir: &'a Path,
+    url: String,
+    /// The JSON lines that it printed before it began to serve.
+    narration: Vec<Value>,
+}
+
+impl<'a> ServedDemo<'a> {
+    fn start(dir: &'a Path) -> Self {
+        let mut command = interactive_command();
+        command.args(["--json", "demo", "--serve", "--speed", "60", "--start", "2027-01-09T23:00:00Z", "--dir", "."]);
+        let mut process = command.current_dir(dir).stdout(Stdio::piped()).spawn().expect("it starts");
+        let lines = BufReader::new(process.stdout.take().expect("piped")).lines();
+        let mut demo = Self { process, dir, url: String::new(), narration: Vec::new() };
+        for line in lines {
+            let line: Value = serde_json::from_str(&line.expect("text")).expect("JSON");
+            if let Some(url) = line["url"].as_str() {
+                demo.url = url.to_owned();
+                return demo;
+            }
+            demo.narration.push(line);
+        }
+        panic!("the demo ended before it served");
+    }
+
+    /// Returns the exit code and all output of a command, whose words are separated by spaces.
+    fn try_command(&self, command: &str) -> (i32, String) {
+        let service = ["--url", &self.url, "--token-file", "operator.token", "--config", "pitlane.yaml"];
+        let words: Vec<&str> = service.into_iter().chain(command.split(' ')).collect();
+        let (code, out, err) = run_pitlane(self.dir, &words);
+        (code, out + &err)
+    }
+
+    fn run_command(&self, command: &str) -> String {
+        let (code, output) = self.try_command(command);
+        assert_eq!(code, 0, "{command}: {output}");
+        output
+    }
+
+    fn read_json(&self, command: &str) -> Value {
+        let (_, output) = self.try_command(&format!("--json {command}"));
+        let first = serde_json::Deserializer::from_str(&output).into_iter().next();
+        first.and_then(Result::ok).unwrap_or_else(|| panic!("{command}: {output}"))
+    }
+
+    fn run_suggested_commands(&self, outcome: &Value) {
+        for command in outcome["next"].as_array().expect("a list").iter().filter_map(Value::as_str) {
+            let (code, output) = self.try_command(command.trim_start_matches("pitlane "));
+            // Commands that only show something say with 3 or 4 that a person is needed.
+            let only_shows = command.split(' ').count() == 3 && !command.starts_with("pitlane demo");
+            assert!(code == 0 || (only_shows && [3, 4].contains(&code)), "{command}: {code} {output}");
+        }
+    }
+}
+
+impl Drop for ServedDemo<'_> {
+    fn drop(&mut self) {
+        let _ = self.process.kill();
+        let _ = self.process.wait();
+    }
+}
+
+#[test]
+fn broken_parts_are_repaired_and_a_rolling_update_starts() {
+    let dir = tempfile::tempdir().expect("a directory");
+    let demo = ServedDemo::start(dir.path());
+    let narration = json!(demo.narration).to_string();
+    assert!(narration.contains("2027-01-09T23:") && !narration.contains("guests-started-on-node"), "{narration}");
+    assert!(!demo.try_command("status").1.contains("TOKEN"));
+    demo.run_command("config check");
+
+    for (scenario, node) in [("break-disk", "pve1"), ("break-fan", "pve2")] {
+        let outcome = demo.read_json(&format!("demo {scenario}"));
+        assert!(demo.try_command(&format!("demo {scenario}")).1.contains("already has case"));
+        let approve = outcome["next"][1].as_str().expect("a command");
+        demo.run_command(approve.trim_start_matches("pitlane "));
+        demo.run_command(&format!("done {node}"));
+        demo.run_command("demo skip 1m");
+        demo.run_command("demo skip 25m");
+        let case = outcome["page"].as_str().expect("a path").trim_start_matches("/cases/");
+        wait_until("the case closes", || {
+            demo.read_json(&format!("show {case}")).to_string().contains(r#""phase":"closed""#)
+        });
+    }
+    demo.run_command("demo rolling-update");
+    wait_until("the first node is drained", || demo.try_command("cases").1.contains("draining"));
+}
+
+#[tokio::test]
+async fn a_dead_node_is_recovered_and_customers_answer_after_a_restart() {
+    let dir = tempfile::tempdir().expect("a directory");
+    let demo = ServedDemo::start(dir.path());
+    let mut outcome = demo.read_json("demo kill-node");
+    outcome["next"].as_array_mut().expect("a list").pop_if(|last| last == "pitlane demo revive-node pve3");
+    demo.run_suggested_commands(&outcome);
+    let plan = demo.read_json("recovery pve3");
+    let state_of = |guest: u32| {
+        let lines = plan["plan"]["lines"].as_array().unwrap_or_else(|| panic!("{plan}"));
+        lines.iter().find(|line| line["guest"] == guest).expect("a line")["state"].clone()
+    };
+    assert_eq!([301, 304, 305, 307].map(state_of), ["done", "done", "done", "no-way"], "{plan}");
+    demo.run_command("demo revive-node");
+    assert_eq!(demo.try_command("demo revive-node").0, 2);
+
+    demo.run_command("demo plan-maintenance");
+    drop(demo);
+    let demo = ServedDemo::start(dir.path());
+    let mails = demo.read_json("demo mails globex");
+    let link =
+        mails["mails"].as_array().and_then(|all| all.last()).expect("an email")["link"].as_str().expect("a link");
+    let _ = rustls::crypto::ring::default_provider().install_default();
+    let http = reqwest::Client::builder().no_proxy().tls_certs_only([]).build().expect("a client");
+    let answered = http.post(link).form(&[("choice", "read")]).send().await.expect("an answer");
+    assert!(answered.status().is_success(), "{link}: {}", answered.status());
+    assert!(demo.run_command("demo skip 30d").contains("where the maintenance of pve5 is due"));
+
+    let anonymous =
+        http.post(format!("{}/api/v1/demo/scenarios", demo.url)).json(&json!({"scenario": "rolling-update"}));
+    assert_eq!(anonymous.send().await.expect("an answer").status(), 401);
+}
+
+#[test]
+fn a_real_service_plays_no_scenario() {
+    let service = TestService::start("");
+    let (code, _, err) =
+        run_pitlane(service.dir.path(), &["--url", &service.url, "--token-file", "read", "demo", "kill-node"]);
+    assert!(code == 1 && err.contains("is not a demo"), "{code}: {err}");
+}
